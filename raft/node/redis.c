@@ -20,10 +20,7 @@
  */
 #define SILENT_MS 20000u
 /* And one that does not answer a call, or a greeting. */
-#define CONNECT_MS 5000u
-
-/* Arguments of one command at most: a page of users as field and value, key and command. */
-#define ARGUMENTS_MAX  160u
+#define CONNECT_MS     5000u
 
 #define IN_BYTES       65536u
 #define PASSWORD_BYTES 1024u
@@ -208,11 +205,11 @@ static void give_up(struct redis *redis, const char *why)
 static int say(struct redis *redis, size_t count, const struct bytes *arguments,
                store_on_reply *call, void *context)
 {
-    const char *at[ARGUMENTS_MAX];
-    size_t len[ARGUMENTS_MAX];
+    const char *at[STORE_ARGUMENTS_MAX];
+    size_t len[STORE_ARGUMENTS_MAX];
     char *command = NULL;
     struct writer out;
-    assert(count > 0 && count <= ARGUMENTS_MAX);
+    assert(count > 0 && count <= STORE_ARGUMENTS_MAX);
     for (size_t i = 0; i < count; i++) {
         at[i] = arguments[i].len > 0 ? (const char *)arguments[i].at : "";
         len[i] = arguments[i].len;

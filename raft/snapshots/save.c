@@ -184,93 +184,146 @@ static bool has_users(const struct users_view *view, uint64_t number)
     return users_diff(NULL, view, number, &page) && page.number == number;
 }
 
-static void write_users(struct snapshots *snapshots, const struct users_page *page)
+/* Pages that are set together: an HSET of their users, and one with a field for each page. */
+struct batch {
+    struct writer texts;
+    size_t user_words, page_words;
+    struct bytes user_word[2 + 2 * USERS_PAGE * SNAPSHOTS_BATCH_PAGES];
+    struct bytes page_word[2 + 2 * SNAPSHOTS_BATCH_PAGES];
+};
+_Static_assert(2 + 2 * USERS_PAGE * SNAPSHOTS_BATCH_PAGES <= STORE_ARGUMENTS_MAX,
+               "a batch is a command");
+
+/* Fills in the first two words. Sends nothing if no others follow. */
+static void send_fields(struct snapshots *snapshots, const char *command, enum snapshots_key key,
+                        size_t count, struct bytes *words)
 {
-    bool full = snapshots->save.full;
-    struct writer scratch = writer_of(snapshots->scratch, sizeof(snapshots->scratch));
-    struct bytes words[2 + 2 * USERS_PAGE];
-    size_t count = 2;
-    words[1] = snapshots_key(snapshots, full ? KEY_NEW_USERS : KEY_USERS);
+    words[0] = bytes_of_text(command);
+    words[1] = snapshots_key(snapshots, key);
+    if (count > 2)
+        send_words(snapshots, count, words);
+}
+
+static void delete_page(struct snapshots *snapshots, enum snapshots_key key, struct bytes field)
+{
+    struct bytes words[] = {[2] = field};
+    assert(!snapshots->save.full); /* it builds on nothing */
+    send_fields(snapshots, "HDEL", key, ARRAY_LEN(words), words);
+}
+
+static struct bytes text_since(const struct batch *batch, const uint8_t *at)
+{
+    return bytes_of(at, (size_t)(batch->texts.at - at));
+}
+
+static void add_users(struct snapshots *snapshots, struct batch *batch,
+                      const struct users_page *page)
+{
+    struct snapshots_save *save = &snapshots->save;
     for (uint32_t i = 0; i < page->count; i++) {
         if ((page->changed >> i & 1) == 0)
             continue;
-        words[count++] = snapshots_decimal(&scratch, page->at[i].id);
-        uint8_t *at = scratch.at;
-        user_json_put(&scratch, &page->at[i]);
-        words[count++] = bytes_of(at, (size_t)(scratch.at - at));
+        batch->user_word[batch->user_words++] = snapshots_decimal(&batch->texts, page->at[i].id);
+        const uint8_t *at = batch->texts.at;
+        user_json_put(&batch->texts, &page->at[i]);
+        batch->user_word[batch->user_words++] = text_since(batch, at);
+        save->users++;
     }
-    words[0] = bytes_of_text("HSET");
-    if (count > 2)
-        send_words(snapshots, count, words);
-    snapshots->save.users += (count - 2) / 2 + page->removed;
-    words[0] = bytes_of_text("HDEL");
+    struct bytes removed[2 + USERS_PAGE];
     for (uint32_t i = 0; i < page->removed; i++)
-        words[2 + i] = snapshots_decimal(&scratch, page->removed_id[i]);
-    if (page->removed > 0)
-        send_words(snapshots, 2 + page->removed, words);
+        removed[2 + i] = snapshots_decimal(&batch->texts, page->removed_id[i]);
+    send_fields(snapshots, "HDEL", KEY_USERS, 2 + page->removed, removed);
+    save->users += page->removed;
+    save->any_user |= page->count > 0;
+    save->index_pages -= !save->full && has_users(snapshots->base, page->number);
 
-    bool here = page->count + page->tombstones > 0;
-    uint8_t *indexes = scratch.at;
-    snapshots_put_indexes(&scratch, page);
-    struct bytes text = bytes_of(indexes, (size_t)(scratch.at - indexes));
-    struct bytes page_words[] = {
-        bytes_of_text(here ? "HSET" : "HDEL"),
-        snapshots_key(snapshots, full ? KEY_NEW_INDEXES : KEY_INDEXES),
-        snapshots_decimal(&scratch, page->number),
-        text,
-    };
-    send_words(snapshots, here ? 4 : 3, page_words);
-    assert(!scratch.bad);
-    snapshots->save.bytes += writer_len(&scratch);
-    snapshots->save.any_user |= page->count > 0;
-    snapshots->save.any_page |= here;
-    snapshots->save.index_pages += here;
-    snapshots->save.index_pages -= !full && has_users(snapshots->base, page->number);
+    struct bytes field = snapshots_decimal(&batch->texts, page->number);
+    if (page->count + page->tombstones == 0) {
+        delete_page(snapshots, KEY_INDEXES, field);
+        return;
+    }
+    const uint8_t *at = batch->texts.at;
+    snapshots_put_indexes(&batch->texts, page);
+    batch->page_word[batch->page_words++] = field;
+    batch->page_word[batch->page_words++] = text_since(batch, at);
+    save->any_page = true;
+    save->index_pages++;
 }
 
-static void write_answers(struct snapshots *snapshots, const struct users_reply_page *page)
+static void add_answers(struct snapshots *snapshots, struct batch *batch,
+                        const struct users_reply_page *page)
 {
-    struct writer scratch = writer_of(snapshots->scratch, sizeof(snapshots->scratch));
-    snapshots_put_answers(&scratch, page);
-    struct bytes text = writer_bytes(&scratch);
-    struct bytes words[] = {
-        bytes_of_text(page->count > 0 ? "HSET" : "HDEL"),
-        snapshots_key(snapshots, snapshots->save.full ? KEY_NEW_ANSWERS : KEY_ANSWERS),
-        snapshots_answers_field(&scratch, page->number),
-        text,
-    };
-    send_words(snapshots, page->count > 0 ? 4 : 3, words);
-    assert(!scratch.bad);
+    struct bytes field = snapshots_answers_field(&batch->texts, page->number);
+    if (page->count == 0) {
+        delete_page(snapshots, KEY_ANSWERS, field);
+        return;
+    }
+    const uint8_t *at = batch->texts.at;
+    snapshots_put_answers(&batch->texts, page);
+    batch->page_word[batch->page_words++] = field;
+    batch->page_word[batch->page_words++] = text_since(batch, at);
     snapshots->save.answers += page->count;
-    snapshots->save.bytes += writer_len(&scratch);
-    snapshots->save.any_answer |= page->count > 0;
+    snapshots->save.any_answer = true;
 }
 
-/* One page that differs; false when there is no further. */
-static bool write_page(struct snapshots *snapshots)
+/* The next page that differs, of users or then of answers; false when these have no further. */
+static bool add_page(struct snapshots *snapshots, struct batch *batch)
 {
     struct snapshots_save *save = &snapshots->save;
     const struct users_view *old = save->full ? NULL : snapshots->base;
     if (!save->users_written) {
         struct users_page page;
-        if (users_diff(old, snapshots->attempt, save->next_page, &page)) {
-            save->next_page = page.number + 1;
-            write_users(snapshots, &page);
+        if (!users_diff(old, snapshots->attempt, save->next_page, &page))
+            return false;
+        save->next_page = page.number + 1;
+        add_users(snapshots, batch, &page);
+    } else {
+        struct users_reply_page page;
+        if (!users_diff_replies(old, snapshots->attempt, save->next_page, &page))
+            return false;
+        save->next_page = page.number + 1;
+        add_answers(snapshots, batch, &page);
+    }
+    return true;
+}
+
+/*
+ * Outside a transaction, Redis syncs its file whenever the 16 KiB that it has just read complete a
+ * command. So a complete snapshot sets many pages with one command. A difference is synced once, at
+ * EXEC, and goes page by page. False: there was no page.
+ */
+static bool write_batch(struct snapshots *snapshots)
+{
+    struct snapshots_save *save = &snapshots->save;
+    uint32_t pages = 0, most = save->full ? SNAPSHOTS_BATCH_PAGES : 1;
+    enum snapshots_key indexes = save->full ? KEY_NEW_INDEXES : KEY_INDEXES;
+    enum snapshots_key answers = save->full ? KEY_NEW_ANSWERS : KEY_ANSWERS;
+    struct batch batch; /* too large to be zeroed for each page */
+    batch.texts = writer_of(snapshots->scratch, sizeof(snapshots->scratch));
+    batch.user_words = batch.page_words = 2;
+    while (pages < most && writer_len(&batch.texts) < SNAPSHOTS_BATCH_BYTES &&
+           add_page(snapshots, &batch))
+        pages++;
+    assert(!batch.texts.bad);
+    save->bytes += writer_len(&batch.texts);
+    send_fields(snapshots, "HSET", save->full ? KEY_NEW_USERS : KEY_USERS, batch.user_words,
+                batch.user_word);
+    send_fields(snapshots, "HSET", save->users_written ? answers : indexes, batch.page_words,
+                batch.page_word);
+    return pages > 0;
+}
+
+/* False when all is written. */
+static bool write_next(struct snapshots *snapshots)
+{
+    struct snapshots_save *save = &snapshots->save;
+    if (!save->users_written) {
+        if (write_batch(snapshots))
             return true;
-        }
         save->users_written = true;
         save->next_page = 0;
     }
-    if (!save->answers_written) {
-        struct users_reply_page page;
-        if (users_diff_replies(old, snapshots->attempt, save->next_page, &page)) {
-            save->next_page = page.number + 1;
-            write_answers(snapshots, &page);
-            return true;
-        }
-        save->answers_written = true;
-    }
-    return false;
+    return write_batch(snapshots);
 }
 
 static void on_abandoned(void *context, const struct store_reply *reply)
@@ -359,8 +412,9 @@ static void save_pump(struct snapshots *snapshots)
         abandon(snapshots);
         return;
     }
-    for (uint32_t i = 0; i < SNAPSHOTS_STEP_PAGES && snapshots->open < SNAPSHOTS_WINDOW; i++) {
-        if (!write_page(snapshots)) {
+    uint32_t window = save->full ? SNAPSHOTS_BATCH_WINDOW : SNAPSHOTS_WINDOW;
+    for (uint32_t i = 0; i < SNAPSHOTS_STEP_PAGES && snapshots->open < window; i++) {
+        if (!write_next(snapshots)) {
             /* A complete one is written outside the transaction: all of it must have arrived. */
             if (!save->full)
                 execute(snapshots);

@@ -16,14 +16,20 @@
 /* How many pages are encoded before control returns to the loop, and how many a look reads. */
 #define SNAPSHOTS_STEP_PAGES 4u
 
-#define SNAPSHOTS_TEXT_BYTES 512u
-#define SNAPSHOTS_KEY_BYTES  128u
+/* A batch of a complete snapshot ends at so many pages or bytes; so many commands may be under way.
+ */
+#define SNAPSHOTS_BATCH_PAGES  32u
+#define SNAPSHOTS_BATCH_BYTES  (192u << 10)
+#define SNAPSHOTS_BATCH_WINDOW 4u
+
+#define SNAPSHOTS_TEXT_BYTES   512u
+#define SNAPSHOTS_KEY_BYTES    128u
 
 /* 40 hexadecimal digits and a NUL. */
 #define SNAPSHOTS_RUN_ID_BYTES 48u
 
-/* One page of users as JSON, or of answers as lines; and its field names. */
-#define SNAPSHOTS_SCRATCH_BYTES (USERS_PAGE * (USER_JSON_BYTES_MAX + 256u))
+/* A batch, and the page that ends it: users as JSON or answers as lines, with their field names. */
+#define SNAPSHOTS_SCRATCH_BYTES (SNAPSHOTS_BATCH_BYTES + USERS_PAGE * (USER_JSON_BYTES_MAX + 256u))
 
 enum snapshots_key {
     KEY_META,
@@ -65,7 +71,7 @@ struct snapshots_save {
     struct snapshots_settings settings;
     void (*then)(struct snapshots *snapshots); /* when they are known */
     uint64_t next_page;                        /* of users, then of answers */
-    bool users_written, answers_written, executed;
+    bool users_written, executed;
     bool any_user, any_page, any_answer; /* full: there is something to rename */
     uint64_t users, answers, bytes;
     uint64_t index_pages; /* how many there should be */

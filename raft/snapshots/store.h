@@ -7,6 +7,9 @@
 
 #include "raft/base/bytes.h"
 
+/* Of one command: its name, a key, and 2,048 fields with their values. */
+#define STORE_ARGUMENTS_MAX 4098u
+
 enum store_reply_kind { STORE_NIL, STORE_TEXT, STORE_ERROR, STORE_INTEGER, STORE_LIST };
 
 struct store_reply {

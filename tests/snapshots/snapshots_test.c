@@ -246,6 +246,16 @@ Test(snapshots, do_not_look_for_ever_for_users_that_cannot_be)
 
 /* --- bounds ----------------------------------------------------------------------------------- */
 
+/* Redis syncs its file for each, or nearly. */
+Test(snapshots, that_are_complete_take_few_commands)
+{
+    struct snapshots_rig *rig = rig_of(20000);
+    uint64_t before = rig->store.commands;
+    must(snapshots_rig_save(rig));
+    cr_assert(lt(u64, rig->store.commands - before, 100));
+    snapshots_rig_free(rig);
+}
+
 Test(snapshots, hold_a_window_of_commands_and_no_more)
 {
     struct snapshots_rig *rig = rig_of(20000);
