@@ -144,6 +144,19 @@ Test(membership, travels_alone_in_its_append)
     node_free(&node);
 }
 
+Test(membership, stays_at_its_entry_when_a_snapshot_within_the_log_is_installed)
+{
+    struct node node = node_among(3, 5, TERMS(1));
+    struct raft_configuration newest = with_learner(voters(2, 1, 2), 4);
+    node_hear_configuration(&node, append_after(2, 5, 1, 1, 1, TERMS(5)), voters(2, 1, 2));
+    node_hear_configuration(&node, append_after(2, 5, 2, 5, 3, TERMS(5)), newest);
+    cr_assert(eq(u64, commit(&node), 3));
+    node_install(&node, 3, 5, newest);
+    cr_assert(eq(u32, raft_configuration_at(node.raft, (raft_index){1})->voters, 3));
+    cr_assert(eq(u32, raft_configuration_at(node.raft, (raft_index){2})->learners, 0));
+    node_free(&node);
+}
+
 Test(membership, goes_with_its_entry_when_that_is_truncated)
 {
     struct node node = node_among(3, 5, TERMS(1));
@@ -213,6 +226,18 @@ Test(membership, that_is_joint_needs_both_majorities_and_is_left_by_itself)
     node_hear(&node, accepted(2, 2, 3, 1));
     node_hear(&node, accepted(3, 2, 3, 1));
     cr_assert(eq(u32, node.out.results.count, 0), "nor may it confirm a read");
+    node_free(&node);
+}
+
+Test(membership, that_is_joint_is_not_left_before_it_is_committed)
+{
+    struct node node = node_settled(3, 1, TERMS(1));
+    node_propose(&node, 1, 20);
+    node_change(&node, joint(voters(3, 1, 2, 4), voters(3, 1, 2, 3)));
+    node_all_durable(&node);
+    node_hear(&node, accepted(2, 2, 3, 0));
+    cr_assert(eq(u64, commit(&node), 3), "the entry before it");
+    cr_assert(eq(u32, raft_configuration(node.raft)->outgoing, 3));
     node_free(&node);
 }
 

@@ -34,7 +34,7 @@ static bool all_saved(const struct world *world)
 /* With users, snapshots and a few terms, so that its logs would win elections here. */
 static struct world *found_strangers(const struct world *of)
 {
-    struct world *world = world_new(of->seed ^ STRANGERS, of->nodes);
+    struct world *world = world_new(of->seed ^ STRANGERS, of->founders);
     struct machine_settings settings = of->machine[1].settings;
     settings.snapshot_entries = USERS / 2;
     world_now = world;
@@ -128,7 +128,8 @@ void folders_down(struct world *world, uint32_t node)
         return;
     }
     if (!world->folders.wanted || world->hostile.kind != HOSTILE_NONE || world->faults.over ||
-        machine->phase != MACHINE_DOWN || machine->life / 2 % SWAPS_EVERY != 1 || world->nodes == 1)
+        machine->phase != MACHINE_DOWN || machine->life / 2 % SWAPS_EVERY != 1 ||
+        world->founders == 1 || node > world->founders)
         return;
     for (uint32_t id = 1; id <= world->nodes; id++) {
         if (world->machine[id].not_own != 0)

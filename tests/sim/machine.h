@@ -14,6 +14,8 @@
 #include "tests/snapshots/fake_store.h"
 #include "tests/wal/fake_disk.h"
 
+#define MACHINE_CLUSTER "sim"
+
 enum machine_phase {
     MACHINE_DOWN,
     MACHINE_LOADING, /* the log is open, the state not there yet */
@@ -67,6 +69,7 @@ struct machine {
     struct fake_disk disk;
     struct fake_disk *disk_past; /* a copy of it, or NULL; and of the store at that time: */
     struct fake_db disk_past_store;
+    uint32_t disk_past_voters;               /* how many it remembers, */
     uint64_t disk_past_start;                /* the count of starts that it has, */
     uint64_t disk_past_last, disk_past_term; /* the end of its log; 0: of a node that was down */
     uint32_t disk_us;                        /* what a sync takes, about */
@@ -84,8 +87,9 @@ struct machine {
     bool has_past;
 
     enum machine_options options;
-    bool anew;    /* it lost its disk since it was founded */
-    bool founded; /* its directory knows its cluster: options may say what they like */
+    bool restored; /* its store holds a backup, with which its next start begins */
+    bool anew;     /* it lost its disk since it was founded */
+    bool founded;  /* its directory knows its cluster: options may say what they like */
     struct network network;
     struct snapshots *snapshots;
     struct replica *replica;

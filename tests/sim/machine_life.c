@@ -6,8 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CLUSTER "sim"
-
 /* --- hooks ------------------------------------------------------------------------------------ */
 
 static uint64_t hook_now_ms(void *context)
@@ -91,9 +89,8 @@ static void hook_log_event(void *context, const char *fact, const char *text)
 static void hook_changed(void *context, struct replica_client client, struct bytes response)
 {
     struct machine *machine = context;
-    (void)client;
     if (!machine->dying)
-        nemesis_answered(machine, response);
+        nemesis_answered(machine, client.call, response);
 }
 
 static void hook_failed(void *context, const char *what, int error)
@@ -146,7 +143,8 @@ static void refuse_start(struct machine *machine, const char *text)
 static void start_replica(struct machine *machine)
 {
     char text[600] = "";
-    struct replica_state state = {.users = machine->loading};
+    struct replica_state state = {.users = machine->loading, .restored = machine->restored};
+    machine->restored = false;
     if (users_meta(state.users).index > 0) {
         state.term = snapshots_loaded_term(machine->snapshots);
         state.members = *snapshots_loaded_members(machine->snapshots);
@@ -287,7 +285,7 @@ static int open_log(struct machine *machine)
     struct world *world = machine->world;
     struct replica_options options = {
         .node = machine->id,
-        .cluster = CLUSTER,
+        .cluster = MACHINE_CLUSTER,
         .election_ms = machine->settings.election_ms,
         .heartbeat_ms = machine->settings.heartbeat_ms,
         .snapshot_entries = machine->settings.snapshot_entries,
@@ -356,8 +354,8 @@ void machine_open_store(struct machine *machine)
 {
     struct world *world = machine->world;
     new_state(machine);
-    machine->snapshots =
-        snapshots_new(&machine->store.store, CLUSTER, machine->id, &snapshots_hooks, machine);
+    machine->snapshots = snapshots_new(&machine->store.store, MACHINE_CLUSTER, machine->id,
+                                       &snapshots_hooks, machine);
     snapshots_identify(machine->snapshots, replica_identity(machine->replica).cluster);
     if (!machine->store_down) {
         fake_store_connect(&machine->store);
@@ -474,6 +472,7 @@ void machine_copy(struct machine *machine)
 {
     drop_copy(machine);
     TELL(machine->world, machine->id, "its disk and its store are copied");
+    machine->disk_past_voters = machine_hard_state(machine).identity.members;
     machine->disk_past_start = machine_hard_state(machine).starts.count;
     machine->disk_past_last = machine->disk_past_term = 0;
     if (machine_up(machine)) {

@@ -5,6 +5,7 @@
  *     sim --twice …                                     each twice: must be the same run
  *     sim --bounds …, sim --lies …                      with a hostile peer: hostile.h
  *     sim --members …                                   whose members change: nemesis.h
+ *     sim --fail-fast …                                 ends with the first run that fails
  *     sim --heard FILE …                                writes a seed of tests/fuzz/driver_fuzz.c
  *     sim scenario [--story] FILE…                      what these files tell
  *     sim test FILE…                                    a fixed set of seeds, and the scenarios
@@ -12,6 +13,7 @@
  * Runs happen in a child, so that a run that dies (an assertion is a broken rule too) ends neither
  * the others nor the count. The last line is "N passed, N failed".
  */
+#include "tests/sim/restores.h"
 #include "tests/sim/scenario.h"
 #include "tests/sim/world.h"
 
@@ -37,7 +39,7 @@
 struct options {
     uint64_t seed, runs;
     uint32_t nodes;
-    bool story, twice, members;
+    bool story, twice, members, fail_fast;
     enum hostile_kind hostile;
     const char *heard;
 };
@@ -70,27 +72,45 @@ static void add_counts(struct world_counts *sum, const struct world_counts *coun
         to[i] += from[i];
 }
 
-static uint64_t run_once(uint64_t seed, const struct options *options, bool *ret_passed)
+static struct world *draw_world(uint64_t seed, const struct options *options)
 {
     struct world *world = faults_world(seed, options->members ? SIM_NODES : options->nodes);
     if (options->members)
         nemesis_want(world, seed);
     hostile_draw(world, options->hostile);
     world->story.aloud = options->story;
+    return world;
+}
+
+static void end_world(struct world *world)
+{
+    tally->us += world->now_us;
+    add_counts(&tally->counts, &world->counts);
+    world_free(world);
+}
+
+static uint64_t run_once(uint64_t seed, const struct options *options, bool *ret_passed)
+{
+    struct world *world = draw_world(seed, options);
     if (options->heard != NULL)
         world->net.heard = fopen(options->heard, "w");
     *ret_passed = faults_run(world);
     if (world->net.heard != NULL)
         fclose(world->net.heard);
+    if (*ret_passed && options->members && seed % NEMESIS_RESTORES_EVERY == 0) {
+        struct world *old = world;
+        world = draw_world(~seed, options);
+        restores_begin(world, &old->machine[__builtin_ctz(nemesis_members(old))]);
+        end_world(old);
+        *ret_passed = faults_run(world);
+    }
     if (!*ret_passed) {
         if (!options->story)
             story_print(&world->story, STORY_TAIL);
         fprintf(stderr, "seed %" PRIu64 ", %u nodes: %s\n", seed, world->nodes, world->why);
     }
     uint64_t hash = world->hash;
-    tally->us += world->now_us;
-    add_counts(&tally->counts, &world->counts);
-    world_free(world);
+    end_world(world);
     return hash;
 }
 
@@ -119,6 +139,11 @@ static void run_seed(uint64_t seed, const struct options *options)
 
 /* --- all of them ------------------------------------------------------------------------------ */
 
+static bool is_wanted(uint64_t seed, const struct options *options)
+{
+    return seed < options->seed + options->runs && !(options->fail_fast && tally->failed > 0);
+}
+
 static void run_from(uint64_t seed, const struct options *options)
 {
     if (options->hostile != HOSTILE_NONE)
@@ -126,7 +151,7 @@ static void run_from(uint64_t seed, const struct options *options)
     signal(SIGABRT, on_death);
     signal(SIGSEGV, on_death);
     uint64_t end = seed + RUNS_A_CHILD;
-    for (; seed < options->seed + options->runs && seed < end; seed++) {
+    for (; is_wanted(seed, options) && seed < end; seed++) {
         tally->seed = seed;
         run_seed(seed, options);
     }
@@ -136,7 +161,7 @@ static void run_from(uint64_t seed, const struct options *options)
 static void run_all(const struct options *options)
 {
     uint64_t seed = options->seed;
-    while (seed < options->seed + options->runs) {
+    while (is_wanted(seed, options)) {
         fflush(NULL);
         pid_t child = fork();
         if (child == 0) {
@@ -178,6 +203,10 @@ static void print_counts(double seconds)
            c->wipes, c->rolled_back);
     printf("%" PRIu64 " frames (%" PRIu64 " lost), %" PRIu64 " snapshots, %" PRIu64 " installed\n",
            c->frames, c->frames_lost, c->snapshots, c->installs);
+    if (c->configurations > 0)
+        printf("%" PRIu64 " configurations (%" PRIu64 " with other voters, %" PRIu64 " joint), "
+               "%" PRIu64 " restores\n",
+               c->configurations, c->voter_changes, c->joint, c->restores);
     if (c->lies > 0)
         printf("%" PRIu64 " lies (%" PRIu64 " refused)\n", c->lies, c->lies_refused);
     printf("%" PRIu64 " asks: %" PRIu64 " written, %" PRIu64 " read, %" PRIu64 " refused, "
@@ -198,7 +227,7 @@ static void run_scenarios(char **files, int count, bool story)
 static int usage(void)
 {
     fputs("usage: sim [--seed S] [--runs N] [--nodes N] [--story] [--twice]\n"
-          "           [--bounds|--lies|--members]\n"
+          "           [--bounds|--lies|--members] [--fail-fast]\n"
           "       sim scenario [--story] FILE…\n"
           "       sim test FILE…\n",
           stderr);
@@ -221,6 +250,8 @@ static int run_main(int argc, char **argv)
         uint64_t nodes;
         if (strcmp(argv[i], "--story") == 0)
             options.story = true;
+        else if (strcmp(argv[i], "--fail-fast") == 0)
+            options.fail_fast = true;
         else if (strcmp(argv[i], "--twice") == 0)
             options.twice = true;
         else if (strcmp(argv[i], "--heard") == 0 && i + 1 < argc)

@@ -1,7 +1,7 @@
-#include "raft/core/quorum.h"
 #include "raft/core/state.h"
 #include "raft/replica/guard.h"
 #include "raft/replica/turn.h"
+#include "tests/sim/quorums.h"
 #include "tests/sim/world.h"
 
 #include <stdio.h>
@@ -18,9 +18,8 @@ void nemesis_want(struct world *world, uint64_t seed)
 {
     world->nemesis = (struct nemesis){.wanted = true, .random = seed ^ 0x6e656d65736973u};
     world->nemesis.every_us = 50000 + below(world, 1500000);
-    world->founders = 1 + (uint32_t)below(world, 5);
-    world->faults.forgetful = false;
-    world->rollbacks.wanted = world->folders.wanted = world->lies = false;
+    world->founders = 1 + (uint32_t)below(world, RAFT_MEMBERS_MAX);
+    world->clients.think_us *= NEMESIS_THINK_FACTOR;
 }
 
 void nemesis_begin(struct world *world)
@@ -40,24 +39,15 @@ static const struct members *newest_committed(const struct world *world)
 
 uint32_t nemesis_members(const struct world *world)
 {
-    uint32_t bits = 0;
     const struct members *members = newest_committed(world);
-    if (!world->nemesis.wanted || members == NULL)
-        return UINT32_MAX;
-    for (uint32_t i = 0; i < members->count; i++)
-        bits |= 1u << members->member[i].id.n;
-    return bits;
+    return members != NULL ? quorums_nodes(members, MEMBER_ROLES_OF_CORE)
+                           : (2u << world->founders) - 2;
 }
 
-static uint64_t has(const void *context, raft_node_id id)
+/* It runs, as a node of this cluster. */
+static bool takes_part(const struct machine *machine)
 {
-    return (*(const uint32_t *)context >> id.n & 1) + 1;
-}
-
-static bool decides(const struct members *members, uint32_t have)
-{
-    struct raft_configuration configuration = members_configuration(members);
-    return quorum_reached(&configuration, has, &have) == 2;
+    return machine_up(machine) && !folders_strange(machine) && !folders_captured(machine);
 }
 
 /* By how many of the lists that may be in effect these are a majority, and by how many they are
@@ -68,12 +58,11 @@ static void count_majorities(const struct world *world, uint32_t have, uint32_t 
     *ret_are = *ret_are_not = 0;
     for (uint32_t id = 1; id <= world->nodes; id++) {
         const struct machine *machine = &world->machine[id];
-        if (!machine_up(machine))
+        if (!takes_part(machine))
             continue;
         const struct membership *membership = &machine->replica->membership;
-        for (uint32_t i = 0; i < membership->count; i++) {
-            *(decides(&membership->at[i].members, have) ? ret_are : ret_are_not) += 1;
-        }
+        for (uint32_t i = 0; i < membership->count; i++)
+            *(quorums_decide(&membership->at[i].members, have) ? ret_are : ret_are_not) += 1;
     }
 }
 
@@ -84,23 +73,30 @@ bool nemesis_is_majority(const struct world *world, uint32_t have)
     return are > 0;
 }
 
+bool nemesis_is_quorum(const struct machine *machine, uint64_t index, uint32_t have)
+{
+    const struct membership *membership = &machine->replica->membership;
+    for (uint32_t i = membership->count; i-- > 0;) {
+        if (quorums_decide(&membership->at[i].members, have))
+            return true;
+        if (membership->at[i].index.n <= index)
+            break;
+    }
+    return false;
+}
+
 /* By this list, and by those that its intentions lead to. */
 static bool decide_from_now_on(const struct members *members, uint32_t have)
 {
-    if (!decides(members, have))
+    if (!quorums_decide(members, have))
         return false;
     for (uint32_t i = 0; i < members->count; i++) {
         const struct member *member = &members->member[i];
         bool joins = (member->roles & MEMBER_JOINING) != 0;
         raft_node_id goes = (member->roles & MEMBER_LEAVING) != 0 ? member->id : member->replaces;
-        struct raft_configuration next = {.voters = 0};
-        for (uint32_t j = 0; j < members->count; j++) {
-            const struct member *other = &members->member[j];
-            bool votes = (other->roles & MEMBER_VOTER) != 0 || (joins && j == i);
-            if (votes && !node_id_equal(other->id, goes) && next.voters < RAFT_MEMBERS_MAX)
-                next.voter[next.voters++] = other->id;
-        }
-        if ((joins || goes.n != 0) && next.voters > 0 && quorum_reached(&next, has, &have) != 2)
+        uint32_t next = quorums_nodes(members, MEMBER_VOTER) | (uint32_t)joins << member->id.n;
+        next &= ~(1u << goes.n);
+        if (next != 0 && !quorums_is_majority(next, have))
             return false;
     }
     return true;
@@ -181,7 +177,7 @@ bool nemesis_joins(struct machine *machine)
     for (uint32_t i = 0; i < world->nodes; i++) {
         uint32_t other = 1 + (first + i) % world->nodes;
         struct machine *member = &world->machine[other];
-        if (other == machine->id || !machine_up(member) || machine_frozen(member) ||
+        if (other == machine->id || !takes_part(member) || machine_frozen(member) ||
             world->net.cut[machine->id][other] || world->net.cut[other][machine->id])
             continue;
         raft_index index;
@@ -192,7 +188,6 @@ bool nemesis_joins(struct machine *machine)
         if (self->disk != 0) {
             struct members copy = *members;
             TELL(world, machine->id, "joins, by the word of node %", other);
-            world->nemesis.joined++;
             replica_join(machine->replica, &copy, index);
             return true;
         }
@@ -246,7 +241,7 @@ static uint32_t a_new_one(struct world *world)
     return 1 + (uint32_t)below(world, world->nodes); /* or an old one: that is to be refused */
 }
 
-static struct change draw(struct world *world, char address[32])
+static struct change draw(struct world *world)
 {
     static const enum change_kind kinds[] = {
         CHANGE_ADD,    CHANGE_ADD,     CHANGE_ADD,     CHANGE_REPLACE, CHANGE_REPLACE,
@@ -257,11 +252,6 @@ static struct change draw(struct world *world, char address[32])
     change.id = adds ? a_new_one(world) : a_member(world);
     change.replaced = change.kind == CHANGE_REPLACE ? a_member(world) : 0;
     change.learner = change.kind == CHANGE_ADD && below(world, 4) == 0;
-    if (adds || change.kind == CHANGE_ADDRESS) {
-        int len = snprintf(address, 32, "node-%llu:%u", LLU(change.id),
-                           change.kind == CHANGE_ADDRESS ? 1 + (unsigned)below(world, 9) : 1);
-        change.address = bytes_of(address, (size_t)len);
-    }
     return change;
 }
 
@@ -276,62 +266,76 @@ static bool may_leave_one(struct world *world, const struct change *change)
                          change->kind == CHANGE_REPLACE);
 }
 
-void nemesis_answered(struct machine *machine, struct bytes encoded)
+void nemesis_answered(struct machine *machine, uint64_t call, struct bytes encoded)
 {
     struct nemesis *nemesis = &machine->world->nemesis;
-    struct change_response response;
+    struct change_response response = {.outcome = 0};
     RULE(machine->world, change_response_decode(encoded, &response) == 0,
          "node %u answers a command with what is no answer", machine->id);
-    nemesis->done += response.outcome == CHANGE_DONE;
-    nemesis->refused += response.outcome == CHANGE_REFUSED;
-    nemesis->later += response.outcome == CHANGE_LATER;
+    if (call == nemesis->commands)
+        nemesis->outcome = response.outcome;
 }
 
-void nemesis_event(struct world *world)
+void nemesis_ask(struct machine *machine, struct change change, unsigned new_port)
 {
+    struct nemesis *nemesis = &machine->world->nemesis;
     char address[32];
-    struct change change = draw(world, address);
+    snprintf(address, sizeof(address), "node-%llu:%u", LLU(change.id),
+             change.kind == CHANGE_ADDRESS ? new_port : 1);
+    if (change.kind == CHANGE_ADD || change.kind == CHANGE_REPLACE || change.kind == CHANGE_ADDRESS)
+        change.address = bytes_of_text(address);
+    TELL(machine->world, machine->id, "is asked for a change of kind %: node %, for %", change.kind,
+         change.id, change.replaced);
+    nemesis->outcome = 0;
+    machine_enter(machine);
+    replica_change(machine->replica, (struct replica_client){.call = ++nemesis->commands}, &change);
+    machine_leave(machine);
+}
+
+/* An empty folder takes the first cluster id that it hears of (replica/identity.h). If that was a
+ * strange folder's, the others refuse it, and the operator empties it again. */
+static void free_captured(struct machine *machine)
+{
+    if (!machine_up(machine) || folders_strange(machine) || !folders_captured(machine))
+        return;
+    machine_die(machine, MACHINE_KILLED);
+    machine_wipe(machine, true);
+}
+
+static void act(struct world *world)
+{
+    struct change change = draw(world);
     struct machine *machine = &world->machine[a_member(world)];
     for (uint32_t id = 1; id <= world->nodes; id++) {
+        if (world->faults.over)
+            free_captured(&world->machine[id]);
         if (world->machine[id].phase == MACHINE_DOWN &&
             (world->machine[id].life == 0 || world->faults.over))
             machine_start(&world->machine[id]); /* if it was named */
     }
     if (world->faults.over || (may_leave_one(world, &change) && faults_left_damage(world)))
         change = (struct change){.kind = CHANGE_UNDRAIN};
+    if (takes_part(machine) && !machine_frozen(machine))
+        nemesis_ask(machine, change, 1 + (unsigned)below(world, 9));
+}
+
+void nemesis_event(struct world *world)
+{
     tell_removed(world);
-    if (machine_up(machine) && !machine_frozen(machine)) {
-        TELL(world, machine->id, "is asked for a change of kind %: node %, for %", change.kind,
-             change.id, change.replaced);
-        world->nemesis.commands++;
-        machine_enter(machine);
-        replica_change(machine->replica, (struct replica_client){.call = 1}, &change);
-        machine_leave(machine);
-    }
+    if (!world->nemesis.scripted)
+        act(world);
     world_push(world, world->now_us + 1000 + below(world, 2 * world->nemesis.every_us),
                (struct sim_event){.kind = SIM_NEMESIS});
 }
 
 /* --- rules ------------------------------------------------------------------------------------ */
 
-static uint32_t count_differing(const struct raft_configuration *a,
-                                const struct raft_configuration *b)
+static uint32_t voters_of(const struct raft_configuration *configuration)
 {
-    uint32_t differ = 0;
-    for (uint32_t i = 0; i < a->voters; i++) {
-        bool there = false;
-        for (uint32_t j = 0; j < b->voters; j++)
-            there = there || node_id_equal(a->voter[i], b->voter[j]);
-        differ += !there;
-    }
-    return differ;
-}
-
-static bool is_legal_step(const struct members *before, const struct members *after)
-{
-    struct raft_configuration a = members_configuration(before), b = members_configuration(after);
-    uint32_t differ = count_differing(&a, &b) + count_differing(&b, &a);
-    return a.outgoing > 0 || b.outgoing > 0 || differ <= 1;
+    uint32_t bits = 0;
+    for (uint32_t i = 0; i < configuration->voters; i++)
+        bits |= 1u << configuration->voter[i].n;
+    return bits;
 }
 
 /* Or by the list before, while it may be that only this node has the newest (thesis §4.2.2). */
@@ -376,6 +380,21 @@ static bool have_same_roles(const struct members *a, const struct members *b)
     return same;
 }
 
+/* A list that was committed after the newest one. */
+static void count_list(struct world *world, const struct members *members)
+{
+    const struct members *before = newest_committed(world);
+    if (before == NULL || have_same_roles(before, members))
+        return;
+    TELL(world, 0, "committed, as bits: voters %, outgoing %, learners %",
+         quorums_nodes(members, MEMBER_VOTER), quorums_nodes(members, MEMBER_OUTGOING),
+         quorums_nodes(members, MEMBER_LEARNER));
+    world->counts.configurations++;
+    world->counts.voter_changes +=
+        quorums_nodes(before, MEMBER_VOTER) != quorums_nodes(members, MEMBER_VOTER);
+    world->counts.joint += quorums_nodes(members, MEMBER_OUTGOING) != 0;
+}
+
 /* By what was committed anywhere. */
 static void check_members_of_state(struct machine *machine)
 {
@@ -389,13 +408,12 @@ static void check_members_of_state(struct machine *machine)
         return;
     const struct members *here =
         membership_at(&machine->replica->membership, (raft_index){driver->applied});
-    const struct raft_configuration by_log = members_configuration(&nemesis->list[at - 1].members);
     const struct raft_configuration *core =
         raft_configuration_at(driver->raft, (raft_index){driver->applied});
     RULE(world, have_same_roles(here, &nemesis->list[at - 1].members),
          "node %u has other members at entry %llu than those of entry %llu", machine->id,
          LLU(driver->applied), LLU(nemesis->list[at - 1].index));
-    RULE(world, count_differing(core, &by_log) + count_differing(&by_log, core) == 0,
+    RULE(world, voters_of(core) == quorums_nodes(&nemesis->list[at - 1].members, MEMBER_VOTER),
          "the core of node %u has other voters at entry %llu than those of entry %llu", machine->id,
          LLU(driver->applied), LLU(nemesis->list[at - 1].index));
 }
@@ -405,7 +423,7 @@ void nemesis_check(struct machine *machine)
     struct world *world = machine->world;
     const struct replica *replica = machine->replica;
     const struct membership *membership = &replica->membership;
-    if (!world->nemesis.wanted)
+    if (!world->nemesis.wanted || !takes_part(machine))
         return;
     const struct raft *raft = replica_raft(replica);
     RULE(world, raft->role != RAFT_CANDIDATE || may_stand(raft),
@@ -414,7 +432,8 @@ void nemesis_check(struct machine *machine)
          "node %u begins a change before the one before is committed", machine->id);
     uint64_t index;
     const struct members *committed = membership_committed(membership, &replica->driver, &index);
-    if (index > world->nemesis.members_index) {
+    if (index > world->nemesis.members_index && cluster_id_known(committed->cluster)) {
+        count_list(world, committed);
         world->nemesis.members_index = index;
         world->nemesis.members = *committed;
     }
@@ -431,8 +450,8 @@ void nemesis_check(struct machine *machine)
             continue; /* that list is in no log, and options may lie; or its store is an old one */
         const struct members *before = &membership->at[i - 1].members;
         const struct members *after = &membership->at[i].members;
-        RULE(world, is_legal_step(before, after),
-             "the lists of entries %llu and %llu are more than one step apart",
+        RULE(world, quorums_intersect(before, after),
+             "the lists of entries %llu and %llu have disjoint quorums",
              LLU(membership->at[i - 1].index.n), LLU(membership->at[i].index.n));
         for (uint32_t j = 0; j < after->count; j++)
             RULE(world, !members_is_retired(before, after->member[j].id),

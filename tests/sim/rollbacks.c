@@ -37,9 +37,15 @@ static bool is_possible(const struct world *world, const struct machine *machine
     if (!world->rollbacks.wanted || world->faults.over || world->nodes < 3 ||
         machine->disk_past == NULL || !is_well(machine) || machine->store_down)
         return false;
+    uint32_t members = nemesis_members(world), self = 1u << machine->id;
+    if (world->nemesis.wanted && ((members & self) == 0 || machine->disk_past_voters == 1 ||
+                                  !nemesis_is_majority_by_all(world, members & ~self)))
+        return false;
     bool remembered = false;
     for (uint32_t id = 1; id <= world->nodes; id++) {
         const struct machine *witness = &world->machine[id];
+        if ((members >> id & 1) == 0)
+            continue;
         if (id != machine->id && !is_well(witness))
             return false;
         remembered = remembered || (id != machine->id && remembers_later(witness, machine));
@@ -105,7 +111,8 @@ bool rollbacks_hold(struct world *world)
         return false;
     if (rollbacks->node == 0)
         begin(world, machine);
-    if (rollbacks->told && knows(&world->machine[rollbacks->node]))
+    bool removed = (nemesis_members(world) >> rollbacks->node & 1) == 0;
+    if (removed || (rollbacks->told && knows(&world->machine[rollbacks->node])))
         rollbacks->node = 0;
     RULE(world, rollbacks->node == 0 || world->now_us - rollbacks->since_us < TOLD_US,
          "node %u was put back, and nobody tells it", rollbacks->node);

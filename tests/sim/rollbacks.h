@@ -4,7 +4,7 @@
  * hear one another, have lost nothing themselves, and one remembers a later start of the disk, or
  * an acknowledgement that it does not hold. Then the node must be told before anything else goes
  * wrong; from then on everything may. Copies are made of nodes that run, and of nodes that are
- * down.
+ * down. A copy of a node that voted alone is not put back: it decides before anybody can tell it.
  *
  * Seeds with a reliable network have them; nothing is drawn, so that a seed stays what it is
  * without them.

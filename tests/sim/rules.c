@@ -269,6 +269,19 @@ static uint64_t committed_before(struct rules *rules, uint64_t term)
     return index;
 }
 
+/* Who voted for this node in this term, or may have and lost its disk since: bits by id. */
+static uint32_t electors_of(struct world *world, uint32_t node, uint64_t term)
+{
+    uint32_t bits = 1u << node;
+    for (uint32_t id = 1; id <= world->nodes; id++) {
+        struct rules_node *voter = &world->rules.node[id];
+        if (*by_term(&voter->vote, &voter->votes_room, term) == node ||
+            world->machine[id].disk_damaged)
+            bits |= 1u << id;
+    }
+    return bits;
+}
+
 static void check_new_leader(struct world *world, uint32_t node, const struct raft *raft)
 {
     struct rules *rules = &world->rules;
@@ -276,6 +289,11 @@ static void check_new_leader(struct world *world, uint32_t node, const struct ra
     RULE(world, *leader == 0 || *leader == node, "nodes %u and %u both lead in term %llu", *leader,
          node, LLU(raft->term.n));
     *leader = (uint8_t)node;
+    RULE(world,
+         !world->nemesis.wanted || nemesis_is_quorum(&world->machine[node], raft->leader.first.n,
+                                                     electors_of(world, node, raft->term.n)),
+         "node %u leads in term %llu without the votes of a quorum of its voters", node,
+         LLU(raft->term.n));
     world->counts.elections++;
     TELL(world, node, "leads in term %", raft->term.n);
     uint64_t index = committed_before(rules, raft->term.n);
@@ -293,6 +311,28 @@ static void check_new_leader(struct world *world, uint32_t node, const struct ra
 
 /* --- commits ---------------------------------------------------------------------------------- */
 
+static bool has_entry(const struct machine *machine, uint64_t index, uint64_t term)
+{
+    if (machine->disk_damaged) /* it may have had it */
+        return true;
+    if (!machine_up(machine) || folders_strange(machine))
+        return machine->durable >= index || machine->saved_index >= index;
+    const struct raft *raft = replica_raft(machine->replica);
+    return raft->log.start.n >= index ||
+           (raft->durable.n >= index &&
+            (term == 0 || log_term(&raft->log, (raft_index){index}).n == term));
+}
+
+/* The nodes whose disks have this committed entry, as bits by id. */
+static uint32_t holders_of(struct world *world, uint64_t index)
+{
+    uint32_t bits = 0;
+    uint64_t term = entry_at(&world->rules, index)->term;
+    for (uint32_t id = 1; id <= world->nodes; id++)
+        bits |= (uint32_t)has_entry(&world->machine[id], index, term) << id;
+    return bits;
+}
+
 static void check_commits(struct world *world, uint32_t node, const struct raft *raft,
                           uint64_t from)
 {
@@ -308,33 +348,21 @@ static void check_commits(struct world *world, uint32_t node, const struct raft 
             entry->committed_in = raft->term.n;
         entry->term = term;
     }
-    if (rules->committed < raft->commit.n)
-        rules->committed = raft->commit.n;
-}
-
-static bool has_entry(const struct machine *machine, uint64_t index, uint64_t term)
-{
-    if (machine->disk_damaged) /* it may have had it */
-        return true;
-    if (!machine_up(machine) || folders_strange(machine))
-        return machine->durable >= index || machine->saved_index >= index;
-    const struct raft *raft = replica_raft(machine->replica);
-    return raft->log.start.n >= index ||
-           (raft->durable.n >= index &&
-            (term == 0 || log_term(&raft->log, (raft_index){index}).n == term));
+    if (rules->committed >= raft->commit.n)
+        return;
+    rules->committed = raft->commit.n;
+    RULE(world,
+         !world->nemesis.wanted || nemesis_is_quorum(&world->machine[node], rules->committed,
+                                                     holders_of(world, rules->committed)),
+         "node %u commits entry %llu, which no quorum of its voters has", node,
+         LLU(rules->committed));
 }
 
 void rules_acknowledged(struct world *world, uint64_t index)
 {
     if (world->hostile.lied)
         return;
-    uint32_t have = 0, bits = 0;
-    uint64_t term = entry_at(&world->rules, index)->term;
-    for (uint32_t id = 1; id <= world->nodes; id++) {
-        bool has = has_entry(&world->machine[id], index, term);
-        have += has;
-        bits |= has ? 1u << id : 0;
-    }
+    uint32_t bits = holders_of(world, index), have = (uint32_t)__builtin_popcount(bits);
     RULE(world, world->nemesis.wanted ? nemesis_is_majority(world, bits) : have > world->nodes / 2,
          "a client is told of entry %llu, which is on the disks of only %u of %u nodes", LLU(index),
          have, world->nodes);

@@ -1,4 +1,5 @@
 /* A whole run: what is drawn for it, its faults, and the liveness phase at its end. */
+#include "tests/sim/quorums.h"
 #include "tests/sim/world.h"
 
 #include <string.h>
@@ -199,6 +200,16 @@ static void tell_apart(struct world *world, uint32_t core)
             status = replica_status(machine->replica);
         TELL(world, id, "phase %, ready: %, applied %", (uint64_t)machine->phase, status.ready,
              status.applied);
+        if (!machine_up(machine))
+            continue;
+        const struct members *own = replica_members_at(machine->replica, status.raft.last);
+        TELL(world, id, "  term %, log up to %, recovering: %, damaged entries: %",
+             status.raft.term.n, status.raft.last.n, status.raft.recovering,
+             status.damaged_entries);
+        TELL(world, id, "  as bits: voters %, outgoing %, learners %; it talks with %",
+             quorums_nodes(own, MEMBER_VOTER), quorums_nodes(own, MEMBER_OUTGOING),
+             quorums_nodes(own, MEMBER_LEARNER),
+             quorums_nodes(replica_members(machine->replica), MEMBER_ROLES_OF_CORE));
     }
 }
 
@@ -298,7 +309,8 @@ bool faults_run(struct world *world)
 {
     world_now = world;
     start_first(world);
-    uint64_t until_us = world->now_us + (2 + world_below(world, 10)) * SECOND_US;
+    uint64_t factor = world->nemesis.wanted ? NEMESIS_RUN_FACTOR : 1;
+    uint64_t until_us = world->now_us + factor * (2 + world_below(world, 10)) * SECOND_US;
     while (world->now_us < until_us && world->clients.ops < OPS_MAX && !world->broken)
         world_run(world, world->now_us + SECOND_US / 10);
     world->faults.over = world->hostile.over = true;

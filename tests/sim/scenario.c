@@ -1,3 +1,4 @@
+#include "tests/sim/restores.h"
 #include "tests/sim/scenario_state.h"
 
 #include <errno.h>
@@ -92,6 +93,20 @@ struct scenario_name *scenario_named(struct scenario *scenario, struct words *wo
 
 /* --- the world -------------------------------------------------------------------------------- */
 
+static void new_world(struct scenario *scenario, uint64_t seed, uint32_t nodes)
+{
+    world_now = scenario->world = world_new(seed, nodes);
+    scenario->world->net.delay_us = 1000;
+    scenario->world->net.reliable = true;
+}
+
+static void set_founders(struct world *world, uint32_t founders)
+{
+    world->founders = founders;
+    world->nemesis = (struct nemesis){.wanted = true, .scripted = true, .every_us = SECOND_US / 20};
+    nemesis_begin(world);
+}
+
 static void do_nodes(struct scenario *scenario, struct words *words)
 {
     uint64_t nodes = scenario_number(scenario, words);
@@ -99,11 +114,7 @@ static void do_nodes(struct scenario *scenario, struct words *words)
         scenario_fail(scenario, "nodes comes once, first, and is 1 to %u", SIM_NODES);
         return;
     }
-    scenario->world = world_new(1, (uint32_t)nodes);
-    world_now = scenario->world;
-    struct net *net = &scenario->world->net;
-    net->delay_us = 1000;
-    net->reliable = true;
+    new_world(scenario, 1, (uint32_t)nodes);
 }
 
 static void do_set(struct scenario *scenario, struct words *words)
@@ -111,6 +122,8 @@ static void do_set(struct scenario *scenario, struct words *words)
     struct machine_settings *settings = &scenario->settings;
     if (scenario->started)
         scenario_fail(scenario, "set comes before everything else");
+    else if (words_take(words, "founders"))
+        set_founders(scenario->world, scenario_node(scenario, words));
     else if (words_take(words, "election"))
         settings->election_ms = (uint32_t)scenario_number(scenario, words);
     else if (words_take(words, "heartbeat"))
@@ -127,7 +140,8 @@ static void do_set(struct scenario *scenario, struct words *words)
         scenario_fail(scenario, "set what?");
 }
 
-static void start_all(struct scenario *scenario)
+/* From a backup of this machine; NULL: empty. */
+static void start_all(struct scenario *scenario, struct machine *backed_up)
 {
     struct world *world = scenario->world;
     scenario->started = true;
@@ -135,8 +149,26 @@ static void start_all(struct scenario *scenario)
         machine_init(&world->machine[id], world, id, &scenario->settings);
         world->machine[id].store.append = scenario->append;
     }
+    if (backed_up != NULL)
+        restores_begin(world, backed_up);
     for (uint32_t id = 1; id <= world->nodes; id++)
         machine_start(&world->machine[id]);
+}
+
+static void do_restore(struct scenario *scenario, struct words *words)
+{
+    struct world *old = scenario->world;
+    uint32_t founders = scenario_node(scenario, words);
+    (void)words_take(words, "from");
+    struct machine *from = &old->machine[scenario_node(scenario, words)];
+    if (!machine_up(from) || !scenario_settled(scenario)) {
+        scenario_fail(scenario, "a backup needs a node that runs, after `settle`");
+        return;
+    }
+    new_world(scenario, old->seed + 1, old->nodes);
+    set_founders(scenario->world, founders);
+    start_all(scenario, from);
+    world_free(old);
 }
 
 /* --- time and leaders ------------------------------------------------------------------------- */
@@ -355,7 +387,7 @@ static void do_snapshot(struct scenario *scenario, struct words *words)
 
 /* --- clients ---------------------------------------------------------------------------------- */
 
-static void ask(struct scenario *scenario, struct scenario_name *name, uint32_t node)
+struct machine *scenario_listening(struct scenario *scenario, uint32_t node)
 {
     struct machine *machine = &scenario->world->machine[node];
     while (machine_up(machine) && machine->busy_until_us > scenario->world->now_us &&
@@ -363,7 +395,12 @@ static void ask(struct scenario *scenario, struct scenario_name *name, uint32_t 
         pass(scenario, 100);
     if (!machine_up(machine))
         scenario_fail(scenario, "node %u does not take requests", node);
-    else
+    return machine;
+}
+
+static void ask(struct scenario *scenario, struct scenario_name *name, uint32_t node)
+{
+    if (machine_up(scenario_listening(scenario, node)))
         name->ask = clients_ask(scenario->world, name->op, node);
 }
 
@@ -463,6 +500,8 @@ static const struct {
     {"folder", scenario_folder},
     {"memory", scenario_memory},
     {"snapshot", do_snapshot},
+    {"member", scenario_member},
+    {"restore", do_restore},
     {"write", do_write},
     {"again", do_again},
     {"writes", do_writes},
@@ -492,7 +531,7 @@ static void do_line(struct scenario *scenario, char *line)
         return;
     }
     if (!scenario->started && commands[i].act != do_nodes && commands[i].act != do_set)
-        start_all(scenario);
+        start_all(scenario, NULL);
     commands[i].act(scenario, &words);
     if (!scenario->failed && !scenario->world->broken && words_peek(&words) != NULL)
         scenario_fail(scenario, "%s: %s is too much", command, words_peek(&words));

@@ -6,6 +6,8 @@
  *     nodes N                       how many; comes first. Then `set` if any, then the rest
  *     set election MS | heartbeat MS | snapshots ENTRIES | segment BYTES | pieces BYTES
  *     set redis no | everysec
+ *     set founders N                members change: the first N found the cluster, the others
+ *                                   `start` and join when a command has named them
  *
  *     elect N                       nobody else campaigns, until N leads
  *     run MS                        time passes
@@ -51,6 +53,11 @@
  *     redis N edit ID               the name of a user in it is changed by hand
  *     redis N full | evicting | unkept | ok      maxmemory is reached; may evict; keeps no file
  *
+ *     member add ID [learner] at N  the commands of rollcallctl, given to node N
+ *     member replace OLD ID at N
+ *     member remove | promote | demote | address | lead ID at N
+ *     restore COUNT from N          all hosts are lost; so many new ones begin with a backup of N
+ *
  *     write NAME at N               asked; its answer is looked at by `expect`, and
  *     again NAME at N               asks once more under the same id
  *     writes COUNT NAME at N        NAME-1 … NAME-COUNT
@@ -75,6 +82,9 @@
  *     expect start NODES >= N | < N        the entry that it begins after
  *     expect snapshot NODES >= N | < N     the entry of the last snapshot that counts
  *     expect strange NODES          they run, know another cluster, and were turned away
+ *     expect command done | refused | later | waiting     the answer to the last `member`
+ *     expect voters | outgoing | learners NODES | none at NODES     by the ends of their logs
+ *     expect removed N              it was told so, and has ended
  *     expect down NODES
  *     expect up NODES
  *     expect whole NODES            nothing is missing in their logs, the members neither, and

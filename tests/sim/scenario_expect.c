@@ -322,6 +322,16 @@ static bool is_so(struct scenario *scenario, struct words words)
         return all_whole(scenario, scenario_nodes(scenario, &words));
     if (words_take(&words, "down"))
         return all_up(scenario, &words, false);
+    if (words_take(&words, "command"))
+        return scenario_command_is(scenario, &words);
+    if (words_take(&words, "voters"))
+        return scenario_roles_are(scenario, &words, MEMBER_VOTER);
+    if (words_take(&words, "outgoing"))
+        return scenario_roles_are(scenario, &words, MEMBER_OUTGOING);
+    if (words_take(&words, "learners"))
+        return scenario_roles_are(scenario, &words, MEMBER_LEARNER);
+    if (words_take(&words, "removed"))
+        return scenario->world->nemesis.removed[scenario_node(scenario, &words)];
     bool has = words_take(&words, "has");
     if (has || words_take(&words, "lacks")) {
         const struct scenario_name *name = scenario_named(scenario, &words);

@@ -60,6 +60,14 @@ void scenario_options(struct scenario *scenario, struct words *words);
 void scenario_folder(struct scenario *scenario, struct words *words);
 void scenario_memory(struct scenario *scenario, struct words *words);
 
+/* Waits until the node takes a request; fails the scenario if it is down. */
+struct machine *scenario_listening(struct scenario *scenario, uint32_t node);
+
+/* scenario_members.c: `member`; `expect command`; `expect voters`, `outgoing`, `learners`. */
+void scenario_member(struct scenario *scenario, struct words *words);
+bool scenario_command_is(struct scenario *scenario, struct words *words);
+bool scenario_roles_are(struct scenario *scenario, struct words *words, enum member_role role);
+
 /* One `expect`, whose word is taken already. */
 void scenario_expect(struct scenario *scenario, struct words *words);
 bool scenario_settled(const struct scenario *scenario);

@@ -32,6 +32,9 @@ struct world_counts {
     uint64_t asked, written, refused, unknown, reads;
     uint64_t refused_to_start;
     uint64_t lies, lies_refused;
+    /* Committed lists with other roles than the one before; of these, with other voters; joint. */
+    uint64_t configurations, voter_changes, joint;
+    uint64_t restores;
 };
 
 struct world {

@@ -341,6 +341,12 @@ void model_begin_tombstones(struct model *m)
         m->floor = m->index;
 }
 
+void model_drop_tombstones(struct model *m)
+{
+    memset(m->tombstone, 0, m->room * sizeof(*m->tombstone));
+    m->floor = m->tombstones = m->dead_first = m->dead_next = 0;
+}
+
 uint64_t model_next_change(const struct model *m, uint64_t after, uint64_t begin,
                            uint64_t *ret_index, bool *ret_deleted)
 {

@@ -69,6 +69,8 @@ struct users_answer model_apply(struct model *model, uint64_t index,
 /* An entry without a request. */
 void model_skip(struct model *model, uint64_t index);
 void model_begin_tombstones(struct model *model);
+/* As a backup does; they may begin again. */
+void model_drop_tombstones(struct model *model);
 /* The id of what changed first after this entry, its index, and whether it is deleted; 0: nothing.
  * Tombstones up to `begin` do not count. */
 uint64_t model_next_change(const struct model *model, uint64_t after, uint64_t begin,

@@ -1,0 +1,21 @@
+/*
+ * A cluster that begins with the backup of another one. The backup is written and read by the real
+ * code, and each founder starts as raft/node/boot_restore.c has it start. The model and what
+ * clients were told move to the new world, so the rules hold across the restore.
+ *
+ * Indexes and ids go on without the gap of users_begin_life, because rules and model keep arrays by
+ * both. tests/e2e/backup_test.c tests the gap.
+ */
+#ifndef ROLLCALL_TESTS_SIM_RESTORES_H
+#define ROLLCALL_TESTS_SIM_RESTORES_H
+
+struct world;
+struct machine;
+
+/*
+ * No machine of `world` has started. `from` runs, and has applied all that was committed; its
+ * world is only good for world_free afterwards.
+ */
+void restores_begin(struct world *world, struct machine *from);
+
+#endif
