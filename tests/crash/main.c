@@ -1,7 +1,7 @@
 /*
  * Every state of the disk that a loss of power may leave, built and recovered:
  *
- *     crash [--all N] [--samples N] [--starts N] [--every N] [--draws N] [SCENARIO…]
+ *     crash [--all N] [--samples N] [--starts N] [--every N] [--draws N] [--fail-fast] [SCENARIO…]
  *     crash test …                                             fewer of them, see struct options
  *
  * A scenario (scenarios.h) is done once on a disk that remembers all (trace.h); the states that
@@ -29,6 +29,7 @@ struct options {
     uint32_t starts;  /* crashes during the start from so many of the first states of a scenario */
     uint32_t every;   /* and from every so many'th of the others */
     uint32_t draws;   /* of a scenario that is drawn by lot */
+    bool fail_fast;   /* no scenario is run after one that failed */
 };
 
 struct counts {
@@ -225,7 +226,7 @@ static int run_all(const struct options *options, char **names, int count)
     double before = seconds_now();
     printf("%-26s %10s %10s %10s %10s %8s %8s\n", "scenario", "operations", "built", "distinct",
            "recovered", "starts", "recovering");
-    for (size_t i = 0; i < scenarios_count; i++) {
+    for (size_t i = 0; i < scenarios_count && !(options->fail_fast && failed > 0); i++) {
         struct counts counts = {.operations = 0};
         uint64_t distinct = images.count;
         if (!is_wanted(&scenarios[i], names, count))
@@ -279,16 +280,18 @@ int main(int argc, char **argv)
         i++;
     }
     for (; i < argc && argv[i][0] == '-'; i++) {
-        if (!take_number(argc, argv, &i, "--all", &options.all) &&
-            !take_number(argc, argv, &i, "--samples", &options.samples) &&
-            !take_number(argc, argv, &i, "--starts", &options.starts) &&
-            !take_number(argc, argv, &i, "--every", &options.every) &&
-            !take_number(argc, argv, &i, "--draws", &options.draws))
+        if (strcmp(argv[i], "--fail-fast") == 0)
+            options.fail_fast = true;
+        else if (!take_number(argc, argv, &i, "--all", &options.all) &&
+                 !take_number(argc, argv, &i, "--samples", &options.samples) &&
+                 !take_number(argc, argv, &i, "--starts", &options.starts) &&
+                 !take_number(argc, argv, &i, "--every", &options.every) &&
+                 !take_number(argc, argv, &i, "--draws", &options.draws))
             break;
     }
     if ((i < argc && argv[i][0] == '-') || options.all > 20) {
         fputs("usage: crash [test] [--all N] [--samples N] [--starts N] [--every N] [--draws N] "
-              "[SCENARIO…]\n",
+              "[--fail-fast] [SCENARIO…]\n",
               stderr);
         return 2;
     }
