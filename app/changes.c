@@ -2,7 +2,7 @@
 
 #include <errno.h>
 
-void cursor_put(struct writer *out, const struct cursor *cursor)
+void changes_cursor_put(struct writer *out, const struct cursor *cursor)
 {
     put_hex(out, cursor->cluster, 16);
     put_text(out, "-");
@@ -14,7 +14,7 @@ void cursor_put(struct writer *out, const struct cursor *cursor)
     }
 }
 
-int cursor_read(struct bytes text, struct cursor *ret_cursor)
+int changes_cursor_read(struct bytes text, struct cursor *ret_cursor)
 {
     struct reader in = reader_of(text);
     struct cursor cursor = {.cluster = get_hex(&in, 16)};
@@ -33,7 +33,7 @@ int cursor_read(struct bytes text, struct cursor *ret_cursor)
     return 0;
 }
 
-struct cursor cursor_at(const struct cursor *cursor, uint64_t after)
+struct cursor changes_cursor_at(const struct cursor *cursor, uint64_t after)
 {
     return (struct cursor){
         .cluster = cursor->cluster,
@@ -75,9 +75,9 @@ uint64_t change_put_event(struct writer *out, struct reader *packed, const struc
 {
     put_text(out, "data: ");
     uint64_t index = change_put(out, packed);
-    struct cursor next = cursor_at(cursor, index);
+    struct cursor next = changes_cursor_at(cursor, index);
     put_text(out, "\nid: ");
-    cursor_put(out, &next);
+    changes_cursor_put(out, &next);
     put_text(out, "\n\n");
     return index;
 }

@@ -20,11 +20,11 @@ struct cursor {
 };
 
 #define CURSOR_TEXT_BYTES_MAX 80u
-void cursor_put(struct writer *out, const struct cursor *cursor);
+void changes_cursor_put(struct writer *out, const struct cursor *cursor);
 /* -EBADMSG: it is not a cursor. */
-NODISCARD int cursor_read(struct bytes text, struct cursor *ret_cursor);
+NODISCARD int changes_cursor_read(struct bytes text, struct cursor *ret_cursor);
 /* The cursor of the same client after it has read up to this entry. */
-struct cursor cursor_at(const struct cursor *cursor, uint64_t after);
+struct cursor changes_cursor_at(const struct cursor *cursor, uint64_t after);
 
 /* {"index":12,"id":7,"user":{…}} or {"index":13,"id":7,"deleted":true} */
 #define CHANGE_JSON_BYTES_MAX (USER_JSON_BYTES_MAX + 80u)

@@ -5,7 +5,7 @@
 
 EMBED(openapi_json, "app/openapi.json");
 
-void handle_openapi(struct exchange *x)
+void documents_get_openapi(struct exchange *x)
 {
     struct response response = {
         .status = 200,

@@ -4,6 +4,6 @@
 
 #include "app/exchange.h"
 
-void handle_openapi(struct exchange *x);
+void documents_get_openapi(struct exchange *x);
 
 #endif

@@ -27,10 +27,10 @@ void respond(struct exchange *x, const struct response *response)
     struct writer out = writer_of(store, sizeof(store));
     response_put(&out, &answer);
     assert(!out.bad);
-    /* A failed write fails connection_finish too, which closes. */
-    (void)!connection_write(x->connection, writer_bytes(&out));
+    /* A failed write fails fastcgi_finish too, which closes. */
+    (void)!fastcgi_write(x->connection, writer_bytes(&out));
     exchange_ended(x, answer.status);
-    connection_finish(x->connection);
+    fastcgi_finish(x->connection);
 }
 
 void respond_problem(struct exchange *x, enum problem problem, const char *detail)

@@ -500,12 +500,12 @@ void fastcgi_stop(struct fastcgi *f)
 
 /* --- for the request that is being served ----------------------------------------------------- */
 
-char **connection_environment(const struct connection *c)
+char **fastcgi_environment(const struct connection *c)
 {
     return c->request.envp;
 }
 
-int connection_body(struct connection *c, uint8_t *at, size_t capacity, size_t *ret_len)
+int fastcgi_body(struct connection *c, uint8_t *at, size_t capacity, size_t *ret_len)
 {
     if (c->too_big)
         return -EMSGSIZE;
@@ -521,28 +521,28 @@ int connection_body(struct connection *c, uint8_t *at, size_t capacity, size_t *
     return 0;
 }
 
-bool connection_write(struct connection *c, struct bytes bytes)
+bool fastcgi_write(struct connection *c, struct bytes bytes)
 {
     assert(c->state == CONNECTION_SERVING && bytes.len <= FASTCGI_WRITE_BYTES_MAX);
     int len = (int)bytes.len;
     return FCGX_PutStr((const char *)bytes.at, len, c->request.out) == len;
 }
 
-bool connection_has_room(const struct connection *c)
+bool fastcgi_has_room(const struct connection *c)
 {
     /* For unix sockets POLLOUT means that at most a quarter of the send buffer is in use. */
     struct pollfd poll_fd = {.fd = c->fd, .events = POLLOUT};
     return poll(&poll_fd, 1, 0) == 1 && (poll_fd.revents & POLLOUT) != 0;
 }
 
-void connection_await_room(struct connection *c)
+void fastcgi_await_room(struct connection *c)
 {
     assert(c->state == CONNECTION_SERVING);
     wait_for_peer(c, CONNECTION_STALLED, STALL_MS);
     arm(c, UV_READABLE | UV_DISCONNECT | UV_WRITABLE);
 }
 
-void connection_finish(struct connection *c)
+void fastcgi_finish(struct connection *c)
 {
     assert(c->state == CONNECTION_SERVING);
     bool wanted = c->request.keepConnection != 0;
@@ -561,13 +561,13 @@ void connection_finish(struct connection *c)
     }
 }
 
-void connection_abort(struct connection *c)
+void fastcgi_abort(struct connection *c)
 {
     assert(c->state == CONNECTION_SERVING);
     close_connection(c);
 }
 
-int connection_release(struct connection *c, uint16_t *ret_request)
+int fastcgi_release(struct connection *c, uint16_t *ret_request)
 {
     assert(c->state == CONNECTION_SERVING);
     int fd = FCGX_FFlush(c->request.out) == 0 ? c->fd : -1;

@@ -15,8 +15,8 @@
  *
  *     IDLE ──▶ GATHERING (part of a request is there, and kept)
  *      ▲│          │
- *      │└────▶ SERVING ──▶ connection_finish ──▶ IDLE, or closed when it is not to be kept
- *      │           └─────▶ connection_abort  ──▶ closed, so that the client sees a cut answer
+ *      │└────▶ SERVING ──▶ fastcgi_finish ──▶ IDLE, or closed when it is not to be kept
+ *      │           └─────▶ fastcgi_abort  ──▶ closed, so that the client sees a cut answer
  *      └─ DRAINING: answered before its body was read, which is too big; the rest is thrown away
  *
  * If the server hangs up while SERVING, it or its client has given up: on_hangup.
@@ -28,7 +28,7 @@
 
 #include <uv.h>
 
-/* Most that connection_write takes at a time. */
+/* Most that fastcgi_write takes at a time. */
 #define FASTCGI_WRITE_BYTES_MAX (40u << 10)
 /* Connections beyond it wait in the listening socket's backlog. */
 #define FASTCGI_CONNECTIONS_MAX 4096u
@@ -43,11 +43,11 @@ struct fastcgi_events {
     /* A new connection. Returns the data to keep with it, or NULL to refuse it (no memory). */
     struct exchange *(*on_open)(struct service *service, struct connection *connection);
     void (*on_close)(struct exchange *exchange);
-    /* A request has arrived. End it with connection_finish or connection_abort, now or later. */
+    /* A request has arrived. End it with fastcgi_finish or fastcgi_abort, now or later. */
     void (*on_request)(struct exchange *exchange);
     /* Nobody waits for the answer any more; the connection is closed after this returns. */
     void (*on_hangup)(struct exchange *exchange);
-    /* There is room for FASTCGI_WRITE_BYTES_MAX; asked for by connection_await_room. */
+    /* There is room for FASTCGI_WRITE_BYTES_MAX; asked for by fastcgi_await_room. */
     void (*on_room)(struct exchange *exchange);
     /* After fastcgi_stop: the last connection is gone. */
     void (*on_stopped)(struct service *service);
@@ -71,35 +71,35 @@ void fastcgi_stop(struct fastcgi *fastcgi);
 /* --- for the request that is being served ----------------------------------------------------- */
 
 /* "NAME=value" strings up to a NULL; valid until the request ends. */
-char **connection_environment(const struct connection *connection);
+char **fastcgi_environment(const struct connection *connection);
 
 /*
  * Reads the body, once. 0 and its length, or -EMSGSIZE when it is longer than `capacity` or than
  * REQUEST_BODY_BYTES_MAX.
  */
-NODISCARD int connection_body(struct connection *connection, uint8_t *at, size_t capacity,
-                              size_t *ret_len);
+NODISCARD int fastcgi_body(struct connection *connection, uint8_t *at, size_t capacity,
+                           size_t *ret_len);
 
 /* Adds to the answer. False when the peer is gone: abort then. */
-NODISCARD bool connection_write(struct connection *connection, struct bytes bytes);
+NODISCARD bool fastcgi_write(struct connection *connection, struct bytes bytes);
 
 /* Is there room for FASTCGI_WRITE_BYTES_MAX right now? */
-bool connection_has_room(const struct connection *connection);
+bool fastcgi_has_room(const struct connection *connection);
 
 /* Calls on_room once, when there is room. After a minute without room it gives up: on_hangup. */
-void connection_await_room(struct connection *connection);
+void fastcgi_await_room(struct connection *connection);
 
 /* The answer is complete. */
-void connection_finish(struct connection *connection);
+void fastcgi_finish(struct connection *connection);
 
 /* The answer cannot be completed. */
-void connection_abort(struct connection *connection);
+void fastcgi_abort(struct connection *connection);
 
 /*
  * Separates the answer from its connection: sends what was written, and closes connection and
  * exchange. The caller owns the returned descriptor, and must end the request itself
  * (app/watchers.c). -1: the peer is gone.
  */
-int connection_release(struct connection *connection, uint16_t *ret_request);
+int fastcgi_release(struct connection *connection, uint16_t *ret_request);
 
 #endif

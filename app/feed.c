@@ -40,7 +40,7 @@ static const char *read_cursor(struct exchange *x)
     }
     x->feed.from_now = found > 0 && bytes_equal(cursor, bytes_of_text("now"));
     x->feed.has_cursor = found > 0 && !x->feed.from_now;
-    if (x->feed.has_cursor && cursor_read(cursor, &x->feed.cursor) != 0)
+    if (x->feed.has_cursor && changes_cursor_read(cursor, &x->feed.cursor) != 0)
         return "`since` and `Last-Event-ID` must be a cursor from `next` or from an event's `id`";
     return NULL;
 }
@@ -83,7 +83,7 @@ static void fail(struct exchange *x, const char *why)
         return;
     }
     exchange_ended(x, COUNTS_CUT); /* it comes back with the id of its last event */
-    connection_abort(x->connection);
+    fastcgi_abort(x->connection);
 }
 
 /* The page as JSON, in memory of its own. */
@@ -97,7 +97,7 @@ static void answer_page(struct exchange *x, const struct call_changes *changes)
         (void)change_put(&out, &in);
     }
     put_text(&out, "],\"next\":\"");
-    cursor_put(&out, &x->feed.cursor);
+    changes_cursor_put(&out, &x->feed.cursor);
     put_text(&out, changes->last != 0 ? "\",\"more\":false}" : "\",\"more\":true}");
     uint8_t *owned = in.bad || out.bad ? NULL : malloc(writer_len(&out));
     if (owned == NULL) {
@@ -126,7 +126,7 @@ static void watch(struct exchange *x, uint64_t index)
     memcpy(wanted.token, x->scope.name, sizeof(wanted.token));
     struct watchers *watchers = x->service->watchers;
     exchange_ended(x, 200);
-    int fd = connection_release(x->connection, &wanted.request);
+    int fd = fastcgi_release(x->connection, &wanted.request);
     if (fd >= 0)
         watchers_add(watchers, fd, &wanted);
 }
@@ -145,13 +145,13 @@ static void go_on(struct exchange *x)
 {
     struct feed *feed = &x->feed;
     while (feed->left.len > 0) {
-        if (!connection_has_room(x->connection)) {
-            connection_await_room(x->connection);
+        if (!fastcgi_has_room(x->connection)) {
+            fastcgi_await_room(x->connection);
             return;
         }
         size_t len =
             feed->left.len < FASTCGI_WRITE_BYTES_MAX ? feed->left.len : FASTCGI_WRITE_BYTES_MAX;
-        if (!connection_write(x->connection, bytes_of(feed->left.at, len))) {
+        if (!fastcgi_write(x->connection, bytes_of(feed->left.at, len))) {
             fail(x, "the client is gone");
             return;
         }
@@ -182,7 +182,7 @@ static void send_events(struct exchange *x, const struct call_changes *changes,
     if (!x->feed.begun && !x->feed.has_cursor && changes->changes.len == 0) {
         /* Without data it is no event; but whoever comes again says this id. */
         put_text(&out, "id: ");
-        cursor_put(&out, &x->feed.cursor);
+        changes_cursor_put(&out, &x->feed.cursor);
         put_text(&out, "\n\n");
     }
     uint8_t *text = in.bad || out.bad ? NULL : malloc(writer_len(&out) + 1);
@@ -226,7 +226,7 @@ static void take(struct exchange *x, const struct call_changes *changes)
         .seen = changes->index,
         .begin = feed->cursor.cluster != 0 ? feed->cursor.begin : changes->index,
     };
-    feed->cursor = cursor_at(&from, changes->next);
+    feed->cursor = changes_cursor_at(&from, changes->next);
     feed->last = changes->last != 0;
     bool head = x->request.method == METHOD_HEAD;
     if (feed->events && !feed->begun && !watchers_have_room(x->service->watchers))
@@ -310,7 +310,7 @@ static void ask(struct exchange *x)
         fail(x, "the node cannot be reached, or is overloaded");
 }
 
-void handle_changes(struct exchange *x)
+void feed_get(struct exchange *x)
 {
     const char *fault = read_query(x);
     if (fault != NULL) {

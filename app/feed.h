@@ -30,6 +30,6 @@ struct feed {
 };
 
 /* GET and HEAD of /changes. */
-void handle_changes(struct exchange *x);
+void feed_get(struct exchange *x);
 
 #endif

@@ -6,7 +6,7 @@
 
 /* --- GET /livez, /readyz ---------------------------------------------------------------------- */
 
-void handle_livez(struct exchange *x)
+void health_get_livez(struct exchange *x)
 {
     bool verbose = request_has_parameter(&x->request, "verbose");
     struct response response = {
@@ -36,7 +36,7 @@ static bool can_be_called(const struct call_status_response *status)
 {
     struct reader in = reader_of(status->members);
     for (unsigned i = 0; i < CALL_MEMBERS_MAX && reader_left(&in) > 0; i++) {
-        struct call_member member = member_get(&in);
+        struct call_member member = call_member_read(&in);
         if (member.id == status->node)
             return member.reachable != 0;
     }
@@ -119,7 +119,7 @@ static void answer_ready(struct exchange *x, const struct call_status_response *
     struct checks checks = judge(status, why);
     unsigned excluded = 0;
     int bad = excluded_checks(&x->request, &excluded);
-    assert(bad == 0); /* handle_readyz has looked */
+    assert(bad == 0); /* health_get_readyz has looked */
     bool ready = true;
     for (unsigned i = 0; i < CHECKS; i++) {
         bool left_out = (excluded & 1u << i) != 0;
@@ -164,7 +164,7 @@ static bool add_members(struct writer *out, struct bytes members)
     struct reader in = reader_of(members);
     json_begin(out, "members", '[');
     for (unsigned i = 0; i < CALL_MEMBERS_MAX && reader_left(&in) > 0; i++) {
-        struct call_member member = member_get(&in);
+        struct call_member member = call_member_read(&in);
         json_begin(out, NULL, '{');
         json_add_u64(out, "id", member.id);
         json_add_string(out, "address", member.address);
@@ -257,7 +257,7 @@ static void on_cluster_answer(struct node_call *call, const struct node_answer *
     on_status_answer(call, answer, false);
 }
 
-void handle_readyz(struct exchange *x)
+void health_get_readyz(struct exchange *x)
 {
     unsigned excluded;
     if (excluded_checks(&x->request, &excluded) != 0) {
@@ -274,7 +274,7 @@ void handle_readyz(struct exchange *x)
     exchange_ask(x, on_readyz_answer);
 }
 
-void handle_cluster(struct exchange *x)
+void health_get_cluster(struct exchange *x)
 {
     x->call.ask.kind = CALL_STATUS;
     exchange_ask(x, on_cluster_answer);

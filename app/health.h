@@ -8,9 +8,9 @@
 #include "app/exchange.h"
 
 /* Needs nothing but this process. */
-void handle_livez(struct exchange *x);
+void health_get_livez(struct exchange *x);
 /* Needs the node, and a leader that the node has caught up with. ?exclude=CHECK skips a check. */
-void handle_readyz(struct exchange *x);
-void handle_cluster(struct exchange *x);
+void health_get_readyz(struct exchange *x);
+void health_get_cluster(struct exchange *x);
 
 #endif

@@ -30,7 +30,7 @@ static void answer_item(struct exchange *x, const struct call_users *users)
     respond(x, &response);
 }
 
-void handle_item(struct exchange *x)
+void item_get(struct exchange *x)
 {
     const char *fault = reading_begin(x);
     if (fault != NULL) {

@@ -4,6 +4,6 @@
 
 #include "app/exchange.h"
 
-void handle_item(struct exchange *x);
+void item_get(struct exchange *x);
 
 #endif

@@ -238,7 +238,7 @@ static void fail(struct exchange *x, const char *why)
     }
     log_event("list-cut", "text=\"%s\"", why);
     exchange_ended(x, COUNTS_CUT);
-    connection_abort(x->connection);
+    fastcgi_abort(x->connection);
 }
 
 static void fail_distrusting(struct exchange *x)
@@ -251,7 +251,7 @@ static void finish(struct exchange *x)
 {
     exchange_body_done(x);
     exchange_ended(x, 200);
-    connection_finish(x->connection);
+    fastcgi_finish(x->connection);
 }
 
 /* The whole list in one write, when it fits; false when it does not, and nothing is written. */
@@ -271,7 +271,7 @@ static bool answer_small(struct exchange *x, struct bytes packed, struct respons
     put_text(&out, forms[form].behind);
     if (reader_left(&in) > 0 || out.bad)
         return false;
-    if (writer_len(&out) > 4096 && !connection_has_room(x->connection))
+    if (writer_len(&out) > 4096 && !fastcgi_has_room(x->connection))
         return false; /* what fits into one packet always does, or the peer is none of ours */
     response->body = writer_bytes(&out);
     exchange_body_done(x);
@@ -309,8 +309,8 @@ static void go_on(struct exchange *x)
         return;
     }
     while (l->packed_at < l->packed_len) {
-        if (!connection_has_room(x->connection)) {
-            connection_await_room(x->connection);
+        if (!fastcgi_has_room(x->connection)) {
+            fastcgi_await_room(x->connection);
             return;
         }
         struct writer out = writer_of(piece, PIECE_BYTES_MAX);
@@ -322,14 +322,14 @@ static void go_on(struct exchange *x)
             return;
         }
         l->packed_at = l->packed_len - reader_left(&in);
-        if (!connection_write(x->connection, writer_bytes(&out))) {
+        if (!fastcgi_write(x->connection, writer_bytes(&out))) {
             fail(x, "the client is gone");
             return;
         }
     }
     l->packed_at = l->packed_len = 0;
     if (l->last) {
-        if (connection_write(x->connection, bytes_of_text(forms[l->form].behind)))
+        if (fastcgi_write(x->connection, bytes_of_text(forms[l->form].behind)))
             finish(x);
         else
             fail(x, "the client is gone");
@@ -349,7 +349,7 @@ static void begin_stream(struct exchange *x, struct response *response)
         put_before(&out, x->listing.form);
     assert(!out.bad);
     x->listing.begun = true;
-    if (!connection_write(x->connection, writer_bytes(&out))) {
+    if (!fastcgi_write(x->connection, writer_bytes(&out))) {
         fail(x, "the client is gone");
     } else if (response->omit_body) {
         node_client_cancel(x->service->node, &x->call);
@@ -507,7 +507,7 @@ static void take(struct exchange *x, const struct call_users *users)
     }
 }
 
-void handle_list(struct exchange *x)
+void listing_get(struct exchange *x)
 {
     const char *fault = read_query(x);
     if (fault != NULL)

@@ -47,6 +47,6 @@ struct listing {
 };
 
 /* GET and HEAD of /users. */
-void handle_list(struct exchange *x);
+void listing_get(struct exchange *x);
 
 #endif

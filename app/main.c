@@ -110,9 +110,9 @@ static void serve(struct exchange *x)
     size_t body_len = 0;
     exchange_began(x);
     x->scope = (struct access_scope){0}; /* not who asked on this connection before */
-    bool too_big = connection_body(x->connection, body, sizeof(body), &body_len) != 0;
+    bool too_big = fastcgi_body(x->connection, body, sizeof(body), &body_len) != 0;
     struct request_fault fault;
-    if (request_read(connection_environment(x->connection), bytes_of(body, body_len), too_big,
+    if (request_read(fastcgi_environment(x->connection), bytes_of(body, body_len), too_big,
                      &x->request, &fault) != 0) {
         respond_problem(x, PROBLEM_BAD_REQUEST, fault.what);
         return;

@@ -159,7 +159,7 @@ static void on_metrics_answer(struct node_call *call, const struct node_answer *
     UNREACHABLE();
 }
 
-void handle_metrics(struct exchange *x)
+void metrics_get(struct exchange *x)
 {
     x->call.ask.kind = CALL_METRICS;
     x->call.on_answer = on_metrics_answer;

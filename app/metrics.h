@@ -8,6 +8,6 @@
 
 #include "app/exchange.h"
 
-void handle_metrics(struct exchange *x);
+void metrics_get(struct exchange *x);
 
 #endif

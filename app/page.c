@@ -14,16 +14,16 @@ static void go_on(struct exchange *x)
 {
     struct page *page = &x->page;
     while (page->left.len > 0) {
-        if (!connection_has_room(x->connection)) {
-            connection_await_room(x->connection);
+        if (!fastcgi_has_room(x->connection)) {
+            fastcgi_await_room(x->connection);
             return;
         }
         size_t len =
             page->left.len < FASTCGI_WRITE_BYTES_MAX ? page->left.len : FASTCGI_WRITE_BYTES_MAX;
-        if (!connection_write(x->connection, bytes_of(page->left.at, len))) {
+        if (!fastcgi_write(x->connection, bytes_of(page->left.at, len))) {
             exchange_body_done(x);
             exchange_ended(x, COUNTS_CUT);
-            connection_abort(x->connection);
+            fastcgi_abort(x->connection);
             return;
         }
         page->left = bytes_of(page->left.at + len, page->left.len - len);
@@ -31,7 +31,7 @@ static void go_on(struct exchange *x)
     unsigned status = page->status;
     exchange_body_done(x);
     exchange_ended(x, status);
-    connection_finish(x->connection);
+    fastcgi_finish(x->connection);
 }
 
 static const struct body_sender sender = {.on_room = go_on, .done = free_owned};
@@ -53,6 +53,6 @@ void page_respond(struct exchange *x, struct response *response, struct bytes te
         .owned = owned,
         .left = head ? bytes_of(NULL, 0) : text,
     };
-    (void)!connection_write(x->connection, writer_bytes(&out)); /* what follows fails as well */
+    (void)!fastcgi_write(x->connection, writer_bytes(&out)); /* what follows fails as well */
     go_on(x);
 }

@@ -155,7 +155,7 @@ static void respond_html(struct exchange *x, struct writer *body)
     respond(x, &response);
 }
 
-void handle_problem(struct exchange *x)
+void problems_get_one(struct exchange *x)
 {
     enum problem problem = PROBLEM_NOT_FOUND;
     bool found = problems_find(x->request.path, &problem);
@@ -175,7 +175,7 @@ void handle_problem(struct exchange *x)
     respond_html(x, &out);
 }
 
-void handle_problems(struct exchange *x)
+void problems_get_all(struct exchange *x)
 {
     uint8_t store[HTML_BYTES_MAX];
     struct writer out = writer_of(store, sizeof(store));

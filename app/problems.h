@@ -11,7 +11,7 @@
 /* Is this the path of a problem's page? *ret_problem is left alone when not. */
 NODISCARD bool problems_find(struct bytes path, enum problem *ret_problem);
 
-void handle_problem(struct exchange *x);
-void handle_problems(struct exchange *x);
+void problems_get_one(struct exchange *x);
+void problems_get_all(struct exchange *x);
 
 #endif

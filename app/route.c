@@ -37,20 +37,20 @@ struct resource {
 enum { ITEM, PROBLEM, BY_PATH };
 #define READING "consistency min_index"
 static const struct resource resources[] = {
-    [ITEM] = {"/users/{id}", FOR_ROLES, "GET,HEAD,PUT,PATCH,DELETE", READING, handle_item, NULL,
-              handle_replace, handle_patch, handle_delete},
-    [PROBLEM] = {"/problems/{type}", FOR_ALL, "GET,HEAD", "", handle_problem, NULL, NULL, NULL,
+    [ITEM] = {"/users/{id}", FOR_ROLES, "GET,HEAD,PUT,PATCH,DELETE", READING, item_get, NULL,
+              writes_put, writes_patch, writes_delete},
+    [PROBLEM] = {"/problems/{type}", FOR_ALL, "GET,HEAD", "", problems_get_one, NULL, NULL, NULL,
                  NULL},
     {"/users", FOR_ROLES, "GET,HEAD,POST", READING " limit after name email prefix from count",
-     handle_list, handle_create, NULL, NULL, NULL},
-    {"/changes", FOR_ROLES, "GET,HEAD", READING " since limit wait", handle_changes, NULL, NULL,
-     NULL, NULL},
-    {"/livez", FOR_ALL, "GET,HEAD", "verbose", handle_livez, NULL, NULL, NULL, NULL},
-    {"/readyz", FOR_ALL, "GET,HEAD", "verbose exclude", handle_readyz, NULL, NULL, NULL, NULL},
-    {"/cluster", FOR_ADMINS, "GET,HEAD", "", handle_cluster, NULL, NULL, NULL, NULL},
-    {"/metrics", FOR_ADMINS, "GET,HEAD", "", handle_metrics, NULL, NULL, NULL, NULL},
-    {"/openapi.json", FOR_ROLES, "GET,HEAD", "", handle_openapi, NULL, NULL, NULL, NULL},
-    {"/problems", FOR_ALL, "GET,HEAD", "", handle_problems, NULL, NULL, NULL, NULL},
+     listing_get, writes_post, NULL, NULL, NULL},
+    {"/changes", FOR_ROLES, "GET,HEAD", READING " since limit wait", feed_get, NULL, NULL, NULL,
+     NULL},
+    {"/livez", FOR_ALL, "GET,HEAD", "verbose", health_get_livez, NULL, NULL, NULL, NULL},
+    {"/readyz", FOR_ALL, "GET,HEAD", "verbose exclude", health_get_readyz, NULL, NULL, NULL, NULL},
+    {"/cluster", FOR_ADMINS, "GET,HEAD", "", health_get_cluster, NULL, NULL, NULL, NULL},
+    {"/metrics", FOR_ADMINS, "GET,HEAD", "", metrics_get, NULL, NULL, NULL, NULL},
+    {"/openapi.json", FOR_ROLES, "GET,HEAD", "", documents_get_openapi, NULL, NULL, NULL, NULL},
+    {"/problems", FOR_ALL, "GET,HEAD", "", problems_get_all, NULL, NULL, NULL, NULL},
 };
 _Static_assert(ARRAY_LEN(resources) < COUNTS_ROUTES, "each is counted, and what is elsewhere");
 

@@ -141,11 +141,11 @@ static void on_poll(uv_poll_t *poll, int status, int events)
 }
 
 /* Where it goes on when nothing more comes: it has all that was handed out. */
-static struct cursor place_of(const struct watcher *w)
+static struct cursor cursor_of_watcher(const struct watcher *w)
 {
     const struct watchers *all = w->all;
     bool behind = all->cluster == w->watch.cursor.cluster && w->watch.cursor.after < all->at;
-    return cursor_at(&w->watch.cursor, behind ? all->at : w->watch.cursor.after);
+    return changes_cursor_at(&w->watch.cursor, behind ? all->at : w->watch.cursor.after);
 }
 
 /* The page that it waited for: `rows`, separated by commas, or nothing. Then it is gone. */
@@ -155,7 +155,7 @@ static void answer(struct watcher *w, struct bytes rows, const struct cursor *ne
     uint8_t head[RESPONSE_HEAD_BYTES_MAX], end[CURSOR_TEXT_BYTES_MAX + 40];
     struct writer out = writer_of(end, sizeof(end)), top = writer_of(head, sizeof(head));
     put_text(&out, "],\"next\":\"");
-    cursor_put(&out, next);
+    changes_cursor_put(&out, next);
     put_text(&out, more ? "\",\"more\":true}" : "\",\"more\":false}");
     const struct response response = {
         .status = 200,
@@ -180,7 +180,7 @@ static void answer(struct watcher *w, struct bytes rows, const struct cursor *ne
 static void end(struct watcher *w)
 {
     struct iovec part[3] = {[1] = {NULL, 0}};
-    struct cursor next = place_of(w);
+    struct cursor next = cursor_of_watcher(w);
     if (!w->watch.events) {
         answer(w, bytes_of(NULL, 0), &next, false);
         return;
@@ -273,7 +273,7 @@ static void hand_out_to(struct watcher *w, const struct batch *batch)
         text = bytes_of(text.at + 1, text.len - 1);
     struct cursor next = w->watch.cursor;
     next.seen = batch->seen;
-    next = cursor_at(&next, end == rows ? batch->next : batch->index[end - 1]);
+    next = changes_cursor_at(&next, end == rows ? batch->next : batch->index[end - 1]);
     answer(w, text, &next, end < rows || !batch->last);
 }
 

@@ -169,7 +169,7 @@ static void on_write_answer(struct node_call *call, const struct node_answer *an
     case NODE_UNKNOWN:
         if (x->request.elsewhere) { /* another node, asked under the same id, can tell */
             exchange_ended(x, COUNTS_CUT);
-            connection_abort(x->connection);
+            fastcgi_abort(x->connection);
             return;
         }
         respond_problem(x, PROBLEM_OUTCOME_UNKNOWN,
@@ -283,7 +283,7 @@ static bool is_of_path(struct exchange *x, struct bytes id)
     return false;
 }
 
-void handle_create(struct exchange *x)
+void writes_post(struct exchange *x)
 {
     struct users_command command = {.kind = USERS_CREATE};
     struct body_text text;
@@ -294,7 +294,7 @@ void handle_create(struct exchange *x)
     submit(x, &command);
 }
 
-void handle_replace(struct exchange *x)
+void writes_put(struct exchange *x)
 {
     struct users_command command = {.kind = USERS_REPLACE};
     struct body_text text;
@@ -305,7 +305,7 @@ void handle_replace(struct exchange *x)
     submit(x, &command);
 }
 
-void handle_patch(struct exchange *x)
+void writes_patch(struct exchange *x)
 {
     struct users_command command = {.kind = USERS_PATCH};
     struct body_text text;
@@ -316,7 +316,7 @@ void handle_patch(struct exchange *x)
     submit(x, &command);
 }
 
-void handle_delete(struct exchange *x)
+void writes_delete(struct exchange *x)
 {
     struct users_command command = {
         .kind = USERS_DELETE,

@@ -8,9 +8,9 @@
 
 #include "app/exchange.h"
 
-void handle_create(struct exchange *x);
-void handle_replace(struct exchange *x);
-void handle_patch(struct exchange *x);
-void handle_delete(struct exchange *x);
+void writes_post(struct exchange *x);
+void writes_put(struct exchange *x);
+void writes_patch(struct exchange *x);
+void writes_delete(struct exchange *x);
 
 #endif

@@ -35,7 +35,7 @@ static void made_free(struct made *made)
 
 /* --- text ------------------------------------------------------------------------------------- */
 
-void pem_free(struct pem *pem)
+void certificate_pem_free(struct pem *pem)
 {
     if (pem->len > 0)
         OPENSSL_cleanse(pem->at, pem->len);
@@ -45,8 +45,8 @@ void pem_free(struct pem *pem)
 
 void certificate_pair_free(struct certificate_pair *pair)
 {
-    pem_free(&pair->certificates);
-    pem_free(&pair->key);
+    certificate_pem_free(&pair->certificates);
+    certificate_pem_free(&pair->key);
 }
 
 /* Takes the BIO, which may be NULL. */

@@ -17,7 +17,7 @@ struct pem {
     size_t len;
 };
 
-void pem_free(struct pem *pem);
+void certificate_pem_free(struct pem *pem);
 
 struct certificate_pair {
     struct pem certificates, key;

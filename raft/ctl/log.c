@@ -41,7 +41,7 @@ static struct bytes head_of(struct disk *disk, const char *name, uint8_t *at, si
     return bytes_of(at, len);
 }
 
-static int note_owner(void *context, const char *name)
+static int take_owner(void *context, const char *name)
 {
     struct ctl_log *log = context;
     uint8_t at[RECORD_HEADER_BYTES + 128];
@@ -85,7 +85,7 @@ int ctl_log_open(struct ctl_log *log, const char *path, bool alone)
         return result;
     struct disk *disk = overlay_disk(log->overlay);
     log->segment_bytes = WAL_SEGMENT_BYTES;
-    (void)disk->ops->list(disk, note_owner, log);
+    (void)disk->ops->list(disk, take_owner, log);
     if (!log->owned)
         ask_hard_state(log);
     log->runner.submit = run_now;

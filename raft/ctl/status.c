@@ -23,7 +23,7 @@ static void print_status(const struct call_status_response *is)
            text_or_none(call_snapshot_text(is->snapshot_state)), is->wal_full);
     struct reader members = reader_of(is->members);
     while (reader_left(&members) > 0) {
-        struct call_member member = member_get(&members);
+        struct call_member member = call_member_read(&members);
         printf("member=%" PRIu64 " address=%.*s voter=%u reachable=%u", member.id,
                (int)member.address.len, (const char *)member.address.at, member.voter,
                member.reachable);

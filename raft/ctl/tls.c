@@ -151,7 +151,7 @@ enum ctl_exit ctl_tls_init(const struct ctl_arguments *arguments)
         result = find_older(arguments, folder, &older);
     if (result == 0)
         result = init(arguments, folder, older);
-    pem_free(&older);
+    certificate_pem_free(&older);
     return result == 0 ? CTL_DONE : CTL_FAILED;
 }
 
@@ -170,8 +170,8 @@ enum ctl_exit ctl_tls_retire(const struct ctl_arguments *arguments)
         printf("%s/ca.crt now trusts only the newest authority: copy it to all hosts, and reload "
                "their nodes\n",
                folder);
-    pem_free(&all);
-    pem_free(&first);
+    certificate_pem_free(&all);
+    certificate_pem_free(&first);
     return result == 0 ? CTL_DONE : CTL_FAILED;
 }
 
@@ -307,7 +307,7 @@ static int show_file(const char *path)
         if (result == 0)
             show(path, &facts);
     }
-    pem_free(&all);
+    certificate_pem_free(&all);
     return result == -ENOENT ? 0 : failed(path, result);
 }
 

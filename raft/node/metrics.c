@@ -98,20 +98,21 @@ static void put_raft(struct writer *out, const struct replica_status *status,
 
 /* --- the other members ------------------------------------------------------------------------ */
 
-struct peer {
+struct peer_sample {
     raft_node_id id;
     bool reachable;
     bool match_known; /* only the leader knows it */
     uint64_t lag, unsent_bytes;
 };
 
-static void look_at(const struct metrics_source *source, raft_node_id id, struct peer *ret_peer)
+static void look_at(const struct metrics_source *source, raft_node_id id,
+                    struct peer_sample *ret_peer)
 {
     const struct raft *raft = replica_raft(source->replica);
     uint64_t last = raft_status(raft).last.n;
     struct raft_peer_status status;
     bool known = raft_peer_status(raft, id, &status);
-    *ret_peer = (struct peer){
+    *ret_peer = (struct peer_sample){
         .id = id,
         .reachable = known ? status.reachable : source->connected(source->context, id),
         .match_known = known,
@@ -122,7 +123,7 @@ static void look_at(const struct metrics_source *source, raft_node_id id, struct
 
 /* All but this node; a voter that is on its way out may be among the others, too. */
 static uint32_t find_peers(const struct metrics_source *source,
-                           struct peer ret_peers[RAFT_PEERS_MAX])
+                           struct peer_sample ret_peers[RAFT_PEERS_MAX])
 {
     const struct raft_configuration *now = raft_configuration(replica_raft(source->replica));
     const raft_node_id *const lists[] = {now->voter, now->outgoing_voter, now->learner};
@@ -145,7 +146,7 @@ static uint32_t find_peers(const struct metrics_source *source,
 enum peer_value { PEER_REACHABLE, PEER_LAG, PEER_UNSENT };
 
 static void put_peer_family(struct writer *out, const char *name, const char *help,
-                            const struct peer *peers, uint32_t count, enum peer_value value)
+                            const struct peer_sample *peers, uint32_t count, enum peer_value value)
 {
     metric_family(out, name, METRIC_GAUGE, help);
     for (uint32_t i = 0; i < count; i++) {
@@ -180,7 +181,7 @@ static void put_security(struct writer *out, const struct metrics_source *source
 
 static void put_peers(struct writer *out, const struct metrics_source *source)
 {
-    struct peer peers[RAFT_PEERS_MAX];
+    struct peer_sample peers[RAFT_PEERS_MAX];
     uint32_t count = find_peers(source, peers);
     metric_gauge(out, "rollcall_raft_members", "Members of the cluster, this node among them.",
                  count + 1);

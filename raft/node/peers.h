@@ -36,9 +36,8 @@
  * foreign callers together begin so many handshakes between two ticks. Others are cut off.
  */
 #define PEERS_FOREIGN_HANDSHAKES_MAX 16u
-#define PEERS_STRANGERS_MAX                                               \
-    4u /* who know the cluster's id, and are no member as far as is known \
-        */
+/* Callers that know the cluster's id, and are not known to be members. */
+#define PEERS_NONMEMBERS_MAX 4u
 /* What one connection may say before the others, and the turn, have theirs; at least a frame. */
 #define PEERS_SHARE_BYTES  (256u << 10)
 #define PEERS_SHARE_FRAMES 256u

@@ -153,12 +153,12 @@ static bool may_be_new(struct peers *peers, const struct peer_hello *hello)
 {
     struct raft_cluster_id theirs = {hello->cluster_high, hello->cluster_low};
     struct raft_cluster_id ours = peers->options.hooks->identity(peers->options.context).cluster;
-    uint32_t strangers = 0;
+    uint32_t nonmembers = 0;
     for (uint32_t i = 0; i < PEERS_INLETS_MAX; i++)
-        strangers += peers->inlet[i].state == INLET_PRESENT &&
-                     peers_link(peers, peers->inlet[i].from) == NULL;
+        nonmembers += peers->inlet[i].state == INLET_PRESENT &&
+                      peers_link(peers, peers->inlet[i].from) == NULL;
     return cluster_id_known(ours) && cluster_id_equal(ours, theirs) &&
-           hello->format_most >= PEER_FORMAT_MEMBERS && strangers < PEERS_STRANGERS_MAX;
+           hello->format_most >= PEER_FORMAT_MEMBERS && nonmembers < PEERS_NONMEMBERS_MAX;
 }
 
 /* False when `ret_why` says why not. */

@@ -40,7 +40,7 @@ static void put_member(const struct workers_options *options, const struct raft_
         .state = bytes_of_text(state != NULL ? state : ""),
         .version = bytes_of_text(replica_member_version(options->replica, id)),
     };
-    member_put(out, &member);
+    call_member_encode(out, &member);
 }
 
 static bool is_among(const raft_node_id *nodes, uint32_t count, raft_node_id id)

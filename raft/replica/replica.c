@@ -25,7 +25,7 @@ static void take_members(struct replica *replica)
             continue;
         replica->digests.received[i] = (struct digest_received){0};
         replica->lives.seen[i] = (struct life_seen){0};
-        replica->receive.begged[i] = false;
+        replica->receive.lacks_state[i] = false;
         changes_forget(&replica->changes, i);
     }
     if (!replica->rejoin.done)

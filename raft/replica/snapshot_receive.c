@@ -18,11 +18,11 @@
 #define BEGIN_AGAIN_MS    100u
 #define PIECE_LATE_MS     1000u
 #define PIECE_LOST_MS     10000u
-#define PLEASE_MS         300u
+#define REQUEST_AGAIN_MS  300u
 #define SAVE_AGAIN_MS     500u
 #define SAVE_AGAIN_MS_MAX 5000u
 
-static void send_want(struct snapshot_receive *receive, const struct driver *driver)
+static void request_chunk(struct snapshot_receive *receive, const struct driver *driver)
 {
     struct peer_control control = {
         .kind = PEER_SNAPSHOT_CHUNK_REQUEST,
@@ -62,8 +62,8 @@ static bool is_news(const struct driver *driver, const struct repair *repair, ui
     return index > driver->committed;
 }
 
-static void note_fetch(const struct snapshot_receive *receive, const struct driver *driver,
-                       const char *fact, const char *how)
+static void log_fetch(const struct snapshot_receive *receive, const struct driver *driver,
+                      const char *fact, const char *how)
 {
     char text[256];
     snprintf(text, sizeof(text),
@@ -76,7 +76,7 @@ static void note_fetch(const struct snapshot_receive *receive, const struct driv
 static void fetch_ends(struct snapshot_receive *receive, const struct driver *driver,
                        const char *why)
 {
-    note_fetch(receive, driver, "snapshot_fetch_lost", why);
+    log_fetch(receive, driver, "snapshot_fetch_lost", why);
     snapshot_receive_give_up(receive);
 }
 
@@ -136,8 +136,8 @@ int snapshot_receive_offered(struct snapshot_receive *receive, const struct driv
         .began_ms = driver_now_ms(driver),
         .save_retry_ms = SAVE_AGAIN_MS,
     };
-    note_fetch(receive, driver, "snapshot_fetching", "offers it");
-    send_want(receive, driver);
+    log_fetch(receive, driver, "snapshot_fetching", "offers it");
+    request_chunk(receive, driver);
     return 0;
 }
 
@@ -162,7 +162,7 @@ int snapshot_receive_chunk(struct snapshot_receive *receive, const struct driver
     receive->answers_from = chunk->next_answers_from;
     receive->heard_ms = driver_now_ms(driver);
     if (!chunk->last)
-        send_want(receive, driver); /* the next comes while this one is read */
+        request_chunk(receive, driver); /* the next comes while this one is read */
     int result = packed_load_users(receive->users, chunk->users);
     if (result == 0)
         result = packed_load_answers(receive->users, chunk->answers);
@@ -221,23 +221,25 @@ void snapshot_receive_done(struct snapshot_receive *receive, const struct driver
 }
 
 /* A node whose store lost what the log builds on asks the others in turn. */
-static void say_please(struct snapshot_receive *receive, const struct driver *driver,
-                       const struct repair *repair, uint64_t now_ms)
+static void request_snapshot(struct snapshot_receive *receive, const struct driver *driver,
+                             const struct repair *repair, uint64_t now_ms)
 {
     bool lacks = driver_lacks_state(driver);
     raft_index damaged = {driver->applied + 1};
     bool late = receive->phase == RECEIVE_FETCHING && now_ms - receive->heard_ms >= PIECE_LATE_MS;
     if (driver->membership->others == 0 || (!lacks && !repair_is_hopeless(repair, driver)) ||
-        (receive->phase != RECEIVE_NONE && !late) || now_ms - receive->please_ms < PLEASE_MS)
+        (receive->phase != RECEIVE_NONE && !late) ||
+        now_ms - receive->requested_ms < REQUEST_AGAIN_MS)
         return;
-    receive->please_ms = now_ms;
+    receive->requested_ms = now_ms;
     if (!lacks)
         (void)repair_first(driver, &damaged);
     struct peer_control control = {
         .kind = PEER_SNAPSHOT_REQUEST,
         .snapshot_request = {.least = lacks ? driver->log_start : damaged.n},
     };
-    driver_send(driver, membership_next_peer(driver->membership, &receive->please_who), &control);
+    driver_send(driver, membership_next_peer(driver->membership, &receive->requested_peer),
+                &control);
 }
 
 /* Who asks for a state has none to give. */
@@ -246,21 +248,21 @@ void snapshot_receive_requested(struct snapshot_receive *receive, const struct d
 {
     uint32_t at = driver_peer(driver, from);
     if (at < RAFT_PEERS_MAX)
-        receive->begged[at] = true;
+        receive->lacks_state[at] = true;
 }
 
 /* Every Redis was emptied while no process had the state in memory: people must bring it back. */
 static void judge_gone(struct snapshot_receive *receive, const struct driver *driver)
 {
     if (!driver_lacks_state(driver) || receive->phase != RECEIVE_NONE) {
-        memset(receive->begged, 0, sizeof(receive->begged));
+        memset(receive->lacks_state, 0, sizeof(receive->lacks_state));
         receive->gone = false;
         return;
     }
-    uint32_t begging = 0;
+    uint32_t lacking = 0;
     for (uint32_t i = 0; i < RAFT_PEERS_MAX; i++)
-        begging += receive->begged[i];
-    if (receive->gone || begging < driver->membership->others)
+        lacking += receive->lacks_state[i];
+    if (receive->gone || lacking < driver->membership->others)
         return;
     receive->gone = true;
     driver_log(
@@ -272,7 +274,7 @@ static void judge_gone(struct snapshot_receive *receive, const struct driver *dr
 void snapshot_receive_tick(struct snapshot_receive *receive, const struct driver *driver,
                            const struct repair *repair, uint64_t now_ms)
 {
-    say_please(receive, driver, repair, now_ms);
+    request_snapshot(receive, driver, repair, now_ms);
     judge_gone(receive, driver);
     switch (receive->phase) {
     case RECEIVE_NONE:
@@ -283,11 +285,11 @@ void snapshot_receive_tick(struct snapshot_receive *receive, const struct driver
         if (now_ms - receive->heard_ms >= PIECE_LOST_MS)
             fetch_ends(receive, driver, "says no more");
         else if (now_ms - receive->asked_ms >= PIECE_AGAIN_MS)
-            send_want(receive, driver);
+            request_chunk(receive, driver);
         break;
     }
     /* The holder keeps what it offered as long as it hears of us. */
     bool saves = receive->phase == RECEIVE_TO_SAVE || receive->phase == RECEIVE_SAVING;
     if (saves && now_ms - receive->asked_ms >= PIECE_AGAIN_MS)
-        send_want(receive, driver);
+        request_chunk(receive, driver);
 }

@@ -22,10 +22,10 @@ struct snapshot_receive {
     uint64_t asked_ms, heard_ms;
     uint64_t began_ms; /* the last one that was begun */
     uint64_t save_after_ms, save_retry_ms;
-    uint64_t please_ms;          /* when a node without its state last asked for one */
-    uint32_t please_who;         /* and whom */
-    bool begged[RAFT_PEERS_MAX]; /* lacks a state, too; see driver_peer */
-    bool gone;                   /* nobody has the state that the logs build on */
+    uint64_t requested_ms;            /* when a node without its state last asked for one */
+    uint32_t requested_peer;          /* and whom */
+    bool lacks_state[RAFT_PEERS_MAX]; /* lacks a state, too; see driver_peer */
+    bool gone;                        /* nobody has the state that the logs build on */
 };
 
 /* -EBADMSG: it cannot be, or is another cluster's. */

@@ -174,7 +174,7 @@ static int restore_entry(void *context, raft_index index, raft_term term, enum r
 }
 
 /* What the snapshot held is not where the log begins, among others: they have it. */
-static void note_missing_state(const struct replica *replica)
+static void log_missing_state(const struct replica *replica)
 {
     char text[256];
     if (!driver_lacks_state(&replica->driver))
@@ -215,7 +215,7 @@ static int state_fits_log(const struct replica *replica, const struct replica_st
     return -ESTALE;
 }
 
-static int note_term(void *context, raft_index index, raft_term term, enum raft_entry_kind kind,
+static int take_term(void *context, raft_index index, raft_term term, enum raft_entry_kind kind,
                      struct bytes payload)
 {
     (void)index, (void)kind, (void)payload;
@@ -262,10 +262,10 @@ static int term_in_log(const struct replica *replica, raft_index state, bool *re
     *ret_term = recovered->start_term;
     if (!*ret_has || index_equal(state, recovered->start))
         return 0;
-    return read_known(replica, state, state, note_term, ret_term);
+    return read_known(replica, state, state, take_term, ret_term);
 }
 
-/* Alone: with others the log would go, see place_start; alone nobody knows which of the two. */
+/* Alone: with others the log would go, see choose_start; alone nobody knows which of the two. */
 static int state_is_of_log(const struct replica *replica, const struct replica_state *state,
                            char *ret_text, size_t text_bytes)
 {
@@ -299,8 +299,8 @@ static bool is_new_member(const struct replica *replica)
  * the log does not have the state's last entry, the log goes: the crash came between a snapshot
  * from another node and the log that belongs to it.
  */
-static int place_start(struct replica *replica, const struct replica_state *state,
-                       struct raft_saved *saved, bool *ret_drop_log)
+static int choose_start(struct replica *replica, const struct replica_state *state,
+                        struct raft_saved *saved, bool *ret_drop_log)
 {
     const struct wal_recovered *recovered = &replica->recovered;
     raft_index index = {users_meta(state->users).index};
@@ -349,7 +349,7 @@ static int restore_core(struct replica *replica, const struct replica_state *sta
     };
     struct raft_saved saved = {.damaged = false};
     bool drop_log = false;
-    int result = place_start(replica, state, &saved, &drop_log);
+    int result = choose_start(replica, state, &saved, &drop_log);
     raft_index lost;
     /* A state that does not reach the log says who the members were. Who votes now the directory
      * remembers (identity.h); the rest comes with the state of another node: install. */
@@ -431,6 +431,6 @@ int replica_start(struct replica *replica, const struct replica_state *take_stat
     saves_begin_with(&replica->saves, index);
     lives_begin(&replica->lives, &replica->driver);
     replica->membership.fresh = 0; /* nobody knows anything of anybody yet */
-    note_missing_state(replica);
+    log_missing_state(replica);
     return 0;
 }

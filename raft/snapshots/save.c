@@ -185,7 +185,7 @@ static bool has_users(const struct users_view *view, uint64_t number)
 }
 
 /* Pages that are set together: an HSET of their users, and one with a field for each page. */
-struct batch {
+struct page_batch {
     struct writer texts;
     size_t user_words, page_words;
     struct bytes user_word[2 + 2 * USERS_PAGE * SNAPSHOTS_BATCH_PAGES];
@@ -211,12 +211,12 @@ static void delete_page(struct snapshots *snapshots, enum snapshots_key key, str
     send_fields(snapshots, "HDEL", key, ARRAY_LEN(words), words);
 }
 
-static struct bytes text_since(const struct batch *batch, const uint8_t *at)
+static struct bytes text_since(const struct page_batch *batch, const uint8_t *at)
 {
     return bytes_of(at, (size_t)(batch->texts.at - at));
 }
 
-static void add_users(struct snapshots *snapshots, struct batch *batch,
+static void add_users(struct snapshots *snapshots, struct page_batch *batch,
                       const struct users_page *page)
 {
     struct snapshots_save *save = &snapshots->save;
@@ -250,7 +250,7 @@ static void add_users(struct snapshots *snapshots, struct batch *batch,
     save->index_pages++;
 }
 
-static void add_answers(struct snapshots *snapshots, struct batch *batch,
+static void add_answers(struct snapshots *snapshots, struct page_batch *batch,
                         const struct users_reply_page *page)
 {
     struct bytes field = snapshots_answers_field(&batch->texts, page->number);
@@ -267,7 +267,7 @@ static void add_answers(struct snapshots *snapshots, struct batch *batch,
 }
 
 /* The next page that differs, of users or then of answers; false when these have no further. */
-static bool add_page(struct snapshots *snapshots, struct batch *batch)
+static bool add_page(struct snapshots *snapshots, struct page_batch *batch)
 {
     struct snapshots_save *save = &snapshots->save;
     const struct users_view *old = save->full ? NULL : snapshots->base;
@@ -298,7 +298,7 @@ static bool write_batch(struct snapshots *snapshots)
     uint32_t pages = 0, most = save->full ? SNAPSHOTS_BATCH_PAGES : 1;
     enum snapshots_key indexes = save->full ? KEY_NEW_INDEXES : KEY_INDEXES;
     enum snapshots_key answers = save->full ? KEY_NEW_ANSWERS : KEY_ANSWERS;
-    struct batch batch; /* too large to be zeroed for each page */
+    struct page_batch batch; /* too large to be zeroed for each page */
     batch.texts = writer_of(snapshots->scratch, sizeof(snapshots->scratch));
     batch.user_words = batch.page_words = 2;
     while (pages < most && writer_len(&batch.texts) < SNAPSHOTS_BATCH_BYTES &&

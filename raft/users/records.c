@@ -35,7 +35,7 @@ _Static_assert(USERS_PAGE == TREE_FANOUT, "a page of users is a page of the tree
     _Static_assert((limit) <= UINT16_MAX, #name ": its length fits a record");
 USER_TEXTS(LENGTH_FITS)
 
-/* Not secret: a digest finds what went wrong, not who wished it. */
+/* Not secret: a digest detects accidents, not attacks. */
 static const struct siphash_key digest_key = {.low = 1, .high = 0};
 
 /* --- records ---------------------------------------------------------------------------------- */
@@ -240,7 +240,7 @@ void records_remove(struct records *records, uint64_t id)
         tree_remove(&records->tree, id / USERS_PAGE);
 }
 
-void records_bury(struct records *records, const struct tombstone *tombstone)
+void records_add_tombstone(struct records *records, const struct tombstone *tombstone)
 {
     struct records_page *page;
     struct user_record **slot = edit(records, tombstone->id, &page);
@@ -252,7 +252,7 @@ void records_bury(struct records *records, const struct tombstone *tombstone)
     records->dead += hash_of_tombstone(tombstone);
 }
 
-void records_unbury(struct records *records, uint64_t id)
+void records_drop_tombstone(struct records *records, uint64_t id)
 {
     struct records_page *page;
     struct user_record **slot = edit(records, id, &page);

@@ -44,8 +44,8 @@ void records_replace(struct records *records, const struct user *user);
 void records_remove(struct records *records, uint64_t id);
 
 /* Where nothing is; and takes one out, which must be there. */
-void records_bury(struct records *records, const struct tombstone *tombstone);
-void records_unbury(struct records *records, uint64_t id);
+void records_add_tombstone(struct records *records, const struct tombstone *tombstone);
+void records_drop_tombstone(struct records *records, uint64_t id);
 bool records_tombstone(const struct tree *tree, uint64_t id, struct tombstone *ret_tombstone);
 
 /* Of a user who is there: one text, borrowed. Of a user or tombstone: the entry of its change. */

@@ -42,7 +42,7 @@ struct reply_page {
 
 _Static_assert(USERS_PAGE == TREE_FANOUT, "a page of replies is a page of the tree");
 
-/* Not secret: a digest finds what went wrong, not who wished it. */
+/* Not secret: a digest detects accidents, not attacks. */
 static const struct siphash_key digest_key = {.low = 2, .high = 0};
 
 /* --- pages ------------------------------------------------------------------------------------ */

@@ -55,18 +55,18 @@ void users_raise(uint64_t *number, uint64_t at_least)
 /* So many go with an entry: more than come with one. */
 #define EXPIRE_AT_ONCE 16u
 
-static void bury(struct users *users, const struct tombstone *tombstone)
+static void add_tombstone(struct users *users, const struct tombstone *tombstone)
 {
     struct order_of_change at = order_of_change(&users->records.tree, tombstone->index);
-    records_bury(&users->records, tombstone);
+    records_add_tombstone(&users->records, tombstone);
     index_add(&users->tombstones, &at.place, tombstone->id);
 }
 
 static void set_floor(struct users *users, uint64_t index)
 {
     if (users->floor != 0)
-        records_unbury(&users->records, 0);
-    records_bury(&users->records, &(struct tombstone){.id = 0, .index = index});
+        records_drop_tombstone(&users->records, 0);
+    records_add_tombstone(&users->records, &(struct tombstone){.id = 0, .index = index});
     users->floor = index;
 }
 
@@ -105,7 +105,7 @@ void users_expire_tombstones(struct users *users)
             return;
         struct order_of_change at = order_of_change(&users->records.tree, oldest.index);
         index_remove(&users->tombstones, &at.place, oldest.id);
-        records_unbury(&users->records, oldest.id);
+        records_drop_tombstone(&users->records, oldest.id);
         set_floor(users, oldest.index);
     }
 }
@@ -113,7 +113,7 @@ void users_expire_tombstones(struct users *users)
 /* --- the feed --------------------------------------------------------------------------------- */
 
 /* One of the two indexes, read leaf by leaf. */
-struct stream {
+struct feed_source {
     const struct index *index;
     const struct tree *records;
     const uint64_t *at; /* NULL: at its end */
@@ -121,7 +121,7 @@ struct stream {
     uint64_t changed; /* the entry that changed, or deleted, who is there */
 };
 
-static void stream_to(struct stream *stream, uint64_t after)
+static void stream_to(struct feed_source *stream, uint64_t after)
 {
     struct order_of_change place = order_of_change(stream->records, after);
     stream->at = index_after(stream->index, &place.place, &stream->left);
@@ -129,7 +129,7 @@ static void stream_to(struct stream *stream, uint64_t after)
         stream->changed = records_changed(stream->records, index_id(*stream->at));
 }
 
-static void stream_next(struct stream *stream)
+static void stream_next(struct feed_source *stream)
 {
     if (--stream->left == 0)
         stream_to(stream, stream->changed);
@@ -158,14 +158,14 @@ uint64_t users_changes(const struct users *users, uint64_t after, uint64_t begin
                        struct writer *out, bool *ret_last)
 {
     const struct tree *records = &users->records.tree;
-    struct stream changed = {.index = &users->by_change, .records = records};
-    struct stream deleted = {.index = &users->tombstones, .records = records};
+    struct feed_source changed = {.index = &users->by_change, .records = records};
+    struct feed_source deleted = {.index = &users->tombstones, .records = records};
     uint32_t count = 0;
     stream_to(&changed, after);
     stream_to(&deleted, after > begin ? after : begin);
     while (changed.at != NULL || deleted.at != NULL) {
         bool dead = changed.at == NULL || (deleted.at != NULL && deleted.changed < changed.changed);
-        struct stream *next = dead ? &deleted : &changed;
+        struct feed_source *next = dead ? &deleted : &changed;
         if ((limit > 0 && count == limit) || !put_change(users, index_id(*next->at), dead, out))
             break;
         after = next->changed;
@@ -255,7 +255,7 @@ void users_remove(struct users *users, const struct user *was, uint64_t index)
     unindex_change(users, was);
     records_remove(&users->records, was->id);
     if (users->floor != 0)
-        bury(users, &tombstone);
+        add_tombstone(users, &tombstone);
     users->changed = index;
 }
 
@@ -362,7 +362,7 @@ int users_load_tombstone(struct users *users, const struct tombstone *tombstone)
     if (is_floor)
         set_floor(users, tombstone->index);
     else
-        bury(users, tombstone);
+        add_tombstone(users, tombstone);
     users->load_after = tombstone->id;
     users_raise(&users->next_id, tombstone->id + 1);
     users_raise(&users->index, tombstone->index);
@@ -438,7 +438,7 @@ static void check_index(const struct users *users, enum user_text text, uint32_t
 /* The ids of the index ascend by their changes, and there are so many. */
 static void check_changes_of(const struct users *users, const struct index *index, uint64_t count)
 {
-    struct stream stream = {.index = index, .records = &users->records.tree};
+    struct feed_source stream = {.index = index, .records = &users->records.tree};
     assert(index_check(index, 1) == count);
     uint64_t before = 0;
     for (stream_to(&stream, 0); stream.at != NULL; stream_next(&stream), count--) {

@@ -209,7 +209,7 @@ static int walk_segment(struct wal_judge *judge)
     const struct wal_walk *walk = &judge->known.walk;
     struct wal_found found;
     while (judge->pending_cut != walk->tail.sequence + 1) {
-        enum wal_step step = wal_walk_look(walk, &found);
+        enum wal_step step = wal_walk_peek(walk, &found);
         if (step == WAL_STEP_FOREIGN) {
             wal_complain(judge->recovered,
                          "%016" PRIx64 ".wal offset %" PRIu64
@@ -277,7 +277,7 @@ static bool begins_with(struct wal_walk *walk, uint64_t offset)
         .last = record.index,
         .last_term = record.term,
     };
-    return wal_walk_look(walk, &found) == WAL_STEP_RECORD && found.record.type == RECORD_SEGMENT;
+    return wal_walk_peek(walk, &found) == WAL_STEP_RECORD && found.record.type == RECORD_SEGMENT;
 }
 
 /* The first record of all tells where the log begins: its header, or else the copy of that. */
@@ -534,7 +534,7 @@ static int return_to_cut(struct wal_judge *judge)
     int result = go_back(judge, &judge->before);
     while (result == 0 && judge->known.walk.tail.sequence + 1 < judge->cut) {
         struct wal_found found;
-        enum wal_step step = wal_walk_look(&judge->known.walk, &found);
+        enum wal_step step = wal_walk_peek(&judge->known.walk, &found);
         assert(step == WAL_STEP_RECORD); /* as it was before */
         (void)step;
         if (!take(judge, &found))

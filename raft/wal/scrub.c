@@ -60,7 +60,7 @@ static bool walk_block(struct stretch *stretch)
     struct wal_walk *walk = &stretch->walk;
     do {
         struct wal_found found;
-        if (wal_walk_look(walk, &found) != WAL_STEP_RECORD)
+        if (wal_walk_peek(walk, &found) != WAL_STEP_RECORD)
             return false;
         bool owner = found.record.type == RECORD_SEGMENT && found.payload_damaged;
         bool lost = found.record.type == RECORD_ENTRY && found.payload_damaged;

@@ -209,7 +209,7 @@ static bool mirror_is_followed(const struct wal_walk *walk, const struct wal_fou
     return find_next(&after, &record) == WAL_STEP_RECORD;
 }
 
-enum wal_step wal_walk_look(const struct wal_walk *walk, struct wal_found *ret_found)
+enum wal_step wal_walk_peek(const struct wal_walk *walk, struct wal_found *ret_found)
 {
     struct record record;
     struct wal_found mirror;

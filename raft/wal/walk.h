@@ -40,7 +40,7 @@ enum wal_step {
 };
 
 /* The next record; does not go there yet. */
-enum wal_step wal_walk_look(const struct wal_walk *walk, struct wal_found *ret_found);
+enum wal_step wal_walk_peek(const struct wal_walk *walk, struct wal_found *ret_found);
 /*
  * Goes on behind it. What is damaged and can be made again is added to `patches`, which may be
  * NULL.

@@ -71,12 +71,12 @@ int call_decode(struct frame frame, struct call *ret_call)
     return 0;
 }
 
-void member_put(struct writer *out, const struct call_member *member)
+void call_member_encode(struct writer *out, const struct call_member *member)
 {
     call_member_put(out, member);
 }
 
-struct call_member member_get(struct reader *in)
+struct call_member call_member_read(struct reader *in)
 {
     struct call_member member;
     call_member_get(in, &member);

@@ -216,8 +216,8 @@ void call_put(struct writer *out, const struct call *value);
 NODISCARD int call_decode(struct frame frame, struct call *ret_call);
 
 /* A member in the packed list that STATUS_RESPONSE carries. */
-void member_put(struct writer *out, const struct call_member *member);
-struct call_member member_get(struct reader *in);
+void call_member_encode(struct writer *out, const struct call_member *member);
+struct call_member call_member_read(struct reader *in);
 
 /* One line for people. */
 void call_print(struct writer *out, const struct call *value);

@@ -4,7 +4,7 @@
 static struct bytes text_of(const struct cursor *cursor, uint8_t *at)
 {
     struct writer out = writer_of(at, CURSOR_TEXT_BYTES_MAX);
-    cursor_put(&out, cursor);
+    changes_cursor_put(&out, cursor);
     must(!out.bad);
     return writer_bytes(&out);
 }
@@ -21,7 +21,7 @@ Test(changes, a_cursor_comes_back_as_it_was_given)
     for (size_t i = 0; i < ARRAY_LEN(cursors); i++) {
         uint8_t at[CURSOR_TEXT_BYTES_MAX];
         struct cursor back;
-        must(cursor_read(text_of(&cursors[i], at), &back) == 0);
+        must(changes_cursor_read(text_of(&cursors[i], at), &back) == 0);
         must(back.cluster == cursors[i].cluster && back.after == cursors[i].after);
         must(back.seen == cursors[i].seen && back.begin == cursors[i].begin);
     }
@@ -30,10 +30,10 @@ Test(changes, a_cursor_comes_back_as_it_was_given)
 Test(changes, a_cursor_forgets_which_states_were_read_once_it_is_beyond)
 {
     const struct cursor cursor = {.cluster = 1, .after = 3, .seen = 12, .begin = 10};
-    cr_assert(eq(u64, cursor_at(&cursor, 9).begin, 10));
-    cr_assert(eq(u64, cursor_at(&cursor, 10).begin, 0));
-    cr_assert(eq(u64, cursor_at(&cursor, 11).seen, 12));
-    cr_assert(eq(u64, cursor_at(&cursor, 12).seen, 0));
+    cr_assert(eq(u64, changes_cursor_at(&cursor, 9).begin, 10));
+    cr_assert(eq(u64, changes_cursor_at(&cursor, 10).begin, 0));
+    cr_assert(eq(u64, changes_cursor_at(&cursor, 11).seen, 12));
+    cr_assert(eq(u64, changes_cursor_at(&cursor, 12).seen, 0));
 }
 
 Test(changes, what_is_no_cursor_is_refused)
@@ -55,7 +55,7 @@ Test(changes, what_is_no_cursor_is_refused)
     };
     struct cursor cursor;
     for (size_t i = 0; i < ARRAY_LEN(bad); i++)
-        cr_expect(cursor_read(bytes_of_text(bad[i]), &cursor) != 0, "%s", bad[i]);
+        cr_expect(changes_cursor_read(bytes_of_text(bad[i]), &cursor) != 0, "%s", bad[i]);
 }
 
 Test(changes, are_written_as_the_api_says)

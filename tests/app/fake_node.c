@@ -53,15 +53,16 @@ void fake_node_init(struct fake_node *node, const char *path)
     assert(node->ids != NULL && node->names != NULL && node->table != NULL);
     static uint8_t members[256];
     struct writer out = writer_of(members, sizeof(members));
-    member_put(&out, &(struct call_member){.id = 7,
-                                           .voter = 1,
-                                           .match = 42,
-                                           .reachable = 1,
-                                           .match_known = 1,
-                                           .address = bytes_of_text("127.0.0.1:7001"),
-                                           .state = bytes_of_text("voter"),
-                                           .version = bytes_of_text("1.2.3")});
-    member_put(&out, &(struct call_member){.id = 8, .match = 9, .address = bytes_of_text("b:2")});
+    call_member_encode(&out, &(struct call_member){.id = 7,
+                                                   .voter = 1,
+                                                   .match = 42,
+                                                   .reachable = 1,
+                                                   .match_known = 1,
+                                                   .address = bytes_of_text("127.0.0.1:7001"),
+                                                   .state = bytes_of_text("voter"),
+                                                   .version = bytes_of_text("1.2.3")});
+    call_member_encode(&out,
+                       &(struct call_member){.id = 8, .match = 9, .address = bytes_of_text("b:2")});
     node->script.status = (struct call_status_response){
         .node = 7,
         .role = CALL_LEADER,

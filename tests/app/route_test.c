@@ -18,18 +18,18 @@ static struct route find(enum method method, const char *path)
 
 Test(route, leads_each_method_to_its_handler)
 {
-    cr_assert(find(METHOD_GET, "/users").handler == handle_list);
-    cr_assert(find(METHOD_HEAD, "/users").handler == handle_list);
-    cr_assert(find(METHOD_POST, "/users").handler == handle_create);
+    cr_assert(find(METHOD_GET, "/users").handler == listing_get);
+    cr_assert(find(METHOD_HEAD, "/users").handler == listing_get);
+    cr_assert(find(METHOD_POST, "/users").handler == writes_post);
     cr_assert(eq(int, find(METHOD_PUT, "/users").kind, ROUTE_NOT_ALLOWED));
     cr_assert(eq(int, find(METHOD_DELETE, "/users").kind, ROUTE_NOT_ALLOWED));
-    cr_assert(find(METHOD_GET, "/livez").handler == handle_livez);
-    cr_assert(find(METHOD_GET, "/readyz").handler == handle_readyz);
-    cr_assert(find(METHOD_HEAD, "/cluster").handler == handle_cluster);
-    cr_assert(find(METHOD_GET, "/metrics").handler == handle_metrics);
-    cr_assert(find(METHOD_GET, "/openapi.json").handler == handle_openapi);
-    cr_assert(find(METHOD_GET, "/problems").handler == handle_problems);
-    cr_assert(find(METHOD_HEAD, "/problems/email-taken").handler == handle_problem);
+    cr_assert(find(METHOD_GET, "/livez").handler == health_get_livez);
+    cr_assert(find(METHOD_GET, "/readyz").handler == health_get_readyz);
+    cr_assert(find(METHOD_HEAD, "/cluster").handler == health_get_cluster);
+    cr_assert(find(METHOD_GET, "/metrics").handler == metrics_get);
+    cr_assert(find(METHOD_GET, "/openapi.json").handler == documents_get_openapi);
+    cr_assert(find(METHOD_GET, "/problems").handler == problems_get_all);
+    cr_assert(find(METHOD_HEAD, "/problems/email-taken").handler == problems_get_one);
 }
 
 /* By which requests are counted: bounded, whatever is asked for. */
@@ -69,11 +69,11 @@ Test(route, leads_to_an_item_by_its_id)
     static const char *const paths[] = {"/users/1", "/users/70", "/users/9007199254740991"};
     static const uint64_t ids[] = {1, 70, USER_ID_MAX};
     for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
-        cr_expect(find(METHOD_GET, paths[i]).handler == handle_item);
-        cr_expect(find(METHOD_HEAD, paths[i]).handler == handle_item);
-        cr_expect(find(METHOD_PUT, paths[i]).handler == handle_replace);
-        cr_expect(find(METHOD_PATCH, paths[i]).handler == handle_patch);
-        cr_expect(find(METHOD_DELETE, paths[i]).handler == handle_delete);
+        cr_expect(find(METHOD_GET, paths[i]).handler == item_get);
+        cr_expect(find(METHOD_HEAD, paths[i]).handler == item_get);
+        cr_expect(find(METHOD_PUT, paths[i]).handler == writes_put);
+        cr_expect(find(METHOD_PATCH, paths[i]).handler == writes_patch);
+        cr_expect(find(METHOD_DELETE, paths[i]).handler == writes_delete);
         cr_expect(eq(u64, find(METHOD_DELETE, paths[i]).user_id, ids[i]));
         cr_expect(eq(int, find(METHOD_POST, paths[i]).kind, ROUTE_NOT_ALLOWED));
         struct route options = find(METHOD_OPTIONS, paths[i]);

@@ -146,7 +146,7 @@ static void connection_read(size_t index)
     connection->in_len -= begin;
 }
 
-static void connection_write(size_t index)
+static void fastcgi_write(size_t index)
 {
     struct connection *connection = &connections[index];
     struct bytes left = writer_bytes(&connection->out);
@@ -193,7 +193,7 @@ _Noreturn static void loop(void)
             turn_flush();
         for (size_t i = 0; i < CONNECTIONS_MAX; i++)
             if (polled[i + 1].fd >= 0 && writer_len(&connections[i].out) > 0)
-                connection_write(i);
+                fastcgi_write(i);
         if (polled[0].revents != 0)
             accept_one();
     }

@@ -170,19 +170,20 @@ Test(call, packs_the_members_of_its_status)
     uint8_t at[CALL_MEMBERS_BYTES_MAX];
     struct writer out = writer_of(at, sizeof(at));
     for (uint64_t i = 1; i <= CALL_MEMBERS_MAX; i++)
-        member_put(&out, &(struct call_member){.id = i,
-                                               .voter = i % 2,
-                                               .match = 100 + i,
-                                               .reachable = i % 3 == 0,
-                                               .match_known = i % 5 == 0,
-                                               .address = bytes_of_text(address),
-                                               .state = bytes_of_text("catching-up"),
-                                               .version = bytes_of_text("123.456.789-rc1")});
+        call_member_encode(&out,
+                           &(struct call_member){.id = i,
+                                                 .voter = i % 2,
+                                                 .match = 100 + i,
+                                                 .reachable = i % 3 == 0,
+                                                 .match_known = i % 5 == 0,
+                                                 .address = bytes_of_text(address),
+                                                 .state = bytes_of_text("catching-up"),
+                                                 .version = bytes_of_text("123.456.789-rc1")});
     cr_assert(not(out.bad));
     cr_assert(eq(sz, writer_room(&out), 0)); /* as many, and as long, as is promised */
     struct reader in = reader_of(writer_bytes(&out));
     for (uint64_t i = 1; i <= CALL_MEMBERS_MAX; i++) {
-        struct call_member member = member_get(&in);
+        struct call_member member = call_member_read(&in);
         cr_expect(eq(u64, member.id, i));
         cr_expect(eq(u64, member.voter, i % 2));
         cr_expect(eq(u64, member.match, 100 + i));
@@ -191,7 +192,7 @@ Test(call, packs_the_members_of_its_status)
         cr_expect(bytes_equal(member.address, bytes_of_text(address)));
     }
     cr_assert(reader_done(&in));
-    (void)member_get(&in);
+    (void)call_member_read(&in);
     cr_assert(in.bad);
 }
 
