@@ -29,8 +29,10 @@ part_replace() {
     kill -INT $load
     wait $load
     record replace.during "$(grep '^requests=' "$TMP/load")"
+    result replace.ready_ms "$(field start_ms "$(grep event=ready "$three/4/log/raft.log")")"
     row head '' meanwhile before
     for unit in rate p50_us p99_us max_us; do row row $unit replace.during.$unit replace.before.$unit; done
+    row limit 'the new node, from its start until it serves' replace.ready_ms '<=' 15000 ' ms'
     row limit 'member replace, until the new node votes' start.replace '<=' 15000 ' ms'
     row limit 'slowest write during member replace' replace.during.max_us '<=' 250000 ' us'
     row ratio 'POST rate during member replace / before' replace.during.rate replace.before.rate '>=' 0.6
