@@ -124,7 +124,10 @@ static int complain_of(struct backup_reader *reader, enum backup_verdict verdict
         break;
     case BACKUP_NOT_ONE:
         return complain(reader, "it is not a backup of Rollcall");
-    case BACKUP_FOREIGN:
+    case BACKUP_OLDER:
+        return complain(reader, "an older version wrote it, in a format that this one no longer "
+                                "reads: restore it with that version");
+    case BACKUP_NEWER:
         return complain(reader, "a newer version wrote it: restore it with that version");
     case BACKUP_DAMAGED:
         return complain(reader,

@@ -112,8 +112,9 @@ enum backup_verdict backup_header(const struct backup_chain *chain, struct bytes
     if (header_crc(header.at) != crc)
         return BACKUP_DAMAGED;
     uint8_t type = get_u8(&in), zero = get_u8(&in);
-    if (get_u16(&in) != BACKUP_VERSION)
-        return BACKUP_FOREIGN;
+    uint16_t version = get_u16(&in);
+    if (version != BACKUP_VERSION)
+        return version < BACKUP_VERSION ? BACKUP_OLDER : BACKUP_NEWER;
     uint32_t len = get_u32(&in);
     uint64_t number = get_u64(&in);
     uint32_t before = get_u32(&in);

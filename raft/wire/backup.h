@@ -89,7 +89,8 @@ void backup_describe(struct writer *out, const struct backup_head *head);
 enum backup_verdict {
     BACKUP_GOOD,
     BACKUP_NOT_ONE, /* the file is none of these: no magic at its beginning */
-    BACKUP_FOREIGN, /* of a version that this program does not know */
+    BACKUP_OLDER,   /* of a format that this program no longer reads */
+    BACKUP_NEWER,   /* or does not know yet */
     BACKUP_DAMAGED, /* a checksum differs, or a block is not in its place */
 };
 

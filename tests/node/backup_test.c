@@ -1,6 +1,7 @@
 /* Backup files: all of a state goes in and comes out, and no damage goes by. */
 #include "raft/node/backup.h"
 
+#include "raft/base/crc32c.h"
 #include "tests/users/support.h"
 
 #include <errno.h>
@@ -228,5 +229,22 @@ Test(backup_file, leaves_tombstones_out)
     cr_assert(ne(u64, users_meta(again).digest, users_meta(users).digest));
     users_free(users);
     users_free(again);
+    free(memory.at);
+}
+
+Test(backup_file, of_another_format_is_said_to_be_older_or_newer)
+{
+    struct memory memory = {.room = SIZE_MAX};
+    struct users *users = some_users(3);
+    char text[256];
+    must(save(users, &memory) == 0);
+    for (int step = -1; step <= 1; step += 2) {
+        struct writer checksum = writer_of(memory.at, 4), version = writer_of(memory.at + 10, 2);
+        put_u16(&version, BACKUP_VERSION + step);
+        put_u32(&checksum, crc32c(0, bytes_of(memory.at + 4, BACKUP_HEADER_BYTES - 4)));
+        must(load(&memory, text) == NULL);
+        cr_expect(strstr(text, step < 0 ? "older version" : "newer version") != NULL, "%s", text);
+    }
+    users_free(users);
     free(memory.at);
 }
