@@ -236,8 +236,13 @@ static void command(struct store *store, size_t count, const struct bytes *argum
                     store_on_reply *call, void *context)
 {
     struct redis *redis = CONTAINER_OF(store, struct redis, store);
-    if (redis->state != REDIS_UP || say(redis, count, arguments, call, context) != 0)
-        call(context, NULL);
+    if (redis->state == REDIS_UP) {
+        if (say(redis, count, arguments, call, context) == 0)
+            return;
+        give_up(redis,
+                "out of memory"); /* or EXEC would run a transaction that lacks this command */
+    }
+    call(context, NULL);
 }
 
 /* What a turn of the loop asked for goes in one go. */
