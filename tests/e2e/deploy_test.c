@@ -143,6 +143,37 @@ Test(deploy, a_node_whose_redis_is_elsewhere_has_none_of_its_own, .timeout = 60)
     stack_stop(&stack);
 }
 
+Test(deploy, a_redis_over_tcp_takes_user_password_and_authority, .timeout = 60)
+{
+    struct stack stack = stack_start();
+
+    operator_does(&stack, 0, "OK\nOK",
+                  "openssl req -x509 -newkey ec -pkeyopt group:P-256 -nodes -subj /CN=redis "
+                  "-addext subjectAltName=IP:127.0.0.1 -keyout $D/key -out $D/crt && "
+                  "redis-cli -s $N/redis.sock config set bind 127.0.0.1 tls-cert-file $D/crt "
+                  "tls-key-file $D/key tls-auth-clients no tls-port $((P + 3)) && "
+                  "redis-cli -s $N/redis.sock acl setuser b on '>secret' '~rollcall:b:*' +@all");
+    operator_does(&stack, 0, "user=b",
+                  "(umask 077; echo secret >$D/password); "
+                  "export ROLLCALL_REDIS=127.0.0.1:$((P + 3)) ROLLCALL_REDIS_CA=$D/crt "
+                  "ROLLCALL_REDIS_USER=b ROLLCALL_REDIS_PASSWORD_FILE=$D/password "
+                  "ROLLCALL_CLUSTER=b; " NODE
+                  "up --id 2 --dir $D/node-2 --http 127.0.0.1:$((P + 2)) && "
+                  "kill -USR1 $(cat $D/node-2/raft.pid) && "
+                  "until grep event=snapshot_done $D/node-2/log/raft.log; do sleep 0.1; done; "
+                  "redis-cli -s $N/redis.sock client list; " NODE "down --dir $D/node-2");
+    stack_stop(&stack);
+}
+
+Test(deploy, a_node_beyond_its_limit_of_file_size_says_so, .timeout = 60)
+{
+    struct stack stack = stack_prepare();
+
+    operator_does(&stack, 1, "File too large",
+                  "ulimit -f 128; " NODE "up --id 1 --dir $N --http 127.0.0.1:$((P + 1))");
+    stack_stop(&stack);
+}
+
 Test(deploy, a_node_that_refuses_to_start_is_quoted_and_nothing_is_left_running, .timeout = 60)
 {
     struct stack stack = stack_prepare();
