@@ -518,6 +518,18 @@ static bool run(struct import *import)
     }
 }
 
+static void print_json(const struct journal *journal)
+{
+    char text[128];
+    struct writer out = writer_of(text, sizeof(text));
+    json_begin(&out, NULL, '{');
+    json_add_u64(&out, "created", journal->created);
+    json_add_u64(&out, "already", journal->again);
+    json_add_u64(&out, "refused", journal->refused);
+    json_end(&out, '}');
+    printf("%.*s\n", (int)writer_len(&out), text);
+}
+
 static enum ctl_exit report(struct import *import, bool good)
 {
     const struct journal *journal = &import->journal;
@@ -532,8 +544,7 @@ static enum ctl_exit report(struct import *import, bool good)
               import->arguments->path, journal->created, journal->again, journal->refused,
               clock_ms() - import->begun_ms, says ? " text=\"" : "", import->why, says ? "\"" : "");
     if (good && import->arguments->json)
-        printf("{\"created\":%" PRIu64 ",\"already\":%" PRIu64 ",\"refused\":%" PRIu64 "}\n",
-               journal->created, journal->again, journal->refused);
+        print_json(journal);
     return !good ? CTL_FAILED : journal->refused > 0 ? CTL_DAMAGED : CTL_DONE;
 }
 

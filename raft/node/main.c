@@ -252,8 +252,8 @@ static void start_loop(struct node *node)
 /* How much later a leader flushes its own copy where all nodes share a disk. */
 #define OWN_FLUSH_AFTER_MS 3u
 
-/* What has no words of its own is said here. */
-static int said(int result)
+/* For errors that have no message of their own. */
+static int report_errno(int result)
 {
     if (result != 0)
         fprintf(stderr, "rollcall-node: cannot start: %s\n", strerror(-result));
@@ -261,7 +261,7 @@ static int said(int result)
 }
 
 /* A log that is no good has its text; what else failed on the way has a reason besides. */
-static void say_unopened(const char *dir, int error, const char *text)
+static void report_open_failure(const char *dir, int error, const char *text)
 {
     bool judged = error == -EBADMSG && text[0] != '\0';
     fprintf(stderr, "rollcall-node: cannot open the log in %s: %s%s%s%s\n", dir,
@@ -276,7 +276,7 @@ static int open_log(struct node *node)
     struct raft_cluster_id drawn;
     if (getrandom(&random, sizeof(random), 0) != (ssize_t)sizeof(random) ||
         getrandom(&drawn, sizeof(drawn), 0) != (ssize_t)sizeof(drawn))
-        return said(-errno);
+        return report_errno(-errno);
     struct replica_options options = {
         .node = config->id,
         .cluster = config->cluster,
@@ -311,7 +311,7 @@ static int open_log(struct node *node)
     int result = replica_open(&options, &node->replica, &node->recovered);
     const struct wal_recovered *recovered = &node->recovered;
     if (result != 0) {
-        say_unopened(config->dir, result, recovered->text);
+        report_open_failure(config->dir, result, recovered->text);
         return result;
     }
     if (recovered->damaged_hard_state_blocks > 0)
@@ -412,7 +412,7 @@ static int start_rest(struct node *node)
         .context = node,
     };
     node->workers = workers_new(&workers);
-    return said(node->workers != NULL ? boot_open(node) : -ENOMEM);
+    return report_errno(node->workers != NULL ? boot_open(node) : -ENOMEM);
 }
 
 static int start(struct node *node)
@@ -431,16 +431,16 @@ static int start(struct node *node)
     check_result(runner_threads_init(&node->runner, &node->loop), "threads");
     result = boot_members_read(node);
     if (result == 0)
-        result = said(boot_peers(node));
+        result = report_errno(boot_peers(node));
     if (result == 0)
         result = boot_restore_find(node);
     if (result == 0)
         result = open_log(node);
     if (result == 0)
-        result = said(boot_join_read(node));
+        result = report_errno(boot_join_read(node));
     if (result != 0)
         return result;
-    return boot_is_to_join(node) ? said(boot_join(node, start_rest)) : start_rest(node);
+    return boot_is_to_join(node) ? report_errno(boot_join(node, start_rest)) : start_rest(node);
 }
 
 static void tidy_up(struct node *node)

@@ -1,8 +1,8 @@
 /*
  * The other nodes, over TCP. Each node calls each other one and says what it has to say on that
  * connection; what the other says comes on a connection of its own. The first frame is a HELLO: a
- * stranger, a node of another cluster or of another version is refused and told why. Both sides say
- * so once, and again when the reason changes or after PEERS_SAY_AGAIN_MS.
+ * non-member, a node of another cluster or of another version is refused and told why. Both sides
+ * say so once, and again when the reason changes or after PEERS_SAY_AGAIN_MS.
  *
  * A connection that ends is made again at once, then after ever longer pauses. Only a greeting that
  * was accepted, on a connection that then lasted, makes them short again. All addresses of a name

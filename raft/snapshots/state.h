@@ -13,7 +13,7 @@
 /* How many commands may be under way while pages are written or read. */
 #define SNAPSHOTS_WINDOW 16u
 
-/* How many pages are encoded before control returns to the loop, and how many a look reads. */
+/* How many pages, or batches of them, are encoded for one reply; how many pages a look reads. */
 #define SNAPSHOTS_STEP_PAGES 4u
 
 /* A batch of a complete snapshot ends at so many pages or bytes; so many commands may be under way.

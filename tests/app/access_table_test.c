@@ -220,7 +220,7 @@ static bool is_denied(const struct reply *reply, bool head, char verdict, char r
     static const char *const scopes[] = {"", "scope=\"read\"", "scope=\"write\"",
                                          "scope=\"admin\""};
     if (reply_header(reply, "Allow")[0] != '\0')
-        return false; /* a stranger learns not even what there is */
+        return false; /* unauthenticated clients cannot probe which paths exist */
     const char *challenge = reply_header(reply, "WWW-Authenticate");
     switch (verdict) {
     case 'N':
