@@ -79,7 +79,7 @@ UNIT_TESTS := $(filter-out tests/core/seeds_main.c,$(call src,$(addprefix tests/
 CLUSTER    := $(filter-out %_test.c,$(wildcard tests/core/cluster*.c))
 E2E_TESTS  := $(call src,tests/e2e)
 SIM        := $(call src,tests/sim) tests/wal/fake_disk.c tests/snapshots/fake_store.c tests/snapshots/fake_db.c \
-              tests/users/model.c raft/node/backup.c
+              tests/users/model.c tests/wal/newer.c raft/node/backup.c
 CRASH      := $(call src,tests/crash) tests/wal/fake_disk.c
 FUZZERS    := $(patsubst tests/fuzz/%_fuzz.c,%,$(wildcard tests/fuzz/*_fuzz.c))
 C_FILES     = $(shell find app raft tests -name '*.[ch]')
@@ -105,7 +105,7 @@ $(B)/rollcall-app: $(call obj,app/main.c $(CALL) $(SYS) $(APP))
 $(B)/test-unit: $(call obj,tests/runner.c $(UNIT_TESTS) $(PURE) $(NODE) $(sort $(CTL) $(APP)))
 	$(LINK) $(sort $(NODE_LIBS) $(APP_LIBS)) -lcriterion
 
-$(B)/test-e2e: $(call obj,tests/runner.c $(E2E_TESTS) raft/base/bytes.c)
+$(B)/test-e2e: $(call obj,tests/runner.c $(E2E_TESTS) tests/wal/newer.c tests/wal/fake_disk.c $(PURE) $(WAL))
 	$(LINK) -lcurl -ljson-c -lcriterion
 
 # Runs a test program, and ends what it leaves behind.

@@ -43,3 +43,34 @@ Test(address, a_name_that_is_loopback_at_home_is_said_to_be_no_use_to_others, .t
     cr_expect(wait_for(warns, &stack, 30));
     stack_stop(&stack);
 }
+
+Test(address, a_port_that_is_taken_at_another_address_is_free, .timeout = 60)
+{
+    struct stack stack = stack_start();
+
+    operator_does(&stack, 0, "[]",
+                  "at=[::1]; grep -qs ' lo$' /proc/net/if_inet6 || at=127.0.0.2; " NODE
+                  "up --id 2 --dir $D/node-2 --http $at:$P && curl -gs $at:$P/users; " NODE
+                  "down --dir $D/node-2");
+    stack_stop(&stack);
+}
+
+/* The limits' key, in hexadecimal digits, by an nginx that is told where a request comes from. */
+#define CLIENT_OF(address) \
+    "curl -s --unix-socket $D/probe.sock -H 'X-Real-IP: " address "' localhost | od -An -tx1"
+
+Test(address, a_client_is_one_of_ipv4_or_a_subnet_of_ipv6, .timeout = 60)
+{
+    struct stack stack = stack_start();
+
+    operator_does(
+        &stack, 0, NULL,
+        "echo \"server { listen unix:$D/probe.sock; set_real_ip_from unix:; access_log off; "
+        "return 200 \\$limited_client; }\" >>$N/guard.conf; kill -HUP $(cat $N/nginx.pid); "
+        "until [ -S $D/probe.sock ]; do sleep 0.1; done");
+    operator_does(&stack, 0, " 20 01 0d b8 00 0a 00 02\n", CLIENT_OF("2001:db8:a:2:3:4:5:a"));
+    cr_expect_str_eq(operator_does(&stack, 0, NULL, CLIENT_OF("::ffff:192.0.2.10")),
+                     " c0 00 02 0a\n");
+    cr_expect_str_eq(operator_does(&stack, 0, NULL, CLIENT_OF("192.0.2.10")), " c0 00 02 0a\n");
+    stack_stop(&stack);
+}

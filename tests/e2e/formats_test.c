@@ -2,7 +2,10 @@
  * What earlier releases wrote, and this one must read: a node's folder and a backup of each, kept
  * in tests/formats (tests/formats/make).
  */
+#include "raft/wal/disk_posix.h"
+#include "raft/wal/wal.h"
 #include "tests/e2e/operator.h"
+#include "tests/wal/newer.h"
 
 #include <criterion/criterion.h>
 #include <glob.h>
@@ -106,4 +109,20 @@ Test(formats, what_each_release_wrote_is_read, .timeout = 300)
         free(members);
     }
     globfree(&folders);
+}
+
+Test(formats, an_entry_of_a_newer_version_stops_the_node, .timeout = 120)
+{
+    struct stack stack = stack_start();
+    struct disk_posix disk;
+    char path[128];
+
+    operator_enrols(stack.port, 1, 3);
+    stack_down(&stack);
+    snprintf(path, sizeof path, "%s/wal", stack.node_dir);
+    cr_assert_eq(disk_posix_open(&disk, path), 0);
+    newer_append(&disk.disk, "rollcall", 1, WAL_SEGMENT_BYTES);
+    disk_posix_close(&disk);
+    operator_does(&stack, 1, "written by a newer version", UP("1", "$N", "$((P + 1))"));
+    stack_stop(&stack);
 }

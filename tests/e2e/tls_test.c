@@ -59,6 +59,13 @@ Test(tls, a_cluster_changes_to_it_while_it_works, .timeout = 300)
     operator_does(&stack, 0, "event=tls-loaded",
                   EACH "cp $D/tls/ca.crt $D/node-$i/peer-tls/; " RELOAD "done");
     operator_does(&stack, 0, NULL, EACH HAS("yes", "4") "done");
+
+    /* The key of node 3 is known to others: its certificate is still valid, and of no use. */
+    operator_does(&stack, 0, NULL,
+                  "umask 077; i=4; " TLS "issue $i" DIR " && " BRING
+                  "\"$ROOT/deploy/local\" member replace 3 --dir $D");
+    operator_does(&stack, 0, NULL, "for i in 1 2 4; do " HAS("yes", "4") "done");
+    operator_does(&stack, 0, "364 days", "sleep 1; " TLS "show" DIR " | grep node-4");
     counts = load_stop(load);
     cr_expect_eq(counts.refused + counts.unknown + counts.other, 0);
     load_judge(load, stack.port);

@@ -236,7 +236,9 @@ Test(redis, that_goes_away_leaves_no_command_open_and_is_found_again)
 Test(redis, that_refuses_says_why)
 {
     struct server server = server_new(true);
-    char other[64];
+    struct server impostor = server_new(true);
+    char other[64], by_name[32];
+    snprintf(by_name, sizeof(by_name), "localhost:%s", server.port);
     snprintf(other, sizeof(other), "%s/none", server.dir);
     const struct {
         struct redis_server server;
@@ -247,6 +249,8 @@ Test(redis, that_refuses_says_why)
         {{server.socket, "", other, ""}, "No such file"},
         {{server.address, "", server.password_file, ""}, ""}, /* it wants TLS, and hangs up */
         {{server.address, "", server.password_file, other}, "none: "},
+        {{impostor.address, "", server.password_file, server.certificate}, "certificate"},
+        {{by_name, "", server.password_file, server.certificate}, "mismatch"},
         {{other, "", server.password_file, ""}, "no such file"},
         {{"localhost:1", "", server.password_file, ""}, "connection refused"},
     };
@@ -262,4 +266,5 @@ Test(redis, that_refuses_says_why)
         client_free(client);
     }
     server_free(&server);
+    server_free(&impostor);
 }

@@ -1,5 +1,6 @@
 /* Which cluster and which members a directory knows, and that options do not change them. */
 #include "tests/replica/rig.h"
+#include "tests/wal/newer.h"
 
 #include <errno.h>
 #include <string.h>
@@ -96,16 +97,6 @@ static void close_wal(struct rig *rig, struct wal *wal)
     wal_close(wal);
 }
 
-/* Puts an entry of bytes that are no request behind what the log of the rig holds. */
-static void append_unreadable(struct rig *rig)
-{
-    struct wal_recovered recovered;
-    struct wal *wal = open_wal(rig, &recovered);
-    wal_append(wal, index_next(recovered.last), recovered.hard.term, RAFT_COMMAND,
-               bytes_of_text("of a version to come"));
-    close_wal(rig, wal);
-}
-
 static int take_members(void *context, raft_index index, raft_term term, enum raft_entry_kind kind,
                         struct bytes payload)
 {
@@ -180,7 +171,7 @@ Test(replica_identity, a_committed_entry_that_cannot_be_read_ends_the_process)
     rig_ready(rig);
     rig_insist(rig, 1);
     rig_close(rig);
-    append_unreadable(rig);
+    newer_append(&rig->disk.disk, "test", 1, RIG_SEGMENT);
     must(rig_start(rig) == 0);
     for (int i = 0; i < 100 && !rig->failed; i++) {
         rig->now_ms += 50;

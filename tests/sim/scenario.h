@@ -32,6 +32,7 @@
  *     disk N ok | slow MS | stall MS | fail | full | crash K      (at its Kth write from now)
  *     disk N copy                   what its disk and its store hold is kept, and
  *     disk N back                   put back, while it is down
+ *     disk N newer                  while it is down, a newer version appends an entry to its log
  *     rot N                         a sector of its log is not what it was
  *     rot N INDEX                   this entry's payload is not
  *     clock N jump MS | drift PERCENT

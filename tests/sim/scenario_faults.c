@@ -3,6 +3,7 @@
 
 #include "raft/users/users_state.h"
 #include "raft/wire/record.h"
+#include "tests/wal/newer.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -27,6 +28,8 @@ void scenario_disk(struct scenario *scenario, struct words *words)
         disk->fail_error = -EIO;
     } else if (words_take(words, "full")) {
         disk->room = 0;
+    } else if (machine->phase == MACHINE_DOWN && words_take(words, "newer")) {
+        newer_append(&disk->disk, MACHINE_CLUSTER, machine->id, machine->settings.segment_bytes);
     } else if (words_take(words, "copy")) {
         machine_copy(machine);
     } else if (words_take(words, "back")) {
