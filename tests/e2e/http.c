@@ -262,13 +262,16 @@ long users_read(const char *body, void (*each)(void *context, uint64_t id, const
         return -1;
     while (*body != ']') {
         uint64_t id;
-        char name[1100];
+        char name[1100], one[sizeof name + 64];
 
         if (count > 0 && *body++ != ',')
             return -1;
-        body = user_read(body, &id, name, sizeof name);
-        if (body == NULL)
+        /* A copy, because AddressSanitizer measures the whole rest for each string function. */
+        *(char *)mempcpy(one, body, strnlen(body, sizeof one - 1)) = '\0';
+        const char *end = user_read(one, &id, name, sizeof name);
+        if (end == NULL)
             return -1;
+        body += end - one;
         count++;
         if (each != NULL)
             each(context, id, name);

@@ -162,7 +162,7 @@ Test(metrics, have_rules_that_promtool_wants_and_a_word_on_each, .timeout = 60)
     const char *output;
 
     operator_does(&stack, 0, "SUCCESS", "promtool check rules $ROOT/deploy/alerts.yml");
-    operator_does(&stack, 0, "SUCCESS", "promtool test rules $ROOT/tests/alerts/alerts_test.yml");
+    operator_does(&stack, 0, "SUCCESS", "promtool test rules $ROOT/tests/alerts/*_test.yml");
     output = operator_does(
         &stack, 0, NULL,
         "sed -n 's/.* alert: \\(.*\\)/\\1/p' $ROOT/deploy/alerts.yml | while read -r NAME; do "
