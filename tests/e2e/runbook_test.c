@@ -64,9 +64,8 @@ Test(runbook, redis_of_one_node_of_three_is_lost, .timeout = 120)
     struct stack stack = with_snapshots(3);
     char *users = operator_lists(stack.port);
 
-    operator_does(&stack, 0, NULL,
-                  "kill -9 $(cat $D/node-2/redis.pid); sleep 0.5; "
-                  "rm -rf $D/node-2/redis");
+    stack_kill(stack_pid(&stack, "../node-2/redis.pid"));
+    operator_does(&stack, 0, NULL, "rm -rf $D/node-2/redis");
     operator_enrols(stack.port + 2, 221, 230); /* it serves without */
     free(users);
     users = operator_lists(stack.port);

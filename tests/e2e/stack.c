@@ -75,26 +75,27 @@ static const char *root(void)
 {
     static char path[4096];
 
-    if (path[0] == '\0')
-        cr_assert_not_null(getcwd(path, sizeof path));
+    if (path[0] == '\0' && getcwd(path, sizeof path) == NULL)
+        abort();
     return path;
 }
 
-/* In a child: the command, with everything closed but the standard three. */
+/* In a child: the command, with everything closed but the standard three. It allocates nothing:
+ * under AddressSanitizer, another thread may have held the allocator's lock at the fork. */
 _Noreturn static void run_shell(const struct stack *stack, const char *command)
 {
-    char port[16], nodes[16];
+    char port[16], nodes[24], dir[80], node_dir[96], top[4104], as_root[48];
+    const char *allowed = getenv("ROLLCALL_ALLOW_ROOT");
 
-    snprintf(port, sizeof port, "%d", stack->port);
-    snprintf(nodes, sizeof nodes, "%d", stack->nodes);
-    setenv("NODES", nodes, 1);
-    setenv("D", stack->dir, 1);
-    setenv("N", stack->node_dir, 1);
-    setenv("P", port, 1);
-    setenv("ROOT", root(), 1);
-    setenv("ROLLCALL_ALLOW_ROOT", "yes", 0);
+    snprintf(port, sizeof port, "P=%d", stack->port);
+    snprintf(nodes, sizeof nodes, "NODES=%d", stack->nodes);
+    snprintf(dir, sizeof dir, "D=%s", stack->dir);
+    snprintf(node_dir, sizeof node_dir, "N=%s", stack->node_dir);
+    snprintf(top, sizeof top, "ROOT=%s", root());
+    snprintf(as_root, sizeof as_root, "ROLLCALL_ALLOW_ROOT=%s", allowed != NULL ? allowed : "yes");
     close_range(3, ~0u, 0);
-    execl("/bin/bash", "bash", "-c", command, (char *)NULL);
+    execl("/usr/bin/env", "env", port, nodes, dir, node_dir, top, as_root, "/bin/bash", "-c",
+          command, (char *)NULL);
     _exit(127);
 }
 

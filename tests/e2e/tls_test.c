@@ -90,7 +90,7 @@ Test(tls, what_does_not_fit_is_refused_and_the_old_certificate_holds, .timeout =
     /* Whoever has no certificate is told nothing, and neither is who speaks no TLS. */
     operator_does(
         &stack, 0, "certificate required",
-        "(sleep 0.5; echo) | openssl s_client -tls1_3 -connect 127.0.0.1:$((P + 101)) 2>&1 "
+        "openssl </dev/null s_client -ign_eof -tls1_3 -connect 127.0.0.1:$((P + 101)) 2>&1 "
         "| grep -o 'certificate required'");
     operator_does(&stack, 0, "does not speak TLS",
                   "echo hello >/dev/tcp/127.0.0.1/$((P + 101)); until grep -h 'does not speak TLS' "
