@@ -231,6 +231,8 @@ void machine_leave(struct machine *machine)
     uint64_t us = machine_spent_us(machine);
     machine->calling = false;
     if (machine->disk.crashed || machine->failed) {
+        if (machine_up(machine) && !folders_strange(machine)) /* this call may have synced before */
+            machine->durable = raft_status(replica_raft(machine->replica)).durable.n;
         machine_die(machine, machine->disk.crashed ? MACHINE_POWER_LOST : MACHINE_KILLED);
         return;
     }

@@ -36,6 +36,9 @@
 /* Then another child goes on, with a memory that is not in pieces. */
 #define RUNS_A_CHILD 500u
 
+/* These failed once. */
+static const uint64_t kept_member_seeds[] = {1224007213, 1224007632};
+
 struct options {
     uint64_t seed, runs;
     uint32_t nodes;
@@ -282,6 +285,8 @@ static int test_main(int argc, char **argv)
     run_all(&(struct options){.seed = 1, .runs = BOUNDS_RUNS, .hostile = HOSTILE_BOUNDS});
     run_all(&(struct options){.seed = 1, .runs = LIES_RUNS, .hostile = HOSTILE_LIES});
     run_all(&(struct options){.seed = 1, .runs = MEMBER_RUNS, .members = true});
+    for (size_t i = 0; i < ARRAY_LEN(kept_member_seeds); i++)
+        run_all(&(struct options){.seed = kept_member_seeds[i], .runs = 1, .members = true});
     print_counts(seconds_now() - before);
     run_scenarios(argv + 2, argc - 2, false);
     return 0;
