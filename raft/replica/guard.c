@@ -365,6 +365,18 @@ static void judge_promote(struct member *member, struct guard_result *ret)
     let_join(member, ret);
 }
 
+/* A demotion is in effect at once, when those who are to leave still vote. It waits for them. */
+static void refuse_unless_it_commits(const struct driver *driver, struct guard_result *ret)
+{
+    struct raft_configuration next = members_configuration(&ret->members);
+    if (2 * count_well(driver, next.voter, next.voters, ret->since_ms) > next.voters)
+        return;
+    ret->may_change = true;
+    result(ret, GUARD_REFUSED,
+           "a node that is being removed still votes, and no majority would be left: try again "
+           "when `rollcallctl member list` no longer shows it");
+}
+
 static void judge_demote(const struct driver *driver, struct member *member,
                          struct guard_result *ret)
 {
@@ -383,6 +395,7 @@ static void judge_demote(const struct driver *driver, struct member *member,
         ret->kind = member->id.n == driver->options.node ? GUARD_LEADERSHIP : GUARD_MEMBERS;
         ret->leader.n = 0;
         member->roles = MEMBER_LEARNER;
+        refuse_unless_it_commits(driver, ret);
     }
 }
 
