@@ -445,7 +445,7 @@ void nemesis_check(struct machine *machine)
     }
     check_members_of_state(machine);
     for (uint32_t i = 1; i < membership->count; i++) {
-        bool of_options = membership->at[i - 1].index.n == 0 ||
+        bool of_options = membership->at[i - 1].index.n <= world->nemesis.restored_index ||
                           !cluster_id_known(membership->at[i - 1].members.cluster);
         bool outdated = i == 1 && driver_lacks_state(&replica->driver);
         if (of_options || outdated)

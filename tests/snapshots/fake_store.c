@@ -330,6 +330,10 @@ static struct fake_reply run_exec(struct fake_store *store)
 
 static void watch(struct fake_store *store, struct bytes key)
 {
+    for (int i = 0; i < store->watched_count; i++) {
+        if (bytes_equal(fake_text_bytes(&store->watched[i]), key))
+            return; /* still, because an UNWATCH was refused */
+    }
     assert(store->watched_count < FAKE_WATCHED);
     store->watched[store->watched_count++] = fake_text_of(key);
 }
