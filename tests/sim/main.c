@@ -298,7 +298,8 @@ int main(int argc, char **argv)
     tally = mmap(NULL, sizeof(*tally), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (tally == MAP_FAILED)
         return 2;
-    (void)mallopt(M_MMAP_THRESHOLD, 1 << 18); /* nodes start often: zeroed pages cost less */
+    (void)mallopt(M_MMAP_THRESHOLD, 1 << 24); /* logs are read often: keep their memory */
+    (void)mallopt(M_TRIM_THRESHOLD, 1 << 28);
     int result = 0;
     if (argc > 1 && strcmp(argv[1], "test") == 0) {
         result = test_main(argc, argv);
