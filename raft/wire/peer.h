@@ -175,7 +175,8 @@
       "it is a node of another cluster of the same name")                                          \
     R(OTHER_NODE, 6, "it expects another node here: its --members differ from those of this node", \
       "it is not the node that --members gives for this address")                                  \
-    R(UNKNOWN_MEMBER, 7, "it is not among --members", "this node is not among its --members")      \
+    R(UNKNOWN_MEMBER, 7, "it is not a member, or not yet (see `member list` and --members)",       \
+      "it does not know this node as a member, or not yet (see `member list` and --members)")      \
     R(DUPLICATE_ID, 8, "another process has the same id: does a copy of its folder run?",          \
       "another process has this node's id: does a copy of this folder run?")                       \
     R(REMOVED, 9, "it was removed from the cluster", "this node was removed from the cluster")     \
