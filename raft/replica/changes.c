@@ -218,8 +218,10 @@ void changes_proposed(struct changes *changes, const struct driver *driver, bool
 {
     assert(changes->proposed);
     changes->proposed = false;
-    if (accepted)
+    if (accepted) {
+        changes->proposed_ms = driver_now_ms(driver);
         return;
+    }
     entries_drop_from(driver->entries, changes->proposed_index);
     changes->looked_ms = driver_now_ms(driver) + TICK_MS; /* it would refuse it again at once */
 }
@@ -293,8 +295,10 @@ static bool serve(struct changes *changes, const struct driver *driver, uint64_t
         if (!request->open || is_here(request) || request->change.kind == CHANGE_LIST)
             continue;
         uint64_t stale_ms = now_ms > patience_ms ? now_ms - patience_ms : 0;
-        bool early = request->born_ms > stale_ms;
-        guard_change(driver, &request->change, early ? request->born_ms : stale_ms, &result);
+        uint64_t due_ms =
+            request->born_ms > changes->proposed_ms ? request->born_ms : changes->proposed_ms;
+        bool early = due_ms > stale_ms;
+        guard_change(driver, &request->change, early ? due_ms : stale_ms, &result);
         if (result.kind == GUARD_REFUSED && result.may_change && early)
             continue;
         switch (result.kind) {

@@ -14,7 +14,8 @@
  *      CHANGES_LAG_MAX entries behind for CHANGES_STEADY_MS. (It acknowledges entries after a
  *      snapshot only when its own store has that.)
  *   3. A change is refused when the voters that would be left, alive and caught up, are no
- *      majority. Alive is who lived since the command came.
+ *      majority. A node counts as alive if it has answered since the command came, and since the
+ *      change for which the command waited began.
  *   4. A leader that is to go hands leadership over first.
  */
 #ifndef ROLLCALL_REPLICA_CHANGES_H
@@ -46,6 +47,7 @@ struct changes {
     uint64_t
         steady_ms[RAFT_PEERS_MAX]; /* since when it has caught up, see driver_peer; 0: it has not */
     uint64_t transfer_ms;          /* when leadership was last handed over for a change */
+    uint64_t proposed_ms;          /* when this node last began a change */
     uint64_t looked_ms;
     uint64_t leads_ms; /* since when this node leads, about */
     /* Since when a member's next step is wanted, by driver_peer; 0: there is none. The last place

@@ -156,6 +156,21 @@ Test(replica_changes, never_count_who_has_just_died)
     member_free(member);
 }
 
+/* Node 3 answers after the removal was asked for, and dies before it is the removal's turn. */
+Test(replica_changes, ask_again_who_lives_after_each_change)
+{
+    struct member_rig *member = leader(PEER_FORMAT);
+    asks(member, (struct change){.kind = CHANGE_ADDRESS, .id = 1, .address = ADDRESS("h:11")});
+    asks(member, (struct change){.kind = CHANGE_ADDRESS, .id = 2, .address = ADDRESS("h:12")});
+    asks(member, (struct change){.kind = CHANGE_REMOVE, .id = 2});
+    pass(member, member->replica->driver.options.heartbeat_ms + 100, false, false);
+    acknowledges(member, 3);
+    pass(member, member->replica->driver.options.election_ms + 1000, true, false);
+    cr_assert(eq(int, member->outcome, CHANGE_REFUSED), "%s", member->text);
+    cr_assert(eq(u8, find(member, 2)->roles, MEMBER_VOTER));
+    member_free(member);
+}
+
 /* What it said in its life arrives after the command. */
 Test(replica_changes, never_take_a_late_answer_for_life)
 {
