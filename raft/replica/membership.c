@@ -199,6 +199,17 @@ struct members membership_next(const struct membership *membership, const struct
     return next;
 }
 
+struct members membership_to_offer(const struct membership *membership, const struct driver *driver)
+{
+    const struct members *applied = membership_at(membership, (raft_index){driver->applied});
+    if (cluster_id_known(applied->cluster))
+        return *applied;
+    if (membership->count > 1)
+        return membership->at[1].members;
+    struct raft_configuration founders = members_configuration(applied);
+    return membership_next(membership, driver, &founders);
+}
+
 /* Who votes by the one list, votes by the other. */
 static bool vote_too(const struct members *by_this, const struct members *other)
 {

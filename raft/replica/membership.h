@@ -72,6 +72,10 @@ const struct members *membership_known(const struct membership *membership, raft
 /* What the entry says with which the core founds a cluster, or goes on from one configuration. */
 struct members membership_next(const struct membership *membership, const struct driver *driver,
                                const struct raft_configuration *configuration);
+/* The list that goes to another node with the applied state. A restored state has none, so it goes
+ * with the founding one. The cluster of the result is unknown as long as this node's is. */
+struct members membership_to_offer(const struct membership *membership,
+                                   const struct driver *driver);
 /* The one after the peer `*at`, in turn; there must be one. Changes `*at`. */
 raft_node_id membership_next_peer(const struct membership *membership, uint32_t *at);
 /* The newest format of entries that all read; or all but those who were not heard of since this

@@ -66,9 +66,7 @@ bool snapshot_send_begin(struct snapshot_sends *sends, const struct driver *driv
     }
     offer = new_offer(sends, to);
     raft_index index = {driver->applied};
-    struct members members = *membership_at(driver->membership, index);
-    if (!cluster_id_known(members.cluster)) /* a restored state: the log after it says it */
-        members.cluster = wal_identity(driver->wal).cluster;
+    struct members members = membership_to_offer(driver->membership, driver);
     if (offer == NULL || driver->applied == 0 || driver_lacks_state(driver) ||
         !cluster_id_known(members.cluster)) {
         if (offer != NULL && for_core) /* reported at the next look: the core asks again then */

@@ -105,20 +105,18 @@ static bool decide_from_now_on(const struct members *members, uint32_t have)
 /*
  * Whether these are a majority by each list that this leader may begin. It has heard who lives: a
  * disk that is lost between that and the new list is lost to a majority of that list, as it would
- * be a moment later. What two waiting commands make together is not worked out: the answer is no.
+ * be a moment later.
  */
 static bool decide_whatever_begins(const struct replica *replica, uint32_t have)
 {
     const struct driver *driver = &replica->driver;
     struct guard_result next;
-    uint32_t waiting = 0;
     for (uint32_t i = 0; i < CHANGES_WAITING_MAX; i++) {
         const struct change_request *request = &replica->changes.request[i];
         if (!request->open || request->change.kind == CHANGE_LIST)
             continue;
         guard_change(driver, &request->change, 0, &next);
-        if (next.kind == GUARD_MEMBERS &&
-            (++waiting > 1 || !decide_from_now_on(&next.members, have)))
+        if (next.kind == GUARD_MEMBERS && !decide_from_now_on(&next.members, have))
             return false;
     }
     return decide_from_now_on(membership_newest(driver->membership), have);
@@ -445,7 +443,7 @@ void nemesis_check(struct machine *machine)
     }
     check_members_of_state(machine);
     for (uint32_t i = 1; i < membership->count; i++) {
-        bool of_options = membership->at[i - 1].index.n <= world->nemesis.restored_index ||
+        bool of_options = membership->at[i - 1].index.n == 0 ||
                           !cluster_id_known(membership->at[i - 1].members.cluster);
         bool outdated = i == 1 && driver_lacks_state(&replica->driver);
         if (of_options || outdated)

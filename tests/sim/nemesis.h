@@ -46,7 +46,6 @@ struct nemesis {
         uint64_t index;
         struct members members;
     } list[NEMESIS_LISTS_MAX];
-    uint64_t restored_index; /* the first entry of the cluster follows this one */
     uint64_t commands;
     uint8_t outcome; /* of the last one (enum change_outcome); 0: not answered yet */
 };

@@ -79,7 +79,7 @@ static void inherit(struct world *world, struct world *old)
     SWAP(world->rules.room, old->rules.room);
     SWAP(world->rules.model, old->rules.model);
     world->clients.ended = old->clients.ended;
-    world->nemesis.restored_index = world->rules.committed = old->rules.committed;
+    world->rules.committed = old->rules.committed;
     world->story.aloud = old->story.aloud;
     world->hash = old->hash;
     model_drop_tombstones(&world->rules.model);
