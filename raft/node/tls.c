@@ -434,9 +434,12 @@ struct bytes tls_output(const struct tls *tls)
     return bytes_of((const uint8_t *)at, len > 0 ? (size_t)len : 0);
 }
 
+/* BIO_reset would zero the whole buffer, which stays as large as the largest output has been. */
 void tls_sent(struct tls *tls)
 {
-    (void)BIO_reset(tls->out);
+    uint8_t discarded[RECORD_BYTES];
+    while (BIO_read(tls->out, discarded, sizeof(discarded)) == sizeof(discarded))
+        continue;
 }
 
 const char *tls_why(const struct tls *tls)
