@@ -154,7 +154,8 @@ write_edge() { # address:port, further sed script
         fronts="$fronts\\n    $front 1;"
         watchers="$watchers\nallow $front;" # it asks its own clients who they are
     done
-    cp -- "$here"/../nginx.conf "$here"/{listen,workers,errors,problems,headers,log,guard,watchers,console}.conf "$dir" &&
+    cp -- "$here"/../nginx.conf \
+        "$here"/{listen,workers,fastcgi,retries,errors,problems,headers,log,guard,watchers,console}.conf "$dir" &&
         sed -i "s|/var/lib/rollcall|$dir|g; s|127\.0\.0\.1:8080|$1|; $tls
                 $limits
                 s|^    localhost 0;|&$names|
