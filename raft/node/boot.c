@@ -26,7 +26,7 @@ static void start_replica(struct node *node);
 /* There are other members. */
 static bool has_others(const struct node *node)
 {
-    return replica_identity(node->replica).members > 1 || node->config.member_count > 1;
+    return !replica_is_alone(node->replica);
 }
 
 /* What Redis says, or does not: once, and again when it is something else. */

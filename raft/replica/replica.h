@@ -124,6 +124,8 @@ struct record_identity replica_identity(const struct replica *replica);
 void replica_close_network(struct replica *replica);
 /* options.members were ignored, because the directory knows other members. */
 bool replica_members_ignored(const struct replica *replica);
+/* It knows no other member, so replica_start needs a state that reaches the log. */
+bool replica_is_alone(const struct replica *replica);
 /* Before replica_start, if the directory knows no cluster: the loaded snapshot is of this one. */
 void replica_identify(struct replica *replica, struct raft_cluster_id cluster);
 

@@ -112,6 +112,11 @@ struct record_identity replica_identity(const struct replica *replica)
     return wal_identity(replica->driver.wal);
 }
 
+bool replica_is_alone(const struct replica *replica)
+{
+    return driver_alone(&replica->driver);
+}
+
 bool replica_members_ignored(const struct replica *replica)
 {
     return replica->members_ignored;

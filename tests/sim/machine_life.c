@@ -248,7 +248,7 @@ void machine_consider_start(struct machine *machine)
             machine_load(machine);
         return;
     }
-    if (whole || (waited_us >= REDIS_WAIT_US && machine->world->nodes > 1))
+    if (whole || (waited_us >= REDIS_WAIT_US && !replica_is_alone(machine->replica)))
         start_replica(machine);
     else if (refused)
         machine_load(machine); /* alone it waits, whatever Redis says */
