@@ -170,7 +170,7 @@ test: ## set up, build and run every test: VARIANT=asan, T='suite/test' for some
 	@$(MAKE) all tests
 	@tests/upgrade/build
 	@tests/console/setup
-	@ROLLCALL_BIN=$(abspath $(B)) tests/run $(if $(T),--filter '$(T)') $(B)/test-unit $(B)/crash $(B)/rot $(B)/sim $(B)/test-e2e
+	@ROLLCALL_BIN=$(abspath $(B)) tests/run $(if $(T),--filter '$(T)') $(B)/sim $(B)/test-unit $(B)/crash $(B)/rot $(B)/test-e2e
 
 # What Debian's own tools say of the package; and a second build has the same bytes.
 check-deb: deb
