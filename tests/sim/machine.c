@@ -1,5 +1,7 @@
 #include "tests/sim/machine_state.h"
 
+#include "raft/core/state.h"
+
 #include <stdlib.h>
 
 /* --- clock ------------------------------------------------------------------------------------ */
@@ -225,14 +227,24 @@ static void schedule_store(struct machine *machine)
     }
 }
 
+/* The call in which a node dies may have synced entries. A log without any may only just have been
+ * reset to a snapshot, which the disk need not know yet. */
+static void note_last_sync(struct machine *machine)
+{
+    if (!machine_up(machine) || folders_strange(machine))
+        return;
+    const struct raft *raft = replica_raft(machine->replica);
+    if (raft->durable.n < machine->durable || raft->durable.n > raft->log.start.n)
+        machine->durable = raft->durable.n;
+}
+
 void machine_leave(struct machine *machine)
 {
     struct world *world = machine->world;
     uint64_t us = machine_spent_us(machine);
     machine->calling = false;
     if (machine->disk.crashed || machine->failed) {
-        if (machine_up(machine) && !folders_strange(machine)) /* this call may have synced before */
-            machine->durable = raft_status(replica_raft(machine->replica)).durable.n;
+        note_last_sync(machine);
         machine_die(machine, machine->disk.crashed ? MACHINE_POWER_LOST : MACHINE_KILLED);
         return;
     }

@@ -418,6 +418,14 @@ static void check_members_of_state(struct machine *machine)
          LLU(driver->applied), LLU(nemesis->list[at - 1].index));
 }
 
+/* Until this entry is repaired, the node holds the list before in its place, and does not lead. */
+static bool is_damaged(const struct replica *replica, raft_index index)
+{
+    raft_index lost;
+    return wal_has_lost_payload(replica->driver.wal, index, index, &lost) &&
+           replica_raft(replica)->damaged && replica_raft(replica)->role == RAFT_FOLLOWER;
+}
+
 void nemesis_check(struct machine *machine)
 {
     struct world *world = machine->world;
@@ -450,7 +458,8 @@ void nemesis_check(struct machine *machine)
             continue; /* that list is in no log, and options may lie; or its store is an old one */
         const struct members *before = &membership->at[i - 1].members;
         const struct members *after = &membership->at[i].members;
-        RULE(world, quorums_intersect(before, after),
+        RULE(world,
+             quorums_intersect(before, after) || is_damaged(replica, membership->at[i - 1].index),
              "the lists of entries %llu and %llu have disjoint quorums",
              LLU(membership->at[i - 1].index.n), LLU(membership->at[i].index.n));
         for (uint32_t j = 0; j < after->count; j++)
