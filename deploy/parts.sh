@@ -260,12 +260,10 @@ is_part() { # part, pid
 # killed. A pid file may be of before a reboot and its number be anybody's since: they are ours only if
 # they run the part's program as this user with a file of this very folder open.
 find_orphans() { # part, pid
-    local stat file words
+    local file
     left=()
-    for file in /proc/[0-9]*/stat; do
-        { read -r stat <"$file"; } 2>/dev/null || continue
-        read -r -a words <<<"${stat##*) }" # state, parent, group, session
-        [ "${words[3]}" = "$2" ] && [ "${words[0]}" != Z ] || continue
+    # After the name come state, parent, group and session.
+    for file in $(grep -lsE "\) [^Z] [0-9]+ [0-9]+ $2 " /proc/[0-9]*/stat); do
         file=${file%/stat}
         is_program "$1" "${file#/proc/}" &&
             [ -n "$(find "$file/fd" -lname "$dir/*" -print -quit 2>/dev/null)" ] || continue
@@ -394,19 +392,16 @@ answers() { # address:port, path
 
 # Fails when something listens there already, and says who, where that can be known.
 port_free() { # address:port, the option that chooses it
-    local host=${1%:*} hex table lines entry words who line
+    local host=${1%:*} hex table words who line
     printf -v hex %04X "${1##*:}"
     for table in /proc/self/net/tcp /proc/self/net/tcp6; do # /proc/net is hidden from units
-        # All of it at once: the kernel walks its table from the start for each part that is read.
-        { mapfile -t lines <"$table"; } 2>/dev/null
-        for entry in "${lines[@]}"; do
-            [[ $entry == *":$hex "*:0000\ 0A\ * ]] || continue
-            read -r -a words <<<"$entry"
+        # Listeners (state 0A) come first. The connections after them, many on a busy host, are not read.
+        while read -r -a words; do
             same_host "$host" "${words[1]%:*}" || continue
             who=$(find /proc/[0-9]*/fd -lname "socket:\[${words[9]}\]" 2>/dev/null | head -n 1 | cut -d/ -f3)
             read_command_line "${who:-none}"
             fail "$1 is taken${who:+" by pid $who (${line:0:80})"}; choose another with $2"
-        done
+        done < <(sed -n "1d; /:0000 0A /!q; /:$hex /p" "$table" 2>/dev/null)
     done
 }
 
