@@ -27,7 +27,7 @@ static void look_for_recovered(struct world *world)
         struct machine *machine = &world->machine[id];
         if (!is_damaged(machine) || !machine_up(machine) || machine->store_down)
             continue;
-        if (!may_vote(machine))
+        if (!may_vote(machine) || machine->not_own != 0) /* its own folder is as it was */
             continue;
         /* What a start finds is repaired, or known to be forgotten. */
         if (machine->life != machine->rotten_life &&

@@ -37,9 +37,9 @@
 #define RUNS_A_CHILD 500u
 
 /* These failed once. */
-static const uint64_t kept_member_seeds[] = {1224007213, 1224007632, 1224009815,
-                                             1224009849, 1224011055, 1225103745,
-                                             1225105164, 1225108913, 1225117187};
+static const uint64_t kept_member_seeds[] = {1224007213, 1224007632, 1224009815, 1224009849,
+                                             1224011055, 1225103745, 1225105164, 1225108913,
+                                             1225117187, 1225217141};
 
 struct options {
     uint64_t seed, runs;
