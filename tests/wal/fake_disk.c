@@ -341,6 +341,8 @@ void fake_disk_copy(struct fake_disk *ret_copy, const struct fake_disk *from)
     for (int i = 0; i < from->durable_names; i++) {
         const struct fake_file *file = &from->file[from->durable_name[i].file];
         struct fake_file *copy = &ret_copy->file[from->durable_name[i].file];
+        if (copy->used)
+            continue; /* a crash in a rename left it two names */
         copy->used = true;
         copy->now_size = copy->durable_size = file->durable_size;
         if (file->durable_size == 0)
