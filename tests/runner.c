@@ -8,7 +8,11 @@
 
 /* A test's own clock is there for a hang, and for nothing else: how fast the machine is, nobody
  * knows. */
+#ifdef __SANITIZE_ADDRESS__ /* which maps and poisons each large allocation anew */
+#define HANGS_AFTER_SECONDS 3600.0
+#else
 #define HANGS_AFTER_SECONDS 600.0
+#endif
 
 int __lsan_is_turned_off(void);
 
