@@ -186,8 +186,8 @@ void boot_members_judge(struct node *node)
     if (!replica_members_ignored(node->replica))
         return;
     log_event("members_ignored",
-              "text=\"this directory belongs to a cluster with %" PRIu32
-              " other members: --members only founds a cluster\"",
+              "voters=%" PRIu32 " text=\"this directory knows other voters than --members names: "
+              "--members only founds a cluster\"",
               identity.members);
     if (identity.members == 1 && node->config.raft[0] == '\0') {
         replica_close_network(node->replica);
