@@ -1,10 +1,10 @@
 /*
- * A real Redis that starts with a file that was cut in a transaction, or that answers errors while
- * its node starts.
+ * A real Redis that starts with a file that was cut in a transaction, or that answers errors or is
+ * away while its node starts.
  */
 #include "tests/e2e/http.h"
 #include "tests/e2e/load.h"
-#include "tests/e2e/stack.h"
+#include "tests/e2e/operator.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>
@@ -100,17 +100,26 @@ Test(redis_start, after_a_cut_in_a_transaction_makes_no_torn_half_true, .timeout
     }
 }
 
+/* Nodes whose users are in Redis alone: the log of a restored cluster begins after them. */
+static struct stack start_restored(int nodes, int users)
+{
+    struct stack first = stack_start(), stack = stack_prepare_nodes(nodes);
+
+    create(&first, 1, users);
+    run(&first, CTL "backup $D/file --socket $N/raft.sock");
+    setenv("FROM", first.dir, 1);
+    run(&stack, CTL "restore $FROM/file --dir $N/wal --cluster second");
+    stack_stop(&first);
+    setenv("ROLLCALL_CLUSTER", "second", 1);
+    stack_up(&stack);
+    return stack;
+}
+
 /* A lone node whose log begins later: it waits for Redis to let it in, and says what to do. */
 Test(redis_start, behind_a_password_waits_and_calls_nothing_damaged, .timeout = 180)
 {
-    struct stack stack;
+    struct stack stack = start_restored(1, 20);
 
-    setenv("ROLLCALL_SNAPSHOT_ENTRIES", "50", 1);
-    stack = stack_start();
-    for (int users = 60; users <= 180; users += 60) {
-        create(&stack, users - 59, users);
-        save(&stack, users);
-    }
     run(&stack, CLI "CONFIG SET requirepass x");
     stack_kill(stack_pid(&stack, "raft.pid"));
     run(&stack,
@@ -118,8 +127,27 @@ Test(redis_start, behind_a_password_waits_and_calls_nothing_damaged, .timeout = 
         "break; sleep 0.1; done; sleep 1; " CLI "--no-auth-warning -a x CONFIG SET requirepass '') "
         "> /dev/null 2>&1 &");
     stack_up(&stack);
-    expect_users(&stack, 180);
+    expect_users(&stack, 20);
     run(&stack, "[ $(grep -c redis_refuses $N/log/raft.log) = 1 ]");
     run(&stack, "! grep -q 'snapshot_damaged\\|event=refused' $N/log/raft.log");
+    stack_stop(&stack);
+}
+
+/* Its --members still names the node that was removed, but nobody else has the users. */
+Test(redis_start, is_awaited_by_the_last_node_of_a_cluster_that_shrank, .timeout = 180)
+{
+    struct stack stack = start_restored(2, 20);
+
+    run(&stack, "until \"$ROOT/deploy/local\" member remove 2 --dir $D; do sleep 0.2; done");
+    stack.nodes = 1;
+    create(&stack, 21, 21);
+    run(&stack, "cat /proc/$(cat $N/raft.pid)/cmdline >$D/command && grep -q ,2= $D/command");
+    stack_down(&stack);
+    operator_does(&stack, 0, "event=redis_awaited",
+                  "xargs -0 -a $D/command setsid -f >$N/log/raft.log 2>&1; "
+                  "until grep 'event=redis_awaited\\|starting without' $N/log/raft.log; "
+                  "do sleep 0.2; done");
+    stack_up(&stack);
+    expect_users(&stack, 21);
     stack_stop(&stack);
 }
