@@ -23,6 +23,7 @@ static const struct {
     {"unknown method", "FOO /users HTTP/1.1\r\n" H C "\r\n", "405", "GET,HEAD,POST"},
     {"delete on the list", "DELETE /users HTTP/1.1\r\n" H C "\r\n", "405", "GET,HEAD,POST"},
     {"lower case method", "get /users HTTP/1.1\r\n" H C "\r\n", "400 405", NULL},
+    {"options of the server", "OPTIONS * HTTP/1.1\r\n" H C "\r\n", "400", NULL},
     {"two slashes", "GET //users HTTP/1.1\r\n" H C "\r\n", "404", NULL},
     {"escaped letter", "GET /user%73 HTTP/1.1\r\n" H C "\r\n", "404", NULL},
     {"dot segment", "GET /./users HTTP/1.1\r\n" H C "\r\n", "404", NULL},
@@ -107,6 +108,8 @@ Test(edge, bytes_that_are_no_request_are_refused_as_problems_and_change_nothing,
             if (refused[i].allow != NULL)
                 cr_expect_str_eq(answer_header(&answer, "Allow"), refused[i].allow, "%s",
                                  refused[i].name);
+            if (strstr(refused[i].bytes, "OPTIONS *") != NULL) /* which is well-formed */
+                cr_expect_not_null(strstr(answer.body, "OPTIONS *"), "%s", answer.body);
             answer_done(&answer);
         }
         expect_no_users(port);
