@@ -88,6 +88,7 @@ void exchange_ask(struct exchange *x,
                   void (*on_answer)(struct node_call *, const struct node_answer *))
 {
     x->call.on_answer = on_answer;
+    x->call.crowded = x->request.crowded;
     x->call.elsewhere = x->request.elsewhere;
     int error = node_client_ask(x->service->node, &x->call);
     if (error != 0)

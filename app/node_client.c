@@ -445,7 +445,8 @@ int node_client_ask(struct node_client *client, struct node_call *call)
     bool of_users = call->ask.kind == CALL_WRITE || (is_read(&call->ask) && !waits);
     bool ahead = least_index(&call->ask) > client->index;
     unsigned waiting = client->open - client->paused - client->ahead;
-    if (of_users && !ahead && waiting >= (answers ? NODE_BUSY : NODE_WAITING_MAX))
+    unsigned busy = call->crowded ? NODE_BUSY_CROWDED : NODE_BUSY;
+    if (of_users && !ahead && waiting >= (answers ? busy : NODE_WAITING_MAX))
         return -EBUSY;
     if (ahead && client->ahead == NODE_AHEAD_MAX)
         return -EBUSY;

@@ -36,6 +36,8 @@
 #define NODE_WAITING_MAX 1024u
 #define NODE_BUSY        256u
 #define NODE_AHEAD_MAX   512u
+/* NODE_BUSY for a `crowded` call. It is not 0, so that a wrong count of nginx stops no service. */
+#define NODE_BUSY_CROWDED 8u
 /* The node answers if its last answer is not older than this. */
 #define NODE_ANSWERS_MS 50u
 /* Open calls; a call's slot is the low 16 bits of its number. */
@@ -75,6 +77,7 @@ enum node_call_state {
 struct node_call {
     /* The caller's. */
     struct call ask; /* WRITE, LIST, FOLLOW, STATUS or METRICS; its number is filled in */
+    bool crowded;    /* nginx has too many requests under way: see NODE_BUSY_CROWDED */
     bool elsewhere;  /* another node can be asked: do not hold it while this one is down */
     void (*on_answer)(struct node_call *call, const struct node_answer *answer);
 

@@ -12,7 +12,8 @@
 /* clang-format off */
 #define SINGLE_PARAMETERS(P) \
     P(REQUEST_METHOD) P(REQUEST_URI) P(CONTENT_TYPE) P(CONTENT_LENGTH) P(REQUEST_ID) \
-    P(REQUEST_ELSEWHERE) P(SERVER_ADDR) P(HTTP_AUTHORIZATION) P(HTTP_IDEMPOTENCY_KEY) \
+    P(REQUEST_ELSEWHERE) P(REQUEST_CROWDED) P(SERVER_ADDR) \
+    P(HTTP_AUTHORIZATION) P(HTTP_IDEMPOTENCY_KEY) \
     P(HTTP_CONTENT_RANGE) P(HTTP_LAST_EVENT_ID)
 #define REPEATED_PARAMETERS(P) \
     P(HTTP_IF_MATCH) P(HTTP_IF_NONE_MATCH) P(HTTP_CONTENT_ENCODING) P(HTTP_ACCEPT)
@@ -178,6 +179,7 @@ int request_read(char **environment, struct bytes body, bool too_big, struct req
     if (!too_big)
         request.body = body;
     request.too_big = too_big;
+    request.crowded = values[REQUEST_CROWDED] != NULL;
     request.elsewhere = values[REQUEST_ELSEWHERE] != NULL && *values[REQUEST_ELSEWHERE] != '\0';
     if (values[REQUEST_ID] == NULL ||
         !request_id_parse(bytes_of_text(values[REQUEST_ID]), &request.id))

@@ -48,6 +48,7 @@ struct request {
      * another worker. Random if nginx sent none.
      */
     struct request_id id;
+    bool crowded;   /* nginx has too many requests under way */
     bool elsewhere; /* nginx can ask another node: do not wait if this one is down */
 };
 

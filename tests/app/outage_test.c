@@ -369,14 +369,18 @@ static unsigned answered(const int *fds, size_t count)
 }
 
 /* While nothing is answered, as in an election, what waits is no sign of too much: it may be more
- * than NODE_BUSY. */
+ * than NODE_BUSY, whatever nginx says. */
 Test(outage, by_an_election_lets_the_queue_grow)
 {
     struct stage *stage = stage_start((struct stage_options){.deadline_ms = patience_ms()});
     int fds[NODE_BUSY + 50];
+    struct fcgi_ask ask = {.method = "POST", .body = bytes_of_text(ALICE)};
     fake_node_play(&stage->node, (struct fake_script){.hold_writes = true});
-    for (size_t i = 0; i < ARRAY_LEN(fds); i++)
-        fds[i] = post_as(stage, NULL);
+    for (size_t i = 0; i < ARRAY_LEN(fds); i++) {
+        ask.headers[0] = i % 2 == 0 ? "REQUEST_CROWDED=1" : NULL;
+        fds[i] = fcgi_connect(stage);
+        fcgi_send(fds[i], &ask);
+    }
     WAIT_UNTIL(fake_node_record(&stage->node).writes + answered(fds, ARRAY_LEN(fds)) ==
                    ARRAY_LEN(fds),
                5000);

@@ -137,7 +137,7 @@ constant_up() {
     local body
     body=$(tr -d '\r' < "$TMP/get.http" | sed '1,/^$/d')
     nginx_beside constant \
-        "s|fastcgi_pass workers;|default_type application/json; return 200 '$body';|"
+        "s|fastcgi_pass [^;]*;|default_type application/json; return 200 '$body';|"
 }
 
 # --- a node alone, with a Redis of its own; sets $dir, $redis_pid, $node_pid, $ready_ms -----------

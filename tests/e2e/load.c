@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CLIENTS_MAX  8
+#define CLIENTS_MAX  32
 #define READERS_MAX  4
 #define REQUESTS_MAX 100000
 
