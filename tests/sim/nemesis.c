@@ -131,6 +131,11 @@ bool nemesis_is_majority_by_all(const struct world *world, uint32_t have)
         if (machine_up(machine) && raft_status(machine->replica->raft).role == RAFT_LEADER &&
             !decide_whatever_begins(machine->replica, have))
             return false;
+        /* All who run may be behind a node that is down, whose list decides when it is back. */
+        const struct nemesis_list *kept = &world->nemesis.newest[id];
+        if (!takes_part(machine) && kept->index > 0 &&
+            kept->index >= world->nemesis.members_index && !quorums_decide(&kept->members, have))
+            return false;
     }
     return are > 0 && are_not == 0;
 }
@@ -449,6 +454,10 @@ void nemesis_check(struct machine *machine)
         if (membership->at[i].index.n <= replica->driver.committed)
             note_committed(&world->nemesis, membership->at[i].index.n, &membership->at[i].members);
     }
+    index = membership->at[membership->count - 1].index.n;
+    if (index != world->nemesis.newest[machine->id].index)
+        world->nemesis.newest[machine->id] =
+            (struct nemesis_list){index, *membership_newest(membership)};
     check_members_of_state(machine);
     for (uint32_t i = 1; i < membership->count; i++) {
         bool of_options = membership->at[i - 1].index.n == 0 ||

@@ -46,6 +46,7 @@ struct nemesis {
         uint64_t index;
         struct members members;
     } list[NEMESIS_LISTS_MAX];
+    struct nemesis_list newest[SIM_NODES + 1]; /* in each node's log when it last ran */
     uint64_t commands;
     uint8_t outcome; /* of the last one (enum change_outcome); 0: not answered yet */
 };
