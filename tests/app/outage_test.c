@@ -182,7 +182,9 @@ Test(outage, after_a_write_leaves_it_in_doubt_though_it_is_refused_then)
         WAIT_UNTIL(stage_said(stage, "event=node-up"), 5000);
         fake_node_play(&stage->node, (struct fake_script){.lose_writes = 1, .refuse = reason});
         expect_unknown(fcgi_post(stage, ALICE)); /* after CALL_STOPPING at its deadline */
-        WAIT_UNTIL(fake_node_record(&stage->node).connections >= 2, 5000);
+        /* Its connection was lost with the write; a node that stops is left for another, too. */
+        unsigned connections = reason == CALL_STOPPING ? 3 : 2;
+        WAIT_UNTIL(fake_node_record(&stage->node).connections >= connections, 5000);
         stage_stop(stage);
     }
 }
