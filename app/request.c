@@ -179,7 +179,7 @@ int request_read(char **environment, struct bytes body, bool too_big, struct req
     if (!too_big)
         request.body = body;
     request.too_big = too_big;
-    request.crowded = values[REQUEST_CROWDED] != NULL;
+    request.crowded = values[REQUEST_CROWDED] != NULL && *values[REQUEST_CROWDED] != '\0';
     request.elsewhere = values[REQUEST_ELSEWHERE] != NULL && *values[REQUEST_ELSEWHERE] != '\0';
     if (values[REQUEST_ID] == NULL ||
         !request_id_parse(bytes_of_text(values[REQUEST_ID]), &request.id))
