@@ -12,7 +12,7 @@ struct node_client {
     bool leaving; /* the node on the connection that stands has said that it is stopping */
     uint64_t away_since_ms; /* while there is no node that takes calls */
     uint64_t index;         /* the newest that an answer spoke of */
-    uint64_t answered_ms;   /* when the last answer came */
+    struct node_limit limit;
     uv_timer_t leaving_timer;
     uv_timer_t deadline_timer;
     uv_prepare_t before_wait;
@@ -354,7 +354,7 @@ static void on_refused(struct node_client *client, const struct call_refused *re
 
 static void on_call(struct node_client *client, const struct call *call)
 {
-    client->answered_ms = uv_now(client->loop);
+    node_limit_answered(&client->limit, uv_now(client->loop));
     struct node_answer answer;
     switch (call->kind) {
     case CALL_WRITTEN:
@@ -440,13 +440,12 @@ int node_client_ask(struct node_client *client, struct node_call *call)
     bool away = is_away(client);
     if (away && (call->elsewhere || now - client->away_since_ms >= client->deadline_ms))
         return -ENOTCONN;
-    bool answers = !away && now - client->answered_ms <= NODE_ANSWERS_MS;
     bool waits = call->ask.kind == CALL_FOLLOW && call->ask.follow.wait_ms > 0;
     bool of_users = call->ask.kind == CALL_WRITE || (is_read(&call->ask) && !waits);
     bool ahead = least_index(&call->ask) > client->index;
     unsigned waiting = client->open - client->paused - client->ahead;
-    unsigned busy = call->crowded ? NODE_BUSY_CROWDED : NODE_BUSY;
-    if (of_users && !ahead && waiting >= (answers ? busy : NODE_WAITING_MAX))
+    unsigned limit = away ? NODE_WAITING_MAX : node_limit_asked(&client->limit, call->crowded, now);
+    if (of_users && !ahead && waiting >= limit)
         return -EBUSY;
     if (ahead && client->ahead == NODE_AHEAD_MAX)
         return -EBUSY;

@@ -18,10 +18,9 @@
  * NODE_WAITING_MAX calls wait. More are refused at once, and so are all calls if the node has been
  * down for longer than the deadline.
  *
- * If the node answers, but NODE_BUSY calls are waiting, it is overloaded: new calls are refused at
- * once, so that the others do not wait longer. During an election no answers come, so the queue may
- * grow to NODE_WAITING_MAX. Calls that do not wait for the node are not counted: lists whose reader
- * is slow (PAUSED), and up to NODE_AHEAD_MAX lists of an index that this node has not reached.
+ * While the node is up, node_limit.h says how many calls may wait. Calls that do not wait for the
+ * node are not counted: lists whose reader is slow (PAUSED), and up to NODE_AHEAD_MAX lists of an
+ * index that this node has not reached.
  *
  * A write is in doubt if its connection broke before the answer came: unless its result comes
  * later, it may have been executed.
@@ -29,17 +28,12 @@
 #ifndef ROLLCALL_APP_NODE_CLIENT_H
 #define ROLLCALL_APP_NODE_CLIENT_H
 
+#include "app/node_limit.h"
 #include "raft/wire/call.h"
 
 #include <uv.h>
 
-#define NODE_WAITING_MAX 1024u
-#define NODE_BUSY        256u
-#define NODE_AHEAD_MAX   512u
-/* NODE_BUSY for a `crowded` call. It is not 0, so that a wrong count of nginx stops no service. */
-#define NODE_BUSY_CROWDED 8u
-/* The node answers if its last answer is not older than this. */
-#define NODE_ANSWERS_MS 50u
+#define NODE_AHEAD_MAX 512u
 /* Open calls; a call's slot is the low 16 bits of its number. */
 #define NODE_CALLS_MAX 8192u
 
@@ -77,7 +71,7 @@ enum node_call_state {
 struct node_call {
     /* The caller's. */
     struct call ask; /* WRITE, LIST, FOLLOW, STATUS or METRICS; its number is filled in */
-    bool crowded;    /* nginx has too many requests under way: see NODE_BUSY_CROWDED */
+    bool crowded;    /* nginx has too many requests under way: see node_limit.h */
     bool elsewhere;  /* another node can be asked: do not hold it while this one is down */
     void (*on_answer)(struct node_call *call, const struct node_answer *answer);
 
