@@ -28,12 +28,14 @@ nuisances() { # MS
     nuisance_pids="$nuisance_pids $!"
 }
 
+# Runs that are compared last equally long: a long run meets snapshots, which a short one may miss.
 overload_round() {
-    record overload.capacity "$(overload_line 256 "$round_ms" 1)"
+    record overload.capacity "$(overload_line 256 "$overload_ms" 1)"
     overload_line 2560 1000 1000 > /dev/null # all have come once
     result overload.before.kib "$(edge_kib)"
     record overload.ten "$(overload_line 2560 "$overload_ms" 1000)"
     result overload.ten.kib "$(edge_kib)"
+    record overload.short "$(overload_line 256 "$round_ms" 1)"
     nuisances $((round_ms + 3000))
     sleep 2
     record overload.nuisance "$(overload_line 256 "$round_ms" 1)"
@@ -75,10 +77,11 @@ part_overload() {
     row text 'At capacity beside six clients whose bodies drip, who wait for min_index or hang up, and 8000 heads of one:'
     row row 'accepted a second' overload.nuisance.rate
     row row '  p99_us' overload.nuisance.accepted_p99_us
+    row row '  p99_us without them' overload.short.accepted_p99_us
     row row 'refused' overload.nuisance.refused_count
     row row 'neither (errors)' overload.nuisance.errors
     row ratio 'p99 of the accepted beside these / at capacity' overload.nuisance.accepted_p99_us \
-        overload.capacity.accepted_p99_us '<=' 2
+        overload.short.accepted_p99_us '<=' 2
     row limit 'p99 of a refusal, us' overload.ten.refused_p99_us '<=' 5000 ''
     row ratio 'memory after it / before' overload.ten.kib overload.before.kib '<=' 1.1
     http_teardown
