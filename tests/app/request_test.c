@@ -38,6 +38,17 @@ Test(request, is_read_from_its_environment)
     cr_assert(request_id_equal(&request.id, &id));
 }
 
+Test(request, is_crowded_only_if_nginx_says_so)
+{
+    char *marks[] = {"REQUEST_CROWDED=1", "REQUEST_CROWDED=", "HTTP_REQUEST_CROWDED=1"};
+    for (size_t i = 0; i < ARRAY_LEN(marks); i++) {
+        struct request request;
+        char **environment = ENVIRONMENT("REQUEST_METHOD=GET", "REQUEST_URI=/users", marks[i]);
+        cr_assert(eq(int, read_from(environment, bytes_of(NULL, 0), &request), 0));
+        cr_expect(eq(int, request.crowded, i == 0), "%s", marks[i]);
+    }
+}
+
 Test(request, keeps_its_path_raw)
 {
     static const char *const paths[] = {"/users/",    "//users",   "/user%73",    "/./users",

@@ -3,8 +3,7 @@
  * here may change what is stored, and every refusal is a problem+json.
  */
 #include "tests/e2e/http.h"
-#include "tests/e2e/load.h"
-#include "tests/e2e/operator.h"
+#include "tests/e2e/stack.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>
@@ -268,33 +267,5 @@ Test(edge, one_request_id_tried_twice_is_carried_out_once_and_answered_alike, .t
     expect_id_from("127.0.0.9", stack.port + 1, 1);
     for (int id = 2; id < 4; id++)
         expect_id_from("127.0.0.8", stack.port + 1, id); /* is none */
-    stack_stop(&stack);
-}
-
-static bool was_refused_or_long_served(void *load)
-{
-    struct load_counts counts = load_counts(load);
-
-    return counts.refused >= 20 || counts.created >= 50000;
-}
-
-/* With two places 32 clients are too many, which they never are by a worker's own count. */
-Test(edge, writes_beyond_the_places_of_nginx_are_refused_and_not_executed, .timeout = 120)
-{
-    struct stack stack = stack_start();
-    struct load_counts counts;
-    struct load *load;
-
-    operator_does(&stack, 0, NULL,
-                  "sed -i s/max_conns=256/max_conns=2/ $N/workers.conf; pid=$(cat $N/nginx.pid); "
-                  "old=$(grep -ls \"^PPid:.$pid$\" /proc/[0-9]*/status); kill -HUP $pid; "
-                  "for i in $old; do while [ -e $i ]; do sleep 0.05; done; done");
-    load = load_start(stack.port + 1, 32, true);
-    cr_expect(wait_for(was_refused_or_long_served, load, 60));
-    counts = load_stop(load);
-    cr_expect_gt(counts.refused, 0);
-    cr_expect_eq(counts.unknown + counts.other, 0);
-    load_judge(load, stack.port);
-    load_free(load);
     stack_stop(&stack);
 }
