@@ -122,6 +122,38 @@ static bool decide_whatever_begins(const struct replica *replica, uint32_t have)
     return decide_from_now_on(membership_newest(driver->membership), have);
 }
 
+/* The node whose vote this command takes away; 0: none. */
+static uint64_t loses_vote(const struct change *change)
+{
+    if (change->kind == CHANGE_REPLACE)
+        return change->replaced;
+    return change->kind == CHANGE_REMOVE || change->kind == CHANGE_DEMOTE ? change->id : 0;
+}
+
+static uint32_t staying_voters(const struct members *members)
+{
+    return quorums_nodes(members, MEMBER_VOTER) & ~quorums_nodes(members, MEMBER_LEAVING);
+}
+
+/* The voters that are left if all lists and commands under way succeed. Without a leader, several
+ * commands may wait at any node. */
+static uint32_t lasting_voters(const struct world *world)
+{
+    const struct members *members = newest_committed(world);
+    uint32_t voters = members != NULL ? staying_voters(members) : nemesis_members(world);
+    for (uint32_t id = 1; id <= world->nodes; id++) {
+        const struct machine *machine = &world->machine[id];
+        if (world->nemesis.newest[id].index > world->nemesis.members_index)
+            voters &= staying_voters(&world->nemesis.newest[id].members);
+        for (uint32_t i = 0; machine_up(machine) && i < CHANGES_WAITING_MAX; i++) {
+            const struct change_request *request = &machine->replica->changes.request[i];
+            if (request->open && loses_vote(&request->change) <= world->nodes)
+                voters &= ~(1u << loses_vote(&request->change));
+        }
+    }
+    return voters;
+}
+
 bool nemesis_is_majority_by_all(const struct world *world, uint32_t have)
 {
     uint32_t are, are_not;
@@ -137,7 +169,7 @@ bool nemesis_is_majority_by_all(const struct world *world, uint32_t have)
             kept->index >= world->nemesis.members_index && !quorums_decide(&kept->members, have))
             return false;
     }
-    return are > 0 && are_not == 0;
+    return are > 0 && are_not == 0 && (lasting_voters(world) & have) != 0;
 }
 
 /* --- coming and going ------------------------------------------------------------------------- */
@@ -263,12 +295,7 @@ static struct change draw(struct world *world)
 /* A node that votes alone cannot have from others what its disk lost, and refuses to start. */
 static bool may_leave_one(struct world *world, const struct change *change)
 {
-    const struct members *members = newest_committed(world);
-    uint32_t stay = 0;
-    for (uint32_t i = 0; members != NULL && i < members->count; i++)
-        stay += (members->member[i].roles & (MEMBER_VOTER | MEMBER_LEAVING)) == MEMBER_VOTER;
-    return stay <= 2 && (change->kind == CHANGE_REMOVE || change->kind == CHANGE_DEMOTE ||
-                         change->kind == CHANGE_REPLACE);
+    return loses_vote(change) != 0 && __builtin_popcount(lasting_voters(world)) <= 2;
 }
 
 void nemesis_answered(struct machine *machine, uint64_t call, struct bytes encoded)

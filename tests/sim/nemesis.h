@@ -75,7 +75,7 @@ bool nemesis_greets(struct machine *caller, struct machine *called);
 uint32_t nemesis_members(const struct world *world);
 /* More than half of those who vote, by any list that may be in effect, are among these bits. */
 bool nemesis_is_majority(const struct world *world, uint32_t have);
-/* The same by all of these lists. */
+/* The same by all of these lists; and one of them still votes after all commands under way. */
 bool nemesis_is_majority_by_all(const struct world *world, uint32_t have);
 /* These are a quorum by the list that is in effect at this entry of the node's log, or a later one.
  */
