@@ -127,9 +127,10 @@ nginx_command() { # option…
 
 # Writes them for this folder and address. A tls.conf that stands in the folder switches TLS on; names are
 # the address's own and ROLLCALL_NAMES, beside this machine ROLLCALL_WATCHERS may ask how it is, and
-# ROLLCALL_FRONTS are believed about requests.
-write_edge() { # address:port, further sed script
-    local tls='' names='' name watchers='' watcher fronts='' front own=${1%:*} limits='' files
+# ROLLCALL_FRONTS are believed about requests. Each file is replaced whole: nginx may still be reading it for
+# the last reload.
+write_edge() { # address:port, further sed script, another template than nginx.conf
+    local tls='' names='' name watchers='' watcher fronts='' front own=${1%:*} limits='' files new
     files=$(ulimit -Hn) # more than this nginx may not have, and would say so at each start
     [[ ! $files =~ ^[0-9]+$ ]] || [ "$files" -ge 40000 ] ||
         limits="s/^\\(worker_rlimit_nofile\\) .*/\\1 $files;/; s/^\\( *worker_connections\\) .*/\\1 $((files * 4 / 5));/"
@@ -154,15 +155,16 @@ write_edge() { # address:port, further sed script
         fronts="$fronts\\n    $front 1;"
         watchers="$watchers\nallow $front;" # it asks its own clients who they are
     done
-    cp -- "$here"/../nginx.conf \
-        "$here"/{listen,workers,fastcgi,retries,errors,problems,headers,log,guard,watchers,console}.conf "$dir" &&
+    new=$(mktemp -d "$dir/tmp/conf.XXXXXX") && cp -- "${3:-$here/../nginx.conf}" "$new/nginx.conf" &&
+        cp -- "$here"/{listen,workers,fastcgi,retries,errors,problems,headers,log,guard,watchers,console}.conf "$new" &&
         sed -i "s|/var/lib/rollcall|$dir|g; s|127\.0\.0\.1:8080|$1|; $tls
                 $limits
                 s|^    localhost 0;|&$names|
                 s|^    \"unix:\" 1;|&$fronts|
                 s|^allow ::1;|&$watchers|
-                ${2-}" "$dir"/{nginx,listen,workers,guard,watchers}.conf &&
-        sed -i "s|alias .*|alias \"$(sed 's/[\\&|]/\\&/g' <<<"${here%/*}")/app/console/\";|" "$dir/console.conf"
+                ${2-}" "$new"/{nginx,listen,workers,guard,watchers}.conf &&
+        sed -i "s|alias .*|alias \"$(sed 's/[\\&|]/\\&/g' <<<"${here%/*}")/app/console/\";|" "$new/console.conf" &&
+        mv -f -- "$new"/*.conf "$dir" && rmdir -- "$new"
 }
 
 # --- small logs --------------------------------------------------------------------------------------

@@ -126,6 +126,19 @@ Test(members, a_local_cluster_grows_and_shrinks, .timeout = 300)
     stack_stop(&stack);
 }
 
+/* nginx reads its files some time after SIGHUP, when the next command may be writing them. A hard
+ * link stands for a file that nginx has opened. */
+Test(members, the_front_never_reads_a_file_that_is_being_written, .timeout = 60)
+{
+    struct stack stack = stack_prepare();
+
+    operator_does(&stack, 0, NULL, LOCAL("config --nodes 3 --port $P"));
+    operator_does(&stack, 0, NULL, "cd $D; mkdir open was; ln *.conf open; cp *.conf was");
+    operator_does(&stack, 0, NULL, LOCAL("config --nodes 2 --port $P"));
+    operator_does(&stack, 0, NULL, "cd $D; diff -r open was && ! grep node-3 workers.conf");
+    stack_stop(&stack);
+}
+
 /* What the new node needs is in the folder, or is asked for; and the front asks it in the end. */
 Test(members, a_local_cluster_with_a_name_and_certificates_of_its_own_grows, .timeout = 120)
 {
