@@ -474,11 +474,14 @@ void machine_copy(struct machine *machine)
     TELL(machine->world, machine->id, "its disk and its store are copied");
     machine->disk_past_voters = machine_hard_state(machine).identity.members;
     machine->disk_past_start = machine_hard_state(machine).starts.count;
-    machine->disk_past_last = machine->disk_past_term = 0;
+    machine->disk_past_term = machine_hard_state(machine).hard.term.n;
+    machine->disk_past_last = machine->disk_past_last_term = UINT64_MAX;
     if (machine_up(machine)) {
         struct raft_status status = replica_status(machine->replica).raft;
+        machine->disk_past_term = status.term.n;
         machine->disk_past_last = status.last.n;
-        machine->disk_past_term = raft_entry_term(replica_raft(machine->replica), status.last).n;
+        machine->disk_past_last_term =
+            raft_entry_term(replica_raft(machine->replica), status.last).n;
     }
     machine->disk_past = malloc(sizeof(*machine->disk_past));
     assert(machine->disk_past != NULL);

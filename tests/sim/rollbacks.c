@@ -26,7 +26,7 @@ static bool remembers_later(const struct machine *witness, const struct machine 
         return false;
     const struct life_seen *seen = &replica->lives.seen[at];
     return seen->start > machine->disk_past_start ||
-           (seen->last.term.n == machine->disk_past_term &&
+           (seen->last.term.n == machine->disk_past_last_term &&
             seen->last.index.n > machine->disk_past_last) ||
            seen->led.n > machine->disk_past_term ||
            (seen->led.n == machine->disk_past_term && seen->led_last.n > machine->disk_past_last);
