@@ -102,6 +102,26 @@ static bool decide_from_now_on(const struct members *members, uint32_t have)
     return true;
 }
 
+/* The node whose vote this command takes away; 0: none. */
+static uint64_t loses_vote(const struct change *change)
+{
+    if (change->kind == CHANGE_REPLACE)
+        return change->replaced;
+    return change->kind == CHANGE_REMOVE || change->kind == CHANGE_DEMOTE ? change->id : 0;
+}
+
+static uint32_t staying_voters(const struct members *members)
+{
+    return quorums_nodes(members, MEMBER_VOTER) & ~quorums_nodes(members, MEMBER_LEAVING);
+}
+
+/* Without this voter, both before and after those who are leaving have left. */
+static bool decide_without(const struct members *members, uint64_t id, uint32_t have)
+{
+    return quorums_is_majority(quorums_nodes(members, MEMBER_VOTER) & ~(1u << id), have) &&
+           quorums_is_majority(staying_voters(members) & ~(1u << id), have);
+}
+
 /*
  * Whether these are a majority by each list that this leader may begin. It has heard who lives: a
  * disk that is lost between that and the new list is lost to a majority of that list, as it would
@@ -118,21 +138,13 @@ static bool decide_whatever_begins(const struct replica *replica, uint32_t have)
         guard_change(driver, &request->change, 0, &next);
         if (next.kind == GUARD_MEMBERS && !decide_from_now_on(&next.members, have))
             return false;
+        /* The answer that makes the guard agree may be on its way already. */
+        if (next.kind == GUARD_REFUSED && next.may_change &&
+            !decide_without(membership_newest(driver->membership), loses_vote(&request->change),
+                            have))
+            return false;
     }
     return decide_from_now_on(membership_newest(driver->membership), have);
-}
-
-/* The node whose vote this command takes away; 0: none. */
-static uint64_t loses_vote(const struct change *change)
-{
-    if (change->kind == CHANGE_REPLACE)
-        return change->replaced;
-    return change->kind == CHANGE_REMOVE || change->kind == CHANGE_DEMOTE ? change->id : 0;
-}
-
-static uint32_t staying_voters(const struct members *members)
-{
-    return quorums_nodes(members, MEMBER_VOTER) & ~quorums_nodes(members, MEMBER_LEAVING);
 }
 
 /* The voters that are left if all lists and commands under way succeed. Without a leader, several
