@@ -368,13 +368,15 @@ void lives_acknowledged(struct lives *lives, const struct driver *driver, raft_n
     seen->term = term_max(seen->term, peer.match_term);
 }
 
+/* A commit index beyond what was told may rest on this leader's own copy, so that does not wait. */
 static void tell_leading(struct lives *lives, const struct driver *driver, uint64_t now_ms)
 {
     struct raft_status status = raft_status(driver->raft);
     if (status.role != RAFT_LEADER)
         lives->told_last.n = 0;
-    if (status.role != RAFT_LEADER || index_equal(status.durable, lives->told_last) ||
-        now_ms - lives->led_ms < LEADING_AGAIN_MS)
+    bool is_due =
+        index_less(lives->told_last, status.commit) || now_ms - lives->led_ms >= LEADING_AGAIN_MS;
+    if (status.role != RAFT_LEADER || index_equal(status.durable, lives->told_last) || !is_due)
         return;
     lives->led_ms = now_ms;
     lives->told_last = status.durable;
@@ -382,6 +384,11 @@ static void tell_leading(struct lives *lives, const struct driver *driver, uint6
         if (driver->membership->peer[i].id.n != 0)
             send_leading(lives, driver, driver->membership->peer[i].id, &lives->seen[i]);
     }
+}
+
+void lives_committed(struct lives *lives, const struct driver *driver)
+{
+    tell_leading(lives, driver, driver->stepped_ms);
 }
 
 void lives_vote(struct lives *lives, const struct driver *driver)

@@ -16,8 +16,9 @@
  *     waits for an entry of the leader that had it truncated, and is sure by that.)
  *   - that it led in a later term than the one in which this process found the disk, or in that
  *     term with a longer log. A leader acknowledges nothing to others; instead it tells them how
- *     far its log is durable, at most LEADING_AGAIN_MS late. It removes nothing in its term (Leader
- *     Append-Only, §5.3).
+ *     far its log is durable: before each commit index that may rest on its own copy, and
+ *     otherwise at most LEADING_AGAIN_MS late. It removes nothing in its term (Leader Append-Only,
+ *     §5.3).
  *
  * It says so, goes on as a start that nobody has seen, and is recovering. How far its log must
  * reach is what it acknowledged to those who remember, if that was in the last term in which it was
@@ -35,7 +36,7 @@
 
 /* Disks that a member had before, the newest ones. */
 #define LIFE_DISKS 4u
-/* A leader says so often how far its log is durable, if that changed. */
+/* A leader says so often how far its log is durable, if that changed and nothing is committed. */
 #define LEADING_AGAIN_MS 100u
 
 /* The latest that was seen of a member on its disk; disk 0: nothing. */
@@ -89,6 +90,8 @@ void lives_rolled_back(struct lives *lives, const struct driver *driver);
 /* Before this node gives its vote, or asks for others': who counts it knows then in which term this
  * node is, and remembers it. */
 void lives_vote(struct lives *lives, const struct driver *driver);
+/* The commit index has risen, and the messages that say so are not yet sent. */
+void lives_committed(struct lives *lives, const struct driver *driver);
 /* A member that has all it acknowledged acknowledged something to this leader. */
 void lives_acknowledged(struct lives *lives, const struct driver *driver, raft_node_id from);
 /* All others have said what they saw of this node, or it has waited for long enough. */

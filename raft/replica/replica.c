@@ -130,10 +130,12 @@ static void step(struct replica *replica, const struct raft_event *event)
     writes_observe_clock(&replica->writes, driver);
     raft_step(replica->raft, &stamped, output);
     replica_persist(replica, &output->persist);
+    if (!index_less(output->apply.last, output->apply.first)) {
+        driver->committed = output->apply.last.n;
+        lives_committed(&replica->lives, driver);
+    }
     for (uint32_t i = 0; i < output->sends.count; i++)
         send(replica, &output->sends.at[i]);
-    if (!index_less(output->apply.last, output->apply.first))
-        driver->committed = output->apply.last.n;
     for (uint32_t i = 0; i < output->results.count; i++)
         carry_result(replica, event, &output->results.at[i]);
     replica->deadline_ms = output->deadline_ms;
