@@ -17,26 +17,6 @@ static int kills(int usual)
     return setting != NULL ? (int)strtol(setting, NULL, 10) : usual;
 }
 
-struct progress {
-    struct load *load;
-    long from;
-};
-
-static bool has_progressed(void *context)
-{
-    struct progress *progress = context;
-
-    return load_counts(progress->load).created > progress->from;
-}
-
-/* The load gets users created again, after whatever happened. */
-static void expect_progress(struct load *load)
-{
-    struct progress progress = {load, load_counts(load).created + 10};
-
-    cr_assert(wait_for(has_progressed, &progress, 20), "no user is created any more");
-}
-
 Test(crash, a_node_killed_under_load_again_and_again_loses_no_acknowledged_user, .timeout = 1800)
 {
     struct stack stack = stack_start();
@@ -46,13 +26,13 @@ Test(crash, a_node_killed_under_load_again_and_again_loses_no_acknowledged_user,
     int times = kills(25);
 
     for (int i = 0; i < times; i++) {
-        expect_progress(load);
+        load_await(load, 11);
         sleep_ms((int)(rand_r(&seed) % 200));
         stack_kill(stack_pid(&stack, "raft.pid"));
         sleep_ms((int)(rand_r(&seed) % 3 * 40));
         stack_node_up(&stack);
     }
-    expect_progress(load);
+    load_await(load, 11);
     counts = load_stop(load);
     fprintf(stderr, "%d kills, seed %u: %ld created, %ld refused, %ld unknown\n", times, seed,
             counts.created, counts.refused, counts.unknown);
@@ -88,25 +68,19 @@ Test(crash, a_killed_worker_is_started_again_and_no_request_fails, .timeout = 12
 {
     struct stack stack = stack_start();
     struct load *load = load_start(stack.port, 4, true);
-    struct load_counts counts;
 
     for (int i = 0; i < 6; i++) {
         struct workers workers = {.stack = &stack};
         pid_t pids[2];
 
-        expect_progress(load);
+        load_await(load, 11);
         cr_assert_eq(stack_workers(&stack, pids), 2);
         workers.dead = pids[i % 2];
         stack_kill(workers.dead);
         cr_assert(wait_for(has_two_workers, &workers, 10), "app.pid does not name two workers");
-        expect_progress(load);
+        load_await(load, 11);
     }
-    counts = load_stop(load);
-    cr_expect_eq(counts.refused + counts.unknown + counts.other, 0,
-                 "%ld refused, %ld unknown, %ld other", counts.refused, counts.unknown,
-                 counts.other);
-    load_judge(load, stack.port);
-    load_free(load);
+    load_end_without_failure(load, stack.port);
     stack_stop(&stack);
 }
 
@@ -127,7 +101,7 @@ Test(crash, whatever_part_is_killed_up_brings_it_back_and_leaves_the_rest_alone,
         for (size_t j = 0; j < ARRAY_LEN(parts); j++)
             cr_expect_eq(stack_pid(&stack, parts[j]) == before[j], j != i, "%s, when %s was killed",
                          parts[j], parts[i]);
-        expect_progress(load);
+        load_await(load, 11);
     }
     load_stop(load);
     load_judge(load, stack.port);
@@ -143,12 +117,12 @@ Test(crash, a_power_cut_of_everything_loses_no_acknowledged_user, .timeout = 120
     struct load *load = load_start(stack.port, 4, false);
 
     for (int round = 0; round < 2; round++) {
-        expect_progress(load);
+        load_await(load, 11);
         for (size_t i = 0; i < ARRAY_LEN(parts); i++)
             stack_kill(stack_pid(&stack, parts[i]));
         stack_up(&stack);
     }
-    expect_progress(load);
+    load_await(load, 11);
     load_stop(load);
     load_judge(load, stack.port);
     load_free(load);

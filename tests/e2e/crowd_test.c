@@ -69,32 +69,20 @@ Test(crowd, requests_that_a_client_can_prolong_take_no_place, .timeout = 120)
     stack_stop(&stack);
 }
 
-static void await_writes(struct load *load)
-{
-    for (long until = load_counts(load).created + 200; load_counts(load).created < until;)
-        sleep_ms(5);
-}
-
 /* So few clients are never refused, even if nginx has lost all its places. */
 Test(crowd, requests_without_a_place_outlive_their_worker, .timeout = 120)
 {
     struct stack stack = start_with(NO_PLACES);
     struct load *load = load_start(stack.port + 1, NODE_BUSY_CROWDED, true);
-    struct load_counts counts;
     pid_t workers[2];
 
     while (stack_workers(&stack, workers) < 2)
         sleep_ms(5);
     for (size_t i = 0; i < ARRAY_LEN(workers); i++) {
-        await_writes(load);
+        load_await(load, 200);
         stack_kill(workers[i]);
     }
-    await_writes(load);
-    counts = load_stop(load);
-    cr_expect_eq(counts.refused + counts.unknown + counts.other, 0,
-                 "%ld refused, %ld unknown, %ld others", counts.refused, counts.unknown,
-                 counts.other);
-    load_judge(load, stack.port);
-    load_free(load);
+    load_await(load, 200);
+    load_end_without_failure(load, stack.port);
     stack_stop(&stack);
 }

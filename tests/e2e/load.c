@@ -144,6 +144,25 @@ struct load_counts load_counts(struct load *load)
                                 load->read};
 }
 
+struct goal {
+    struct load *load;
+    long created, read;
+};
+
+static bool is_reached(void *context)
+{
+    const struct goal *goal = context;
+
+    return goal->load->created >= goal->created && goal->load->read >= goal->read;
+}
+
+void load_await(struct load *load, long count)
+{
+    struct goal goal = {load, load->created + count, load->readers > 0 ? load->read + count : 0};
+
+    cr_assert(wait_for(is_reached, &goal, HANGS_AFTER_S), "requests no longer succeed");
+}
+
 struct load_counts load_stop(struct load *load)
 {
     load->stop = true;
@@ -218,4 +237,15 @@ void load_judge(struct load *load, int port)
         }
     }
     cr_assert_eq(judge.wrong, 0);
+}
+
+void load_end_without_failure(struct load *load, int port)
+{
+    struct load_counts counts = load_stop(load);
+
+    cr_expect_eq(counts.refused + counts.unknown + counts.other, 0,
+                 "%ld refused, %ld unknown, %ld other", counts.refused, counts.unknown,
+                 counts.other);
+    load_judge(load, port);
+    load_free(load);
 }

@@ -21,6 +21,8 @@ struct load *load_start(int port, int clients, bool keep);
 /* One more client, who reads the user that was acknowledged last; it must be there. */
 void load_add_reader(struct load *load);
 struct load_counts load_counts(struct load *load);
+/* Waits until so many more users were created, and read if there are readers. */
+void load_await(struct load *load, long count);
 /* Ends the clients; the load can still be judged. */
 struct load_counts load_stop(struct load *load);
 
@@ -30,5 +32,7 @@ struct load_counts load_stop(struct load *load);
  */
 void load_judge(struct load *load, int port);
 void load_free(struct load *load);
+/* Stops, judges and frees a load of which every request must have succeeded. */
+void load_end_without_failure(struct load *load, int port);
 
 #endif

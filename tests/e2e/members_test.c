@@ -107,7 +107,6 @@ Test(members, a_local_cluster_grows_and_shrinks, .timeout = 300)
 {
     struct stack stack = stack_start();
     struct load *load = load_start(stack.port, 2, true);
-    struct load_counts counts;
 
     operator_does(&stack, 1, "runs on port", LOCAL("member add --port 9"));
     operator_does(&stack, 0, "learner", LOCAL("member add --learner"));
@@ -116,10 +115,7 @@ Test(members, a_local_cluster_grows_and_shrinks, .timeout = 300)
     operator_does(&stack, 0, "4    127.0.0.1", LOCAL("member replace 1"));
     operator_does(&stack, 1, "there is no node 9", LOCAL("member remove 9"));
     operator_does(&stack, 0, "0 hosts may fail", LOCAL("member remove 3"));
-    counts = load_stop(load);
-    cr_expect_eq(counts.refused + counts.unknown + counts.other, 0);
-    load_judge(load, stack.port);
-    load_free(load);
+    load_end_without_failure(load, stack.port);
     operator_does(&stack, 0, NULL, LOCAL("down") "; " LOCAL("up"));
     operator_does(&stack, 1, NULL, LOCAL("status") " | grep -e stopped -e 'node [13]:'");
     operator_enrols(stack.port, 1, 5);

@@ -35,7 +35,6 @@ Test(tls, a_cluster_changes_to_it_while_it_works, .timeout = 300)
 {
     struct stack stack = stack_start_nodes(3);
     struct load *load = load_start(stack.port, 4, true);
-    struct load_counts counts;
 
     operator_does(&stack, 0, "not on their hosts", TLS "init" DIR);
     issue(&stack);
@@ -66,10 +65,7 @@ Test(tls, a_cluster_changes_to_it_while_it_works, .timeout = 300)
                   "\"$ROOT/deploy/local\" member replace 3 --dir $D");
     operator_does(&stack, 0, NULL, "for i in 1 2 4; do " HAS("yes", "4") "done");
     operator_does(&stack, 0, "364 days", "sleep 1; " TLS "show" DIR " | grep node-4");
-    counts = load_stop(load);
-    cr_expect_eq(counts.refused + counts.unknown + counts.other, 0);
-    load_judge(load, stack.port);
-    load_free(load);
+    load_end_without_failure(load, stack.port);
     stack_stop(&stack);
 }
 

@@ -84,25 +84,11 @@ static void stop(struct stack *stack)
     stack_stop(stack);
 }
 
-struct progress {
-    struct load *load;
-    struct load_counts since;
-};
-
-static bool has_gone_on(void *context)
-{
-    struct progress *progress = context;
-    struct load_counts now = load_counts(progress->load);
-
-    return now.created >= progress->since.created + 20 && now.read >= progress->since.read + 20;
-}
-
 static void goes_on(struct load *load, const char *when)
 {
-    struct progress progress = {load, load_counts(load)};
     struct load_counts now;
 
-    cr_assert(wait_for(has_gone_on, &progress, 30), "nothing is answered %s", when);
+    load_await(load, 20);
     now = load_counts(load);
     cr_assert_eq(now.refused + now.unknown + now.other, 0,
                  "%ld refused, %ld unknown, %ld failed %s", now.refused, now.unknown, now.other,
@@ -111,14 +97,8 @@ static void goes_on(struct load *load, const char *when)
 
 static void end_load(struct stack *stack, struct load *load)
 {
-    struct load_counts counts;
-
     goes_on(load, "at the end");
-    counts = load_stop(load);
-    fprintf(stderr, "%ld users enrolled, %ld read, no request failed\n", counts.created,
-            counts.read);
-    load_judge(load, stack->port);
-    load_free(load);
+    load_end_without_failure(load, stack->port);
 }
 
 /* A host that has the older version again is refused, and says so; a backup is what it can read. */
