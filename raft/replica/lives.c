@@ -368,15 +368,20 @@ void lives_acknowledged(struct lives *lives, const struct driver *driver, raft_n
     seen->term = term_max(seen->term, peer.match_term);
 }
 
-/* A commit index beyond what was told may rest on this leader's own copy, so that does not wait. */
+/*
+ * A commit index beyond what was told may rest on this leader's own copy, so that does not wait.
+ * What was told is repeated, because a frame may be dropped.
+ */
 static void tell_leading(struct lives *lives, const struct driver *driver, uint64_t now_ms)
 {
     struct raft_status status = raft_status(driver->raft);
-    if (status.role != RAFT_LEADER)
+    if (status.role != RAFT_LEADER) {
         lives->told_last.n = 0;
-    bool is_due =
-        index_less(lives->told_last, status.commit) || now_ms - lives->led_ms >= LEADING_AGAIN_MS;
-    if (status.role != RAFT_LEADER || index_equal(status.durable, lives->told_last) || !is_due)
+        return;
+    }
+    bool is_news = !index_equal(status.durable, lives->told_last);
+    bool is_urgent = is_news && index_less(lives->told_last, status.commit);
+    if (!is_urgent && now_ms - lives->led_ms < (is_news ? LEADING_AGAIN_MS : SEND_AGAIN_MS))
         return;
     lives->led_ms = now_ms;
     lives->told_last = status.durable;
