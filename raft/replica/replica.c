@@ -517,10 +517,21 @@ void replica_store_lost(struct replica *replica)
 
 /* --- asked, stopped, looked into -------------------------------------------------------------- */
 
+/* True if the client was refused: only an operator can bring the state back, so it does not wait.
+ */
+static bool refuse_if_gone(const struct replica *replica, struct replica_client client)
+{
+    const struct replica_options *options = &replica->driver.options;
+    if (replica->receive.gone)
+        options->hooks->refused(options->context, client, CALL_STATE_GONE);
+    return replica->receive.gone;
+}
+
 void replica_write(struct replica *replica, struct replica_client client,
                    const struct request_id *request, struct bytes command)
 {
-    writes_ask(&replica->writes, &replica->driver, client, request, command);
+    if (!refuse_if_gone(replica, client))
+        writes_ask(&replica->writes, &replica->driver, client, request, command);
 }
 
 void replica_change(struct replica *replica, struct replica_client client,
@@ -532,7 +543,8 @@ void replica_change(struct replica *replica, struct replica_client client,
 void replica_read(struct replica *replica, struct replica_client client, bool stale,
                   uint64_t min_index)
 {
-    reads_ask(&replica->reads, &replica->driver, client, stale, min_index);
+    if (!refuse_if_gone(replica, client))
+        reads_ask(&replica->reads, &replica->driver, client, stale, min_index);
 }
 
 void replica_forget_read(struct replica *replica, struct replica_client client)

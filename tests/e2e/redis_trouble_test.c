@@ -312,6 +312,29 @@ Test(redis, lost_old_or_changed_while_down_a_lone_node_refuses_and_says_what_to_
     stack_stop(&stack);
 }
 
+#define LOCAL_UP "\"$ROOT/deploy/local\" up --nodes 3 --dir $D --port $P"
+
+/* The logs of a restored cluster begin after its snapshot, so they cannot replace it. */
+Test(redis, lost_at_all_nodes_while_down_is_told_to_clients_and_operators, .timeout = 120)
+{
+    struct stack stack = stack_prepare_nodes(3);
+
+    setenv("ROLLCALL_CLUSTER", "restored", 1);
+    run(&stack, "\"$ROLLCALL_BIN/rollcallctl\" restore \"$ROOT/tests/formats/0.2/backup\" "
+                "--dir $N/wal --cluster restored && " LOCAL_UP);
+    stack_down(&stack);
+    run(&stack, "rm -r $D/node-*/redis; ! ROLLCALL_UP_SECONDS=3 " LOCAL_UP);
+    wait_until(&stack,
+               "for i in 1 2 3; do curl -s localhost:$((P + i))/readyz?verbose | "
+               "grep gone-everywhere || exit; done",
+               20);
+    run(&stack, "curl -s localhost:$P/metrics | grep 'state=\"gone-everywhere\".* 1$'");
+    run(&stack, "curl -s localhost:$P/users | grep '503.*no node has the users'");
+    run(&stack, "curl -s localhost:$P/users --json '{\"name\":\"A\"}' | "
+                "grep '503.*no node has the users'");
+    stack_stop(&stack);
+}
+
 Test(redis, out_of_memory_it_costs_no_request_and_catches_up, .timeout = 120)
 {
     struct stack stack = start();
