@@ -7,6 +7,7 @@
 # shellcheck shell=bash disable=SC2154
 
 umask 077 # what a directory of people leaves on a disk is nobody else's
+ulimit -c 0 # a core dump of Redis or nginx would hold users and tokens
 trap : PIPE # a server that goes away while it is asked: that write fails, and nothing else does
 exec 7<> <(:) # of which nothing ever comes, see pause
 

@@ -412,6 +412,17 @@ Test(deploy, all_files_are_private, .timeout = 60)
     stack_stop(&stack);
 }
 
+Test(deploy, no_part_dumps_core, .timeout = 60)
+{
+    struct stack stack = stack_prepare();
+
+    operator_does(&stack, 0, NULL,
+                  "ulimit -c $(ulimit -Hc); " NODE "up --id 1 --dir $N --http 127.0.0.1:$P && "
+                  "for pid in $(cat $N/*.pid); do "
+                  "grep 'core file size  *0 ' /proc/$pid/limits || exit; done");
+    stack_stop(&stack);
+}
+
 Test(deploy, an_address_for_nodes_that_others_reach_is_refused_until_that_is_wanted, .timeout = 60)
 {
     struct stack stack = stack_prepare();
