@@ -499,6 +499,11 @@ Test(deploy, keeps_every_log_below_a_size_and_loses_none_that_is_written_later, 
                   "p=$(cat $N/rotate.pid); kill $p; while kill -0 $p; do sleep 0.05; done");
     stack_up(&stack);
     operator_does(&stack, 0, NULL, "kill -0 $(cat $N/rotate.pid)");
+    /* A stale pid file names the nginx of another folder, which gets no signal. */
+    operator_does(&stack, 0, NULL,
+                  "mkdir -p $D/old/log; echo x >$D/old/log/access.log; cp $N/nginx.pid $D/old; "
+                  "ROLLCALL_LOG_BYTES=1 bash -x \"$ROOT/deploy/rotate\" $D/old --once 2>$D/trace; "
+                  "[ -s $D/old/log/access.log.1 ] && ! grep kill $D/trace");
     operator_does(&stack, 2, "ROLLCALL_LOG_BYTES=many",
                   "ROLLCALL_LOG_BYTES=many \"$ROOT/deploy/rotate\" $N --once");
     stack_stop(&stack);
