@@ -165,7 +165,7 @@ write_edge() { # address:port, further sed script, another template than nginx.c
                 s|^allow ::1;|&$watchers|
                 ${2-}" "$new"/{nginx,listen,workers,guard,watchers}.conf &&
         sed -i "s|alias .*|alias \"$(sed 's/[\\&|]/\\&/g' <<<"${here%/*}")/app/console/\";|" "$new/console.conf" &&
-        mv -f -- "$new"/*.conf "$dir" && rmdir -- "$new"
+        mv -f -- "$new"/*.conf "$dir" && rmdir -- "$new" || { rm -rf -- "$new"; return 1; }
 }
 
 # --- small logs --------------------------------------------------------------------------------------
