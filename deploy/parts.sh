@@ -400,7 +400,7 @@ port_free() { # address:port, the option that chooses it
     for table in /proc/self/net/tcp /proc/self/net/tcp6; do # /proc/net is hidden from units
         # Listeners (state 0A) come first. The connections after them, many on a busy host, are not read.
         while read -r -a words; do
-            same_host "$host" "${words[1]%:*}" || continue
+            same_host "$host" "${words[1]%:*}" "${1##*:}" || continue
             who=$(find /proc/[0-9]*/fd -lname "socket:\[${words[9]}\]" 2>/dev/null | head -n 1 | cut -d/ -f3)
             read_command_line "${who:-none}"
             fail "$1 is taken${who:+" by pid $who (${line:0:80})"}; choose another with $2"
@@ -408,14 +408,20 @@ port_free() { # address:port, the option that chooses it
     done
 }
 
-# Whether a listener on the kernel's hexadecimal address keeps us from listening on `host`.
-same_host() {
-    local ours
-    case $1 in # an IPv6 address has 32 digits there, and shares no port with an IPv4 one
-    '[::1]') [[ $2 =~ ^0{32}$ || $2 = 00000000000000000000000001000000 ]]; return ;;
-    '['*) [ ${#2} -eq 32 ]; return ;;
+# Whether a listener on the kernel's hexadecimal address certainly keeps us from listening on `host`. Where that is
+# not known, as for most names, the part's own bind decides.
+same_host() { # host, the listener's address, port
+    local ours=00000000
+    case $1/$2 in
+    '[::]'/*) [ ${#2} -eq 32 ] ;;
+    '[::1]'/*) [[ $2 =~ ^0{24}0[01]0{6}$ ]] ;;
+    '['*) [[ $2 =~ ^0{32}$ ]] ;;
+    */$ours$ours$ours$ours) (: <>"/dev/tcp/127.0.0.1/$3") 2>/dev/null ;; # [::] may take IPv4, too
+    0.0.0.0/*) [ ${#2} -eq 8 ] ;;
+    *)
+        [[ ! ${1/#localhost/127.0.0.1} =~ ^([0-9]+)\.([0-9]+)\.([0-9]+)\.([0-9]+)$ ]] ||
+            printf -v ours %02X%02X%02X%02X "${BASH_REMATCH[4]}" "${BASH_REMATCH[3]}" "${BASH_REMATCH[2]}" "${BASH_REMATCH[1]}"
+        [[ $2 == 00000000 || $2 == "$ours" ]]
+        ;;
     esac
-    [[ $1 =~ ^([0-9]+)\.([0-9]+)\.([0-9]+)\.([0-9]+)$ ]] || return 0
-    printf -v ours %02X%02X%02X%02X "${BASH_REMATCH[4]}" "${BASH_REMATCH[3]}" "${BASH_REMATCH[2]}" "${BASH_REMATCH[1]}"
-    [ "$ours" = 00000000 ] || [[ $2 =~ ^0+$ ]] || [[ $2 == *"$ours" ]]
 }

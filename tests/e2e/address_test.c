@@ -55,6 +55,33 @@ Test(address, a_port_that_is_taken_at_another_address_is_free, .timeout = 60)
     stack_stop(&stack);
 }
 
+/* Pairs of an address that is asked for and a listener, as /proc/net/tcp and tcp6 write it. */
+#define ANY_4      "00000000"
+#define LOOPBACK_4 "0100007F"
+#define ANY_6      ANY_4 ANY_4 ANY_4 ANY_4
+#define LOOPBACK_6 ANY_4 ANY_4 ANY_4 "01000000"
+#define EACH_PAIR(pairs, command)                                             \
+    "set -f; . \"$ROOT/deploy/parts.sh\"; for pair in " pairs "; do " command \
+    " ${pair%=*} ${pair#*=} $P || { echo $pair; exit 1; }; done"
+
+Test(address, a_port_is_called_taken_only_where_it_certainly_is, .timeout = 60)
+{
+    struct stack stack = stack_prepare();
+
+    operator_does(&stack, 0, NULL,
+                  EACH_PAIR("127.0.0.1=" LOOPBACK_4 " localhost=" LOOPBACK_4 " 0.0.0.0=" LOOPBACK_4
+                            " 10.0.0.1=" ANY_4 " [::]=" LOOPBACK_6 " [::1]=" LOOPBACK_6
+                            " [::1]=" ANY_6 " [2001:db8::1]=" ANY_6,
+                            "same_host"));
+    operator_does(&stack, 0, NULL,
+                  EACH_PAIR("10.0.0.1=" LOOPBACK_4 " a.example=" LOOPBACK_4 " 0.0.0.0=" LOOPBACK_6
+                            " 127.0.0.1=" ANY_6 " [::]=" ANY_4 " [2001:db8::1]=" LOOPBACK_6,
+                            "! same_host"));
+    stack_up(&stack); /* now 127.0.0.1:P answers, as it does if [::] takes IPv4 */
+    operator_does(&stack, 0, NULL, EACH_PAIR("127.0.0.1=" ANY_6, "same_host"));
+    stack_stop(&stack);
+}
+
 /* The limits' key, in hexadecimal digits, by an nginx that is told where a request comes from. */
 #define CLIENT_OF(address) \
     "curl -s --unix-socket $D/probe.sock -H 'X-Real-IP: " address "' localhost | od -An -tx1"
