@@ -389,6 +389,19 @@ Test(deploy, a_file_where_a_socket_is_to_be_is_left_alone, .timeout = 120)
     stack_stop(&stack);
 }
 
+/* By then a node that is alone has begun to lead, and ends the turn that makes it ready. */
+Test(deploy, a_node_that_refuses_its_socket_does_not_say_that_it_is_ready, .timeout = 60)
+{
+    struct stack stack = stack_prepare();
+    const char *said = operator_does(
+        &stack, 1, "event=refused",
+        "mkdir -p $N/{redis,log}; " NODE "redis --dir $N; touch $D/file; \"$ROLLCALL_BIN/\""
+        "rollcall-node --id 1 --dir $N/wal --redis $N/redis.sock --socket $D/file");
+
+    cr_expect_null(strstr(said, "event=ready"), "%s", said);
+    stack_stop(&stack);
+}
+
 /* A body that is on its way when nginx is told to end. */
 Test(deploy, a_request_that_arrives_slowly_survives_a_down, .timeout = 120)
 {

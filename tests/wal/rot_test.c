@@ -5,6 +5,8 @@
  */
 #include "tests/wal/rot_rig.h"
 
+#include "raft/base/crc32c.h"
+
 #include <criterion/criterion.h>
 #include <errno.h>
 #include <stdio.h>
@@ -426,5 +428,25 @@ Test(wal_rot, that_is_truncated_or_removed_needs_no_repair)
     wal_truncate(rot->wal, (raft_index){55}, (raft_term){rot->entry[54].term});
     cr_assert_eq(wal_lost_payloads(rot->wal), 0);
     rot_close(rot);
+    rot_free(rot);
+}
+
+/* A hard state begins with its checksum and "HRS4". Format 2 summed half of the bytes. */
+Test(wal_rot, is_not_blamed_for_a_hard_state_of_another_format)
+{
+    struct rot *rot = rot_new();
+    for (const char *format = "235"; *format != '\0'; format++) {
+        size_t summed = RECORD_HARD_STATE_BYTES / (*format == '2' ? 2 : 1);
+        rot_begin(rot);
+        for (uint32_t i = 0; i < HARD_STATE_BLOCKS; i++) {
+            uint8_t *block = rot_bytes(rot, rot_hard_state(rot)) + i * HARD_STATE_BLOCK_BYTES;
+            struct writer sum = writer_of(block, 4);
+            block[7] = (uint8_t)*format;
+            put_u32(&sum, crc32c(0, bytes_of(block + 4, summed - 4)));
+        }
+        cr_assert_eq(rot_try(rot, false), -EBADMSG, "format %c", *format);
+        cr_expect_not_null(strstr(rot->recovered.text, "start that version"), "format %c: %s",
+                           *format, rot->recovered.text);
+    }
     rot_free(rot);
 }
