@@ -118,13 +118,18 @@ static void say_refused(struct link *link, const char *text)
     link->told_down = true; /* peer_up is said when it accepts */
 }
 
+/* Whether the `up` hook was called for this connection, and `lost` was not. */
+static bool is_announced(const struct link *link)
+{
+    return link->state == LINK_UP || link->state == LINK_RENEWING;
+}
+
 static void go_down(struct link *link, int error)
 {
     const struct peers *peers = link->peers;
-    if (link->state != LINK_CONNECTING && link->state != LINK_SECURING &&
-        link->state != LINK_GREETING && link->state != LINK_UP)
+    if (link->state == LINK_DOWN || link->state == LINK_RESOLVING || link->state == LINK_CLOSING)
         return;
-    bool was_up = link->state == LINK_UP;
+    bool was_up = is_announced(link);
     if (was_up) {
         link->addresses = 0; /* a name may stand for another address by now */
         if (uv_now(peers->options.loop) - link->up_ms >= PEERS_LASTED_MS)
@@ -308,7 +313,9 @@ static void on_ended(struct channel *channel, int error)
 {
     struct link *link = CONTAINER_OF(channel, struct link, channel);
     bool optional = link->peers->options.security->tls == PEERS_TLS_ACCEPT;
-    if (link->state == LINK_SECURING && optional && error != UV_EPROTO)
+    if (link->state == LINK_RENEWING)
+        go_down(link, UV_ECANCELED);
+    else if (link->state == LINK_SECURING && optional && error != UV_EPROTO)
         go_plain(link);
     else if ((error == UV_EPROTO || error == UV_EPROTONOSUPPORT) && link->state != LINK_UP)
         distrust(link, tls_why(channel->tls));
@@ -322,18 +329,29 @@ static const struct channel_hooks link_hooks = {
     .ended = on_ended,
 };
 
+static void on_too_long(uv_timer_t *timer)
+{
+    go_down(CONTAINER_OF(timer, struct link, timer), UV_ETIMEDOUT);
+}
+
+/*
+ * The callee closes first. If the caller did, the callee could accept the next connection before it
+ * has read this one to the end. It would probe this one, the caller's kernel would answer with a
+ * reset (RFC 9293 §3.6.1), and all that was not read yet would be lost, RENEW included.
+ */
 bool link_renew(struct link *link)
 {
     uint8_t bytes[PEER_SIGNAL_BYTES];
     struct writer out = writer_of(bytes, sizeof(bytes));
-    if (link->state != LINK_UP || link->keys == link->peers->keys ||
-        outbox_bytes(&link->outbox) > 0) /* they would be lost: next time */
+    if (link->state != LINK_UP || link->keys == link->peers->keys)
         return false;
     peer_signal_frame(&out, PEER_RENEW);
     link_send(link, writer_bytes(&out));
-    link_flush(link);
+    link->state = LINK_RENEWING;
     link->pause_ms = PEERS_PAUSE_MS_MIN;
-    go_down(link, UV_ECANCELED);
+    if (uv_timer_start(&link->timer, on_too_long, link->peers->options.dead_ms, 0) != 0)
+        UNREACHABLE();
+    outbox_flush(&link->outbox);
     return true;
 }
 
@@ -361,11 +379,6 @@ static void on_connected(uv_connect_t *connect, int status)
         channel_pump(channel);
     else
         greet(link);
-}
-
-static void on_too_long(uv_timer_t *timer)
-{
-    go_down(CONTAINER_OF(timer, struct link, timer), UV_ETIMEDOUT);
 }
 
 static void connect_to(struct link *link, const struct sockaddr *address)
@@ -475,7 +488,7 @@ void link_close(struct link *link)
 void link_leave(struct link *link)
 {
     struct peers *peers = link->peers;
-    bool was_up = link->state == LINK_UP;
+    bool was_up = is_announced(link);
     raft_node_id id = link->id;
     link->leaving = true;
     link_close(link);

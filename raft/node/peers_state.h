@@ -11,7 +11,7 @@
 #include <sys/socket.h>
 
 /* SECURING: connected, and the TLS handshake goes on. GREETING: the other side has not said whether
- * it accepts. */
+ * it accepts. RENEWING: RENEW was sent, and the other side has not read up to it and closed. */
 enum peer_link_state {
     LINK_DOWN,
     LINK_RESOLVING,
@@ -19,6 +19,7 @@ enum peer_link_state {
     LINK_SECURING,
     LINK_GREETING,
     LINK_UP,
+    LINK_RENEWING,
     LINK_CLOSING
 };
 
@@ -148,7 +149,8 @@ NODISCARD int link_start(struct link *link);
 void link_close(struct link *link);
 /* Its node is no member any more: closed, and free when that is done. */
 void link_leave(struct link *link);
-/* Ends the connection, and makes another: true if it was to be, with other keys. */
+/* If the connection was made with older keys, asks the callee to end it, makes another one then,
+ * and returns true. */
 bool link_renew(struct link *link);
 /* The node is there: it has just called. */
 void link_nudge(struct link *link);

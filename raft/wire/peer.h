@@ -31,8 +31,8 @@
  *   JOINED   caller <-- callee  its members, the caller among them; the callee closes
  *   PROBE    caller <-- callee  another connection uses your id: are you still there?
  *   PRESENT  caller --> callee  the answer to PROBE
- *   RENEW    caller --> callee  the caller reconnects at once, with a new certificate: do not count
- *                               it as lost
+ *   RENEW    caller --> callee  close this connection, and do not count the caller as lost: it then
+ *                               reconnects at once, with a new certificate
  */
 /* clang-format on */
 #define PEER_RENEW   57u

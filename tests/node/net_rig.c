@@ -135,7 +135,7 @@ void net_open(struct net *net, uint32_t i, const char *cluster)
         .member = {{.id = {1}, .address = net->side[0].address},
                    {.id = {2}, .address = net->side[1].address}},
         .security = &side->security,
-        .dead_ms = 1000,
+        .dead_ms = net->dead_ms,
         .hooks = &net_hooks,
         .context = side,
     };
@@ -160,6 +160,7 @@ struct net *net_new(void)
     must(net != NULL && uv_loop_init(&net->loop) == 0 &&
          uv_timer_init(&net->loop, &net->tick) == 0);
     must(uv_timer_start(&net->tick, on_tick, 2, 2) == 0);
+    net->dead_ms = 1000;
     for (uint32_t i = 0; i < 2; i++) {
         snprintf(net->side[i].address, sizeof(net->side[i].address), "127.0.0.1:%u", net_port());
         net->side[i].cluster.low = 7;

@@ -34,6 +34,7 @@ struct side {
 struct net {
     uv_loop_t loop;
     uv_timer_t tick;
+    uint32_t dead_ms; /* of the sides that are opened from now on; at first 1,000 */
     struct side side[2];
 };
 

@@ -92,6 +92,7 @@ Test(tls, new_certificates_are_shown_on_new_connections_and_nobody_is_lost)
 {
     struct folder folder = folder_new();
     struct net *net = secure_net(folder, PEERS_TLS_REQUIRE, PEERS_TLS_REQUIRE);
+    net->dead_ms = patience_ms();
     net_open(net, 0, "a");
     net_open(net, 1, "a");
     WAIT_FOR(net, net->side[0].up == 1 && net->side[1].up == 1);
@@ -234,18 +235,22 @@ static void say_many(struct net *net, uint32_t count)
     network->flush(network);
 }
 
-Test(tls, renewal_loses_nothing_that_was_said)
+/* Node 2 is slow to take what node 1 has said, and node 1 renews meanwhile. */
+static void expect_all_heard_across_renewal(bool fills_sockets)
 {
     enum { MANY = 10000 };
     struct folder folder = folder_new();
     struct net *net = secure_net(folder, PEERS_TLS_REQUIRE, PEERS_TLS_REQUIRE);
     uint32_t said = 0, heard = 0;
+    net->dead_ms = patience_ms();
     net_open(net, 0, "a");
     net_open(net, 1, "a");
     WAIT_FOR(net, net->side[0].up == 1 && net->side[1].up == 1);
     net->side[1].refuse = UINT32_MAX;
-    for (; peers_unsent_bytes(net->side[0].peers, (raft_node_id){2}) == 0; said += MANY)
+    do {
         say_many(net, MANY);
+        said += MANY;
+    } while (fills_sockets && peers_unsent_bytes(net->side[0].peers, (raft_node_id){2}) == 0);
     renew(net, 0, keys_of(folder, 1));
     net_turns(net, 300);
     for (net->side[1].refuse = 0; heard < said && net->side[1].lost == 0; net_turn(net)) {
@@ -253,7 +258,34 @@ Test(tls, renewal_loses_nothing_that_was_said)
         net->side[1].frames = 0;
     }
     cr_expect(eq(u32, heard, said));
+    WAIT_FOR(net, net->side[0].up == 2);
     cr_expect(eq(u32, net->side[1].lost, 0));
+    net_free(net);
+    folder_free(folder);
+}
+
+Test(tls, renewal_loses_nothing_that_waits_to_be_sent)
+{
+    expect_all_heard_across_renewal(true);
+}
+
+Test(tls, renewal_loses_nothing_that_the_kernel_still_holds)
+{
+    expect_all_heard_across_renewal(false);
+}
+
+Test(tls, renewal_does_not_wait_forever_for_a_node_that_reads_nothing)
+{
+    struct folder folder = folder_new();
+    struct net *net = secure_net(folder, PEERS_TLS_REQUIRE, PEERS_TLS_REQUIRE);
+    net_open(net, 0, "a");
+    net_open(net, 1, "a");
+    WAIT_FOR(net, net->side[0].up == 1 && net->side[1].up == 1);
+    net->side[1].refuse = UINT32_MAX;
+    net_say(net, 0, 7);
+    renew(net, 0, keys_of(folder, 1));
+    WAIT_FOR(net, net->side[0].lost == 1);
+    net->side[1].refuse = 0;
     WAIT_FOR(net, net->side[0].up == 2);
     net_free(net);
     folder_free(folder);
@@ -274,7 +306,7 @@ static void open_third(struct net *net, struct side *third)
         .members = 2,
         .member = {{.id = {1}, .address = net->side[0].address}, {.id = {3}, third->address}},
         .security = &third->security,
-        .dead_ms = 1000,
+        .dead_ms = net->dead_ms,
         .hooks = &net_hooks,
         .context = third,
     };
@@ -304,12 +336,14 @@ Test(tls, a_certificate_that_others_refuse_costs_one_connection_however_often_it
     struct net *net = secure_net(folder, PEERS_TLS_REQUIRE, PEERS_TLS_REQUIRE);
     struct side third = {.security = {PEERS_TLS_REQUIRE, keys_of(folder, 3)}};
     trust_too(other, 1, folder);
+    net->dead_ms = patience_ms();
     net_open(net, 0, "a");
     net_open(net, 1, "a");
     open_third(net, &third);
     WAIT_FOR(net, net->side[0].up == 2 && net->side[1].up == 1 && third.up == 1);
     for (int i = 0; i < 3; i++) {
         renew(net, 0, keys_of(other, 1));
+        WAIT_FOR(net, net->side[0].lost > 0);
         net_turns(net, 300);
         cr_expect(eq(u32, net->side[0].lost, 1), "after %d", i + 1);
     }
