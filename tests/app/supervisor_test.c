@@ -81,19 +81,14 @@ Test(supervisor, lets_requests_wait_while_no_worker_lives)
 Test(supervisor, pauses_when_workers_keep_dying_young)
 {
     struct stage *stage = stage_start((struct stage_options){.workers = 1});
-    unsigned deaths = 0;
-    pid_t last = 0;
-    long until = ms_now() + 3000;
-    while (ms_now() < until) {
-        pid_t pid = last;
-        if (stage_pids(stage, &pid, 1) == 1 && pid != last && kill(pid, SIGKILL) == 0) {
-            deaths++;
-            last = pid;
-        }
-        ms_sleep(5);
+    pid_t last = 0, pid = 0;
+    long before = ms_now();
+    for (int deaths = 0; deaths < 7; deaths++, last = pid) {
+        WAIT_UNTIL(stage_pids(stage, &pid, 1) == 1 && pid != last, 5000);
+        cr_assert(eq(int, kill(pid, SIGKILL), 0));
     }
-    /* 0, 50, 100, 200, … 1600 ms: about seven; without pauses there would be hundreds. */
-    cr_assert(deaths >= 4 && deaths < 12, "%u", deaths);
+    /* Pauses of 0, 50, 100, … 800 ms; or one worker lived for a second, which resets them. */
+    cr_assert(ge(long, ms_now() - before, 1000));
     cr_assert(eq(int, post_status(stage), 201)); /* and in the end it stands again */
     stage_stop(stage);
 }
@@ -279,18 +274,21 @@ struct load {
     const struct stage *stage;
     atomic_bool stop;
     atomic_uint created, failed;
+    atomic_uint clients, asked[CLIENTS]; /* how many have started, and the requests of each */
     pthread_t threads[CLIENTS];
 };
 
 static void *client_main(void *argument)
 {
     struct load *load = argument;
+    atomic_uint *asked = &load->asked[atomic_fetch_add(&load->clients, 1)];
     while (!atomic_load(&load->stop)) {
         struct reply *reply = http_ask(load->stage, "POST", "/users", ALICE);
         if (reply != NULL && reply->status == 201 && reply->ended)
             atomic_fetch_add(&load->created, 1);
         else
             atomic_fetch_add(&load->failed, 1);
+        atomic_fetch_add(asked, 1);
         free(reply);
     }
     return NULL;
@@ -298,10 +296,7 @@ static void *client_main(void *argument)
 
 static void load_start(struct load *load, const struct stage *stage)
 {
-    load->stage = stage;
-    atomic_init(&load->stop, false);
-    atomic_init(&load->created, 0);
-    atomic_init(&load->failed, 0);
+    *load = (struct load){.stage = stage};
     for (int i = 0; i < CLIENTS; i++)
         cr_assert(eq(int, pthread_create(&load->threads[i], NULL, client_main, load), 0));
 }
@@ -313,42 +308,48 @@ static void load_stop(struct load *load)
         pthread_join(load->threads[i], NULL);
 }
 
-/* Workers end by `signal`, again and again, under load. */
-static void replace_under_load(struct stage *stage, struct load *load, int signal)
+/* Waits for each client, so that no request meets two deaths: then its outcome would be unknown. */
+static void load_await(const struct load *load)
 {
+    unsigned wanted[CLIENTS];
+    for (int i = 0; i < CLIENTS; i++)
+        wanted[i] = load->asked[i] + 25;
+    for (int i = 0; i < CLIENTS; i++)
+        WAIT_UNTIL(load->asked[i] >= wanted[i], 8000);
+}
+
+/* Workers end by `signal`, again and again, under load: each POST is answered, and executed once.
+ */
+static void expect_no_loss_when_workers_end_by(int signal)
+{
+    struct stage *stage =
+        stage_start((struct stage_options){.workers = 2, .nginx = true, .deadline_ms = 20000});
+    struct load load;
     WAIT_UNTIL(is_whole_without(stage, 0), 5000);
-    load_start(load, stage);
+    load_start(&load, stage);
     for (int round = 0; round < 8; round++) {
         pid_t pids[2];
-        ms_sleep(200);
+        load_await(&load);
         stage_pids(stage, pids, 2);
         kill(pids[round % 2], signal);
         WAIT_UNTIL(is_whole_without(stage, pids[round % 2]), 8000);
     }
-    ms_sleep(200);
-    load_stop(load);
-    cr_expect(load->created > 500, "%u", load->created);
+    load_await(&load);
+    load_stop(&load);
+    cr_expect(eq(uint, load.failed, 0));
+    cr_expect(eq(uint, fake_node_record(&stage->node).created, load.created));
+    stage_stop(stage);
 }
 
 Test(supervisor, loses_nothing_when_workers_are_told_to_stop_under_load)
 {
-    struct stage *stage = stage_start((struct stage_options){.workers = 2, .nginx = true});
-    struct load load;
-    replace_under_load(stage, &load, SIGTERM);
-    cr_expect(eq(uint, load.failed, 0));
-    cr_expect(eq(uint, fake_node_record(&stage->node).created, load.created));
-    stage_stop(stage);
+    expect_no_loss_when_workers_end_by(SIGTERM);
 }
 
 /* nginx tries again, on a connection of its own, under the same request id. */
 Test(supervisor, loses_nothing_and_doubles_nothing_when_workers_are_killed_under_load)
 {
-    struct stage *stage = stage_start((struct stage_options){.workers = 2, .nginx = true});
-    struct load load;
-    replace_under_load(stage, &load, SIGKILL);
-    cr_expect(eq(uint, load.failed, 0));
-    cr_expect(eq(uint, fake_node_record(&stage->node).created, load.created));
-    stage_stop(stage);
+    expect_no_loss_when_workers_end_by(SIGKILL);
 }
 
 /* Kept connections must not starve those beyond them: 120 that wait, and others get through. */

@@ -222,8 +222,8 @@ Test(peers, come_back_ever_more_seldom_where_they_are_refused)
     net_open(net, 0, "a");
     net_open(net, 1, "b");
     net_turns(net, 1500);
+    WAIT_FOR(net, peers_measures(net->side[1].peers).refused_by > 0);
     uint64_t tries = peers_measures(net->side[1].peers).refused_by;
-    cr_assert(gt(u64, tries, 0));
     cr_assert(lt(u64, tries, 14), "%llu", (unsigned long long)tries);
     cr_assert(eq(u32, net->side[0].up + net->side[1].up, 0), "nobody is connected");
     cr_assert(not(peers_connected(net->side[1].peers, (raft_node_id){1})));
