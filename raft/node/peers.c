@@ -158,6 +158,8 @@ static void renew_next(struct peers *peers)
 {
     const struct link *last = peers_link(peers, peers->renewed);
     uint64_t now_ms = uv_now(peers->options.loop);
+    if (last != NULL && last->state == LINK_RENEWING)
+        peers->renewed_ms = now_ms; /* the patience is for the new connection */
     bool waits = last != NULL && last->state != LINK_UP &&
                  (last->refused || now_ms - peers->renewed_ms < PEERS_RENEW_PATIENCE_MS);
     for (uint32_t i = 0; i < RAFT_PEERS_MAX && !waits; i++) {

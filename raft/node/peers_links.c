@@ -343,7 +343,8 @@ bool link_renew(struct link *link)
 {
     uint8_t bytes[PEER_SIGNAL_BYTES];
     struct writer out = writer_of(bytes, sizeof(bytes));
-    if (link->state != LINK_UP || link->keys == link->peers->keys)
+    if (link->state != LINK_UP || link->keys == link->peers->keys ||
+        outbox_bytes(&link->outbox) > 0) /* RENEW might not arrive within dead_ms: next time */
         return false;
     peer_signal_frame(&out, PEER_RENEW);
     link_send(link, writer_bytes(&out));

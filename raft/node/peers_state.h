@@ -149,8 +149,8 @@ NODISCARD int link_start(struct link *link);
 void link_close(struct link *link);
 /* Its node is no member any more: closed, and free when that is done. */
 void link_leave(struct link *link);
-/* If the connection was made with older keys, asks the callee to end it, makes another one then,
- * and returns true. */
+/* If the connection was made with older keys and its outbox is empty, asks the callee to end it and
+ * returns true. Another one is made when it has ended. */
 bool link_renew(struct link *link);
 /* The node is there: it has just called. */
 void link_nudge(struct link *link);

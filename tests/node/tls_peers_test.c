@@ -238,9 +238,10 @@ static void say_many(struct net *net, uint32_t count)
 /* Node 2 is slow to take what node 1 has said, and node 1 renews meanwhile. */
 static void expect_all_heard_across_renewal(bool fills_sockets)
 {
-    enum { MANY = 10000 };
+    enum { MANY = 10000, BACKLOG_BYTES = 12 << 20 }; /* more than a socket grows by */
     struct folder folder = folder_new();
     struct net *net = secure_net(folder, PEERS_TLS_REQUIRE, PEERS_TLS_REQUIRE);
+    const raft_node_id two = {2};
     uint32_t said = 0, heard = 0;
     net->dead_ms = patience_ms();
     net_open(net, 0, "a");
@@ -250,9 +251,11 @@ static void expect_all_heard_across_renewal(bool fills_sockets)
     do {
         say_many(net, MANY);
         said += MANY;
-    } while (fills_sockets && peers_unsent_bytes(net->side[0].peers, (raft_node_id){2}) == 0);
+    } while (fills_sockets && peers_unsent_bytes(net->side[0].peers, two) < BACKLOG_BYTES);
     renew(net, 0, keys_of(folder, 1));
     net_turns(net, 300);
+    if (fills_sockets)
+        cr_expect(peers_connected(net->side[0].peers, two), "the backlog goes first");
     for (net->side[1].refuse = 0; heard < said && net->side[1].lost == 0; net_turn(net)) {
         heard += net->side[1].frames;
         net->side[1].frames = 0;
@@ -318,6 +321,36 @@ static void open_third(struct net *net, struct side *third)
     peers_update(net->side[0].peers, &members);
 }
 
+static void close_third(struct net *net, struct side *third)
+{
+    peers_close(third->peers);
+    net_turns(net, 20);
+    peers_free(third->peers);
+    tls_keys_free(third->security.keys);
+}
+
+Test(tls, renewal_keeps_other_connections_until_the_new_certificate_was_tried)
+{
+    struct folder folder = folder_new();
+    struct net *net = secure_net(folder, PEERS_TLS_REQUIRE, PEERS_TLS_REQUIRE);
+    struct side third = {.security = {PEERS_TLS_REQUIRE, keys_of(folder, 3)}};
+    net->dead_ms = patience_ms();
+    net_open(net, 0, "a");
+    net_open(net, 1, "a");
+    open_third(net, &third);
+    WAIT_FOR(net, net->side[0].up == 2 && net->side[1].up == 1 && third.up == 1);
+    net->side[1].refuse = UINT32_MAX;
+    net_say(net, 0, 7);
+    renew(net, 0, keys_of(folder, 1));
+    net_turns(net, PEERS_RENEW_PATIENCE_MS + 500);
+    cr_expect(eq(u32, net->side[0].lost, 0));
+    net->side[1].refuse = 0;
+    WAIT_FOR(net, net->side[0].up == 4);
+    close_third(net, &third);
+    net_free(net);
+    folder_free(folder);
+}
+
 /* The node's host has the authority of another folder, too. */
 static void trust_too(struct folder folder, int node, struct folder other)
 {
@@ -349,10 +382,7 @@ Test(tls, a_certificate_that_others_refuse_costs_one_connection_however_often_it
     }
     renew(net, 0, keys_of(folder, 1));
     WAIT_FOR(net, net->side[0].up == 4);
-    peers_close(third.peers);
-    net_turns(net, 20);
-    peers_free(third.peers);
-    tls_keys_free(third.security.keys);
+    close_third(net, &third);
     net_free(net);
     folder_free(folder);
     folder_free(other);
