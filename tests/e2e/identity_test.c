@@ -114,6 +114,8 @@ Test(identity, a_node_put_back_to_a_copy_is_told_and_neither_blocks_the_others_n
     stack_up(&stack);
     operator_enrols(stack.port, 11, 15);
     operator_does(&stack, 0, NULL, NODE "down --id 3 --dir $D/node-3");
+    /* A leader that is put back waits for node 3, which may have more than node 1. */
+    operator_does(&stack, 0, NULL, CTL "lead 1 --socket $N/raft.sock");
     operator_enrols(stack.port, 16, 20);
     operator_does(&stack, 0, NULL,
                   NODE "down --id 2 --dir $D/node-2 && rm -r $D/node-2 && mv $D/copy $D/node-2 && "

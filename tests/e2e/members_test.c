@@ -111,7 +111,8 @@ Test(members, a_local_cluster_grows_and_shrinks, .timeout = 300)
     operator_does(&stack, 1, "runs on port", LOCAL("member add --port 9"));
     operator_does(&stack, 0, "learner", LOCAL("member add --learner"));
     operator_does(&stack, 0, "2 nodes vote", LOCAL("member promote 2"));
-    operator_does(&stack, 0, "1 host may fail", LOCAL("member add"));
+    operator_does(&stack, 0, "may fail now", LOCAL("member add"));
+    operator_does(&stack, 0, NULL, MAY_FAIL("1 host"));
     operator_does(&stack, 0, "4    127.0.0.1", LOCAL("member replace 1"));
     operator_does(&stack, 1, "there is no node 9", LOCAL("member remove 9"));
     operator_does(&stack, 0, "0 hosts may fail", LOCAL("member remove 3"));
