@@ -90,8 +90,7 @@ static void on_ready(void *context)
               node->config.id, node->config.cluster, status.raft.term.n, status.raft.leader.n,
               status.applied, meta.users, clock_ms() - node->started_ms, node->config.socket);
     boot_compare_clock(meta.time_ms);
-    notify_manager("STATUS=node %" PRIu64 " serves; leader %" PRIu64 " in term %" PRIu64,
-                   node->config.id, status.raft.leader.n, status.raft.term.n);
+    notify_manager("STATUS=node %" PRIu64 " serves", node->config.id);
 }
 
 static void on_log_event(void *context, const char *fact, const char *text)
@@ -178,6 +177,16 @@ static void say_alive(struct node *node)
     notify_alive();
 }
 
+/* Once for each term: a term has at most one leader (Election Safety, §5.2). */
+static void say_leader(struct node *node)
+{
+    struct raft_status status = replica_status(node->replica).raft;
+    if (!status.leader_known || term_equal(status.term, node->leader_term))
+        return;
+    node->leader_term = status.term;
+    log_event("leader_elected", "leader=%" PRIu64 " term=%" PRIu64, status.leader.n, status.term.n);
+}
+
 /* After it polled: a turn. */
 static void on_check(uv_check_t *check)
 {
@@ -192,6 +201,7 @@ static void on_check(uv_check_t *check)
         if (node->peers != NULL)
             peers_resume(node->peers);
         workers_flush(node->workers);
+        say_leader(node);
     }
     if (node->phase == NODE_STOPPING)
         node_stop_when_idle(node);

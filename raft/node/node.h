@@ -50,9 +50,10 @@ struct node {
     struct replica *replica;
     struct workers *workers;
     struct peers_security security;
-    bool tls_refused;    /* what the last reload found was no good */
-    struct peers *peers; /* NULL: others cannot call it */
-    struct join *join;   /* NULL unless it waits for a cluster to take it; then it goes on with: */
+    raft_term leader_term; /* the last whose leader was logged */
+    bool tls_refused;      /* what the last reload found was no good */
+    struct peers *peers;   /* NULL: others cannot call it */
+    struct join *join; /* NULL unless it waits for a cluster to take it; then it goes on with: */
     int (*start_rest)(struct node *node);
     struct wal_recovered recovered;
     struct users *loading;

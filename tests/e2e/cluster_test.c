@@ -74,6 +74,27 @@ Test(cluster, a_killed_node_whoever_it_is_fails_no_request_at_the_others, .timeo
     cluster_stop(&cluster);
 }
 
+Test(cluster, every_node_logs_a_new_leader_once, .timeout = 120)
+{
+    struct cluster cluster = cluster_start();
+    uint64_t term = cluster_term(&cluster);
+    int leader = cluster_leader(&cluster);
+    char command[512];
+
+    cluster_kill(&cluster, leader, "raft.pid");
+    cluster_leader_after(&cluster, term);
+    for (int node = 1; node <= 3; node++) {
+        snprintf(command, sizeof command,
+                 "said() { grep -o 'leader_elected leader=[1-3] term=.*' $D/node-%d/log/raft.log; "
+                 "}; for i in $(seq 300); do said | grep -qv 'leader=%d ' && break; sleep 0.1; "
+                 "done; said | grep -v 'leader=%d ' && [ -z \"$(said | uniq -d)\" ]",
+                 node, leader, leader);
+        if (node != leader)
+            cr_expect_eq(stack_shell(&cluster.stack, command, NULL, 0), 0, "at node %d", node);
+    }
+    cluster_stop(&cluster);
+}
+
 Test(cluster, a_stopped_node_whoever_it_is_fails_no_request_at_the_others, .timeout = 120)
 {
     struct cluster cluster = cluster_start();
