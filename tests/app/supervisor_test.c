@@ -318,12 +318,10 @@ static void load_await(const struct load *load)
         WAIT_UNTIL(load->asked[i] >= wanted[i], 8000);
 }
 
-/* Workers end by `signal`, again and again, under load: each POST is answered, and executed once.
- */
+/* Workers end by `signal`, again and again: each POST is answered, and executed once. */
 static void expect_no_loss_when_workers_end_by(int signal)
 {
-    struct stage *stage =
-        stage_start((struct stage_options){.workers = 2, .nginx = true, .deadline_ms = 20000});
+    struct stage *stage = stage_start((struct stage_options){.workers = 2, .nginx = true});
     struct load load;
     WAIT_UNTIL(is_whole_without(stage, 0), 5000);
     load_start(&load, stage);
