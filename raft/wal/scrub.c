@@ -103,10 +103,10 @@ static void run_stretch(struct stretch *stretch)
     walk->heads = malloc(WAL_HEADS_BYTES_MAX);
     void *memory = NULL;
     walk->base = walk->offset;
+    /* Only whole sectors can be read past the page cache. */
     uint64_t left = walk->size - walk->base;
-    stretch->room = left < stretch->wanted + WAL_BATCH_BYTES_MAX
-                        ? (size_t)left
-                        : stretch->wanted + WAL_BATCH_BYTES_MAX;
+    uint64_t most = wal_sector_after(stretch->wanted) + WAL_BATCH_BYTES_MAX;
+    stretch->room = (size_t)(left < most ? left : most);
     if (walk->heads == NULL || posix_memalign(&memory, 4096, stretch->room) != 0) {
         stretch->found.error = -ENOMEM;
         return;
@@ -165,14 +165,15 @@ static bool still_damaged(const struct wal *wal, const struct wal_lost_payload *
     if (wal_map_is_superseded(&wal->map, lost->sequence, lost->index))
         return false;
     struct record record = {.length = lost->length, .payload_crc = lost->payload_crc};
-    uint8_t *bytes = malloc(record.length + 1u);
+    uint64_t offset = lost->offset + RECORD_HEADER_BYTES, before = offset % DISK_SECTOR_BYTES;
+    size_t len = (size_t)wal_sector_after(before + record.length);
+    uint8_t *bytes = aligned_alloc(DISK_SECTOR_BYTES, len + DISK_SECTOR_BYTES);
     int file, result = bytes != NULL ? wal_patch_open(wal->disk, lost->segment, &file) : -ENOMEM;
     if (result == 0) {
-        result = wal->disk->ops->read(wal->disk, file, lost->offset + RECORD_HEADER_BYTES, bytes,
-                                      record.length);
+        result = wal->disk->ops->read(wal->disk, file, offset - before, bytes, len);
         (void)!wal->disk->ops->close(wal->disk, file);
     }
-    bool good = result == 0 && record_is_payload(&record, bytes_of(bytes, record.length));
+    bool good = result == 0 && record_is_payload(&record, bytes_of(bytes + before, record.length));
     free(bytes);
     return !good;
 }

@@ -323,7 +323,7 @@ static struct wal_scrubbed scrub_all(struct rot *rot, size_t bytes)
 Test(wal_rot, is_found_by_scrubbing_what_runs, .timeout = 120)
 {
     struct rot *rot = rot_new();
-    for (size_t bytes = 512; bytes < 20000; bytes *= 3) {
+    for (size_t bytes = 500; bytes < 20000; bytes *= 3) {
         open_whole(rot);
         struct wal_scrubbed clean = scrub_all(rot, bytes);
         cr_assert_eq(clean.damaged + clean.unknown, 0);
