@@ -7,7 +7,7 @@
 
 #define ASK_AGAIN_MS     50u
 #define ASKED_AT_ONCE    PEER_ENTRIES_REQUEST_MAX
-#define SCRUB_MS         100u
+#define SCRUB_MS         500u
 #define ENTRIES_PER_TURN 64u
 #define ANSWER_BYTES_MAX ((size_t)RAFT_APPEND_BYTES_MAX)
 
