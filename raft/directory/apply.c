@@ -26,8 +26,11 @@
 static void store_if_changed(struct state_view *view, const struct directory_row *old,
                              const struct directory_row *now)
 {
-    if (memcmp(old, now, sizeof(*now)) != 0)
+    /* Every write changes the row of its directory, whose index rows follow its floors only. */
+    if (old->floor != now->floor || old->departures_floor != now->departures_floor)
         directory_put(view, now);
+    else if (memcmp(old, now, sizeof(*now)) != 0)
+        view_store(view, &(struct row){.table = TABLE_DIRECTORIES, .directory = *now});
 }
 
 static void expire(struct state *state, struct directory_row *directory)

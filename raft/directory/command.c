@@ -186,7 +186,7 @@ uint64_t users_command_digest(const struct users_command *command)
 {
     /* Not secret: whoever finds two commands of one digest has sent both. */
     static const struct siphash_key key = {.low = 3, .high = 0};
-    uint8_t at[USERS_ENTRY_BYTES_MAX];
+    static uint8_t at[USERS_ENTRY_BYTES_MAX]; /* On the stack, each of its pages would be probed. */
     struct writer out = writer_of(at, sizeof(at));
     users_command_put(&out, command);
     assert(!out.bad);

@@ -97,7 +97,7 @@ void replies_remember(struct state *state, struct bytes id, uint64_t command, st
 {
     struct row row =
         ROW(TABLE_ANSWERS, answer, state->view.counters.answers++, id, command, answer);
-    view_put(&state->view, &row);
+    view_store(&state->view, &row);
     replies_count(state, &row.answer);
     while (is_over(state->answers.count, state->answers_bytes, state->answers_max))
         evict_answers(state);

@@ -204,7 +204,7 @@ bool view_fits(const struct row *row)
     return !key.bad && !value.bad;
 }
 
-static void store(struct state_view *view, const struct row *row)
+void view_store(struct state_view *view, const struct row *row)
 {
     static uint8_t key_buffer[MAP_KEY_MAX], value_buffer[MAP_VALUE_MAX];
     struct writer key = writer_of(key_buffer, sizeof(key_buffer));
@@ -219,16 +219,11 @@ static void store(struct state_view *view, const struct row *row)
 void view_add(struct state_view *view, const struct row *row)
 {
     index_row(&view->indexes, true, row); /* `row` may borrow from the rows, so they change last. */
-    store(view, row);
+    view_store(view, row);
 }
 
 void view_put(struct state_view *view, const struct row *row)
 {
-    /* Every write puts the row of its directory, whose index rows rarely change. */
-    if (row->table == TABLE_DIRECTORIES && change_index_has(&view->indexes, &row->directory)) {
-        store(view, row);
-        return;
-    }
     unindex(view, row);
     view_add(view, row);
 }
@@ -243,13 +238,13 @@ bool view_delete(struct state_view *view, const struct row *row)
 
 void view_check(const struct state_view *view, uint32_t versions)
 {
-    struct map derived = {0};
+    struct map derived = {.unhashed = true};
     struct map_cursor cursor;
     struct row row;
     map_seek(&cursor, &view->rows, (struct map_range){0, view->rows.count});
     while (view_next(&cursor, &row))
         index_row(&derived, true, &row);
-    assert(derived.count == view->indexes.count && derived.digest == view->indexes.digest);
+    assert(map_equal(&derived, &view->indexes));
     map_drop(&derived);
     (void)map_check(&view->rows, versions);
     (void)map_check(&view->indexes, versions);

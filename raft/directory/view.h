@@ -49,6 +49,8 @@ void view_put(struct state_view *view, const struct row *row);
 bool view_delete(struct state_view *view, const struct row *row);
 /* Does the same as view_put with one search less, for a row whose key must be new. */
 void view_add(struct state_view *view, const struct row *row);
+/* Does the same without a look at the indexes, for a row whose index rows stay as they are. */
+void view_store(struct state_view *view, const struct row *row);
 /* Returns true if the row is small enough to be put. */
 bool view_fits(const struct row *row);
 

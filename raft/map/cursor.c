@@ -108,3 +108,15 @@ enum map_step map_diff_next(struct map_diff *diff, struct map_row *ret_row)
     *ret_row = after;
     return MAP_STEP_CHANGED;
 }
+
+bool map_equal(const struct map *a, const struct map *b)
+{
+    struct map_diff diff;
+    struct map_row row;
+    enum map_step step;
+    map_diff_begin(&diff, a, b);
+    do
+        step = map_diff_next(&diff, &row);
+    while (step == MAP_STEP_SAME);
+    return step == MAP_STEP_END;
+}

@@ -26,7 +26,7 @@ void map_drop(struct map *map)
 {
     if (map->root != NULL)
         map_page_drop(map->root);
-    *map = (struct map){0};
+    *map = (struct map){.unhashed = map->unhashed};
 }
 
 uint64_t map_row_hash(struct bytes key, struct bytes value)
@@ -170,7 +170,8 @@ static struct map_page *change(struct map_page *page, const struct map_path *pat
 static void uncount(struct map *map, const struct map_path *path, struct bytes key)
 {
     map->count--;
-    map->digest -= map_row_hash(key, map_page_value(path->page[0], path->at[0]));
+    if (!map->unhashed)
+        map->digest -= map_row_hash(key, map_page_value(path->page[0], path->at[0]));
 }
 
 static struct bytes copy_to(uint8_t *buffer, struct bytes bytes)
@@ -191,7 +192,8 @@ bool map_put(struct map *map, struct bytes key, struct bytes value)
     if (path.found)
         uncount(map, &path, key);
     map->count++;
-    map->digest += map_row_hash(key, value);
+    if (!map->unhashed)
+        map->digest += map_row_hash(key, value);
 
     struct map_page *root = change(map->root != NULL ? map->root : map_page_new(0), &path, &row);
     if (root->count > MAP_PAGE_ROWS_MAX) {
@@ -264,6 +266,6 @@ uint64_t map_check(const struct map *map, uint32_t versions)
     if (map->root != NULL)
         check_page(&audit, map->root, true);
     assert(map->count == (map->root != NULL ? link_to(map->root).rows : 0));
-    assert(map->digest == audit.digest);
+    assert(map->digest == (map->unhashed ? 0 : audit.digest));
     return audit.pages;
 }

@@ -13,7 +13,7 @@
  *  3. A page counts the references to it. A change edits a page in place if that page and all
  *     above it have one reference; otherwise it copies the page first. So a page that two
  *     versions share has the same rows in both.
- *  4. The digest is the sum of the hashes of all rows.
+ *  4. The digest is the sum of the hashes of all rows, unless the map is `unhashed`.
  *
  * Life cycle: a zeroed `struct map` is an empty version. map_pin makes another version in O(1), and
  * changes to one never show in the other. Each version ends with map_drop, in any order. All
@@ -45,6 +45,7 @@ struct map {
     struct map_page *root;
     uint64_t count;
     uint64_t digest; /* depends on the rows alone: not on their history, nor on the machine */
+    bool unhashed;   /* The owner may set this in an empty map. Its digest then stays 0. */
 };
 
 struct map map_pin(const struct map *map);
@@ -135,5 +136,8 @@ void map_diff_begin(struct map_diff *diff, const struct map *old, const struct m
  * how long a turn is. The number of steps is that of the rows in pages that are not shared.
  */
 enum map_step map_diff_next(struct map_diff *diff, struct map_row *ret_row);
+
+/* Returns true if both maps have the same rows. It takes all steps of their difference. */
+bool map_equal(const struct map *a, const struct map *b);
 
 #endif

@@ -134,3 +134,19 @@ Test(map, the_digest_is_the_documented_sum)
     must(map.digest != map_row_hash(TEXT("a"), TEXT("bc")));
     map_drop(&map);
 }
+
+Test(map, keeps_no_digest_if_it_is_unhashed_and_is_compared_by_its_rows)
+{
+    struct map hashed = ascending(1000), unhashed = {.unhashed = true};
+    for (uint32_t n = 1001; n-- > 0;)
+        must(map_put(&unhashed, KEY(n), TEXT("value")));
+    must(!map_equal(&hashed, &unhashed));
+    must(map_delete(&unhashed, KEY(1000)));
+    must(map_equal(&hashed, &unhashed));
+    must(unhashed.digest == 0 && hashed.digest != 0);
+    (void)map_check(&unhashed, 1);
+    must(!map_put(&unhashed, KEY(7), TEXT("other")));
+    must(!map_equal(&hashed, &unhashed));
+    map_drop(&hashed);
+    map_drop(&unhashed);
+}

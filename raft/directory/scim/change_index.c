@@ -46,14 +46,6 @@ static uint64_t floor_of(const struct directory_row *directory)
     return floor > directory->departures_floor ? floor : directory->departures_floor;
 }
 
-bool change_index_has(const struct map *indexes, const struct directory_row *directory)
-{
-    uint8_t buffer[CHANGE_KEY_BYTES_MAX];
-    const uint64_t numbers[] = {floor_of(directory), directory->number};
-    struct bytes value;
-    return map_get(indexes, change_index_key(buffer, INDEX_FLOORS, numbers, 2), &value);
-}
-
 void change_index(struct map *indexes, bool add, const struct row *row)
 {
     if (row->table == TABLE_USERS) {

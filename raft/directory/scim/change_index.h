@@ -6,8 +6,6 @@
 
 /* Adds or removes the index rows of a row of any table. */
 void change_index(struct map *indexes, bool add, const struct row *row);
-/* Returns true if putting this row of a directory would change none of its index rows. */
-bool change_index_has(const struct map *indexes, const struct directory_row *directory);
 
 /* Writes a key that consists of the number of an index or a table, and `count` numbers. */
 #define CHANGE_KEY_BYTES_MAX 48u

@@ -30,7 +30,7 @@ static void expect_untouched(const struct members_model *m, const struct fsm_req
     struct fsm_version version = fsm->ops->pin(fsm);
     must(status.index == expected.index && status.digest == expected.digest);
     must(version.index == expected.index && version.rows.digest == expected.digest);
-    must(view->indexes.digest == old->indexes.digest);
+    must(map_equal(&view->indexes, &old->indexes));
     must(request == NULL || fsm->ops->answered(fsm, request, &out) == FSM_UNANSWERED);
     map_drop(&version.rows);
 }
