@@ -571,6 +571,8 @@ Test(redis, emptied_or_changed_while_its_node_was_down_is_told_and_mended, .time
         run(&cluster.stack, command);
         cluster_up(&cluster, node);
         wait_for_line_of(&cluster, node, damages[i].line, 20);
+        /* Otherwise Redis may still be reading this snapshot when the next damage arrives. */
+        wait_for_line_of(&cluster, node, "event=snapshot_done kind=full", 20);
         cluster_settle(&cluster, 30);
         expect_equal_digests(&cluster);
     }
