@@ -445,6 +445,8 @@ uint64_t replica_deadline_ms(const struct replica *replica)
     if (driver->applied < driver->committed && !driver_lacks_state(driver) &&
         !repair_blocks_apply(driver))
         return 0;
+    if (replica->writes.gathers && replica->writes.gather_until_ms < deadline_ms)
+        deadline_ms = replica->writes.gather_until_ms;
     if (replica->wal_tick_ms < deadline_ms)
         deadline_ms = replica->wal_tick_ms;
     if (replica->deadline_ms < deadline_ms && may_tick(replica))

@@ -8,6 +8,8 @@
 
 /* After a leader refused a write the next ones wait so long: it is busy, or no leader any more. */
 #define REFUSED_PAUSE_MS 10u
+/* How long writes wait at most for the commit of the proposal before them (is_gathering). */
+#define GATHER_MS 5u
 
 int writes_init(struct writes *writes, uint64_t random)
 {
@@ -302,6 +304,7 @@ void writes_proposed(struct writes *writes, const struct driver *driver, bool ac
 {
     assert(writes->proposed > 0);
     writes->turned_away = !accepted;
+    writes->gather_until_ms = accepted ? driver_now_ms(driver) + GATHER_MS : 0;
     if (!accepted) /* the core is busy: they stay unsent */
         entries_drop_from(driver->entries, writes->proposed_first);
     for (uint32_t i = 0; accepted && i < writes->proposed; i++) {
@@ -358,10 +361,22 @@ static void refuse_for_full_disk(struct writes *writes, const struct driver *dri
     }
 }
 
+/*
+ * Each proposal costs every node a message, a flush and a few wake-ups, however few entries it has.
+ * So writes gather while the last proposal is uncommitted, for GATHER_MS at most. A lone write
+ * never waits, and over a slow network proposals are still pipelined.
+ */
+static bool is_gathering(const struct writes *writes, const struct driver *driver,
+                         const struct raft_status *status)
+{
+    return index_less(status->commit, status->last) && !driver_alone(driver) &&
+           driver_now_ms(driver) < writes->gather_until_ms;
+}
+
 bool writes_next(struct writes *writes, const struct driver *driver, struct raft_event *ret_event)
 {
     bool turned_away = writes->turned_away;
-    writes->turned_away = false;
+    writes->turned_away = writes->gathers = false;
     if (TAILQ_EMPTY(&writes->unsent))
         return false;
     struct raft_status status = raft_status(driver->raft);
@@ -372,6 +387,9 @@ bool writes_next(struct writes *writes, const struct driver *driver, struct raft
             forward_unsent(writes, driver, status.leader);
         return false;
     }
+    writes->gathers = is_gathering(writes, driver, &status);
+    if (writes->gathers)
+        return false;
     if (!turned_away && propose(writes, driver, ret_event))
         return true;
     if (wal_full(driver->wal))

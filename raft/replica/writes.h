@@ -44,6 +44,8 @@ struct writes {
     uint64_t bytes, forwarded_bytes;
     struct pending_list unsent, sent;
     uint64_t forward_after_ms;               /* the leader refused: not before */
+    bool gathers;                            /* Writes wait for the commit of the last proposal, */
+    uint64_t gather_until_ms;                /* but not beyond this time. */
     uint64_t time_ms;                        /* that the state knows, of the clocks in the log, */
     uint64_t time_since_ms;                  /* and since when it knows no later one */
     raft_index proposed_first;               /* of the proposal that the core was given last */

@@ -49,6 +49,12 @@ static void on_readable(void *context, struct replica_client client)
     ((struct member_rig *)context)->readable++;
 }
 
+static void on_written(void *context, struct replica_client client, uint64_t index,
+                       struct bytes answer)
+{
+    (void)context, (void)client, (void)index, (void)answer;
+}
+
 static void on_refused(void *context, struct replica_client client, enum call_reason reason)
 {
     (void)client;
@@ -77,6 +83,7 @@ static const struct replica_hooks hooks = {
     .now_ms = now_ms,
     .wall_ms = now_ms,
     .readable = on_readable,
+    .written = on_written,
     .refused = on_refused,
     .log_event = on_log_event,
     .save = on_save,
@@ -286,4 +293,33 @@ struct member_rig *member_sure(void)
     }
     must(!raft_status(member->replica->raft).recovering);
     return member;
+}
+
+void member_hear_match(struct member_rig *member, uint64_t from, uint64_t round)
+{
+    struct raft_status status = raft_status(member->replica->raft);
+    struct raft_message m = {
+        .from = {from}, .term = status.term, .kind = RAFT_APPEND_ENTRIES_RESPONSE};
+    m.append_entries_response.accepted = 1;
+    m.append_entries_response.match = status.last;
+    m.append_entries_response.round = round;
+    must(member_hear(member, m) == 0);
+}
+
+void member_elect(struct member_rig *member, uint32_t format)
+{
+    struct raft_message now = {.from = {2}, .term = {1}, .kind = RAFT_TIMEOUT_NOW};
+    member->now_ms += member->replica->driver.options.election_ms; /* it may vote */
+    for (uint64_t id = 2; id <= 3; id++) {
+        replica_peer_up(member->replica, (raft_node_id){id});
+        replica_peer_reads(member->replica, (raft_node_id){id}, format);
+    }
+    now.timeout_now.transfer = 1;
+    must(member_hear(member, now) == 0);
+    struct raft_message vote = {.from = {2},
+                                .term = raft_status(member->replica->raft).term,
+                                .kind = RAFT_REQUEST_VOTE_RESPONSE};
+    vote.request_vote_response.granted = 1;
+    must(member_hear(member, vote) == 0);
+    must(raft_status(member->replica->raft).role == RAFT_LEADER);
 }

@@ -63,5 +63,10 @@ int member_hear(struct member_rig *member, struct raft_message message);
 /* An append of node 2, which leads in term 1, after the first `prev` entries, of `count` such. */
 int member_hear_append(struct member_rig *member, uint64_t prev, uint32_t count,
                        struct peer_entry entry);
+/* Node `from` acknowledges the whole log of the member, which leads. */
+void member_hear_match(struct member_rig *member, uint64_t from, uint64_t round);
+
+/* Makes the member the leader. Both others read this format. */
+void member_elect(struct member_rig *member, uint32_t format);
 
 #endif

@@ -11,20 +11,9 @@ static struct raft_status status_of(const struct member_rig *member)
     return raft_status(member->replica->raft);
 }
 
-/* It has all that the leader has. */
-static void acknowledges_round(struct member_rig *member, uint64_t from, uint64_t round)
-{
-    struct raft_message m = {
-        .from = {from}, .term = status_of(member).term, .kind = RAFT_APPEND_ENTRIES_RESPONSE};
-    m.append_entries_response.accepted = 1;
-    m.append_entries_response.match = status_of(member).last;
-    m.append_entries_response.round = round;
-    must(member_hear(member, m) == 0);
-}
-
 static void acknowledges(struct member_rig *member, uint64_t from)
 {
-    acknowledges_round(member, from, member->round);
+    member_hear_match(member, from, member->round);
 }
 
 /* So long, in steps in which these say something. */
@@ -44,19 +33,7 @@ static void pass(struct member_rig *member, uint64_t ms, bool with_2, bool with_
 static struct member_rig *leader(uint32_t format)
 {
     struct member_rig *member = member_sure();
-    struct raft_message now = {.from = {2}, .term = {1}, .kind = RAFT_TIMEOUT_NOW};
-    member->now_ms += member->replica->driver.options.election_ms; /* it may vote */
-    for (uint64_t id = 2; id <= 3; id++) {
-        replica_peer_up(member->replica, (raft_node_id){id});
-        replica_peer_reads(member->replica, (raft_node_id){id}, format);
-    }
-    now.timeout_now.transfer = 1;
-    must(member_hear(member, now) == 0);
-    struct raft_message vote = {
-        .from = {2}, .term = status_of(member).term, .kind = RAFT_REQUEST_VOTE_RESPONSE};
-    vote.request_vote_response.granted = 1;
-    must(member_hear(member, vote) == 0);
-    must(status_of(member).role == RAFT_LEADER);
+    member_elect(member, format);
     pass(member, 1000, true, true);
     replica_change(member->replica, (struct replica_client){.call = 1},
                    &(struct change){.kind = CHANGE_ADDRESS, .id = 1, .address = ADDRESS("h:1")});
@@ -201,7 +178,7 @@ Test(replica_changes, never_take_a_late_answer_for_life)
     asks(member, (struct change){.kind = CHANGE_REMOVE, .id = 2});
     for (int i = 0; i < 10; i++) {
         pass(member, 100, true, false);
-        acknowledges_round(member, 3, round);
+        member_hear_match(member, 3, round);
     }
     cr_assert(eq(int, member->outcome, 0), "it may yet answer what it was sent since");
     pass(member, member->replica->driver.options.election_ms, true, false);
