@@ -162,7 +162,7 @@ static bool pack(struct slice *slice, struct resource_item item)
 static bool pack_links(struct slice *slice)
 {
     struct selection *s = slice->selection;
-    uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX];
+    static uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX];
     while (s->linking != 0 && may_go_on(slice)) {
         bool of_user = ref_type(s->linking) == ITEM_USER;
         struct resource_link link = {.ref = (of_user ? links_groups_next : links_members_next)(

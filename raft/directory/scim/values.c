@@ -63,7 +63,7 @@ uint64_t values_next(const struct state_view *view, uint64_t directory, enum val
 bool values_next_by_email(const struct state_view *view, uint64_t directory, struct bytes email,
                           uint64_t after, struct user_row *ret_user)
 {
-    uint8_t folded[VALUE_FOLDED_BYTES_MAX];
+    static uint8_t folded[VALUE_FOLDED_BYTES_MAX];
     uint64_t id = values_next(view, directory, VALUE_EMAIL, value_fold(folded, email), after);
     struct row row = row_of_ref(directory, ref_of(ITEM_USER, id));
     if (id == VALUES_NONE || !view_get(view, &row))
@@ -75,7 +75,8 @@ bool values_next_by_email(const struct state_view *view, uint64_t directory, str
 uint64_t values_owner(const struct state_view *view, uint64_t directory, enum item_type type,
                       struct bytes name, bool *ret_reserved)
 {
-    uint8_t buffer[MAP_KEY_MAX], folded[VALUE_FOLDED_BYTES_MAX];
+    static uint8_t folded[VALUE_FOLDED_BYTES_MAX];
+    uint8_t buffer[MAP_KEY_MAX];
     struct bytes sought = value_fold(folded, name);
     uint64_t id = type == ITEM_USER ? person_reserved_for(sought) : 0;
     *ret_reserved = id != 0;

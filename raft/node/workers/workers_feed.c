@@ -84,7 +84,7 @@ void workers_follow(struct list *list, const struct directory_row *directory)
         }
     }
     const struct state_view *view = replica_view(options->replica);
-    uint8_t chunk[CALL_CHUNK_BYTES_MAX];
+    static uint8_t chunk[CALL_CHUNK_BYTES_MAX];
     struct writer out = writer_of(chunk, sizeof(chunk));
     struct call call = {
         .kind = CALL_CHANGES,

@@ -22,7 +22,7 @@ void workers_send_resources(struct list *list, const struct directory_row *direc
                                              .limit = ask->limit,
                                              .filters = {ask->user_filter, ask->group_filter}};
     }
-    uint8_t chunk[CALL_CHUNK_BYTES_MAX];
+    static uint8_t chunk[CALL_CHUNK_BYTES_MAX];
     struct writer out = writer_of(chunk, sizeof(chunk));
     bool last = select_next(view, &list->selection, &out, &workers->rows);
     bool scans = !last && !list->pinned && select_scans(view, &list->selection);

@@ -58,7 +58,7 @@ void workers_send_users(struct list *list, const struct directory_row *directory
     const struct state_view *view =
         list->pinned ? &list->view : replica_view(workers->options.replica);
     struct call_list *ask = &list->ask.list;
-    uint8_t chunk[CALL_CHUNK_BYTES_MAX];
+    static uint8_t chunk[CALL_CHUNK_BYTES_MAX];
     struct writer out = writer_of(chunk, sizeof(chunk));
     bool last = false, counted = true;
     uint32_t rows = 0, packed = 0;
