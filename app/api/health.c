@@ -147,14 +147,6 @@ static void add_u64_or_null(struct writer *out, const char *name, bool known, ui
         json_add_null(out, name);
 }
 
-static void add_text_or_null(struct writer *out, const char *name, struct bytes text)
-{
-    if (text.len > 0)
-        json_add_string(out, name, text);
-    else
-        json_add_null(out, name);
-}
-
 /* False when they are not what they should be. */
 static bool add_members(struct writer *out, struct bytes members)
 {
@@ -167,10 +159,10 @@ static bool add_members(struct writer *out, struct bytes members)
         json_add_string(out, "address", member.address);
         json_add_bool(out, "voter", member.voter != 0);
         json_add_string(out, "role", bytes_of_text(member.voter != 0 ? "voter" : "learner"));
-        add_text_or_null(out, "state", member.state);
+        json_add_string_or_null(out, "state", member.state);
         add_u64_or_null(out, "match", member.match_known != 0, member.match);
         json_add_bool(out, "reachable", member.reachable != 0);
-        add_text_or_null(out, "version", member.version);
+        json_add_string_or_null(out, "version", member.version);
         json_end(out, '}');
     }
     json_end(out, ']');
@@ -184,7 +176,7 @@ static void answer_cluster(struct exchange *x, const struct call_status_response
     const char *role = call_role_text(s->role), *snapshot = call_snapshot_text(s->snapshot_state);
     json_begin(&out, NULL, '{');
     json_add_string(&out, "cluster", s->cluster);
-    add_text_or_null(&out, "cluster_id", s->cluster_id);
+    json_add_string_or_null(&out, "cluster_id", s->cluster_id);
     json_add_u64(&out, "format", s->format);
     json_add_u64(&out, "node", s->node);
     json_add_string(&out, "role", bytes_of_text(role != NULL ? role : "unknown"));

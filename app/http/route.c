@@ -9,6 +9,7 @@
 #include "app/api/metrics.h"
 #include "app/http/problems.h"
 #include "app/scim/endpoints.h"
+#include "app/api/whoami.h"
 #include "app/api/writes.h"
 
 #include <string.h>
@@ -57,6 +58,7 @@ static const struct endpoint resources[] = {
      NULL},
     {"/tokens/{id}", FOR_MANAGERS, "GET,HEAD,DELETE", READING, tokens_get, NULL, NULL, NULL,
      tokens_delete},
+    {"/whoami", FOR_ROLES, "GET,HEAD", "", whoami_get, NULL, NULL, NULL, NULL},
     {"/livez", FOR_ALL, "GET,HEAD", "verbose", health_get_livez, NULL, NULL, NULL, NULL},
     {"/readyz", FOR_ALL, "GET,HEAD", "verbose exclude", health_get_readyz, NULL, NULL, NULL, NULL},
     {"/cluster", FOR_ADMINS, "GET,HEAD", "", health_get_cluster, NULL, NULL, NULL, NULL},

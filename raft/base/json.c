@@ -416,6 +416,14 @@ void json_add_null(struct writer *out, const char *name)
     put_text(out, "null");
 }
 
+void json_add_string_or_null(struct writer *out, const char *name, struct bytes text)
+{
+    if (text.len > 0)
+        json_add_string(out, name, text);
+    else
+        json_add_null(out, name);
+}
+
 /* --- reading piece by piece ------------------------------------------------------------------- */
 
 void json_get_string(struct reader *in, struct writer *out)

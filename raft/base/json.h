@@ -62,6 +62,8 @@ void json_add_string(struct writer *out, const char *name, struct bytes text);
 void json_add_u64(struct writer *out, const char *name, uint64_t value);
 void json_add_bool(struct writer *out, const char *name, bool value);
 void json_add_null(struct writer *out, const char *name);
+void json_add_string_or_null(struct writer *out, const char *name,
+                             struct bytes text); /* if empty */
 
 /*
  * Reads one JSON string, quotes included, from the cursor, and writes its text in UTF-8 to `out`;

@@ -19,7 +19,8 @@ uint64_t directory_count_users(const struct state_view *view);
 /* Returns true if a deleted directory or group has rows left. The leader then proposes SWEEP. */
 bool directory_has_garbage(const struct state_view *view);
 
-/* What a request wants to do. A request that is `global` concerns no single directory. */
+/* What a request wants to do. A request that is `global` concerns no single directory. If it needs
+ * no role either, every valid token passes. */
 struct need {
     enum token_role role;
     bool global;

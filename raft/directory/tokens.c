@@ -39,7 +39,8 @@ enum denial tokens_authorize(const struct state_view *view, struct scope scope, 
     if (!need.global && (!directory_find(view, scope.directory, &ret_grant->directory) ||
                          (is_bound && !bytes_equal(token->directory, ret_grant->directory.name))))
         return DENIAL_DIRECTORY;
-    if (scope.token.len > 0 && (token->role < need.role || (is_bound && need.global)))
+    if (scope.token.len > 0 && need.role != TOKEN_NONE &&
+        (token->role < need.role || (is_bound && need.global)))
         return DENIAL_ROLE;
     return DENIAL_NONE;
 }

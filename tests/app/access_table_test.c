@@ -45,6 +45,7 @@ static const struct row rows[] = {
     {"/users/7", "rrwwwwrww", "hhxhhhoxx"},
     {"/users/9007199254740991", "rrwwwwrww", "hhxhhhoxx"},
     {"/changes", "rrwwwwrww", "hhxxxxoxx"},
+    {"/whoami", "rrwwwwrww", "hhxxxxoxx"},
     {"/livez", "---------", "hhxxxxoxx"},
     {"/readyz", "---------", "hhxxxxoxx"},
     {"/cluster", "aaaaaaaaa", "hhxxxxoxx"},

@@ -245,3 +245,20 @@ Test(directories, allow_an_address_more_requests_than_the_root_does, .timeout = 
     cr_expect_str_eq(statuses, "0 0 some some\n");
     stack_stop(&stack);
 }
+
+Test(directories, whoami_tells_each_client_its_rights, .timeout = 60)
+{
+    struct stack stack = stack_start();
+
+    operator_does(&stack, 0, "{\"name\":null,\"role\":\"admin\",\"directory\":null}",
+                  "curl -s localhost:$P/whoami");
+    operator_does(&stack, 0, "{\"name\":null,\"role\":\"write\",\"directory\":\"default\"}",
+                  "curl -s localhost:$P/whoami -H 'X-Forwarded-For: 192.0.2.1'");
+    operator_does(&stack, 0, "\"role\":\"write\",\"directory\":\"acme\"}",
+                  CTL "directory add acme --socket $N/raft.sock | grep -o 'rcd_.*' >$D/token; "
+                      "curl -s localhost:$P/whoami -H \"Authorization: Bearer $(cat $D/token)\"");
+    operator_does(&stack, 0, "\"status\":401",
+                  "curl -s -X DELETE localhost:$P/tokens/1; "
+                  "curl -s localhost:$P/whoami -H \"Authorization: Bearer $(cat $D/token)\"");
+    stack_stop(&stack);
+}

@@ -1,0 +1,8 @@
+#ifndef ROLLCALL_APP_WHOAMI_H
+#define ROLLCALL_APP_WHOAMI_H
+
+#include "app/http/exchange.h"
+
+void whoami_get(struct exchange *x);
+
+#endif
