@@ -26,3 +26,11 @@ Test(scim, loses_no_request_or_member_of_a_provider_when_leaders_die, .timeout =
     operator_does(&stack, 0, NULL, TESTS "scim_provider_test.py");
     stack_stop(&stack);
 }
+
+Test(scim, is_copied_by_the_example_follower_while_it_and_the_leader_are_killed, .timeout = 300)
+{
+    struct stack stack = stack_start_nodes(3);
+
+    operator_does(&stack, 0, "1 passed", TESTS "follower_test.py");
+    stack_stop(&stack);
+}
