@@ -1,20 +1,44 @@
 // Requests to the server that this page came from. The token lives in this module alone.
 
-const base = new URL('..', location).href.slice(0, -1);   // a proxy may add a sub-path
+/**
+ * @typedef {{method?: string, headers?: Record<string, string>, body?: unknown, timeout?: number, keepalive?: boolean}} Options
+ * @typedef {Options & {path: string}} Call
+ * @typedef {object} Answer
+ * @property {string} path
+ * @property {number} status is 0 if no answer came.
+ * @property {boolean} ok
+ * @property {any} body is parsed JSON, or text.
+ * @property {Headers} headers
+ * @property {number} node
+ * @property {number} index
+ * @property {number} at
+ */
+
+export const base = new URL('..', location.href).href.slice(0, -1);   // A proxy may add a sub-path.
 let token = '';
-export const on = {};   // unauthorized(): a request was answered 401
+export const on = {unauthorized() {}};
 
 export const hasToken = () => token !== '';
+/** @param {string} text */
 export function useToken(text) {
   token = text;
   hold('token', false);
 }
 
+/** Returns the path above a directory's resources. Those of `default` are at the root. @param {string} directory */
+export const pathOf = directory => directory === 'default' ? '' : `/directories/${encodeURIComponent(directory)}`;
+
 // --- when to ask ---
 
-const reasons = new Set(), waiting = new Set();
+/** @type {Set<string>} */
+const reasons = new Set();
+/** @type {Set<() => void>} */
+const waiting = new Set();
 
-// Nothing is asked by itself while there is a reason: paused, hidden, or a token is wanted.
+/**
+ * Nothing is polled while there is a reason: the page is paused or hidden, or a token is missing.
+ * @param {string} reason @param {boolean} holds
+ */
 export function hold(reason, holds) {
   reasons[holds ? 'add' : 'delete'](reason);
   if (!held())
@@ -28,7 +52,7 @@ function wake() {
 }
 addEventListener('online', wake);
 
-// So long at most: whoever waits goes on at once when there is a network or a token again.
+/** The wait ends early when the network or a token is back. @param {number} ms @returns {Promise<void>} */
 export const sleep = ms => new Promise(done => {
   const go = () => {
     clearTimeout(timer);
@@ -45,69 +69,125 @@ export async function allowed() {
 
 // --- a request ---
 
-// Status 0 is no answer. `body` is what the JSON says, or text.
-export async function ask(path, {method = 'GET', headers = {}, body, timeout = 10000} = {}) {
-  const asked = token;
+/** @param {Options} options @returns {Record<string, string>} */
+const headersOf = ({headers, body}) => ({...body ? {'Content-Type': 'application/json'} : {}, ...headers});
+
+/** @param {string} path @param {Options} options @param {string} bearer @returns {Promise<Answer>} */
+async function send(path, options, bearer) {
+  const {method, body, keepalive, timeout = 15000} = options;
   try {
     const response = await fetch(base + path, {
-      method, headers: {...headers, ...token && {Authorization: `Bearer ${token}`}},
-      body: body && JSON.stringify(body),
-      cache: 'no-store', credentials: 'omit', signal: AbortSignal.timeout(timeout),
+      method, headers: {...headersOf(options), ...bearer && {Authorization: `Bearer ${bearer}`}},
+      body: JSON.stringify(body), keepalive, cache: 'no-store', credentials: 'omit', signal: AbortSignal.timeout(timeout),
     });
-    const says = name => response.headers.get(name);
-    const answer = {
-      path, status: response.status, ok: response.ok, etag: says('ETag'), link: says('Link'), total: says('Rollcall-Total'),
-      node: Number(says('Raft-Node')), index: Number(says('Raft-Index')),
-      body: /json/.test(says('Content-Type')) ? await response.json() : await response.text(),
-      at: Date.now(),
+    const {status, ok, headers} = response, text = await response.text();
+    return {
+      path, status, ok, headers, at: Date.now(),
+      node: Number(headers.get('Raft-Node')), index: Number(headers.get('Raft-Index')),
+      body: text && /[/+]json/.test(headers.get('Content-Type') ?? '') ? JSON.parse(text) : text,
     };
-    if (answer.status === 401 && asked === token) {
-      hold('token', true);
-      on.unauthorized();
-    }
-    return answer;
   } catch {
-    return {status: 0};
+    return {path, status: 0, ok: false, body: '', headers: new Headers(), node: 0, index: 0, at: Date.now()};
   }
 }
 
-// A write keeps its key until its end is known: it happens once.
-let last = {};
-export async function write(path, request) {
-  const what = request.method + path;
-  if (last.what !== what)
-    last = {what, key: crypto.getRandomValues(new Uint32Array(4)).join('-')};
-  const answer = await ask(path, {...request, headers: {...request.headers, 'Idempotency-Key': `"${last.key}"`}});
-  if (/^2|40[49]|412/.test(answer.status) || /key-reused$/.test(answer.body?.type))
-    last = {};
+/** @param {string} path @param {Options} [options] @returns {Promise<Answer>} */
+export async function ask(path, options = {}) {
+  const bearer = token;
+  if (!bearer && isScim(path))
+    return askWithOwnToken(path, options);
+  const answer = await send(path, options, bearer);
+  if (answer.status === 401 && bearer === token) {
+    hold('token', true);
+    on.unauthorized();
+  }
   return answer;
 }
 
+/** Returns the query of the page that follows this one, or null. @param {Answer} answer */
+export function nextQuery({headers}) {
+  const query = /\?([^>]*)>; rel="next"/.exec(headers.get('Link') ?? '')?.[1];
+  return query ? new URLSearchParams(query) : null;
+}
+
+/** Reads all pages of a list into the body of one answer. @param {string} path */
+export async function askAll(path) {
+  const items = [];
+  for (let query = 'limit=1000'; ;) {
+    const answer = await ask(`${path}?${query}`), next = nextQuery(answer);
+    if (!answer.ok)
+      return answer;
+    items.push(...answer.body);
+    if (!next)
+      return {...answer, path, body: items};
+    query = `${next}`;
+  }
+}
+
+// --- the page's own token ---
+//
+// SCIM needs a token even on loopback, where anybody may create one. There the page creates one for an hour, revokes
+// it when it is closed, and removes expired ones that other pages left.
+
+export const OWN_TOKEN = 'console-session';
+/** @type {Promise<Answer> | null} */
+let own = null;
+let ownId = 0;
+
+/** @param {string} path */
+const isScim = path => path.includes('/scim/v2/');
+/** @param {number} id */
+const revoke = id => send(`/tokens/${id}`, {method: 'DELETE', keepalive: true}, '');
+
+async function createOwnToken() {
+  const {headers, body} = await send('/tokens?limit=1000', {}, '');
+  const now = Date.parse(headers.get('Date') ?? '') || Date.now();   // The browser's clock may be wrong.
+  for (const {id, name, expires} of Array.isArray(body) ? body : [])
+    if (name === OWN_TOKEN && Date.parse(expires) < now)
+      revoke(id);
+  const answer = await send('/tokens', {
+    method: 'POST', body: {name: OWN_TOKEN, role: 'write', expires: new Date(now + 3600e3)}}, '');
+  ownId = answer.body.id;
+  return answer;
+}
+
+/** @param {string} path @param {Options} options @returns {Promise<Answer>} */
+async function askWithOwnToken(path, options, mayRenew = true) {
+  const creation = own ??= createOwnToken(), created = await creation;
+  const answer = created.ok ? await send(path, options, created.body.token) : created;
+  if (own === creation && (!created.ok || answer.status === 401))
+    own = null;
+  return created.ok && answer.status === 401 && mayRenew ? askWithOwnToken(path, options, false) : answer;
+}
+addEventListener('pagehide', () => ownId && revoke(ownId));
+
 // --- for people ---
 
-export function curl(path, {method = 'GET', headers = {}, body} = {}) {
-  const quote = text => `'${text.replaceAll("'", "'\\''")}'`;
+/** Returns the request as a shell command. @param {string} path @param {Options} [options] */
+export function curl(path, options = {}) {
+  const quote = (/** @type {string} */ text) => `'${text.replaceAll("'", "'\\''")}'`;
+  const {method = 'GET', body} = options;
   return ['curl -i', quote(base + path),
     ...method === 'GET' || method === 'POST' ? [] : [`-X ${method}`],
-    ...token ? ['-H "Authorization: Bearer $TOKEN"'] : [],
-    ...Object.entries(headers).map(([name, value]) => `-H ${quote(`${name}: ${value}`)}`),
+    ...token || isScim(path) ? ['-H "Authorization: Bearer $TOKEN"'] : [],
+    ...Object.entries(headersOf(options)).map(([name, value]) => `-H ${quote(`${name}: ${value}`)}`),
     ...body ? [`-d ${quote(JSON.stringify(body))}`] : []].join(' ');
 }
 
-// What an answer that is no success means, and what to do.
-export function explain({path, status, body}, writes) {
-  const detail = body?.detail ? `${body.detail[0].toUpperCase()}${body.detail.slice(1)}.` : '';
+/** Returns true if the same request may succeed later. @param {Answer} answer */
+export const mayRetry = ({status}) => [0, 429, 502, 503, 504].includes(status);
+
+/** Says what a failed answer means, and what to do. @param {Answer} answer */
+export function explain({path, status, body}, writes = false) {
+  const said = `${body?.detail ?? ''}`.replace(/^Failed to deserialize[^:]*: /, '');
+  const detail = said && `${/^\S+:/.test(said) ? said : said[0].toUpperCase() + said.slice(1)}.`;
   const perhaps = 'It may be done. Try again: it is done once, however often it is sent.';
   return {
     0: writes ? `No answer came. ${perhaps}` : 'No answer came.',
     401: 'A token is needed.',
     403: `Not allowed. ${detail}`,
-    404: /^\/users\/\d/.test(path) ? 'Somebody deleted this user meanwhile. Add a new one, if you need it.'
-      : `${base}${path} is not found. Check the proxy.`,
-    409: 'Not saved: another user has this email.',
-    422: /key-reused$/.test(body?.type) ? 'What you sent first was done, not this.' : null,
-    429: 'Not done: too many requests from your address. Try again in a second.',
-    503: `Not done. ${detail}`,
-    504: writes ? `No answer in time. ${perhaps}` : `No answer in time. ${detail}`,
-  }[status] ?? `Refused with ${status}. ${detail}`;
+    404: detail || `${base}${path.split('?')[0]} is not found. Check the proxy.`,
+    429: 'Not done: there are too many requests. Try again in a second.',
+    504: `No answer in time. ${writes ? perhaps : detail}`,
+  }[status] ?? `Not done. ${detail || `The status was ${status}.`}`;
 }

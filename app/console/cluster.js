@@ -1,11 +1,12 @@
 // How the cluster is, as /cluster and /metrics of each node that answers say. A front asks now one, now another.
 
-import {ask, allowed, curl, explain, sleep} from './api.js';
+import {ask, allowed, curl, explain, held, pathOf, sleep} from './api.js';
 import {$, count, from, make, say, showCurl, STALE_MS} from './page.js';
 import {glide, mark, PERIOD_MS, Plot} from './plot.js';
+import {seesCluster, who} from './session.js';
 
 const LAG = 1000;            // entries that a node may lack
-const REFUSED_MS = 30000;    // until what is not for us is asked for again
+const REFUSED_MS = 30000;    // After 403, /cluster is not asked for again for this long.
 
 const views = new Map();     // node → its /cluster, with `at`
 const samples = new Map();   // node → what its /metrics says, and what is new since the one before
@@ -19,7 +20,7 @@ const gauge = (node, name) => isRecent(samples.get(node)) ? samples.get(node).ga
 function readSample({body, at}) {
   const sample = {at, gauge: {}, took: new Map()};   // seconds → requests that took no longer
   for (const [, name, labels, value] of body.matchAll(/^rollcall_(\w+)(?:\{(.*)\})? (\S+)$/gm)) {
-    const [, most] = /^route="\/users.*le="(.*)"/.exec(labels) ?? [];   // not this page's own questions
+    const [, most] = /^route="\/(?:users|scim).*le="(.*)"/.exec(labels) ?? [];   // Polls and feeds do not count.
     if (!labels)
       sample.gauge[name] = Number(value);
     else if (most)
@@ -60,7 +61,7 @@ const seconds = value => value < 0.001 ? `${Math.round(value * 1e6)} µs`
   : value < 1 ? `${Number((value * 1000).toPrecision(2))} ms` : `${value.toFixed(1)} s`;
 
 const requests = new Plot('Requests per second', rate);
-const latency = new Plot('99 of 100 take at most', seconds);
+const latency = new Plot('p99 latency', seconds);
 const writes = new Plot('Writes per second', rate);
 
 let newest = {term: 0};      // the view of the newest leader
@@ -105,11 +106,11 @@ function sentence(view) {
   return [spare(view) > 0 ? 'good' : 'warn', `Serving. ${MAY_FAIL[spare(view)]} may fail.`];
 }
 
-// Entries that a node lacks. Only the leader knows: undefined when it was not heard of lately.
+// Returns the entries that a node lacks, or undefined if the leader has not heard from it, or the page from the leader.
 function behind({leader}, {id}) {
   const lead = views.get(leader);
   const match = isRecent(lead) && lead.leader === leader ? lead.members.find(member => member.id === id)?.match : null;
-  return id === leader ? 0 : match == null ? undefined : lead.last - match;
+  return id === leader ? 0 : !match ? undefined : lead.last - match;
 }
 
 function troubles(view, {id, reachable}) {
@@ -141,7 +142,6 @@ function showNodes(view) {
 }
 
 function tell(mood, text, why) {
-  document.title = `${text} Rollcall`;
   $('sentence').className = mood;
   say($('sentence'), text);
   if ($('reasons').textContent !== why.join(''))
@@ -162,42 +162,56 @@ function show(answers) {
 }
 
 function showRefusal(answer) {
-  const isNotHere = /this machine/.test(answer.body?.detail);   // nginx says so, whatever the token
   const [text, why] = {
     0: [`No answer from ${location.host}.`, 'It is down, or the network between is. This page keeps trying.'],
     401: ['This cluster answers only those who have a token.', ''],
-    403: ['The state of the cluster is not shown to you.', isNotHere
-      ? 'It is shown on its own hosts, and at addresses in ROLLCALL_WATCHERS. Users and changes work here, too.'
-      : explain(answer)],
   }[answer.status] ?? ['Not serving.', explain(answer)];
-  tell([401, 403].includes(answer.status) ? '' : 'bad', text, [why]);
+  tell(answer.status === 401 ? '' : 'bad', text, [why].filter(Boolean));
 }
 
 // --- asking ---
+
+// Whoever may not read /cluster learns from a linearizable read whether a majority serves.
+async function probe(directory) {
+  const answer = await ask(`${pathOf(directory)}/users?limit=1`);
+  if (answer.ok)
+    tell('good', 'Serving.', ['The nodes are shown to administrators, on their own hosts and at addresses in ROLLCALL_WATCHERS.']);
+  else
+    showRefusal(answer);
+}
+
+// Returns false if /cluster is refused.
+async function poll() {
+  // A front takes another node each time: one question more than nodes are known finds them all.
+  const number = Math.min(3, views.size + 1);
+  const askAll = path => Promise.all(Array.from({length: number}, () => ask(path, {timeout: 4000})));
+  const [clusters, metrics] = await Promise.all([askAll('/cluster'), askAll('/metrics')]);
+  const [known, good] = [clusters, metrics].map(answers => answers.filter(({ok}) => ok));
+  if (clusters[0].status === 403)
+    return false;
+  good.forEach(takeSample);
+  if (known.length > 0)
+    show(known);
+  else
+    showRefusal(clusters[0]);
+  if (good.length > 0) {
+    plotRequests(good[0].at);
+    from($('load'), good[0]);
+  }
+  return true;
+}
 
 export async function watchCluster() {
   showCurl($('nodes'), curl('/cluster'));
   showCurl($('load'), curl('/metrics'));
   glide($('load-note'));
-  for (;;) {
+  for (let refusedUntil = 0; ; await sleep(PERIOD_MS)) {
     await allowed();
-    // A front takes another node each time: one question more than nodes are known finds them all.
-    const number = Math.min(3, views.size + 1);
-    const askAll = path => Promise.all(Array.from({length: number}, () => ask(path, {timeout: 4000})));
-    const [clusters, metrics] = await Promise.all([askAll('/cluster'), askAll('/metrics')]);
-    const [known, good] = [clusters, metrics].map(answers => answers.filter(({ok}) => ok));
-    const isRefused = [401, 403].includes(clusters[0].status);
-    good.forEach(takeSample);
-    if (known.length > 0)
-      show(known);
-    else
-      showRefusal(clusters[0]);
-    if (good.length > 0) {
-      plotRequests(good[0].at);
-      from($('load'), good[0]);
-      say($('user-count'), count(Math.max(...good.map(({node}) => gauge(node, 'users') ?? 0))));
-    }
-    $('nodes').hidden = $('load').hidden = isRefused;
-    await sleep(isRefused ? REFUSED_MS : PERIOD_MS);
+    const asks = seesCluster() && Date.now() >= refusedUntil, isShown = asks && await poll();
+    if (asks && !isShown)
+      refusedUntil = Date.now() + REFUSED_MS;
+    $('nodes').hidden = $('load').hidden = !isShown;
+    if (!isShown && !held())
+      await probe(who.directory ?? 'default');
   }
 }

@@ -1,45 +1,88 @@
-// The change feed as it arrives. After sleep, a pause or a lost connection it goes on from its cursor.
+// The change feed of the directory that is open. After sleep or a lost connection it goes on from its cursor.
 
-import {allowed, ask, curl, explain, sleep} from './api.js';
-import {$, button, from, make, say, showCurl} from './page.js';
+import {allowed, ask, explain, pathOf, sleep} from './api.js';
 
-const ROWS = 50, WAIT_S = 4;    // an answer at least so often: older data is grey
-const TOGETHER_MS = 250;        // changes that come so close together are one answer
+/**
+ * @typedef {{type: string, directory: string, id: string, group?: string, deleted?: boolean, resource?: any}} Change
+ */
 
-const row = ({id, user, deleted}, open) => make('li', null,
-  make('time', null, new Date().toLocaleTimeString('en-GB')),
-  deleted ? make('span', {class: 'id'}, `${id}`)
-    : button(`${id}`, () => open(id), {class: 'link id', 'aria-label': `Open user ${id}`}),
-  make('span', null, ...deleted ? [make('small', null, 'deleted')]
-    : [user.name || '(no name)', ' ', make('small', null, user.email ?? '')]));
+export const ALL = '-';         // stands for all directories
+const KEPT = 100, WAIT_S = 4;
+const PAGES_IN_A_ROW = 3;       // If even more changes are ready, the feed skips them.
+const TOGETHER_MS = 250;
 
-// Calls begin(answer) where the feed begins and begins again, then take(changes, answer) for all that comes;
-// open(id) when somebody wants to see a user.
-export async function follow(begin, take, open) {
-  let cursor = 'now', failures = 0;
-  for (;;) {
+export const feed = {
+  directory: '',
+  /** The latest changes, the newest first. A string marks a gap. @type {{at: Date, change: Change | string}[]} */
+  recent: [],
+  trouble: '',
+  events: new EventTarget(),    // sends `change`
+};
+let generation = 0;
+
+/** @param {string} directory */
+export const feedPath = directory => `${pathOf(directory)}/changes?view=scim`;
+
+/** @param {(Change | string)[]} changes */
+function publish(changes) {
+  const at = new Date();
+  feed.recent = [...changes.slice(-KEPT).reverse().map(change => ({at, change})), ...feed.recent].slice(0, KEPT);
+  feed.events.dispatchEvent(new Event('change'));
+}
+
+/** Follows this directory from now on, or none if it is empty. @param {string} directory */
+export async function follow(directory) {
+  if (directory === feed.directory)
+    return;
+  Object.assign(feed, {directory, recent: [], trouble: ''});
+  const own = ++generation;
+  for (let cursor = 'now', failures = 0, pages = 0; directory;) {
     await allowed();
-    showCurl($('feed'), curl(`/changes?since=${cursor}`, {headers: {Accept: 'text/event-stream'}}).replace('-i', '-N'));
-    const answer = await ask(`/changes?since=${cursor}&wait=${cursor === 'now' ? 0 : WAIT_S}`);
-    if (answer.status === 200) {
-      const {changes, next, more} = answer.body;
-      if (cursor === 'now')
-        begin(answer);
-      [cursor, failures] = [next, 0];
-      take(changes, answer);
-      $('changes').prepend(...changes.slice(-ROWS).reverse().map(change => row(change, open)));
-      while ($('changes').children.length > ROWS)
-        $('changes').lastChild.remove();
-      say($('feed-state'), $('changes').firstChild ? '' : 'Nothing has changed since this page was opened.');
-      from($('feed'), answer);
-      if (changes.length > 0 && !more)
-        await sleep(TOGETHER_MS);
-    } else if (answer.status === 410) {
+    const begins = cursor === 'now';
+    const answer = await ask(`${feedPath(directory)}&since=${cursor}&wait=${begins || failures ? 0 : WAIT_S}`);
+    if (own !== generation)
+      return;
+    const hadTrouble = feed.trouble !== '';
+    feed.trouble = answer.ok || answer.status === 410 ? '' : explain(answer);
+    pages = answer.body?.more ? pages + 1 : 0;
+    if (answer.status === 410 || pages > PAGES_IN_A_ROW) {
       cursor = 'now';
-      $('changes').prepend(make('li', null, 'This page was away for too long: changes are missing here.'));
+      publish([...answer.body.changes ?? [], 'Changes are missing here: there were too many, or the page was away for too long.']);
+    } else if (answer.ok) {
+      [cursor, failures] = [answer.body.next, 0];
+      if (begins || hadTrouble || answer.body.changes.length > 0)   // What was read before may lack a change.
+        publish(answer.body.changes);
+      if (answer.body.changes.length > 0 && !answer.body.more)
+        await sleep(TOGETHER_MS);
     } else {
-      say($('feed-state'), explain(answer));
+      publish([]);
       await sleep(Math.min(5000, 250 * 2 ** failures++));
     }
   }
+}
+
+/**
+ * Runs `load` now and after changes, never twice at once, until the page is left. A slow load is repeated less often.
+ * Returns a function that runs it as soon as possible.
+ * @param {AbortSignal} signal @param {() => Promise<unknown>} load
+ */
+export function keepLoaded(signal, load) {
+  let isRunning = false, isWanted = false, restUntil = 0, timer = 0;
+  async function run() {
+    isWanted = true;
+    while (isWanted && !isRunning && !signal.aborted) {
+      const began = Date.now();
+      [isRunning, isWanted] = [true, false];
+      await load().finally(() => { isRunning = false; });
+      restUntil = Date.now() + 4 * Math.min(Date.now() - began, 1000);
+    }
+  }
+  feed.events.addEventListener('change', () => {
+    timer ||= window.setTimeout(() => {
+      timer = 0;
+      run();
+    }, Math.max(0, restUntil - Date.now()));
+  }, {signal});
+  run();
+  return run;
 }

@@ -1,47 +1,125 @@
-// Everything on the page starts here. It uses the public API of the server that it came from.
+// The console starts here, and shows the page that the URL names. It uses only the public API of its own server.
 
-import {hasToken, hold, on, useToken} from './api.js';
+import {ask, hasToken, hold, on} from './api.js';
+import {changesPage} from './changes.js';
 import {watchCluster} from './cluster.js';
-import {follow} from './feed.js';
-import {$, age, say} from './page.js';
-import {feedBegins, find, openUser, takeChanges} from './users.js';
+import {directoriesPage, directoryPage} from './directories.js';
+import {ALL, feed, follow} from './feed.js';
+import {groupPage, groupsPage} from './groups.js';
+import {failure} from './list.js';
+import {$, age, fill, heading, href, link, make} from './page.js';
+import {askForToken, hasScim, identify, isAdmin, seesCluster, who} from './session.js';
+import {tokensPage} from './tokens.js';
+import {userPage, usersPage} from './users.js';
 
-// --- the token ---
+/** @typedef {(view: import('./page.js').View) => void} Page */
 
-function askForToken(why) {
-  say($('token-why'), why);
-  $('token-forget').hidden = !hasToken();
-  if (!$('token-dialog').open)
-    $('token-dialog').showModal();
+/** @type {Page} */
+function clusterPage({root}) {
+  fill(root, heading('Cluster', ['Who leads, and what may fail']));
+  $('cluster').hidden = false;
 }
 
-function takeToken(text) {
-  $('token').value = '';
-  $('token-dialog').close();
-  useToken(text);
-  find();
+const always = () => true;
+
+/** The URL after `#/`, where * is a directory and + an id; the page; its name in the menu; who is offered it. */
+const ROUTES = /** @type {[string, Page, string, () => boolean][]} */ ([
+  ['directories', directoriesPage, 'Directories', () => !who.directory],
+  ['directories/*', directoryPage, 'Directories', always],
+  ['directories/*/users', usersPage, 'Users', always],
+  ['directories/*/users/+', userPage, 'Users', always],
+  ['directories/*/groups', groupsPage, 'Groups', hasScim],
+  ['directories/*/groups/+', groupPage, 'Groups', hasScim],
+  ['tokens', tokensPage, 'Tokens', isAdmin],
+  ['directories/*/changes', changesPage, 'Changes', always],
+  ['cluster', clusterPage, 'Cluster', seesCluster],
+]);
+
+let directory = 'default';   // the one that was opened last
+let leave = new AbortController();
+
+/** @param {string} [current] */
+function showMenu(current) {
+  const entries = ROUTES.filter(([, , name, isOffered], i) => ROUTES[i - 1]?.[2] !== name && isOffered());
+  fill($('pages'), ...entries.map(([url, , name]) =>
+    make('a', {href: `#/${url.replace('*', directory)}`, 'aria-current': name === current && 'page'}, name)));
 }
 
-$('token-open').onclick = () => askForToken(hasToken() ? 'A token is in use. Another one takes its place.' : '');
-$('token-close').onclick = () => $('token-dialog').close();
-$('token-forget').onclick = () => takeToken('');
-$('token-form').onsubmit = event => {
-  event.preventDefault();
-  takeToken($('token').value.replace(/[^!-~]/g, ''));
-};
-on.unauthorized = () => askForToken(hasToken()
-  ? 'This cluster does not know that token.' : 'This cluster answers only those who have a token.');
+/** Ends the page that is open, and returns the place for the next one. */
+function clear() {
+  leave.abort();
+  leave = new AbortController();
+  $('cluster').hidden = true;
+  for (const dialog of document.querySelectorAll('dialog'))
+    dialog.close();
+  const root = make('div');
+  fill($('view'), root);
+  return root;
+}
 
-// --- pausing ---
+/** An administrator of several directories begins with their list, and everybody else with users. */
+async function goHome() {
+  const {signal} = leave, several = isAdmin() && (await ask('/directories?limit=2')).body?.length === 2;
+  if (!signal.aborted)
+    location.replace(several ? '#/directories' : href(directory, 'users'));
+}
 
-$('pause').onclick = ({target}) => {
-  target.ariaPressed = target.ariaPressed === 'false';
-  hold('paused', target.ariaPressed === 'true');
+function route() {
+  if (!who.role)
+    return;
+  const root = clear(), [path, query] = location.hash.slice(2).split('?'), parts = path.split('/');
+  if (!path)
+    return void goHome();
+  if (['users', 'groups', 'changes'].includes(parts[0]))
+    return location.replace(`${href(directory)}/${location.hash.slice(2)}`);
+  const [, name = directory, , id = ''] = parts;
+  const shape = parts.map((part, i) => i === 1 ? '*' : i === 3 ? '+' : part).join('/');
+  const [, page, title, isOffered] = ROUTES.find(([url]) => url === shape) ?? [];
+  const exists = page && /^\w*$/.test(id) && (name === ALL ? page === changesPage : /^[a-z0-9][a-z0-9-]*$/.test(name));
+  const isAllowed = exists && isOffered?.() && (!who.directory || name === who.directory);
+  if (isAllowed && name !== ALL)
+    directory = name;
+  showMenu(isAllowed ? title : undefined);
+  follow(!isAllowed ? '' : page === directoriesPage ? isAdmin() ? ALL : '' : parts[1] ?? feed.directory);
+  if (isAllowed)
+    page({root, directory: name, id, query: new URLSearchParams(query), signal: leave.signal});
+  else
+    fill(root, heading(exists ? 'This page needs another token' : 'There is no such page', []), link('#/', 'Go to the start'));
+  root.querySelector('h1')?.focus({preventScroll: true});
+  scrollTo(0, 0);
+}
+
+async function start() {
+  const root = clear(), {signal} = leave;
+  follow('');
+  const answer = await identify();
+  if (signal.aborted)
+    return;
+  directory = who.directory ?? directory;
+  fill($('pages'));
+  if (!answer.ok)
+    fill(root, heading('Rollcall', []), make('div', {class: 'notice', role: 'alert'}, ...failure(answer, start)));
+  route();
+}
+
+/** A token that is bound to another directory than the one on the screen goes to its own. */
+function changeToken(why = '') {
+  askForToken(why, async () => {
+    await start();
+    if (who.directory && !location.hash.startsWith(`${href(who.directory)}/`))
+      location.replace(href(who.directory, 'users'));
+  });
+}
+
+on.unauthorized = () => changeToken(hasToken() ? 'This cluster does not know that token.' : 'This cluster answers only those who have a token.');
+$('token-open').onclick = () => changeToken(hasToken() ? 'A token is in use. Another one takes its place.' : '');
+$('pause').onclick = () => {
+  const pauses = $('pause').ariaPressed === 'false';
+  $('pause').ariaPressed = `${pauses}`;
+  hold('paused', pauses);
 };
 document.onvisibilitychange = () => hold('hidden', document.hidden);
-document.onvisibilitychange();
-
+hold('hidden', document.hidden);
+addEventListener('hashchange', route);
 setInterval(age, 1000);
-find();
-watchCluster();
-follow(feedBegins, takeChanges, openUser);
+start().then(watchCluster);

@@ -1,32 +1,101 @@
-// Small helpers for the page: elements, numbers, where data is from, commands.
+// The parts that all pages are made of. Text only ever becomes text nodes, never HTML.
 
-export const $ = id => document.getElementById(id);
-export const count = number => (+number).toLocaleString('en');
+/**
+ * @typedef {Node | string | false | null | undefined} Child
+ * @typedef {object} View is the page that is open.
+ * @property {HTMLElement} root
+ * @property {string} directory
+ * @property {string} id of a user or a group, or empty
+ * @property {URLSearchParams} query
+ * @property {AbortSignal} signal is aborted when the page is left.
+ */
 
-// An element: make('button', {class: 'link', onclick}, 'text', child, …)
+/** @param {string} id */
+export const $ = id => /** @type {HTMLElement} */ (document.getElementById(id));
+
+/** Replaces an element's children. @template {Element} E @param {E} element @param {...Child} children */
+export function fill(element, ...children) {
+  element.replaceChildren(.../** @type {(Node | string)[]} */ (children.filter(Boolean)));
+  return element;
+}
+
+/**
+ * Creates an element, as in make('button', {class: 'link', onclick}, 'text', child).
+ * @template {keyof HTMLElementTagNameMap} K
+ * @param {K} name @param {Record<string, unknown> | null} [attributes] @param {...Child} children
+ */
 export function make(name, attributes, ...children) {
   const element = document.createElement(name);
   for (const [key, value] of Object.entries(attributes ?? {}))
     if (key.startsWith('on'))
-      element[key] = value;
+      Object.assign(element, {[key]: value});
     else if (value !== false && value != null)
-      element.setAttribute(key, value === true ? '' : value);
-  element.append(...children);
-  return element;
+      element.setAttribute(key, value === true ? '' : `${value}`);
+  return fill(element, ...children);
 }
-export const button = (text, onclick, more) => make('button', {type: 'button', onclick, ...more}, text);
 
-// Touches the page only for what is new, so that a screen reader says it once.
+/** @param {string} text @param {(event: MouseEvent) => unknown} onclick @param {Record<string, unknown>} [more] */
+export const button = (text, onclick, more) => make('button', {type: 'button', onclick, ...more}, text);
+/** @param {string} href @param {...Child} children */
+export const link = (href, ...children) => make('a', {href}, ...children);
+/** Isolates a user's text, so that its direction does not change the sentence around it. @param {string} text */
+export const named = text => make('bdi', null, text);
+/** @param {string} text @param {string} [kind] */
+export const badge = (text, kind = '') => make('span', {class: `badge ${kind}`}, text);
+/** Returns the URL of a page of a directory. @param {string} directory @param {...string} rest */
+export const href = (directory, ...rest) => `#/directories/${[directory, ...rest].map(encodeURIComponent).join('/')}`;
+
+/** Changes an element only if the text is new, so that a screen reader says it once. @param {Element} element @param {string} text */
 export function say(element, text) {
   if (element.textContent !== text)
     element.textContent = text;
 }
 
+let toastTimer = 0;
+/** Reports a finished action. @param {...Child} children */
+export function toast(...children) {
+  fill($('done'), ...children);
+  clearTimeout(toastTimer);
+  toastTimer = window.setTimeout(() => fill($('done')), 8000);
+}
+
+/**
+ * Returns a page's heading, below the links that lead to it.
+ * @param {string} title @param {Child[]} above @param {...Child} actions
+ */
+export function heading(title, above, ...actions) {
+  document.title = `${title} · Rollcall`;
+  return make('div', {class: 'heading'},
+    make('div', null, make('p', {class: 'above'}, ...above), make('h1', {tabindex: -1}, title)),
+    make('div', {class: 'actions'}, ...actions));
+}
+
+/** Returns a list of terms and their values, without those that have none. @param {[string, Child][]} pairs */
+export const facts = pairs => make('dl', null, ...pairs.filter(([, value]) => value).flatMap(
+  ([term, value]) => [make('dt', null, term), make('dd', null, value)]));
+
+// --- numbers and times ---
+
+/** @param {number} number */
+export const count = number => (+number).toLocaleString('en');
+/** @param {number} number @param {string} one */
+export const counted = (number, one, many = `${one}s`) => `${count(number)} ${number === 1 ? one : many}`;
+/** @param {number} bytes */
+export function size(bytes) {
+  const power = Math.min(4, Math.floor(Math.log2(bytes || 1) / 10));
+  return `${Number((bytes / 1024 ** power).toFixed(1))} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`;
+}
+/** Returns a time in the browser's zone, or nothing if the API has none. @param {string} [time] */
+export const when = (time = '') => Date.parse(time) > 0 && make('time', {datetime: time},
+  new Date(time).toLocaleString('en-GB', {dateStyle: 'medium', timeStyle: 'short'}));
+
 // --- where data is from, and how old it is ---
 
 export const STALE_MS = 5000;
-const sources = new Map();   // section → the answer that it shows
+/** @type {Map<HTMLElement, import('./api.js').Answer>} */
+const sources = new Map();
 
+/** @param {HTMLElement} section @param {import('./api.js').Answer} answer */
 export function from(section, answer) {
   sources.set(section, answer);
   age();
@@ -35,21 +104,31 @@ export function age() {
   for (const [section, {node, index, at}] of sources) {
     const old = Date.now() - at;
     section.classList.toggle('stale', old > STALE_MS);
-    say(section.querySelector('.source'), `From node ${node} at index ${count(index)}` +
+    say(section.querySelectorAll('.source')[0], `From node ${node} at index ${count(index)}` +
       (old > STALE_MS ? `, ${count(Math.round(old / 1000))} s ago` : ''));
   }
 }
 
-// --- the same as a command ---
+// --- text to copy ---
 
-export function showCurl(place, text) {
-  const details = place.querySelector('details');
-  if (!details.firstChild)
-    details.append(make('summary', null, 'As a command'), make('code'), button('Copy', copy));
-  say(details.querySelector('code'), text);
+/** Returns a text with a button that copies it. @param {string} text @param {string} what */
+export function copyable(text, what) {
+  const label = (/** @type {string} */ verb) => Object.assign(copy, {textContent: verb, ariaLabel: `${verb} ${what}`});
+  const code = make('code', null, text), copy = button('', () => {
+    getSelection()?.selectAllChildren(code);
+    if (document.execCommand('copy'))   // navigator.clipboard exists only with TLS.
+      label('Copied');
+  }, {onblur: () => label('Copy')});
+  label('Copy');
+  return make('div', {class: 'copyable'}, code, copy);
 }
-function copy({target}) {
-  getSelection().selectAllChildren(target.previousSibling);
-  document.execCommand('copy');   // what came after it works with TLS alone
-  say(target, 'Copied');
+
+export const curlFooter = () => make('footer', null, make('details'));
+
+/** Shows a command in the `details` of a footer. @param {HTMLElement} place @param {string} text */
+export function showCurl(place, text) {
+  const [details] = place.querySelectorAll('footer details');
+  if (!details.firstChild)
+    details.append(make('summary', null, 'As a command'), copyable('', 'the command'));
+  say(details.querySelectorAll('code')[0], text);
 }

@@ -85,7 +85,7 @@ export function glide(note) {
   const end = Date.now() - PERIOD_MS - (isCalm.matches ? Date.now() % PERIOD_MS : 0);
   const first = Math.min(...plots.flatMap(({points}) => points.slice(0, 1).map(([at]) => at)), end);
   const span = Math.min(SPAN_MS, Math.max(60000, end - first));
-  if (!held()) {
+  if (!held() && note.offsetParent) {
     plots.forEach(plot => plot.draw(end, span));
     say(note, pointed === null ? `the last ${span < 90000 ? 'minute' : `${Math.round(span / 60000)} minutes`}`
       : `at ${new Date(end - (1 - pointed) * span).toLocaleTimeString('en-GB')}`);

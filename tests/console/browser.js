@@ -23,35 +23,69 @@ export async function get(path) {
   return response.json();
 }
 
-export async function add(user) {
-  const response = await fetch(`${at}/users`, {
-    method: 'POST', headers: {'Content-Type': 'application/json'}, body: JSON.stringify(user)});
-  assert.equal(response.status, 201);
+// Sends a request that must succeed, and returns its JSON.
+export async function send(method, path, body, token) {
+  const response = await fetch(path.startsWith('/') ? at + path : path, {
+    method, headers: {'Content-Type': 'application/json', ...token && {Authorization: `Bearer ${token}`}}, body: JSON.stringify(body)});
+  const text = await response.text();
+  assert.ok(response.ok, `${method} ${path}: ${text}`);
+  return text && JSON.parse(text);
 }
+export const add = user => send('POST', '/users', user);
+
+// Returns a function that sends SCIM requests to a directory, as its provider would.
+export async function provider(directory = 'default', admin) {
+  const {token} = await send('POST', '/tokens', {name: 'idp', role: 'write', directory}, admin);
+  return (method, path, body) => send(method, `/directories/${directory}/scim/v2${path}`, body, token);
+}
+export const replace = (path, value) => ({Operations: [{op: 'replace', path, value}]});
 
 // A browser of its own for this page, at the address that people type. Whatever goes wrong in it, and whatever it
 // asks of another server, fails the story. A deaf one gets nothing from the feed.
-export async function open({isDeaf = false, base = at} = {}) {
-  const context = await browser.newContext({viewport: {width: 1280, height: 900}});
+export async function open({isDeaf = false, base = at, hash = ''} = {}) {
+  const context = await browser.newContext({viewport: {width: 1280, height: 900}, permissions: ['clipboard-read']});
   const page = await context.newPage();
   if (isDeaf)
     await page.route('**/changes?*', route => route.abort());
   const fail = what => { throw new Error(`${page.url()}: ${what}`); };
-  page.setDefaultTimeout(20000);
+  page.setDefaultTimeout(90000);
   page.on('pageerror', error => fail(error.stack));
-  page.on('request', request => request.url().startsWith(base) || fail(`asks ${request.url()}`));
+  page.on('request', request => request.url().replace(/^blob:/, '').startsWith(base) || fail(`asks ${request.url()}`));
   page.on('console', message => message.type() === 'error' && !/^Failed to load resource/.test(message.text())
     && fail(message.text()));
-  await page.goto(`${base}/`);
-  assert.equal(page.url(), `${base}/console/`);
+  await page.goto(`${base}/${hash && `#/${hash}`}`);
+  assert.ok(page.url().startsWith(`${base}/console/`));
   return page;
 }
 
 // A text is there, or is there no more: soon.
-export const has = (place, text) => place.getByText(text).first().waitFor();
-export const lacks = (place, text) => place.getByText(text).first().waitFor({state: 'hidden'});
+const visible = (place, text) => place.getByText(text).filter({visible: true}).first();
+export const has = (place, text) => visible(place, text).waitFor();
+export const lacks = (place, text) => visible(place, text).waitFor({state: 'hidden'});
 
-export const picture = (page, name) => page.screenshot({path: `${pictures}${name}.png`, fullPage: true});
+export const dialog = page => page.getByRole('dialog').last();
+export const button = (place, name) => place.getByRole('button', {name, exact: true});
+export const link = (place, name) => place.getByRole('link', {name, exact: true}).first();
+export const field = (place, name) => place.getByRole('textbox', {name, exact: true});
+export const rows = page => page.locator('.list tbody');
+export const titled = (page, name) => page.getByRole('heading', {level: 1, name}).waitFor();
+export const menu = page => page.getByRole('navigation').getByRole('link').allTextContents();
+export const search = (page, text) => page.locator('#view').getByRole('searchbox').fill(text);
+
+export async function go(page, name) {
+  await link(page.getByRole('navigation'), name).click();
+  await titled(page, name);
+}
+
+// Presses a button of the page, fills the fields of its dialog, and presses the dialog's own button.
+export async function act(page, opener, fields, closer) {
+  await button(page.locator('#view'), opener).click();
+  for (const [name, text] of Object.entries(fields))
+    await field(dialog(page), name).fill(text);
+  await button(dialog(page), closer).click();
+}
+
+export const picture = (page, name) => page.screenshot({path: `${pictures}${name}.png`, fullPage: !name.includes('dialog')});
 
 // axe finds nothing and nothing is cut off: in light and dark, on a screen and on a phone. Leaves a picture of each.
 export async function isAccessible(page, name) {

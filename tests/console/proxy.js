@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import {spawn} from 'node:child_process';
 import {once} from 'node:events';
 import {writeFileSync} from 'node:fs';
-import {add, at, get, has, lacks, open, shell, visit} from './browser.js';
+import {act, add, at, button, dialog, field, get, has, lacks, menu, open, rows, search, shell, titled, visit} from './browser.js';
 
 const port = Number(process.env.P) + 50, proxy = `http://127.0.0.1:${port}`;
 const UP = '"$ROOT/deploy/local" up --nodes 1 --dir $D --port $P 2>&1';
@@ -39,36 +39,39 @@ async function behindProxy(directives, story) {
   }
 }
 
-/** @param {import('playwright-core').Page} page @param {string} text */
-async function search(page, text) {
-  await page.getByRole('searchbox').fill(text);
-  await page.keyboard.press('Enter');
-}
-
-/** Adds 21 users, and uses the console to page, find and add. @param {string} base */
-async function useConsole(base) {
-  for (let i = 1; i <= 21; i++)
-    await add({name: i === 21 ? '2nd floor' : `User ${i}`});
-  const page = await open({base}), rows = page.locator('#user-rows');
+/**
+ * Adds 26 users, and uses the console to page, find, add, edit and delete.
+ * @param {string} base @param {boolean} hasScim is false where the console can get no token.
+ */
+async function useConsole(base, hasScim) {
+  for (let i = 1; i <= 26; i++)
+    await add({name: i === 26 ? '2nd floor' : `User ${i}`});
+  const page = await open({base});
   await has(page, 'Serving, on one host alone.');
-  await page.locator('#more').click();
-  await has(rows, '2nd floor');
-  await search(page, '2');
-  await has(page, '2 found');
-  assert.deepEqual(await rows.getByRole('button').allTextContents(), ['User 2', '2nd floor']);
+  await button(page, 'Last').click();
+  await has(page, '26 to 26 of 26');
+  await has(rows(page), '2nd floor');
+  assert.equal((await menu(page)).join(), hasScim ? 'Directories,Users,Groups,Tokens,Changes,Cluster' : 'Users,Changes,Cluster');
+  await search(page, '2nd f');
+  await has(page, '1 found');
 
-  await page.getByRole('button', {name: 'Add user'}).click();
-  await page.getByRole('textbox', {name: 'Name'}).fill('Ann');
-  await page.getByRole('textbox', {name: 'Email'}).fill(' ann@example.org\u00a0');
-  assert.ok((await page.locator('#editor code').textContent()).includes(`'${base}/users'`));
+  await button(page, 'Add user').click();
+  await field(page, hasScim ? 'User name' : 'Name').fill('Ann');
+  await field(page, 'Email').fill(' ann@example.org\u00a0');
+  assert.ok((await dialog(page).locator('code').textContent()).includes(`'${base}/${hasScim ? 'scim/v2/Users' : 'users'}'`));
   await page.keyboard.press('Enter');
-  await has(page.locator('#changes'), 'ann@example.org');
-  assert.equal((await get('/users/22')).email, 'ann@example.org');
+  await titled(page, 'Ann');
+  assert.equal((await get('/users/27')).email, 'ann@example.org');
+  await act(page, 'Edit', {Email: ''}, 'Save');
+  await lacks(page.locator('dl'), 'ann@example.org');
+  assert.deepEqual(await get('/users/27'), {id: 27, name: 'Ann'});
+  await act(page, 'Delete', {}, 'Delete the user');
+  await has(page, 'of 26 in all');
 
-  await page.route('**/users?*', route => route.fulfill({status: 404}));
+  await page.route(/users\?/i, route => route.fulfill({status: 404}));
   await search(page, 'Bob');
   await has(page, 'is not found. Check the proxy.');
-  await lacks(page, 'Nobody is found.');
+  await lacks(page, 'Nothing is found.');
   await page.close();
 }
 
@@ -77,7 +80,7 @@ const stop = pidFile => shell(`p=$(cat $N/${pidFile}); kill $p; while grep -qs .
 
 /** Without any setting, and with proxy_pass alone. @type {() => Promise<void>} */
 export const subPath = () => behindProxy('', async () => {
-  await useConsole(`${proxy}/people`);
+  await useConsole(`${proxy}/people`, true);
 
   const page = await visit(`${proxy}/page`);
   await page.evaluate(() => {
@@ -118,7 +121,7 @@ export const publicUrl = () => behindProxy('proxy_set_header Host $host;', async
   assert.match(shell(`! ROLLCALL_ORIGINS='*' ${UP}`), /ROLLCALL_ORIGINS: \* is not an origin/);
   assert.match(shell(`! ROLLCALL_PUBLIC_URL=example.org ${UP}`), /example.org is not a URL/);
   shell(UP);
-  await useConsole(base);
+  await useConsole(base, false);
   assert.ok(shell(`curl -s ${at}/problems`).includes(`href="${base}/problems/not-found"`));
   const document = await get('/openapi.json');
   assert.deepEqual(document.servers, [{url: base}]);
@@ -131,7 +134,7 @@ export const publicUrl = () => behindProxy('proxy_set_header Host $host;', async
   const page = await visit(`${origin}/page`);
   const added = await fetchIn(page, `${base}/users`,
     {method: 'POST', headers: {...headers, 'Idempotency-Key': '"one"'}, body: '{"name":"Bob"}'});
-  assert.equal(added.location, `${base}/users/23`);
+  assert.equal(added.location, `${base}/users/28`);
   const patched = await fetchIn(page, added.location, {method: 'PATCH', body: '{"name":"Rob"}',
     headers: {...headers, 'Content-Type': 'application/merge-patch+json', 'If-Match': added.etag}});
   assert.equal(patched.body.name, 'Rob');

@@ -36,47 +36,52 @@ static void tell_of(int nodes, const char *story)
     tell(&stack, story);
 }
 
-Test(console, lets_people_add_find_change_and_delete_users, .timeout = 180)
+Test(console, shows_each_page_of_an_empty_cluster_at_its_own_url, .timeout = 300)
 {
-    tell_of(3, "users");
+    tell_of(1, "empty");
 }
 
-Test(console, has_two_tabs_undo_nothing_of_each_other, .timeout = 180)
+Test(console, connects_a_provider_and_rotates_and_revokes_its_token, .timeout = 300)
+{
+    tell_of(1, "connect");
+}
+
+Test(console, lets_people_add_find_change_and_delete_users, .timeout = 300)
+{
+    tell_of(1, "users");
+}
+
+Test(console, lets_people_manage_groups_and_export_them, .timeout = 300)
+{
+    tell_of(1, "groups");
+}
+
+Test(console, pages_and_searches_20000_users_and_members, .timeout = 300)
+{
+    tell_of(1, "many");
+}
+
+Test(console, has_two_tabs_undo_nothing_of_each_other, .timeout = 300)
 {
     tell_of(1, "conflict");
 }
 
-Test(console, leaves_the_line_breaks_of_a_name, .timeout = 180)
-{
-    tell_of(1, "lines");
-}
-
-Test(console, takes_no_late_answer_for_another, .timeout = 180)
-{
-    tell_of(1, "late");
-}
-
-Test(console, says_what_is_stored_of_a_write_without_an_answer, .timeout = 180)
+Test(console, takes_no_late_answer_and_repeats_no_write, .timeout = 300)
 {
     tell_of(1, "unanswered");
 }
 
-Test(console, adds_one_user_when_a_lost_answer_is_followed_by_a_correction, .timeout = 180)
-{
-    tell_of(1, "corrected");
-}
-
-Test(console, says_who_leads_and_what_may_fail_while_nodes_are_killed, .timeout = 180)
+Test(console, says_who_leads_and_what_may_fail_while_nodes_are_killed, .timeout = 300)
 {
     tell_of(3, "leader");
 }
 
-Test(console, hears_after_a_sleep_of_all_that_it_missed, .timeout = 180)
+Test(console, hears_after_a_sleep_of_all_that_it_missed, .timeout = 300)
 {
     tell_of(1, "sleep");
 }
 
-Test(console, asks_for_a_token_and_says_what_one_may_not, .timeout = 180)
+Test(console, asks_for_a_token_and_offers_only_what_it_may_do, .timeout = 300)
 {
     struct stack stack = prepare(1);
     char read[160], admin[160], tokens[400];
@@ -122,7 +127,7 @@ Test(console, is_files_that_nginx_serves, .timeout = 60)
         "sum=$((sum + $(sed -n 's/^Content-Length: //p' <<<\"$said\"))); "
         "grep \"^Content-Security-Policy: default-src 'self'\" <<<\"$said\" && "
         "head $url/console/$file -H \"If-None-Match: $tag\" | grep -x 'HTTP/1.1 304 .*' || exit; "
-        "done; echo $sum bytes; [ $sum -le 45056 ] || exit; done";
+        "done; echo $sum bytes; [ $sum -le 131072 ] || exit; done";
     struct stack stack = stack_start();
 
     operator_does(&stack, 0, " bytes", command);

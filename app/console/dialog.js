@@ -1,0 +1,95 @@
+// Modal dialogs. Every write is made in one, which shows its command, its refusal and a way to try again.
+
+import {ask, curl, explain, mayRetry} from './api.js';
+import {button, curlFooter, fill, make, showCurl, toast} from './page.js';
+
+/**
+ * @typedef {import('./api.js').Answer} Answer
+ * @typedef {import('./api.js').Call} Call
+ * @typedef {import('./page.js').Child} Child
+ */
+
+/** Opens a dialog, which is removed when it is closed. @param {Child[]} title @param {...Child} children */
+export function openDialog(title, ...children) {
+  const id = `dialog-${document.querySelectorAll('dialog').length}`;
+  const dialog = make('dialog', {'aria-labelledby': id, onclose: () => dialog.remove()},
+    make('h2', {id}, ...title), ...children);
+  document.body.append(dialog);
+  dialog.showModal();
+  return dialog;
+}
+
+/** @param {string} label @param {HTMLElement} input */
+export const labelled = (label, input) => make('label', null, label, input);
+
+/**
+ * @typedef {object} Write
+ * @property {Child[]} title
+ * @property {Child[]} content
+ * @property {string} action is the text of the button.
+ * @property {boolean} [danger] puts the focus on Cancel, unless the content has a field.
+ * @property {() => Call | string} call returns the request, or what is wrong with the form.
+ * @property {(answer: Answer) => unknown} done
+ * @property {() => Promise<void>} [conflict] is called after 412.
+ */
+
+/** Opens a dialog for one write. @param {Write} write */
+export function writeDialog({title, content, action, danger, call, done, conflict}) {
+  const notice = make('div', {class: 'notice', role: 'alert'}), footer = curlFooter();
+  const warn = (/** @type {Child[]} */ ...children) => fill(notice, ...children).firstChild && notice.scrollIntoView({block: 'nearest'});
+  const cancel = button('Cancel', () => dialog.close());
+  let key = '', isBusy = false;
+
+  function showCall() {
+    const request = call();
+    footer.hidden = typeof request === 'string';
+    if (typeof request !== 'string')
+      showCurl(footer, curl(request.path, request));
+  }
+
+  // The key stays the same until the outcome is known, so a write that is sent again takes effect once.
+  async function submit() {
+    const request = call(), wasInDoubt = key !== '';
+    if (typeof request === 'string')
+      return void warn(request);
+    if (isBusy)
+      return;
+    isBusy = true;
+    key ||= crypto.getRandomValues(new Uint32Array(4)).join('-');
+    const answer = await ask(request.path, {...request, headers: {...request.headers, 'Idempotency-Key': `"${key}"`}});
+    isBusy = false;
+    if (!mayRetry(answer))
+      key = '';
+    if (answer.ok) {
+      dialog.close();
+      done(answer);
+    } else if (!dialog.open) {
+      toast(explain(answer, true));
+    } else if (answer.status === 412 && conflict) {
+      await conflict();
+    } else if (answer.status === 422 && wasInDoubt && /Idempotency-Key/i.test(answer.body?.detail)) {
+      warn('What you sent first was done, not this.');
+    } else {
+      warn(explain(answer, true), mayRetry(answer) && button('Try again', submit));
+    }
+  }
+
+  const form = make('form', {autocomplete: 'off', novalidate: true}, ...content, notice, footer,
+    make('div', {class: 'actions'}, cancel, make('button', {
+      class: danger ? 'danger' : 'primary',
+      // The second click of a double click that opened this dialog must not answer it.
+      onclick: (/** @type {MouseEvent} */ event) => event.detail < 2,
+    }, action)));
+  form.onsubmit = event => {
+    event.preventDefault();
+    submit();
+  };
+  form.oninput = () => {
+    warn();
+    showCall();
+  };
+  showCall();
+  const dialog = openDialog(title, form);
+  (form.querySelector('input') ?? cancel).focus();
+  return {warn, submit, showCall};
+}

@@ -1,0 +1,107 @@
+// A table that is searched while typing, has pages, and follows the feed. Search and page are part of the URL.
+
+import {askAll, curl, explain, mayRetry} from './api.js';
+import {keepLoaded} from './feed.js';
+import {button, count, curlFooter, fill, make, say, showCurl} from './page.js';
+
+/**
+ * @typedef {import('./api.js').Answer} Answer
+ * @typedef {import('./page.js').Child} Child
+ * @typedef {{answer: Answer, items: any[], total: number}} Found
+ * @typedef {(text: string, skip: number, limit: number) => Promise<Found>} Find
+ * @typedef {{title: string, cell: (item: any) => Child, kind?: string}} Column `kind` is a CSS class.
+ */
+
+const PAGE = 25, TYPING_MS = 150;
+
+/** Returns a sentence for a failed read, and a button if it may help. @param {Answer} answer @param {() => unknown} again */
+export const failure = (answer, again) => [explain(answer), mayRetry(answer) && button('Try again', again)];
+
+/**
+ * Searches in the browser, for lists that the API cannot search.
+ * @param {string} path @param {(item: any) => string} textOf @param {(item: any) => boolean} [keeps] @returns {Find}
+ */
+export const findInAll = (path, textOf, keeps = () => true) => async (text, skip, limit) => {
+  const answer = await askAll(path);
+  /** @type {any[]} */
+  const all = answer.ok ? answer.body : [];
+  const items = all.filter(item => keeps(item) && textOf(item).toLowerCase().includes(text.toLowerCase()));
+  return {answer, items: items.slice(skip, skip + limit), total: items.length};
+};
+
+/**
+ * Replaces only the rows whose items changed, so that the focus and a click under way survive.
+ * @param {HTMLTableSectionElement} body @param {Column[]} columns @param {any[]} items
+ */
+function showRows(body, columns, items) {
+  items.forEach((item, i) => {
+    const key = JSON.stringify(item), old = body.rows[i];
+    if (old?.dataset.key === key)
+      return;
+    const row = make('tr', {'data-key': key}, ...columns.map(({cell, kind}) => make('td', {class: kind}, cell(item))));
+    const hadFocus = old?.contains(document.activeElement);
+    body.insertBefore(row, old ?? null);
+    old?.remove();
+    if (hadFocus)
+      /** @type {HTMLElement | null} */ (row.querySelector('a, button'))?.focus();
+  });
+  while (body.rows.length > items.length)
+    body.deleteRow(-1);
+}
+
+/**
+ * @param {import('./page.js').View} view
+ * @param {{name: string, search?: string, columns: Column[], find: Find, empty: Child[]}} options
+ *   `search` is the label of the search field, if there is one.
+ */
+export function list({query, signal}, {name, search, columns, find, empty}) {
+  let page = Math.max(1, Math.floor(Number(query.get('page'))) || 1), pages = 1, typing = 0;
+  const input = make('input', {type: 'search', 'aria-label': search, placeholder: search, maxlength: 64, value: query.get('q')});
+  const rows = make('tbody'), note = make('span', {role: 'status'}, 'Loading …'), none = make('p', {class: 'empty', hidden: true});
+  const table = make('table', {class: 'list', 'aria-label': name, hidden: true}, make('thead', null, make('tr', null,
+    ...columns.map(({title, kind}) => make('th', {scope: 'col', class: kind}, make('span', null, title))))), rows);
+  /** @type {[string, () => number][]} */
+  const steps = [['First', () => 1], ['Previous', () => page - 1], ['Next', () => page + 1], ['Last', () => pages]];
+  const buttons = steps.map(([text, to]) => button(text, () => go(Math.max(1, Math.min(pages, to())))));
+  const pager = make('span', {class: 'actions', hidden: true}, ...buttons);
+  const notice = make('div', {class: 'notice', role: 'alert'}), footer = curlFooter();
+  const asked = () => input.value.trim();
+
+  /** @param {number} to */
+  function go(to) {
+    page = to;
+    const now = new URLSearchParams([...asked() ? [['q', asked()]] : [], ...page > 1 ? [['page', `${page}`]] : []]);
+    if (!signal.aborted)
+      history.replaceState(null, '', `${location.hash.split('?')[0]}${now.size > 0 ? '?' : ''}${now}`);
+    reload();
+  }
+
+  async function load() {
+    const text = asked(), wanted = page, skip = (page - 1) * PAGE;
+    const {answer, items, total} = await find(text, skip, PAGE);
+    if (text !== asked() || wanted !== page)   // Another load follows.
+      return;
+    fill(notice, ...answer.ok ? [] : failure(answer, reload));
+    if (!answer.ok)
+      return say(note, '');
+    pages = Math.max(1, Math.ceil(total / PAGE));
+    if (page > pages)
+      return go(pages);
+    showRows(rows, columns, items);
+    showCurl(footer, curl(answer.path));
+    [table.hidden, none.hidden, pager.hidden] = [total === 0, total > 0, pages === 1];
+    fill(none, ...text ? ['Nothing is found.'] : empty);
+    buttons.forEach((step, i) => { step.ariaDisabled = `${page === (i < 2 ? 1 : pages)}`; });
+    say(note, total === 0 ? '' : (pages > 1 ? `${count(skip + 1)} to ${count(skip + items.length)} of ` : '') +
+      `${count(total)} ${text ? 'found' : 'in all'}`);
+  }
+
+  input.oninput = () => {
+    clearTimeout(typing);
+    typing = window.setTimeout(go, TYPING_MS, 1);
+  };
+  const reload = keepLoaded(signal, load);
+  const element = make('div', null, search && make('div', {role: 'search'}, input), notice, table, none,
+    make('div', {class: 'pager'}, note, pager), footer);
+  return {element, reload};
+}

@@ -1,0 +1,169 @@
+// Stories of directories and tokens, and of what each token is offered.
+
+import assert from 'node:assert/strict';
+import {
+  act, at, button, dialog, field, get, go, has, isAccessible, lacks, link, menu, open, provider, rows, send, titled,
+} from './browser.js';
+
+const statusWith = async (token, url) => (await fetch(`${url}/Users`, {headers: {Authorization: `Bearer ${token}`}})).status;
+
+async function copy(page, what) {
+  await button(page, `Copy ${what}`).last().click();
+  return page.evaluate(() => navigator.clipboard.readText());
+}
+
+export async function empty() {
+  const page = await open();
+  await titled(page, 'Users');
+  const pages = {
+    Users: 'There are no users yet.', Groups: 'There are no groups yet.', Directories: '1 in all', Tokens: 'console-session',
+    Changes: 'Nothing has changed since', Cluster: 'leader',
+  };
+  for (const [name, text] of Object.entries(pages)) {
+    await go(page, name);
+    await has(page, text);
+    await has(page.getByRole('banner'), 'Serving, on one host alone.');
+    await isAccessible(page, `empty-${name.toLowerCase()}`);
+  }
+  await page.goBack();
+  await page.reload();
+  await titled(page, 'Changes');
+
+  // The page's own token went with the reload.
+  await go(page, 'Tokens');
+  while ((await get('/tokens')).length > 0)
+    await page.waitForTimeout(50);
+  for (const [hash, text] of [['nowhere', 'There is no such page'], ['directories/none/users', 'There is no such directory.'],
+    ['directories/default/users/7', /There is no .*user/i]]) {
+    await page.goto(`${at}/console/#/${hash}`);
+    await has(page, text);
+  }
+}
+
+export async function connect() {
+  const page = await open({hash: 'directories'});
+  await act(page, 'Create directory', {Name: 'Acme Inc'}, 'Create the directory');
+  await has(dialog(page), 'lower-case letters');
+  await field(page, 'Name').fill('acme');
+  await page.keyboard.press('Enter');
+  await has(page, 'cannot be shown again');
+  const url = await copy(page, 'the SCIM URL'), token = await copy(page, 'the token');
+  assert.equal(url, `${at}/directories/acme/scim/v2`);
+  await page.getByText('Steps for Okta').click();
+  await has(page, 'Push Groups');
+
+  await has(page, '0 users');
+  await send('POST', `${url}/Users`, {userName: 'ann@acme.example', displayName: 'Ann Lee'}, token);
+  await send('POST', `${url}/Groups`, {displayName: 'Sales', members: [{value: '1'}]}, token);
+  for (const text of ['1 user', '1 group', 'Ann Lee was added', 'Ann Lee joined Sales'])
+    await has(page, text);
+  await isAccessible(page, 'connect');
+  await go(page, 'Changes');
+  await has(page, 'The group Sales was added');
+  await isAccessible(page, 'changes');
+  await page.goBack();
+  await has(page, 'A token is shown only when it is created.');
+  assert.ok(!(await page.content()).includes(token));
+
+  await act(page, 'Rotate token 1, provider', {}, 'Create the new token');
+  await has(page, 'The new token “provider”');
+  const next = await copy(page, 'the token');
+  await isAccessible(page, 'dialog-rotated');
+  assert.deepEqual([await statusWith(token, url), await statusWith(next, url)], [200, 200]);
+  await button(page, 'Revoke the old token').click();
+  await button(page, 'Revoke the token').click();
+  await has(page, 'Revoked token 1');
+  assert.deepEqual([await statusWith(token, url), await statusWith(next, url)], [401, 200]);
+  await button(page, 'Done').click();
+
+  await go(page, 'Tokens');
+  await button(page, 'Create token').click();
+  await field(page, 'Name').fill('my app');
+  await page.getByLabel('Expires').selectOption('In 30 days');
+  await page.keyboard.press('Enter');
+  await has(dialog(page), 'name: it must be');
+  await field(page, 'Name').fill('app');
+  await page.keyboard.press('Enter');
+  await button(page, 'Done').click();
+  await has(rows(page), 'read in all directories');
+  await isAccessible(page, 'tokens');
+  await act(page, 'Revoke token 2, provider', {}, 'Revoke the token');
+  await lacks(rows(page), 'provider');
+  assert.equal(await statusWith(next, url), 401);
+
+  await go(page, 'Directories');
+  await link(page, 'acme').click();
+  await act(page, 'Delete', {}, 'Delete the directory');
+  await has(dialog(page), 'The name does not match.');
+  await field(page, 'Type its name to confirm').fill('acme');
+  await page.keyboard.press('Enter');
+  await has(page, '1 in all');
+  assert.deepEqual((await get('/directories')).map(({name}) => name), ['default']);
+}
+
+// TOKENS has a `read` and an `admin` token of the token file.
+export async function token() {
+  const [read, admin] = process.env.TOKENS.split(' ');
+  await send('POST', '/directories', {name: 'acme'}, admin);
+  const scim = await provider('acme', admin);
+  await scim('POST', '/Users', {userName: 'ann'});
+  await scim('POST', '/Groups', {displayName: 'Sales', members: [{value: '1'}]});
+  const bound = role => send('POST', '/tokens', {name: `acme-${role}`, role, directory: 'acme'}, admin);
+  const page = await open(), offered = () => page.locator('#view button:visible').allTextContents();
+  const type = async (text, opens = true) => {
+    if (opens)
+      await button(page, 'Token').click();
+    await field(page, 'Token').fill(text);
+    await page.keyboard.press('Enter');
+  };
+  async function onlyReads() {
+    await has(rows(page), 'ann');
+    assert.deepEqual(await offered(), ['Export']);
+    await link(page, 'ann').click();
+    await link(page, 'Sales').waitFor();
+    assert.deepEqual(await offered(), []);
+    await link(page, 'Sales').click();
+    await has(rows(page), 'ann');
+    assert.deepEqual(await offered(), []);
+    await go(page, 'Groups');
+    assert.deepEqual(await offered(), ['Export']);
+    await go(page, 'Changes');
+    await has(page, 'Nothing has changed since');
+    await has(page.getByRole('banner'), 'Serving.');
+    await page.goto(`${at}/console/#/tokens`);
+    await titled(page, 'This page needs another token');
+  }
+
+  await has(dialog(page), 'This cluster answers only those who have a token.');
+  await isAccessible(page, 'dialog-token');
+  await type('rc_wrong', false);
+  await has(dialog(page), 'This cluster does not know that token.');
+  await type(read, false);
+  await has(page, 'There are no users yet.');
+  assert.deepEqual(await menu(page), ['Directories', 'Users', 'Groups', 'Changes']);
+  await go(page, 'Directories');
+  await field(page, 'Name of a directory').fill('acme');
+  await page.keyboard.press('Enter');
+  await onlyReads();
+
+  await type((await bound('read')).token);
+  await has(page, 'Token acme-read: read in acme');
+  await onlyReads();
+  assert.deepEqual(await menu(page), ['Users', 'Groups', 'Changes']);
+
+  const writer = await bound('write');
+  await type(writer.token);
+  await has(page, 'Token acme-write');
+  await act(page, 'Add user', {'User name': 'bob'}, 'Save');
+  await titled(page, 'bob');
+  assert.equal((await scim('GET', '/Users/2')).userName, 'bob');
+  await page.goto(`${at}/console/#/directories/default/users`);
+  await titled(page, 'This page needs another token');
+  await send('DELETE', `/tokens/${writer.id}`, undefined, admin);
+  await has(dialog(page), 'This cluster does not know that token.');
+
+  await type(admin, false);
+  await has(page, 'Serving, on one host alone.');
+  assert.equal((await menu(page)).length, 6);
+  assert.deepEqual(await page.evaluate(() => [document.cookie, localStorage.length, sessionStorage.length]), ['', 0, 0]);
+}
