@@ -175,6 +175,7 @@ deps: ## install, as root, what building, running, testing and checking need
 .PHONY: run test test-installed tests sim rot crash schema upgrade mutants soak failover bench bench-peers fuzz
 run: ## start a cluster behind nginx until Ctrl-C: NODES=, PORT=, DIR=
 	@deploy/packages build run
+	@deploy/packages examples || echo 'Only deploy/examples needs that; the cluster starts without it.'
 	@$(MAKE) all
 	@ROLLCALL_ALLOW_ROOT=$${ROLLCALL_ALLOW_ROOT-yes} ROLLCALL_BIN="$(abspath $(B))" exec deploy/local run $(if $(NODES),--nodes $(NODES)) $(if $(PORT),--port $(PORT)) --dir $(DIR)
 
@@ -242,6 +243,13 @@ bench-peers: ## three nodes side by side with three of Debian's etcd
 	@deploy/packages build run bench peers
 	@$(MAKE) all
 	@ROLLCALL_BIN=$(abspath $(B)) tests/bench/run peers
+
+.PHONY: screenshot
+screenshot: ## docs/console.png, from a new cluster with the invented companies
+	@deploy/packages build run test
+	@$(MAKE) all
+	@tests/console/setup
+	@P=$(or $(PORT),18080) ROLLCALL_ALLOW_ROOT=yes ROLLCALL_BIN=$(abspath $(B)) node tests/console/screenshot.js
 
 schema: ## a new field and a new table travel through Redis, a backup and a transfer
 	@deploy/packages build run test
@@ -348,6 +356,7 @@ install: all ## into DESTDIR and PREFIX
 	install -D -m 755 -t $(SHARE)/deploy deploy/local deploy/node deploy/edge deploy/pause deploy/rotate \
 	  deploy/packages
 	install -D -m 644 -t $(SHARE)/deploy deploy/parts.sh $(addprefix deploy/,logrotate.conf redis.conf rollcall.conf)
+	install -D -m 755 -t $(DESTDIR)$(PREFIX)/share/doc/rollcall/examples $(wildcard deploy/examples/*.py)
 	install -D -m 644 -t $(SHARE)/deploy/nginx $(wildcard deploy/nginx/*)
 	install -D -m 644 -t $(SHARE)/deploy/monitoring $(wildcard deploy/monitoring/*)
 	find deploy -maxdepth 1 -type l -exec cp -Pf -t $(SHARE)/deploy {} +

@@ -9,7 +9,7 @@
 #define REQUESTS(page, heading)                                                          \
     "awk '/^## /{ on = $0 == \"## " heading "\" } on && sub(/^    /, \"\")' $ROOT/" page \
     " | sed -E \"/^make /d; s|^(curl .*[^ ]) +# (.*)|expect '\\2' \\1|; "                \
-    "s|build/state|$D|; s|^deploy/local up|$ROOT/& --dir $D|; "                          \
+    "s|build/state|$D|; s|^deploy/local up|& --dir $D|; s|^deploy/|$ROOT/&|; "           \
     "s/localhost:8080/localhost:$P/; s/localhost:8082/localhost:$((P + 2))/\" >$D/requests; "
 
 #define EXPECT                                                                       \
