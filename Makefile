@@ -239,7 +239,7 @@ bench: ## side by side with the ceilings and the peers, as ratios
 	@$(MAKE) all
 	@ROLLCALL_BIN=$(abspath $(B)) tests/bench/run
 
-bench-peers: ## three nodes side by side with three of Debian's etcd
+bench-peers: ## the same work for Rollcall, PostgreSQL, etcd, OpenLDAP and a SCIM server from npm
 	@deploy/packages build run bench peers
 	@$(MAKE) all
 	@ROLLCALL_BIN=$(abspath $(B)) tests/bench/run peers

@@ -12,7 +12,7 @@ CFLAGS := -std=c17 -I. -D_GNU_SOURCE -O2 -g -Wall -Wextra -Wpedantic -Wswitch-en
           -Wwrite-strings $(if $(filter yes,$(WERROR)),-Werror)
 
 .PHONY: all
-all: $(addprefix $(B)/,flush quorum_floor libraft_load noop_fastcgi node_load floor_node wal_flushes overload nuisance watch_load state_rows scim_rows)
+all: $(addprefix $(B)/,flush quorum_floor libraft_load noop_fastcgi node_load floor_node wal_flushes overload nuisance watch_load state_rows scim_rows peer_load)
 
 $(B)/quorum_floor: LIBS := -lpthread
 $(B)/libraft_load: LIBS := -lraft -luv
@@ -28,3 +28,8 @@ $(B)/%: tests/bench/%.c tests/bench/samples.c tests/bench/node_client.c $(PARTS)
 	@mkdir -p $(B)
 	@echo "  CC    $@"
 	@$(CC) $(CFLAGS) -o $@ $< tests/bench/samples.c $(SOURCES) $(LIBS)
+
+$(B)/peer_load: $(wildcard tests/bench/peers/*.[ch]) tests/bench/samples.c tests/bench/samples.h
+	@mkdir -p $(B)
+	@echo "  CC    $@"
+	@$(CC) $(CFLAGS) -o $@ $(filter %.c,$^) -lpq -lldap

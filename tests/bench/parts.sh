@@ -32,9 +32,9 @@ row() {
 # show: prints the rows gathered so far; the targets among them come again at the end
 show() {
     [ -s "$rows" ] || return 0
-    awk -f "$BENCH/report.awk" "$results" "$rows"
+    awk -f "$BENCH/medians.awk" -f "$BENCH/report.awk" "$results" "$rows"
     grep -E '^(ratio|limit)\|' "$rows" > "$rows.targets" &&
-        awk -f "$BENCH/report.awk" "$results" "$rows.targets" >> "$summary"
+        awk -f "$BENCH/medians.awk" -f "$BENCH/report.awk" "$results" "$rows.targets" >> "$summary"
     : > "$rows"
 }
 

@@ -1,6 +1,6 @@
 # Medians with min and max, and ratios beside their targets.
 #
-#   awk -f report.awk RESULTS ROWS
+#   awk -f medians.awk -f report.awk RESULTS ROWS
 #
 # RESULTS: "key value" a line, one for each round, in the order of the rounds.
 # ROWS, fields parted by "|":
@@ -11,19 +11,6 @@
 #                                                  without a target where the last two are missing
 #   limit|label|key|>= or <=|target|unit           the median itself
 # A key without a value (its part failed or could not run) prints as "-" and misses its target.
-
-function sorted(values, n,    i, j, v) {
-    for (i = 2; i <= n; i++) {
-        v = values[i]
-        for (j = i - 1; j >= 1 && values[j] > v; j--)
-            values[j + 1] = values[j]
-        values[j + 1] = v
-    }
-}
-
-function median(values, n) {
-    return n % 2 ? values[(n + 1) / 2] : (values[n / 2] + values[n / 2 + 1]) / 2
-}
 
 function digits(v) {
     return v >= 100 ? sprintf("%.0f", v) : v >= 10 ? sprintf("%.1f", v) : sprintf("%.2f", v)

@@ -4,6 +4,10 @@
 SCIM_FEW=1000   # users of the directory `few`; `default` has --users
 SCIM_REPEATS=50 # requests of each kind in a round
 
+token_for_scim() {
+    curl -s "$url/tokens" -H 'Content-Type: application/json' -d '{"name":"bench","role":"write"}' | jq -r .token
+}
+
 # scim_request KEY METHOD DIRECTORY PATH [BODY]: one request, in the form of curl's --config
 scim_request() {
     printf '%s\n' next "url = $url/directories/$3/scim/v2/$4" "request = $2" \
@@ -122,8 +126,7 @@ part_scim() {
     three_up || return
     curl -s -o /dev/null "$url/directories" -H 'Content-Type: application/json' -d '{"name":"few"}'
     scim_import few $SCIM_FEW && scim_import default "$million" && leader_found || return
-    scim_token=$(curl -s "$url/tokens" -H 'Content-Type: application/json' \
-        -d '{"name":"bench","role":"write"}' | jq -r .token)
+    scim_token=$(token_for_scim)
     scim_put first 10 && scim_ids[small]=$group || return
     elections=0
     with_leader scim.first scim_put first $scim_members

@@ -6,7 +6,7 @@
 declare -A three_url three_status
 
 # three_up [NAME [TREE]]: three stacks that know of one another, node I in $three/I; then as
-# leader_found leaves it. TREE has the deploy/ that starts them.
+# leader_found leaves it. TREE has the deploy/ that starts them. The array three_hosts may give their addresses.
 three_up() {
     local i members='' raft=()
     three=$TMP/${1:-three}
@@ -14,7 +14,7 @@ three_up() {
         free_port
         three_url[$i]=http://127.0.0.1:$port
         free_port
-        raft[i]=127.0.0.1:$port
+        raft[i]=${three_hosts[i]:-127.0.0.1}:$port
         members=$members${members:+,}$i=${raft[i]}
     done
     for i in 1 2 3; do

@@ -1,13 +1,9 @@
 -- GET, or with `-- post` POST with a new 20-byte name each time; of one user with `-- item`,
 -- `-- item-stale` and `-- item-304` GET, with `-- replace` and `-- patch` a new name each time.
 -- Prints one line of key=value. wrk counts a status above 399 as an error.
---
--- For etcd's JSON gateway, where keys and values are base64: `-- put` puts a new key of 21 bytes with
--- a value as long, `-- range` reads the keys that begin with "ten/", whatever path the URL has.
 
 local chars = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
 local stem, serial
-local threes = {} -- "000" … "999" in base64
 
 -- The request as wrk would write it, cut at a mark of as many bytes as will stand in its place: the
 -- body's length is fixed. The serial number, made text by `write`, stands there.
@@ -21,45 +17,8 @@ local function count_up(body, mark, write)
     end
 end
 
-local function base64_of_three(text)
-    local all = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
-    local a, b, c = text:byte(1, 3)
-    local bits, out = a * 65536 + b * 256 + c, ""
-    for _ = 1, 4 do
-        local at = bits % 64 + 1
-        out, bits = all:sub(at, at) .. out, math.floor(bits / 64)
-    end
-    return out
-end
-
-local function etcd(mode)
-    wrk.method = "POST"
-    wrk.headers["Content-Type"] = "application/json"
-    wrk.path = "/v3/kv/" .. mode
-    if mode == "range" then
-        wrk.body = '{"key":"dGVuLw==","range_end":"dGVuMA=="}'
-        return
-    end
-    for i = 0, 999 do
-        threes[i] = base64_of_three(string.format("%03d", i))
-    end
-    local half = "" -- 12 random bytes
-    for i = 1, 4 do
-        half = half .. threes[math.random(0, 999)]
-    end
-    serial = 0
-    count_up('{"key":"' .. half .. '@@@@@@@@@@@@","value":"' .. half .. half:sub(1, 12) .. '"}',
-        "@@@@@@@@@@@@", function(n)
-            return threes[math.floor(n / 1000000)] .. threes[math.floor(n / 1000) % 1000] ..
-                threes[n % 1000]
-        end)
-end
-
 function init(args)
     math.randomseed(os.time() + (tonumber(args[2]) or 0))
-    if args[1] == "put" or args[1] == "range" then
-        etcd(args[1])
-    end
     if args[1] == "item" or args[1] == "item-stale" or args[1] == "item-304" then
         wrk.path = args[1] == "item-stale" and "/users/7?consistency=stale" or "/users/7"
         wrk.headers["If-None-Match"] = args[1] == "item-304" and "*" or nil
