@@ -1,6 +1,9 @@
 #include "raft/base/crc32c.h"
 
 #include <string.h>
+#if defined(__AARCH64EL__)
+#include <sys/auxv.h>
+#endif
 
 #define POLYNOMIAL_REFLECTED 0x82f63b78u
 
@@ -38,6 +41,24 @@ __attribute__((target("sse4.2"))) static uint32_t crc32c_sse42(uint32_t before, 
     return ~(uint32_t)crc;
 }
 
+#elif defined(__AARCH64EL__)
+
+/* Assembly is used because gcc and clang name the intrinsics and their target differently. */
+static uint32_t crc32c_arm(uint32_t before, struct bytes bytes)
+{
+    uint32_t crc = ~before;
+    const uint8_t *at = bytes.at;
+    size_t left = bytes.len;
+    for (; left >= 8; left -= 8, at += 8) {
+        uint64_t word;
+        memcpy(&word, at, sizeof(word));
+        __asm__(".arch_extension crc\ncrc32cx %w0, %w0, %x1" : "+r"(crc) : "r"(word));
+    }
+    for (; left > 0; left--, at++)
+        __asm__(".arch_extension crc\ncrc32cb %w0, %w0, %w1" : "+r"(crc) : "r"((uint32_t)*at));
+    return ~crc;
+}
+
 #endif
 
 uint32_t crc32c(uint32_t before, struct bytes bytes)
@@ -45,6 +66,9 @@ uint32_t crc32c(uint32_t before, struct bytes bytes)
 #if defined(__x86_64__)
     if (__builtin_cpu_supports("sse4.2"))
         return crc32c_sse42(before, bytes);
+#elif defined(__AARCH64EL__)
+    if ((getauxval(AT_HWCAP) & HWCAP_CRC32) != 0)
+        return crc32c_arm(before, bytes);
 #endif
     return crc32c_portable(before, bytes);
 }
