@@ -1,5 +1,6 @@
 #include "raft/base/json.h"
 
+#include <endian.h>
 #include <errno.h>
 #include <string.h>
 
@@ -147,18 +148,37 @@ static bool check_escape(struct checker *in, struct writer *out)
     return true;
 }
 
+/*
+ * Passes over printable ASCII other than quotes and backslashes, eight bytes at a time. It may stop
+ * early, in the last seven bytes. Subtracting from a byte that is too small sets its highest bit.
+ */
+static const uint8_t *skip_plain_ascii(const uint8_t *at, const uint8_t *end)
+{
+    const uint64_t each = UINT64_C(0x0101010101010101);
+    for (uint64_t word; end - at >= 8; at += 8) {
+        memcpy(&word, at, sizeof(word));
+        word = le64toh(word);
+        uint64_t stops = word | (word - each * 0x20) | ((word ^ each * '"') - each) |
+                         ((word ^ each * '\\') - each);
+        if ((stops & each * 0x80) != 0)
+            return at + __builtin_ctzll(stops & each * 0x80) / 8;
+    }
+    return at;
+}
+
 /* Bytes that stand for themselves: everything but quotes, backslashes and controls, in UTF-8. */
 static bool check_plain(struct checker *in, struct writer *out)
 {
-    const uint8_t *start = in->at;
-    while (in->at != in->end && *in->at != '"' && *in->at != '\\') {
-        if (*in->at < 0x20)
-            return fail(in, in->at, "a string has an unescaped line break or control character");
-        size_t length = utf8_sequence(in->at, in->end);
+    const uint8_t *start = in->at, *at = start, *end = in->end;
+    while ((at = skip_plain_ascii(at, end)) != end && *at != '"' && *at != '\\') {
+        if (*at < 0x20)
+            return fail(in, at, "a string has an unescaped line break or control character");
+        size_t length = utf8_sequence(at, end);
         if (length == 0)
-            return fail(in, in->at, "a string is not UTF-8");
-        in->at += length;
+            return fail(in, at, "a string is not UTF-8");
+        at += length;
     }
+    in->at = at;
     if (out != NULL)
         put_raw(out, bytes_of(start, (size_t)(in->at - start)));
     return true;
@@ -241,9 +261,9 @@ static bool check_word(struct checker *in, const char *word)
 /* --- structure -------------------------------------------------------------------------------- */
 
 /* Skips white space. Returns the next byte, or -1 at the end of the text. */
-static int peek(struct checker *in)
+static inline int peek(struct checker *in)
 {
-    while (in->at != in->end &&
+    while (in->at != in->end && *in->at <= ' ' &&
            (*in->at == ' ' || *in->at == '\t' || *in->at == '\n' || *in->at == '\r'))
         in->at++;
     return in->at != in->end ? *in->at : -1;

@@ -407,3 +407,18 @@ Test(json, is_what_the_dashboard_is_written_in)
     cr_assert(eq(int, json_check(bytes_of(text, len), &error), 0), "%s at line %u", error.what,
               error.line);
 }
+
+/* Strings are checked eight bytes at a time, so every byte is tried at every place in a word. */
+Test(json_check, judges_each_byte_of_a_long_string_at_each_offset)
+{
+    struct json_error error;
+    for (unsigned byte = 0; byte < 256; byte++) {
+        for (unsigned at = 1; at < 20; at++) {
+            uint8_t text[] = "\"xxxxxxxxxxxxxxxxxxxxxxxx\"";
+            text[at] = (uint8_t)byte;
+            bool is_plain = byte >= 0x20 && byte < 0x80 && byte != '"' && byte != '\\';
+            int result = json_check(bytes_of(text, sizeof(text) - 1), &error);
+            cr_assert_eq(result == 0, is_plain, "byte %u at %u", byte, at);
+        }
+    }
+}

@@ -24,34 +24,6 @@ static bool is_usual_escape(const uint8_t *at)
     return memcmp(at + 2, "001", 3) == 0 && (at[5] <= '9' || at[5] >= 'a');
 }
 
-bool document_value_valid(struct bytes json)
-{
-    struct json_error error;
-    if (json_check(json, &error) != 0)
-        return false;
-    bool quoted = false;
-    unsigned depth = 0;
-    for (const uint8_t *at = json.at; at < json.at + json.len; at++) {
-        if (*at == '\\' && !is_usual_escape(at))
-            return false;
-        if (*at == '\\')
-            at++;
-        else if (*at == '"')
-            quoted = !quoted;
-        else if (!quoted && (*at <= ' ' || (is_opening(*at) && ++depth > RESOURCE_DEPTH_MAX)))
-            return false;
-        else if (!quoted && is_closing(*at))
-            depth--;
-    }
-    return true;
-}
-
-bool document_valid(struct bytes json)
-{
-    return json.len <= RESOURCE_DOCUMENT_BYTES_MAX && document_value_valid(json) &&
-           json.at[0] == '{';
-}
-
 /* Returns the closing quote of the string that begins at `at`. */
 static const uint8_t *closing_quote(const uint8_t *at, const uint8_t *end, uint64_t *work)
 {
@@ -65,6 +37,34 @@ static const uint8_t *closing_quote(const uint8_t *at, const uint8_t *end, uint6
         if (backslashes % 2 == 0)
             return at;
     }
+}
+
+bool document_value_valid(struct bytes json)
+{
+    struct json_error error;
+    if (json_check(json, &error) != 0)
+        return false;
+    const uint8_t *end = json.at + json.len;
+    for (const uint8_t *at = json.at; (at = memchr(at, '\\', (size_t)(end - at))) != NULL; at += 2)
+        if (!is_usual_escape(at))
+            return false;
+    unsigned depth = 0;
+    uint64_t work = 0;
+    for (const uint8_t *at = json.at; at < end; at++) {
+        if (*at == '"')
+            at = closing_quote(at, end, &work);
+        else if (*at <= ' ' || (is_opening(*at) && ++depth > RESOURCE_DEPTH_MAX))
+            return false;
+        else if (is_closing(*at))
+            depth--;
+    }
+    return true;
+}
+
+bool document_valid(struct bytes json)
+{
+    return json.len <= RESOURCE_DOCUMENT_BYTES_MAX && document_value_valid(json) &&
+           json.at[0] == '{';
 }
 
 struct bytes document_first_value(struct bytes json, uint64_t *work)
