@@ -5,8 +5,11 @@
 
 void digest_sha256(struct bytes bytes, uint8_t ret_digest[static DIGEST_BYTES])
 {
+    static EVP_MD *sha256; /* With EVP_sha256(), OpenSSL 3 would look it up for every digest. */
+    if (sha256 == NULL)
+        sha256 = EVP_MD_fetch(NULL, "SHA256", NULL);
     unsigned len = 0;
-    int good = EVP_Digest(bytes.at, bytes.len, ret_digest, &len, EVP_sha256(), NULL);
+    int good = EVP_Digest(bytes.at, bytes.len, ret_digest, &len, sha256, NULL);
     assert(good == 1 && len == DIGEST_BYTES);
 }
 

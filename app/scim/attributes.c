@@ -131,7 +131,8 @@ const struct attribute *attributes_of(enum item_type type, struct bytes extensio
 const struct attribute *attribute_find(const struct attribute *list, struct bytes name)
 {
     for (; list != NULL && list->name != NULL; list++)
-        if (attribute_name_is(name, list->name))
+        if (name.len > 0 && (name.at[0] | 0x20) == (list->name[0] | 0x20) &&
+            attribute_name_is(name, list->name))
             return list;
     return NULL;
 }

@@ -206,7 +206,8 @@ void render_open(struct writer *out, struct rendering *r, const struct resource 
 
 void render_link(struct writer *out, struct rendering *r, const struct resource_link *link)
 {
-    uint8_t store[RENDER_BYTES_MAX], *start = out->at;
+    static uint8_t store[RENDER_BYTES_MAX];
+    uint8_t *start = out->at;
     struct writer whole = writer_of(store, sizeof(store));
     put_text(&whole, "{\"value\":\"");
     ref_put(&whole, link->ref);

@@ -15,9 +15,16 @@
 
 static void go_on(struct exchange *x);
 
+/* Replies are reused, because malloc would return their pages to the kernel and fault them in. */
+static struct scim_reply *spares[64];
+static size_t spare_count;
+
 static void free_reply(struct exchange *x)
 {
-    free(x->scim);
+    if (spare_count < ARRAY_LEN(spares))
+        spares[spare_count++] = x->scim;
+    else
+        free(x->scim);
 }
 
 void reply_put_base(struct writer *out, const struct exchange *x)
@@ -30,7 +37,7 @@ void reply_put_base(struct writer *out, const struct exchange *x)
 struct scim_reply *reply_open(struct exchange *x)
 {
     static const struct body_sender sender = {.on_room = go_on, .done = free_reply};
-    struct scim_reply *r = malloc(sizeof(*r));
+    struct scim_reply *r = spare_count > 0 ? spares[--spare_count] : malloc(sizeof(*r));
     if (r == NULL) {
         respond_refused(x, "the worker has no memory");
         return NULL;

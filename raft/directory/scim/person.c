@@ -20,7 +20,7 @@ static struct bytes shown_email(struct bytes emails)
 /* Appends the text of a JSON string, or as many whole characters of it as fit. */
 static void put_cut(struct writer *out, struct bytes string)
 {
-    uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX];
+    static uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX];
     struct writer texts = writer_of(buffer, sizeof(buffer));
     struct bytes text = document_text(string, &texts);
     if (text.len > writer_room(out)) {
@@ -47,7 +47,7 @@ static void put_name(struct writer *out, struct bytes document)
     } else if (has_text(document_member(name, "formatted"))) {
         put_cut(out, document_member(name, "formatted"));
     } else if (has_text(given) && has_text(family)) {
-        uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX];
+        static uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX];
         struct writer both = writer_of(buffer, sizeof(buffer));
         put_raw(&both, bytes_of(given.at, given.len - 1));
         put_text(&both, " ");

@@ -125,7 +125,7 @@ static bool make_document(struct writing *w, struct writer *out)
 
 static bool check_name(struct writing *w)
 {
-    uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX];
+    static uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX];
     struct writer texts = writer_of(buffer, sizeof(buffer));
     enum item_type type = ref_type(w->ref);
     const char *attribute = type == ITEM_USER ? "userName" : "displayName";
