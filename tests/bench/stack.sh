@@ -124,7 +124,7 @@ as_fastcgi() {
 # noop_up NAME PROCESSES: url_NAME answers with the bytes of get.answer and post.answer
 noop_up() {
     mkdir -p "$TMP/$1"
-    "$BIN/noop_fastcgi" --socket "$TMP/$1/app.sock" --post "$TMP/post.answer" \
+    chrt --batch 0 "$BIN/noop_fastcgi" --socket "$TMP/$1/app.sock" --post "$TMP/post.answer" \
         --get "$TMP/get.answer" --processes "$2" &
     eval "$1_pid=$!"
     own $!
