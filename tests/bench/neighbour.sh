@@ -22,7 +22,8 @@ neighbour_replace() {
 
 # The quiet directory is read over 60 connections, and written over one.
 neighbour_round() {
-    local kind disturber writer
+    local kind disturber writer puts
+    puts=$(wc -l < "$TMP/neighbour.puts")
     for kind in alone scan replace; do
         await_quiet
         touch "$TMP/neighbour.on"
@@ -34,6 +35,8 @@ neighbour_round() {
         rm "$TMP/neighbour.on"
         wait $writer $disturber
     done
+    result neighbour.replace.us "$(awk '$1 == "scim.replace.ms" { print $2 * 1000 }' "$results" |
+        tail -n $(($(wc -l < "$TMP/neighbour.puts") - puts)) | sort -g | tail -n 1)"
 }
 
 part_neighbour() {
@@ -54,8 +57,6 @@ part_neighbour() {
     elections=0
     for ((round = 0; round < rounds; round++)); do with_leader neighbour neighbour_round; done
     three_down
-    awk '$1 == "scim.replace.ms" { print "neighbour.replace.us", $2 * 1000 }' "$results" > "$TMP/neighbour.us"
-    cat "$TMP/neighbour.us" >> "$results"
     result neighbour.elections $elections
     row head '' alone scan replace
     for kind in read.{rate,p50_us,p99_us,max_us} write.{p50_us,max_us}; do
@@ -65,6 +66,6 @@ part_neighbour() {
     for kind in scan replace; do
         row ratio "p99 of reads beside a $kind / alone" "neighbour.$kind.read.p99_us" neighbour.alone.read.p99_us '<=' 3
     done
-    row ratio 'slowest write / a replacement' neighbour.replace.write.max_us neighbour.replace.us '<=' 1
+    row ratio 'slowest write / slowest replacement' neighbour.replace.write.max_us neighbour.replace.us '<=' 1
     row limit 'elections' neighbour.elections '<=' 0 ''
 }

@@ -37,7 +37,7 @@ bool select_scans(const struct state_view *view, const struct selection *selecti
  * it has done about the work of reading SELECT_ROWS_MAX rows, and adds that work to `*rows`.
  */
 #define SELECT_ITEM_BYTES_MAX (RESOURCE_DOCUMENT_BYTES_MAX + 64u)
-#define SELECT_ROWS_MAX       2048u
+#define SELECT_ROWS_MAX       512u
 bool select_next(const struct state_view *view, struct selection *selection, struct writer *out,
                  uint64_t *rows);
 

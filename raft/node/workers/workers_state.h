@@ -48,6 +48,7 @@ struct list {
     struct state_view view;
     uint64_t after; /* the rank at which a BACKUP continues */
     uint64_t changed, total;
+    uint32_t empty_chunks; /* of a QUERY; most of them are not sent */
     struct search search, counted;
     struct selection selection;             /* of a QUERY */
     uint8_t name[DIRECTORY_NAME_BYTES_MAX]; /* the last directory that was listed */

@@ -1,6 +1,6 @@
 /*
  * How directories share the node. Each has its own limits and its own queue of lists. At the end of
- * a turn, they take one step each in rotation until the budget is spent. A FOLLOW that waits is
+ * a turn, they are served in rotation until the budget is spent. A FOLLOW that waits is
  * queued when an entry concerns its directory or its token, so other writes cost it nothing.
  */
 #include "raft/node/workers/workers_state.h"
@@ -84,6 +84,19 @@ static bool needs_sweep(struct workers *workers, uint64_t now_ms)
     return directory_has_garbage(view) || now_ms - workers->stages_ms >= STAGES_PAUSE_MS;
 }
 
+/* Many small reads of a directory get as much of the budget as one step of another's scan. */
+static void serve_share(struct workers *workers, struct share *share)
+{
+    uint64_t until = workers->rows + WORKERS_TURN_ROWS;
+    for (bool more = true;
+         more && workers->rows++ < until && workers->bytes < WORKERS_TURN_BYTES;) {
+        struct list *list = TAILQ_FIRST(&share->queued);
+        more = TAILQ_NEXT(list, queue) != NULL; /* The share may end with its last list. */
+        workers_move(list, LIST_RUNS);
+        workers_advance(list);
+    }
+}
+
 void workers_turn(struct workers *workers)
 {
     struct replica *replica = workers->options.replica;
@@ -99,12 +112,9 @@ void workers_turn(struct workers *workers)
     }
     workers->rows = workers->bytes = 0;
     workers->asked = false;
-    while (!TAILQ_EMPTY(&workers->turns) && workers->rows++ < WORKERS_TURN_ROWS &&
-           workers->bytes < WORKERS_TURN_BYTES) {
-        struct list *list = TAILQ_FIRST(&TAILQ_FIRST(&workers->turns)->queued);
-        workers_move(list, LIST_RUNS);
-        workers_advance(list);
-    }
+    while (!TAILQ_EMPTY(&workers->turns) && workers->rows < WORKERS_TURN_ROWS &&
+           workers->bytes < WORKERS_TURN_BYTES)
+        serve_share(workers, TAILQ_FIRST(&workers->turns));
     bool sweeps = status.ready && status.raft.role == RAFT_LEADER && needs_sweep(workers, now_ms);
     bool again = (sweeps && sweep(workers, now_ms)) || workers->asked;
     again = again || !TAILQ_EMPTY(&workers->turns);

@@ -2,6 +2,8 @@
  * chunks follow. */
 #include "raft/node/workers/workers_state.h"
 
+#define SILENT_CHUNKS 8u
+
 static void begin(struct list *list, const struct state_view *view,
                   const struct directory_row *directory)
 {
@@ -86,6 +88,10 @@ void workers_send_chunk(struct list *list, const struct state_view *view, struct
         workers_refuse_list(list, CALL_LIMIT);
         return;
     }
+    /* A scan that has found nothing goes on by itself, and only now and then shows that it lives.
+     */
+    bool is_silent = list->ask.kind == CALL_QUERY && !last && items.len == 0 &&
+                     ++list->empty_chunks % SILENT_CHUNKS != 0;
     struct call call = {
         .kind = CALL_USERS,
         .users = {.call = list->call,
@@ -95,7 +101,8 @@ void workers_send_chunk(struct list *list, const struct state_view *view, struct
                   .total = counts ? CALL_COUNTING : list->total,
                   .users = items},
     };
-    workers_send(list->connection, &call, items.len);
+    if (!is_silent)
+        workers_send(list->connection, &call, items.len);
     if (last) {
         workers_close_list(list);
         return;
@@ -103,5 +110,5 @@ void workers_send_chunk(struct list *list, const struct state_view *view, struct
     if (!list->pinned)
         list->view = view_pin(view);
     list->pinned = true;
-    list->state = LIST_PAUSED;
+    workers_move(list, is_silent ? LIST_QUEUED : LIST_PAUSED);
 }
