@@ -5,6 +5,13 @@
 #include "raft/directory/command.h"
 #include "raft/directory/view.h"
 
+/*
+ * Returns false only if the command cannot change what a read of this directory shows in this
+ * version, nor who may read it. `ref` is the one user or group that is read, or 0 for any read.
+ */
+bool search_is_concerned(const struct state_view *view, struct bytes directory, uint64_t ref,
+                         struct bytes command);
+
 /* --- directories and tokens (search.c, directories.c, tokens.c) ------------------------------- */
 
 /* Finds a directory. The empty name is `default`. The row borrows `name`. */

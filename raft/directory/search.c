@@ -3,6 +3,7 @@
 
 #include "raft/directory/fold.h"
 #include "raft/directory/key.h"
+#include "raft/directory/scim/links.h"
 #include "raft/directory/scim/person.h"
 #include "raft/directory/scim/values.h"
 
@@ -15,15 +16,39 @@ static struct row user_key(uint64_t directory, uint64_t id)
     return (struct row){.table = TABLE_USERS, .user = {.directory = directory, .id = id}};
 }
 
+static struct bytes or_default(struct bytes name)
+{
+    return name.len > 0 ? name : bytes_of_text(DIRECTORY_DEFAULT);
+}
+
 bool directory_find(const struct state_view *view, struct bytes name,
                     struct directory_row *ret_directory)
 {
     struct row row = {.table = TABLE_DIRECTORIES};
-    row.directory.name = name.len > 0 ? name : bytes_of_text(DIRECTORY_DEFAULT);
+    row.directory.name = or_default(name);
     if (!view_get(view, &row))
         return false;
     *ret_directory = row.directory;
     return true;
+}
+
+bool search_is_concerned(const struct state_view *view, struct bytes directory, uint64_t ref,
+                         struct bytes command)
+{
+    struct users_command write;
+    struct directory_row found;
+    if (users_command_decode(command, &write) != 0 || users_command_is_global(&write))
+        return true;
+    if (!bytes_equal(or_default(write.scope.directory), or_default(directory)))
+        return false;
+    /* A new user changes no user or group that exists. */
+    bool creates =
+        write.kind == USERS_CREATE || (write.kind == USERS_SCIM && write.scim.verb == SCIM_CREATE &&
+                                       write.scim.type == ITEM_USER);
+    if (!creates || ref == 0 || !directory_find(view, directory, &found))
+        return true;
+    struct row row = row_of_ref(found.number, ref);
+    return !view_get(view, &row);
 }
 
 bool search_get(const struct state_view *view, uint64_t directory, uint64_t id,

@@ -76,6 +76,12 @@ static void on_readable(void *context, struct replica_client client)
     workers_readable(node->workers, client);
 }
 
+static bool on_concerns(void *context, struct replica_client client, struct bytes command)
+{
+    struct node *node = context;
+    return workers_concerns(node->workers, client, command);
+}
+
 static void on_save(void *context, struct fsm_version take_version, raft_term term,
                     const struct members *members)
 {
@@ -146,6 +152,7 @@ static const struct replica_hooks replica_hooks = {
     .refused = on_refused,
     .unknown = on_unknown,
     .readable = on_readable,
+    .concerns = on_concerns,
     .save = on_save,
     .ready = on_ready,
     .changed = on_changed,

@@ -7,7 +7,7 @@
 
 /* Entries that are applied before the loop gets its turn again, and rows that they write. */
 #define APPLY_PER_TURN 4096u
-#define ROWS_PER_TURN  32768u
+#define ROWS_PER_TURN  256u
 /* Applied entries that stay in memory for peers that are a little behind. */
 #define ENTRIES_KEPT 4096u
 
@@ -72,6 +72,7 @@ static int apply(void *context, raft_index index, raft_term term, enum raft_entr
     if (command && result == 0)
         result =
             driver->fsm->ops->apply(driver->fsm, index.n, &request, replica->rows_left, &answer);
+    driver->is_slicing = result == -EAGAIN;
     if (result == -EAGAIN) {
         /* Nobody sees a part of an entry. The loop turns again at once (replica_deadline_ms). */
         assert(fsm_status(driver->fsm).index == driver->applied);

@@ -3,6 +3,9 @@
 #include <errno.h>
 #include <stdlib.h>
 
+/* A read overtakes at most this many entries, because each is compared with it. */
+#define OVERTAKEN_MAX 1024u
+
 int reads_init(struct reads *reads, uint64_t random)
 {
     reads->token = random;
@@ -125,12 +128,35 @@ void reads_again(struct reads *reads)
     reads->retry_ms = 0;
 }
 
+/* Returns true if an entry after the applied ones, up to `index`, may change the read's answer. */
+static bool is_concerned(const struct driver *driver, struct replica_client client, uint64_t index)
+{
+    for (raft_index i = {driver->applied + 1}; i.n <= index; i = index_next(i)) {
+        enum raft_entry_kind kind;
+        struct bytes payload;
+        struct fsm_request request;
+        if (!entries_get(driver->entries, i, &kind, &payload) || kind != RAFT_COMMAND ||
+            fsm_request_decode(payload, &request) != 0 ||
+            driver->options.hooks->concerns(driver->options.context, client, request.command))
+            return true;
+    }
+    return false;
+}
+
+/* Entries that are not committed here may still be replaced, so they prove nothing. */
+static bool may_overtake(const struct reads *reads, const struct driver *driver)
+{
+    return driver->is_slicing && reads->ready && driver->options.hooks->concerns != NULL &&
+           reads->index.n <= driver->committed && reads->index.n - driver->applied <= OVERTAKEN_MAX;
+}
+
 void reads_deliver(struct reads *reads, const struct driver *driver)
 {
     if (driver_lacks_state(driver))
         return;
     deliver_behind(reads, driver);
-    if (reads->phase != ROUND_READY || driver->applied < reads->index.n)
+    if (reads->phase != ROUND_READY ||
+        (driver->applied < reads->index.n && !may_overtake(reads, driver)))
         return;
     const struct replica_hooks *hooks = driver->options.hooks;
     reads->phase = ROUND_NONE;
@@ -138,8 +164,12 @@ void reads_deliver(struct reads *reads, const struct driver *driver)
         reads->ready = true;
         hooks->ready(driver->options.context);
     }
-    for (uint32_t i = 0; i < reads->asking_count; i++)
-        deliver(reads, driver, &reads->asking[i]);
+    for (uint32_t i = 0; i < reads->asking_count; i++) {
+        struct waiting_read *read = &reads->asking[i];
+        if (read->min_index < reads->index.n && is_concerned(driver, read->client, reads->index.n))
+            read->min_index = reads->index.n;
+        deliver(reads, driver, read);
+    }
     reads->asking_count = 0;
 }
 

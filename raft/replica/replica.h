@@ -63,6 +63,9 @@ struct replica_hooks {
     void (*unknown)(void *context, struct replica_client client);
     /* The state is as fresh as the read asked for: read it now, with replica_fsm. */
     void (*readable)(void *context, struct replica_client client);
+    /* Returns false only if this command cannot change the answer to that read, in the state as it
+     * is now (reads.h). May be NULL: then every command may. */
+    bool (*concerns)(void *context, struct replica_client client, struct bytes command);
     /* Save this version; then replica_saved. The hook drops the version. */
     void (*save)(void *context, struct fsm_version take_version, raft_term term,
                  const struct members *members);

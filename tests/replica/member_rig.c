@@ -1,5 +1,7 @@
 #include "tests/replica/member_rig.h"
 
+#include "raft/directory/query.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -55,6 +57,13 @@ static void on_written(void *context, struct replica_client client, uint64_t ind
     (void)context, (void)client, (void)index, (void)answer;
 }
 
+static bool concerns(void *context, struct replica_client client, struct bytes command)
+{
+    const struct member_rig *member = context;
+    (void)client;
+    return search_is_concerned(replica_view(member->replica), member->read_directory, 0, command);
+}
+
 static void on_refused(void *context, struct replica_client client, enum call_reason reason)
 {
     (void)client;
@@ -84,6 +93,7 @@ static const struct replica_hooks hooks = {
     .wall_ms = now_ms,
     .readable = on_readable,
     .written = on_written,
+    .concerns = concerns,
     .refused = on_refused,
     .log_event = on_log_event,
     .save = on_save,
@@ -243,7 +253,7 @@ int member_hear_append(struct member_rig *member, uint64_t prev, uint32_t count,
     struct raft_message m = {.from = {2}, .to = {1}, .term = {1}, .kind = RAFT_APPEND_ENTRIES};
     m.append_entries.prev.n = prev;
     m.append_entries.prev_term.n = prev > 0;
-    m.append_entries.commit.n = prev + count;
+    m.append_entries.commit.n = member->withholds_commit ? prev : prev + count;
     m.append_entries.entries.runs = count > 0;
     m.append_entries.entries.at[0].term.n = 1;
     m.append_entries.entries.at[0].count = count;

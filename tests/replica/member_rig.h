@@ -18,6 +18,7 @@ struct member_rig {
     uint32_t segment_bytes; /* from the next start on */
     uint64_t now_ms;
     uint64_t random;       /* of the last start */
+    bool withholds_commit; /* Appends commit only what precedes them. */
     bool new_to_all;       /* nobody has told it its cluster */
     uint32_t said[256];    /* frames, by kind */
     struct peer_life life; /* the last that it said */
@@ -28,7 +29,8 @@ struct member_rig {
     struct peer_snapshot_chunk_request next; /* the piece after the last one */
     uint64_t saving;                         /* index of the snapshot that was asked for last */
     uint32_t notes;
-    uint32_t readable; /* reads that may be answered; why the last was not: */
+    struct bytes read_directory; /* that all reads are of */
+    uint32_t readable;           /* reads that may be answered; why the last was not: */
     enum call_reason refused;
     const char *fact;            /* the last of them */
     enum change_outcome outcome; /* of the last membership command; 0: none has an answer */

@@ -50,6 +50,83 @@ Test(replica_slices, answers_heartbeats_and_shows_nothing_until_the_entry_is_don
     state_check(state_of(replica_fsm(member->replica)));
 }
 
+/* The leader answers the open round of reads with this index. */
+static void grant_reads(uint64_t index)
+{
+    struct raft_message m = {.from = {2}, .term = {1}, .kind = RAFT_READ_INDEX_RESPONSE};
+    member->now_ms += member->replica->driver.options.heartbeat_ms;
+    replica_turn(member->replica);
+    must(member->replica->reads.phase == ROUND_ASKED);
+    m.read_index_response =
+        (struct raft_read_index_response){member->replica->reads.token, 1, {index}};
+    must(member_hear(member, m) == 0);
+}
+
+/* Returns true if a read of this directory is answered while the long entry is unfinished. */
+static bool overtakes(const char *directory, uint64_t index)
+{
+    if (!member->replica->reads.ready)
+        grant_reads(1);
+    uint32_t before_read = member->readable;
+    member->read_directory = T(directory);
+    replica_read(member->replica, (struct replica_client){1, index}, false, 0);
+    grant_reads(index);
+    must(replica_status(member->replica).applied < LONG_ENTRY);
+    return member->readable > before_read;
+}
+
+Test(replica_slices, holds_up_only_the_reads_that_the_entries_concern)
+{
+    must(overtakes("other", LONG_ENTRY));
+    must(!overtakes("", LONG_ENTRY));
+    must(overtakes("other", LONG_ENTRY)); /* It does not wait behind the read that waits. */
+
+    struct users_command create = create_request(0, T("n")).command;
+    create.scope.directory = T("other");
+    member_hear_command(member, create);
+    must(!overtakes("other", LONG_ENTRY + 1));
+    must(overtakes("third", LONG_ENTRY + 1));
+    member_hear_command(member, (struct users_command){.kind = USERS_REVOKE_TOKEN});
+    must(!overtakes("third", LONG_ENTRY + 2));
+
+    while (replica_status(member->replica).applied < LONG_ENTRY + 2)
+        replica_turn(member->replica);
+    cr_assert(eq(u32, member->readable, 6));
+}
+
+Test(replica_slices, lets_no_read_overtake_an_entry_that_is_not_committed_here)
+{
+    uint8_t bytes[USERS_REQUEST_BYTES_MAX];
+    struct writer out = writer_of(bytes, sizeof(bytes));
+    struct users_request request = create_request(7, T("n"));
+    struct raft_status status = raft_status(member->replica->raft);
+    users_request_put(&out, &request);
+    member->withholds_commit = true;
+    must(member_hear_append(
+             member, status.last.n, 1,
+             (struct peer_entry){.kind = RAFT_COMMAND, .payload = writer_bytes(&out)}) == 0);
+    must(raft_status(member->replica->raft).last.n == LONG_ENTRY + 1);
+    must(!overtakes("other", LONG_ENTRY + 1));
+}
+
+static bool is_concerned(uint64_t ref, struct users_command command)
+{
+    uint8_t bytes[USERS_COMMAND_BYTES_MAX];
+    struct writer out = writer_of(bytes, sizeof(bytes));
+    users_command_put(&out, &command);
+    return search_is_concerned(replica_view(member->replica), T("default"), ref,
+                               writer_bytes(&out));
+}
+
+Test(replica_slices, takes_a_new_user_to_concern_all_but_the_items_that_exist)
+{
+    struct users_command create = create_request(0, T("n")).command;
+    must(!is_concerned(USER(USERS), create));
+    must(is_concerned(USER(USERS + 1), create) && is_concerned(0, create));
+    must(is_concerned(USER(1), (struct users_command){.kind = USERS_DELETE, .delete = {2}}));
+    must(is_concerned(USER(1), group_command(SCIM_CREATE, 2, T(""))));
+}
+
 Test(replica_slices, applies_the_entry_whole_after_a_stop)
 {
     member_close(member);

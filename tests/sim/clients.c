@@ -260,7 +260,7 @@ void clients_readable(struct world *world, uint32_t node, uint64_t call)
         end_op(world, ask, 0);
         return;
     }
-    RULE(world, index >= ask->floor,
+    RULE(world, index >= ask->floor || isolation_is_unchanged(world, ask->op, index, ask->floor),
          "request %llu reads at %llu on node %u, and %llu had ended when it was asked",
          (unsigned long long)ask->op, (unsigned long long)index, node,
          (unsigned long long)ask->floor);

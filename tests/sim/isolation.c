@@ -208,6 +208,37 @@ void isolation_check_read(struct world *world, uint32_t node, uint64_t request)
         resources_check_read(world, reading.view, directory, read.ref);
 }
 
+bool isolation_concerns(struct world *world, uint32_t node, uint64_t request, struct bytes command)
+{
+    struct wish_read read;
+    wishes_read(world, request, &read);
+    return read.need.global || search_is_concerned(replica_view(world->machine[node].replica),
+                                                   read.scope.directory, 0, command);
+}
+
+static bool changes(struct ledger_span span, uint64_t index, uint64_t floor)
+{
+    return (index < span.since && span.since <= floor) ||
+           (index < span.until && span.until <= floor);
+}
+
+bool isolation_is_unchanged(struct world *world, uint64_t request, uint64_t index, uint64_t floor)
+{
+    const struct ledger *ledger = &world->rules.ledger;
+    struct wish_read read;
+    wishes_read(world, request, &read);
+    uint32_t own = ledger_directory(ledger, ledger_name_of(read.scope.directory), index);
+    bool changed = read.need.global;
+    for (uint32_t i = 0; i < ledger->directories; i++)
+        changed |= changes(ledger->directory[i].span, index, floor);
+    for (uint32_t i = 0; i < ledger->secrets; i++)
+        changed |= changes(ledger->secret[i].span, index, floor);
+    for (uint32_t i = 0; i < ledger->versions; i++)
+        changed |=
+            ledger->version[i].directory == own && changes(ledger->version[i].span, index, floor);
+    return !changed;
+}
+
 /* --- the whole state -------------------------------------------------------------------------- */
 
 void isolation_check_state(struct world *world, uint32_t node)

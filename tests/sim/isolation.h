@@ -23,6 +23,10 @@ void isolation_check_entry(struct world *world, const struct map *before,
                            const struct users_answer *answer);
 /* Carries out the read with this number at a node, as raft/node/workers/workers_lists.c does. */
 void isolation_check_read(struct world *world, uint32_t node, uint64_t request);
+/* Answers the replica's hook `concerns` for that read, as the node does. */
+bool isolation_concerns(struct world *world, uint32_t node, uint64_t request, struct bytes command);
+/* Returns true if, by the ledger, nothing that the read may show changed in (`index`, `floor`]. */
+bool isolation_is_unchanged(struct world *world, uint64_t request, uint64_t index, uint64_t floor);
 /* Compares the newest state with the model. All removed directories must have been swept. */
 void isolation_check_state(struct world *world, uint32_t node);
 

@@ -1,5 +1,6 @@
 #include "tests/fuzz/driver_steps.h"
 #include "raft/replica/turn.h"
+#include "tests/sim/isolation.h"
 #include "tests/sim/machine_state.h"
 
 #include <errno.h>
@@ -65,6 +66,13 @@ static void hook_unknown(void *context, struct replica_client client)
     struct machine *machine = context;
     if (!machine->dying)
         clients_unknown(machine->world, machine->id, client.call);
+}
+
+static bool hook_concerns(void *context, struct replica_client client, struct bytes command)
+{
+    struct machine *machine = context;
+    return isolation_concerns(machine->world, machine->id,
+                              machine->world->clients.ask[client.call].op, command);
 }
 
 static void hook_readable(void *context, struct replica_client client)
@@ -135,6 +143,7 @@ static const struct replica_hooks hooks = {
     .refused = hook_refused,
     .unknown = hook_unknown,
     .readable = hook_readable,
+    .concerns = hook_concerns,
     .save = hook_save,
     .ready = hook_ready,
     .changed = hook_changed,

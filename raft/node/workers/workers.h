@@ -28,7 +28,7 @@
 #define WORKERS_LARGE_MAX    1u /* writes whose body is over 64 KiB */
 
 /* All queries of a turn together stop once they have read so many rows, or sent so many bytes. */
-#define WORKERS_TURN_ROWS  4096u
+#define WORKERS_TURN_ROWS  512u
 #define WORKERS_TURN_BYTES (512u << 10)
 
 /* After so long without a leader, a node no longer accepts replicated tokens by its own state. */
@@ -64,6 +64,7 @@ void workers_refused(struct workers *workers, struct replica_client client,
                      enum call_reason reason);
 void workers_unknown(struct workers *workers, struct replica_client client);
 void workers_readable(struct workers *workers, struct replica_client client);
+bool workers_concerns(struct workers *workers, struct replica_client client, struct bytes command);
 void workers_changed(struct workers *workers, struct replica_client client, struct bytes response);
 
 /* The replica's hook for every applied entry. */

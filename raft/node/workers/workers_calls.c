@@ -243,3 +243,22 @@ void workers_readable(struct workers *workers, struct replica_client client)
     if (connection != NULL)
         workers_move(workers_waiting_list(connection, client), LIST_QUEUED);
 }
+
+/* Only reads of users and groups may overtake an entry. A feed's cursor needs all before it. */
+bool workers_concerns(struct workers *workers, struct replica_client client, struct bytes command)
+{
+    struct worker_connection *connection = workers_connection(workers, client);
+    const struct list *list = connection != NULL ? workers_waiting_list(connection, client) : NULL;
+    if (list == NULL || list->need.global ||
+        (list->ask.kind != CALL_LIST && list->ask.kind != CALL_QUERY))
+        return true;
+    const struct call_list *ask = &list->ask.list;
+    uint64_t ref = 0;
+    if (list->ask.kind == CALL_QUERY)
+        ref = list->ask.query.ref;
+    else if (ask->by == CALL_BY_ID && ask->limit == 1 && ask->count == 0 &&
+             ask->after < USER_ID_MAX)
+        ref = ref_of(ITEM_USER, ask->after + 1); /* This is /users/{id}: pages ask for one more. */
+    return search_is_concerned(replica_view(workers->options.replica), list->scope.directory, ref,
+                               command);
+}
