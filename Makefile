@@ -357,6 +357,7 @@ install: all ## into DESTDIR and PREFIX
 	  deploy/packages
 	install -D -m 644 -t $(SHARE)/deploy deploy/parts.sh $(addprefix deploy/,logrotate.conf redis.conf rollcall.conf)
 	install -D -m 755 -t $(DESTDIR)$(PREFIX)/share/doc/rollcall/examples $(wildcard deploy/examples/*.py)
+	install -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/rollcall/examples deploy/examples/clusters.conf
 	install -D -m 644 -t $(SHARE)/deploy/nginx $(wildcard deploy/nginx/*)
 	install -D -m 644 -t $(SHARE)/deploy/monitoring $(wildcard deploy/monitoring/*)
 	find deploy -maxdepth 1 -type l -exec cp -Pf -t $(SHARE)/deploy {} +

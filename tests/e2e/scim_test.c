@@ -2,6 +2,7 @@
 #include "tests/e2e/operator.h"
 
 #include <criterion/criterion.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #define TESTS    "\"$ROOT\"/tests/e2e/"
@@ -33,4 +34,15 @@ Test(scim, is_copied_by_the_example_follower_while_it_and_the_leader_are_killed,
 
     operator_does(&stack, 0, "1 passed", TESTS "follower_test.py");
     stack_stop(&stack);
+}
+
+Test(scim, is_spread_over_two_clusters_by_the_example_of_an_nginx_map, .timeout = 120)
+{
+    struct stack one = stack_start(), two = stack_start();
+    char command[128];
+
+    snprintf(command, sizeof command, TESTS "clusters_test.py %d", two.port);
+    operator_does(&one, 0, "each directory is in its own cluster", command);
+    stack_stop(&two);
+    stack_stop(&one);
 }
