@@ -178,7 +178,8 @@ struct workers *workers_new(const struct workers_options *options)
         return NULL;
     workers->options = *options;
     TAILQ_INIT(&workers->turns);
-    if (uv_timer_init(options->loop, &workers->wake) != 0)
+    if (uv_timer_init(options->loop, &workers->wake) != 0 ||
+        uv_idle_init(options->loop, &workers->busy) != 0)
         UNREACHABLE();
     return workers;
 }
@@ -266,6 +267,7 @@ void workers_close(struct workers *workers)
 {
     workers_stop_listening(workers);
     uv_close((uv_handle_t *)&workers->wake, NULL);
+    uv_close((uv_handle_t *)&workers->busy, NULL);
     for (uint32_t i = 0; i < WORKERS_MAX && workers->connection[i] != NULL; i++) {
         if (workers->connection[i]->open)
             end_connection(workers->connection[i], NULL);

@@ -87,7 +87,8 @@ struct workers {
     TAILQ_HEAD(, share) turns;
     uint64_t rows, bytes; /* what the queries of this turn have used */
     bool asked;           /* one of them has given the replica work for another turn */
-    uv_timer_t wake;      /* makes the loop turn again */
+    uv_idle_t busy;       /* keeps the loop turning while there is work */
+    uv_timer_t wake;      /* makes it turn for the next SWEEP */
     bool ready;           /* the replica was, at the end of the last turn */
     uint64_t ready_ms;    /* when it last was */
     uint64_t scan_ms;     /* when the FOLLOWs that wait are next checked for their time */

@@ -61,6 +61,11 @@ static void on_wake(uv_timer_t *timer)
     (void)timer;
 }
 
+static void on_busy(uv_idle_t *idle)
+{
+    (void)idle;
+}
+
 /* The next SWEEP is due a pause after this one is applied, or when the replica has given it up. */
 static bool sweep(struct workers *workers, uint64_t now_ms)
 {
@@ -118,6 +123,10 @@ void workers_turn(struct workers *workers)
     bool sweeps = status.ready && status.raft.role == RAFT_LEADER && needs_sweep(workers, now_ms);
     bool again = (sweeps && sweep(workers, now_ms)) || workers->asked;
     again = again || !TAILQ_EMPTY(&workers->turns);
-    if (again || sweeps)
-        (void)uv_timer_start(&workers->wake, on_wake, again ? 0 : SWEEP_PAUSE_MS, 0);
+    if (uv_is_closing((uv_handle_t *)&workers->busy))
+        return;
+    /* A timer of 0 ms would fire before the loop polls, and the poll would then block. */
+    (void)(again ? uv_idle_start(&workers->busy, on_busy) : uv_idle_stop(&workers->busy));
+    if (sweeps)
+        (void)uv_timer_start(&workers->wake, on_wake, SWEEP_PAUSE_MS, 0);
 }

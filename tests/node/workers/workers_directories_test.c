@@ -372,6 +372,10 @@ Test(workers_directories, take_turns_at_the_budget)
     must(!out.bad && worker_send_bytes(&worker, writer_bytes(&out)));
     cr_assert(lt(u64, rig->workers->bytes, WORKERS_TURN_BYTES + CALL_CHUNK_BYTES_MAX));
     must(!TAILQ_EMPTY(&rig->workers->turns)); /* Some wait for the next turn. */
+    must(uv_timer_stop(&rig->tick) == 0);     /* It comes without any event. */
+    while (!TAILQ_EMPTY(&rig->workers->turns))
+        (void)uv_run(&rig->loop, UV_RUN_ONCE);
+    must(uv_timer_again(&rig->tick) == 0);
     cr_assert(eq(u64, worker_expect(&worker, CALL_USERS).users.call, 0));
     cr_assert(eq(u64, worker_expect(&worker, CALL_USERS).users.call, LISTS));
     for (uint64_t i = 1; i < LISTS; i++)
