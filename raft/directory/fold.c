@@ -190,6 +190,18 @@ static size_t fold_next(struct folding *f, struct bytes text)
     return len;
 }
 
+/* Folds the ASCII that begins `text`, as far as it fits, and returns its length. ASCII composes
+ * only with a mark that follows it, so the byte before any other is left. */
+static size_t fold_ascii(struct writer *out, struct bytes text)
+{
+    uint8_t *to = out->at;
+    size_t len = 0, most = text.len < writer_room(out) ? text.len : writer_room(out);
+    for (; len < most && (len + 1 == text.len || text.at[len + 1] < 0x80); len++)
+        to[len] = (uint8_t)(text.at[len] | ((uint8_t)(text.at[len] - 'A') < 26) << 5);
+    out->at += len;
+    return len;
+}
+
 void fold_put(struct writer *out, struct bytes text)
 {
     struct folding f;
@@ -201,9 +213,8 @@ void fold_put(struct writer *out, struct bytes text)
             i += fold_next(&f, bytes_of(text.at + i, text.len - i));
         } else if (f.marks + f.held > 0) {
             put_all(&f);
-        } else { /* ASCII composes only with a mark that follows it. */
-            *out->at++ = byte >= 'A' && byte <= 'Z' ? byte | 0x20 : byte;
-            i++;
+        } else {
+            i += fold_ascii(out, bytes_of(text.at + i, text.len - i));
         }
     }
     put_all(&f);

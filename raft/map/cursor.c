@@ -33,6 +33,7 @@ static struct map_row peek(struct map_cursor *cursor)
 {
     const struct map_page *leaf = cursor->path[0].page;
     uint32_t at = leaf->count - (uint32_t)(cursor->path[0].end - cursor->left.first);
+    map_page_prefetch(leaf, at + 4); /* A walk would otherwise wait for each value. */
     return (struct map_row){map_page_key(leaf, at, cursor->key), map_page_value(leaf, at)};
 }
 

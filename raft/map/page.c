@@ -163,6 +163,15 @@ struct bytes map_page_value(const struct map_page *leaf, uint32_t at)
     return shared != NULL ? (struct bytes){shared->at, shared->len} : payload(leaf, at);
 }
 
+void map_page_prefetch(const struct map_page *leaf, uint32_t at)
+{
+    const struct map_shared *shared = at < leaf->count ? shared_value(leaf, at) : NULL;
+    if (shared != NULL) {
+        __builtin_prefetch(shared);
+        __builtin_prefetch(shared->at + 64);
+    }
+}
+
 uint32_t map_page_value_refs(const struct map_page *leaf, uint32_t at)
 {
     const struct map_shared *shared = shared_value(leaf, at);

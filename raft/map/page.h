@@ -57,6 +57,9 @@ struct map_link map_page_link(const struct map_page *branch, uint32_t at);
 /* The number of rows in the leaves below the first `count` rows of a page, or in them. */
 uint64_t map_page_rows(const struct map_page *page, uint32_t count);
 
+/* Asks the processor for a value that lies outside its leaf. The row need not exist. */
+void map_page_prefetch(const struct map_page *leaf, uint32_t at);
+
 /* The number of pages that hold this value of a leaf. */
 uint32_t map_page_value_refs(const struct map_page *leaf, uint32_t at);
 

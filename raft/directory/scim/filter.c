@@ -124,12 +124,14 @@ static bool text_fits(struct matching *m, uint8_t kind, struct bytes text, struc
     if (operand.len == 0 || operand.len > text.len)
         return operand.len == 0;
     size_t slack = text.len - operand.len, last = kind == FILTER_SW ? 0 : slack;
-    for (size_t i = kind == FILTER_EW ? slack : 0; i <= last; i++) {
-        m->work += text.at[i] == operand.at[0] ? 5 + operand.len / 32 : 1;
-        if (text.at[i] == operand.at[0] && memcmp(text.at + i, operand.at, operand.len) == 0)
-            return true;
+    uint64_t work = 0; /* A local counter stays in a register. */
+    bool found = false;
+    for (size_t i = kind == FILTER_EW ? slack : 0; i <= last && !found; i++) {
+        work += text.at[i] == operand.at[0] ? 5 + operand.len / 32 : 1;
+        found = text.at[i] == operand.at[0] && memcmp(text.at + i, operand.at, operand.len) == 0;
     }
-    return false;
+    m->work += work;
+    return found;
 }
 
 static struct bytes text_of(struct matching *m, struct bytes string)
@@ -150,8 +152,10 @@ static struct bytes folded_text_of(struct matching *m, struct bytes string)
         struct bytes text = text_of(m, string);
         struct writer out = writer_of(place + sizeof(len), FOLD_GROWTH * text.len);
         fold_put(&out, text);
+        size_t others = 0; /* than ASCII */
         for (size_t i = 0; i < text.len; i++)
-            m->work += text.at[i] < 0x80 ? 3 : 100;
+            others += text.at[i] >> 7;
+        m->work += 3 * (text.len - others) + 100 * others;
         len = (uint32_t)writer_len(&out);
         memcpy(place, &len, sizeof(len));
         is_folded[offset / 8] |= bit;
