@@ -5,7 +5,7 @@
 . "$BENCH/peers/servers.sh"
 
 PEERS=${PEERS:-rollcall noop postgres etcd ldap scimmy}
-SYNC_MS=${SYNC_MS:-100000} # A first sync that takes longer is stopped, and counts as far as it came.
+SYNC_MS=${SYNC_MS:-300000} # A first sync that takes longer is stopped, and counts as far as it came.
 declare -A endpoint next_item
 
 # peer_load PEER KEY CONNECTIONS MS FIRST COUNT REQUEST EXPECTED…: records the run, and leaves it in $line
