@@ -4,7 +4,7 @@
 # neighbour_load KEY CONNECTIONS REQUEST EXPECTED
 neighbour_load() {
     record "neighbour.$1" "$(BEARER=$scim_token "$BIN/peer_load" http "${url#http://}" "$2" $((3 * round_ms)) \
-        "$RANDOM" 10000000 $SCIM_FEW 1 "${@:3}")"
+        "$RANDOM" 10000000 "$SCIM_FEW" 1 "${@:3}")"
 }
 
 # The functions below disturb once.
@@ -45,7 +45,7 @@ part_neighbour() {
     row text "A directory of $SCIM_FEW users, beside one that scans $((2 * members)) users or replaces $members members:"
     three_up || return
     curl -s -o /dev/null "$url/directories" -H 'Content-Type: application/json' -d '{"name":"few"}'
-    scim_import few $SCIM_FEW && scim_import default $((2 * members)) && leader_found || return
+    scim_import few "$SCIM_FEW" && scim_import default $((2 * members)) && leader_found || return
     scim_token=$(token_for_scim)
     scim_send scim_request created POST default Groups '{"displayName":"all"}' || return
     for half in 0 1; do

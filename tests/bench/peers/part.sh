@@ -1,8 +1,8 @@
 # Rollcall beside what users would pick instead; sourced by run. PEERS may name fewer of them.
 # shellcheck shell=bash disable=SC2154,SC2034
 
-. "$BENCH/peers/work.sh"
-. "$BENCH/peers/servers.sh"
+. tests/bench/peers/work.sh
+. tests/bench/peers/servers.sh
 
 PEERS=${PEERS:-rollcall noop postgres etcd ldap scimmy}
 SYNC_MS=${SYNC_MS:-300000} # A first sync that takes longer is stopped, and counts as far as it came.
@@ -77,7 +77,7 @@ part_peers() {
     for peer in $PEERS; do
         echo "  $SECONDS s: first sync of $peer"
         peers_do "$peer" setup 1 600000 1000 group
-        peers_do "$peer" sync 64 $SYNC_MS $((million / 10)) absent create join
+        peers_do "$peer" sync 64 "$SYNC_MS" $((million / 10)) absent create join
     done
     awk -f "$BENCH/medians.awk" -f "$BENCH/peers/table.awk" -v plot="$TMP/plot" "$results" | tee "$TMP/table"
     peers_targets
