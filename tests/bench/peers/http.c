@@ -72,7 +72,9 @@ static const char *receive_http(void *connection)
                        : strncmp(head + 9, "204", 3) != 0 &&
                              strcmp(head + http->len - 7, "\r\n0\r\n\r\n") != 0)
         return NULL;
-    return head[9] == '2' ? memcpy(end, "ok: ", 4) : head;
+    end[0] = 'o'; /* The word takes the place of the line break before the body. */
+    end[1] = 'k';
+    return head[9] == '2' ? end : head;
 }
 
 const struct protocol protocol_http = {"http", open_http, send_http, receive_http};
