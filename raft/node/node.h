@@ -35,6 +35,7 @@ struct node {
     struct members moved; /* the new addresses while the cluster moves; else it is empty */
     enum node_phase phase;
     uint64_t started_ms;
+    uint64_t awaits_since_ms; /* when the wait for Redis began; 0 before the first turn */
     uint64_t started_wall_ms;
     int64_t clock_offset_ms; /* machine_clock_jump */
     uint64_t stop_ms;

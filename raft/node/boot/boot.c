@@ -311,11 +311,14 @@ static bool can_do_without(const struct node *node, uint64_t waited_ms)
 
 void boot_without_redis(struct node *node)
 {
-    uint64_t now_ms = clock_ms(), waited_ms = now_ms - node->started_ms;
+    uint64_t now_ms = clock_ms();
+    if (node->awaits_since_ms == 0) /* Opening the log may have taken long. */
+        node->awaits_since_ms = now_ms;
+    uint64_t waited_ms = now_ms - node->awaits_since_ms;
     if (node->load_asked)
         return;
     if (waits_to_found(node)) {
-        node->started_ms = now_ms; /* this time is not spent waiting for Redis */
+        node->started_ms = node->awaits_since_ms = now_ms; /* This is no wait for Redis. */
         return;
     }
     if (can_do_without(node, waited_ms)) {
