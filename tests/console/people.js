@@ -204,11 +204,12 @@ export async function many() {
 export async function conflict() {
   const scim = await provider();
   await scim('POST', '/Users', {userName: 'ann', displayName: 'Ann'});
-  const one = await open({hash: 'users/1'}), two = await open({hash: 'users/1', isDeaf: true});
-  await titled(two, 'Ann');
+  const one = await open({hash: 'users/1'}), two = await open({hash: 'users/1'});
+  await button(two, 'Edit').click();
+  await field(two, 'Display name').fill('Anne');
   await act(one, 'Edit', {'Display name': 'Anna', 'Title': 'Baker'}, 'Save');
   await titled(one, 'Anna');
-  await act(two, 'Edit', {'Display name': 'Anne'}, 'Save');
+  await button(two, 'Save').click();
   await has(dialog(two), 'Nothing of yours was saved.');
   await dialog(two).getByRole('row', {name: 'Display name Anne Anna'}).waitFor();
   await isAccessible(two, 'dialog-conflict');
@@ -216,15 +217,16 @@ export async function conflict() {
   await titled(one, 'Anne');
   assert.equal((await scim('GET', '/Users/1')).title, 'Baker');
 
+  await titled(two, 'Anne');
   await button(one, 'Edit').click();
+  await button(two, 'Delete').click();
   await scim('PATCH', '/Users/1', replace('displayName', 'Ann Lee'));
   await field(one, 'Title').fill('Chef');
   await button(one, 'Save').click();
   await button(one, 'Take what is stored').click();
   assert.deepEqual([await field(one, 'Display name').inputValue(), await field(one, 'Title').inputValue()], ['Ann Lee', 'Baker']);
 
-  await titled(two, 'Anne');
-  await act(two, 'Delete', {}, 'Delete the user');
+  await button(two, 'Delete the user').click();
   await has(dialog(two), 'so nothing was deleted');
   await button(two, 'Delete the user').click();
   await has(two, 'There are no users yet.');
