@@ -8,6 +8,8 @@
 /* Entries that are applied before the loop gets its turn again, and rows that they write. */
 #define APPLY_PER_TURN 4096u
 #define ROWS_PER_TURN  256u
+/* A node that catches up takes longer turns, because each may have to search the log on disk. */
+#define ROWS_PER_TURN_BEHIND 32768u
 /* Applied entries that stay in memory for peers that are a little behind. */
 #define ENTRIES_KEPT 4096u
 
@@ -158,8 +160,9 @@ void replica_apply(struct replica *replica)
         return;
     driver->applying_ns = driver_measure_ns(driver);
     replica->rows_left = driver->options.turn_rows;
+    bool is_behind = replica_is_behind(replica) || applied + 1 < driver->entries->first.n;
     if (replica->rows_left == 0)
-        replica->rows_left = ROWS_PER_TURN;
+        replica->rows_left = is_behind ? ROWS_PER_TURN_BEHIND : ROWS_PER_TURN;
     apply_batch(replica);
     if (driver->applied > applied)
         histogram_observe(&replica->measures.apply,

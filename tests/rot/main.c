@@ -82,9 +82,6 @@ static struct world *prepare(uint32_t nodes)
     world->net.reliable = true;
     for (uint32_t id = 1; id <= nodes; id++)
         machine_init(&world->machine[id], world, id, &settings);
-    /* A cut log stops the simulator at its first turn, by which all that is left must be applied.
-     */
-    world->machine[nodes].turn_rows = nodes == 1 ? UINT32_MAX : 0;
     for (uint32_t id = 1; id <= nodes; id++)
         machine_start(&world->machine[id]);
     world_run(world, world->now_us + 2 * SECOND_US);
