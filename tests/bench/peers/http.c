@@ -41,15 +41,16 @@ static void *open_http(const char *address, int *ret_socket)
 static void send_http(void *connection, unsigned step, char *request)
 {
     struct http *http = connection;
-    char text[PROTOCOL_TEXT_BYTES + 512], *body = request;
+    char text[PROTOCOL_TEXT_BYTES + 512], bearer[256] = "", content[96] = "", *body = request;
+    const char *line = strsep(&body, "\n");
     (void)step;
-    int len = sprintf(text, "%s HTTP/1.1\r\nHost: localhost\r\n", strsep(&body, "\n"));
     if (http->bearer != NULL && http->bearer[0] != '\0')
-        len += sprintf(text + len, "Authorization: Bearer %.200s\r\n", http->bearer);
+        snprintf(bearer, sizeof(bearer), "Authorization: Bearer %.200s\r\n", http->bearer);
     if (body != NULL)
-        len += sprintf(text + len, "Content-Type: application/json\r\nContent-Length: %zu\r\n",
-                       strlen(body));
-    len += sprintf(text + len, "\r\n%s", body != NULL ? body : "");
+        snprintf(content, sizeof(content),
+                 "Content-Type: application/json\r\nContent-Length: %zu\r\n", strlen(body));
+    int len = snprintf(text, sizeof(text), "%s HTTP/1.1\r\nHost: localhost\r\n%s%s\r\n%s", line,
+                       bearer, content, body != NULL ? body : "");
     http->len = 0;
     if (write(http->socket, text, (size_t)len) != len)
         die("write");

@@ -25,12 +25,13 @@
 #include <unistd.h>
 
 #define CONNECTIONS_MAX 256
+#define NUMBER_BYTES    24
 
 struct client {
     void *connection;
     uint64_t item, sent_ns;
     unsigned step;
-    char id[24];
+    char id[NUMBER_BYTES];
 };
 
 static const struct protocol *protocol;
@@ -43,6 +44,8 @@ static void send_step(struct client *client)
     uint64_t user = 1 + (uint64_t)random() % users;
     char *out = request;
     for (const char *in = texts[2 * client->step]; *in != '\0'; in++) {
+        if (out + NUMBER_BYTES >= request + sizeof(request))
+            die("a request is too long");
         if (in[0] != '{' || in[1] == '\0' || in[2] != '}') {
             *out++ = *in;
             continue;
@@ -52,8 +55,8 @@ static void send_step(struct client *client)
                           : in[1] == 'g' ? first_group + client->item % 1000
                                          : user;
         int digits = in[1] == 'n' || in[1] == 'U' ? 8 : 1;
-        out += in[1] == 'i' ? sprintf(out, "%s", client->id)
-                            : sprintf(out, "%0*" PRIu64, digits, number);
+        out += in[1] == 'i' ? snprintf(out, NUMBER_BYTES, "%s", client->id)
+                            : snprintf(out, NUMBER_BYTES, "%0*" PRIu64, digits, number);
         in += 2;
     }
     *out = '\0';
