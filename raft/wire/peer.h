@@ -84,9 +84,10 @@
  *   2  members have intentions; nodes know MEMBERS, ABOUT, CHANGE, LEADING
  *   3  the state has tombstones, from the entry that says so (directory/state.h)
  *   4  the state is rows (map/fsm.h), and has directories and tokens
+ *   5  what a directory leaves behind is bounded in bytes (directory/tables.h)
  */
 #define PEER_FORMAT_LEAST   1u
-#define PEER_FORMAT         4u
+#define PEER_FORMAT         5u
 #define PEER_FORMAT_ROWS    4u
 #define PEER_FORMAT_MEMBERS 2u
 /* clang-format off */

@@ -122,7 +122,7 @@ Test(replica_changes, raise_the_format_only_when_no_member_is_known_to_be_older)
     cr_assert(eq(u32, replica_members(member->replica)->format, STATE_FORMAT_TOMBSTONES));
     replica_peer_reads(member->replica, (raft_node_id){3}, PEER_FORMAT);
     pass(member, 500, true, true);
-    cr_assert(eq(u32, replica_members(member->replica)->format, PEER_FORMAT_ROWS));
+    cr_assert(eq(u32, replica_members(member->replica)->format, PEER_FORMAT));
     member_free(member);
 }
 
