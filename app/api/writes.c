@@ -217,7 +217,7 @@ static void respond_media_type(struct exchange *x, bool patch, bool coded)
 bool writes_read_fields(struct exchange *x, struct users_command *command)
 {
     const char *fault = preconditions_read(&x->request, x->tags, &x->conditions);
-    if (users_command_is_global(command) &&
+    if (users_command_traits(command->kind).global &&
         x->request.if_match.count + x->request.if_none_match.count > 0)
         fault = "directories and tokens have no ETag: leave out `If-Match` and `If-None-Match`";
     command->keyed = x->request.idempotency_key != NULL;

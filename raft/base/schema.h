@@ -69,7 +69,7 @@
 
 /*
  * A family: one enum, one tagged union. Its list is M(KIND, struct tag, arm, tag number), and the
- * fields of KIND are KIND_FIELDS. Use, in the header:
+ * fields of KIND are KIND_FIELDS. A row may have further columns. Use, in the header:
  *
  *     SHAPES(SCHEMA_FAMILY_STRUCT)
  *     enum shape_kind { SHAPES(SCHEMA_FAMILY_ENUM) };
@@ -77,27 +77,28 @@
  *
  * and in the source, after SHAPES(SCHEMA_FAMILY_CODEC), switches made of the CASE macros below.
  */
-#define SCHEMA_FAMILY_STRUCT(KIND, type, arm, number) SCHEMA_STRUCT(type, KIND##_FIELDS)
-#define SCHEMA_FAMILY_ENUM(KIND, type, arm, number)   KIND = number,
-#define SCHEMA_FAMILY_ARM(KIND, type, arm, number)    struct type arm;
-#define SCHEMA_FAMILY_CODEC(KIND, type, arm, number)  SCHEMA_CODEC(type, KIND##_FIELDS)
+#define SCHEMA_FIRST(first, ...)                   first
+#define SCHEMA_FAMILY_STRUCT(KIND, type, arm, ...) SCHEMA_STRUCT(type, KIND##_FIELDS)
+#define SCHEMA_FAMILY_ENUM(KIND, type, arm, ...)   KIND = SCHEMA_FIRST(__VA_ARGS__, 0),
+#define SCHEMA_FAMILY_ARM(KIND, type, arm, ...)    struct type arm;
+#define SCHEMA_FAMILY_CODEC(KIND, type, arm, ...)  SCHEMA_CODEC(type, KIND##_FIELDS)
 
-#define SCHEMA_CASE_PUT(KIND, type, arm, number) \
-    case KIND:                                   \
-        type##_put(out, &value->arm);            \
+#define SCHEMA_CASE_PUT(KIND, type, arm, ...) \
+    case KIND:                                \
+        type##_put(out, &value->arm);         \
         return;
 
 /* Over the tag's number, which may be anything: that switch has a default. */
-#define SCHEMA_CASE_GET(KIND, type, arm, number) \
-    case number:                                 \
-        value->kind = KIND;                      \
-        type##_get(in, &value->arm);             \
+#define SCHEMA_CASE_GET(KIND, type, arm, ...) \
+    case KIND:                                \
+        value->kind = KIND;                   \
+        type##_get(in, &value->arm);          \
         return;
 
-#define SCHEMA_CASE_PRINT(KIND, type, arm, number) \
-    case KIND:                                     \
-        put_text(out, #KIND);                      \
-        type##_print(out, &value->arm);            \
+#define SCHEMA_CASE_PRINT(KIND, type, arm, ...) \
+    case KIND:                                  \
+        put_text(out, #KIND);                   \
+        type##_print(out, &value->arm);         \
         return;
 
 /* The printers write " name=value"; bytes are printed as text, what is not ASCII as \xNN. */

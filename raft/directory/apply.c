@@ -84,8 +84,8 @@ static struct bytes hold(struct state *state, uint64_t index, struct users_answe
 static enum denial authorize(const struct state_view *view, const struct users_command *command,
                              struct grant *ret_grant)
 {
-    bool global = users_command_is_global(command);
-    struct need need = {global ? TOKEN_ADMIN : TOKEN_WRITE, global};
+    struct users_traits traits = users_command_traits(command->kind);
+    struct need need = {traits.role, traits.global};
     return tokens_authorize(view, command->scope, need, 0, ret_grant);
 }
 
@@ -177,7 +177,7 @@ static struct bytes answer_new(struct state *state, struct applying *entry, enum
     struct users_answer answer;
     if (denial != DENIAL_NONE)
         return hold(state, index, ANSWER(USERS_DENIED, denied, (uint8_t)denial));
-    if (users_command_is_global(command) && !users_command_valid(command))
+    if (users_command_traits(command->kind).global && !users_command_valid(command))
         return hold(state, index, ANSWER(USERS_REJECTED, rejected, 0));
     if (command->keyed && replay(entry, &answer)) {
         struct bytes held = hold(state, index, answer);
@@ -209,7 +209,7 @@ static struct bytes apply_to_view(struct state *state, const struct users_reques
 
     struct grant grant;
     enum denial denial = authorize(view, command, &grant);
-    if (denial != DENIAL_NONE || users_command_is_global(command))
+    if (denial != DENIAL_NONE || users_command_traits(command->kind).global)
         (void)directory_find(view, (struct bytes){0}, &grant.directory);
     uint64_t wall_ms = larger(view->counters.time_ms, clock_ms + request->lag_ms);
     uint64_t time_ms = view->counters.format >= STATE_FORMAT_ROWS ? wall_ms : 0;

@@ -282,7 +282,12 @@ bool users_command_valid(const struct users_command *command)
     UNREACHABLE();
 }
 
-bool users_command_is_global(const struct users_command *command)
+#define TRAITS_ROW(KIND, type, arm, number, role, global, format, concerns, work_us, done) \
+    [KIND] = {TOKEN_##role, global, format, CONCERNS_##concerns, work_us, USERS_##done},
+
+struct users_traits users_command_traits(enum users_command_kind kind)
 {
-    return command->kind >= USERS_ADD_DIRECTORY && command->kind <= USERS_SWEEP;
+    static const struct users_traits traits[] = {USERS_COMMANDS(TRAITS_ROW)};
+    assert(kind < ARRAY_LEN(traits) && traits[kind].role != TOKEN_NONE);
+    return traits[kind];
 }

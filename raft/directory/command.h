@@ -24,29 +24,30 @@
  * CREATE: a new user. REPLACE: PUT. PATCH: the texts that `sets` says, a bit 1 << enum user_text
  * each; the others stay. Tag 1 was CREATE before users had an email.
  *
- * The commands from ADD_DIRECTORY on need the role admin, and concern no single directory. They,
- * and any command with a scope, need format 4. ADD_TOKEN always has a key: a retry brings another
- * secret, which is then added to the token that the first try made. SWEEP removes some rows of
- * deleted directories; the leader proposes it.
+ * ADD_TOKEN always has a key: a retry brings another secret, which is then added to the token that
+ * the first try made. SWEEP removes some rows of deleted directories; the leader proposes it.
  *
  * SCIM writes a user or a group (scim/resource.h); `verb` is an enum scim_verb. `change` is the
  * document, or for a PATCH the operations (scim/program.h); `members` is a change of members. A
  * SCIM command that is too large for one entry is cut into STAGEs, and FINISH then carries it out.
+ *
+ * The columns after the tag are those of struct users_traits: the role, whether the command is
+ * global, its first format, the reads that it concerns, its usual work, and the answer to success.
  */
 #define USERS_COMMANDS(M) \
-    M(USERS_CREATE,  users_create,  create,  2) \
-    M(USERS_REPLACE, users_replace, replace, 3) \
-    M(USERS_PATCH,   users_patch,   patch,   4) \
-    M(USERS_DELETE,  users_delete,  delete,  5) \
-    M(USERS_ADD_DIRECTORY,    users_add_directory,    add_directory,     6) \
-    M(USERS_SET_QUOTA,        users_set_quota,        set_quota,         7) \
-    M(USERS_REMOVE_DIRECTORY, users_remove_directory, remove_directory,  8) \
-    M(USERS_ADD_TOKEN,        users_add_token,        add_token,         9) \
-    M(USERS_REVOKE_TOKEN,     users_revoke_token,     revoke_token,     10) \
-    M(USERS_SWEEP,            users_sweep,            sweep,            11) \
-    M(USERS_SCIM,             users_scim,             scim,             12) \
-    M(USERS_STAGE,            users_stage,            stage,            13) \
-    M(USERS_FINISH,           users_finish,           finish,           14)
+    M(USERS_CREATE,           users_create,           create,            2, WRITE, false, 1, LISTS,      10, CREATED) \
+    M(USERS_REPLACE,          users_replace,          replace,           3, WRITE, false, 1, DIRECTORY,  10, REPLACED) \
+    M(USERS_PATCH,            users_patch,            patch,             4, WRITE, false, 1, DIRECTORY,  10, PATCHED) \
+    M(USERS_DELETE,           users_delete,           delete,            5, WRITE, false, 1, DIRECTORY,  10, DELETED) \
+    M(USERS_ADD_DIRECTORY,    users_add_directory,    add_directory,     6, ADMIN, true,  4, ALL,        10, DIRECTORY) \
+    M(USERS_SET_QUOTA,        users_set_quota,        set_quota,         7, ADMIN, true,  4, ALL,        10, DIRECTORY) \
+    M(USERS_REMOVE_DIRECTORY, users_remove_directory, remove_directory,  8, ADMIN, true,  4, ALL,       100, DELETED) \
+    M(USERS_ADD_TOKEN,        users_add_token,        add_token,         9, ADMIN, true,  4, ALL,        10, TOKEN) \
+    M(USERS_REVOKE_TOKEN,     users_revoke_token,     revoke_token,     10, ADMIN, true,  4, ALL,        10, DELETED) \
+    M(USERS_SWEEP,            users_sweep,            sweep,            11, ADMIN, true,  4, NOTHING,  1000, DELETED) \
+    M(USERS_SCIM,             users_scim,             scim,             12, WRITE, false, 4, DIRECTORY,  10, SCIM_DONE) \
+    M(USERS_STAGE,            users_stage,            stage,            13, WRITE, false, 4, NOTHING,   500, SCIM_DONE) \
+    M(USERS_FINISH,           users_finish,           finish,           14, WRITE, false, 4, DIRECTORY, 100000, SCIM_DONE)
 
 #define USERS_CREATE_FIELDS(F)  F(texts, texts)
 #define USERS_REPLACE_FIELDS(F) F(u64, id) F(texts, texts)
@@ -151,6 +152,25 @@ USERS_ANSWERS(SCHEMA_FAMILY_STRUCT)
 enum users_command_kind { USERS_COMMANDS(SCHEMA_FAMILY_ENUM) };
 enum users_answer_kind { USERS_ANSWERS(SCHEMA_FAMILY_ENUM) };
 
+/* The reads whose answer a command may change. */
+enum users_concern {
+    CONCERNS_NOTHING,
+    CONCERNS_LISTS,     /* those of its directory, but none of one user or group that exists */
+    CONCERNS_DIRECTORY, /* all of its directory */
+    CONCERNS_ALL,       /* It may change who can read at all. */
+};
+
+/* What holds for all commands of one kind. */
+struct users_traits {
+    enum token_role role; /* that its sender needs */
+    bool global;          /* It belongs to no single directory, so a bound token cannot send it. */
+    uint32_t format;      /* of the cluster, from which on it may be proposed; a scope needs 4 */
+    enum users_concern concerns;
+    uint32_t work_us;            /* what it takes apart from the documents and members it touches */
+    enum users_answer_kind done; /* its answer if it succeeds */
+};
+struct users_traits users_command_traits(enum users_command_kind kind);
+
 /*
  * A client's Idempotency-Key: `id` is a digest of the key and of who sent it, `fingerprint` one of
  * the whole request, so that another request under the same key is told apart.
@@ -218,7 +238,5 @@ void users_command_print(struct writer *out, const struct users_command *value);
  * from others asks; applying refuses the same with REJECTED.
  */
 bool users_command_valid(const struct users_command *command);
-/* Returns true if the command concerns no single directory. */
-bool users_command_is_global(const struct users_command *command);
 
 #endif

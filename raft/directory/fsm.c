@@ -70,8 +70,10 @@ static int check(struct bytes bytes, uint32_t format)
         return -EBADMSG;
     if (command.kind == USERS_SCIM && !scim_command_valid(&command.scim))
         return -EBADMSG;
-    bool is_new = !scope_is_empty(command.scope) || command.kind > USERS_DELETE;
-    return is_new && format < STATE_FORMAT_ROWS ? -EPROTONOSUPPORT : 0;
+    /* A node that knows no cluster yet has the format 0. */
+    uint64_t needed = larger(users_command_traits(command.kind).format,
+                             scope_is_empty(command.scope) ? 1 : STATE_FORMAT_ROWS);
+    return needed > larger(format, 1) ? -EPROTONOSUPPORT : 0;
 }
 
 static int apply(struct fsm *fsm, uint64_t index, const struct fsm_request *request, uint64_t rows,

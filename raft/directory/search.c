@@ -37,15 +37,16 @@ bool search_is_concerned(const struct state_view *view, struct bytes directory, 
 {
     struct users_command write;
     struct directory_row found;
-    if (users_command_decode(command, &write) != 0 || users_command_is_global(&write))
+    if (users_command_decode(command, &write) != 0)
         return true;
+    enum users_concern concerns = users_command_traits(write.kind).concerns;
+    if (write.kind == USERS_SCIM && write.scim.verb == SCIM_CREATE && write.scim.type == ITEM_USER)
+        concerns = CONCERNS_LISTS; /* A new group also changes the `groups` of its members. */
+    if (concerns == CONCERNS_ALL || concerns == CONCERNS_NOTHING)
+        return concerns == CONCERNS_ALL;
     if (!bytes_equal(or_default(write.scope.directory), or_default(directory)))
         return false;
-    /* A new user changes no user or group that exists. */
-    bool creates =
-        write.kind == USERS_CREATE || (write.kind == USERS_SCIM && write.scim.verb == SCIM_CREATE &&
-                                       write.scim.type == ITEM_USER);
-    if (!creates || ref == 0 || !directory_find(view, directory, &found))
+    if (concerns == CONCERNS_DIRECTORY || ref == 0 || !directory_find(view, directory, &found))
         return true;
     struct row row = row_of_ref(found.number, ref);
     return !view_get(view, &row);

@@ -320,7 +320,7 @@ void model_skip(struct model *m, uint64_t index, uint32_t format)
 static struct users_answer answer_new(struct model *m, struct bytes home,
                                       const struct users_command *command)
 {
-    if (users_command_is_global(command) && !users_command_valid(command))
+    if (users_command_traits(command->kind).global && !users_command_valid(command))
         return RESULT(USERS_REJECTED, rejected, 0);
     return command->keyed ? under_key(m, home, command) : carry_out(m, named(m, home), command);
 }
@@ -335,7 +335,7 @@ struct users_answer model_apply(struct model *m, uint64_t index,
     m->wall_ms = request->time_ms + request->lag_ms;
     if (m->wall_ms < m->time_ms)
         m->wall_ms = m->time_ms;
-    bool global = users_command_is_global(command);
+    bool global = users_command_traits(command->kind).global;
     enum denial denial =
         model_authorize(m, command->scope, global ? TOKEN_ADMIN : TOKEN_WRITE, global);
     struct bytes home =

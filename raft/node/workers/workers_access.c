@@ -200,9 +200,9 @@ bool workers_open_list(struct worker_connection *connection, const struct call *
     }
     struct list asked = {.connection = connection, .ask = *call, .need = {TOKEN_READ, false}};
     if (call->kind == CALL_WRITE) {
-        bool global = users_command_is_global(&command);
+        struct users_traits traits = users_command_traits(command.kind);
         asked.scope = command.scope;
-        asked.need = (struct need){global ? TOKEN_ADMIN : TOKEN_WRITE, global};
+        asked.need = (struct need){traits.role, traits.global};
     }
     if (!describe(&asked, call) || workers_find_list(connection, asked.call) != NULL)
         return false;

@@ -43,6 +43,8 @@ void workers_applied(struct workers *workers, const struct fsm_request *request)
         workers->stages_ms = uv_now(workers->options.loop);
         workers->sweep_ms = workers->stages_ms + SWEEP_PAUSE_MS;
     }
+    if (users_command_traits(command.kind).concerns == CONCERNS_NOTHING)
+        return;
     if (command.kind == USERS_REVOKE_TOKEN)
         rouse_all(workers, 0, command.revoke_token.id);
     bool removes = command.kind == USERS_REMOVE_DIRECTORY;
