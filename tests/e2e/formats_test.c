@@ -20,6 +20,10 @@
 /* Compares today's answers at that port with those of the release. */
 #define PROBE(port, what) \
     "\"$ROOT/tests/formats/probe\" " port " $FORMAT " what " | diff $FORMAT/" what " -"
+#define SCIM(what) \
+    "\"$ROOT/tests/formats/scim\" $((P + 1)) $FORMAT " what " | diff $FORMAT/" what " -"
+/* A backup ends with the digest of its rows. */
+#define SAME_DIGEST(file, other) "cmp <(tail -c 8 " file ") <(tail -c 8 " other ")"
 /* Makes the backup `file` from the stopped folder of node 1. */
 #define RECOVER(file, options) CTL "recover " file " --dir $N/wal --accept-loss" options " && "
 
@@ -41,14 +45,14 @@ static void must_have_members(const struct stack *stack)
                   "check $D/file 2>&1 | grep -F \"$(cut -d ' ' -f 3- $FORMAT/members)\\\"\"; }");
 }
 
-/* These logs are whole. A backup ends with the digest of its rows. */
+/* These logs are whole. */
 static void snapshot_must_equal_replay(const struct stack *stack)
 {
     operator_does(stack, 0, NULL,
                   NODE "redis --dir $N && " RECOVER("$D/replayed", "")
                       RECOVER("$D/loaded", " --redis $N/redis.sock 2>$D/said") NODE
-                  "down --dir $N && grep 'snapshot_index=[1-9]' $D/said && "
-                  "cmp <(tail -c 8 $D/replayed) <(tail -c 8 $D/loaded)");
+                  "down --dir $N && grep 'snapshot_index=[1-9]' $D/said && " SAME_DIGEST(
+                      "$D/replayed", "$D/loaded"));
 }
 
 /* The node has used the old snapshot, and goes on with entries and a snapshot of its own. */
@@ -72,16 +76,60 @@ static void must_go_on(const struct stack *stack, const char *up)
     free(users);
 }
 
-static void opens_folder(const char *release)
+static struct stack unpack(const char *release)
 {
     struct stack stack = prepare(release, 1);
 
     operator_does(&stack, 0, NULL, "tar -xJf $FORMAT/folders.tar.xz -C $D && mkdir $N/log");
+    return stack;
+}
+
+static void opens_folder(const char *release)
+{
+    struct stack stack = unpack(release);
+
     snapshot_must_equal_replay(&stack);
     operator_does(&stack, 0, "needs no migration", NODE "migrate --dir $N");
     operator_does(&stack, 0, NULL, NODE_1);
     operator_does(&stack, 0, NULL, PROBE("$((P + 1))", "users") " && " PROBE("$((P + 1))", "ids"));
     must_go_on(&stack, NODE_1);
+    stack_stop(&stack);
+}
+
+/* The format stays at 4 for a minute, because the members 4 and 5 are silent. */
+static void must_be_as_ef0e1a23_left_it(const struct stack *stack)
+{
+    operator_does(stack, 0, NULL,
+                  NODE_1 " && " CTL "backup $D/now" SOCKET
+                         " && " SAME_DIGEST("$D/now", "$FORMAT/backup"));
+    operator_does(stack, 0, NULL, PROBE("$((P + 1))", "users") " && " SCIM("resources"));
+}
+
+Test(formats, the_folder_of_ef0e1a23_opens_whole, .timeout = 120)
+{
+    struct stack stack = unpack("ef0e1a23");
+
+    snapshot_must_equal_replay(&stack);
+    operator_does(&stack, 0, NULL, SAME_DIGEST("$D/replayed", "$FORMAT/backup"));
+    must_be_as_ef0e1a23_left_it(&stack);
+    operator_does(&stack, 0, NULL, PROBE("$((P + 1))", "ids") " && " SCIM("feed"));
+    must_go_on(&stack, NODE_1);
+    stack_stop(&stack);
+}
+
+Test(formats, the_log_of_ef0e1a23_gives_its_results_and_they_outlive_the_rise, .timeout = 120)
+{
+    struct stack stack = unpack("ef0e1a23");
+
+    operator_does(&stack, 0, NULL, "rm -r $N/redis");
+    must_be_as_ef0e1a23_left_it(&stack);
+    operator_does(&stack, 0, NULL,
+                  CTL "member remove 5" SOCKET " && " CTL "member remove 4" SOCKET " && "
+                      "until sed -n '/event=format_raised/,$p' $N/log/raft.log | grep "
+                      "event=snapshot_done; do sleep 0.1; done");
+    operator_does(&stack, 0, NULL, SCIM("resources") " && " NODE "down --dir $N && " NODE_1);
+    operator_does(&stack, 0, NULL,
+                  PROBE("$((P + 1))", "users") " && " SCIM("resources") " && " SCIM("feed"));
     stack_stop(&stack);
 }
 
@@ -171,7 +219,7 @@ Test(formats, a_migration_can_be_repeated_and_refuses_a_damaged_log, .timeout = 
 
 Test(formats, the_backup_of_each_release_is_restored_whole, .timeout = 120)
 {
-    static const char *const releases[] = {"f6ed74a", "0312f81", "3974b0d"};
+    static const char *const releases[] = {"f6ed74a", "0312f81", "3974b0d", "ef0e1a23"};
 
     for (size_t i = 0; i < ARRAY_LEN(releases); i++) {
         struct stack stack = prepare(releases[i], 1);
@@ -185,6 +233,7 @@ Test(formats, the_backup_of_each_release_is_restored_whole, .timeout = 120)
                       CTL "check $FORMAT/backup && " CTL
                           "restore $FORMAT/backup --dir $N/wal --cluster restored");
         operator_does(&stack, 0, NULL, NODE_1 " && " PROBE("$((P + 1))", "users"));
+        operator_does(&stack, 0, NULL, "[ ! -e $FORMAT/resources ] || " SCIM("resources"));
         stack_stop(&stack);
     }
 }
