@@ -8,6 +8,45 @@
 
 /* --- projections ------------------------------------------------------------------------------ */
 
+/*
+ * The names are sorted, so that those at and below a key are a range, which bisection finds. Every
+ * member of every resource of a page is looked up, so it must not be compared with each name.
+ */
+enum { NAME_END, NAME_SEPARATOR };
+
+static int rank_at(struct bytes name, size_t i)
+{
+    if (i >= name.len)
+        return NAME_END;
+    uint8_t byte = name.at[i];
+    if (byte == '.' || byte == ':')
+        return NAME_SEPARATOR;
+    return NAME_SEPARATOR + 1 + (byte >= 'A' && byte <= 'Z' ? byte | 0x20 : byte);
+}
+
+/* Orders a name, from `offset` on, and a key. Returns 0 if it is that key or a path below it. */
+static int compare_name(struct bytes name, size_t offset, struct bytes key)
+{
+    for (size_t i = 0; i < key.len; i++)
+        if (rank_at(name, offset + i) != rank_at(key, i))
+            return rank_at(name, offset + i) - rank_at(key, i);
+    return rank_at(name, offset + key.len) > NAME_SEPARATOR;
+}
+
+/* Returns how many names of the range compare with the key as less than `limit`. */
+static size_t count_before(struct name_range range, struct bytes key, int limit)
+{
+    size_t low = 0, high = range.count;
+    while (low < high) {
+        size_t middle = (low + high) / 2;
+        if (compare_name(range.at[middle], range.offset, key) < limit)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
 bool projection_add(struct projection *projection, struct bytes names, bool excluded)
 {
     for (size_t start = 0, end = 0; start < names.len; start = ++end) {
@@ -17,79 +56,89 @@ bool projection_add(struct projection *projection, struct bytes names, bool excl
             continue;
         if (projection->count == PROJECTION_NAMES_MAX)
             return false;
-        projection->names[projection->count++] =
-            (struct projected_name){bytes_of(names.at + start, end - start), excluded};
-        projection->selective |= !excluded;
+        struct bytes name = bytes_of(names.at + start, end - start), *all = projection->names;
+        size_t first = excluded ? projection->wanted : 0;
+        size_t count = (excluded ? projection->count : projection->wanted) - first;
+        size_t i = first + count_before((struct name_range){all + first, count, 0}, name, 0);
+        memmove(all + i + 1, all + i, (projection->count++ - i) * sizeof(*all));
+        all[i] = name;
+        projection->wanted += !excluded;
     }
     return true;
 }
 
-/* Returns true, and takes `key` off the name, if the name is that key or a path below it. */
-static bool take_key(struct bytes *name, struct bytes key)
+/* Returns the names that are the key or a path below it, with the key taken off. */
+static struct name_range range_below(struct name_range range, struct bytes key)
 {
-    if (name->len < key.len ||
-        strncasecmp((const char *)name->at, (const char *)key.at, key.len) != 0)
-        return false;
-    bool below = name->len > key.len;
-    if (below && name->at[key.len] != '.' && name->at[key.len] != ':')
-        return false;
-    *name = bytes_from(*name, key.len + below);
-    return true;
+    size_t first = count_before(range, key, 0);
+    return (struct name_range){range.at + first, count_before(range, key, 1) - first,
+                               range.offset + key.len + 1};
 }
 
-/* Gives the projection of the member `key`. Returns false if nothing of that member is shown. */
-static bool narrow(const struct projection *outer, struct bytes key, struct projection *ret_inner)
+/* Returns true if a name ends at the value itself. Such a name is sorted first. */
+static bool is_whole(struct name_range range)
 {
+    return range.count > 0 && range.at[0].len <= range.offset;
+}
+
+/* Returns false if a value is shown whole, or not at all. */
+static bool has_names(const struct projected *selection)
+{
+    size_t first = selection->selective ? 0 : 1;
+    return selection->ranges[first].count + selection->ranges[first + 2].count > 0;
+}
+
+/* Gives the selection of the member `key`. Returns false if nothing of that member is shown. */
+static bool narrow(const struct projected *outer, struct bytes key, struct projected *ret_inner)
+{
+    struct name_range *ranges = ret_inner->ranges;
+    for (size_t i = 0; i < ARRAY_LEN(outer->ranges); i++)
+        ranges[i] =
+            outer->ranges[i].count > 0 ? range_below(outer->ranges[i], key) : outer->ranges[i];
+    ret_inner->selective = outer->selective && !is_whole(ranges[0]) && !is_whole(ranges[2]);
     /* As in filters and paths, the enterprise attributes need no URN. */
-    bool implied = bytes_equal(key, bytes_of_text(URN_ENTERPRISE)), wanted = false;
-    ret_inner->selective = outer->selective;
-    ret_inner->count = 0;
-    for (size_t i = 0; i < outer->count; i++) {
-        struct projected_name name = outer->names[i];
-        if (!take_key(&name.text, key) && !implied)
-            continue;
-        wanted |= !name.excluded;
-        if (name.text.len > 0)
-            ret_inner->names[ret_inner->count++] = name;
-        else if (name.excluded)
-            return false;
-        else
-            ret_inner->selective = false;
-    }
-    return wanted || !outer->selective;
+    bool implied = bytes_equal(key, bytes_of_text(URN_ENTERPRISE));
+    if (is_whole(ranges[1]) || is_whole(ranges[3]))
+        return false;
+    if (implied)
+        memcpy(ranges + 2, outer->ranges, 2 * sizeof(*ranges));
+    return !ret_inner->selective || has_names(ret_inner);
 }
 
-/* Gives the projection of a type's core attributes, whose names may begin with its URN. */
-static void narrow_to_core(const struct projection *all, enum item_type type,
-                           struct projection *ret_core)
+/* Returns the selection of a resource's extensions. */
+static struct projected select_all(const struct projection *all)
 {
-    ret_core->selective = all->selective;
-    ret_core->count = all->count;
-    for (size_t i = 0; i < all->count; i++) {
-        struct projected_name *name = &ret_core->names[i];
-        *name = all->names[i];
-        if (take_key(&name->text, bytes_of_text(scim_schemas[type].urn)) && name->text.len == 0)
-            ret_core->selective &= name->excluded;
-    }
+    return (struct projected){
+        all->wanted > 0,
+        {{all->names, all->wanted, 0}, {all->names + all->wanted, all->count - all->wanted, 0}}};
+}
+
+/* Returns the selection of a type's core attributes, whose names may begin with its URN. */
+static struct projected select_core(const struct projection *all, enum item_type type)
+{
+    struct projected core = select_all(all);
+    for (size_t i = 0; i < 2; i++)
+        core.ranges[2 + i] = range_below(core.ranges[i], bytes_of_text(scim_schemas[type].urn));
+    core.selective &= !is_whole(core.ranges[2]);
+    return core;
 }
 
 bool projection_shows_links(const struct projection *projection, enum item_type type)
 {
-    struct projection core, links;
-    narrow_to_core(projection, type, &core);
+    struct projected core = select_core(projection, type), links;
     return narrow(&core, bytes_of_text(scim_schemas[type].links), &links);
 }
 
 /* --- JSON under a projection. The functions return false if they have written nothing. -------- */
 
-static bool put_shown(struct writer *out, struct bytes json, const struct projection *projection);
+static bool put_shown(struct writer *out, struct bytes json, const struct projected *selection);
 
 static bool put_shown_member(struct writer *out, bool comma, struct json_member member,
-                             const struct projection *projection)
+                             const struct projected *selection)
 {
-    struct projection inner;
+    struct projected inner;
     uint8_t *start = out->at;
-    if (!narrow(projection, bytes_of(member.key.at + 1, member.key.len - 2), &inner))
+    if (!narrow(selection, bytes_of(member.key.at + 1, member.key.len - 2), &inner))
         return false;
     put_text(out, comma ? "," : "");
     put_raw(out, member.key);
@@ -100,23 +149,23 @@ static bool put_shown_member(struct writer *out, bool comma, struct json_member 
     return false;
 }
 
-static bool put_shown(struct writer *out, struct bytes json, const struct projection *projection)
+static bool put_shown(struct writer *out, struct bytes json, const struct projected *selection)
 {
     bool array = bytes_begin(json, "["), any = false;
-    if (projection->count == 0 || (!array && !bytes_begin(json, "{"))) {
-        put_raw(out, projection->selective ? bytes_of_text("") : json);
-        return !projection->selective;
+    if (!has_names(selection) || (!array && !bytes_begin(json, "{"))) {
+        put_raw(out, selection->selective ? bytes_of_text("") : json);
+        return !selection->selective;
     }
     uint8_t *start = out->at;
     struct reader in = reader_of(json);
     struct json_member member;
     put_u8(out, get_u8(&in));
     while (!array && json_next_member(&in, &member))
-        any |= put_shown_member(out, any, member, projection);
+        any |= put_shown_member(out, any, member, selection);
     while (array && json_next_element(&in, &member.value)) {
         uint8_t *before = out->at;
         put_text(out, any ? "," : "");
-        if (put_shown(out, member.value, projection))
+        if (put_shown(out, member.value, selection))
             any = true;
         else
             out->at = before;
@@ -148,7 +197,7 @@ static void put_url_member(struct writer *out, const char *name, struct bytes ba
 }
 
 static void put_meta(struct writer *out, const struct resource *resource, struct bytes base,
-                     const struct projection *core)
+                     const struct projected *core)
 {
     uint8_t store[RENDER_BASE_BYTES_MAX + 256];
     struct writer meta = writer_of(store, sizeof(store));
@@ -177,21 +226,20 @@ static bool is_extension(struct json_member member)
 
 void render_open(struct writer *out, struct rendering *r, const struct resource *resource)
 {
-    struct projection core;
     struct json_member member;
     struct reader members = reader_of(resource->document);
     r->type = ref_type(resource->ref);
     r->has_links = false;
-    narrow_to_core(&r->projection, r->type, &core);
+    struct projected all = select_all(&r->projection), core = select_core(&r->projection, r->type);
     if (!narrow(&core, bytes_of_text(scim_schemas[r->type].links), &r->of_links))
-        r->of_links = (struct projection){.selective = true};
+        r->of_links = (struct projected){.selective = true};
     out->bad |= !json_open_object(&members);
 
     put_text(out, "{\"schemas\":[");
     json_add_string(out, NULL, bytes_of_text(scim_schemas[r->type].urn));
     for (struct reader in = members; !out->bad && json_next_member(&in, &member);) {
         struct writer trial = *out; /* An extension is listed if something of it is shown. */
-        if (is_extension(member) && put_shown_member(&trial, true, member, &r->projection)) {
+        if (is_extension(member) && put_shown_member(&trial, true, member, &all)) {
             put_u8(out, ',');
             put_raw(out, member.key);
         }
@@ -200,7 +248,7 @@ void render_open(struct writer *out, struct rendering *r, const struct resource 
     ref_put(out, resource->ref);
     put_u8(out, '"');
     while (!out->bad && json_next_member(&members, &member))
-        (void)put_shown_member(out, true, member, is_extension(member) ? &r->projection : &core);
+        (void)put_shown_member(out, true, member, is_extension(member) ? &all : &core);
     put_meta(out, resource, r->base, &core);
 }
 

@@ -26,12 +26,19 @@ void render_location(struct writer *out, struct bytes base, uint64_t ref);
  */
 #define PROJECTION_NAMES_MAX 128u
 struct projection {
+    size_t count, wanted;
+    struct bytes names[PROJECTION_NAMES_MAX]; /* the wanted ones, then the excluded; each sorted */
+};
+
+/* The names of a projection that apply inside one value. It borrows them. */
+struct projected {
     bool selective; /* Only what a name asks for is shown. */
-    size_t count;
-    struct projected_name {
-        struct bytes text;
-        bool excluded;
-    } names[PROJECTION_NAMES_MAX];
+    /* Wanted and excluded names, and the same for those that begin with a URN that may be left out.
+     * The first `offset` bytes of each name have led to the value. */
+    struct name_range {
+        const struct bytes *at;
+        size_t count, offset;
+    } ranges[4];
 };
 
 /* Adds names that are separated by commas, and borrows them. Returns false if they are too many. */
@@ -45,7 +52,7 @@ struct rendering {
     struct bytes base;
     struct projection projection;
 
-    struct projection of_links;
+    struct projected of_links;
     enum item_type type;
     bool has_links;
 };

@@ -153,3 +153,21 @@ Test(render, has_room_for_a_document_of_extensions)
     scim_render(&out, &resource, bytes_of(base, sizeof(base)));
     cr_assert(!out.bad && writer_len(&out) > 2 * (size_t)RESOURCE_DOCUMENT_BYTES_MAX);
 }
+
+Test(render, finds_a_name_at_any_place_among_the_most_names)
+{
+    static const char *const others[] = {"name-",        "NAME.given", "nam.",
+                                         "emails.type.", "name_",      (URN_USER ":name.z")};
+    for (unsigned place = 0; place < PROJECTION_NAMES_MAX - 2; place++) {
+        char names[8192];
+        struct writer out = writer_of(names, sizeof(names));
+        for (unsigned i = 0; i < PROJECTION_NAMES_MAX - 2; i++) {
+            put_text(&out, others[i % ARRAY_LEN(others)]);
+            put_decimal(&out, i);
+            put_text(&out, i == place ? ",Name," : ",");
+        }
+        const char *text =
+            rendered(resource_of(ITEM_USER, "{" ANN "}"), text_of(&out), "name.givenName");
+        cr_expect_str_eq(text, PLAIN ",\"name\":{\"familyName\":\"Lee\"}}", "%u: %s", place, text);
+    }
+}
