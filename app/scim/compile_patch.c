@@ -55,7 +55,7 @@ static void put_template(const struct compiler *c, enum patch_verb verb,
     struct scim_path whole = {.attribute = path->attribute, .filter = path->filter};
     struct json_error error;
     if (!element.bad && json_check(writer_bytes(&element), &error) == 0)
-        compile_value(&trial, &whole, writer_bytes(&element), false, out);
+        compile_value(&trial, PATCH_ADD, &whole, writer_bytes(&element), out);
 }
 
 /* --- one path --------------------------------------------------------------------------------- */
@@ -116,7 +116,7 @@ static void change_attribute(struct compiler *c, enum patch_verb verb, struct sc
         remove_target(c, &path);
         return;
     }
-    compile_value(c, &path, value, verb == PATCH_REPLACE, &out);
+    compile_value(c, verb, &path, value, &out);
     if (writer_len(&out) > 0) {
         if (path.spelled.len > 0)
             put_template(c, verb, &path, &template);

@@ -17,6 +17,8 @@
  * bounds time and memory. No body of 64 KiB reaches it. */
 #define COMPILE_COST_MAX   (4u << 20)
 #define COMPILE_VALUE_COST 64u
+/* A number may be this long. The least double takes 343 bytes without an exponent. */
+#define COMPILE_NUMBER_BYTES_MAX 400u
 
 /* The arguments of a "%.*s" that quotes a name in a detail. */
 #define QUOTED(name) (int)((name).len < 160 ? (name).len : 160), (const char *)(name).at
@@ -76,10 +78,10 @@ void compile_each(struct compiler *c, struct bytes object, compile_visitor *visi
 bool compile_is_password(struct bytes path);
 /* Returns true if the value for a schema's URN is an object. Else it must be empty. */
 bool compile_has_attributes(struct compiler *c, struct bytes value);
-/* Writes the value for a path as compact JSON, or nothing if it is absent. With `keeps_null`, the
- * null members of its objects stay. */
-void compile_value(struct compiler *c, const struct scim_path *path, struct bytes value,
-                   bool keeps_null, struct writer *out);
+/* Writes the value for a path as compact JSON, or nothing if it is absent. For `replace`, the null
+ * members of its objects stay. For `remove`, it may have any number that a release has stored. */
+void compile_value(struct compiler *c, enum patch_verb verb, const struct scim_path *path,
+                   struct bytes value, struct writer *out);
 void compile_resource(struct compiler *c, struct bytes body);
 
 /* --- compile_patch.c -------------------------------------------------------------------------- */

@@ -8,7 +8,10 @@
 #include "app/scim/compile_private.h"
 #include "app/scim/quirks.h"
 
+#include <errno.h>
 #include <json-c/json.h>
+#include <math.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* Where in a document a value stands. */
@@ -16,7 +19,7 @@ struct tree_place {
     const struct attribute *attribute; /* NULL if unknown */
     const struct attribute *parent;    /* for details; NULL at the top */
     unsigned depth;                    /* the number of objects and arrays around it */
-    bool keeps_null;
+    enum patch_verb verb;              /* PATCH_ADD in a whole resource */
 };
 
 /* An object that is being filled; `place` is that of its members. */
@@ -163,7 +166,7 @@ static void add_member(struct compiler *c, struct bytes name, struct bytes value
     if (compile_has(place.attribute, ATTRIBUTE_READ_ONLY))
         return;
     struct json_object *member = value_of(c, place, value);
-    if (member == NULL && (!place.keeps_null || value.at[0] == '{'))
+    if (member == NULL && (place.verb != PATCH_REPLACE || value.at[0] == '{'))
         return;
     grow(c, name.len + 4);
     put_member(c, into->object,
@@ -198,6 +201,16 @@ static struct json_object *object_of(struct compiler *c, struct tree_place place
     return unless_empty(c, into.object);
 }
 
+/* Returns true if a double holds the number, if need be rounded (RFC 8259 §6). */
+static bool fits_double(const char *number, size_t len)
+{
+    if (len > COMPILE_NUMBER_BYTES_MAX)
+        return false;
+    errno = 0;
+    double value = strtod(number, NULL);
+    return errno == 0 || fpclassify(value) == FP_SUBNORMAL;
+}
+
 static struct json_object *scalar_of(struct compiler *c, const struct tree_place *place,
                                      struct bytes value)
 {
@@ -224,7 +237,11 @@ static struct json_object *scalar_of(struct compiler *c, const struct tree_place
     /* json-c prints a number as the text that it is given. */
     memcpy(c->scratch, text.at, text.len);
     c->scratch[text.len] = '\0';
-    return made(c, json_object_new_double_s(0, c->scratch));
+    if (place->verb == PATCH_REMOVE || fits_double(c->scratch, text.len))
+        return made(c, json_object_new_double_s(0, c->scratch));
+    compile_refuse(c, "invalidValue", "`%.*s` has a number that a double cannot hold",
+                   QUOTED(c->attribute));
+    return NULL;
 }
 
 /* Reads the value of a single-valued attribute, or one element of a multi-valued one. */
@@ -291,10 +308,10 @@ static struct json_object *value_of(struct compiler *c, struct tree_place place,
 
 /* Reads the value that a path leads to. */
 static struct json_object *target_of(struct compiler *c, const struct scim_path *path,
-                                     struct bytes value, bool keeps_null)
+                                     struct bytes value, enum patch_verb verb)
 {
     bool has_sub = path->sub.len > 0, has_filter = path->filter.len > 0;
-    struct tree_place place = {.keeps_null = keeps_null};
+    struct tree_place place = {.verb = verb};
     place.attribute = has_sub ? path->sub_attribute : path->attribute;
     place.parent = has_sub ? path->attribute : NULL;
     place.depth = 1u + (path->extension.len > 0) + has_filter + has_sub;
@@ -320,12 +337,12 @@ static void put_tree(struct compiler *c, struct json_object *tree, struct writer
     json_object_put(tree);
 }
 
-void compile_value(struct compiler *c, const struct scim_path *path, struct bytes value,
-                   bool keeps_null, struct writer *out)
+void compile_value(struct compiler *c, enum patch_verb verb, const struct scim_path *path,
+                   struct bytes value, struct writer *out)
 {
     c->tree_bytes = 0;
     if (charge(c, path->name, value))
-        put_tree(c, target_of(c, path, value, keeps_null), out);
+        put_tree(c, target_of(c, path, value, verb), out);
 }
 
 /* --- resources -------------------------------------------------------------------------------- */
@@ -373,14 +390,14 @@ static void add_attribute(struct compiler *c, struct bytes name, struct bytes va
     if (compile_is_members(c, &path)) {
         compile_members(c, PATCH_ADD, &path, value);
     } else if (path.name.len > 0 || name.len == 0) {
-        tree = wrap(c, path.sub, target_of(c, &path, value, false));
+        tree = wrap(c, path.sub, target_of(c, &path, value, PATCH_ADD));
         tree = path.extension.len > 0 ? wrap(c, path.name, tree) : tree;
     } else if (!compile_has_attributes(c, value)) {
         return;
     } else if (path.extension.len == 0) {
         visit_members(c, resource->names, value, add_attribute, resource);
     } else {
-        struct tree_place top = {.depth = 1};
+        struct tree_place top = {.depth = 1, .verb = PATCH_ADD};
         tree = object_of(c, top, attributes_of(c->type, path.extension), value);
     }
     if (tree == NULL)

@@ -165,7 +165,7 @@ Test(compile, names_get_the_spelling_of_the_table)
 Test(compile, unknown_attributes_stay_as_they_were_sent)
 {
     const char *same =
-        U ",'N':[1.50,-0,1E400,123456789012345678901234567890,[true]],'':'/',"
+        U ",'N':[1.50,-0,1E300,123456789012345678901234567890,[true]],'':'/',"
           "'urn:acme:2.0:User':{'Badge':'\\u0000\\n'},'a b':1,'x[y]':2,'name':{'Z':1}}";
     user(same, same);
     user(U ",'x':'\\ud836\\udc00\\/\\u00f6'}", U ",'x':'\xf0\x9d\xa0\x80/ö'}");
@@ -446,4 +446,50 @@ Test(compile, no_body_of_64_kib_is_too_much_work)
     repeat(15, "]");
     put_text(&sent, "}");
     expect(ITEM_USER, NULL, U ",'x':[[*");
+}
+
+Test(compile, a_number_must_fit_a_double)
+{
+    static const struct {
+        const char *before, *after;
+        unsigned zeros;
+        bool fits;
+    } rows[] = {
+        {"1.7976931348623157e308", "", 0, true},
+        {"-5e-324", "", 0, true},
+        {"0e999", "", 0, true},
+        {"1", "", 308, true},
+        {"1e999", "", 0, false},
+        {"-1.8E308", "", 0, false},
+        {"1e-999", "", 0, false},
+        {"1", "", 309, false},
+        {"1.", "1", 5000, false},
+        {"1e", "1", 5000, false},
+    };
+    static const char *const forms[][2] = {
+        {U ",'x':[{'n':", "}]}"},
+        {"{'Operations':[{'op':'add','path':'x','value':", "}]}"},
+        {"{'Operations':[{'op':'replace','value':{'x':{'n':", "}}}]}"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        for (size_t k = 0; k < ARRAY_LEN(forms); k++) {
+            begin(forms[k][0]);
+            put_text(&sent, rows[i].before);
+            repeat(rows[i].zeros, "0");
+            put_text(&sent, rows[i].after);
+            put_text(&sent, forms[k][1]);
+            expect(ITEM_USER, k > 0 ? "{}" : NULL, rows[i].fits ? "{*" : "400 invalidValue*");
+        }
+    }
+}
+
+Test(compile, a_stored_number_that_no_double_holds_can_be_kept_and_removed)
+{
+    const char *stored = "{'x':[1e999,2]}";
+    begin("{'Operations':[" OP("add", "y", "1") "]}");
+    expect(ITEM_USER, stored, "{'x':[1e999,2],'y':1}");
+    begin("{'Operations':[" OP("remove", "x", "[1e999]") "]}");
+    expect(ITEM_USER, stored, "{'x':[2]}");
+    begin("{'Operations':[" REMOVE("x") "]}");
+    expect(ITEM_USER, stored, "{}");
 }
