@@ -47,7 +47,7 @@ static bool list_member(struct compiler *c, struct bytes id, bool remove)
 static bool list_string(struct compiler *c, struct bytes id, bool remove)
 {
     uint8_t *mark = c->texts.at;
-    bool listed = list_member(c, compile_text(c, id), remove);
+    bool listed = list_member(c, compile_word(c, id), remove);
     c->texts.at = mark;
     return listed;
 }
@@ -58,7 +58,7 @@ static bool list_element(struct compiler *c, struct bytes element, bool remove)
     static const char *const names[] = {"value"};
     struct bytes id;
     if (compile_is_empty(element))
-        return true;
+        return compile_charge(c, COMPILE_VALUE_COST);
     if (element.at[0] != '{')
         return compile_refuse(c, "invalidValue",
                               "an element of `members` must be an object, not %s",

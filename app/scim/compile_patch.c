@@ -184,24 +184,37 @@ static bool is_odd_name(const char *name)
     return strchr(name, '[') == NULL && (strchr(name, '.') == NULL || strchr(name, '/') != NULL);
 }
 
+static size_t path_cost(struct bytes text)
+{
+    size_t slow = 0;
+    for (size_t i = 0; i < text.len; i++)
+        slow += text.at[i] >= 0x80 || text.at[i] == '(';
+    return text.len / 2 + slow * COMPILE_SLOW_COST;
+}
+
 static void change_path(struct compiler *c, enum patch_verb verb, struct bytes text,
                         struct bytes value, bool is_member)
 {
     struct scim_path path;
     struct scim_fault fault;
+    if (!compile_charge(c, path_cost(text)))
+        return;
+    bool may_be_name = is_member && is_odd_name((const char *)text.at);
+    bool may_fail = may_be_name || compile_is_password(text);
     uint8_t *memory = malloc(SCIM_PATH_BYTES(text.len));
     if (memory == NULL) {
         compile_lack_memory(c);
         return;
     }
     struct writer filter = writer_of(memory, SCIM_PATH_BYTES(text.len));
-    if (scim_parse_path(c->type, text, &filter, &path, &fault)) {
+    if (scim_parse_path(c->type, text, &filter, &path, may_fail ? NULL : &fault)) {
         if (is_member && is_unknown_urn(c, &path, value))
             path = (struct scim_path){.extension = text};
-        change_target(c, verb, &path, text, value, is_member);
-    } else if (is_member && is_odd_name((const char *)text.at)) {
+        if (compile_charge(c, path.spelled.len))
+            change_target(c, verb, &path, text, value, is_member);
+    } else if (may_be_name) {
         change_target(c, verb, &(struct scim_path){.name = text}, text, value, is_member);
-    } else if (!compile_is_password(text)) {
+    } else if (!may_fail) {
         compile_refuse(c, fault.type, "%s", fault.detail);
     }
     free(memory);
@@ -234,7 +247,7 @@ static bool read_operation(struct compiler *c, struct bytes operation)
     if (!compile_pick(c, operation, names, ARRAY_LEN(names), found))
         return false;
     struct bytes op = found[0], path = found[1], value = found[2];
-    enum patch_verb verb = bytes_begin(op, "\"") ? quirk_verb(compile_text(c, op)) : 0;
+    enum patch_verb verb = bytes_begin(op, "\"") ? quirk_verb(compile_word(c, op)) : 0;
     if (verb == 0)
         return compile_refuse(c, "invalidSyntax", "`op` must be add, replace or remove");
     if (path.len > 0 && path.at[0] != '"' && path.at[0] != 'n')

@@ -13,10 +13,18 @@
 #include "raft/base/json.h"
 
 #define COMPILE_OPERATIONS_BYTES_MAX (1u << 20)
-/* Reading a value, members apart, costs its length and COMPILE_VALUE_COST at each depth. The sum
- * bounds time and memory. No body of 64 KiB reaches it. */
+/*
+ * The budget for everything but the ids of members, which RESOURCE_MEMBERS_MAX bounds. It bounds
+ * time and memory, and no body of 64 KiB reaches it.
+ *
+ *   a value            its length and COMPILE_VALUE_COST, at each depth
+ *   an empty member    COMPILE_VALUE_COST
+ *   a path             half its length, and COMPILE_SLOW_COST for each `(` and byte beyond ASCII
+ *   its filter         its compiled length, unless it selects members
+ */
 #define COMPILE_COST_MAX   (4u << 20)
 #define COMPILE_VALUE_COST 64u
+#define COMPILE_SLOW_COST  32u
 /* A number may be this long. The least double takes 343 bytes without an exponent. */
 #define COMPILE_NUMBER_BYTES_MAX 400u
 
@@ -58,10 +66,14 @@ bool compile_refuse(struct compiler *c, const char *type, const char *format, ..
 /* Fails with 413: "`what` exceeds `limit` `unit`", and the attribute at which it does. */
 bool compile_exceed(struct compiler *c, const char *what, unsigned limit, const char *unit);
 bool compile_lack_memory(struct compiler *c);
+/* Adds to the cost. Returns false if the request has failed, by this cost or not. */
+bool compile_charge(struct compiler *c, size_t cost);
 /* Returns true for null, [] and {}. */
 bool compile_is_empty(struct bytes value);
 /* Returns the text of a JSON string, which lies in `c->texts` with a NUL after it. */
 struct bytes compile_text(struct compiler *c, struct bytes string);
+/* The same for an id or a keyword. A string that is too long for one gives the empty text. */
+struct bytes compile_word(struct compiler *c, struct bytes string);
 /* Finds the members of an object that have these `count` names, in any case, and ignores others.
  * The value of a missing one is empty. */
 bool compile_pick(struct compiler *c, struct bytes object, const char *const *names, size_t count,

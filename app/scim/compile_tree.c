@@ -31,10 +31,7 @@ struct tree_object {
 
 static bool charge(struct compiler *c, struct bytes name, struct bytes value)
 {
-    c->cost += COMPILE_VALUE_COST + name.len + value.len;
-    if (c->cost > COMPILE_COST_MAX)
-        compile_exceed(c, "the work for attributes other than members", COMPILE_COST_MAX, "bytes");
-    return !c->failed;
+    return compile_charge(c, COMPILE_VALUE_COST + name.len + value.len);
 }
 
 static bool grow(struct compiler *c, size_t bytes)
@@ -378,11 +375,10 @@ static void add_attribute(struct compiler *c, struct bytes name, struct bytes va
 {
     struct tree_resource *resource = context;
     struct scim_path path;
-    struct scim_fault fault;
-    struct writer no_filter = writer_of(&fault, 0);
+    struct writer no_filter = writer_of(&path, 0);
     struct json_object *tree = NULL;
     if (memchr(name.at, '[', name.len) != NULL ||
-        !scim_parse_path(c->type, name, &no_filter, &path, &fault) || !is_known(c, &path))
+        !scim_parse_path(c->type, name, &no_filter, &path, NULL) || !is_known(c, &path))
         path = (struct scim_path){.name = name};
     if (compile_has(path.attribute, ATTRIBUTE_READ_ONLY) ||
         compile_has(path.sub_attribute, ATTRIBUTE_READ_ONLY) || compile_is_reserved(&path))

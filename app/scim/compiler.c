@@ -40,6 +40,14 @@ bool compile_lack_memory(struct compiler *c)
     return false;
 }
 
+bool compile_charge(struct compiler *c, size_t cost)
+{
+    c->cost += cost;
+    if (c->cost > COMPILE_COST_MAX)
+        compile_exceed(c, "the work for paths and attributes", COMPILE_COST_MAX, "bytes");
+    return !c->failed;
+}
+
 bool compile_is_empty(struct bytes value)
 {
     if (value.at[0] != '[' && value.at[0] != '{')
@@ -62,6 +70,11 @@ struct bytes compile_text(struct compiler *c, struct bytes string)
     return text;
 }
 
+struct bytes compile_word(struct compiler *c, struct bytes string)
+{
+    return string.len <= 256 ? compile_text(c, string) : bytes_of_text("");
+}
+
 bool compile_pick(struct compiler *c, struct bytes object, const char *const *names, size_t count,
                   struct bytes *ret_values)
 {
@@ -71,7 +84,7 @@ bool compile_pick(struct compiler *c, struct bytes object, const char *const *na
         ret_values[i] = (struct bytes){0};
     for (bool open = json_open_object(&in); open && json_next_member(&in, &member);) {
         uint8_t *mark = c->texts.at;
-        struct bytes name = compile_text(c, member.key);
+        struct bytes name = compile_word(c, member.key);
         for (size_t i = 0; i < count; i++) {
             if (!attribute_name_is(name, names[i]))
                 continue;

@@ -62,14 +62,21 @@ static struct bytes peek_word(const struct scim_parser *p)
 static bool take_word(struct scim_parser *p, const char *word)
 {
     skip_space(p);
-    bool found = attribute_name_is(peek_word(p), word);
-    p->at += found ? strlen(word) : 0;
+    struct bytes rest = bytes_from(p->text, p->at);
+    size_t len = strlen(word);
+    if (rest.len < len || (rest.at[0] | 0x20) != word[0])
+        return false;
+    rest.len = rest.len > len ? len + 1 : len; /* The rest of a longer word is not read. */
+    bool found = attribute_name_is(bytes_of(rest.at, quirk_unquoted(rest)), word);
+    p->at += found ? len : 0;
     return found;
 }
 
 /* Refuses the text at the parser's position, which is given in characters from 1. */
 static bool expected(const struct scim_parser *p, const char *what)
 {
+    if (p->fault == NULL)
+        return false;
     struct bytes rest = bytes_from(p->text, p->at);
     size_t position = 1;
     for (size_t i = 0; i < p->at; i++)

@@ -23,7 +23,7 @@ struct scim_path {
 NODISCARD bool scim_parse_filter(enum item_type type, struct bytes text, struct writer *out,
                                  struct scim_fault *ret_fault);
 /* A filter inside the path has only FILTER_DOCUMENT nodes, also for `members`. Only a path on
- * `members` may be longer than FILTER_TEXT_BYTES_MAX. */
+ * `members` may be longer than FILTER_TEXT_BYTES_MAX. `ret_fault` may be NULL. */
 NODISCARD bool scim_parse_path(enum item_type type, struct bytes text, struct writer *out,
                                struct scim_path *ret_path, struct scim_fault *ret_fault);
 

@@ -44,8 +44,10 @@ const struct attribute *quirk_compared(const struct attribute *complex)
 /* Entra ID filters by `externalId eq ivarga` [tutorial]. */
 size_t quirk_unquoted(struct bytes rest)
 {
+    static const bool ends[256] = {
+        ['"'] = true, ['('] = true, [')'] = true, ['['] = true, [']'] = true};
     size_t len = 0;
-    while (len < rest.len && rest.at[len] > ' ' && strchr("\"()[]", rest.at[len]) == NULL)
+    while (len < rest.len && rest.at[len] > ' ' && !ends[rest.at[len]])
         len++;
     return len;
 }

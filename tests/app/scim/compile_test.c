@@ -10,7 +10,8 @@
 
 #include <criterion/criterion.h>
 
-#define BODY_BYTES (17u << 20)
+#define BODY_BYTES   (17u << 20)
+#define SLOW_TO_FOLD "\xe1\xbe\x82" /* U+1F82, which decomposes into four code points */
 
 static char body[BODY_BYTES], result[3u << 20];
 static struct writer sent;
@@ -428,7 +429,7 @@ Test(compile, the_work_for_other_attributes_is_bounded)
     begin("{'displayName':'d',");
     repeat(70000, "'a#':null,");
     put_spelled(&sent, "'z':1}");
-    expect(ITEM_GROUP, NULL, "413 -: the work for attributes other than members exceeds*");
+    expect(ITEM_GROUP, NULL, "413 -: the work for paths and attributes exceeds*");
     begin("{'Operations':[");
     repeat(9000, OP("add", "x", "'@@'") ",");
     put_spelled(&sent, REMOVE("x") "]}");
@@ -446,6 +447,71 @@ Test(compile, no_body_of_64_kib_is_too_much_work)
     repeat(15, "]");
     put_text(&sent, "}");
     expect(ITEM_USER, NULL, U ",'x':[[*");
+}
+
+Test(compile, no_path_of_64_kib_is_too_much_work)
+{
+    begin("{'Operations':[");
+    for (unsigned i = 0; i < 16; i++) {
+        put_spelled(&sent, "{'op':'remove','path':'members[value eq ");
+        repeat(1350, SLOW_TO_FOLD);
+        put_spelled(&sent, "]'},");
+    }
+    put_spelled(&sent, REMOVE("members[value eq 1]") "]}");
+    cr_assert(writer_len(&sent) > 65000);
+    expect(ITEM_GROUP, "{}", "{} -1");
+}
+
+Test(compile, the_work_for_paths_and_empty_members_is_bounded)
+{
+    static const struct {
+        const char *before, *piece, *after;
+        unsigned pieces, operations;
+    } rows[] = {
+        {"'remove','path':'members[value eq ", SLOW_TO_FOLD, "]'", 1300, 40},
+        {"'remove','path':'members[", "((((((((value eq 1)))))))) or ", "value eq 1]'", 20000, 1},
+        {"'remove','path':'members[", "a pr or ", "a pr]'", 1100000, 1},
+        {"'add','value':null,'path':'x[", "a pr or ", "a pr]'", 500, 1000},
+        {"'remove','path':'password[", "a pr or ", "a pr]'", 500, 1000},
+        {"'add','path':'members','value':[", "{},", "{}]", 70000, 1},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        begin("{'Operations':[");
+        for (unsigned k = 0; k < rows[i].operations; k++) {
+            put_spelled(&sent, k > 0 ? ",{'op':" : "{'op':");
+            put_spelled(&sent, rows[i].before);
+            repeat(rows[i].pieces, rows[i].piece);
+            put_spelled(&sent, rows[i].after);
+            put_text(&sent, "}");
+        }
+        put_text(&sent, "]}");
+        const char *found = outcome(ITEM_GROUP, "{}");
+        cr_expect(strncmp(found, "413", 3) == 0 && strstr(found, "the work for paths") != NULL,
+                  "row %zu: %.200s", i, found);
+    }
+}
+
+Test(compile, the_most_members_are_not_too_much_work_in_any_form)
+{
+    begin("{'Operations':[{'op':'add','value':{'members':[");
+    repeat(RESOURCE_MEMBERS_MAX, "{'value':'#','display':'Zo\xc3\xab #','$ref':'Users/#'},");
+    put_text(&sent, "null]}}]}");
+    expect(ITEM_GROUP, "{}", "{} +1 +2*");
+    begin("{'Operations':[{'op':'remove','path':'members[");
+    repeat(RESOURCE_MEMBERS_MAX - 1, "value eq \\'#\\' or ");
+    put_spelled(&sent, "value eq 1]'}]}");
+    expect(ITEM_GROUP, "{}", "{} -1 -2*");
+    begin("{'Operations':[");
+    repeat(RESOURCE_OPERATIONS_MAX - 1,
+           REMOVE("members[value eq \\'2819c223-7f76-453a-919d-413861904646\\']") ",");
+    put_spelled(&sent, REMOVE("members[value eq 1]") "]}");
+    expect(ITEM_GROUP, "{}", "{} -1");
+}
+
+Test(compile, brackets_and_quotes_in_a_string_do_not_end_its_value)
+{
+    begin(U ",'x':[{'a':']}\\\\','b':'\\']}'},'\\\\\\'[{'],'y':1}");
+    expect(ITEM_USER, NULL, U ",'x':[{'a':']}\\\\','b':'\\']}'},'\\\\\\'[{'],'y':1}");
 }
 
 Test(compile, a_number_must_fit_a_double)
