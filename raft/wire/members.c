@@ -1,6 +1,7 @@
 #include "raft/wire/members.h"
 
 #include "raft/base/json.h"
+#include "raft/wire/peer.h"
 
 #include <errno.h>
 #include <string.h>
@@ -120,6 +121,8 @@ void members_put(struct writer *out, const struct members *members)
     put_u16(out, (uint16_t)members->retired);
     for (uint32_t i = 0; i < members->retired; i++)
         put_u64(out, members->retired_id[i]);
+    if (members->format > PEER_FORMAT_ROWS)
+        put_u8(out, 0);
 }
 
 int members_decode(struct bytes bytes, struct members *ret_members)
@@ -148,6 +151,9 @@ int members_decode(struct bytes bytes, struct members *ret_members)
     ret_members->retired = retired;
     for (uint32_t i = 0; i < retired; i++)
         ret_members->retired_id[i] = get_u64(&in);
+    if (ret_members->format > PEER_FORMAT ||
+        (ret_members->format > PEER_FORMAT_ROWS && get_u8(&in) != 0))
+        return -EBADMSG;
     return reader_done(&in) && is_valid(ret_members) ? 0 : -EBADMSG;
 }
 

@@ -16,6 +16,10 @@
  *                  bytes address, "HOST:PORT", MEMBER_ADDRESS_BYTES_MAX at most; empty: not known
  *     u16      retired ids, ascending, MEMBERS_RETIRED_MAX at most: of nodes that were removed; a
  *              u64 of each. When there are as many as may be, all ids below the first count too.
+ *     u8       0, only from format 5 on. Earlier releases do not check the format, and would apply
+ *              later entries with their own rules; this byte makes them stop.
+ *
+ * A list with a format above PEER_FORMAT cannot be decoded, for the same reason.
  */
 #ifndef ROLLCALL_WIRE_MEMBERS_H
 #define ROLLCALL_WIRE_MEMBERS_H
@@ -66,7 +70,7 @@ struct members {
 
 #define MEMBERS_BYTES_MAX                                                                        \
     (16u + 4u + 1u + RAFT_PEERS_MAX * (8u + 1u + 8u + 8u + 4u + MEMBER_ADDRESS_BYTES_MAX) + 2u + \
-     8u * MEMBERS_RETIRED_MAX)
+     8u * MEMBERS_RETIRED_MAX + 1u)
 
 void members_put(struct writer *out, const struct members *members);
 /* -EBADMSG when it is none, or none that can be in effect. */

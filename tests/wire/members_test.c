@@ -1,5 +1,7 @@
 #include "raft/wire/members.h"
 
+#include "raft/wire/peer.h"
+
 #include <errno.h>
 #include <string.h>
 
@@ -72,9 +74,27 @@ Test(members, are_whole_or_none)
     must(members_read(writer_bytes(&line), &back) == -EBADMSG);
 }
 
+/* Release 0.3.0 takes any format, but nothing after the retired ids. */
+Test(members, of_a_later_format_cannot_be_read_by_an_earlier_version)
+{
+    struct members members = some_members(), back;
+    uint8_t at[MEMBERS_BYTES_MAX];
+    size_t len_before = 0;
+    for (members.format = PEER_FORMAT_ROWS; members.format <= PEER_FORMAT + 1; members.format++) {
+        struct writer out = writer_of(at, sizeof(at));
+        members_put(&out, &members);
+        must(members_decode(writer_bytes(&out), &back) ==
+             (members.format <= PEER_FORMAT ? 0 : -EBADMSG));
+        if (members.format == PEER_FORMAT_ROWS)
+            len_before = writer_len(&out);
+        else
+            must(writer_len(&out) > len_before);
+    }
+}
+
 Test(members, as_many_as_there_may_be_fit)
 {
-    struct members members = {.cluster = {UINT64_MAX, UINT64_MAX}, .format = UINT32_MAX}, back;
+    struct members members = {.cluster = {UINT64_MAX, UINT64_MAX}, .format = PEER_FORMAT}, back;
     uint8_t at[MEMBERS_BYTES_MAX], text[MEMBERS_TEXT_BYTES_MAX];
     struct writer out = writer_of(at, sizeof(at)), line = writer_of(text, sizeof(text));
     for (uint32_t i = 0; i < RAFT_PEERS_MAX; i++) {
