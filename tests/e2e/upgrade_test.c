@@ -1,6 +1,6 @@
 /*
- * Hosts that get this version one by one, while the others run the one before, or go back to it, as
- * docs/upgrade.md describes. The older version is in build/upgrade (tests/upgrade/build).
+ * Hosts that get this version one by one, while the others run a release, or go back to it, as
+ * docs/upgrade.md describes. The releases are in build/upgrade (tests/upgrade/build).
  */
 #include "tests/e2e/http.h"
 #include "tests/e2e/load.h"
@@ -9,17 +9,25 @@
 #include "raft/wire/peer.h"
 
 #include <criterion/criterion.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#define NODES      3
-#define OLD_FORMAT 3
+#define NODES 3
+
+struct release {
+    const char *version;
+    unsigned format;
+};
+
+static const struct release with_rows = {"0.3.0", PEER_FORMAT_ROWS}, before_rows = {"0.2.0", 3};
+static struct release old; /* the one that this test begins with */
 
 /* In shell: the deploy/ and the programs of a version. */
-#define OLD "ROLLCALL_BIN=$ROOT/build/upgrade/build/debug $ROOT/build/upgrade/deploy/"
-#define NEW "$ROOT/deploy/"
+#define OLD     "ROLLCALL_BIN=$OLD/build/debug $OLD/deploy/"
+#define NEW     "$ROOT/deploy/"
+#define OLD_CTL "$OLD/build/debug/rollcallctl "
 /* Of node I; what a node was founded with is said again at each start, as operators do. */
 #define DOWN "node down --dir $D/node-$I && "
 #define UP                                                                              \
@@ -44,14 +52,14 @@ static void replace(const struct stack *stack, int node, const char *from, const
 }
 
 /* The format that GET /cluster reports at a node. */
-static int format(const struct stack *stack, int node)
+static unsigned format(const struct stack *stack, int node)
 {
     struct answer answer = http_get(stack->port + node, "/cluster");
     const char *at = strstr(answer.body, "\"format\":");
-    int number = 0;
+    unsigned number = 0;
 
     if (at != NULL)
-        sscanf(at, "\"format\":%d", &number);
+        sscanf(at, "\"format\":%u", &number);
     cr_assert_eq(answer.status, 200, "%ld %s", answer.status, answer.body);
     answer_done(&answer);
     return number;
@@ -65,14 +73,45 @@ static bool has_risen(void *stack)
     return true;
 }
 
-static struct stack start_old(struct load **ret_load)
+/* The exit code of tests/upgrade/provider.py appears in $D/provider/ended. */
+static void start_provider(const struct stack *stack)
+{
+    operator_does(
+        stack, 0, NULL,
+        "mkdir $D/provider && cd $D/provider && echo 0 >rounds && "
+        "{ { $ROOT/tests/upgrade/provider.py $P $PWD; echo $? >ended; } >log 2>&1 </dev/null & }");
+}
+
+static void await_provider(const struct stack *stack, int rounds)
+{
+    char command[256];
+
+    snprintf(command, sizeof command,
+             "cd $D/provider; goal=$(($(cat rounds) + %d)); until [ $(cat rounds) -ge $goal ]; do "
+             "[ ! -e ended ] || { cat log; exit 1; }; sleep 0.1; done",
+             rounds);
+    if (old.format >= PEER_FORMAT_ROWS)
+        operator_does(stack, 0, NULL, command);
+}
+
+static void use(struct release release)
+{
+    char folder[64], path[4096];
+
+    old = release;
+    snprintf(folder, sizeof folder, "build/upgrade/%s/commit", old.version);
+    if (realpath(folder, path) == NULL) {
+        fprintf(stderr, "skipped: build/upgrade lacks release %s\n", old.version);
+        cr_skip_test("build/upgrade lacks the release: tests/upgrade/build makes it");
+    }
+    setenv("OLD", dirname(path), 1);
+}
+
+static struct stack start_old(struct release release, struct load **ret_load)
 {
     struct stack stack;
 
-    if (access("build/upgrade/commit", F_OK) != 0) {
-        fprintf(stderr, "skipped: build/upgrade holds no older version\n");
-        cr_skip_test("build/upgrade holds no older version: tests/upgrade/build makes it");
-    }
+    use(release);
     setenv("ROLLCALL_SNAPSHOT_ENTRIES", "200", 1);
     stack = stack_prepare_nodes(NODES);
     operator_does(&stack, 0, NULL, OLD "local up --nodes $NODES --dir $D --port $P");
@@ -83,16 +122,19 @@ static struct stack start_old(struct load **ret_load)
     *ret_load = load_start(stack.port, 4, true);
     load_add_reader(*ret_load);
     load_add_reader(*ret_load);
+    if (old.format >= PEER_FORMAT_ROWS)
+        start_provider(&stack);
     operator_does(&stack, 0, NULL,
                   "for N in $D/node-*; do until [ $(grep -c event=snapshot_done $N/log/raft.log) "
                   "-ge 3 ]; do sleep 0.1; done; done");
     return stack;
 }
 
-static void goes_on(struct load *load, const char *when)
+static void goes_on(const struct stack *stack, struct load *load, const char *when)
 {
     struct load_counts now;
 
+    await_provider(stack, 2);
     load_await(load, 20);
     now = load_counts(load);
     cr_assert_eq(now.refused + now.unknown + now.other, 0,
@@ -102,22 +144,41 @@ static void goes_on(struct load *load, const char *when)
 
 static void end_load(struct stack *stack, struct load *load)
 {
-    goes_on(load, "at the end");
+    goes_on(stack, load, "at the end");
     load_end_without_failure(load, stack->port);
+    operator_does(stack, 0, NULL,
+                  "cd $D/provider || exit 0; : >stop; until [ -s ended ]; do sleep 0.1; done; "
+                  "cat log; exit $(cat ended)");
 }
 
-/* A host that has the older version again is refused, and says so. */
+/* A backup ends with the digest of its rows. The leader may still be sweeping. */
+static void must_agree(const struct stack *stack, const char *ctl)
+{
+    char command[512];
+
+    snprintf(command, sizeof command,
+             "cd $D; until rm -f file-?; for I in 1 2 3; do %s backup file-$I --socket "
+             "node-$I/raft.sock 2>&1 | "
+             "grep -o ' index=[0-9]*'; done >indexes; [ $(uniq indexes | wc -l) = 1 ]; do sleep "
+             "0.1; done; "
+             "for I in 2 3; do cmp <(tail -c 8 file-1) <(tail -c 8 file-$I) || exit; done; "
+             "! grep event=state_diverged node-*/log/raft.log",
+             ctl);
+    operator_does(stack, 0, NULL, command);
+}
+
+/* The release would give later entries other results. It ends, or the others refuse it. */
 static void refuse_old(struct stack *stack, int node)
 {
     char command[1024], *users;
 
     snprintf(command, sizeof command,
-             "I=%d; " NEW DOWN OLD UP
+             "I=%d; " NEW DOWN "if " OLD UP ":; then "
              "until grep \"event=peer_refused from=$I\" $N/log/raft.log; do sleep 0.1; done; "
              "until grep 'event=refused_by_peer peer=1' $D/node-$I/log/raft.log; "
-             "do sleep 0.1; done",
+             "do sleep 0.1; done; else grep 'newer version' $D/node-$I/log/raft.log; fi",
              node);
-    operator_does(stack, 0, "too old or too new for this cluster", command);
+    operator_does(stack, 0, NULL, command);
     operator_enrols(stack->port + 1, 1, 20);
     replace(stack, node, OLD, NEW);
     users = operator_lists(stack->port + 1);
@@ -138,42 +199,101 @@ static void must_have_risen_whole(const struct stack *stack)
                   "grep -E 'event=[a-z_]*(diverged|damaged)' $D/node-*/log/raft.log");
 }
 
-Test(upgrade, host_by_host_no_request_fails_and_then_the_format_rises, .timeout = 300)
+static void host_by_host(struct release release)
 {
     struct load *load;
-    struct stack stack = start_old(&load);
+    struct stack stack = start_old(release, &load);
 
     for (int node = 1; node <= NODES; node++) {
         for (int done = 1; done < node; done++)
-            cr_expect_eq(format(&stack, done), OLD_FORMAT, "the format rose before node %d could",
+            cr_expect_eq(format(&stack, done), old.format, "the format rose before node %d could",
                          node);
         replace(&stack, node, OLD, NEW);
-        goes_on(load, "while a host gets another version");
+        await_provider(&stack, 18);
+        goes_on(&stack, load, "while a host gets another version");
     }
     cr_assert(wait_for(has_risen, &stack, 30));
     end_load(&stack, load);
     must_have_risen_whole(&stack);
     refuse_old(&stack, NODES);
+    must_agree(&stack, CTL);
     stack_stop(&stack);
 }
 
-Test(upgrade, before_the_format_rose_all_can_go_back, .timeout = 300)
+Test(upgrade, from_0_3_0_no_request_fails_and_then_the_format_rises, .timeout = 600)
+{
+    host_by_host(with_rows);
+}
+
+Test(upgrade, from_0_2_0_no_request_fails_and_then_the_format_rises, .timeout = 300)
+{
+    host_by_host(before_rows);
+}
+
+static void go_back(struct stack *stack, struct load *load)
+{
+    for (int node = 1; node < NODES; node++) {
+        cr_expect_eq(format(stack, node), old.format);
+        replace(stack, node, NEW, OLD);
+        goes_on(stack, load, "while hosts go back");
+    }
+    end_load(stack, load);
+    must_agree(stack, OLD_CTL);
+}
+
+Test(upgrade, all_can_go_back_to_0_3_0_which_reads_what_the_new_nodes_wrote, .timeout = 600)
 {
     struct load *load;
-    struct stack stack = start_old(&load);
+    struct stack stack = start_old(with_rows, &load);
+
+    for (int node = 1; node < NODES; node++)
+        replace(&stack, node, OLD, NEW);
+    await_provider(&stack, 36);
+    operator_does(&stack, 0, " format=4 ",
+                  CTL "backup $D/file --socket $N/raft.sock 2>/dev/null && " OLD_CTL
+                      "check $D/file");
+
+    /* The older node gets a new one's snapshot. */
+    operator_does(&stack, 0, NULL,
+                  "I=3; " OLD DOWN "cd $D/node-3 && rm -r wal redis && "
+                  "! grep event=state_diverged log/raft.log");
+    load_await(load, 500);
+    replace(&stack, 3, OLD, OLD);
+    operator_does(&stack, 0, "event=snapshot_installed", "cat $D/node-3/log/raft.log");
+
+    /* The release starts from a snapshot that this version saved. */
+    operator_does(&stack, 0, NULL, "grep -c event=snapshot_loaded $N/log/raft.log >$D/loads");
+    go_back(&stack, load);
+    operator_does(&stack, 0, NULL,
+                  "[ $(grep -c event=snapshot_loaded $N/log/raft.log) -gt $(cat $D/loads) ] && "
+                  "! grep -E 'event=(snapshot_deferred|[a-z_]*damaged)' $N/log/raft.log");
+    stack_stop(&stack);
+}
+
+Test(upgrade, all_can_go_back_to_0_2_0_because_snapshots_are_deferred, .timeout = 300)
+{
+    struct load *load;
+    struct stack stack = start_old(before_rows, &load);
 
     for (int node = 1; node < NODES; node++)
         replace(&stack, node, OLD, NEW);
     load_await(load, 500);
-    goes_on(load, "while two of three have the newer version");
+    goes_on(&stack, load, "while two of three have the newer version");
     operator_does(&stack, 0, "event=snapshot_deferred", "grep -E 'older|deferred' $N/log/raft.log");
     operator_does(&stack, 22, "503", "P=$((P + 1)); " POST("/directories", "{\"name\":\"acme\"}"));
-    for (int node = 1; node < NODES; node++) {
-        cr_expect_eq(format(&stack, node), OLD_FORMAT);
-        replace(&stack, node, NEW, OLD);
-        goes_on(load, "while hosts go back");
-    }
-    end_load(&stack, load);
+    go_back(&stack, load);
+    stack_stop(&stack);
+}
+
+/* A node without peers has nobody to refuse it. */
+Test(upgrade, release_0_3_0_does_not_replay_a_log_of_a_later_format, .timeout = 120)
+{
+    use(with_rows);
+    struct stack stack = stack_start();
+
+    operator_enrols(stack.port, 1, 3);
+    stack_down(&stack);
+    operator_does(&stack, 1, "newer version", "rm -r $N/redis; " OLD "local up --dir $D --port $P");
     stack_stop(&stack);
 }
 
@@ -181,7 +301,7 @@ Test(upgrade, before_the_format_rose_all_can_go_back, .timeout = 300)
 Test(upgrade, an_empty_node_gets_its_snapshot_from_an_older_leader, .timeout = 300)
 {
     struct load *load;
-    struct stack stack = start_old(&load);
+    struct stack stack = start_old(before_rows, &load);
 
     operator_does(&stack, 0, NULL, "I=1; " OLD DOWN "rm -r $N/wal $N/redis");
     load_await(load, 500);
@@ -192,10 +312,7 @@ Test(upgrade, an_empty_node_gets_its_snapshot_from_an_older_leader, .timeout = 3
     cr_assert(wait_for(has_risen, &stack, 30));
     load_await(load, 500);
     end_load(&stack, load);
-    /* A backup ends with the digest of its rows. */
-    operator_does(&stack, 0, NULL,
-                  "for I in 1 2 3; do " CTL "backup $D/file-$I --socket $D/node-$I/raft.sock && "
-                  "cmp <(tail -c 8 $D/file-1) <(tail -c 8 $D/file-$I) || exit; done");
+    must_agree(&stack, CTL);
     must_have_risen_whole(&stack);
     stack_stop(&stack);
 }

@@ -67,6 +67,22 @@ Test(replica_upgrade, saves_as_soon_as_the_format_rises)
     cr_assert(eq(u32, member_logged(member, "format_raised"), 1));
 }
 
+Test(replica_upgrade, saves_and_compares_digests_beside_a_node_that_has_rows)
+{
+    replica_peer_reads(member->replica, (raft_node_id){3}, PEER_FORMAT_ROWS);
+    member_hear_format(member, PEER_FORMAT_ROWS);
+    end_save(true);
+    hear_users(2 * INTERVAL);
+    uint32_t before = member->said[PEER_DIGEST];
+    pass(1000);
+    cr_assert(eq(u32, member->said[PEER_DIGEST] - before, 2));
+    end_save(true);
+    member_hear_format(member, PEER_FORMAT);
+    cr_assert(eq(u64, member->saving, member->replica->driver.applied));
+    cr_assert(eq(u32, member_logged(member, "format_raised"), 2));
+    cr_assert(eq(u64, replica_view(member->replica)->counters.format, PEER_FORMAT));
+}
+
 Test(replica_upgrade, saves_when_it_is_asked_and_keeps_its_log)
 {
     for (int i = 0; i < 3; i++) {
