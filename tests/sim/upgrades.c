@@ -9,6 +9,7 @@ void upgrades_draw(struct world *world)
 {
     if (world->seed % UPGRADES_EVERY != 1)
         return;
+    world->upgrades.from_rows = world->seed / UPGRADES_EVERY % 2 == 1;
     uint64_t within_us = world_between(world, 1, 8) * SECOND_US;
     for (uint32_t id = 1; id <= world->nodes; id++)
         world->upgrades.at_us[id] = SECOND_US + world_below(world, within_us);
@@ -37,13 +38,13 @@ void upgrades_step(struct world *world)
 uint32_t upgrades_format(const struct world *world, uint32_t node)
 {
     bool old = world->upgrades.at_us[node] != 0 && world->upgrades.rise == 0;
-    return old ? PEER_FORMAT_ROWS - 1 : PEER_FORMAT;
+    return !old ? PEER_FORMAT : world->upgrades.from_rows ? PEER_FORMAT_ROWS : PEER_FORMAT_ROWS - 1;
 }
 
 void upgrades_check_frame(struct machine *from, uint32_t to, uint16_t kind)
 {
     RULE(from->world,
-         upgrades_format(from->world, to) == PEER_FORMAT || kind <= PEER_LEADING ||
+         upgrades_format(from->world, to) >= PEER_FORMAT_ROWS || kind <= PEER_LEADING ||
              replica_members(from->replica)->format >= PEER_FORMAT_ROWS,
          "node %u is sent %s, which its version does not know", to, net_kind_name(kind));
 }
@@ -55,12 +56,16 @@ void upgrades_check_entry(struct world *world, uint64_t index, uint32_t format,
         return;
     if (command != NULL) {
         RULE(world,
-             command->scope.directory.len + command->scope.token.len == 0 &&
-                 command->kind <= USERS_DELETE,
+             world->upgrades.format >= PEER_FORMAT_ROWS ||
+                 (command->scope.directory.len + command->scope.token.len == 0 &&
+                  command->kind <= USERS_DELETE),
              "entry %" PRIu64 " needs a later format than the cluster's", index);
         world->counts.before_rise++;
-    } else if (format >= PEER_FORMAT_ROWS) {
+    } else if (format > world->upgrades.format) {
         TELL(world, 0, "entry % sets format %", index, format);
+        world->upgrades.format = format;
+    }
+    if (world->upgrades.format == PEER_FORMAT) {
         world->upgrades.rise = index;
         world->counts.rises += world->counts.before_rise > 0;
     }

@@ -1,13 +1,13 @@
 /*
- * A rolling upgrade. In some runs all nodes at first greet as the version before PEER_FORMAT_ROWS,
- * so that their cluster is founded at that format. Each is upgraded at a time of its own, and the
+ * A rolling upgrade. In some runs all nodes at first greet as release 0.2.0 or 0.3.0,
+ * so that their cluster is founded at its format. Each is upgraded at a time of its own, and the
  * leader then raises the format. The nodes run today's code all along; tests/upgrade runs the
  * released programs. These rules hold:
  *
  *   - Until the rise is in a node's log, it sends no message that the receiver's version lacks.
- *   - No command that needs the new format is applied before the rise.
- *   - Before the rise, a node saves its own state only if it was asked to, its store lost the
- *     snapshot, or its log is nearly full.
+ *   - No command is applied before the format that it needs.
+ *   - Before PEER_FORMAT_ROWS, a node saves its own state only if it was asked to, its store lost
+ *     the snapshot, or its log is nearly full.
  */
 #ifndef ROLLCALL_TESTS_SIM_UPGRADES_H
 #define ROLLCALL_TESTS_SIM_UPGRADES_H
@@ -16,12 +16,14 @@
 
 #include "raft/directory/command.h"
 
-/* One seed in so many begins at the earlier format. */
+/* One seed in so many begins at an earlier format. */
 #define UPGRADES_EVERY 5u
 
 struct upgrades {
     uint64_t at_us[SIM_NODES + 1]; /* when each node is due; 0: it runs the new version */
-    uint64_t rise;                 /* the first entry with the new format; 0: none so far */
+    bool from_rows;  /* the old version has PEER_FORMAT_ROWS, and not the format before */
+    uint32_t format; /* the highest that an applied entry has set */
+    uint64_t rise;   /* the first entry with PEER_FORMAT; 0: none so far */
 };
 
 struct world;

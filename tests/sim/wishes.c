@@ -349,8 +349,8 @@ struct bytes wishes_command(struct world *world, uint64_t number, bool plain)
     struct users_command command = {.kind = USERS_CREATE, .create.texts.name = name};
     if (plain || draw.index == 0)
         return encoded(&command);
-    /* Before the rise, a few requests need the new format, and must be refused. */
-    bool scoped = world->upgrades.rise != 0 || below(&draw, 20) == 0;
+    /* Before the format has directories, a few requests name one, and must be refused. */
+    bool scoped = world->upgrades.format >= STATE_FORMAT_ROWS || below(&draw, 20) == 0;
     bool global = scoped && below(&draw, 7) == 0;
     struct scope scope = {.token = {.len = 0}};
     if (scoped)
