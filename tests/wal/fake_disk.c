@@ -142,6 +142,7 @@ static int fake_read(struct disk *disk, int file, uint64_t offset, void *ret_byt
     /* Any other read would come from the page cache, which hides what is on the disk. */
     if (f->direct && offset + len < f->now_size)
         assert((offset | len | (uintptr_t)ret_bytes) % DISK_SECTOR_BYTES == 0);
+    fake_of(disk)->cached_reads += !f->direct;
     memcpy(ret_bytes, f->now + offset, len);
     return 0;
 }

@@ -37,7 +37,7 @@ int rot_try(struct rot *rot, bool alone)
         .cluster = "rot",
         .alone = alone,
         .generation = 0x1234567890,
-        .segment_bytes = ROT_SEGMENT,
+        .segment_bytes = rot->segment_bytes > 0 ? rot->segment_bytes : ROT_SEGMENT,
         .on_durable = on_durable,
         .on_failed = on_failed,
         .on_scrubbed = on_scrubbed,

@@ -45,6 +45,7 @@ struct rot {
     struct rot_entry entry[ROT_ENTRIES];
     uint8_t payloads[ROT_ENTRIES][ROT_PAYLOAD];
     /* One trial. */
+    uint64_t segment_bytes; /* of new segments; 0: ROT_SEGMENT */
     struct fake_disk disk;
     struct fake_runner runner;
     struct wal *wal;

@@ -345,6 +345,32 @@ Test(wal_rot, is_found_by_scrubbing_what_runs, .timeout = 120)
     rot_free(rot);
 }
 
+/* A stretch ends before its segment only if that is larger than a batch. The fake disk asserts
+ * that a direct read is aligned, since a kernel would refuse it. */
+Test(wal_rot, is_looked_for_past_the_page_cache_in_stretches_of_any_length)
+{
+    struct rot *rot = rot_new();
+    fake_disk_done(&rot->disk);
+    fake_disk_init(&rot->disk);
+    rot->segment_bytes = 2 * (uint64_t)WAL_BATCH_BYTES_MAX;
+    cr_assert_eq(rot_try(rot, true), 0);
+    wal_hard_state(rot->wal, &(struct raft_hard_state){.term = {1}});
+    wal_append(rot->wal, (raft_index){1}, (raft_term){1}, RAFT_COMMAND, bytes_of_text("entry"));
+    wal_mark(rot->wal, (struct raft_mark){.last = {1}, .term = {1}});
+    wal_flush(rot->wal, false);
+    fake_runner_drain(&rot->runner);
+    rot->disk.cached_reads = 0;
+    for (size_t bytes = 500; bytes < 20000; bytes *= 3) {
+        rot->scrubs = 0;
+        wal_scrub(rot->wal, bytes);
+        fake_runner_drain(&rot->runner);
+        cr_assert(rot->scrubs == 1 && rot->scrubbed.error == 0 && rot->scrubbed.bytes > 0);
+    }
+    cr_assert_eq(rot->disk.cached_reads, 0);
+    rot_close(rot);
+    rot_free(rot);
+}
+
 /* A snapshot came between: the file went before the scrub could read it. That is no error. */
 Test(wal_rot, is_not_looked_for_in_a_segment_that_is_removed_while_it_is_scrubbed)
 {
