@@ -255,7 +255,7 @@ schema: ## a new field and a new table travel through Redis, a backup and a tran
 	@deploy/packages build run test
 	@tests/schema/run
 
-upgrade: ## three nodes of the version before, replaced host by host under load, and back
+upgrade: ## three nodes of each of the last two releases, replaced host by host under load, and back
 	@deploy/packages build run test
 	@$(MAKE) all tests
 	@tests/upgrade/build
@@ -277,7 +277,7 @@ check check-clang: export WERROR := yes
 check: ## both compilers without a warning, the rules of the house, format, nginx.conf
 	@deploy/packages build run test check
 	@$(MAKE) all tests
-	@$(MAKE) check-clang check-tree check-format check-mutants check-install
+	@$(MAKE) check-clang check-tree check-format check-mutants check-schema check-install
 
 check-tree: ## ladder of includes, purity, headers, sizes, banned calls
 	@tests/check build/release
@@ -296,6 +296,9 @@ check-format:
 
 check-mutants: # each still fits the tree
 	@tests/mutants/run --check && echo "  OK    mutants fit the tree"
+
+check-schema:
+	@tests/schema/run --check build/release
 
 check-install: # nginx judges its configuration as it is when installed
 	@rm -rf build/check && $(MAKE) install DESTDIR=build/check PREFIX=/usr >/dev/null

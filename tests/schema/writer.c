@@ -1,28 +1,27 @@
 /*
  * Stands in for the command that would fill the field and the table that tests/schema/run adds.
- * The linker sends calls of state_apply here. Nothing else knows of either.
+ * The linker sends the node's calls of state_apply_slice here. Nothing else knows of either.
  */
 #include "raft/directory/state_private.h"
 
-struct users_answer __real_state_apply(struct state *state, uint64_t index,
-                                       const struct users_request *request);
-struct users_answer __wrap_state_apply(struct state *state, uint64_t index,
-                                       const struct users_request *request);
+__typeof__(state_apply_slice) __real_state_apply_slice, __wrap_state_apply_slice;
 
-struct users_answer __wrap_state_apply(struct state *state, uint64_t index,
-                                       const struct users_request *request)
+bool __wrap_state_apply_slice(struct state *state, uint64_t index,
+                              const struct users_request *request, uint64_t budget,
+                              struct users_answer *ret_answer)
 {
-    struct users_answer answer = __real_state_apply(state, index, request);
+    if (!__real_state_apply_slice(state, index, request, budget, ret_answer))
+        return false;
 #ifdef TABLE_NOTES_FIELDS
-    if (answer.kind != USERS_CREATED || answer.index != index)
-        return answer;
-    struct row user = {.table = TABLE_USERS, .user.id = answer.created.id};
+    if (ret_answer->kind != USERS_CREATED || ret_answer->index != index)
+        return true;
+    struct row user = {.table = TABLE_USERS, .user.id = ret_answer->created.id};
     bool found = view_get(&state->view, &user);
     assert(found);
+    struct notes_row note = {.id = user.user.id, .words = request->command.create.texts.name};
     user.user.phone = bytes_of_text("+49 30 901820");
     view_put(&state->view, &user);
-    struct notes_row note = {.id = answer.created.id, .words = request->command.create.texts.name};
     view_put(&state->view, &(struct row){.table = TABLE_NOTES, .note = note});
 #endif
-    return answer;
+    return true;
 }
