@@ -81,7 +81,8 @@ Test(large, a_group_of_250000_arrives_whole_also_if_the_leader_dies, .timeout = 
                         "import users --socket $N/raft.sock 2>&1");
 
     /* The leader dies once its log has a part. No read may see some of the members only. A read
-     * waits for the entry that is being applied, so on a busy machine it may end in 503. */
+     * waits for the entry that is being applied, so on a busy machine it may be refused. The reads
+     * go on until one was answered. */
     operator_does(
         &stack, 0, "200 sent=",
         SHELL
@@ -91,10 +92,12 @@ Test(large, a_group_of_250000_arrives_whole_also_if_the_leader_dies, .timeout = 
         "ask \"$G/g1?excludedAttributes=members\" -T body & put=$!; "
         "while [ $(state $leader last) = $before ]; do kill -0 $put || exit 1; done; "
         "kill -KILL $(cat node-$leader/raft.pid); "
-        "while kill -0 $put 2>/dev/null; do curl -sGH \"$ADMIN\" $G -d attributes=id "
+        "answered=; while [ -z \"$answered\" ] || kill -0 $put 2>/dev/null; do "
+        "curl -sGH \"$ADMIN\" $G -d attributes=id "
         "--data-urlencode 'filter=members[value eq \"1\"] and not "
         "(members[value eq \"250000\"])' >read; "
-        "grep -q '\"totalResults\":0\\|\"503\"' read || { cat read; exit 1; }; done; wait $put");
+        "if grep -q '\"totalResults\":0' read; then answered=yes; "
+        "else grep -q '\"503\"\\|\"429\"' read || { cat read; exit 1; }; fi; done; wait $put");
     operator_does(&stack, 0, "250000", SHELL "members");
     stack_up(&stack);
     operator_does(&stack, 0, "100000", SHELL "group 100000 | ask $G/g1 -T - >/dev/null; members");
