@@ -3,32 +3,49 @@
 # shellcheck shell=bash disable=SC2154,SC2034
 
 RELEASED=$PWD/build/bench/released # from tests/upgrade/build --optimised
-declare -A release_urls release_acknowledged release_unknown
+declare -A release_urls release_acknowledged release_unknown release_tokens
 
-# release_up tree|released [TREE]: a cluster with ten users
+RELEASE_SCIM_USERS=1000 # that the filter looks for
+
+# release_up tree|released [TREE]: a cluster with ten users, and the directory `acme` for SCIM
 release_up() {
     three_up "$@" && users_ten || return
+    curl -s -o /dev/null "$url/directories" -H 'Content-Type: application/json' -d '{"name":"acme"}'
+    scim_import acme $RELEASE_SCIM_USERS || return
+    release_tokens[$1]=$(token_for_scim)
     release_urls[$1]=$(declare -p three_url)
-    release_acknowledged[$1]=10 release_unknown[$1]=0
+    release_acknowledged[$1]=$((10 + RELEASE_SCIM_USERS)) release_unknown[$1]=0
 }
 
 # release_choose tree|released: the functions of three.sh work on this cluster from now on
 release_choose() {
     three=$TMP/$1 acknowledged=${release_acknowledged[$1]} unknown=${release_unknown[$1]}
+    scim_token=${release_tokens[$1]}
     eval "${release_urls[$1]/declare -A/declare -gA}"
 }
 
-# release_measure PREFIX get|item|post: 64 connections to the leader's nginx
+# release_scim PREFIX filter|create: as measure_service
+release_scim() {
+    line=$(wrk -t1 -c64 -d$((round_ms / 1000))s -s "$BENCH/release.lua" -H "Authorization: Bearer $scim_token" \
+        "$url/directories/acme/scim/v2/Users" -- "$2" $SRANDOM $RELEASE_SCIM_USERS | grep '^requests=')
+    record "$1" "$line"
+    [ "$2" = filter ] || acknowledged=$((acknowledged + $(field requests "$line"))) unknown=$((unknown + 64))
+}
+
+# release_measure PREFIX MODE: 64 connections to the leader's nginx
 release_measure() {
     cpu_mark nginx "$(children "$(cat "$dir/nginx.pid")")"
     cpu_mark workers "$(cat "$dir/app.pid")"
     cpu_mark nodes "$(raft_pids 1 2 3)"
     cpu_mark redis "$(cat "$three"/*/redis.pid)"
-    measure_service "$1" "$2" 64 "$url"
+    case $2 in
+    filter | create) release_scim "$1" "$2" ;;
+    *) measure_service "$1" "$2" 64 "$url" ;;
+    esac
     cpu_a_request "$1" nginx workers nodes redis "$line"
 }
 
-# release_round get|item|post
+# release_round MODE
 release_round() {
     local side
     for side in tree released; do
@@ -38,30 +55,32 @@ release_round() {
     done
 }
 
-# release_rows TITLE get|item|post
+# release_rows TITLE MODE TARGET
 release_rows() {
     local key=release.$2 unit
-    row head "$1" 'this tree' 0.2.0
+    row head "$1" 'this tree' 0.3.0
     for unit in rate p50_us p99_us {nginx,workers,nodes,redis}.cpu_us; do
         row row "  $unit" "$key.tree.$unit" "$key.released.$unit"
     done
     row row '  CPU that others used, %' "$key.others"
-    row ratio "$1, c=64 / 0.2.0" "$key.tree.rate" "$key.released.rate" '>=' 0.9
+    row ratio "$1, c=64 / 0.3.0" "$key.tree.rate" "$key.released.rate" '>=' "$3"
 }
 
 part_release() {
-    local mode side
+    local mode side scim_token
     row text ''
-    row text "Beside release 0.2.0, three nodes each, through their leader's nginx; CPU is for a request:"
-    [ -e "$RELEASED/commit" ] || { fail "release 0.2.0 is not in this clone's history"; return; }
+    row text "Beside release 0.3.0, three nodes each, through their leader's nginx; CPU is for a request:"
+    [ -e "$RELEASED/commit" ] || { fail "release 0.3.0 is not in this clone's history"; return; }
     release_up tree && ROLLCALL_BIN=$RELEASED/build/release release_up released "$RELEASED" || return
     elections=0
-    for mode in get item post; do # POST is last, so that the list has ten users.
+    for mode in get item filter post create; do # Writes are last, so that both sides read the same users.
         in_rounds release.$mode release_round $mode
     done
-    release_rows 'GET /users of 10' get
-    release_rows 'GET /users/{id}' item
-    release_rows 'POST /users' post
+    release_rows 'GET /users of 10' get 0.9
+    release_rows 'GET /users/{id}' item 0.9
+    release_rows 'POST /users' post 0.9
+    release_rows 'SCIM filter on userName' filter 1.15
+    release_rows 'SCIM create' create 1.15
     for side in tree released; do
         release_choose $side
         check_three_users
