@@ -11,9 +11,12 @@
 #define POLLS_MAX 6000u
 
 /* The default of client-query-buffer-limit. */
-#define QUERY_BYTES      (1u << 30)
+#define QUERY_BYTES       (1u << 30)
 
-#define SETTINGS_CHANGED "the settings of Redis changed while the snapshot was written"
+#define LAST_SAVE_TIME    "rdb_last_save_time:"
+#define NO_DUMP_UNDER_WAY "rdb_bgsave_in_progress:0"
+
+#define SETTINGS_CHANGED  "the settings of Redis changed while the snapshot was written"
 
 void snapshots_end_save(struct snapshots *snapshots)
 {
@@ -138,22 +141,55 @@ static void go_on(struct snapshots *snapshots, void (*poll)(void *context))
         snapshots_ask_meta(snapshots, on_still_held);
 }
 
+static void confirm_again(void *context)
+{
+    snapshots_confirm(context);
+}
+
+/*
+ * A dump that is cancelled leaves the status of the one before, so only a new time of the last save
+ * proves a file. That time counts seconds: if it is the same, one more dump follows a second later.
+ */
+static void judge_dump(struct snapshots *snapshots, struct bytes info)
+{
+    struct snapshots_save *save = &snapshots->save;
+    char time[sizeof(save->last_save_time)];
+    snapshots_info(info, LAST_SAVE_TIME, time, sizeof(time));
+    bool proved = strcmp(time, save->last_save_time) != 0;
+    if (!info_says(info, "rdb_last_bgsave_status:ok"))
+        snapshots_fail(snapshots, "BGSAVE failed: see the log of Redis");
+    else if (!proved && save->dumped_again)
+        snapshots_fail(snapshots, "BGSAVE wrote no file: it was cancelled, see the log of Redis");
+    save->dumped_again = true;
+    if (proved || snapshots->failed)
+        go_on(snapshots, NULL);
+    else
+        snapshots->store->later(snapshots->store, 1000, confirm_again, snapshots);
+}
+
+/* Calls `poll` later, unless Redis has been dumping for too long. */
+static void await_dump(struct snapshots *snapshots, void (*poll)(void *context))
+{
+    if (++snapshots->save.polls > POLLS_MAX)
+        snapshots_fail(snapshots, "BGSAVE takes too long");
+    go_on(snapshots, poll);
+}
+
 static void ask_background_save(void *context);
 
 static void on_background_info(void *context, const struct store_reply *reply)
 {
     struct snapshots *snapshots = context;
-    bool is_text = snapshots_take(snapshots, reply) && reply->kind == STORE_TEXT;
-    bool ended = is_text && info_says(reply->text, "rdb_bgsave_in_progress:0");
-    if (!is_text)
+    if (!snapshots_take(snapshots, reply) || reply->kind != STORE_TEXT)
         snapshots_fail(snapshots, "the reply to INFO is not a text");
     else if (!info_says(reply->text, "aof_enabled:0")) /* The dump would not be loaded. */
         snapshots_fail(snapshots, SETTINGS_CHANGED);
-    else if (ended && !info_says(reply->text, "rdb_last_bgsave_status:ok"))
-        snapshots_fail(snapshots, "BGSAVE failed: see the log of Redis");
-    else if (!ended && ++snapshots->save.polls > POLLS_MAX)
-        snapshots_fail(snapshots, "BGSAVE takes too long");
-    go_on(snapshots, ended ? NULL : ask_background_save);
+    if (snapshots->failed)
+        snapshots_end_save(snapshots);
+    else if (info_says(reply->text, NO_DUMP_UNDER_WAY))
+        judge_dump(snapshots, reply->text);
+    else
+        await_dump(snapshots, ask_background_save);
 }
 
 static void ask_background_save(void *context)
@@ -161,17 +197,12 @@ static void ask_background_save(void *context)
     snapshots_send_line(context, "INFO persistence", on_background_info);
 }
 
-static void start_background_save(void *context);
-
-/* One that was under way already may have begun before our EXEC: it does not count. */
 static void on_background_save(void *context, const struct store_reply *reply)
 {
     struct snapshots *snapshots = context;
-    bool busy = reply != NULL && reply->kind == STORE_ERROR &&
-                memmem(reply->text.at, reply->text.len, "in progress", 11) != NULL;
-    if (busy && ++snapshots->save.polls <= POLLS_MAX) {
+    if (reply != NULL && reply->kind == STORE_ERROR && info_says(reply->text, "in progress")) {
         snapshots->open--;
-        snapshots->store->later(snapshots->store, POLL_MS, start_background_save, snapshots);
+        await_dump(snapshots, confirm_again);
     } else if (snapshots_take(snapshots, reply)) {
         ask_background_save(snapshots);
     } else {
@@ -179,14 +210,15 @@ static void on_background_save(void *context, const struct store_reply *reply)
     }
 }
 
-static void start_background_save(void *context)
+/* A dump that is under way may have begun before our EXEC, so its time must not count as new. */
+static void start_background_save(struct snapshots *snapshots, struct bytes info)
 {
-    snapshots_send_line(context, "BGSAVE", on_background_save);
-}
-
-static void confirm_again(void *context)
-{
-    snapshots_confirm(context);
+    struct snapshots_save *save = &snapshots->save;
+    snapshots_info(info, LAST_SAVE_TIME, save->last_save_time, sizeof(save->last_save_time));
+    if (info_says(info, NO_DUMP_UNDER_WAY))
+        snapshots_send_line(snapshots, "BGSAVE", on_background_save);
+    else
+        await_dump(snapshots, confirm_again);
 }
 
 /*
@@ -225,7 +257,7 @@ static void on_append_only_info(void *context, const struct store_reply *reply)
     if (!snapshots_take_kind(snapshots, reply, STORE_TEXT))
         snapshots_end_save(snapshots);
     else if (info_says(reply->text, "aof_enabled:0"))
-        start_background_save(snapshots);
+        start_background_save(snapshots, reply->text);
     else
         judge_append_only_file(snapshots, reply->text);
 }
@@ -242,7 +274,9 @@ static void on_waitaof(void *context, const struct store_reply *reply)
         if (reply->kind == STORE_LIST && reply->count > 0)
             local = store_reply_at(reply, 0);
         if (local.integer < 1)
-            snapshots_fail(snapshots, "Redis did not sync its append-only file in time");
+            snapshots_fail(snapshots,
+                           "Redis did not sync its append-only file in time: its disk is slow, or "
+                           "it has appendfsync no; set that to everysec or always");
     }
     go_on(snapshots, NULL);
 }

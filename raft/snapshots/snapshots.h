@@ -38,7 +38,7 @@
  *     before and after it was written: as soon as no rewrite of the append-only file is under way
  *     or scheduled, if the last one succeeded. Until its first rewrite ends, Redis has no file.
  *   - Else, without an append-only file but with dumps (`save` is not empty): by a BGSAVE that
- *     began after it and succeeded, if the server still holds the snapshot then.
+ *     began after it and changed `rdb_last_save_time`, if the server still holds the snapshot then.
  * If Redis keeps nothing on disk, or may evict keys (`maxmemory-policy allkeys-…`), snapshots could
  * disappear: none is written. Nor is one if Redis refuses INFO, which names its eviction policy.
  *

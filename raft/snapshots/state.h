@@ -72,6 +72,8 @@ struct snapshots_save {
     bool too_large;        /* The difference is abandoned for a complete snapshot. */
     uint64_t queued_bytes; /* that the transaction takes in Redis */
     uint32_t polls;
+    char last_save_time[24]; /* of Redis, before our BGSAVE */
+    bool dumped_again;       /* No further BGSAVE follows one without proof. */
 };
 
 struct snapshots_load {

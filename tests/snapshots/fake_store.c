@@ -59,7 +59,11 @@ static void dump_goes_on(struct fake_store *store)
         return;
     }
     store->dumping = store->other_dump = false;
+    store->now_ms += store->dumps_quick ? 0 : 1000;
+    if (store->dumps_cancelled)
+        return;
     store->dump_failed = store->dump_fails;
+    store->dumped_ms = store->dump_fails ? store->dumped_ms : store->now_ms;
     if (!store->dump_fails && store->append == FAKE_APPEND_NO)
         fake_db_copy(&store->file, &store->child);
 }
@@ -88,10 +92,10 @@ static struct fake_reply run_info(struct fake_store *store)
     snprintf(text, sizeof(text),
              "# Memory\r\nmaxmemory:0\r\nmaxmemory_policy:%s\r\nallocator:none\r\n"
              "# Persistence\r\nloading:0\r\nrdb_bgsave_in_progress:%d\r\n"
-             "rdb_last_bgsave_status:%s\r\naof_enabled:%d\r\n%s"
+             "rdb_last_save_time:%u\r\nrdb_last_bgsave_status:%s\r\naof_enabled:%d\r\n%s"
              "# Server\r\nredis_version:7.0.15\r\nrun_id:%040x\r\ntcp_port:0\r\n",
-             store->policy, store->dumping, store->dump_failed ? "err" : "ok",
-             store->append != FAKE_APPEND_NO,
+             store->policy, store->dumping, (unsigned)(store->dumped_ms / 1000),
+             store->dump_failed ? "err" : "ok", store->append != FAKE_APPEND_NO,
              store->first_rewrite != NULL ? store->first_rewrite : FAKE_REWRITE(0, 0, ok),
              store->life);
     return status_reply(text);
@@ -424,6 +428,7 @@ bool fake_store_step(struct fake_store *store)
     if (store->waiting == 0 && store->later_call != NULL) {
         void (*call)(void *context) = store->later_call;
         store->later_call = NULL;
+        store->now_ms += store->later_ms;
         call(store->later_context);
         return true;
     }

@@ -52,6 +52,8 @@ struct fake_store {
     bool config_forbidden, info_forbidden;
     uint32_t dump_polls; /* INFO says so often that a dump is under way */
     bool dump_fails;
+    bool dumps_cancelled;      /* they end without a file, and leave the last status */
+    bool dumps_quick;          /* they take no time; otherwise a second */
     bool other_dump;           /* one that began before is under way */
     const char *save, *policy; /* `save`, `maxmemory-policy` */
     const char *query_limit;   /* `client-query-buffer-limit`; it is only reported */
@@ -68,6 +70,7 @@ struct fake_store {
     struct fake_db child; /* what a dump under way is writing */
     bool dumping, dump_failed;
     uint32_t polls_left;
+    uint64_t now_ms, dumped_ms; /* its clock, and the end of its last dump */
 
     /* A torn transaction at the end of the append-only file, open still, and all after it. From
      * then on `file` is written beside `db`. */
