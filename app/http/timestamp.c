@@ -51,6 +51,15 @@ bool timestamp_read(struct bytes text, uint64_t *ret_ms)
     return true;
 }
 
+bool timestamp_is_cut(struct bytes text)
+{
+    const size_t fraction = strlen("2026-01-31T12:00:00.");
+    for (size_t i = fraction; i < text.len && isdigit(text.at[i]); i++)
+        if (i >= fraction + 3 && text.at[i] != '0')
+            return true;
+    return false;
+}
+
 void timestamp_add(struct writer *out, const char *name, uint64_t ms)
 {
     char text[48];

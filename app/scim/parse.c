@@ -320,6 +320,8 @@ static bool put_operand(struct scim_parser *p, struct filter_node node, struct s
         if (!read_time(value.text, &ms))
             return expected_at(p, value.at, "a time such as \"2026-01-31T12:00:00Z\"");
         put_decimal(p->out, ms);
+        if (timestamp_is_cut(value.text)) /* It lies between two times that can be stored. */
+            put_text(p->out, ".5");
     } else if (node.type == FILTER_CASELESS && !p->keeps_case) {
         fold_put(p->out, value.text); /* If that fills the writer, the node does not fit. */
     } else {
