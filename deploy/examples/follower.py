@@ -7,12 +7,13 @@
 import http.client
 import json
 import os
+import re
 import sqlite3
 import sys
 import time
-import unicodedata
 import urllib.request
 from typing import Any
+from unicodedata import normalize
 
 SCHEMA = """PRAGMA journal_mode = WAL;
 CREATE TABLE IF NOT EXISTS feed (cursor TEXT, complete INTEGER);
@@ -27,8 +28,13 @@ LEFT JOIN members m ON m.directory = u.directory AND m.id = u.id
 LEFT JOIN items g ON g.directory = m.directory AND g.id = m.grp WHERE complete"""
 
 
-def fold(name: str) -> str:
-    return unicodedata.normalize("NFC", unicodedata.normalize("NFD", name).casefold())
+def fold(name: str) -> str:  # As in Rollcall, width, case and normalisation form do not count.
+    name = re.sub("[\xaf\u3000\u3131-\u3164\uff01-\uffee]", lambda c: normalize("NFKD", c[0]), name)
+    return normalize("NFC", normalize("NFD", name).casefold())
+
+
+def number(text: str) -> Any:  # A number that a float cannot hold is kept as text.
+    return json.loads(text) if abs(float(text)) <= sys.float_info.max else text
 
 
 def store(db: sqlite3.Connection, change: dict[str, Any]) -> None:
@@ -36,8 +42,7 @@ def store(db: sqlite3.Connection, change: dict[str, Any]) -> None:
         db.execute("DELETE FROM items WHERE directory = :directory", change)
         db.execute("DELETE FROM members WHERE directory = :directory", change)
     elif change["type"] == "Member" and change.get("deleted"):
-        db.execute("DELETE FROM members WHERE (directory, grp, id) = (:directory, :group, :id)",
-                   change)
+        db.execute("DELETE FROM members WHERE (directory,grp,id) = (:directory,:group,:id)", change)
     elif change["type"] == "Member":
         db.execute("REPLACE INTO members VALUES (:directory, :group, :id)", change)
     elif change.get("deleted"):  # The members of a deleted group are not sent one by one.
@@ -59,7 +64,7 @@ def follow(db: sqlite3.Connection, url: str, token: str) -> None:
             request.add_header("Authorization", f"Bearer {token}")
         try:
             with urllib.request.urlopen(request, timeout=45) as response:
-                page = json.load(response)
+                page = json.load(response, parse_int=number, parse_float=number)
         except (OSError, http.client.HTTPException, json.JSONDecodeError) as error:
             status = getattr(error, "code", 503)
             if status == 410:  # The cursor is too old, or the cluster was restored.

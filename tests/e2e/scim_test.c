@@ -36,9 +36,17 @@ Test(scim, is_copied_by_the_example_follower_while_it_and_the_leader_are_killed,
     stack_stop(&stack);
 }
 
+Test(scim, is_copied_by_the_example_follower_whatever_json_is_stored, .timeout = 60)
+{
+    struct stack stack = stack_prepare();
+
+    operator_does(&stack, 0, NULL, TESTS "follower_json_test.py");
+    stack_stop(&stack);
+}
+
 Test(scim, is_spread_over_two_clusters_by_the_example_of_an_nginx_map, .timeout = 120)
 {
-    struct stack one = stack_start(), two = stack_start();
+    struct stack one = stack_start_nodes(3), two = stack_start();
     char command[128];
 
     snprintf(command, sizeof command, TESTS "clusters_test.py %d", two.port);
