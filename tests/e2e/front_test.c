@@ -278,3 +278,52 @@ Test(front, and_a_node_tell_a_write_that_was_sent_from_a_read, .timeout = 120)
         kill(workers[i], SIGCONT);
     stack_stop(&stack);
 }
+
+/* --- crowds: overload_test.py ----------------------------------------------------------------- */
+
+#define OVERLOAD "\"$ROOT\"/tests/e2e/overload_test.py "
+
+/* Runs a test at a node and at both fronts, which limit 127.0.0.2 like another host. */
+static void run_everywhere(const char *test)
+{
+    int ports[FRONTS];
+    struct stack stack = start(ports);
+    char command[128];
+
+    operator_does(&stack, 0, NULL, "sed -i 's|127.0.0.0/8|127.0.0.1|' {$D,$N,$D/far}/guard.conf");
+    operator_reloads_nginx(&stack, "$D");
+    operator_reloads_nginx(&stack, "$N");
+    operator_reloads_nginx(&stack, "$D/far");
+    snprintf(command, sizeof command, OVERLOAD "%s $((P + 1)) %d %d", test, ports[0], ports[1]);
+    operator_does(&stack, 0, NULL, command);
+    stop(&stack);
+}
+
+Test(front, and_a_node_refuse_a_crowd_with_429_under_scim_and_with_503_elsewhere, .timeout = 120)
+{
+    run_everywhere("refusals");
+}
+
+Test(front, and_a_node_count_large_bodies_by_token_however_it_is_spelt, .timeout = 120)
+{
+    run_everywhere("spellings");
+}
+
+Test(front, and_a_node_answer_since_now_while_connections_are_closed, .timeout = 120)
+{
+    run_everywhere("since_now");
+}
+
+Test(front, keeps_the_429_of_a_second_try_unless_the_first_may_have_been_executed, .timeout = 120)
+{
+    int ports[FRONTS];
+    struct stack stack = start(ports);
+
+    operator_does(&stack, 0, NULL,
+                  "sed -i \"s/:$((P + 1)) /:$((P + 52)) /; s/:\\($((P + 2))\\|$((P + 3))\\) /:$((P "
+                  "+ 51)) /\" "
+                  "$D/far/nginx.conf");
+    operator_reloads_nginx(&stack, "$D/far");
+    operator_does(&stack, 0, NULL, OVERLOAD "second_tries $((P + 50))");
+    stop(&stack);
+}

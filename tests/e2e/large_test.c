@@ -73,6 +73,17 @@ Test(large, a_body_is_refused_before_it_is_sent, .timeout = 120)
     stack_stop(&stack);
 }
 
+Test(large, bodies_of_one_basic_password_have_three_keys_whatever_the_user_name, .timeout = 60)
+{
+    struct stack stack = stack_start();
+    operator_does(&stack, 0, NULL,
+                  "echo \"server { listen 127.0.0.1:$((P + 50)); access_log off; "
+                  "return 200 \\$sender; }\" >>$N/guard.conf");
+    operator_reloads_nginx(&stack, "$N");
+    operator_does(&stack, 0, NULL, "\"$ROOT\"/tests/e2e/overload_test.py basic_keys $((P + 50))");
+    stack_stop(&stack);
+}
+
 Test(large, a_group_of_250000_arrives_whole_also_if_the_leader_dies, .timeout = 600)
 {
     struct stack stack = start();
