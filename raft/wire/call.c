@@ -16,22 +16,27 @@ static uint64_t get_seat(struct reader *in)
 #define print_seat print_u64
 
 /* An optional field before a scope begins with a byte with which no scope begins. */
-enum { MARK_SCIM = 0xfe, MARK_STEP = 0xff };
-_Static_assert(DIRECTORY_NAME_BYTES_MAX < MARK_SCIM, "a scope begins with the length of a name");
+enum { MARK_FLAG = 0xfe, MARK_STEP = 0xff };
+_Static_assert(DIRECTORY_NAME_BYTES_MAX < MARK_FLAG, "a scope begins with the length of a name");
 
 static bool get_mark(struct reader *in, uint8_t mark)
 {
     return reader_left(in) > 0 && *in->at == mark && get_u8(in) == mark;
 }
 
-static void put_view(struct writer *out, bool scim)
+static void put_flag(struct writer *out, bool flag)
 {
-    if (scim)
-        put_u8(out, MARK_SCIM);
+    if (flag)
+        put_u8(out, MARK_FLAG);
 }
 
-#define get_view(in) get_mark(in, MARK_SCIM)
-#define print_view   print_u8
+#define get_flag(in) get_mark(in, MARK_FLAG)
+
+static void print_flag(struct writer *out, const char *name, bool flag)
+{
+    if (flag)
+        print_u8(out, name, flag);
+}
 
 static void put_step(struct writer *out, struct feed_step step)
 {

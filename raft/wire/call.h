@@ -37,6 +37,13 @@
  * A DROP gives back all that a list holds here, at once, whether its users are being sent or it
  * waits for its index or its `min_index`. What was answered before the DROP came may cross it.
  *
+ * CALL_VERSION_WORKER lets one call serve a request, without an AUTHORIZE before it:
+ *
+ *   - If a call has a scope and does not wait for changes, a GRANTED with the name of its token
+ *     precedes its first answer, unless it was denied, or refused before it was authorized.
+ *   - A WRITE is denied before it is proposed whenever an AUTHORIZE would be, and then gets DENIED.
+ *   - After a WRITTEN with `more`, the call goes on as a QUERY of the resource that was written.
+ *
  * A write sent twice under one request id happens once and is answered twice with one answer, so a
  * worker whose connection broke sends its open writes again on the next one.
  */
@@ -48,7 +55,10 @@
 #include "raft/directory/scim/resource.h"
 #include "raft/wire/reason.h"
 
-#define CALL_VERSION 8u
+/* A node speaks both versions, and repeats that of HELLO. rollcallctl needs only the first, which
+ * released nodes speak too. Those close the connection of a worker, whose requests then wait. */
+#define CALL_VERSION        8u
+#define CALL_VERSION_WORKER 9u
 
 /* The packed users of one USERS frame (see user_put) take at most so many bytes. */
 #define CALL_CHUNK_BYTES_MAX (64u << 10)
@@ -94,8 +104,11 @@
 #define CALL_HELLO_FIELDS(F)   F(u32, version)
 /* `applied`: the state that any answer to come is of, or of a later one. */
 #define CALL_WELCOME_FIELDS(F) F(u32, version) F(u64, node) F(u64, applied)
-#define CALL_WRITE_FIELDS(F)   F(u64, call) F(request_id, request) F(bytes, command)
-#define CALL_WRITTEN_FIELDS(F) F(u64, call) F(u64, index) F(bytes, answer)
+/* With `shows`, a SCIM write that is done is followed by its resource, as of the entry that wrote
+ * it; for a replay, as it is now. `links` needs `shows`. A flag takes no bytes if it is false. */
+#define CALL_WRITE_FIELDS(F) \
+    F(u64, call) F(request_id, request) F(bytes, command) F(flag, shows) F(flag, links)
+#define CALL_WRITTEN_FIELDS(F) F(u64, call) F(u64, index) F(bytes, answer) F(flag, more)
 #define CALL_REFUSED_FIELDS(F) F(u64, call) F(u8, reason)
 #define CALL_UNKNOWN_FIELDS(F) F(u64, call)
 /*
@@ -105,10 +118,13 @@
  *
  * BY_BEGINNING: those whose texts begin with `text`, in the order of these (query.h). There `after`
  * is who was found last, `after_by` (enum user_text) by which text, and `after_text` that text.
+ *
+ * With `one`, only the user whose id follows `after` is of interest, so the read may overtake
+ * entries that cannot concern that user. It needs BY_ID, a `limit` of 1, and no `count`.
  */
 #define CALL_LIST_FIELDS(F) \
     F(u64, call) F(u8, consistency) F(u64, min_index) F(u64, after) F(u32, limit) F(u8, by) \
-    F(bytes, text) F(u8, count) F(u8, after_by) F(bytes, after_text) F(scope, scope)
+    F(bytes, text) F(u8, count) F(u8, after_by) F(bytes, after_text) F(flag, one) F(scope, scope)
 /* `index`: the state the list was read from; `changed`: the last before it that changed a user.
  * `total`: where it is wanted, how many there are; CALL_COUNTING with no users: they are being
  * counted, MORE goes on. `users`: see user_put; there may be none, and `last` 0. */
@@ -160,9 +176,9 @@
  */
 #define CALL_FOLLOW_FIELDS(F) \
     F(u64, call) F(u64, cluster) F(u64, after) F(u64, begin) F(u32, limit) F(u8, consistency) \
-    F(u64, min_index) F(u32, wait_ms) F(view, scim) F(step, step) F(scope, scope) F(seat, seat)
+    F(u64, min_index) F(u32, wait_ms) F(flag, scim) F(step, step) F(scope, scope) F(seat, seat)
 #define SCHEMA_TYPE_seat uint64_t
-#define SCHEMA_TYPE_view bool
+#define SCHEMA_TYPE_flag bool
 #define SCHEMA_TYPE_step struct feed_step
 /* `result`: enum call_feed. `index`: of the state that was read, and `begin` of who began with it.
  * `next` and `step`: where to go on; `last`: nothing has changed after that yet. */
@@ -179,7 +195,7 @@
     F(u64, call) F(u8, role) F(u8, global) F(u8, fresh) F(scope, scope) F(seat, seat)
 /* `token.id` is 0 if the scope has no token. */
 #define CALL_GRANTED_FIELDS(F) F(u64, call) F(u64, index) F(token_info, token)
-/* It also ends a LIST or a FOLLOW. `denial`: enum denial. `name`: of a valid token. */
+/* It also ends other calls with a scope. `denial`: enum denial. `name`: of a valid token. */
 #define CALL_DENIED_FIELDS(F)  F(u64, call) F(u64, index) F(u8, denial) F(bytes, name)
 /*
  * Finds SCIM resources in the order of their ids, users before groups, and is answered like a LIST:

@@ -222,8 +222,8 @@ static void put_written(struct link *link, uint64_t call, struct users_answer an
     uint8_t encoded[USERS_ANSWER_BYTES_MAX];
     struct writer out = writer_of(encoded, sizeof(encoded));
     users_answer_put(&out, &answer);
-    put(link,
-        &(struct call){.kind = CALL_WRITTEN, .written = {call, answer.index, writer_bytes(&out)}});
+    put(link, &(struct call){.kind = CALL_WRITTEN,
+                             .written = {call, answer.index, writer_bytes(&out), false}});
 }
 
 static void on_write(struct run *run, struct link *link, const struct call_write *write)

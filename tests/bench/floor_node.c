@@ -91,7 +91,7 @@ static void answer_call(struct connection *connection, const struct call *call)
     }
     struct call answer = {.kind = CALL_REFUSED, .refused = {.reason = CALL_INVALID}};
     if (call->kind == CALL_HELLO)
-        answer = (struct call){.kind = CALL_WELCOME, .welcome = {CALL_VERSION, 1, 0}};
+        answer = (struct call){.kind = CALL_WELCOME, .welcome = {call->hello.version, 1, 0}};
     else if (call->kind == CALL_LIST)
         answer = (struct call){.kind = CALL_USERS,
                                .users = {.call = call->list.call, .index = next_id, .last = 1}};

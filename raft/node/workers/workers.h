@@ -15,8 +15,9 @@
 #include <uv.h>
 
 /* As many as rollcall-app has workers at most, and some for rollcallctl. */
-#define WORKERS_MAX       80u
-#define WORKERS_LISTS_MAX 1024u
+#define WORKERS_MAX 80u
+/* More than a worker has requests, so that only the limits of a directory refuse those. */
+#define WORKERS_LISTS_MAX 5120u
 /* A connection may also have so many seats and FOLLOWs that wait: two for each of its watchers. */
 #define WORKERS_WAITS_MAX 40000u
 

@@ -4,8 +4,10 @@
  *
  *  1. The applied state may be old, so it can grant a call but not deny one. A call that it would
  *     deny first waits for a linearizable read. After a grant, any later version can deny it.
- *  2. An earlier try of a WRITE may still be applied. So a WRITE is denied here only for a reason
- *     that every later entry has too: not because a directory is missing, and not by this clock.
+ *  2. An earlier try of a WRITE may still be applied. So in CALL_VERSION a WRITE is denied here
+ *     only for a reason that every later entry has too: not because a directory is missing, and not
+ *     by this clock. In CALL_VERSION_WORKER no AUTHORIZE has checked these two, so they deny it
+ *     too; the worker knows whether it has an earlier try in doubt.
  *  3. After WORKERS_LEADERLESS_MS without a leader, the applied state grants no replicated token.
  */
 #include "raft/node/workers/workers_state.h"
@@ -14,6 +16,12 @@
 #include "raft/sys/clock.h"
 
 #define WAIT_MS_MAX 60000u
+
+/* Rule 2. */
+static bool is_left_to_log(const struct list *list)
+{
+    return list->ask.kind == CALL_WRITE && list->connection->version < CALL_VERSION_WORKER;
+}
 
 /* Rule 3. */
 static bool is_leaderless(const struct list *list)
@@ -41,12 +49,12 @@ static void deny(struct list *list, uint64_t index, enum denial denial, struct b
     uint8_t encoded[USERS_ANSWER_BYTES_MAX];
     struct writer out = writer_of(encoded, sizeof(encoded));
     struct call call = {.kind = CALL_DENIED, .denied = {list->call, index, (uint8_t)denial, name}};
-    if (list->ask.kind == CALL_WRITE) {
+    if (is_left_to_log(list)) {
         users_answer_put(&out, &(struct users_answer){.index = index,
                                                       .kind = USERS_DENIED,
                                                       .denied = {(uint8_t)denial}});
         call.kind = CALL_WRITTEN;
-        call.written = (struct call_written){list->call, index, writer_bytes(&out)};
+        call.written = (struct call_written){list->call, index, writer_bytes(&out), false};
     }
     list->connection->workers->measures.denied++;
     workers_send(list->connection, &call, name.len + writer_len(&out));
@@ -75,6 +83,13 @@ static bool admit(struct list *list)
     if (seat != NULL)
         workers_close_list(seat);
     return false;
+}
+
+static void note_grant(struct list *list, const struct grant *grant)
+{
+    list->owes_grant = list->connection->version >= CALL_VERSION_WORKER && !list->lasts &&
+                       list->ask.kind != CALL_AUTHORIZE && !scope_is_empty(list->scope);
+    (void)!token_name_read(grant->token.name, list->token_name);
 }
 
 static void serve(struct list *list, uint64_t index, const struct grant *grant)
@@ -112,16 +127,21 @@ void workers_advance(struct list *list)
 {
     const struct state_view *view = replica_view(list->connection->workers->options.replica);
     bool writes = list->ask.kind == CALL_WRITE, first = !list->granted;
-    uint64_t now_ms = list->scope.token.len > 0 && !writes ? clock_wall_ms() : 0; /* rule 2 */
+    bool lenient = is_left_to_log(list);
+    uint64_t now_ms = list->scope.token.len > 0 && !lenient ? clock_wall_ms() : 0;
     struct grant grant = {.token = {.id = 0}};
     enum denial denial = tokens_authorize(view, list->scope, list->need, now_ms, &grant);
     if (denial == DENIAL_NONE && list->pinned && grant.directory.number != list->search.directory)
         denial = DENIAL_DIRECTORY; /* It is a successor of the directory that is being listed. */
     bool foreign = denial == DENIAL_NONE && workers_is_foreign(list, &grant.directory);
     bool doubted = denial != DENIAL_NONE || (foreign && grant.directory.number != 0);
+    doubted =
+        doubted || (writes && is_leaderless(list)); /* A replay is answered from this state. */
+    if (first && denial == DENIAL_NONE)
+        note_grant(list, &grant);
     if (doubted && first && !list->fresh) { /* rule 1 */
         await_state(list, false, 0);
-    } else if (denial != DENIAL_NONE && !(writes && denial == DENIAL_DIRECTORY)) {
+    } else if (denial != DENIAL_NONE && !(lenient && denial == DENIAL_DIRECTORY)) {
         deny(list, view->index, denial, grant.token.name);
     } else if (list->pinned && is_leaderless(list)) {
         workers_refuse_list(list, CALL_NO_LEADER);
@@ -152,6 +172,9 @@ static bool describe(struct list *list, const struct call *call)
             list->need = (struct need){TOKEN_ADMIN, true};
         list->stale = ask->consistency == CALL_STALE;
         list->min_index = ask->min_index;
+        if (ask->one && (ask->by != CALL_BY_ID || ask->limit != 1 || ask->count != 0 ||
+                         ask->after >= USER_ID_MAX))
+            return false;
         return ask->by <= CALL_BY_TOKENS && ask->text.len <= USER_NAME_BYTES_MAX &&
                ask->after_by < USER_TEXTS_COUNT && ask->after_text.len <= USER_NAME_BYTES_MAX;
     }
@@ -192,7 +215,7 @@ bool workers_open_list(struct worker_connection *connection, const struct call *
 {
     struct users_command command;
     if (call->kind == CALL_WRITE && (users_command_decode(call->write.command, &command) != 0 ||
-                                     scope_is_empty(command.scope))) {
+                                     (scope_is_empty(command.scope) && !call->write.shows))) {
         replica_write(connection->workers->options.replica,
                       workers_client(connection, call->write.call), &call->write.request,
                       call->write.command);

@@ -42,3 +42,14 @@ void workers_refuse(struct worker_connection *connection, uint64_t call, enum ca
     };
     workers_send(connection, &answer, 0);
 }
+
+void workers_answer(struct list *list, const struct call *call, size_t variable_bytes)
+{
+    if (list->owes_grant) {
+        struct call grant = {.kind = CALL_GRANTED, .granted = {.call = list->call}};
+        grant.granted.token.name = bytes_of_text(list->token_name);
+        workers_send(list->connection, &grant, TOKEN_NAME_MAX);
+        list->owes_grant = false;
+    }
+    workers_send(list->connection, call, variable_bytes);
+}

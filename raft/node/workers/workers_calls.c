@@ -133,16 +133,17 @@ static bool on_change(struct worker_connection *connection, const struct call_ch
 bool workers_on_call(struct worker_connection *connection, const struct call *call)
 {
     struct list *list;
-    if (!connection->greeted && call->kind != CALL_HELLO)
+    if (connection->version == 0 && call->kind != CALL_HELLO)
         return false;
     switch (call->kind) {
     case CALL_HELLO:
-        if (connection->greeted || call->hello.version != CALL_VERSION)
+        if (connection->version != 0 || call->hello.version < CALL_VERSION ||
+            call->hello.version > CALL_VERSION_WORKER)
             return false;
-        connection->greeted = true;
+        connection->version = call->hello.version;
         struct call welcome = {
             .kind = CALL_WELCOME,
-            .welcome = {.version = CALL_VERSION,
+            .welcome = {.version = connection->version,
                         .node = connection->workers->options.node,
                         .applied = replica_view(connection->workers->options.replica)->index},
         };
@@ -195,18 +196,23 @@ bool workers_on_call(struct worker_connection *connection, const struct call *ca
     UNREACHABLE();
 }
 
-/* Sends the last answer to a call that waited in the replica. If its worker is gone, that asks
- * again under the same request id. */
+/* Answers a call that waited in the replica. If its worker is gone, that asks again under
+ * the same request id. */
 static void finish(struct workers *workers, struct replica_client client, const struct call *call,
                    size_t variable_bytes)
 {
     struct worker_connection *connection = workers_connection(workers, client);
     if (connection == NULL)
         return;
-    workers_send(connection, call, variable_bytes);
     struct list *list = workers_waiting_list(connection, client);
-    if (list != NULL)
+    if (list == NULL) {
+        workers_send(connection, call, variable_bytes);
+    } else if (call->kind == CALL_WRITTEN && list->ask.write.shows) {
+        workers_show_written(list, call->written);
+    } else {
+        workers_answer(list, call, variable_bytes);
         workers_close_list(list);
+    }
 }
 
 void workers_written(struct workers *workers, struct replica_client client, uint64_t index,
@@ -229,6 +235,7 @@ void workers_changed(struct workers *workers, struct replica_client client, stru
 void workers_refused(struct workers *workers, struct replica_client client, enum call_reason reason)
 {
     struct call call = {.kind = CALL_REFUSED, .refused = {client.call, (uint8_t)reason}};
+    workers->measures.limited += reason == CALL_LIMIT;
     finish(workers, client, &call, 0);
 }
 
@@ -252,13 +259,11 @@ bool workers_concerns(struct workers *workers, struct replica_client client, str
     if (list == NULL || list->need.global ||
         (list->ask.kind != CALL_LIST && list->ask.kind != CALL_QUERY))
         return true;
-    const struct call_list *ask = &list->ask.list;
     uint64_t ref = 0;
     if (list->ask.kind == CALL_QUERY)
         ref = list->ask.query.ref;
-    else if (ask->by == CALL_BY_ID && ask->limit == 1 && ask->count == 0 &&
-             ask->after < USER_ID_MAX)
-        ref = ref_of(ITEM_USER, ask->after + 1); /* This is /users/{id}: pages ask for one more. */
+    else if (list->ask.list.one)
+        ref = ref_of(ITEM_USER, list->ask.list.after + 1);
     return search_is_concerned(replica_view(workers->options.replica), list->scope.directory, ref,
                                command);
 }

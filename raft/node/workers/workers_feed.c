@@ -105,6 +105,6 @@ void workers_follow(struct list *list, const struct directory_row *directory)
         return;
     }
     call.changes.changes = writer_bytes(&out);
-    workers_send(list->connection, &call, writer_len(&out));
+    workers_answer(list, &call, writer_len(&out));
     workers_close_list(list);
 }

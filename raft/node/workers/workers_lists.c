@@ -145,7 +145,8 @@ void workers_close_lists(struct worker_connection *connection)
 void workers_refuse_list(struct list *list, enum call_reason reason)
 {
     list->connection->workers->measures.limited += reason == CALL_LIMIT;
-    workers_refuse(list->connection, list->call, reason);
+    struct call call = {.kind = CALL_REFUSED, .refused = {list->call, (uint8_t)reason}};
+    workers_answer(list, &call, 0);
     workers_close_list(list);
 }
 
@@ -178,8 +179,12 @@ struct list *workers_waiting_list(struct worker_connection *connection,
 void workers_drop(struct worker_connection *connection, uint64_t call)
 {
     struct list *list = workers_find_list(connection, call);
-    if (list == NULL || list->state == LIST_PROPOSED)
-        return; /* Its last answer crossed the DROP, or it cannot be taken back. */
+    if (list == NULL)
+        return; /* Its last answer crossed the DROP. */
+    if (list->state == LIST_PROPOSED) {
+        list->ask.write.shows = false; /* The write itself cannot be taken back. */
+        return;
+    }
     if (list->state == LIST_READS)
         replica_forget_read(connection->workers->options.replica,
                             workers_list_client(connection, call));

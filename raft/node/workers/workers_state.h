@@ -25,7 +25,8 @@ enum list_state {
 
 enum share_load { LOAD_REQUESTS, LOAD_STREAMS, LOAD_SCANS, LOAD_LARGE, LOAD_COUNT };
 
-/* An open LIST, QUERY, FOLLOW, AUTHORIZE or BACKUP, an open WRITE with a scope, or a seat. */
+/* An open LIST, QUERY, FOLLOW, AUTHORIZE or BACKUP, an open WRITE with a scope or with `shows`,
+ * or a seat. */
 struct list {
     struct worker_connection *connection;
     struct share *share;
@@ -43,8 +44,10 @@ struct list {
     bool granted;           /* some version has allowed it, so a later denial is certain */
     bool loads[LOAD_COUNT]; /* the limits of its share against which it counts */
     uint64_t token;         /* the id of its replicated token, once it is granted */
-    uint64_t until_ms;      /* when a FOLLOW has waited long enough */
-    bool pinned;            /* it has `view` */
+    bool owes_grant;        /* a GRANTED with `token_name` is still to precede its first answer */
+    char token_name[TOKEN_NAME_MAX + 1];
+    uint64_t until_ms; /* when a FOLLOW has waited long enough */
+    bool pinned;       /* it has `view` */
     struct state_view view;
     uint64_t after; /* the rank at which a BACKUP continues */
     uint64_t changed, total;
@@ -69,7 +72,8 @@ struct worker_connection {
     struct workers *workers;
     uint32_t place;
     uint32_t generation; /* of this place: a client of an earlier one is nobody */
-    bool open, greeted, closing;
+    uint32_t version;    /* of its HELLO; 0 before that */
+    bool open, closing;
     bool broken; /* there was no memory for an answer: it ends with the turn */
     struct channel channel;
     uint32_t lists[2]; /* how many are open, by `lasts` */
@@ -111,6 +115,8 @@ struct worker_connection *workers_connection(struct workers *workers, struct rep
 void workers_send(struct worker_connection *connection, const struct call *call,
                   size_t variable_bytes);
 void workers_refuse(struct worker_connection *connection, uint64_t call, enum call_reason reason);
+/* Like workers_send, for an answer to a list. */
+void workers_answer(struct list *list, const struct call *call, size_t variable_bytes);
 
 /* --- workers_lists.c. A function that is given a list may close it, which frees it. */
 
@@ -157,6 +163,9 @@ void workers_send_chunk(struct list *list, const struct state_view *view, struct
 /* --- workers_query.c: the next chunk of a QUERY */
 
 void workers_send_resources(struct list *list, const struct directory_row *directory);
+/* Answers a WRITE with `shows`. If it has written a resource, it goes on as a QUERY of that in the
+ * current version. */
+void workers_show_written(struct list *list, struct call_written written);
 
 /* --- workers_backup.c: the first answer to a BACKUP that is readable, and each later one */
 

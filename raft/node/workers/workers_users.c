@@ -102,7 +102,7 @@ void workers_send_chunk(struct list *list, const struct state_view *view, struct
                   .users = items},
     };
     if (!is_silent)
-        workers_send(list->connection, &call, items.len);
+        workers_answer(list, &call, items.len);
     if (last) {
         workers_close_list(list);
         return;

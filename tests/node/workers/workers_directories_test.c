@@ -422,3 +422,51 @@ Test(workers_directories, the_leader_sweeps_a_removed_one)
     for (uint64_t from = uv_now(&rig->loop); !has_metric("\nrollcall_unswept_rows 0\n");)
         must(uv_now(&rig->loop) - from < patience_ms());
 }
+
+Test(workers_directories, only_a_read_that_names_one_existing_user_overtakes_a_creation)
+{
+    uint8_t stores[2][USERS_COMMAND_BYTES_MAX];
+    struct writer create = writer_of(stores[0], sizeof(stores[0]));
+    struct writer delete = writer_of(stores[1], sizeof(stores[1]));
+    struct users_command command = creation(OPEN);
+    users_command_put(&create, &command);
+    command = (struct users_command){.scope = OPEN, .kind = USERS_DELETE, .delete = {1}};
+    users_command_put(&delete, &command);
+    const struct {
+        struct call call;
+        bool by_creation, by_deletion;
+    } rows[] = {
+        {{CALL_LIST, .list = {.limit = 1, .one = true, .scope = OPEN}}, false, true},
+        {{CALL_LIST, .list = {.after = 1, .limit = 1, .one = true, .scope = OPEN}}, true, true},
+        {{CALL_LIST, .list = {.limit = 1, .scope = OPEN}}, true, true},
+        {{CALL_LIST, .list = {.limit = 1}}, false, false},
+        {{CALL_LIST, .list = {.by = CALL_BY_DIRECTORIES}}, true, true},
+        {{CALL_QUERY, .query = {.ref = ref_of(ITEM_USER, 1), .scope = OPEN}}, false, true},
+        {{CALL_QUERY, .query = {.ref = ref_of(ITEM_USER, 2), .scope = OPEN}}, true, true},
+        {{CALL_QUERY, .query = {.limit = 1, .scope = OPEN}}, true, true},
+        {{CALL_FOLLOW, .follow = {.limit = 1}}, true, true},
+    };
+    fill(OPEN, 1);
+    rig->hold = true;
+    for (uint64_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct call call = rows[i].call;
+        call.status.call = i; /* Every kind begins with its number. */
+        worker_send(&worker, call);
+        expect_silence();
+        struct replica_client client = workers_list_client(rig->workers->connection[0], i);
+        cr_expect(workers_concerns(rig->workers, client, writer_bytes(&create)) ==
+                          rows[i].by_creation &&
+                      workers_concerns(rig->workers, client, writer_bytes(&delete)) ==
+                          rows[i].by_deletion,
+                  "row %u", (unsigned)i);
+    }
+    worker_send(&worker, (struct call){CALL_LIST, .list = {.call = 99, .limit = 2, .one = true}});
+    cr_assert(worker_is_dropped(&worker));
+}
+
+Test(workers_directories, a_limit_that_the_replica_finds_is_counted)
+{
+    workers_refused(rig->workers, workers_client(rig->workers->connection[0], 1), CALL_LIMIT);
+    expect_limit();
+    cr_assert(has_metric("\nrollcall_limited_calls_total 1\n"));
+}

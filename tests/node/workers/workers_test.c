@@ -209,7 +209,7 @@ Test(workers, get_a_long_list_in_chunks_of_one_version, .timeout = 60)
         after = last_id(call.users.users, after, &count);
         if (call.users.last)
             break;
-        worker_write(&worker, 10 + chunk, 5000 + chunk, "late"); /* is not in the list */
+        worker_write(&worker, 10 + chunk, 9000 + chunk, "late"); /* is not in the list */
         (void)worker_expect(&worker, CALL_WRITTEN);
         worker_send(&worker, (struct call){.kind = CALL_MORE, .more = {.call = 1}});
     }
@@ -273,11 +273,11 @@ Test(workers, may_have_so_many_lists_open_and_no_more, .timeout = 60)
         worker_send(&worker, list_call(i, true, 0, 0));
         must(!worker_expect(&worker, CALL_USERS).users.last);
     }
-    worker_send(&worker, list_call(5000, true, 0, 0));
+    worker_send(&worker, list_call(9000, true, 0, 0));
     struct call call = worker_expect(&worker, CALL_REFUSED);
     cr_assert(eq(u8, call.refused.reason, CALL_BUSY));
     worker_send(&worker, (struct call){.kind = CALL_DROP, .drop = {.call = 17}});
-    worker_send(&worker, list_call(5001, true, 0, 0));
+    worker_send(&worker, list_call(9001, true, 0, 0));
     (void)worker_expect(&worker, CALL_USERS);
     worker_close(&worker);
     workers_rig_free(rig);
@@ -314,19 +314,19 @@ Test(workers, that_drop_lists_which_wait_have_their_places_at_once, .timeout = 6
     for (int round = 0; round < 2; round++) {
         for (uint64_t i = 0; i < WORKERS_LISTS_MAX; i++)
             worker_send(&worker, round > 0 ? list_call(i, false, 0, 0) : list_at(i, next));
-        worker_send(&worker, list_at(5000, next));
+        worker_send(&worker, list_at(9000, next));
         struct call call = worker_expect(&worker, CALL_REFUSED);
-        cr_assert(eq(u64, call.refused.call, 5000), "all places are taken");
+        cr_assert(eq(u64, call.refused.call, 9000), "all places are taken");
         for (uint64_t i = 0; i < WORKERS_LISTS_MAX; i++)
             worker_send(&worker, (struct call){.kind = CALL_DROP, .drop = {.call = i}});
         sync_with(&worker);
         cr_assert(eq(u32, waiting_reads(rig), 1), "the other's");
     }
     rig->hold = false;
-    worker_send(&worker, list_at(5001, next));
-    worker_write(&worker, 5002, 1, "Alice"); /* for which all of them would have waited */
+    worker_send(&worker, list_at(9001, next));
+    worker_write(&worker, 9002, 1, "Alice"); /* for which all of them would have waited */
     (void)worker_expect(&worker, CALL_WRITTEN);
-    must(worker_expect(&worker, CALL_USERS).users.call == 5001); /* of the others not a word */
+    must(worker_expect(&worker, CALL_USERS).users.call == 9001); /* of the others not a word */
     worker_close(&other);
     worker_close(&worker);
     workers_rig_free(rig);

@@ -1,0 +1,204 @@
+/* One call for a request, in CALL_VERSION_WORKER: what a WRITE shows, and when it is denied. */
+#include "raft/core/state.h"
+#include "raft/node/workers/workers_state.h"
+#include "raft/replica/turn.h"
+#include "tests/node/workers_rig.h"
+
+#include <stdio.h>
+
+#define ACME   bytes_of_text("acme")
+#define SECRET bytes_of_text("0123456789abcdef0123456789abcdef")
+#define BOUND  ((struct scope){ACME, SECRET})
+#define OPEN   ((struct scope){.directory = ACME})
+
+static struct workers_rig *rig;
+static struct worker worker, admin;
+static uint64_t requests;
+
+static struct users_answer run(struct users_command command)
+{
+    struct users_answer answer;
+    worker_command(&admin, 1, ++requests, command);
+    must(users_answer_decode(worker_expect(&admin, CALL_WRITTEN).written.answer, &answer) == 0);
+    return answer;
+}
+
+static void add_directory(struct bytes name)
+{
+    struct users_command command = {.kind = USERS_ADD_DIRECTORY, .add_directory = {.name = name}};
+    must(run(command).kind == USERS_DIRECTORY);
+}
+
+static uint64_t add_token(struct bytes hash, enum token_role role, uint64_t expires_ms)
+{
+    struct users_answer answer = run((struct users_command){
+        .kind = USERS_ADD_TOKEN,
+        .keyed = true,
+        .key = {.id = request_id_of(requests)},
+        .add_token = {bytes_of_text("okta"), (uint8_t)role, ACME, expires_ms, hash}});
+    must(answer.kind == USERS_TOKEN);
+    return answer.token.info.id;
+}
+
+static struct users_command creation(struct scope scope)
+{
+    return (struct users_command){
+        .scope = scope, .kind = USERS_CREATE, .create = {{.name = bytes_of_text("Ann")}}};
+}
+
+static void set_up(void)
+{
+    rig = workers_rig_new();
+    worker = worker_connect(rig);
+    worker_send(&worker, (struct call){.kind = CALL_HELLO, .hello = {CALL_VERSION_WORKER}});
+    must(worker_expect(&worker, CALL_WELCOME).welcome.version == CALL_VERSION_WORKER);
+    admin = worker_greeted(rig);
+    add_directory(ACME);
+    (void)add_token(SECRET, TOKEN_WRITE, 0);
+}
+
+static void tear_down(void)
+{
+    worker_close(&worker);
+    worker_close(&admin);
+    workers_rig_free(rig);
+}
+
+TestSuite(workers_writes, .init = set_up, .fini = tear_down, .timeout = 120);
+
+/* Fails if the node has answered anything that was sent so far. */
+static void expect_silence(void)
+{
+    for (int i = 0; i < 2; i++) { /* The first may overtake the lists of its turn. */
+        worker_send(&worker, (struct call){.kind = CALL_STATUS, .status = {9999}});
+        (void)worker_expect(&worker, CALL_STATUS_RESPONSE);
+    }
+}
+
+static void expect_denial(enum denial denial)
+{
+    cr_assert(eq(int, worker_expect(&worker, CALL_DENIED).denied.denial, denial));
+}
+
+/* The number of the call is also its request id. */
+static void write_showing(uint64_t call, struct scope scope, struct users_scim scim)
+{
+    static uint8_t store[USERS_ENTRY_BYTES_MAX];
+    struct writer out = writer_of(store, sizeof(store));
+    users_command_put(&out,
+                      &(struct users_command){.scope = scope, .kind = USERS_SCIM, .scim = scim});
+    struct call_write write = {call, request_id_of(1000000 + call), writer_bytes(&out), true, true};
+    worker_send(&worker, (struct call){.kind = CALL_WRITE, .write = write});
+}
+
+static struct users_scim user_named(uint8_t verb, uint64_t id, const char *name)
+{
+    static char document[64];
+    snprintf(document, sizeof(document), "{\"userName\":\"%s\"}", name);
+    return (struct users_scim){
+        .verb = verb, .type = ITEM_USER, .id = id, .change = bytes_of_text(document)};
+}
+
+static void expect_name(void)
+{
+    struct bytes name = worker_expect(&worker, CALL_GRANTED).granted.token.name;
+    cr_assert(bytes_equal(name, bytes_of_text("okta")));
+}
+
+static bool shows(struct call_users users, const char *text)
+{
+    return users.last && memmem(users.users.at, users.users.len, text, strlen(text)) != NULL;
+}
+
+Test(workers_writes, a_write_shows_its_own_version_with_or_without_budget)
+{
+    static const char *const names[] = {"ann", "bob", "cyd", "dee"};
+    write_showing(100, OPEN, user_named(SCIM_CREATE, 0, "first"));
+    (void)worker_expect(&worker, CALL_GRANTED);
+    must(worker_expect(&worker, CALL_WRITTEN).written.more);
+    cr_assert(shows(worker_expect(&worker, CALL_USERS).users, "first"));
+    for (uint64_t round = 0; round < 2; round++) {
+        rig->hold = true;
+        for (uint64_t i = 0; i < 4; i++)
+            write_showing(4 * round + i, BOUND, user_named(SCIM_REPLACE, 1, names[i]));
+        expect_silence();
+        uint64_t first = replica_view(rig->replica)->index + 1;
+        while (replica_view(rig->replica)->index < first + 3) {
+            workers_rig_turn(rig);
+            rig->workers->bytes = round * WORKERS_TURN_BYTES;
+            replica_turn(rig->replica);
+        }
+        must(TAILQ_EMPTY(&rig->workers->turns) == (round == 0));
+        struct call call;
+        for (uint64_t i = 0; i < 4;) {
+            must(worker_next(&worker, true, &call));
+            if (call.kind == CALL_USERS)
+                cr_assert(call.users.index == first + i && shows(call.users, names[i++]));
+        }
+    }
+    write_showing(100, OPEN, user_named(SCIM_CREATE, 0, "first"));
+    (void)worker_expect(&worker, CALL_GRANTED);
+    must(worker_expect(&worker, CALL_WRITTEN).written.more);
+    cr_assert(shows(worker_expect(&worker, CALL_USERS).users, "dee"),
+              "A replay shows the present.");
+}
+
+Test(workers_writes, a_write_that_fails_or_is_dropped_shows_nothing)
+{
+    write_showing(1, BOUND, user_named(SCIM_REPLACE, 1, "ann"));
+    expect_name();
+    cr_assert(not(worker_expect(&worker, CALL_WRITTEN).written.more));
+    rig->hold = true;
+    write_showing(2, BOUND, user_named(SCIM_CREATE, 0, "ann"));
+    worker_send(&worker, (struct call){.kind = CALL_DROP, .drop = {2}});
+    expect_silence();
+    rig->hold = false;
+    expect_name();
+    cr_assert(not(worker_expect(&worker, CALL_WRITTEN).written.more));
+    expect_silence();
+    cr_assert(workers_idle(rig->workers));
+}
+
+Test(workers_writes, a_write_without_an_authorize_is_denied_before_it_is_proposed)
+{
+    struct scope expired = {ACME, bytes_of_text("the hash of a token that expired")};
+    (void)add_token(expired.token, TOKEN_WRITE, UINT64_C(1600000000000));
+    add_directory(bytes_of_text("other"));
+    uint64_t index = replica_view(rig->replica)->index;
+    write_showing(1, expired, user_named(SCIM_CREATE, 0, "ann"));
+    expect_denial(DENIAL_TOKEN);
+    write_showing(2, (struct scope){bytes_of_text("other"), SECRET},
+                  user_named(SCIM_CREATE, 0, "ann"));
+    struct call_denied denied = worker_expect(&worker, CALL_DENIED).denied;
+    cr_assert(denied.denial == DENIAL_DIRECTORY && bytes_equal(denied.name, bytes_of_text("okta")));
+    cr_assert(eq(u64, replica_view(rig->replica)->index, index));
+}
+
+Test(workers_writes, a_node_without_a_leader_replays_no_write_for_a_token)
+{
+    must(run(creation(BOUND)).kind == USERS_CREATED);
+    rig->hold = true;
+    rig->replica->raft->diverged = true;
+    expect_silence();
+    rig->workers->ready_ms -= WORKERS_LEADERLESS_MS;
+    worker_command(&worker, 1, requests, creation(BOUND));
+    expect_silence();
+    rig->replica->raft->diverged = false;
+    rig->hold = false;
+    expect_name();
+    (void)worker_expect(&worker, CALL_WRITTEN);
+}
+
+Test(workers_writes, a_flood_of_invalid_tokens_gets_no_write_refused)
+{
+    enum { FLOOD = 4000 };
+    struct scope invalid = {ACME, bytes_of_text("an unknown token's hash of 32 B.")};
+    rig->hold = true;
+    for (uint64_t i = 0; i < FLOOD + WORKERS_REQUESTS_MAX; i++)
+        worker_command(&worker, i, 1000 + i, creation(i < FLOOD ? invalid : BOUND));
+    expect_silence();
+    rig->hold = false;
+    struct call call;
+    for (unsigned written = 0; written < WORKERS_REQUESTS_MAX; written += call.kind == CALL_WRITTEN)
+        must(worker_next(&worker, true, &call) && call.kind != CALL_REFUSED);
+}
