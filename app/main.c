@@ -144,12 +144,10 @@ static void on_authorized(struct node_call *call, const struct node_answer *answ
     struct exchange *x = exchange_of(call);
     struct route route = route_find(x->request.method, x->request.path);
     if (answer->kind == NODE_REFUSED) {
-        respond_refused(x, answer->refused);
+        respond_refusal(x, answer->refused);
         return;
     }
     bool granted = answer->kind == NODE_GRANTED;
-    (void)!token_name_read(granted ? answer->granted->token.name : answer->denied->name,
-                           x->scope.name);
     /* A token that is bound to another directory may still ask for what belongs to none. */
     if (granted || (answer->denied->denial == DENIAL_DIRECTORY && !route.in_directory &&
                     route.role != TOKEN_ADMIN))
@@ -158,30 +156,22 @@ static void on_authorized(struct node_call *call, const struct node_answer *answ
         respond_denial(x, answer->denied->index, answer->denied->denial);
 }
 
-/* Asks the node about the request's replicated token and its directory. */
-static void authorize(struct exchange *x, const struct route *route)
+/* Lets the node decide about the request's replicated token and its directory. */
+static void authorize(struct exchange *x, struct route route)
 {
-    struct bytes *body = &x->request.body;
-    if (body->len > 0 && (x->held_body = malloc(body->len)) == NULL) {
-        respond_refused(x, "the worker has no memory");
+    /* The node decides when such a handler reads or writes, or before it answers an error. */
+    bool asks =
+        route.kind == ROUTE_HANDLER && !route.constant && (route.in_directory || route.guarded);
+    bool loads = route.large && fastcgi_body_is_unread(x->connection);
+    if (asks && !loads && !x->request.probe) {
+        x->unchecked = true;
+        dispatch(x, route);
         return;
     }
-    if (body->len > 0)
-        body->at = memcpy(x->held_body, body->at, body->len);
-    /* The node decides again when such a handler reads or writes. Else this decision is final. */
-    bool again =
-        route->kind == ROUTE_HANDLER && !route->constant && (route->in_directory || route->guarded);
-    if (route->large && fastcgi_body_is_unread(x->connection))
+    x->request.body = bytes_of_text(""); /* It ends with this call, and no such handler reads it. */
+    if (loads)
         x->seat = node_client_seat(x->service->node);
-    x->call.ask = (struct call){
-        .kind = CALL_AUTHORIZE,
-        .authorize = {.role = (uint8_t)route->role,
-                      .global = route->role == TOKEN_ADMIN || scope_is_all(x->target),
-                      .fresh = !again,
-                      .scope = x->target,
-                      .seat = x->seat},
-    };
-    exchange_ask(x, on_authorized);
+    exchange_authorize(x, !asks, on_authorized);
 }
 
 /*
@@ -211,6 +201,8 @@ static void serve(struct exchange *x)
     x->request.item = route.item;
     x->request.user_id = route.user_id;
     x->request.guarded = route.guarded;
+    x->request.types = route.types;
+    x->call.patient = route.scim || route.directory.len > 0;
     x->target = (struct scope){.directory = route.directory};
     if (!is_granted(x, route.role))
         return;
@@ -218,7 +210,7 @@ static void serve(struct exchange *x)
     if (scope_is_empty(x->target))
         dispatch(x, route);
     else
-        authorize(x, &route);
+        authorize(x, route);
 }
 
 /* --- the worker ------------------------------------------------------------------------------- */

@@ -50,7 +50,9 @@ static const char *read_cursor(struct exchange *x)
 
 static const char *read_query(struct exchange *x)
 {
-    const char *fault = reading_begin(x);
+    struct call_follow *follow = &x->call.ask.follow;
+    x->call.ask = (struct call){.kind = CALL_FOLLOW, .follow = {.scope = x->target}};
+    const char *fault = reading_freshness(&x->request, &follow->consistency, &follow->min_index);
     x->sender = &sender;
     x->feed = (struct feed){
         .limit = FEED_LIMIT_MAX,
@@ -278,10 +280,10 @@ static void on_answer(struct node_call *call, const struct node_answer *answer)
     struct exchange *x = exchange_of(call);
     if (answer->kind == NODE_CHANGES)
         on_changes(x, answer->changes);
-    else if (answer->kind == NODE_REFUSED)
-        fail(x, answer->refused);
     else if (x->feed.begun)
-        fail(x, "access was withdrawn");
+        exchange_abort(x);
+    else if (answer->kind == NODE_REFUSED)
+        respond_refusal(x, answer->refused);
     else
         respond_denial(x, answer->denied->index, answer->denied->denial);
 }
@@ -290,7 +292,6 @@ static void on_answer(struct node_call *call, const struct node_answer *answer)
 static void ask(struct exchange *x)
 {
     const struct feed *feed = &x->feed;
-    x->call.ask.kind = CALL_FOLLOW;
     x->call.ask.follow.cluster = feed->cursor.cluster;
     x->call.ask.follow.after = feed->cursor.after;
     x->call.ask.follow.step = feed->cursor.step;
@@ -313,17 +314,10 @@ void feed_get(struct exchange *x)
     }
     if (!x->feed.scim) /* A step belongs to the other view, and an older node cannot read it. */
         x->feed.cursor.step = (struct feed_step){0};
-    const struct call_list fresh = x->call.ask.list; /* as reading_begin read it */
     bool stays = (x->feed.events || x->feed.wait_s > 0) && x->request.method != METHOD_HEAD;
     if (stays && x->target.directory.len > 0)
         x->feed.seat = node_client_seat(x->service->node);
-    x->call.ask = (struct call){
-        .kind = CALL_FOLLOW,
-        .follow = {.consistency = fresh.consistency,
-                   .min_index = fresh.min_index,
-                   .scim = x->feed.scim,
-                   .scope = x->target,
-                   .seat = x->feed.seat},
-    };
+    x->call.ask.follow.scim = x->feed.scim;
+    x->call.ask.follow.seat = x->feed.seat;
     ask(x);
 }

@@ -213,7 +213,8 @@ static void on_readyz_answer(struct node_call *call, const struct node_answer *a
 {
     bool known = answer->kind == NODE_STATUS;
     assert(known || answer->kind == NODE_REFUSED);
-    answer_ready(exchange_of(call), known ? answer->status : NULL, known ? NULL : answer->refused);
+    answer_ready(exchange_of(call), known ? answer->status : NULL,
+                 known ? NULL : answer->refused.why);
 }
 
 static void on_cluster_answer(struct node_call *call, const struct node_answer *answer)
@@ -221,7 +222,7 @@ static void on_cluster_answer(struct node_call *call, const struct node_answer *
     if (answer->kind == NODE_STATUS)
         answer_cluster(exchange_of(call), answer->status);
     else
-        respond_refused(exchange_of(call), answer->refused);
+        respond_refusal(exchange_of(call), answer->refused);
 }
 
 void health_get_readyz(struct exchange *x)

@@ -35,5 +35,6 @@ void item_get(struct exchange *x)
     const char *fault = reading_begin(x);
     x->call.ask.list.after = x->request.user_id - 1;
     x->call.ask.list.limit = 1;
-    reading_ask(x, fault, answer_item, respond_refused);
+    x->call.ask.list.one = true;
+    reading_ask(x, fault, answer_item, respond_refusal);
 }

@@ -236,6 +236,14 @@ static void fail(struct exchange *x, const char *why)
     exchange_abort(x);
 }
 
+static void on_refused(struct exchange *x, struct node_refusal refusal)
+{
+    if (x->listing.begun)
+        fail(x, refusal.why);
+    else
+        respond_refusal(x, refusal);
+}
+
 static void fail_distrusting(struct exchange *x)
 {
     node_client_distrust(x->service->node, "its users cannot be read");
@@ -506,7 +514,7 @@ static void take(struct exchange *x, const struct call_users *users)
 
 void listing_ask(struct exchange *x, const char *fault)
 {
-    reading_ask(x, fault, take, fail);
+    reading_ask(x, fault, take, on_refused);
 }
 
 void listing_get(struct exchange *x)
@@ -548,5 +556,5 @@ void listing_get_one(struct exchange *x, const struct listing_kind *kind)
         list->text = x->request.item;
     else
         list->after = x->request.user_id - 1;
-    reading_ask(x, fault, answer_one, respond_refused);
+    reading_ask(x, fault, answer_one, respond_refusal);
 }

@@ -36,21 +36,26 @@ int reading_choice(const struct request *request, const char *name, const char *
     return bytes_equal(writer_bytes(&out), bytes_of_text(usual)) ? 0 : -EINVAL;
 }
 
-const char *reading_begin(struct exchange *x)
+const char *reading_freshness(const struct request *request, uint8_t *ret_consistency,
+                              uint64_t *ret_min_index)
 {
     uint64_t min_index = 0;
-    int stale = reading_choice(&x->request, "consistency", "linearizable", "stale");
-    uint8_t consistency = stale > 0 ? CALL_STALE : CALL_LINEARIZABLE;
+    int stale = reading_choice(request, "consistency", "linearizable", "stale");
     if (stale < 0)
         return "`consistency` must be `linearizable` or `stale`, given once";
-    if (reading_number(&x->request, "min_index", 0, USER_ID_MAX, &min_index) < 0)
+    if (reading_number(request, "min_index", 0, USER_ID_MAX, &min_index) < 0)
         return "`min_index` must be a number up to 9007199254740991, as in `Raft-Index`, given "
                "once";
-    x->call.ask = (struct call){
-        .kind = CALL_LIST,
-        .list = {.consistency = consistency, .min_index = min_index, .scope = x->target},
-    };
+    *ret_consistency = stale > 0 ? CALL_STALE : CALL_LINEARIZABLE;
+    *ret_min_index = min_index;
     return NULL;
+}
+
+const char *reading_begin(struct exchange *x)
+{
+    struct call_list *list = &x->call.ask.list;
+    x->call.ask = (struct call){.kind = CALL_LIST, .list = {.scope = x->target}};
+    return reading_freshness(&x->request, &list->consistency, &list->min_index);
 }
 
 static void on_answer(struct node_call *call, const struct node_answer *answer)
@@ -66,7 +71,7 @@ static void on_answer(struct node_call *call, const struct node_answer *answer)
 
 void reading_ask(struct exchange *x, const char *query_fault,
                  void (*on_users)(struct exchange *x, const struct call_users *users),
-                 void (*on_refused)(struct exchange *x, const char *why))
+                 void (*on_refused)(struct exchange *x, struct node_refusal refusal))
 {
     const char *fault = preconditions_read(&x->request, x->tags, &x->conditions);
     x->on_users = on_users;
@@ -112,7 +117,6 @@ bool reading_answers(struct exchange *x, const struct response *response)
     const struct preconditions *wanted = &x->conditions;
     if (wanted->if_match.kind != CONDITION_NONE &&
         !condition_matches(&wanted->if_match, response->etag)) {
-        node_client_cancel(x->service->node, &x->call);
         struct response failed = response_of_problem(PROBLEM_PRECONDITION_FAILED, IS_ANOTHER);
         failed.at_index = failed.etagged = true;
         failed.raft_index = response->raft_index;
@@ -129,7 +133,6 @@ bool reading_answers(struct exchange *x, const struct response *response)
     not_modified.status = 304;
     not_modified.content_type = NULL;
     not_modified.length_is = LENGTH_NONE;
-    node_client_cancel(x->service->node, &x->call);
     respond(x, &not_modified);
     return true;
 }

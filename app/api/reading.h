@@ -13,10 +13,11 @@ NODISCARD int reading_number(const struct request *request, const char *name, ui
 NODISCARD int reading_choice(const struct request *request, const char *name, const char *usual,
                              const char *other);
 
-/*
- * Makes call.ask a LIST of all users, with `consistency` and `min_index` from the query. Returns
- * NULL, or what is wrong with the query.
- */
+/* Reads `consistency` and `min_index`. Returns NULL, or what is wrong with the query. */
+const char *reading_freshness(const struct request *request, uint8_t *ret_consistency,
+                              uint64_t *ret_min_index);
+
+/* Makes call.ask a LIST of all users that is as fresh as the query asks. Returns the same. */
 const char *reading_begin(struct exchange *x);
 
 /*
@@ -25,7 +26,7 @@ const char *reading_begin(struct exchange *x);
  */
 void reading_ask(struct exchange *x, const char *query_fault,
                  void (*on_users)(struct exchange *x, const struct call_users *users),
-                 void (*on_refused)(struct exchange *x, const char *why));
+                 void (*on_refused)(struct exchange *x, struct node_refusal refusal));
 
 /* The common part of every answer 200. */
 struct response reading_response(const struct exchange *x, uint64_t index, uint64_t etag);

@@ -7,6 +7,7 @@
 
 struct staged {
     struct cut cut;
+    struct call_write last;
     uint32_t number; /* of the entry that is under way */
     bool in_doubt;   /* the last entry may have been executed */
     void (*on_answer)(struct node_call *, const struct node_answer *);
@@ -16,10 +17,10 @@ struct staged {
 
 static void on_entry(struct node_call *call, const struct node_answer *answer);
 
-static void give_up(struct exchange *x, const char *why)
+static void give_up(struct exchange *x, struct node_refusal refusal)
 {
     struct node_answer answer = {.kind = x->staged->in_doubt ? NODE_UNKNOWN : NODE_REFUSED,
-                                 .refused = why};
+                                 .refused = refusal};
     x->staged->on_answer(&x->call, &answer);
 }
 
@@ -28,7 +29,7 @@ static void send_entry(struct exchange *x)
     struct staged *staged = x->staged;
     /* The node answers a write within its own deadline of 4 s. */
     if ((uv_hrtime() - x->began_ns) / 1000000 > STAGED_DEADLINE_MS - 5000) {
-        give_up(x, "the write took too long");
+        give_up(x, (struct node_refusal){.why = "the write took too long"});
         return;
     }
     struct writer out = writer_of(staged->entry, sizeof(staged->entry));
@@ -37,12 +38,12 @@ static void send_entry(struct exchange *x)
     bool is_last = staged->number == cut_parts(&staged->cut);
     x->call.ask = (struct call){
         .kind = CALL_WRITE,
-        .write = {.request = is_last ? staged->cut.id : request_random_id(),
-                  .command = writer_bytes(&out)},
+        .write = is_last ? staged->last : (struct call_write){.request = request_random_id()},
     };
-    const char *why = exchange_try_ask(x, on_entry);
-    if (why != NULL)
-        give_up(x, why);
+    x->call.ask.write.command = writer_bytes(&out);
+    struct node_refusal refusal = exchange_try_ask(x, on_entry);
+    if (refusal.why != NULL)
+        give_up(x, refusal);
 }
 
 static void on_entry(struct node_call *call, const struct node_answer *answer)
@@ -58,27 +59,30 @@ static void on_entry(struct node_call *call, const struct node_answer *answer)
 
     if (result.kind == USERS_SCIM_DONE || (answer->kind == NODE_UNKNOWN && !x->request.elsewhere))
         send_entry(x);
-    else if (answer->kind != NODE_WRITTEN)
-        give_up(x, answer->kind == NODE_REFUSED ? answer->refused : "the node did not answer");
+    else if (answer->kind == NODE_REFUSED)
+        give_up(x, answer->refused);
+    else if (answer->kind == NODE_UNKNOWN || (answer->kind == NODE_DENIED && staged->in_doubt))
+        give_up(x, (struct node_refusal){.why = "the node did not answer"});
     else if (result.kind == USERS_OVER_LIMIT) /* The directory has too many unfinished parts. */
-        give_up(x, call_reason_text(CALL_LIMIT));
+        give_up(x, node_refusal_of(CALL_LIMIT));
     else
         staged->on_answer(call, answer);
 }
 
-void staged_submit(struct exchange *x, const struct users_command *command, struct request_id id,
+void staged_submit(struct exchange *x, const struct users_command *command, struct call_write last,
                    void (*on_answer)(struct node_call *, const struct node_answer *))
 {
     size_t capacity = cut_command_bytes(command), size = sizeof(struct staged) + capacity;
-    bool fits = x->service->staged_bytes + size <= STAGED_BYTES_MAX;
+    bool fits = x->service->staged_bytes + size <= STAGED_BYTES_MAX / (x->unchecked ? 2 : 1);
     struct staged *staged = fits ? malloc(size) : NULL;
     if (staged == NULL) {
-        respond_refused(x, "too many large writes are waiting");
+        respond_refusal(x, (struct node_refusal){"too many large writes are waiting", CALL_BUSY});
         return;
     }
     struct writer out = writer_of(staged->command, capacity);
     users_command_put(&out, command);
-    staged->cut = (struct cut){writer_bytes(&out), id, CUT_PART_BYTES};
+    staged->cut = (struct cut){writer_bytes(&out), last.request, CUT_PART_BYTES};
+    staged->last = last;
     assert(!out.bad);
     staged->number = 0;
     staged->in_doubt = false;

@@ -1,6 +1,6 @@
 /*
- * Writes whose command does not fit into the exchange. It is kept on the heap, and sent in one
- * entry, or in several, one after the other (raft/directory/scim/cut.h).
+ * Writes whose command does not fit into one entry. It is kept on the heap, and sent in several,
+ * one after the other (raft/directory/scim/cut.h).
  *
  * Until the last entry is sent nothing is executed, so any failure before it is a refusal. An entry
  * whose outcome is unknown is sent again until the deadline, unless nginx can ask another node.
@@ -12,13 +12,15 @@
 
 /* A request is answered within this time of its arrival. deploy/nginx/large.conf waits longer. */
 #define STAGED_DEADLINE_MS 50000u
-/* What the commands of all connections may take together. */
+/* What the commands of all connections may take together. Those whose token the node has not
+ * accepted yet get no more than half of it. */
 #define STAGED_BYTES_MAX (32u << 20)
 
 struct exchange;
 
-/* Copies and sends the command. `on_answer` gets the answer to the last entry, or the failure. */
-void staged_submit(struct exchange *x, const struct users_command *command, struct request_id id,
+/* Copies and sends the command. `last` is the call for the last entry, without its command.
+ * `on_answer` gets the answer to that, or the failure. */
+void staged_submit(struct exchange *x, const struct users_command *command, struct call_write last,
                    void (*on_answer)(struct node_call *, const struct node_answer *));
 
 #endif

@@ -32,7 +32,7 @@ static void on_token(struct node_call *call, const struct node_answer *given)
 {
     struct exchange *x = exchange_of(call);
     if (given->kind == NODE_REFUSED)
-        respond_refused(x, given->refused);
+        respond_refusal(x, given->refused);
     else if (given->kind == NODE_GRANTED)
         answer(x, (enum token_role)given->granted->token.role, given->granted->token.directory);
     else

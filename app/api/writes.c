@@ -2,10 +2,12 @@
 
 #include "app/api/staged.h"
 #include "app/http/idempotency.h"
+#include "raft/directory/scim/cut.h"
 #include "raft/directory/user_json.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* --- answers ---------------------------------------------------------------------------------- */
@@ -129,19 +131,15 @@ static void answer_write(struct exchange *x, const struct users_command *command
     UNREACHABLE();
 }
 
-/* An answer of the kind that this command can have? */
-static bool is_answer_to(enum users_command_kind command, enum users_answer_kind answer)
+/* Returns true if answer_write can give this answer to a command that succeeds with `done`. */
+static bool is_answer_to(enum users_answer_kind done, enum users_answer_kind answer)
 {
     switch (answer) {
     case USERS_CREATED:
-        return command == USERS_CREATE;
     case USERS_REPLACED:
-        return command == USERS_REPLACE;
     case USERS_PATCHED:
-        return command == USERS_PATCH;
     case USERS_DELETED:
-        return command == USERS_DELETE || command == USERS_REMOVE_DIRECTORY ||
-               command == USERS_REVOKE_TOKEN;
+        return answer == done;
     case USERS_NOT_FOUND:
     case USERS_CONDITION_FAILED:
     case USERS_EMAIL_TAKEN:
@@ -152,7 +150,7 @@ static bool is_answer_to(enum users_command_kind command, enum users_answer_kind
     case USERS_OVER_LIMIT:
         return true;
     case USERS_SCIM_REFUSED:
-        return command == USERS_REPLACE || command == USERS_PATCH;
+        return done == USERS_REPLACED || done == USERS_PATCHED;
     case USERS_DIRECTORY:
     case USERS_DIRECTORY_EXISTS:
     case USERS_TOKEN:
@@ -162,19 +160,28 @@ static bool is_answer_to(enum users_command_kind command, enum users_answer_kind
     UNREACHABLE();
 }
 
-static void take_result(struct exchange *x, struct bytes encoded)
+static struct users_command command_of(const struct exchange *x)
 {
     struct users_command command;
-    struct users_answer result;
     int bad = users_command_decode(x->call.ask.write.command, &command);
     assert(bad == 0); /* it was encoded here */
+    return command;
+}
+
+static void take_result(struct exchange *x, struct bytes encoded)
+{
+    struct users_answer result;
     if (users_answer_decode(encoded, &result) != 0) {
+        node_client_cancel(x->service->node, &x->call);
         node_client_distrust(x->service->node, "its answer to a write cannot be read");
     } else if (x->on_written != NULL && x->on_written(x, &result)) {
         return;
-    } else if (is_answer_to(command.kind, result.kind)) {
-        answer_write(x, &command, &result);
-        return;
+    } else {
+        struct users_command command = command_of(x);
+        if (is_answer_to(users_command_traits(command.kind).done, result.kind)) {
+            answer_write(x, &command, &result);
+            return;
+        }
     }
     /* What can be read and is no answer to this is about this request alone: the connection,
      * with what others wait for on it, stays. */
@@ -185,12 +192,12 @@ static void take_result(struct exchange *x, struct bytes encoded)
 static void on_write_answer(struct node_call *call, const struct node_answer *answer)
 {
     struct exchange *x = exchange_of(call);
-    assert(answer->kind == NODE_WRITTEN || answer->kind == NODE_REFUSED ||
-           answer->kind == NODE_UNKNOWN);
     if (answer->kind == NODE_WRITTEN)
         take_result(x, answer->written->answer);
     else if (answer->kind == NODE_REFUSED)
-        respond_refused(x, answer->refused);
+        respond_refusal(x, answer->refused);
+    else if (answer->kind == NODE_DENIED)
+        respond_denial(x, answer->denied->index, answer->denied->denial);
     else if (x->request.elsewhere) /* another node, asked under the same id, can tell */
         exchange_abort(x);
     else
@@ -279,21 +286,35 @@ bool writes_read_object(struct exchange *x, struct users_command *command,
     return bad == 0;
 }
 
-void writes_submit(struct exchange *x, struct users_command *command,
-                   bool (*on_written)(struct exchange *x, const struct users_answer *answer))
+void writes_submit_showing(struct exchange *x, struct users_command *command,
+                           struct call_write write,
+                           bool (*on_written)(struct exchange *x,
+                                              const struct users_answer *answer))
 {
     x->on_written = on_written;
     command->scope = x->target;
-    struct request_id id = idempotency_scoped(&x->request.id, x->scope.at);
+    write.request = idempotency_scoped(&x->request.id, x->scope.at);
     struct writer out = writer_of(x->command, sizeof(x->command));
     users_command_put(&out, command);
+    size_t capacity = cut_command_bytes(command);
+    capacity = capacity < CUT_PART_BYTES ? capacity : CUT_PART_BYTES;
+    if (out.bad && (x->long_command = malloc(capacity)) != NULL) {
+        out = writer_of(x->long_command, capacity);
+        users_command_put(&out, command);
+    }
     if (out.bad) {
-        staged_submit(x, command, id, on_write_answer);
+        staged_submit(x, command, write, on_write_answer);
         return;
     }
-    x->call.ask =
-        (struct call){.kind = CALL_WRITE, .write = {.request = id, .command = writer_bytes(&out)}};
+    write.command = writer_bytes(&out);
+    x->call.ask = (struct call){.kind = CALL_WRITE, .write = write};
     exchange_ask(x, on_write_answer);
+}
+
+void writes_submit(struct exchange *x, struct users_command *command,
+                   bool (*on_written)(struct exchange *x, const struct users_answer *answer))
+{
+    writes_submit_showing(x, command, (struct call_write){0}, on_written);
 }
 
 /* PUT and PATCH: an `id` in the body is the path's, or somebody is mistaken. False: it is answered.

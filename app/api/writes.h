@@ -26,6 +26,12 @@ bool writes_read_object(struct exchange *x, struct users_command *command,
  * sees the answer first, unless it is NULL, and returns true if it has answered the request. */
 void writes_submit(struct exchange *x, struct users_command *command,
                    bool (*on_written)(struct exchange *x, const struct users_answer *answer));
+/* The same with the `shows` and `links` of `write`. If the node then sends a resource, x->call is
+ * still open in `on_written`, which takes it over. */
+void writes_submit_showing(struct exchange *x, struct users_command *command,
+                           struct call_write write,
+                           bool (*on_written)(struct exchange *x,
+                                              const struct users_answer *answer));
 
 /* Answers 201, or 200 if `location` is empty. */
 void writes_answer_json(struct exchange *x, const struct users_answer *answer, struct bytes body,

@@ -20,6 +20,47 @@ void exchange_set_raft_headers(const struct exchange *x, struct response *respon
     response->at_index = response->raft_index != 0; /* a young worker knows of none */
 }
 
+struct held_response {
+    unsigned status;
+    size_t len;
+    uint8_t bytes[]; /* as response_put wrote them, without the token's name */
+};
+
+static void on_authorized(struct node_call *call, const struct node_answer *answer)
+{
+    struct exchange *x = exchange_of(call);
+    if (answer->kind == NODE_REFUSED) {
+        respond_refusal(x, answer->refused);
+        return;
+    }
+    if (answer->kind == NODE_DENIED) {
+        respond_denial(x, answer->denied->index, answer->denied->denial);
+        return;
+    }
+    uint8_t store[TOKEN_NAME_MAX + 32];
+    struct writer line = writer_of(store, sizeof(store));
+    struct bytes held = bytes_of(x->held->bytes, x->held->len);
+    size_t status_len = (size_t)((const uint8_t *)memchr(held.at, '\n', held.len) - held.at) + 1;
+    if (x->target.token.len > 0)
+        response_put_token(&line, x->scope.name);
+    (void)!fastcgi_write(x->connection, bytes_of(held.at, status_len));
+    (void)!fastcgi_write(x->connection, writer_bytes(&line));
+    (void)!fastcgi_write(x->connection, bytes_from(held, status_len));
+    exchange_finish(x, x->held->status);
+}
+
+static void hold(struct exchange *x, unsigned status, struct bytes response)
+{
+    if ((x->held = malloc(sizeof(*x->held) + response.len)) == NULL) {
+        respond_refused(x, "the worker has no memory");
+        return;
+    }
+    *x->held = (struct held_response){status, response.len};
+    memcpy(x->held->bytes, response.at, response.len);
+    exchange_body_done(x);
+    exchange_authorize(x, false, on_authorized);
+}
+
 void respond(struct exchange *x, const struct response *response)
 {
     static uint8_t store[FASTCGI_WRITE_BYTES_MAX]; /* one loop, one answer at a time */
@@ -34,6 +75,11 @@ void respond(struct exchange *x, const struct response *response)
     struct writer out = writer_of(store, sizeof(store));
     response_put(&out, &answer);
     assert(!out.bad);
+    node_client_cancel(x->service->node, &x->call);
+    if (x->unchecked && answer.status < 500) {
+        hold(x, answer.status, writer_bytes(&out));
+        return;
+    }
     /* A failed write fails fastcgi_finish too, which closes. */
     (void)!fastcgi_write(x->connection, writer_bytes(&out));
     exchange_finish(x, answer.status);
@@ -121,32 +167,64 @@ void respond_denial(struct exchange *x, uint64_t index, uint8_t denial)
     respond(x, &response);
 }
 
-void respond_refused(struct exchange *x, const char *why)
+void respond_refusal(struct exchange *x, struct node_refusal refusal)
 {
     char detail[256];
-    snprintf(detail, sizeof(detail), "%s; nothing was executed, try again", why);
-    bool limited = strcmp(why, call_reason_text(CALL_LIMIT)) == 0;
+    snprintf(detail, sizeof(detail), "%s; nothing was executed, try again", refusal.why);
+    /* nginx would take a 429 to its probe for a denial. */
+    bool limited = refusal.reason == CALL_LIMIT ||
+                   (refusal.reason == CALL_BUSY && x->request.scim && !x->request.probe);
     respond_problem(x, limited ? PROBLEM_TOO_MANY_REQUESTS : PROBLEM_UNAVAILABLE, detail);
 }
 
-const char *exchange_try_ask(struct exchange *x,
-                             void (*on_answer)(struct node_call *, const struct node_answer *))
+void respond_refused(struct exchange *x, const char *why)
+{
+    respond_refusal(x, (struct node_refusal){.why = why});
+}
+
+/* --- asking the node -------------------------------------------------------------------------- */
+
+struct node_refusal exchange_try_ask(struct exchange *x,
+                                     void (*on_answer)(struct node_call *,
+                                                       const struct node_answer *))
 {
     x->call.on_answer = on_answer;
     x->call.crowded = x->request.crowded;
     x->call.elsewhere = x->request.elsewhere;
     int error = node_client_ask(x->service->node, &x->call);
-    if (error == 0)
-        return NULL;
-    return error == -EBUSY ? call_reason_text(CALL_BUSY) : "the node cannot be reached";
+    if (error == -EBUSY)
+        return node_refusal_of(CALL_BUSY);
+    return (struct node_refusal){.why = error != 0 ? "the node cannot be reached" : NULL};
 }
 
 void exchange_ask(struct exchange *x,
                   void (*on_answer)(struct node_call *, const struct node_answer *))
 {
-    const char *why = exchange_try_ask(x, on_answer);
-    if (why != NULL)
-        respond_refused(x, why);
+    struct node_refusal refusal = exchange_try_ask(x, on_answer);
+    if (refusal.why != NULL)
+        respond_refusal(x, refusal);
+}
+
+void exchange_authorize(struct exchange *x, bool fresh,
+                        void (*on_answer)(struct node_call *, const struct node_answer *))
+{
+    x->unchecked = false; /* If this call is refused too, there is nothing else to answer. */
+    x->call.ask = (struct call){
+        .kind = CALL_AUTHORIZE,
+        .authorize = {.role = (uint8_t)x->role,
+                      .global = x->role == TOKEN_ADMIN || scope_is_all(x->target),
+                      .fresh = fresh,
+                      .scope = x->target,
+                      .seat = x->seat},
+    };
+    exchange_ask(x, on_answer);
+}
+
+static void on_checked(struct node_call *call, struct bytes name)
+{
+    struct exchange *x = exchange_of(call);
+    x->unchecked = false;
+    (void)!token_name_read(name, x->scope.name);
 }
 
 struct exchange *exchange_of(struct node_call *call)
@@ -162,6 +240,7 @@ struct exchange *exchange_open(struct service *service, struct connection *conne
     if (x != NULL) {
         x->service = service;
         x->connection = connection;
+        x->call.on_checked = on_checked;
     }
     return x;
 }
@@ -190,8 +269,11 @@ void exchange_began(struct exchange *x)
 
 void exchange_ended(struct exchange *x, unsigned status)
 {
-    free(x->held_body);
-    x->held_body = NULL;
+    x->unchecked = false;
+    free(x->held);
+    x->held = NULL;
+    free(x->long_command);
+    x->long_command = NULL;
     if (x->staged != NULL)
         x->service->staged_bytes -= x->staged_bytes;
     free(x->staged);

@@ -43,16 +43,18 @@ struct exchange {
     struct request request;
     struct node_call call;
     void (*on_users)(struct exchange *x, const struct call_users *users); /* of a read: reading.h */
-    void (*on_refused)(struct exchange *x, const char *why);
+    void (*on_refused)(struct exchange *x, struct node_refusal refusal);
     /* Of a write: writes.h. */
     bool (*on_written)(struct exchange *x, const struct users_answer *answer);
-    uint8_t *held_body;        /* owned: a copy of the body, while the node decides about access */
-    struct staged *staged;     /* owned: a command that does not fit into `command`, or NULL */
-    size_t staged_bytes;       /* the size of that allocation */
-    uint64_t seat;             /* under which the node counts this large write, or 0 */
-    struct access_scope scope; /* whose request it is */
-    struct scope target;       /* its directory and replicated token, for calls to the node */
-    enum token_role role;      /* the role that it needs */
+    bool unchecked;             /* the node has yet to grant or deny `target`: see respond */
+    struct held_response *held; /* owned: what is answered if the node grants it, or NULL */
+    uint8_t *long_command;      /* owned: a command that does not fit into `command`, or NULL */
+    struct staged *staged;      /* owned: a command that does not fit into one entry, or NULL */
+    size_t staged_bytes;        /* the size of that allocation */
+    uint64_t seat;              /* under which the node counts this large write, or 0 */
+    struct access_scope scope;  /* whose request it is */
+    struct scope target;        /* its directory and replicated token, for calls to the node */
+    enum token_role role;       /* the role that it needs */
     struct preconditions conditions; /* borrowed from `tags` */
     uint8_t tags[PRECONDITIONS_BYTES];
     uint8_t command[USERS_COMMAND_BYTES_MAX]; /* what call.ask.write.command points to */
@@ -89,16 +91,26 @@ bool exchange_send(struct exchange *x, struct bytes *left);
 /* Sends x->call.ask to the node; refuses the request if that is impossible. */
 void exchange_ask(struct exchange *x,
                   void (*on_answer)(struct node_call *, const struct node_answer *));
-/* Does the same, but returns the reason instead of refusing; NULL if the call is open. */
-const char *exchange_try_ask(struct exchange *x,
-                             void (*on_answer)(struct node_call *, const struct node_answer *));
+/* Does the same, but returns the refusal instead of answering. Its `why` is NULL if the call is
+ * open.
+ */
+struct node_refusal exchange_try_ask(struct exchange *x,
+                                     void (*on_answer)(struct node_call *,
+                                                       const struct node_answer *));
+/* Asks the node whether x->target has x->role. See CALL_AUTHORIZE_FIELDS for `fresh`. */
+void exchange_authorize(struct exchange *x, bool fresh,
+                        void (*on_answer)(struct node_call *, const struct node_answer *));
 /* The exchange that a call belongs to. */
 struct exchange *exchange_of(struct node_call *call);
 
 /* Sets Raft-Node, Raft-Index and Rollcall-Token, which every response has. A response that shows no
  * state gets the newest index known here. */
 void exchange_set_raft_headers(const struct exchange *x, struct response *response);
-/* Answers and ends the exchange's request. Under /scim/v2 an error becomes a SCIM error. */
+/*
+ * Answers and ends the exchange's request. Under /scim/v2 an error becomes a SCIM error. While the
+ * request is `unchecked`, a status below 500 is held back until the node has granted it, so that a
+ * client without access gets its 401, 403 or 404 and learns nothing else.
+ */
 void respond(struct exchange *x, const struct response *response);
 void respond_problem(struct exchange *x, enum problem problem, const char *detail);
 /* True if all parameters are `known` or can be ignored (unknown_parameters.h); else answers 400. */
@@ -114,7 +126,10 @@ void respond_not_found(struct exchange *x, uint64_t index, const char *detail);
 void respond_denial(struct exchange *x, uint64_t index, uint8_t denial);
 /* Returns the 401 for a replicated token, or the 404 for a directory. */
 struct response response_of_denial(uint8_t denial);
-/* Answers 503 with the reason why the node refused, or 429 if that is CALL_LIMIT's. */
+/* Answers that nothing was executed: with 429 for a directory's limit and for overload under
+ * /scim/v2, the only status that Okta retries, and else with 503. */
+void respond_refusal(struct exchange *x, struct node_refusal refusal);
+/* The same for a failure that has no enum call_reason: 503. */
 void respond_refused(struct exchange *x, const char *why);
 
 #endif

@@ -37,6 +37,7 @@ struct request {
     struct bytes prefix, item;
     uint64_t user_id;
     bool guarded, scim, large;
+    uint8_t types;
     struct bytes content_type;  /* empty when there is none */
     struct bytes address;       /* our address at which it arrived; empty if unknown */
     struct bytes origin;        /* "http://host:port" as the client asked; empty if unknown */

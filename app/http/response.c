@@ -74,6 +74,12 @@ static void put_location(struct writer *out, const struct response *r)
     put_text(out, "\r\n");
 }
 
+void response_put_token(struct writer *out, const char *name)
+{
+    if (name != NULL && name[0] != '\0')
+        put_text_header(out, "Rollcall-Token", name);
+}
+
 void response_put(struct writer *out, const struct response *r)
 {
     /* Always a Status: without one nginx makes a 302 of whatever has a Location. */
@@ -106,8 +112,7 @@ void response_put(struct writer *out, const struct response *r)
         put_number_header(out, "Raft-Node", "", r->raft_node, "");
     if (r->counted)
         put_number_header(out, "Rollcall-Total", "", r->total, "");
-    if (r->token != NULL && r->token[0] != '\0')
-        put_text_header(out, "Rollcall-Token", r->token);
+    response_put_token(out, r->token);
     put_text_header(out, "Rollcall-Scim-Type", r->scim_type);
     if (r->replayed)
         put_text_header(out, "Idempotency-Replayed", "true");

@@ -104,6 +104,8 @@ struct response {
 
 /* Writes the head, and the body unless it is streamed or omitted. */
 void response_put(struct writer *out, const struct response *response);
+/* Writes the header line for `token`, unless the name is NULL or empty. */
+void response_put_token(struct writer *out, const char *name);
 
 /*
  * The answer for `problem`; `detail` is a sentence about this request. Its document is valid until

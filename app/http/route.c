@@ -38,6 +38,9 @@ struct endpoint {
     void (*delete)(struct exchange *x);
 };
 
+/* Sets of types, as in a QUERY. */
+enum { USERS = 1u << ITEM_USER, GROUPS = 1u << ITEM_GROUP };
+
 /* A path may end in a placeholder: see is_item. No row may leave a column out, and none is written
  * by the columns' names, with which it could. */
 #define READING "consistency min_index"
@@ -105,6 +108,10 @@ static struct route route_in(const struct endpoint *resource, enum method method
         [METHOD_PATCH] = resource->patch, [METHOD_DELETE] = resource->delete,
     };
     struct route route = {.handler = handlers[method], .allow = resource->allow};
+    struct bytes path = bytes_of_text(resource->path);
+    route.types = bytes_begin(path, ROUTE_SCIM "/Users")    ? USERS
+                  : bytes_begin(path, ROUTE_SCIM "/Groups") ? GROUPS
+                                                            : USERS | GROUPS;
     route.kind = route.handler != NULL ? ROUTE_HANDLER : ROUTE_NOT_ALLOWED;
     if (method == METHOD_OPTIONS) {
         route.kind = ROUTE_OPTIONS;
@@ -237,8 +244,8 @@ struct route route_find(enum method method, struct bytes path)
     route.role = role_for(access, reads || route.handler == endpoints_list);
     route.scim = is_scim(bytes_from(path, prefix.len));
     route.constant = route.handler == endpoints_discover || route.handler == endpoints_other;
-    route.large = route.handler == endpoints_write && method != METHOD_DELETE &&
-                  bytes_begin(bytes_of_text(resource->path), ROUTE_SCIM "/Groups");
+    route.large =
+        route.handler == endpoints_write && method != METHOD_DELETE && route.types == GROUPS;
     route.prefix = prefix;
     if (named && !bytes_equal(name, bytes_of_text(DIRECTORY_DEFAULT)))
         route.directory = name;

@@ -33,6 +33,7 @@ struct route {
     bool in_directory;      /* it shows or changes the contents of a directory */
     bool scim;              /* it is under /scim/v2, whatever the kind */
     bool large;             /* its handler takes a body of REQUEST_LARGE_BYTES_MAX */
+    uint8_t types;          /* under /scim/v2, the bit 1 << item_type of each type that it serves */
     bool constant;  /* its handler shows nothing of the state, though it is in a directory */
     unsigned index; /* see route_template */
 };

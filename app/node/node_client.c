@@ -23,7 +23,7 @@ struct node_client {
     TAILQ_HEAD(, node_call) due;   /* the open calls, by deadline */
     TAILQ_HEAD(, node_call) queue; /* the calls to be sent */
     unsigned open, generation;
-    unsigned paused, ahead, watching; /* of those: NODE_CALL_PAUSED; call->ahead; is_watching */
+    unsigned counted, ahead; /* those of the open calls that have this flag */
     struct node_call *slots[NODE_CALLS_MAX];
     uint16_t free_slots[NODE_CALLS_MAX];
 };
@@ -59,18 +59,29 @@ static bool is_watching(const struct call *ask)
     return ask->kind == CALL_FOLLOW && ask->follow.wait_ms > 0;
 }
 
+static bool is_patient(const struct node_call *call)
+{
+    return call->patient || call->ask.kind == CALL_AUTHORIZE;
+}
+
+/* Notes whether the call waits for the node from now on. */
+static void set_waiting(struct node_client *client, struct node_call *call, bool waiting)
+{
+    client->counted -= call->counted;
+    call->counted = waiting && !call->ahead && !is_watching(&call->ask) && !is_patient(call);
+    client->counted += call->counted;
+}
+
 /* Takes the call out of everything; its owner may use it anew. */
 static void close_call(struct node_client *client, struct node_call *call)
 {
     assert(call->state != NODE_CALL_CLOSED && client->open > 0);
     if (call->state == NODE_CALL_QUEUED)
         TAILQ_REMOVE(&client->queue, call, queued);
-    if (call->state == NODE_CALL_PAUSED)
-        client->paused--;
-    else
+    if (call->state != NODE_CALL_PAUSED)
         TAILQ_REMOVE(&client->due, call, due);
     no_longer_ahead(client, call);
-    client->watching -= is_watching(&call->ask);
+    set_waiting(client, call, false);
     call->state = NODE_CALL_CLOSED;
     uint16_t slot = (uint16_t)call->number;
     client->slots[slot] = NULL;
@@ -84,25 +95,26 @@ static void end_call(struct node_client *client, struct node_call *call, struct 
     call->on_answer(call, &answer);
 }
 
-static void refuse(struct node_client *client, struct node_call *call, const char *why)
+struct node_refusal node_refusal_of(uint8_t reason)
 {
-    end_call(client, call, (struct node_answer){.kind = NODE_REFUSED, .refused = why});
+    const char *why = call_reason_text(reason);
+    return (struct node_refusal){why != NULL ? why : "the node gave an unknown reason", reason};
 }
 
 /* Without its result to hope for: what is known about its outcome? */
-static void give_up(struct node_client *client, struct node_call *call, const char *why)
+static void give_up(struct node_client *client, struct node_call *call, struct node_refusal refusal)
 {
     if (call->in_doubt)
         end_call(client, call, (struct node_answer){.kind = NODE_UNKNOWN});
     else
-        refuse(client, call, why);
+        end_call(client, call, (struct node_answer){.kind = NODE_REFUSED, .refused = refusal});
 }
 
-/* Returns true if the call reads the state as of some index, so that a DROP takes it back. */
+/* Returns true if the call reads the state as of some index, so that a DROP ends that. */
 static bool is_read(const struct call *ask)
 {
     return ask->kind == CALL_LIST || ask->kind == CALL_QUERY || ask->kind == CALL_FOLLOW ||
-           ask->kind == CALL_AUTHORIZE;
+           ask->kind == CALL_AUTHORIZE || (ask->kind == CALL_WRITE && ask->write.shows);
 }
 
 static uint64_t least_index(const struct call *ask)
@@ -210,7 +222,7 @@ static void hold_all(struct node_client *client)
     }
     while ((call = TAILQ_FIRST(&broken)) != NULL) {
         TAILQ_REMOVE(&broken, call, queued);
-        give_up(client, call, "the connection to the node was lost");
+        give_up(client, call, (struct node_refusal){.why = "the connection to the node was lost"});
     }
 }
 
@@ -256,7 +268,7 @@ static void on_users(struct node_client *client, const struct call_users *users)
     struct node_call *call = find_call(client, users->call);
     if (call == NULL)
         return; /* cancelled: its DROP is on the way */
-    if (call->ask.kind != CALL_LIST && call->ask.kind != CALL_QUERY) {
+    if (call->ask.kind != CALL_LIST && call->ask.kind != CALL_QUERY && !call->in_stream) {
         node_link_drop(client->link, "it sent users in answer to another call");
         return;
     }
@@ -268,7 +280,7 @@ static void on_users(struct node_client *client, const struct call_users *users)
     TAILQ_REMOVE(&client->due, call, due);
     no_longer_ahead(client, call);
     call->state = NODE_CALL_PAUSED;
-    client->paused++;
+    set_waiting(client, call, false);
     call->in_stream = true;
     call->on_answer(call, &answer);
 }
@@ -286,11 +298,25 @@ static void on_end(struct node_client *client, uint64_t number, enum call_kind a
         end_call(client, call, answer);
 }
 
+static void on_written(struct node_client *client, const struct call_written *written)
+{
+    struct node_call *call = find_call(client, written->call);
+    struct node_answer answer = {.kind = NODE_WRITTEN, .written = written};
+    if (call == NULL || !written->more) {
+        on_end(client, written->call, CALL_WRITE, answer);
+    } else if (call->ask.kind != CALL_WRITE || !call->ask.write.shows) {
+        node_link_drop(client->link, "its answer does not fit the call");
+    } else {
+        call->in_doubt = false;
+        call->in_stream = true;
+        call->on_answer(call, &answer);
+    }
+}
+
 /* It was not executed now; whether it was on an earlier connection is another question. */
 static void on_refused(struct node_client *client, const struct call_refused *refused)
 {
     struct node_call *call = find_call(client, refused->call);
-    const char *why = call_reason_text(refused->reason);
     if (call == NULL)
         return;
     if (refused->reason == CALL_STOPPING)
@@ -298,7 +324,19 @@ static void on_refused(struct node_client *client, const struct call_refused *re
     if (refused->reason == CALL_STOPPING && !call->in_stream && !call->elsewhere)
         call->state = NODE_CALL_HELD;
     else
-        give_up(client, call, why != NULL ? why : "the node gave an unknown reason");
+        give_up(client, call, node_refusal_of(refused->reason));
+}
+
+static void on_granted(struct node_client *client, const struct call_granted *granted)
+{
+    struct node_call *call = find_call(client, granted->call);
+    raise_index(client, granted->index);
+    if (call == NULL)
+        return;
+    if (call->on_checked != NULL)
+        call->on_checked(call, granted->token.name);
+    if (call->ask.kind == CALL_AUTHORIZE)
+        end_call(client, call, (struct node_answer){.kind = NODE_GRANTED, .granted = granted});
 }
 
 static void on_denied(struct node_client *client, const struct call_denied *denied)
@@ -307,10 +345,12 @@ static void on_denied(struct node_client *client, const struct call_denied *deni
     raise_index(client, denied->index);
     if (call == NULL)
         return;
-    if (!is_read(&call->ask))
+    if (call->on_checked != NULL)
+        call->on_checked(call, denied->name);
+    if (!is_read(&call->ask) && call->ask.kind != CALL_WRITE)
         node_link_drop(client->link, "its answer does not fit the call");
-    else if (call->in_stream)
-        refuse(client, call, "access was withdrawn");
+    else if (call->in_stream || call->in_doubt)
+        give_up(client, call, (struct node_refusal){.why = "access was withdrawn"});
     else
         end_call(client, call, (struct node_answer){.kind = NODE_DENIED, .denied = denied});
 }
@@ -322,8 +362,7 @@ static void on_call(struct node_client *client, const struct call *call)
     switch (call->kind) {
     case CALL_WRITTEN:
         raise_index(client, call->written.index);
-        answer = (struct node_answer){.kind = NODE_WRITTEN, .written = &call->written};
-        on_end(client, call->written.call, CALL_WRITE, answer);
+        on_written(client, &call->written);
         return;
     case CALL_REFUSED:
         on_refused(client, &call->refused);
@@ -341,9 +380,7 @@ static void on_call(struct node_client *client, const struct call *call)
         on_end(client, call->changes.call, CALL_FOLLOW, answer);
         return;
     case CALL_GRANTED:
-        raise_index(client, call->granted.index);
-        answer = (struct node_answer){.kind = NODE_GRANTED, .granted = &call->granted};
-        on_end(client, call->granted.call, CALL_AUTHORIZE, answer);
+        on_granted(client, &call->granted);
         return;
     case CALL_DENIED:
         on_denied(client, &call->denied);
@@ -396,9 +433,9 @@ static void on_deadline(uv_timer_t *timer)
             continue; /* a failing connection has ended it */
         if (call->ask.kind == CALL_WRITE && call->state == NODE_CALL_SENT)
             call->in_doubt = true;
-        give_up(client, call,
-                call->state == NODE_CALL_HELD ? "the node cannot be reached"
-                                              : "the node did not answer in time");
+        const char *why = call->state == NODE_CALL_HELD ? "the node cannot be reached"
+                                                        : "the node did not answer in time";
+        give_up(client, call, (struct node_refusal){.why = why});
     }
     if (call != NULL)
         uv_timer_start(timer, on_deadline, call->deadline_ms - now, 0);
@@ -415,10 +452,9 @@ int node_client_ask(struct node_client *client, struct node_call *call)
         return -ENOTCONN;
     bool waits = is_watching(&call->ask);
     bool of_users = call->ask.kind == CALL_WRITE || (is_read(&call->ask) && !waits);
-    bool ahead = least_index(&call->ask) > client->index;
-    unsigned waiting = client->open - client->paused - client->ahead - client->watching;
+    bool ahead = least_index(&call->ask) > client->index && !is_patient(call);
     unsigned limit = away ? NODE_WAITING_MAX : node_limit_asked(&client->limit, call->crowded, now);
-    if (of_users && !ahead && waiting >= limit)
+    if (of_users && !ahead && !is_patient(call) && client->counted >= limit)
         return -EBUSY;
     if (ahead && client->ahead == NODE_AHEAD_MAX)
         return -EBUSY;
@@ -431,7 +467,7 @@ int node_client_ask(struct node_client *client, struct node_call *call)
     call->in_doubt = call->in_stream = false;
     call->ahead = ahead;
     client->ahead += ahead;
-    client->watching += waits;
+    set_waiting(client, call, true);
     open_append(client, call);
     if (away)
         call->state = NODE_CALL_HELD;
@@ -443,7 +479,7 @@ int node_client_ask(struct node_client *client, struct node_call *call)
 void node_client_more(struct node_client *client, struct node_call *call)
 {
     assert(call->state == NODE_CALL_PAUSED);
-    client->paused--;
+    set_waiting(client, call, true);
     if (is_known_there(client, call)) {
         open_append(client, call);
         enqueue(client, call);

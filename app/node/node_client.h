@@ -22,6 +22,10 @@
  * node are not counted: lists whose reader is slow (PAUSED), FOLLOWs that wait for a change, and up
  * to NODE_AHEAD_MAX lists of an index that this node has not reached.
  *
+ * Neither limit applies to a `patient` call, or to an AUTHORIZE, and these are not counted. The
+ * node limits each directory and soon answers an invalid token, so a flood gets nobody else
+ * refused. There are at most as many of them as FastCGI connections.
+ *
  * A write is in doubt if its connection broke before the answer came: unless its result comes
  * later, it may have been executed.
  */
@@ -39,15 +43,20 @@
 #define NODE_CALLS_MAX 24576u
 
 enum node_answer_kind {
-    NODE_WRITTEN, /* durable and applied */
+    NODE_WRITTEN, /* durable and applied; with `more`, chunks follow, the first of them unasked */
     NODE_USERS,   /* a chunk; unless it is the last, ask for more or cancel */
     NODE_STATUS,
     NODE_METRICS,
     NODE_CHANGES, /* a page of the feed */
     NODE_GRANTED,
-    NODE_DENIED,  /* answers AUTHORIZE, LIST and FOLLOW, but no LIST that has begun */
+    NODE_DENIED,  /* answers any call with a scope, unless it has begun or is in doubt */
     NODE_REFUSED, /* certainly not executed */
     NODE_UNKNOWN, /* a write that may have been executed */
+};
+
+struct node_refusal {
+    const char *why;
+    uint8_t reason; /* an enum call_reason, or 0 if none fits */
 };
 
 /* Slices point into the client's buffers, valid during the call-back. */
@@ -61,7 +70,7 @@ struct node_answer {
         const struct call_changes *changes;
         const struct call_granted *granted;
         const struct call_denied *denied;
-        const char *refused; /* why, in words */
+        struct node_refusal refused;
     };
 };
 
@@ -79,13 +88,18 @@ struct node_call {
         ask;        /* WRITE, LIST, FOLLOW, AUTHORIZE, STATUS or METRICS; its number is filled in */
     bool crowded;   /* nginx has too many requests under way: see node_limit.h */
     bool elsewhere; /* another node can be asked: do not hold it while this one is down */
+    bool patient;   /* it waits, however many others do */
     void (*on_answer)(struct node_call *call, const struct node_answer *answer);
+    /* Unless it is NULL, this precedes on_answer once the node has granted or denied the call's
+     * scope. `name` is that of a valid token, or empty. */
+    void (*on_checked)(struct node_call *call, struct bytes name);
 
     /* The client's. */
     enum node_call_state state;
     bool in_doubt;  /* a write that may have been executed, unless its result comes */
-    bool in_stream; /* a list whose first chunk has come */
+    bool in_stream; /* a list whose first chunk has come, or a write whose chunks follow */
     bool ahead;     /* a list of an index that the node had not reached */
+    bool counted;   /* it counts against the limit of calls that wait */
     uint64_t number;
     uint64_t deadline_ms;
     uint64_t session;              /* the connection on which it was sent last */
@@ -94,6 +108,9 @@ struct node_call {
 };
 
 struct node_client;
+
+/* Returns the refusal for an enum call_reason, which may have come from the node. */
+struct node_refusal node_refusal_of(uint8_t reason);
 
 /* Connects, and reconnects for ever. The client lives as long as the process, and so must `path`.
  * -ENOMEM. */

@@ -131,7 +131,7 @@ void node_link_flush(struct node_link *link)
 
 static void on_welcome(struct node_link *link, const struct call_welcome *welcome)
 {
-    if (link->state != LINK_GREETED || welcome->version != CALL_VERSION) {
+    if (link->state != LINK_GREETED || welcome->version != CALL_VERSION_WORKER) {
         node_link_drop(link, "it speaks another version");
         return;
     }
@@ -246,7 +246,7 @@ static void try_connect(struct node_link *link)
     }
     link->state = LINK_GREETED;
     link->in = (struct frames){.memory = link->in_bytes, .size = sizeof(link->in_bytes)};
-    struct call hello = {.kind = CALL_HELLO, .hello = {.version = CALL_VERSION}};
+    struct call hello = {.kind = CALL_HELLO, .hello = {.version = CALL_VERSION_WORKER}};
     bool fits = node_link_put(link, &hello, true);
     assert(fits); /* into an empty buffer */
     uv_timer_start(&link->timer, on_timer, WELCOME_MS, 0);

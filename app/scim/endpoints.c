@@ -12,8 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define BOTH_TYPES (1u << ITEM_USER | 1u << ITEM_GROUP)
-
 /* Returns the path of the request's route, without /scim/v2. */
 static struct bytes endpoint_of(const struct exchange *x)
 {
@@ -22,7 +20,7 @@ static struct bytes endpoint_of(const struct exchange *x)
 
 static enum item_type type_of(const struct exchange *x)
 {
-    return bytes_begin(endpoint_of(x), "/Groups") ? ITEM_GROUP : ITEM_USER;
+    return x->request.types == 1u << ITEM_GROUP ? ITEM_GROUP : ITEM_USER;
 }
 
 /* Returns the resource that the path names; 0 if the request has been answered with 404. */
@@ -60,22 +58,15 @@ static bool takes_body(struct exchange *x)
 /* --- reading ---------------------------------------------------------------------------------- */
 
 /* Makes call.ask a QUERY, with the consistency that the request asks for. */
-static bool begin_query(struct exchange *x, unsigned types, struct scim_fault *ret_fault)
+static bool begin_query(struct exchange *x, struct scim_fault *ret_fault)
 {
-    const char *fault = reading_begin(x);
+    struct call_query *query = &x->call.ask.query;
+    x->call.ask = (struct call){
+        .kind = CALL_QUERY, .query = {.types = x->request.types, .limit = 1, .scope = x->target}};
+    const char *fault = reading_freshness(&x->request, &query->consistency, &query->min_index);
     if (fault == NULL)
         fault = preconditions_read(&x->request, x->tags, &x->conditions);
-    if (fault != NULL)
-        return scim_refuse(ret_fault, "invalidValue", "%s", fault);
-    struct call_query query = {
-        .consistency = x->call.ask.list.consistency,
-        .min_index = x->call.ask.list.min_index,
-        .types = (uint8_t)types,
-        .limit = 1,
-        .scope = x->target,
-    };
-    x->call.ask = (struct call){.kind = CALL_QUERY, .query = query};
-    return true;
+    return fault == NULL || scim_refuse(ret_fault, "invalidValue", "%s", fault);
 }
 
 void endpoints_get(struct exchange *x)
@@ -84,8 +75,7 @@ void endpoints_get(struct exchange *x)
     uint64_t ref = reply_open(x) != NULL ? ref_of_path(x) : 0;
     if (ref == 0)
         return;
-    if (!begin_query(x, 1u << ref_type(ref), &fault) ||
-        !parameters_read_projection(x, bytes_of_text(""), &fault)) {
+    if (!begin_query(x, &fault) || !parameters_read_projection(x, bytes_of_text(""), &fault)) {
         reply_fault(x, &fault);
         return;
     }
@@ -109,11 +99,9 @@ void endpoints_list(struct exchange *x)
     struct scim_fault fault;
     struct bytes search = bytes_of_text("");
     bool posted = x->request.method == METHOD_POST;
-    bool of_root = endpoint_of(x).len == 0 || bytes_begin(endpoint_of(x), "/.search");
     if ((posted && !takes_body(x)) || reply_open(x) == NULL)
         return;
-    if ((!posted || read_search(x->request.body, &search, &fault)) &&
-        begin_query(x, of_root ? BOTH_TYPES : 1u << type_of(x), &fault) &&
+    if ((!posted || read_search(x->request.body, &search, &fault)) && begin_query(x, &fault) &&
         parameters_read_projection(x, search, &fault) && parameters_read_list(x, search, &fault))
         reply_to_query(x);
     else
@@ -227,11 +215,8 @@ void endpoints_write(struct exchange *x)
         reply_fault(x, &fault);
         return;
     }
-    const uint8_t *start = r->store.at;
-    put_raw(&r->store, verb == SCIM_PATCH ? bytes_of_text("{}") : command.scim.change);
-    r->written.document = writer_since(&r->store, start);
     r->skipped = compiled.skipped;
-    writes_submit(x, &command, on_written);
+    writes_submit_showing(x, &command, reply_wants(x, type_of(x)), on_written);
     free(compiled.memory);
 }
 

@@ -101,7 +101,7 @@ uint64_t reply_read_cursor(const struct scim_reply *r, struct bytes text)
 
 static bool is_list(const struct exchange *x)
 {
-    return x->call.ask.query.ref == 0;
+    return !x->scim->of_write && x->call.ask.query.ref == 0;
 }
 
 static bool is_inside_resource(const struct scim_reply *r)
@@ -160,11 +160,6 @@ static void put_end(struct exchange *x)
 
 /* --- sending ---------------------------------------------------------------------------------- */
 
-static bool is_of_write(const struct scim_reply *r)
-{
-    return r->written.ref != 0;
-}
-
 /* `location` must live as long as the response. */
 static struct response response_of(const struct exchange *x, struct writer *location)
 {
@@ -190,7 +185,7 @@ static void respond_done(struct exchange *x)
         .status = 204,
         .length_is = LENGTH_NONE,
         .etagged = x->request.method != METHOD_DELETE,
-        .etag = r->written.version,
+        .etag = r->version,
         .replayed = r->replayed,
         .at_index = true,
         .raft_index = r->index,
@@ -205,7 +200,7 @@ static bool begin(struct exchange *x)
     uint8_t url[RENDER_BASE_BYTES_MAX], head[RESPONSE_HEAD_BYTES_MAX];
     struct writer location = writer_of(url, sizeof(url)), out = writer_of(head, sizeof(head));
     struct response response = response_of(x, &location);
-    if (!is_list(x) && !is_of_write(r) && reading_answers(x, &response))
+    if (!is_list(x) && !r->of_write && reading_answers(x, &response))
         return false;
     response.length_is = r->ended ? LENGTH_GIVEN : LENGTH_STREAMED;
     response.length = writer_len(&r->text);
@@ -220,33 +215,18 @@ static bool begin(struct exchange *x)
     return false;
 }
 
-/* The node sends no more. Returns true if the reply goes on without it. */
-static bool give_up(struct exchange *x, const char *why)
+/* Ends a reply that cannot be completed. The client of a write still gets the head. */
+static void give_up(struct exchange *x, const char *why)
 {
     struct scim_reply *r = x->scim;
     node_client_cancel(x->service->node, &x->call);
-    if (!is_of_write(r) && !r->begun) {
+    if (!r->of_write && !r->begun) {
         respond_refused(x, why);
-        return false;
+        return;
     }
-    log_event(is_of_write(r) ? "scim_reply_incomplete" : "list-cut", "text=\"%s\"", why);
-    if (!is_of_write(r)) {
+    log_event(r->of_write ? "scim_reply_incomplete" : "list-cut", "text=\"%s\"", why);
+    if (r->begun || begin(x))
         exchange_abort(x);
-        return false;
-    }
-    struct writer item = writer_of(r->chunk_bytes, sizeof(r->chunk_bytes));
-    if (!r->begun && x->request.method == METHOD_PATCH && r->rendering.projection.count == 0) {
-        respond_done(x);
-        return false;
-    }
-    if (!r->begun) {
-        resource_item_put(&item, &(struct resource_item){RESOURCE_ITEM, .resource = r->written});
-        r->text = writer_of(r->text_bytes, sizeof(r->text_bytes));
-        r->seen = 0;
-    }
-    r->chunk = reader_of(writer_bytes(&item));
-    r->last = true;
-    return true;
 }
 
 /* Renders the chunk until there is a piece to send. Returns false if the request has ended. */
@@ -255,17 +235,25 @@ static bool fill(struct exchange *x)
     struct scim_reply *r = x->scim;
     while (!r->ended && writer_len(&r->text) < REPLY_PIECE_BYTES) {
         if (reader_left(&r->chunk) > 0) {
-            if (!put_item(r) && !give_up(x, "the node's answer could not be read"))
-                return false;
+            if (put_item(r))
+                continue;
+            give_up(x, "the node's answer could not be read");
+            return false;
         } else if (!r->last) {
             break;
         } else if (r->seen > 0 || is_list(x)) {
             put_end(x);
-        } else if (!is_of_write(r)) {
+        } else if (!r->of_write) {
             reply_not_found(x);
             return false;
-        } else if (!give_up(x, "the resource has been deleted")) {
+        } else if (x->request.method == METHOD_PATCH && r->rendering.projection.count == 0) {
+            respond_done(x);
             return false;
+        } else { /* This is a replay, and the resource has been deleted since. */
+            struct resource gone = {.ref = r->ref, .version = r->version};
+            gone.document = bytes_of_text("{}");
+            render_open(&r->text, &r->rendering, &gone);
+            r->seen++;
         }
     }
     return true;
@@ -275,9 +263,10 @@ static bool fill(struct exchange *x)
 static void go_on(struct exchange *x)
 {
     struct scim_reply *r = x->scim;
-    if (!r->last && uv_hrtime() - x->began_ns > LISTING_SECONDS_MAX * UINT64_C(1000000000) &&
-        !give_up(x, "its client reads too slowly: a reply ends after 10 minutes"))
+    if (!r->last && uv_hrtime() - x->began_ns > LISTING_SECONDS_MAX * UINT64_C(1000000000)) {
+        give_up(x, "its client reads too slowly: a reply ends after 10 minutes");
         return;
+    }
     for (;;) {
         if (r->unsent.len == 0) {
             if (!fill(x))
@@ -306,63 +295,55 @@ static void on_answer(struct node_call *call, const struct node_answer *answer)
 {
     struct exchange *x = exchange_of(call);
     struct scim_reply *r = x->scim;
-    if (answer->kind == NODE_DENIED && !is_of_write(r)) {
-        respond_denial(x, answer->denied->index, answer->denied->denial);
-    } else if (answer->kind == NODE_USERS && answer->users->users.len <= sizeof(r->chunk_bytes)) {
+    if (answer->kind == NODE_USERS && answer->users->users.len <= sizeof(r->chunk_bytes)) {
         struct writer copy = writer_of(r->chunk_bytes, sizeof(r->chunk_bytes));
         put_raw(&copy, answer->users->users);
         r->chunk = reader_of(writer_bytes(&copy));
         r->last = answer->users->last != 0;
-        r->index = answer->users->index;
+        r->index = r->of_write ? r->index : answer->users->index;
         r->total = answer->users->total;
         go_on(x);
-    } else if (give_up(x, answer->kind == NODE_REFUSED ? answer->refused
-                                                       : "the node sent no resources")) {
-        go_on(x);
+    } else if (answer->kind == NODE_DENIED) {
+        respond_denial(x, answer->denied->index, answer->denied->denial);
+    } else if (answer->kind != NODE_REFUSED) {
+        give_up(x, "the node sent no resources");
+    } else if (r->of_write || r->begun) {
+        give_up(x, answer->refused.why);
+    } else {
+        respond_refusal(x, answer->refused);
     }
-}
-
-static void ask_for_links(struct exchange *x)
-{
-    for (enum item_type type = ITEM_USER; type <= ITEM_GROUP; type++)
-        if (projection_shows_links(&x->scim->rendering.projection, type))
-            x->call.ask.query.links |= x->call.ask.query.types & (uint8_t)(1u << type);
 }
 
 void reply_to_query(struct exchange *x)
 {
     put_text(&x->scim->text, is_list(x) ? LIST_BEGINNING : "");
-    ask_for_links(x);
+    for (enum item_type type = ITEM_USER; type <= ITEM_GROUP; type++)
+        if (projection_shows_links(&x->scim->rendering.projection, type))
+            x->call.ask.query.links |= x->call.ask.query.types & (uint8_t)(1u << type);
     exchange_ask(x, on_answer);
+}
+
+struct call_write reply_wants(const struct exchange *x, enum item_type type)
+{
+    const struct projection *projection = &x->scim->rendering.projection;
+    bool shows = x->request.method != METHOD_DELETE &&
+                 (x->request.method != METHOD_PATCH || type == ITEM_USER || projection->count > 0);
+    return (struct call_write){.shows = shows,
+                               .links = shows && projection_shows_links(projection, type)};
 }
 
 void reply_after_write(struct exchange *x, const struct users_answer *answer)
 {
     struct scim_reply *r = x->scim;
-    uint64_t ref = answer->scim_done.ref;
-    r->written.ref = ref;
-    r->written.version = answer->scim_done.etag;
+    r->of_write = true;
+    r->ref = answer->scim_done.ref;
+    r->version = answer->scim_done.etag;
     r->status = x->request.method == METHOD_POST ? 201 : 200;
     r->replayed = answer->replayed;
     r->index = answer->index;
-    if (x->request.method == METHOD_DELETE ||
-        (x->request.method == METHOD_PATCH && ref_type(ref) == ITEM_GROUP &&
-         r->rendering.projection.count == 0)) {
-        respond_done(x);
-        return;
-    }
-    x->call.ask = (struct call){
-        .kind = CALL_QUERY,
-        .query = {.consistency = CALL_STALE,
-                  .min_index = answer->index,
-                  .types = (uint8_t)(1u << ref_type(ref)),
-                  .ref = ref,
-                  .limit = 1,
-                  .scope = x->target},
-    };
-    ask_for_links(x);
     x->call.on_answer = on_answer;
-    x->call.crowded = false; /* The request was admitted with its write. */
-    if (node_client_ask(x->service->node, &x->call) != 0 && give_up(x, "the node takes no calls"))
-        go_on(x);
+    if (!x->call.ask.write.shows)
+        respond_done(x);
+    else if (x->call.state == NODE_CALL_CLOSED)
+        give_up(x, "the node sent no resource");
 }

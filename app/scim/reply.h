@@ -3,7 +3,7 @@
  * reply has a Content-Length; a longer one is written as the client reads it, and is cut if the
  * node fails. The numbers of a list follow its resources, because the node counts while it sends.
  *
- * The reply to a write is never a failure: see reply_after_write.
+ * The reply to a write that is done never has an error status: see reply_after_write.
  */
 #ifndef ROLLCALL_APP_SCIM_REPLY_H
 #define ROLLCALL_APP_SCIM_REPLY_H
@@ -22,20 +22,19 @@
 struct scim_reply {
     /* For those who read the request. */
     struct rendering rendering;
-    struct writer store;     /* for what the projection and the query borrow */
-    uint64_t count;          /* the most resources of a list; the query may ask for one more */
-    uint64_t start_index;    /* 0 if the list is paged by cursor */
-    uint64_t cursor_salt;    /* binds a cursor to its query */
-    struct resource written; /* what a write has sent; `ref` and `version` come with its answer */
-
-    uint32_t skipped; /* members of that write whose ids have a foreign shape */
+    struct writer store;  /* for what the projection and the query borrow */
+    uint64_t count;       /* the most resources of a list; the query may ask for one more */
+    uint64_t start_index; /* 0 if the list is paged by cursor */
+    uint64_t cursor_salt; /* binds a cursor to its query */
+    uint32_t skipped;     /* members of a write whose ids have a foreign shape */
 
     unsigned status;
-    bool replayed;
+    bool of_write, replayed;
     bool last, begun, ended; /* The last chunk has come; the head, and the end, are written. */
-    uint64_t index, total;   /* of the last chunk */
+    uint64_t index;          /* of the write, or of the version that is read */
+    uint64_t total;          /* of the last chunk */
     uint64_t seen;           /* resources so far */
-    uint64_t ref, version;   /* of the last one that is shown */
+    uint64_t ref, version;   /* of the last one that is shown, or is to be */
     struct reader chunk;
     struct writer text;
     struct bytes unsent; /* the end of `text` */
@@ -54,10 +53,13 @@ struct scim_reply *reply_open(struct exchange *x);
 /* Sends x->call.ask, a QUERY, and answers with what it finds. */
 void reply_to_query(struct exchange *x);
 
+/* Returns a WRITE that has only the `shows` and `links` that the reply to it needs. */
+struct call_write reply_wants(const struct exchange *x, enum item_type type);
+
 /*
- * Answers a write that is done with the resource as it is now. If that cannot be read or is gone,
- * the reply shows `written`, or is 204 for a PATCH without a projection. If the node fails among
- * the members, the reply ends with those that have come.
+ * Answers a write that is done with the resource that the node sends in the same call. If the node
+ * fails before all of it has come, the reply is cut after its head. A replay whose resource is gone
+ * shows only `id` and `meta`, or is 204 for a PATCH without a projection.
  */
 void reply_after_write(struct exchange *x, const struct users_answer *answer);
 

@@ -158,9 +158,9 @@ static struct users_answer answer_to(struct fake_node *node, const struct call_w
     struct fake_record *record = &node->record;
     struct users_command command;
     int bad = users_command_decode(write->command, &command);
-    assert(bad == 0 && write->command.len <= sizeof(record->command));
-    memcpy(record->command, write->command.at, write->command.len);
-    record->command_len = write->command.len;
+    assert(bad == 0);
+    record->command_len = write->command.len <= sizeof(record->command) ? write->command.len : 0;
+    memcpy(record->command, write->command.at, record->command_len);
     if (node->script.answers)
         return node->script.answer;
     struct users_answer answer = {.index = record->created + 1};
@@ -217,13 +217,26 @@ static void refuse(struct link *link, uint64_t call, uint8_t reason)
     put(link, &(struct call){.kind = CALL_REFUSED, .refused = {.call = call, .reason = reason}});
 }
 
-static void put_written(struct link *link, uint64_t call, struct users_answer answer)
+static void put_resources(struct run *run, struct link *link, uint64_t call)
+{
+    struct call_users chunk = {.call = call,
+                               .index = FAKE_READ_INDEX,
+                               .last = !run->script->resources_break,
+                               .users = run->script->resources};
+    put(link, &(struct call){.kind = CALL_USERS, .users = chunk});
+}
+
+static void put_written(struct run *run, struct link *link, const struct call_write *write,
+                        struct users_answer answer)
 {
     uint8_t encoded[USERS_ANSWER_BYTES_MAX];
     struct writer out = writer_of(encoded, sizeof(encoded));
     users_answer_put(&out, &answer);
+    bool more = write->shows && answer.kind == USERS_SCIM_DONE;
     put(link, &(struct call){.kind = CALL_WRITTEN,
-                             .written = {call, answer.index, writer_bytes(&out), false}});
+                             .written = {write->call, answer.index, writer_bytes(&out), more}});
+    if (more)
+        put_resources(run, link, write->call);
 }
 
 static void on_write(struct run *run, struct link *link, const struct call_write *write)
@@ -233,7 +246,7 @@ static void on_write(struct run *run, struct link *link, const struct call_write
     node->record.writes++;
     node->record.last_write = write->request;
     if (script->takes_stages && write->command.at[0] == USERS_STAGE) {
-        put_written(link, write->call, (struct users_answer){.index = 1, .kind = USERS_SCIM_DONE});
+        put_written(run, link, write, (struct users_answer){.index = 1, .kind = USERS_SCIM_DONE});
         return;
     }
     if (script->lose_writes > 0) {
@@ -257,7 +270,7 @@ static void on_write(struct run *run, struct link *link, const struct call_write
         put(link, &(struct call){.kind = CALL_UNKNOWN, .unknown = {.call = write->call}});
         return;
     }
-    put_written(link, write->call, answer);
+    put_written(run, link, write, answer);
 }
 
 static struct user user_at(struct fake_node *node, uint64_t id, uint8_t *made_up)
@@ -347,26 +360,48 @@ static void on_list(struct run *run, struct link *link, const struct call_list *
     send_chunk(run, link, list);
 }
 
-static void on_authorize(struct run *run, struct link *link, const struct call_authorize *ask)
+static void put_verdict(struct run *run, struct link *link, uint64_t call)
 {
     struct bytes name = bytes_of_text("okta");
+    if (run->script->denial != DENIAL_NONE)
+        put(link,
+            &(struct call){.kind = CALL_DENIED, .denied = {call, 1, run->script->denial, name}});
+    else
+        put(link,
+            &(struct call){.kind = CALL_GRANTED, .granted = {call, 1, {.id = 1, .name = name}}});
+}
+
+static void on_authorize(struct run *run, struct link *link, const struct call_authorize *ask)
+{
     run->node->record.authorizes++;
     run->node->record.last_authorize = *ask;
-    if (run->script->refuse != 0)
+    if (run->script->refuse != 0 && run->script->denial == DENIAL_NONE)
         refuse(link, ask->call, run->script->refuse);
-    else if (run->script->denial != DENIAL_NONE)
-        put(link, &(struct call){.kind = CALL_DENIED,
-                                 .denied = {ask->call, 1, run->script->denial, name}});
     else
-        put(link, &(struct call){.kind = CALL_GRANTED,
-                                 .granted = {ask->call, 1, {.id = 1, .name = name}}});
+        put_verdict(run, link, ask->call);
+}
+
+/* Returns false if the call is denied. A node that refuses all calls looks at no token. */
+static bool check_scope(struct run *run, struct link *link, const struct call *call)
+{
+    struct users_command command = {0};
+    if (call->kind == CALL_WRITE)
+        (void)!users_command_decode(call->write.command, &command);
+    struct scope scope = call->kind == CALL_LIST     ? call->list.scope
+                         : call->kind == CALL_QUERY  ? call->query.scope
+                         : call->kind == CALL_FOLLOW ? call->follow.scope
+                                                     : command.scope;
+    if (scope_is_empty(scope) || run->script->refuse != 0)
+        return true;
+    put_verdict(run, link, call->status.call);
+    return run->script->denial == DENIAL_NONE;
 }
 
 static void on_call(struct run *run, struct link *link, const struct call *call)
 {
     struct fake_record *record = &run->node->record;
     if (call->kind == CALL_HELLO) {
-        uint32_t version = CALL_VERSION + (run->script->wrong_version ? 1 : 0);
+        uint32_t version = CALL_VERSION_WORKER + (run->script->wrong_version ? 1 : 0);
         put(link, &(struct call){.kind = CALL_WELCOME, .welcome = {.version = version, .node = 7}});
         return;
     }
@@ -383,15 +418,14 @@ static void on_call(struct run *run, struct link *link, const struct call *call)
         return;
     }
     struct list *list;
+    if (!check_scope(run, link, call))
+        return;
     if (call->kind == CALL_WRITE) {
         on_write(run, link, &call->write);
     } else if (call->kind == CALL_LIST) {
         on_list(run, link, &call->list);
     } else if (call->kind == CALL_QUERY) {
-        struct call_users chunk = {.call = call->query.call,
-                                   .last = !run->script->resources_break,
-                                   .users = run->script->resources};
-        put(link, &(struct call){.kind = CALL_USERS, .users = chunk});
+        put_resources(run, link, call->query.call);
     } else if (call->kind == CALL_AUTHORIZE) {
         on_authorize(run, link, &call->authorize);
     } else if (call->kind == CALL_MORE) {

@@ -10,6 +10,8 @@
 #include <pthread.h>
 
 #define FAKE_WRITES_MAX 1000000u
+/* The index of the version that its resources are of. */
+#define FAKE_READ_INDEX 99u
 /* What it answers to METRICS. */
 #define FAKE_METRICS "# HELP fake Of the node.\n# TYPE fake gauge\nfake 1\n"
 
@@ -33,9 +35,9 @@ struct fake_script {
     uint64_t changed; /* of lists */
     bool answers;     /* writes are not executed, but have this answer: */
     struct users_answer answer;
-    struct bytes resources;             /* the answer to QUERY */
+    struct bytes resources;             /* the answer to QUERY, and what a WRITE shows */
     bool resources_break;               /* It is not the last chunk, and no other follows. */
-    uint8_t denial;                     /* enum denial: the answer to AUTHORIZE */
+    uint8_t denial;                     /* enum denial: the answer to each call with a scope */
     struct call_status_response status; /* its `call` is filled in */
 };
 

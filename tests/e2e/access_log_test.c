@@ -44,7 +44,6 @@ Test(access_log, tells_of_a_request_by_its_id_and_where_it_stands_in_the_log, .t
     stack_stop(&stack);
 }
 
-/* docs/monitoring.md, "Who changed a user", with what must come. */
 static bool log_says_who(void *stack)
 {
     static const char command[] =
@@ -87,6 +86,38 @@ Test(access_log, names_the_token_of_a_request_and_tells_it_no_client, .timeout =
         answer_done(&answer);
     }
     cr_expect(wait_for(log_says_who, &stack, 10));
+    stack_stop(&stack);
+}
+
+/* Runs the recipe as the manual has it, for the ETag of each creation. */
+static bool recipe_finds_each_write(void *stack)
+{
+    static const char command[] =
+        "recipe=$(sed -n 's|^    \\(jq .*\"4711\".*\\) /var/log/rollcall/access.log$|\\1|p' "
+        "\"$ROOT\"/docs/monitoring.md); "
+        "while read -r _ index; do "
+        "found=$(eval \"$(echo \"$recipe\" | sed s/4711/$index/) $D/log/access.log\" | cut -d, "
+        "-f2-4); "
+        "[ \"$found\" = '\"POST\",\"/scim/v2/Users\",\"okta\"' ] || exit; "
+        "done <$D/etags";
+
+    return stack_shell(stack, command, NULL, 0) == 0;
+}
+
+Test(access_log, says_who_changed_a_user_among_concurrent_scim_writes, .timeout = 120)
+{
+    struct stack stack = stack_start();
+
+    operator_does(&stack, 0, "24 created",
+                  "url=http://127.0.0.1:$P; "
+                  "token=$(curl -s $url/tokens --json '{\"name\":\"okta\",\"role\":\"write\"}' | "
+                  "jq -r .token); "
+                  "set --; for i in $(seq 24); do set -- \"$@\" --next $url/scim/v2/Users "
+                  "--oauth2-bearer $token --json \"{\\\"userName\\\":\\\"u$i\\\"}\"; done; shift; "
+                  "curl -sZ --parallel-immediate \"$@\" 2>/dev/null | "
+                  "jq -r '.id + \" \" + .meta.version[3:-1]' >$D/etags; "
+                  "echo $(grep -c '^[0-9]* [0-9]' $D/etags) created");
+    cr_expect(wait_for(recipe_finds_each_write, &stack, 10));
     stack_stop(&stack);
 }
 

@@ -107,17 +107,20 @@ Test(admin, the_node_decides_about_a_replicated_token_before_any_other_error)
         const char *uri;
         uint8_t denial;
         int status;
+        unsigned authorizes; /* none if the node decides with the read itself */
         bool global, fresh;
     } rows[] = {
-        {"/users", DENIAL_NONE, 200, false, false},
-        {"/users?limit=x", DENIAL_TOKEN, 401, false, false},
-        {"/users", DENIAL_DIRECTORY, 404, false, false},
-        {"/directories/a/users?limit=x", DENIAL_DIRECTORY, 404, false, false},
-        {"/directories", DENIAL_ROLE, 403, true, false},
-        {"/cluster", DENIAL_ROLE, 403, true, true},
-        {"/metrics", DENIAL_NONE, 200, true, true},
-        {"/openapi.json", DENIAL_DIRECTORY, 200, false, true},
-        {"/openapi.json", DENIAL_TOKEN, 401, false, true},
+        {"/users", DENIAL_NONE, 200, 0, false, false},
+        {"/users?limit=x", DENIAL_TOKEN, 401, 1, false, false},
+        {"/users?limit=x", DENIAL_NONE, 400, 1, false, false},
+        {"/users", DENIAL_DIRECTORY, 404, 0, false, false},
+        {"/directories/a/users?limit=x", DENIAL_DIRECTORY, 404, 1, false, false},
+        {"/directories", DENIAL_ROLE, 403, 0, false, false},
+        {"/directories?limit=x", DENIAL_ROLE, 403, 1, true, false},
+        {"/cluster", DENIAL_ROLE, 403, 1, true, true},
+        {"/metrics", DENIAL_NONE, 200, 1, true, true},
+        {"/openapi.json", DENIAL_DIRECTORY, 200, 1, false, true},
+        {"/openapi.json", DENIAL_TOKEN, 401, 1, false, true},
     };
     struct stage *stage = stage_start((struct stage_options){0});
     struct fake_script script = fake_node_script(&stage->node);
@@ -126,12 +129,15 @@ Test(admin, the_node_decides_about_a_replicated_token_before_any_other_error)
         script.denial = rows[i].denial;
         fake_node_play(&stage->node, script);
         ask.uri = rows[i].uri;
+        unsigned before = fake_node_record(&stage->node).authorizes;
         expect(stage, ask, rows[i].status, "Rollcall-Token: okta");
         struct fake_record record = fake_node_record(&stage->node);
-        cr_expect(record.authorizes == i + 1 && record.last_authorize.global == rows[i].global &&
-                      record.last_authorize.fresh == rows[i].fresh,
+        cr_expect_eq(record.authorizes - before, rows[i].authorizes, "%s", rows[i].uri);
+        cr_expect(rows[i].authorizes == 0 || (record.last_authorize.global == rows[i].global &&
+                                              record.last_authorize.fresh == rows[i].fresh),
                   "%s", rows[i].uri);
     }
+    script.denial = DENIAL_NONE;
     script.refuse = CALL_NO_LEADER;
     fake_node_play(&stage->node, script);
     expect(stage, ask, 503, "");
