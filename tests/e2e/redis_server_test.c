@@ -75,6 +75,23 @@ Test(redis_server, holds_no_snapshot_that_counts_before_its_first_rewrite_ends, 
     stack_stop(&stack);
 }
 
+/* USR1 ends the child as BGSAVE CANCEL does, which Redis 7 lacks. */
+Test(redis_server, holds_no_snapshot_that_counts_if_its_dumps_are_cancelled, .timeout = 120)
+{
+    struct stack stack = stack_start();
+
+    operator_enrols(stack.port, 1, 1);
+    operator_does(&stack, 0, "snapshot_done",
+                  CLI "CONFIG SET appendonly no save '3600 1'; " SNAPSHOT);
+    operator_enrols(stack.port, 2, 2);
+    operator_does(&stack, 0, "it was cancelled",
+                  CLI "CONFIG SET rdb-key-save-delay 100000000; "
+                      "while :; do child=$(pgrep -P $(cat $N/redis.pid)) && kill -USR1 $child; "
+                      "sleep 0.05; done >/dev/null 2>&1 & " SNAPSHOT "; " CLI
+                      "CONFIG SET rdb-key-save-delay 0; kill $!");
+    stack_stop(&stack);
+}
+
 /* Redis takes the snapshot and returns it to a load, but cannot say that it is on its disk. */
 Test(redis_server, must_confirm_a_restored_snapshot_before_the_backup_is_removed, .timeout = 120)
 {
