@@ -304,6 +304,11 @@ Test(front, and_a_node_refuse_a_crowd_with_429_under_scim_and_with_503_elsewhere
     run_everywhere("refusals");
 }
 
+Test(front, and_a_node_let_a_burst_of_1000_scim_writes_from_one_address_wait, .timeout = 120)
+{
+    run_everywhere("burst");
+}
+
 Test(front, and_a_node_count_large_bodies_by_token_however_it_is_spelt, .timeout = 120)
 {
     run_everywhere("spellings");
