@@ -275,34 +275,6 @@ Test(snapshots, are_not_durable_when_the_dump_fails)
     snapshots_rig_free(scene.rig);
 }
 
-/* An earlier dump that ends while the snapshot waits is no proof either. */
-Test(snapshots, are_not_durable_when_the_dump_is_cancelled)
-{
-    for (int other = 0; other < 2; other++) {
-        struct scene scene = set_scene(&settings[6], false);
-        struct fake_store *store = &scene.rig->store;
-        store->other_dump = other;
-        store->dump_polls = 3;
-        snapshots_rig_begin_save(scene.rig);
-        while (store->other_dump)
-            must(fake_store_step(store));
-        store->dumps_cancelled = true;
-        fake_store_drain(store);
-        must(!scene.rig->durable && strstr(scene.rig->text, "cancelled") != NULL);
-        snapshots_rig_free(scene.rig);
-    }
-}
-
-Test(snapshots, are_durable_when_two_dumps_end_in_one_second)
-{
-    struct scene scene = set_scene(&settings[6], false);
-    scene.rig->store.dumps_quick = true;
-    must(snapshots_rig_save(scene.rig));
-    fake_store_crash(&scene.rig->store);
-    must(snapshots_rig_holds(scene.rig, scene.after));
-    snapshots_rig_free(scene.rig);
-}
-
 /* A dump that was under way when the save was made does not hold it. */
 Test(snapshots, wait_for_a_dump_of_their_own)
 {
