@@ -293,6 +293,10 @@ static void go_on(struct exchange *x)
 
 static void on_answer(struct node_call *call, const struct node_answer *answer)
 {
+    static const struct scim_fault too_costly = {
+        400, "tooMany",
+        "filter: it takes too much work for one of the resources; use fewer terms, or split it "
+        "into several searches"};
     struct exchange *x = exchange_of(call);
     struct scim_reply *r = x->scim;
     if (answer->kind == NODE_USERS && answer->users->users.len <= sizeof(r->chunk_bytes)) {
@@ -309,6 +313,8 @@ static void on_answer(struct node_call *call, const struct node_answer *answer)
         give_up(x, "the node sent no resources");
     } else if (r->of_write || r->begun) {
         give_up(x, answer->refused.why);
+    } else if (answer->refused.reason == CALL_TOO_COSTLY) {
+        reply_fault(x, &too_costly);
     } else {
         respond_refusal(x, answer->refused);
     }

@@ -16,7 +16,8 @@
     R(CALL_FORMAT,    8, \
       "directories and tokens need every node of the cluster to be upgraded first") \
     R(CALL_LIMIT,     9, \
-      "this directory has too many requests, streams, scans, or large or costly writes under way")
+      "this directory has too many requests, streams, scans, or large or costly writes under way") \
+    R(CALL_TOO_COSTLY, 10, "the filter takes too much work for one resource")
 /* clang-format on */
 
 #define CALL_ENUM_VALUE(name, number, text) name = number,

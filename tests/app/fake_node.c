@@ -381,7 +381,7 @@ static void on_authorize(struct run *run, struct link *link, const struct call_a
         put_verdict(run, link, ask->call);
 }
 
-/* Returns false if the call is denied. A node that refuses all calls looks at no token. */
+/* Returns false if the call is denied. Most refusals come before the token is checked. */
 static bool check_scope(struct run *run, struct link *link, const struct call *call)
 {
     struct users_command command = {0};
@@ -391,7 +391,8 @@ static bool check_scope(struct run *run, struct link *link, const struct call *c
                          : call->kind == CALL_QUERY  ? call->query.scope
                          : call->kind == CALL_FOLLOW ? call->follow.scope
                                                      : command.scope;
-    if (scope_is_empty(scope) || run->script->refuse != 0)
+    uint8_t reason = run->script->refuse;
+    if (scope_is_empty(scope) || (reason != 0 && reason != CALL_LIMIT && reason != CALL_TOO_COSTLY))
         return true;
     put_verdict(run, link, call->status.call);
     return run->script->denial == DENIAL_NONE;
@@ -425,7 +426,10 @@ static void on_call(struct run *run, struct link *link, const struct call *call)
     } else if (call->kind == CALL_LIST) {
         on_list(run, link, &call->list);
     } else if (call->kind == CALL_QUERY) {
-        put_resources(run, link, call->query.call);
+        if (run->script->refuse != 0)
+            refuse(link, call->query.call, run->script->refuse);
+        else
+            put_resources(run, link, call->query.call);
     } else if (call->kind == CALL_AUTHORIZE) {
         on_authorize(run, link, &call->authorize);
     } else if (call->kind == CALL_MORE) {

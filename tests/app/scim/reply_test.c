@@ -130,11 +130,20 @@ Test(scim_reply, overload_is_429_and_an_outage_is_503)
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         fake_node_play(&stage->node, (struct fake_script){.refuse = (uint8_t)rows[i][0]});
         expect(ask(stage, "POST", "/scim/v2/Users", ANN), rows[i][1], "Retry-After: 1");
+        expect(ask(stage, "GET", "/scim/v2/Users", ""), rows[i][1], "Retry-After: 1");
     }
     fake_node_play(&stage->node, (struct fake_script){.refuse = CALL_BUSY});
     expect(ask(stage, "POST", "/users", "{\"name\":\"Ann\"}"), 503, "Retry-After: 1");
     fake_node_play(&stage->node, (struct fake_script){.refuse = CALL_BUSY, .denial = DENIAL_TOKEN});
     expect(ask(stage, "POST", "/scim/v2/Users", ANN), 401, "invalid_token");
+    stage_stop(stage);
+}
+
+Test(scim_reply, a_search_that_is_too_costly_is_400)
+{
+    struct stage *stage = stage_start((struct stage_options){0});
+    fake_node_play(&stage->node, (struct fake_script){.refuse = CALL_TOO_COSTLY});
+    expect(ask(stage, "GET", "/scim/v2/Users?filter=x+pr", ""), 400, "\"scimType\":\"tooMany\"");
     stage_stop(stage);
 }
 
