@@ -143,6 +143,61 @@ Test(workers_writes, a_write_shows_its_own_version_with_or_without_budget)
               "A replay shows the present.");
 }
 
+/* Creates so many users, a multiple of 50, and returns the creation of a group of them. */
+static struct users_scim group_of(uint64_t count)
+{
+    static uint8_t store[8192];
+    struct writer members = writer_of(store, sizeof(store));
+    put_u8(&members, MEMBERS_AMEND);
+    for (uint64_t id = 1, previous = 0; id <= count; id++) {
+        worker_command(&admin, id, ++requests, creation(OPEN));
+        for (unsigned i = 0; id % 50 == 0 && i < 50; i++)
+            (void)worker_expect(&admin, CALL_WRITTEN);
+        member_change_put(&members, &previous,
+                          (struct member_change){ref_of(ITEM_USER, id), false});
+    }
+    return (struct users_scim){SCIM_CREATE, ITEM_GROUP, 0,
+                               bytes_of_text("{\"displayName\":\"all\"}"), writer_bytes(&members)};
+}
+
+static unsigned count_items(struct bytes chunk)
+{
+    unsigned count = 0;
+    struct resource_item item;
+    for (struct reader in = reader_of(chunk); reader_left(&in) > 0; count++)
+        resource_item_get(&in, &item);
+    return count;
+}
+
+Test(workers_writes, a_group_is_shown_with_all_its_members_or_is_denied)
+{
+    enum { MEMBERS = 2000 };
+    struct users_scim group = group_of(MEMBERS);
+    struct call_users chunk;
+    unsigned items = 0;
+    for (uint64_t call = 1; call <= 2; call++) { /* The second is a write of the same members. */
+        write_showing(call, BOUND, group);
+        expect_name();
+        must(worker_expect(&worker, CALL_WRITTEN).written.more);
+        must(!(chunk = worker_expect(&worker, CALL_USERS).users).last);
+        items = count_items(chunk.users);
+        group.verb = SCIM_REPLACE;
+        group.id = 1;
+    }
+    must(run((struct users_command){.scope = OPEN, .kind = USERS_DELETE, .delete = {MEMBERS}})
+             .kind == USERS_DELETED);
+    while (!chunk.last) {
+        worker_send(&worker, (struct call){.kind = CALL_MORE, .more = {2}});
+        chunk = worker_expect(&worker, CALL_USERS).users;
+        items += count_items(chunk.users);
+    }
+    cr_assert(eq(uint, items, 1 + MEMBERS));
+    must(run((struct users_command){.kind = USERS_REVOKE_TOKEN, .revoke_token = {1}}).kind ==
+         USERS_DELETED);
+    worker_send(&worker, (struct call){.kind = CALL_MORE, .more = {1}});
+    expect_denial(DENIAL_TOKEN);
+}
+
 Test(workers_writes, a_write_that_fails_or_is_dropped_shows_nothing)
 {
     write_showing(1, BOUND, user_named(SCIM_REPLACE, 1, "ann"));
