@@ -170,7 +170,7 @@ static struct users_answer carry_out(struct applying *entry)
 
 /* Returns the encoded answer to a request with a new id, or nothing if it is unfinished. */
 static struct bytes answer_new(struct state *state, struct applying *entry, enum denial denial,
-                               uint64_t rows)
+                               uint64_t budget)
 {
     const struct users_command *command = entry->command;
     uint64_t index = state->view.index;
@@ -187,7 +187,7 @@ static struct bytes answer_new(struct state *state, struct applying *entry, enum
     }
     if (state->work == NULL)
         answer = carry_out(entry);
-    if (!members_continue(entry, rows, &answer))
+    if (!members_continue(entry, budget, &answer))
         return (struct bytes){0};
     struct bytes held = hold(state, index, answer);
     /* A client that is told to try again must be able to use the same key. */
@@ -199,10 +199,11 @@ static struct bytes answer_new(struct state *state, struct applying *entry, enum
 }
 
 static struct bytes apply_to_view(struct state *state, const struct users_request *request,
-                                  uint64_t rows)
+                                  uint64_t budget)
 {
     struct state_view *view = &state->view;
     const struct users_command *command = &request->command;
+    work_meter += 2 * WORK_US; /* for what every entry decodes and encodes */
     bool migrated = request->time_ms >> 56 == USERS_TIME_MIGRATED;
     uint64_t clock_ms = migrated ? request->time_ms << 8 >> 8 : request->time_ms;
     view->counters.time_ms = larger(view->counters.time_ms, clock_ms);
@@ -224,7 +225,7 @@ static struct bytes apply_to_view(struct state *state, const struct users_reques
     if (state_answered(state, &request->id, command, &answer)) {
         held = hold(state, answer.index, answer);
     } else {
-        held = answer_new(state, &entry, denial, rows);
+        held = answer_new(state, &entry, denial, budget);
         uint64_t digest = migrated ? 0 : users_command_digest(command);
         if (held.len > 0)
             replies_remember(state, bytes_of_id(&request->id), digest, held);
@@ -241,20 +242,20 @@ static void swap_views(struct state *state)
 }
 
 bool state_apply_slice(struct state *state, uint64_t index, const struct users_request *request,
-                       uint64_t rows, struct users_answer *ret_answer)
+                       uint64_t budget, struct users_answer *ret_answer)
 {
     if (state->work != NULL) {
         swap_views(state);
         assert(state->view.index == index);
     } else {
         /* A pin makes writes copy their pages, so a short entry goes without and is never cut. */
-        if (members_cost(&state->view, &request->command) > rows)
+        if (members_cost(&state->view, &request->command) > budget)
             state->aside = view_pin(&state->view);
         else
-            rows = UINT64_MAX;
+            budget = UINT64_MAX;
         state_skip(state, index, 0);
     }
-    struct bytes held = apply_to_view(state, request, rows);
+    struct bytes held = apply_to_view(state, request, budget);
     if (state->work != NULL) {
         swap_views(state);
         return false;

@@ -5,6 +5,7 @@
 
 #include "raft/base/json.h"
 #include "raft/base/siphash.h"
+#include "raft/base/work.h"
 #include "raft/map/fsm.h"
 
 static void put_mark(struct writer *out, bool mark)
@@ -190,6 +191,7 @@ uint64_t users_command_digest(const struct users_command *command)
     struct writer out = writer_of(at, sizeof(at));
     users_command_put(&out, command);
     assert(!out.bad);
+    work_meter += writer_len(&out);
     return siphash(key, writer_bytes(&out));
 }
 

@@ -35,19 +35,32 @@
  * global, its first format, the reads that it concerns, its usual work, and the answer to success.
  */
 #define USERS_COMMANDS(M) \
-    M(USERS_CREATE,           users_create,           create,            2, WRITE, false, 1, LISTS,      10, CREATED) \
-    M(USERS_REPLACE,          users_replace,          replace,           3, WRITE, false, 1, DIRECTORY,  10, REPLACED) \
-    M(USERS_PATCH,            users_patch,            patch,             4, WRITE, false, 1, DIRECTORY,  10, PATCHED) \
-    M(USERS_DELETE,           users_delete,           delete,            5, WRITE, false, 1, DIRECTORY,  10, DELETED) \
-    M(USERS_ADD_DIRECTORY,    users_add_directory,    add_directory,     6, ADMIN, true,  4, ALL,        10, DIRECTORY) \
-    M(USERS_SET_QUOTA,        users_set_quota,        set_quota,         7, ADMIN, true,  4, ALL,        10, DIRECTORY) \
-    M(USERS_REMOVE_DIRECTORY, users_remove_directory, remove_directory,  8, ADMIN, true,  4, ALL,       100, DELETED) \
-    M(USERS_ADD_TOKEN,        users_add_token,        add_token,         9, ADMIN, true,  4, ALL,        10, TOKEN) \
-    M(USERS_REVOKE_TOKEN,     users_revoke_token,     revoke_token,     10, ADMIN, true,  4, ALL,        10, DELETED) \
-    M(USERS_SWEEP,            users_sweep,            sweep,            11, ADMIN, true,  4, NOTHING,  1000, DELETED) \
-    M(USERS_SCIM,             users_scim,             scim,             12, WRITE, false, 4, DIRECTORY,  10, SCIM_DONE) \
-    M(USERS_STAGE,            users_stage,            stage,            13, WRITE, false, 4, NOTHING,   500, SCIM_DONE) \
-    M(USERS_FINISH,           users_finish,           finish,           14, WRITE, false, 4, DIRECTORY, 100000, SCIM_DONE)
+    M(USERS_CREATE, users_create, create, 2, \
+        WRITE, false, 1, LISTS,         10, CREATED) \
+    M(USERS_REPLACE, users_replace, replace, 3, \
+        WRITE, false, 1, DIRECTORY,     10, REPLACED) \
+    M(USERS_PATCH, users_patch, patch, 4, \
+        WRITE, false, 1, DIRECTORY,     10, PATCHED) \
+    M(USERS_DELETE, users_delete, delete, 5, \
+        WRITE, false, 1, DIRECTORY,     10, DELETED) \
+    M(USERS_ADD_DIRECTORY, users_add_directory, add_directory, 6, \
+        ADMIN, true,  4, ALL,           10, DIRECTORY) \
+    M(USERS_SET_QUOTA, users_set_quota, set_quota, 7, \
+        ADMIN, true,  4, ALL,           10, DIRECTORY) \
+    M(USERS_REMOVE_DIRECTORY, users_remove_directory, remove_directory, 8, \
+        ADMIN, true,  4, ALL,          100, DELETED) \
+    M(USERS_ADD_TOKEN, users_add_token, add_token, 9, \
+        ADMIN, true,  4, ALL,           10, TOKEN) \
+    M(USERS_REVOKE_TOKEN, users_revoke_token, revoke_token, 10, \
+        ADMIN, true,  4, ALL,           10, DELETED) \
+    M(USERS_SWEEP, users_sweep, sweep, 11, \
+        ADMIN, true,  4, NOTHING,     1000, DELETED) \
+    M(USERS_SCIM, users_scim, scim, 12, \
+        WRITE, false, 4, DIRECTORY,     10, SCIM_DONE) \
+    M(USERS_STAGE, users_stage, stage, 13, \
+        WRITE, false, 4, NOTHING,      500, SCIM_DONE) \
+    M(USERS_FINISH, users_finish, finish, 14, \
+        WRITE, false, 4, DIRECTORY, 100000, SCIM_DONE)
 
 #define USERS_CREATE_FIELDS(F)  F(texts, texts)
 #define USERS_REPLACE_FIELDS(F) F(u64, id) F(texts, texts)

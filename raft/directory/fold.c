@@ -1,6 +1,7 @@
 #include "raft/directory/fold.h"
 
 #include "raft/base/crc32c.h"
+#include "raft/base/work.h"
 
 #include <utf8proc.h>
 
@@ -185,8 +186,10 @@ static size_t fold_next(struct folding *f, struct bytes text)
         return len;
     }
     utf8proc_option_t options = UTF8PROC_DECOMPOSE | (has_width_forms(point) ? UTF8PROC_COMPAT : 0);
-    for (int i = 0, count = decompose(point, options, pieces); i < count; i++)
+    int count = decompose(point, options, pieces);
+    for (int i = 0; i < count; i++)
         order(f, pieces[i]);
+    work_meter += 100 * (uint64_t)count;
     return len;
 }
 
@@ -207,6 +210,7 @@ void fold_put(struct writer *out, struct bytes text)
     struct folding f;
     f.out = out;
     f.marks = f.held = 0;
+    work_meter += 2 * text.len;
     for (size_t i = 0; i < text.len && out->at < out->end && !out->bad;) {
         uint8_t byte = text.at[i];
         if (byte >= 0x80 || (i + 1 < text.len && text.at[i + 1] >= 0x80)) {

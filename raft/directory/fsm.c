@@ -76,20 +76,19 @@ static int check(struct bytes bytes, uint32_t format)
     return needed > larger(format, 1) ? -EPROTONOSUPPORT : 0;
 }
 
-static int apply(struct fsm *fsm, uint64_t index, const struct fsm_request *request, uint64_t rows,
-                 struct writer *out)
+static int apply(struct fsm *fsm, uint64_t index, const struct fsm_request *request,
+                 uint64_t budget, struct writer *out)
 {
     struct state *state = state_of(fsm);
     struct users_request decoded = {
         .id = request->id, .time_ms = request->time_ms, .lag_ms = request->lag_ms};
     if (users_command_decode(request->command, &decoded.command) != 0)
         return -EBADMSG;
-    uint64_t written = state->view.written;
     struct users_answer answer;
-    if (!state_apply_slice(state, index, &decoded, rows, &answer))
+    if (!state_apply_slice(state, index, &decoded, budget, &answer))
         return -EAGAIN;
     users_answer_put(out, &answer);
-    return (int)(state->view.written - written);
+    return 0;
 }
 
 static void skip(struct fsm *fsm, uint64_t index, uint32_t format)

@@ -2,6 +2,7 @@
 #ifndef ROLLCALL_DIRECTORY_QUERY_H
 #define ROLLCALL_DIRECTORY_QUERY_H
 
+#include "raft/base/work.h"
 #include "raft/directory/command.h"
 #include "raft/directory/view.h"
 
@@ -84,10 +85,11 @@ struct search {
 /*
  * Packs the next users (user_put), as many as fit and at most `limit` (0: no limit), and moves the
  * search past them, so that it then borrows from the view. If `out` is NULL it only counts them.
- * Returns how many, and whether none is left. A call examines at most SEARCH_ROWS_MAX users, so it
- * may return 0 although more are left.
+ * Returns how many, and whether none is left. A call examines at most SEARCH_ROWS_MAX users, and no
+ * further one after SEARCH_WORK, so it may return 0 although more are left.
  */
 #define SEARCH_ROWS_MAX 1024u
+#define SEARCH_WORK     (2 * WORK_MS)
 uint32_t search_next(const struct state_view *view, struct search *search, uint32_t limit,
                      struct writer *out, bool *ret_last);
 

@@ -1,6 +1,7 @@
 /* Lists and searches: the users' table by id, or the indexes of their texts, read as one. */
 #include "raft/directory/query.h"
 
+#include "raft/base/work.h"
 #include "raft/directory/fold.h"
 #include "raft/directory/key.h"
 #include "raft/directory/scim/links.h"
@@ -179,8 +180,9 @@ uint32_t search_next(const struct state_view *view, struct search *search, uint3
         stream_begin(view, search, INDEX_SHOWN_EMAILS, &streams[count++]);
     }
     uint32_t found = 0;
+    uint64_t until = work_meter + SEARCH_WORK;
     for (uint32_t examined = 0; (next = first_of(streams, count)) != NULL; examined++) {
-        if (examined == SEARCH_ROWS_MAX || (limit > 0 && found == limit))
+        if (examined == SEARCH_ROWS_MAX || work_meter >= until || (limit > 0 && found == limit))
             break;
         if (is_match(search, next)) {
             if (out != NULL && writer_room(out) < user_packed_bytes(&next->user))
@@ -189,6 +191,7 @@ uint32_t search_next(const struct state_view *view, struct search *search, uint3
                 user_put(out, &next->user);
             found++;
         }
+        work_meter += 100;
         search->id = next->user.id;
         search->text = next->index == INDEX_NAMES ? next->user.name : next->user.email;
         stream_next(view, search, next);

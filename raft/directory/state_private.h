@@ -111,11 +111,11 @@ struct users_answer groups_store(struct applying *entry, struct group_row group,
                                  struct bytes document, struct bytes members);
 struct users_answer groups_delete(struct applying *entry, const struct group_row *group);
 void members_leave(struct applying *entry, uint64_t ref);
-/* Continues that change, if there is one, for about `rows` rows. The first call takes the command's
- * answer. Returns true when nothing is left, and `answer` is then the final one. */
-bool members_continue(struct applying *entry, uint64_t rows, struct users_answer *answer);
+/* Continues that change, if there is one, for about `budget` of work. The first call takes the
+ * command's answer. Returns true when nothing is left, and `answer` is then the final one. */
+bool members_continue(struct applying *entry, uint64_t budget, struct users_answer *answer);
 void members_work_free(struct members_work *work); /* It accepts NULL. */
-/* Returns about the most rows that the command's change of members can cost in this version. */
+/* Returns about the most work that the command's change of members can cost in this version. */
 uint64_t members_cost(const struct state_view *view, const struct users_command *command);
 /* Removes some departures that are too old, and raises their floor. */
 void members_expire(struct state *state, struct directory_row *directory);

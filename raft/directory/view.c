@@ -149,13 +149,13 @@ static void index_text(struct map *indexes, bool add, enum view_index index,
     index_one(indexes, add, &key, NULL);
 }
 
-/* Adds or removes all index rows of a row. */
-static void index_row(struct map *indexes, bool add, const struct row *row)
+/* Adds or removes the index rows of a row. Those of its document are left out unless `values`. */
+static void index_row(struct map *indexes, bool add, const struct row *row, bool values)
 {
     uint8_t buffer[MAP_KEY_MAX];
     struct writer key;
     change_index(indexes, add, row);
-    if (row->table == TABLE_USERS || row->table == TABLE_GROUPS)
+    if (values && (row->table == TABLE_USERS || row->table == TABLE_GROUPS))
         value_index(indexes, add, row);
     if (row->table == TABLE_USERS) {
         enum view_index emails = row->user.document.len > 0 ? INDEX_SHOWN_EMAILS : INDEX_EMAILS;
@@ -183,16 +183,6 @@ static void index_row(struct map *indexes, bool add, const struct row *row)
     }
 }
 
-/* Removes the index rows of the row with this key, if there is one. */
-static void unindex(struct state_view *view, const struct row *row)
-{
-    if (row->table == TABLE_ANSWERS)
-        return; /* It changes with every entry, and has no index. */
-    struct row old = *row;
-    if (view_get(view, &old))
-        index_row(&view->indexes, false, &old);
-}
-
 /* --- writing ---------------------------------------------------------------------------------- */
 
 bool view_fits(const struct row *row)
@@ -213,26 +203,35 @@ void view_store(struct state_view *view, const struct row *row)
     row_value_put(&value, row);
     assert(!key.bad && !value.bad);
     (void)map_put(&view->rows, writer_bytes(&key), writer_bytes(&value));
-    view->written++;
 }
 
 void view_add(struct state_view *view, const struct row *row)
 {
-    index_row(&view->indexes, true, row); /* `row` may borrow from the rows, so they change last. */
+    /* `row` may borrow from the rows, so they change last. */
+    index_row(&view->indexes, true, row, true);
     view_store(view, row);
 }
 
 void view_put(struct state_view *view, const struct row *row)
 {
-    unindex(view, row);
-    view_add(view, row);
+    struct row old = *row;
+    bool exists = view_get(view, &old);
+    /* A change of members stores the group again, and folding its name may take long. */
+    bool values = !exists || row->table != TABLE_GROUPS ||
+                  !bytes_equal(old.group.document, row->group.document);
+    if (exists)
+        index_row(&view->indexes, false, &old, values);
+    index_row(&view->indexes, true, row, values);
+    view_store(view, row);
 }
 
 bool view_delete(struct state_view *view, const struct row *row)
 {
     uint8_t buffer[MAP_KEY_MAX];
-    unindex(view, row);
-    view->written++;
+    struct row old = *row;
+    /* An answer is evicted for almost every entry, and has no index. */
+    if (row->table != TABLE_ANSWERS && view_get(view, &old))
+        index_row(&view->indexes, false, &old, true);
     return map_delete(&view->rows, key_of(buffer, row, ROW_WHOLE_KEY));
 }
 
@@ -243,7 +242,7 @@ void view_check(const struct state_view *view, uint32_t versions)
     struct row row;
     map_seek(&cursor, &view->rows, (struct map_range){0, view->rows.count});
     while (view_next(&cursor, &row))
-        index_row(&derived, true, &row);
+        index_row(&derived, true, &row, true);
     assert(map_equal(&derived, &view->indexes));
     map_drop(&derived);
     (void)map_check(&view->rows, versions);

@@ -15,7 +15,6 @@ struct state_view {
     uint64_t index; /* of the last entry */
     struct counters_row counters;
     struct map rows, indexes;
-    uint64_t written; /* counts the rows that were put or deleted, for the budget of a turn */
 };
 
 /* O(1). While a pin is held, changes copy the pages that they touch. */

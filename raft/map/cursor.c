@@ -1,6 +1,7 @@
 /* Walks by rank: a cursor over one version, and the difference of two. */
 #include <string.h>
 
+#include "raft/base/work.h"
 #include "raft/map/page.h"
 
 static bool at_end(const struct map_cursor *cursor)
@@ -48,6 +49,7 @@ void map_seek(struct map_cursor *cursor, const struct map *map, struct map_range
     cursor->map = *map;
     cursor->left.end = range.end < map->count ? range.end : map->count;
     memset(cursor->path, 0, sizeof(cursor->path));
+    work_meter += 100;
     move_to(cursor, range.first);
 }
 
@@ -55,6 +57,7 @@ bool map_next(struct map_cursor *cursor, struct map_row *ret_row)
 {
     if (at_end(cursor))
         return false;
+    work_meter += 50;
     *ret_row = peek(cursor);
     advance(cursor);
     return true;

@@ -12,6 +12,7 @@
 #define ROLLCALL_MAP_FSM_H
 
 #include "raft/base/schema.h"
+#include "raft/base/work.h"
 #include "raft/map/map.h"
 
 #define FSM_ANSWER_BYTES_MAX 4096u
@@ -118,15 +119,15 @@ struct fsm_ops {
     int (*check)(struct bytes command, uint32_t format);
     /*
      * Applies entry `index`, and writes and remembers its answer. A request whose id is remembered
-     * has no effect. Returns the number of rows that it wrote, for the budget of the turn; or
-     * -EBADMSG, with nothing changed, if it cannot decode the command.
+     * has no effect. Returns 0; or -EBADMSG, with nothing changed, if it cannot decode the command.
+     * It counts its work on the meter (base/work.h), by which the driver ends its turns.
      *
-     * It may stop after about `rows` rows and return -EAGAIN. It is then called with the same entry
-     * until it finishes, or the state is destroyed. Meanwhile `status`, `answered` and `pin` give
-     * the version before the entry. The result never depends on `rows`.
+     * It may stop after about `budget` of work and return -EAGAIN. It is then called with the same
+     * entry until it finishes, or the state is destroyed. Meanwhile `status`, `answered` and `pin`
+     * give the version before the entry. The result never depends on `budget`.
      */
-    int (*apply)(struct fsm *fsm, uint64_t index, const struct fsm_request *request, uint64_t rows,
-                 struct writer *answer);
+    int (*apply)(struct fsm *fsm, uint64_t index, const struct fsm_request *request,
+                 uint64_t budget, struct writer *answer);
     /* Applies an entry without a command. `format` is the one that the entry sets, or 0. */
     void (*skip)(struct fsm *fsm, uint64_t index, uint32_t format);
     /* Writes the answer to a checked request, if its id is remembered. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "raft/base/siphash.h"
+#include "raft/base/work.h"
 #include "raft/map/page.h"
 
 /* The way from the root to the slot where a key is, or where it would be put. */
@@ -31,6 +32,7 @@ void map_drop(struct map *map)
 
 uint64_t map_row_hash(struct bytes key, struct bytes value)
 {
+    work_meter += 40 + value.len;
     return siphash((struct siphash_key){.low = siphash((struct siphash_key){0}, key)}, value);
 }
 
@@ -41,6 +43,7 @@ static void search(const struct map *map, struct bytes key, struct map_path *pat
 {
     const struct map_page *page = map->root;
     path->levels = page != NULL ? page->level + 1u : 0;
+    work_meter += 150;
     path->at[0] = 0;
     path->found = false;
     path->appends = true;
@@ -191,6 +194,7 @@ bool map_put(struct map *map, struct bytes key, struct bytes value)
     search(map, key, &path);
     if (path.found)
         uncount(map, &path, key);
+    work_meter += 150;
     map->count++;
     if (!map->unhashed)
         map->digest += map_row_hash(key, value);
@@ -212,6 +216,7 @@ bool map_delete(struct map *map, struct bytes key)
     if (!path.found)
         return false;
     uncount(map, &path, key);
+    work_meter += 150;
 
     struct map_page *root = map->root = change(map->root, &path, NULL);
     if (map->count == 0) {

@@ -5,11 +5,14 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* Entries that are applied before the loop gets its turn again, and rows that they write. */
+/* Entries that are applied before the loop gets its turn again, and the work after which no further
+ * one begins. An entry that can be sliced ends the turn sooner, because others' reads wait for it.
+ */
 #define APPLY_PER_TURN 4096u
-#define ROWS_PER_TURN  256u
+#define TURN_WORK      WORK_MS
+#define SLICE_WORK     (200 * WORK_US)
 /* A node that catches up takes longer turns, because each may have to search the log on disk. */
-#define ROWS_PER_TURN_BEHIND 32768u
+#define TURN_WORK_BEHIND (20 * WORK_MS)
 /* Applied entries that stay in memory for peers that are a little behind. */
 #define ENTRIES_KEPT 4096u
 
@@ -68,14 +71,17 @@ static int apply(void *context, raft_index index, raft_term term, enum raft_entr
     struct writer answer = writer_of(encoded, sizeof(encoded));
     (void)term;
     assert(index.n == driver->applied + 1);
-    if (replica->rows_left == 0)
+    driver->is_spent = work_meter >= replica->work_until;
+    if (driver->is_spent)
         return -EAGAIN;
+    uint64_t before = work_meter;
     int result =
         command ? fsm_request_decode(payload, &request) : skip(replica, index, kind, payload);
     if (command && result == 0)
         result =
-            driver->fsm->ops->apply(driver->fsm, index.n, &request, replica->rows_left, &answer);
-    driver->is_slicing = result == -EAGAIN;
+            driver->fsm->ops->apply(driver->fsm, index.n, &request, replica->slice_work, &answer);
+    replica->saves.work += work_meter - before;
+    driver->is_spent = result == -EAGAIN;
     if (result == -EAGAIN) {
         /* Nobody sees a part of an entry. The loop turns again at once (replica_deadline_ms). */
         assert(fsm_status(driver->fsm).index == driver->applied);
@@ -87,8 +93,6 @@ static int apply(void *context, raft_index index, raft_term term, enum raft_entr
     }
     assert(!answer.bad);
     driver->applied = index.n;
-    replica->rows_left -=
-        (uint64_t)result < replica->rows_left ? (uint64_t)result : replica->rows_left;
     replica->saves.bytes += payload.len;
     if (hooks->applied != NULL)
         hooks->applied(driver->options.context, index.n, command ? &request : NULL,
@@ -103,7 +107,7 @@ int replica_replay(struct replica *replica, struct fsm *fsm, raft_index last)
 {
     struct driver *driver = &replica->driver;
     driver->fsm = fsm;
-    replica->rows_left = UINT64_MAX;
+    replica->work_until = replica->slice_work = UINT64_MAX;
     driver->applied = fsm_status(fsm).index;
     int result = wal_read(driver->wal, (raft_index){driver->applied + 1}, last, apply, replica);
     driver->fsm = NULL; /* the caller owns it until the start has succeeded */
@@ -160,10 +164,12 @@ void replica_apply(struct replica *replica)
     if (applied >= driver->committed || driver_lacks_state(driver))
         return;
     driver->applying_ns = driver_measure_ns(driver);
-    replica->rows_left = driver->options.turn_rows;
     bool is_behind = replica_is_behind(replica) || applied + 1 < driver->entries->first.n;
-    if (replica->rows_left == 0)
-        replica->rows_left = is_behind ? ROWS_PER_TURN_BEHIND : ROWS_PER_TURN;
+    uint64_t fixed = is_behind ? TURN_WORK_BEHIND : 0;
+    if (driver->options.turn_work != 0)
+        fixed = driver->options.turn_work;
+    replica->work_until = work_meter + (fixed != 0 ? fixed : TURN_WORK);
+    replica->slice_work = fixed != 0 ? fixed : SLICE_WORK;
     apply_batch(replica);
     if (driver->applied > applied)
         histogram_observe(&replica->measures.apply,

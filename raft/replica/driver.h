@@ -36,7 +36,7 @@ struct driver {
     uint64_t turns;       /* counts them, from 1 */
     uint64_t stepped_ms;  /* the time of the core's last step */
     uint64_t applying_ns; /* when the batch that is being applied began */
-    bool is_slicing;      /* Entry `applied` + 1 is being applied, over several turns. */
+    bool is_spent;        /* The last batch ran out of work before or within entry `applied` + 1. */
     bool stopping;
     uint8_t *frame;   /* DRIVER_FRAME_BYTES: what is being sent, whole */
     uint8_t *scratch; /* RAFT_APPEND_BYTES_MAX: what goes into it, while it is gathered */

@@ -3,8 +3,8 @@
 #include <errno.h>
 #include <stdlib.h>
 
-/* A read overtakes at most this many entries, because each is compared with it. */
-#define OVERTAKEN_MAX 1024u
+/* The reads of a round are compared with at most this many entries in all. The others wait. */
+#define COMPARED_MAX 8192u
 
 int reads_init(struct reads *reads, uint64_t random)
 {
@@ -129,14 +129,15 @@ void reads_again(struct reads *reads)
 }
 
 /* Returns true if an entry after the applied ones, up to `index`, may change the read's answer. */
-static bool is_concerned(const struct driver *driver, struct replica_client client, uint64_t index)
+static bool is_concerned(const struct driver *driver, struct replica_client client, uint64_t index,
+                         uint32_t *compared)
 {
     for (raft_index i = {driver->applied + 1}; i.n <= index; i = index_next(i)) {
         enum raft_entry_kind kind;
         struct bytes payload;
         struct fsm_request request;
-        if (!entries_get(driver->entries, i, &kind, &payload) || kind != RAFT_COMMAND ||
-            fsm_request_decode(payload, &request) != 0 ||
+        if (++*compared > COMPARED_MAX || !entries_get(driver->entries, i, &kind, &payload) ||
+            kind != RAFT_COMMAND || fsm_request_decode(payload, &request) != 0 ||
             driver->options.hooks->concerns(driver->options.context, client, request.command))
             return true;
     }
@@ -146,8 +147,8 @@ static bool is_concerned(const struct driver *driver, struct replica_client clie
 /* Entries that are not committed here may still be replaced, so they prove nothing. */
 static bool may_overtake(const struct reads *reads, const struct driver *driver)
 {
-    return driver->is_slicing && reads->ready && driver->options.hooks->concerns != NULL &&
-           reads->index.n <= driver->committed && reads->index.n - driver->applied <= OVERTAKEN_MAX;
+    return driver->is_spent && reads->ready && driver->options.hooks->concerns != NULL &&
+           reads->index.n <= driver->committed;
 }
 
 void reads_deliver(struct reads *reads, const struct driver *driver)
@@ -164,9 +165,10 @@ void reads_deliver(struct reads *reads, const struct driver *driver)
         reads->ready = true;
         hooks->ready(driver->options.context);
     }
-    for (uint32_t i = 0; i < reads->asking_count; i++) {
+    for (uint32_t i = 0, compared = 0; i < reads->asking_count; i++) {
         struct waiting_read *read = &reads->asking[i];
-        if (read->min_index < reads->index.n && is_concerned(driver, read->client, reads->index.n))
+        if (read->min_index < reads->index.n &&
+            is_concerned(driver, read->client, reads->index.n, &compared))
             read->min_index = reads->index.n;
         deliver(reads, driver, read);
     }

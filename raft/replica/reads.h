@@ -2,10 +2,10 @@
  * Reads that wait. All that came while a round was under way share the next one: an index from the
  * leader (ReadIndex, thesis §6.4), then the state here must have got there.
  *
- * There is one exception, so that a long entry does not hold up the reads of others. While such an
- * entry is being applied, a read is answered from the state before it if all entries from there to
- * the round's index are committed commands that do not concern the read. Its answer is then the
- * same as at that index, so it is still linearizable.
+ * There is one exception, so that costly entries do not hold up the reads of others. While the
+ * committed entries take more than one turn, a read is answered from the applied state if all
+ * entries from there to the round's index are committed commands that do not concern the read. Its
+ * answer is then the same as at that index, so it is still linearizable.
  */
 #ifndef ROLLCALL_REPLICA_READS_H
 #define ROLLCALL_REPLICA_READS_H

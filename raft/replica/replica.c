@@ -466,7 +466,7 @@ static void install(struct replica *replica)
     driver->fsm = receive->fsm;
     receive->fsm = NULL;
     driver->applied = receive->index.n;
-    driver->is_slicing = false;
+    driver->is_spent = false;
     digests_applied(&replica->digests, driver);
     saves_begin_with(&replica->saves, driver->applied);
     step(replica, &(struct raft_event){.kind = RAFT_SNAPSHOT_INSTALLED,

@@ -101,7 +101,7 @@ struct replica_options {
     bool flush_here_while_quick;
     uint64_t certificate_ends_s; /* of this node, since 1970; 0: it has none */
     uint32_t piece_bytes; /* size of a piece of a snapshot for another node; 0: the maximum */
-    uint32_t turn_rows;   /* rows that entries may write in one turn; 0: the default */
+    uint32_t turn_work;   /* what entries may do in one turn (base/work.h); 0: the default */
     struct disk *disk;
     struct runner *runner;
     struct network *network; /* NULL for a single node */

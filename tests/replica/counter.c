@@ -20,7 +20,7 @@ struct counter_pair {
     uint64_t total, other;
 };
 
-int counter_rows_written = 2;
+uint64_t counter_work;
 static const struct bytes totals_key = {(const uint8_t *)"\1t", 2};
 
 static bool get_pair(const struct fsm *fsm, struct bytes key, struct counter_pair *ret_pair)
@@ -125,10 +125,10 @@ static void skip(struct fsm *fsm, uint64_t index, uint32_t format)
     ((struct counter *)fsm)->index = index;
 }
 
-static int apply(struct fsm *fsm, uint64_t index, const struct fsm_request *request, uint64_t rows,
-                 struct writer *answer)
+static int apply(struct fsm *fsm, uint64_t index, const struct fsm_request *request,
+                 uint64_t budget, struct writer *answer)
 {
-    (void)rows;
+    (void)budget;
     uint8_t key[17];
     if (!can_read(request->command))
         return -EBADMSG;
@@ -139,7 +139,8 @@ static int apply(struct fsm *fsm, uint64_t index, const struct fsm_request *requ
     put_pair(fsm, totals_key, (struct counter_pair){total, request->time_ms});
     put_pair(fsm, reply_key(key, request), (struct counter_pair){total, amount});
     put_u64(answer, total);
-    return counter_rows_written;
+    work_meter += counter_work;
+    return 0;
 }
 
 /* A restored counter keeps its index. */

@@ -6,8 +6,8 @@
 
 extern const struct fsm_ops counter_ops;
 
-/* So many rows an entry claims to write, for the driver's budget. */
-extern int counter_rows_written;
+/* So much work an entry claims to do, for the driver's budget. */
+extern uint64_t counter_work;
 
 struct fsm *counter_new(void);
 uint64_t counter_total(const struct fsm *fsm);

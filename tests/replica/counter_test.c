@@ -282,10 +282,10 @@ Test(replica_counter, is_founded_in_the_newest_format)
     cr_assert(eq(u32, raised, 0));
 }
 
-Test(replica_counter, ends_a_turn_when_its_entries_wrote_many_rows)
+Test(replica_counter, ends_a_turn_when_its_entries_did_much_work)
 {
     struct counter_node *node = &nodes[0];
-    counter_rows_written = 1 << 20;
+    counter_work = 40 * WORK_MS;
     for (uint8_t i = 21; i <= 40; i++)
         replica_write(node->replica, (struct replica_client){0}, &(struct request_id){{i}},
                       bytes_of((const uint8_t[8]){i}, 8));

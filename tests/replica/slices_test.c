@@ -19,7 +19,7 @@ static void begin_long_entry(void)
     for (unsigned i = 0; i < USERS; i++)
         member_hear_command(member, create_request(0, T("n")).command);
     before = fsm_status(replica_fsm(member->replica));
-    member->replica->driver.options.turn_rows = 1;
+    member->replica->driver.options.turn_work = 1;
     member_hear_command(
         member, group_command(SCIM_CREATE, 1, users_between(MEMBERS_AMEND, 1, USERS, false)));
     for (unsigned i = 0; i < USERS + 10; i++) /* It has compared all members and written some. */
@@ -131,7 +131,8 @@ Test(replica_slices, applies_the_entry_whole_after_a_stop)
 {
     member_close(member);
     member_start(member);
-    member->replica->driver.options.turn_rows = 7; /* Each slice reads the entry from the disk. */
+    member->replica->driver.options.turn_work =
+        4000; /* Each slice reads the entry from the disk. */
     must(member_hear_append(member, LONG_ENTRY, 0, (struct peer_entry){0}) == 0);
     for (unsigned i = 0; replica_status(member->replica).applied < LONG_ENTRY; i++) {
         must(i < 10 * USERS && memberships() == 0);

@@ -252,7 +252,7 @@ static uint64_t next_turn_us(const struct machine *machine)
 {
     uint64_t at_us = world_us_at(machine, replica_deadline_ms(machine->replica));
     uint64_t now_us = machine->world->now_us;
-    return machine->turn_rows != 0 && at_us <= now_us ? now_us + SLICE_US : at_us;
+    return machine->turn_work != 0 && at_us <= now_us ? now_us + SLICE_US : at_us;
 }
 
 void machine_leave(struct machine *machine)

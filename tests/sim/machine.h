@@ -65,7 +65,7 @@ struct machine {
     enum machine_phase phase;
     uint32_t life; /* counts starts and deaths */
     struct machine_settings settings;
-    uint32_t turn_rows; /* 0: the default, under which few entries of a run take several slices */
+    uint32_t turn_work; /* 0: the default, under which few entries of a run take several slices */
     struct machine_clock clock;
 
     struct fake_disk disk;

@@ -372,7 +372,7 @@ static int open_log(struct machine *machine)
         .drawn = {.low = world->net.heard != NULL ? DRIVER_CLUSTER : 0},
         .segment_bytes = machine->settings.segment_bytes,
         .scrub_bytes_per_s = 1u << 20,
-        .turn_rows = machine->turn_rows,
+        .turn_work = machine->turn_work,
         .piece_bytes = machine->settings.piece_bytes,
         .disk = &machine->disk.disk,
         .runner = &machine->runner.runner,

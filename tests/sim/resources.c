@@ -123,12 +123,12 @@ static uint64_t survey(struct listing *listing)
 static void check(struct listing *listing)
 {
     static uint8_t chunk[2 * SELECT_ITEM_BYTES_MAX];
-    uint64_t count = survey(listing), rows = 0;
+    uint64_t count = survey(listing);
     listing->selection.links = listing->selection.types;
     listing->selection.limit = listing->selection.ref != 0 ? 1 : UINT32_MAX;
     for (bool last = false; !last && !listing->world->broken;) {
         struct writer out = writer_of(chunk, sizeof(chunk));
-        last = select_next(listing->view, &listing->selection, &out, &rows);
+        last = select_next(listing->view, &listing->selection, &out);
         struct reader in = reader_of(writer_bytes(&out));
         for (struct resource_item item; reader_left(&in) > 0 && !listing->world->broken;) {
             resource_item_get(&in, &item);

@@ -408,7 +408,7 @@ void rules_step(struct world *world, uint32_t node)
     }
     struct fsm *fsm = replica_fsm(machine->replica);
     uint64_t applied = replica_view(machine->replica)->index;
-    if (applied != known->applied || machine->turn_rows != 0) /* also between two slices */
+    if (applied != known->applied || machine->turn_work != 0) /* also between two slices */
         rules_state(world, node, fsm);
     RULE(world, raft->term.n >= known->term, "node %u goes from term %llu back to %llu", node,
          LLU(known->term), LLU(raft->term.n));

@@ -87,10 +87,10 @@ static void draw_clients(struct world *world)
 /* The seed alone decides this. The nodes of a run differ in the size of their slices. */
 static void draw_scim(struct world *world)
 {
-    static const uint32_t rows[] = {1, 24, 0, 8, 64};
+    static const uint32_t work[] = {1, 12000, 0, 4000, 32000};
     world->clients.scim = world->seed % 3 != 1;
     for (uint32_t id = 1; world->seed % 3 == 2 && id <= world->nodes; id++)
-        world->machine[id].turn_rows = rows[(world->seed / 3 + id) % ARRAY_LEN(rows)];
+        world->machine[id].turn_work = work[(world->seed / 3 + id) % ARRAY_LEN(work)];
 }
 
 struct world *faults_world(uint64_t seed, uint32_t nodes)

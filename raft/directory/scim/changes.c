@@ -140,8 +140,7 @@ bool scim_changes_next(const struct state_view *view, struct scim_changes *feed,
     size_t count = open_sources(view, feed, sources);
     struct change_source *next = earliest(sources, count);
     uint32_t left = feed->limit > 0 ? feed->limit : UINT32_MAX;
-    for (feed->rows = 0; next->version != NO_VERSION && feed->rows < SCIM_CHANGES_ROWS_MAX;
-         feed->rows++) {
+    for (uint32_t rows = 0; next->version != NO_VERSION && rows < SCIM_CHANGES_ROWS_MAX; rows++) {
         uint8_t plain[PERSON_PLAIN_BYTES_MAX];
         struct writer scratch = writer_of(plain, sizeof(plain));
         struct feed_item item = {.index = next->version, .step = next->step};

@@ -20,9 +20,8 @@ struct scim_changes {
     uint64_t begin;                        /* as in struct feed_position */
     uint32_t limit;                        /* 0: none */
 
-    /* A call sets these. */
-    bool last;     /* No change follows `place`. */
-    uint32_t rows; /* that it examined */
+    /* A call sets this. */
+    bool last; /* No change follows `place`. */
 };
 
 /*

@@ -1,5 +1,6 @@
 #include "raft/directory/scim/document_private.h"
 
+#include "raft/base/work.h"
 #include "raft/directory/user.h"
 
 #include <string.h>
@@ -49,10 +50,10 @@ bool document_value_valid(struct bytes json)
         if (!is_usual_escape(at))
             return false;
     unsigned depth = 0;
-    uint64_t work = 0;
+    work_meter += 4 * json.len;
     for (const uint8_t *at = json.at; at < end; at++) {
         if (*at == '"')
-            at = closing_quote(at, end, &work);
+            at = closing_quote(at, end, &work_meter);
         else if (*at <= ' ' || (is_opening(*at) && ++depth > RESOURCE_DEPTH_MAX))
             return false;
         else if (is_closing(*at))
@@ -142,16 +143,14 @@ struct bytes document_lookup(struct bytes json, struct bytes name, uint64_t *wor
 
 struct bytes document_member(struct bytes json, const char *name)
 {
-    uint64_t work = 0;
-    return document_lookup(json, bytes_of_text(name), &work);
+    return document_lookup(json, bytes_of_text(name), &work_meter);
 }
 
 bool document_next_element(struct reader *in, struct bytes json, struct bytes *ret_element)
 {
-    uint64_t work = 0;
     if (in->at == in->end || (json.at[0] == '[' && !has_item(in)))
         return false;
-    *ret_element = json.at[0] == '[' ? take_value(in, &work) : get_raw(in, json.len);
+    *ret_element = json.at[0] == '[' ? take_value(in, &work_meter) : get_raw(in, json.len);
     return true;
 }
 
@@ -163,6 +162,7 @@ struct bytes document_text(struct bytes json, struct writer *texts)
         return bytes_of(json.at + 1, json.len - 2);
     struct reader in = reader_of(json);
     const uint8_t *start = texts->at;
+    work_meter += 4 * json.len;
     json_get_string(&in, texts);
     return bytes_of(start, in.bad ? 0 : (size_t)(texts->at - start));
 }

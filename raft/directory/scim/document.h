@@ -3,6 +3,7 @@
 #define ROLLCALL_DIRECTORY_SCIM_DOCUMENT_H
 
 #include "raft/base/json.h"
+#include "raft/base/work.h"
 #include "raft/directory/scim/program.h"
 #include "raft/directory/scim/resource.h"
 
@@ -30,14 +31,18 @@ struct filter_subject {
      * FILTER_MEMBERS and FILTER_GROUPS, which know only FILTER_EQ and FILTER_PR. */
     bool (*is_linked)(const void *context, uint64_t resource, uint64_t ref);
     const void *context;
-    uint64_t *work; /* If it is not NULL, the cost is added to it, roughly in nanoseconds. */
 };
 
 /* Returns true if the bytes are one well-formed filter of bounded depth. */
 bool filter_valid(struct bytes filter);
+/* Stops once it has added more than FILTER_WORK_MAX to the meter. Its answer is then void. */
+#define FILTER_WORK_MAX (10 * WORK_MS)
 bool filter_matches(struct bytes filter, const struct filter_subject *subject);
 
 /* --- patch.c ---------------------------------------------------------------------------------- */
+
+/* The work after which a PATCH is refused. It is part of the cluster's format. */
+#define PATCH_WORK_MAX (40 * WORK_MS)
 
 enum patch_result {
     PATCH_DONE,

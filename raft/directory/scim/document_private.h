@@ -8,8 +8,7 @@
 
 #include "raft/directory/scim/document.h"
 
-#define PATCH_WORK_MAX 40000000u
-#define NAME_OF(text)  ((struct bytes){(const uint8_t *)(text), sizeof(text) - 1})
+#define NAME_OF(text) ((struct bytes){(const uint8_t *)(text), sizeof(text) - 1})
 
 /* As document_valid, for a value of any type and size. */
 bool document_value_valid(struct bytes json);

@@ -217,12 +217,16 @@ static bool path_matches(struct matching *m, const struct filter_node *node, str
                                    : value_fits(m, node, value);
 }
 
-static bool link_matches(const struct filter_subject *subject, const struct filter_node *node)
+static bool link_matches(struct matching *m, const struct filter_node *node)
 {
-    uint64_t ref = node->kind == FILTER_EQ ? ref_read(node->operand) : 0;
-    return (ref_type(subject->resource.ref) == ITEM_GROUP) == (node->source == FILTER_MEMBERS) &&
-           (ref != 0 || node->kind == FILTER_PR) &&
-           subject->is_linked(subject->context, subject->resource.ref, ref);
+    const struct filter_subject *subject = m->subject;
+    uint64_t ref = node->kind == FILTER_EQ ? ref_read(node->operand) : 0, before = work_meter;
+    bool matches =
+        (ref_type(subject->resource.ref) == ITEM_GROUP) == (node->source == FILTER_MEMBERS) &&
+        (ref != 0 || node->kind == FILTER_PR) &&
+        subject->is_linked(subject->context, subject->resource.ref, ref);
+    m->work += work_meter - before;
+    return matches;
 }
 
 /* Tests the id or a part of `meta`, which it writes as JSON, already folded if need be. */
@@ -265,8 +269,7 @@ static bool node_matches(struct matching *m, struct reader *in, struct bytes sco
     }
     if (node.source != FILTER_DOCUMENT)
         return m->subject != NULL &&
-               (node.source >= FILTER_MEMBERS ? link_matches(m->subject, &node)
-                                              : meta_matches(m, &node));
+               (node.source >= FILTER_MEMBERS ? link_matches(m, &node) : meta_matches(m, &node));
     const struct bytes names[] = {node.extension, node.name, node.sub};
     size_t first = node.extension.len == 0, end = node.sub.len == 0 ? 2 : 3;
     return path_matches(m, &node, scope, names + first, end - first);
@@ -277,7 +280,8 @@ static bool evaluate(struct bytes filter, const struct filter_subject *subject, 
 {
     if (root.len > RESOURCE_DOCUMENT_BYTES_MAX)
         return false;
-    struct matching m = {subject, root, *work + 100, subject != NULL ? UINT64_MAX : PATCH_WORK_MAX};
+    struct matching m = {subject, root, *work + 100,
+                         subject != NULL ? FILTER_WORK_MAX : PATCH_WORK_MAX};
     memset(is_folded, 0, root.len / 8 + 1);
     struct reader in = reader_of(filter);
     bool matches = node_matches(&m, &in, root);
@@ -287,9 +291,10 @@ static bool evaluate(struct bytes filter, const struct filter_subject *subject, 
 
 bool filter_matches(struct bytes filter, const struct filter_subject *subject)
 {
-    uint64_t work = 0;
-    return evaluate(filter, subject, subject->resource.document,
-                    subject->work != NULL ? subject->work : &work);
+    uint64_t before = work_meter, work = 0;
+    bool matches = evaluate(filter, subject, subject->resource.document, &work);
+    work_meter = before + work; /* `work` includes what the callees have added to the meter. */
+    return matches;
 }
 
 bool filter_selects(struct bytes filter, struct bytes element, uint64_t *work)

@@ -10,13 +10,11 @@
 #include "raft/directory/scim/links.h"
 #include "raft/directory/state_private.h"
 
-/* What steps cost, in the rows of a turn's budget. A comparison costs 1, and a removal twice as
- * much as an addition. */
-#define WRITE_ROWS     4u
-#define BYTES_PER_ROW  128u /* of a group's document */
-#define LEAVE_ROWS_MAX (3 * WRITE_ROWS + RESOURCE_DOCUMENT_BYTES_MAX / BYTES_PER_ROW)
+/* The most work for one member of a change, and for one group that a deleted member leaves. */
+#define MEMBER_WORK (6 * WORK_US)
+#define LEAVE_WORK  (MEMBER_WORK + UINT64_C(2) * RESOURCE_DOCUMENT_BYTES_MAX)
 
-#define REF_END        UINT64_MAX /* follows all references */
+#define REF_END     UINT64_MAX /* follows all references */
 
 enum members_step { STEP_COMPARE, STEP_WRITE, STEP_LEAVE, STEP_DONE };
 
@@ -31,7 +29,8 @@ struct members_work {
     struct reader change;
     uint64_t previous;
     struct member_change wanted; /* the next one of `change` */
-    struct map_cursor cursor;    /* over the members, if it replaces them */
+    struct map pin;              /* the rows before the change, if it replaces the members */
+    struct map_cursor cursor;    /* over the members in `pin` */
     uint64_t present;            /* the next one of `cursor` */
 
     /* Each difference is a reference, doubled, plus 1 for a removal. */
@@ -43,8 +42,10 @@ struct members_work {
 
 void members_work_free(struct members_work *work)
 {
-    if (work != NULL)
-        free(work->differences);
+    if (work == NULL)
+        return;
+    map_drop(&work->pin);
+    free(work->differences);
     free(work);
 }
 
@@ -111,7 +112,6 @@ static void depart(struct applying *entry, uint64_t group, uint64_t member)
     view_put(view, &ROW(TABLE_DEPARTURES, departure, entry->directory.number, group, member,
                         view->index, view->counters.time_ms));
     (void)expire_departure(entry->state, &entry->directory);
-    view->written += WRITE_ROWS;
     entry->directory.bytes -= MEMBERSHIP_BYTES;
 }
 
@@ -171,6 +171,7 @@ static enum members_step decide(struct applying *entry, struct members_work *wor
     uint64_t grows = group->document.len + work->added * MEMBERSHIP_BYTES;
     uint64_t shrinks = work->old_bytes + work->removed * MEMBERSHIP_BYTES;
     uint64_t quota = directory->quota_bytes;
+    map_drop(&work->pin); /* It would make the writes copy their pages. */
     if (quota > 0 && grows > shrinks && directory->bytes + (grows - shrinks) > quota) {
         work->answer = ANSWER(USERS_OVER_LIMIT, over_limit, directory->bytes, quota);
         return STEP_DONE;
@@ -219,8 +220,10 @@ struct users_answer groups_store(struct applying *entry, struct group_row group,
     uint64_t most = touched_max(view, entry->directory.number, group.id, members);
     work->differences = allocate((most + 1) * sizeof(*work->differences));
     struct row like = ROW(TABLE_MEMBERS, member, entry->directory.number, .group = group.id);
-    if (work->replaces)
-        map_seek(&work->cursor, &view->rows, view_range(view, &like, 2));
+    if (work->replaces) {
+        work->pin = map_pin(&view->rows); /* The directory's row may change between slices. */
+        map_seek(&work->cursor, &work->pin, view_range(view, &like, 2));
+    }
     next_wanted(work);
     next_present(work);
     return ANSWER(USERS_SCIM_DONE, scim_done, .ref = ref_of(ITEM_GROUP, group.id));
@@ -252,7 +255,6 @@ static enum members_step leave_next(struct applying *entry, uint64_t member)
     struct row row = ROW(TABLE_GROUPS, group, .directory = entry->directory.number,
                          .id = links_group_at(view, ranks.first));
     if (view_get(view, &row)) {
-        view->written += WRITE_ROWS + row.group.document.len / BYTES_PER_ROW;
         put_group(entry, &row.group);
         depart(entry, row.group.id, member);
     } else {
@@ -273,12 +275,12 @@ uint64_t members_cost(const struct state_view *view, const struct users_command 
         !directory_find(view, command->scope.directory, &directory))
         return 0;
     if (command->kind == USERS_SCIM && scim->verb != SCIM_DELETE)
-        return (1 + 2 * WRITE_ROWS) * touched_max(view, directory.number, scim->id, scim->members);
+        return MEMBER_WORK * touched_max(view, directory.number, scim->id, scim->members);
     uint64_t ref = command->kind == USERS_DELETE
                        ? ref_of(ITEM_USER, command->delete.id)
                        : ref_of((enum item_type)(scim->type & 1), scim->id);
     struct map_range ranks = links_ranks(view, directory.number, ref, 0);
-    return LEAVE_ROWS_MAX * (ranks.end - ranks.first);
+    return LEAVE_WORK * (ranks.end - ranks.first);
 }
 
 static enum members_step step(struct applying *entry, struct members_work *work)
@@ -299,18 +301,18 @@ static enum members_step step(struct applying *entry, struct members_work *work)
     UNREACHABLE();
 }
 
-bool members_continue(struct applying *entry, uint64_t rows, struct users_answer *answer)
+bool members_continue(struct applying *entry, uint64_t budget, struct users_answer *answer)
 {
     struct members_work *work = entry->state->work;
     if (work == NULL)
         return true;
     if (work->answer.kind == 0)
         work->answer = *answer;
-    uint64_t first = entry->view->written;
+    uint64_t first = work_meter;
     do {
-        entry->view->written++;
+        work_meter += 100;
         work->step = step(entry, work);
-    } while (work->step != STEP_DONE && entry->view->written - first < rows);
+    } while (work->step != STEP_DONE && work_meter - first < budget);
     if (work->step != STEP_DONE)
         return false;
     *answer = work->answer;

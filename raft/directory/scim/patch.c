@@ -34,6 +34,7 @@ bool patch_valid(struct bytes operations)
 {
     for (struct reader in = reader_of(operations); !reader_done(&in);) {
         struct patch_operation op = get_patch_operation(&in);
+        work_meter += 100 + 2 * op.filter.len;
         if (in.bad || !operation_valid(&op))
             return false;
     }
@@ -478,15 +479,18 @@ enum patch_result patch_apply(struct bytes document, struct bytes operations, st
     p.end = p.text + document.len;
     p.result = PATCH_DONE;
     p.work = p.depth = 0;
-    for (struct reader in = reader_of(operations); !reader_done(&in);) {
+    uint64_t before = work_meter;
+    enum patch_result result = PATCH_DONE;
+    for (struct reader in = reader_of(operations); result == PATCH_DONE && !reader_done(&in);) {
         p.op = get_patch_operation(&in);
         apply_operation(&p);
-        if (!is_going(&p)) {
-            *ret_position = p.op.position;
-            return p.result;
-        }
+        result = is_going(&p) ? PATCH_DONE : p.result;
     }
     struct bytes patched = text_from(&p, p.text);
-    put_raw(out, is_equal(&p, patched, document) ? document : patched);
-    return PATCH_DONE;
+    if (result == PATCH_DONE)
+        put_raw(out, is_equal(&p, patched, document) ? document : patched);
+    else
+        *ret_position = p.op.position;
+    work_meter = before + p.work; /* `work` includes what the callees have added to the meter. */
+    return result;
 }

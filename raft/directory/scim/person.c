@@ -65,6 +65,7 @@ static struct bytes address_of(struct bytes element, uint8_t buffer[USER_EMAIL_B
 {
     struct writer out = writer_of(buffer, USER_EMAIL_BYTES_MAX);
     struct reader in = reader_of(document_member(element, "value"));
+    work_meter += 100;
     json_get_string(&in, &out);
     return bytes_of(buffer, in.bad ? 0 : writer_len(&out));
 }

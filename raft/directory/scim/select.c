@@ -4,8 +4,8 @@
 #include "raft/directory/scim/links.h"
 #include "raft/directory/scim/values.h"
 
-/* Work is counted in the unit of filter_subject.work. This much is one search of the map. */
-#define ROW_WORK UINT64_C(500)
+/* The work of decoding and packing a row, which the map does not count. */
+#define ROW_WORK 300u
 /* What a plan gives for a filter that has no index. */
 #define ANY_ID 0u
 
@@ -14,7 +14,7 @@ struct slice {
     const struct state_view *view;
     struct selection *selection;
     struct writer *out;
-    uint64_t work;
+    uint64_t until; /* the reading of the meter at which it ends */
     bool is_full;
 };
 
@@ -74,7 +74,7 @@ static uint64_t bound_of_equal(struct slice *slice, const struct filter_node *no
 {
     const struct selection *s = slice->selection;
     bool is_user = s->type == ITEM_USER, is_folded = node->type == FILTER_CASELESS;
-    slice->work += 2 * ROW_WORK + node->operand.len;
+    work_meter += ROW_WORK + node->operand.len;
     if (node->source == FILTER_ID && node->type <= FILTER_EXACT)
         return bound_of_ref(s, ref_read(node->operand));
     if (node->source == (is_user ? FILTER_GROUPS : FILTER_MEMBERS))
@@ -109,7 +109,8 @@ static uint64_t bound_of(struct slice *slice, struct reader *in, struct bytes wi
     if (node.kind != FILTER_AND && node.kind != FILTER_OR)
         return ANY_ID;
     uint64_t bound = bound_of(slice, &operands, within);
-    while (!reader_done(&operands)) {
+    while (!reader_done(&operands) && !slice->selection->is_too_costly) {
+        slice->selection->is_too_costly = work_meter > slice->until + FILTER_WORK_MAX;
         uint64_t other = bound_of(slice, &operands, within);
         if ((other > bound) == (node.kind == FILTER_AND))
             bound = other;
@@ -134,7 +135,7 @@ static bool is_wanted(uint8_t types, unsigned type)
 bool select_scans(const struct state_view *view, const struct selection *selection)
 {
     struct selection s = *selection;
-    struct slice slice = {.view = view, .selection = &s};
+    struct slice slice = {.view = view, .selection = &s, .until = work_meter};
     for (s.type = ITEM_USER; s.type <= ITEM_GROUP; s.type++)
         if (is_wanted(s.types, s.type) && s.filters[s.type].len > 0 && plan(&slice) == ANY_ID)
             return true;
@@ -145,13 +146,14 @@ bool select_scans(const struct state_view *view, const struct selection *selecti
 
 static bool may_go_on(const struct slice *slice)
 {
-    return !slice->is_full && slice->work < SELECT_ROWS_MAX * ROW_WORK;
+    return !slice->is_full && work_meter < slice->until && !slice->selection->is_too_costly;
 }
 
 static bool pack(struct slice *slice, struct resource_item item)
 {
     struct writer out = *slice->out;
     resource_item_put(&out, &item);
+    work_meter += (writer_len(&out) - writer_len(slice->out)) / 4;
     slice->is_full = out.bad;
     if (!out.bad)
         *slice->out = out;
@@ -169,11 +171,9 @@ static bool pack_links(struct slice *slice)
                                          slice->view, s->directory, s->linking, s->linked)};
         struct row row = row_of_ref(s->directory, link.ref);
         struct writer texts = writer_of(buffer, sizeof(buffer));
-        slice->work += ROW_WORK;
         if (of_user && view_get(slice->view, &row) && row.table == TABLE_GROUPS) {
             struct bytes name = document_member(row.group.document, "displayName");
             link.display = document_text(name, &texts);
-            slice->work += ROW_WORK + row.group.document.len;
         }
         if (link.ref == 0)
             s->linking = s->linked = 0;
@@ -204,10 +204,12 @@ static void examine(struct slice *slice, const struct row *row)
     uint8_t plain[PERSON_PLAIN_BYTES_MAX];
     struct writer scratch = writer_of(plain, sizeof(plain));
     struct resource resource = resource_of(slice->view, row, &scratch);
-    struct filter_subject subject = {resource, is_linked, slice, &slice->work};
+    struct filter_subject subject = {resource, is_linked, slice};
     struct bytes filter = s->filters[s->type];
-    slice->work += ROW_WORK;
+    work_meter += ROW_WORK;
+    uint64_t before = work_meter;
     bool matches = filter.len == 0 || filter_matches(filter, &subject);
+    s->is_too_costly |= work_meter - before > FILTER_WORK_MAX;
     bool follows = matches && ref_id(resource.ref) > after_id(s);
     if (follows && s->skip > 0) {
         s->skip--;
@@ -271,17 +273,14 @@ static bool walk(struct slice *slice)
     return false;
 }
 
-bool select_next(const struct state_view *view, struct selection *selection, struct writer *out,
-                 uint64_t *rows)
+bool select_next(const struct state_view *view, struct selection *selection, struct writer *out)
 {
     struct selection *s = selection;
+    struct slice slice = {view, s, out, .until = work_meter + SELECT_WORK};
     assert(writer_room(out) >= SELECT_ITEM_BYTES_MAX);
     for (; s->type <= ITEM_GROUP; s->type++) {
-        struct slice slice = {.view = view, .selection = s, .out = out};
-        bool is_done = !is_wanted(s->types, s->type) || walk(&slice);
-        *rows += slice.work / ROW_WORK;
-        if (!is_done)
-            return false;
+        if (is_wanted(s->types, s->type) && !walk(&slice))
+            return s->is_too_costly;
         s->examined = 0;
         s->is_placed = false;
     }

@@ -4,6 +4,7 @@
 #ifndef ROLLCALL_DIRECTORY_SCIM_SELECT_H
 #define ROLLCALL_DIRECTORY_SCIM_SELECT_H
 
+#include "raft/base/work.h"
 #include "raft/directory/scim/person.h"
 #include "raft/directory/view.h"
 
@@ -21,10 +22,11 @@ struct selection {
     struct bytes filters[2]; /* by enum item_type; each is empty or valid */
 
     /* These begin as 0. */
-    uint64_t total;           /* the matches so far */
-    uint8_t type;             /* that is being walked */
-    uint64_t examined;        /* the last id of that type that is done */
-    bool is_placed;           /* An unfiltered type is counted, and `examined` precedes its page. */
+    uint64_t total;     /* the matches so far */
+    uint8_t type;       /* that is being walked */
+    uint64_t examined;  /* the last id of that type that is done */
+    bool is_placed;     /* An unfiltered type is counted, and `examined` precedes its page. */
+    bool is_too_costly; /* One resource took more than FILTER_WORK_MAX: the query has failed. */
     uint64_t linking, linked; /* the resource whose links are being packed, and the last of these */
 };
 
@@ -32,13 +34,12 @@ struct selection {
 bool select_scans(const struct state_view *view, const struct selection *selection);
 
 /*
- * Packs the next items (resource.h), and returns true if none is left; `total` is then complete.
- * All calls must read one version, and `out` needs room for SELECT_ITEM_BYTES_MAX. A call ends when
- * it has done about the work of reading SELECT_ROWS_MAX rows, and adds that work to `*rows`.
+ * Packs the next items (resource.h), and returns true if none is left; `total` is then complete,
+ * unless `is_too_costly` is set. All calls must read one version, and `out` needs room for
+ * SELECT_ITEM_BYTES_MAX. A call examines no further resource once it has done SELECT_WORK.
  */
 #define SELECT_ITEM_BYTES_MAX (RESOURCE_DOCUMENT_BYTES_MAX + 64u)
-#define SELECT_ROWS_MAX       512u
-bool select_next(const struct state_view *view, struct selection *selection, struct writer *out,
-                 uint64_t *rows);
+#define SELECT_WORK           (256 * WORK_US)
+bool select_next(const struct state_view *view, struct selection *selection, struct writer *out);
 
 #endif

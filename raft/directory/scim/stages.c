@@ -87,6 +87,7 @@ static bool join(const struct applying *entry, struct writer *out)
         if (!view_get(entry->view, &row))
             return false;
         put_raw(out, row.stage.bytes);
+        work_meter += 5 * row.stage.bytes.len; /* for its digest and its validation */
     }
     return !out->bad && cut_digest(writer_bytes(out)) == finish->digest;
 }

@@ -28,8 +28,8 @@
 #define WORKERS_SCANS_MAX    4u
 #define WORKERS_LARGE_MAX    1u /* writes whose body is over 64 KiB */
 
-/* All queries of a turn together stop once they have read so many rows, or sent so many bytes. */
-#define WORKERS_TURN_ROWS  512u
+/* All queries of a turn together stop once they have done so much work, or sent so many bytes. */
+#define WORKERS_TURN_WORK  (256 * WORK_US)
 #define WORKERS_TURN_BYTES (512u << 10)
 
 /* After so long without a leader, a node no longer accepts replicated tokens by its own state. */

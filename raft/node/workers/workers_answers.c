@@ -31,6 +31,7 @@ void workers_send(struct worker_connection *connection, const struct call *call,
     }
     call_put(&out, call);
     connection->workers->bytes += variable_bytes;
+    work_meter += 4 * variable_bytes;
     channel_put(&connection->channel, &out);
 }
 

@@ -53,7 +53,6 @@ static void read_scim(const struct list *list, const struct state_view *view,
                                 .limit = ask->limit};
     if (!scim_changes_next(view, &feed, out))
         changes->result = CALL_FEED_GONE;
-    list->connection->workers->rows += feed.rows;
     changes->next = feed.place.after;
     changes->step = feed.place.step;
     changes->last = feed.last;

@@ -28,7 +28,7 @@ void workers_send_resources(struct list *list, const struct directory_row *direc
         begin(list, directory);
     static uint8_t chunk[CALL_CHUNK_BYTES_MAX];
     struct writer out = writer_of(chunk, sizeof(chunk));
-    bool last = select_next(view, &list->selection, &out, &workers->rows);
+    bool last = select_next(view, &list->selection, &out);
     bool scans = !last && !list->pinned && select_scans(view, &list->selection);
     list->total = list->selection.total;
     workers_send_chunk(list, view, writer_bytes(&out), last, scans);
@@ -36,8 +36,9 @@ void workers_send_resources(struct list *list, const struct directory_row *direc
 
 /*
  * The replica calls this between two entries, so the current version is the one that the write
- * made. It is read at once while the budget lasts, because a pin makes the next entry copy nodes of
- * the map. Otherwise it is pinned, and the list takes its turn like any other.
+ * made. It is read at once, within the entries' budget of work, because a pin makes the next entry
+ * copy pages of the map. Beyond the bytes of a turn it is pinned, and the list waits like any
+ * other.
  */
 void workers_show_written(struct list *list, struct call_written written)
 {
@@ -60,7 +61,7 @@ void workers_show_written(struct list *list, struct call_written written)
                                .ref = answer.scim_done.ref,
                                .limit = 1};
     list->ask = (struct call){.kind = CALL_QUERY, .query = query};
-    if (workers->rows < WORKERS_TURN_ROWS && workers->bytes < WORKERS_TURN_BYTES) {
+    if (workers->bytes < WORKERS_TURN_BYTES) {
         workers_send_resources(list, &directory);
         return;
     }

@@ -89,15 +89,15 @@ struct workers {
     struct worker_connection *connection[WORKERS_MAX];
     LIST_HEAD(, share) by_name[WORKERS_BUCKETS];
     TAILQ_HEAD(, share) turns;
-    uint64_t rows, bytes; /* what the queries of this turn have used */
-    bool asked;           /* one of them has given the replica work for another turn */
-    uv_idle_t busy;       /* keeps the loop turning while there is work */
-    uv_timer_t wake;      /* makes it turn for the next SWEEP */
-    bool ready;           /* the replica was, at the end of the last turn */
-    uint64_t ready_ms;    /* when it last was */
-    uint64_t scan_ms;     /* when the FOLLOWs that wait are next checked for their time */
-    uint64_t sweep_ms;    /* when a SWEEP may be proposed */
-    uint64_t stages_ms;   /* when there were last no parts of staged commands, or a SWEEP */
+    uint64_t bytes;     /* what the queries of this turn have sent */
+    bool asked;         /* one of them has given the replica work for another turn */
+    uv_idle_t busy;     /* keeps the loop turning while there is work */
+    uv_timer_t wake;    /* makes it turn for the next SWEEP */
+    bool ready;         /* the replica was, at the end of the last turn */
+    uint64_t ready_ms;  /* when it last was */
+    uint64_t scan_ms;   /* when the FOLLOWs that wait are next checked for their time */
+    uint64_t sweep_ms;  /* when a SWEEP may be proposed */
+    uint64_t stages_ms; /* when there were last no parts of staged commands, or a SWEEP */
     struct workers_measures measures;
 };
 

@@ -9,6 +9,8 @@
 
 /* How often the FOLLOWs that wait are checked for their time. */
 #define SCAN_MS 100u
+/* The work of one step of a list, beside what it reads. */
+#define STEP_WORK 300u
 /* One SWEEP removes so many rows, and the next follows after this pause. */
 #define SWEEP_ROWS     512u
 #define SWEEP_PAUSE_MS 10u
@@ -94,9 +96,9 @@ static bool needs_sweep(struct workers *workers, uint64_t now_ms)
 /* Many small reads of a directory get as much of the budget as one step of another's scan. */
 static void serve_share(struct workers *workers, struct share *share)
 {
-    uint64_t until = workers->rows + WORKERS_TURN_ROWS;
-    for (bool more = true;
-         more && workers->rows++ < until && workers->bytes < WORKERS_TURN_BYTES;) {
+    uint64_t until = work_meter + WORKERS_TURN_WORK;
+    for (bool more = true; more && work_meter < until && workers->bytes < WORKERS_TURN_BYTES;) {
+        work_meter += STEP_WORK;
         struct list *list = TAILQ_FIRST(&share->queued);
         more = TAILQ_NEXT(list, queue) != NULL; /* The share may end with its last list. */
         workers_move(list, LIST_RUNS);
@@ -117,9 +119,10 @@ void workers_turn(struct workers *workers)
         workers->scan_ms = now_ms + SCAN_MS;
         rouse_all(workers, recovered ? UINT64_MAX : now_ms, 0);
     }
-    workers->rows = workers->bytes = 0;
+    uint64_t until = work_meter + WORKERS_TURN_WORK;
+    workers->bytes = 0;
     workers->asked = false;
-    while (!TAILQ_EMPTY(&workers->turns) && workers->rows < WORKERS_TURN_ROWS &&
+    while (!TAILQ_EMPTY(&workers->turns) && work_meter < until &&
            workers->bytes < WORKERS_TURN_BYTES)
         serve_share(workers, TAILQ_FIRST(&workers->turns));
     bool sweeps = status.ready && status.raft.role == RAFT_LEADER && needs_sweep(workers, now_ms);

@@ -76,7 +76,6 @@ void workers_send_users(struct list *list, const struct directory_row *directory
     bool scans = !list->need.global && (ask->limit == 0 || !counted);
     if (ask->limit > 0 && (ask->limit -= packed) == 0)
         last = true;
-    workers->rows += last ? rows + packed : SEARCH_ROWS_MAX;
     workers_send_chunk(list, view, writer_bytes(&out), last, scans);
 }
 

@@ -14,7 +14,7 @@ void saves_init(struct saves *saves)
 void saves_begin_with(struct saves *saves, uint64_t index)
 {
     saves->last = index;
-    saves->cut = saves->bytes = 0;
+    saves->cut = saves->bytes = saves->work = 0;
 }
 
 void saves_store_lost(struct saves *saves)
@@ -59,7 +59,7 @@ bool saves_due(struct saves *saves, const struct driver *driver, uint64_t now_ms
     bool news = driver->applied > saves->last;
     uint64_t most = driver->options.snapshot_bytes;
     bool due = interval_of(driver, driver->applied) > interval_of(driver, saves->last) ||
-               (most > 0 && saves->bytes >= most) ||
+               (most > 0 && saves->bytes >= most) || (news && saves->work >= SAVES_WORK_MAX) ||
                (news && raft_status(driver->raft).log_nearly_full) || must_confirm(saves, driver);
     if (saves->under_way || !(due || saves->wanted) || now_ms < saves->after_ms ||
         driver->applied == 0 || driver_lacks_state(driver))
@@ -80,7 +80,7 @@ void saves_begin(struct saves *saves, const struct driver *driver, struct fsm *f
     assert(!saves->under_way);
     saves->under_way = true;
     saves->wanted = saves->wanted && fsm != driver->fsm;
-    saves->bytes = 0;
+    saves->bytes = saves->work = 0;
     driver->options.hooks->save(driver->options.context, fsm->ops->pin(fsm), term, members);
 }
 

@@ -10,12 +10,16 @@
 
 #include "raft/replica/snapshot/snapshot_send.h"
 
+/* A snapshot is also due after this much work, so that costly entries do not slow down a start. */
+#define SAVES_WORK_MAX (4000 * WORK_MS)
+
 struct saves {
     bool under_way; /* of the state that serves, or of one that another node sent */
     bool wanted;
     bool needed;    /* it is wanted in any format */
     bool deferred;  /* a deferral was logged */
     uint64_t bytes; /* of the entries that were applied since the last one began */
+    uint64_t work;  /* that these took, and that a start would take again */
     uint64_t retry_ms, after_ms;
     uint64_t last; /* the entry of the newest snapshot that is durable */
     uint64_t cut;  /* that of the one before, or 0: up to here the log can be cut */

@@ -163,11 +163,13 @@ Test(filter, folds_the_longest_text_once)
     while (writer_room(&out) > 4)
         put_text(&out, "Ö");
     put_text(&out, "XY\"}");
-    uint64_t one = 0, two = 0;
-    struct filter_subject subject = {.resource.document = writer_bytes(&out), .work = &one};
+    struct filter_subject subject = {.resource.document = writer_bytes(&out)};
     struct bytes filter = term("a", FILTER_EW, FILTER_CASELESS, quoted("öxy"));
-    must(document_valid(subject.resource.document) && filter_matches(filter, &subject));
-    subject.work = &two;
+    must(document_valid(subject.resource.document));
+    uint64_t before = work_meter;
+    must(filter_matches(filter, &subject));
+    uint64_t one = work_meter - before;
     must(filter_matches(joined(FILTER_AND, filter, filter), &subject));
+    uint64_t two = work_meter - before - one;
     must(two > one && two < one + one / 10);
 }

@@ -46,7 +46,7 @@ static struct users_answer apply(struct members_model *m, struct users_command c
     users_command_put(&encoded, &command);
     struct fsm_request request = {request_id_of(m->index), m->index, writer_bytes(&encoded), 0};
     const struct fsm_ops *ops = m->sliced->ops;
-    for (; ops->apply(m->sliced, m->index, &request, 1 + chance_below(&m->chance, 9), &out) ==
+    for (; ops->apply(m->sliced, m->index, &request, 1 + chance_below(&m->chance, 4000), &out) ==
            -EAGAIN;
          m->slices++)
         expect_untouched(m, &request);

@@ -143,10 +143,10 @@ static uint64_t walk_all(struct selection q, struct writer *refs)
 static uint64_t run_query(struct selection *q, struct writer *refs, uint64_t *ret_calls)
 {
     static uint8_t chunk[SELECT_ITEM_BYTES_MAX];
-    uint64_t rows = 0, calls = 0;
+    uint64_t before = work_meter, calls = 0;
     for (bool last = false; !last; calls++) {
         struct writer out = writer_of(chunk, sizeof(chunk));
-        last = select_next(s.view, q, &out, &rows);
+        last = select_next(s.view, q, &out);
         struct resource_item item;
         for (struct reader in = reader_of(writer_bytes(&out)); reader_left(&in) > 0;) {
             resource_item_get(&in, &item);
@@ -155,7 +155,7 @@ static uint64_t run_query(struct selection *q, struct writer *refs, uint64_t *re
         }
     }
     *ret_calls = calls;
-    return rows;
+    return work_meter - before;
 }
 
 static void expect_unique_names(void)
@@ -234,13 +234,13 @@ Test(scim_select, lookups_and_pages_read_few_rows_and_scans_take_slices)
         q.skip = filters[i].len == 0 ? USERS - 1 : 0;
         struct writer one = room(16);
         cr_assert(not(select_scans(s.view, &q)));
-        cr_assert(lt(u64, run_query(&q, &one, &calls), 20), "filter %zu", i);
+        cr_assert(lt(u64, run_query(&q, &one, &calls), 10 * WORK_US), "filter %zu", i);
         cr_assert(writer_len(&one) == 8 && q.total == (filters[i].len > 0 ? 1 : USERS));
     }
     struct selection scan = {.types = 1, .filters = {term("userName", FILTER_SW, 0, T("user"))}};
     cr_assert(select_scans(s.view, &scan));
     (void)run_query(&scan, &refs, &calls);
-    cr_assert(scan.total == USERS - 1 && calls > USERS / SELECT_ROWS_MAX);
+    cr_assert(scan.total == USERS - 1 && calls > USERS / 512);
 
     struct selection group = {.types = 3, .links = 3, .ref = ref_of(ITEM_GROUP, 1), .limit = 1};
     (void)run_query(&group, &refs, &calls);

@@ -1,0 +1,3 @@
+#include "raft/base/work.h"
+
+uint64_t work_meter;

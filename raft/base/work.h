@@ -1,0 +1,19 @@
+/*
+ * The meter of work. The map, the folding of texts and the readers of documents add to it what they
+ * do, in units of about a nanosecond. Whoever has a budget compares the meter before and after a
+ * step, so a new loop is counted without knowing of any budget.
+ *
+ * The meter is not replicated: no result of an entry may depend on it. It reads no clock, so a seed
+ * of the simulator still gives the same run. It belongs to the thread that uses the state.
+ */
+#ifndef ROLLCALL_BASE_WORK_H
+#define ROLLCALL_BASE_WORK_H
+
+#include "raft/base/attr.h"
+
+#define WORK_US UINT64_C(1000)
+#define WORK_MS UINT64_C(1000000)
+
+extern uint64_t work_meter;
+
+#endif
