@@ -171,4 +171,10 @@ def password_is_stored_nowhere(d: Directory) -> None:
         assert title.encode() in content and password.encode() not in content, place
 
 
+def a_search_that_takes_too_much_work_for_one_user(d):
+    user = d.user(x=[1] * 16000)
+    d.refuses(400, "tooMany", "POST", "/Users/.search", {"filter": " or ".join(["x eq 2"] * 370)})
+    d.finds("x eq 2 or x eq 1", user)
+
+
 run(globals())

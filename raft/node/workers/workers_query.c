@@ -29,6 +29,10 @@ void workers_send_resources(struct list *list, const struct directory_row *direc
     static uint8_t chunk[CALL_CHUNK_BYTES_MAX];
     struct writer out = writer_of(chunk, sizeof(chunk));
     bool last = select_next(view, &list->selection, &out);
+    if (list->selection.is_too_costly) {
+        workers_refuse_list(list, CALL_TOO_COSTLY);
+        return;
+    }
     bool scans = !last && !list->pinned && select_scans(view, &list->selection);
     list->total = list->selection.total;
     workers_send_chunk(list, view, writer_bytes(&out), last, scans);
