@@ -131,7 +131,57 @@ bool projection_shows_links(const struct projection *projection, enum item_type 
 
 /* --- JSON under a projection. The functions return false if they have written nothing. -------- */
 
-static bool put_shown(struct writer *out, struct bytes json, const struct projected *selection);
+/* Passes over what stands between names and values. Returns the next byte, or `]` at the end. */
+static uint8_t next_token(struct reader *in)
+{
+    while (in->at != in->end && (*in->at <= ' ' || *in->at == ',' || *in->at == ':'))
+        in->at++;
+    return in->bad || in->at == in->end ? ']' : *in->at;
+}
+
+/* Reads the next value once, however deeply it is nested. */
+static bool put_next(struct writer *out, struct reader *in, const struct projected *selection)
+{
+    uint8_t *start = out->at, open = next_token(in), close = open == '[' ? ']' : '}';
+    if (!has_names(selection) || (open != '[' && open != '{')) {
+        struct bytes value = json_get_value(in);
+        if (!selection->selective)
+            put_raw(out, value);
+        return !selection->selective;
+    }
+    bool any = false;
+    put_u8(out, get_u8(in));
+    while (next_token(in) != close && !in->bad) {
+        uint8_t *before = out->at;
+        struct projected inner;
+        put_text(out, any ? "," : "");
+        if (open == '{') {
+            struct bytes key = json_get_value(in);
+            if (in->bad || !narrow(selection, bytes_of(key.at + 1, key.len - 2), &inner))
+                inner = (struct projected){.selective = true};
+            put_raw(out, key);
+            put_u8(out, ':');
+        }
+        if (put_next(out, in, open == '{' ? &inner : selection))
+            any = true;
+        else
+            out->at = before;
+    }
+    put_u8(out, get_u8(in));
+    if (!any)
+        out->at = start;
+    return any;
+}
+
+static bool put_shown(struct writer *out, struct bytes json, const struct projected *selection)
+{
+    struct reader in = reader_of(json);
+    if (has_names(selection))
+        return put_next(out, &in, selection);
+    if (!selection->selective)
+        put_raw(out, json);
+    return !selection->selective;
+}
 
 static bool put_shown_member(struct writer *out, bool comma, struct json_member member,
                              const struct projected *selection)
@@ -147,33 +197,6 @@ static bool put_shown_member(struct writer *out, bool comma, struct json_member 
         return true;
     out->at = start;
     return false;
-}
-
-static bool put_shown(struct writer *out, struct bytes json, const struct projected *selection)
-{
-    bool array = bytes_begin(json, "["), any = false;
-    if (!has_names(selection) || (!array && !bytes_begin(json, "{"))) {
-        put_raw(out, selection->selective ? bytes_of_text("") : json);
-        return !selection->selective;
-    }
-    uint8_t *start = out->at;
-    struct reader in = reader_of(json);
-    struct json_member member;
-    put_u8(out, get_u8(&in));
-    while (!array && json_next_member(&in, &member))
-        any |= put_shown_member(out, any, member, selection);
-    while (array && json_next_element(&in, &member.value)) {
-        uint8_t *before = out->at;
-        put_text(out, any ? "," : "");
-        if (put_shown(out, member.value, selection))
-            any = true;
-        else
-            out->at = before;
-    }
-    put_u8(out, array ? ']' : '}');
-    if (!any)
-        out->at = start;
-    return any;
 }
 
 /* --- resources -------------------------------------------------------------------------------- */
