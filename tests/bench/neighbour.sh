@@ -1,5 +1,7 @@
-# What a quiet directory feels while another one scans, or replaces a large group; sourced by run.
+# What a quiet directory feels while another one does its worst; sourced by run.
 # shellcheck shell=bash disable=SC2154,SC2034
+
+NEIGHBOUR_HOSTILE='patches refused searches scans pages emails folding members bodies' # see hostile.py
 
 # neighbour_load KEY CONNECTIONS REQUEST EXPECTED
 neighbour_load() {
@@ -20,20 +22,42 @@ neighbour_replace() {
     wait $pause
 }
 
+# neighbour_disturb KIND: prints a line when it has begun, and goes on until its input ends
+neighbour_disturb() {
+    if [[ " $NEIGHBOUR_HOSTILE " == *" $1 "* ]]; then
+        "$BENCH/hostile.py" "$1" "$members" "${three_url[@]}"
+    else
+        echo ready
+        until read -r -t 0; do "neighbour_$1" < /dev/null; done
+    fi
+}
+
 # The quiet directory is read over 60 connections, and written over one.
+neighbour_measure() {
+    local line writer from to disturber began=$term
+    coproc neighbour_disturb "$1"
+    disturber=$! to=${COPROC[1]}
+    exec {from}<&"${COPROC[0]}"
+    read -r -u "$from" line || fail "neighbour: $1 did not begin"
+    neighbour_load "$1.write" 1 $'POST /directories/few/users\n{"name":"{n}"}' '"id"' &
+    writer=$!
+    neighbour_load "$1.read" 60 'GET /directories/few/scim/v2/Users/{u}' example.org
+    wait $writer
+    exec {to}>&-
+    read -r -u "$from" line && record "neighbour.$1" "$line"
+    exec {from}<&-
+    wait $disturber || fail "neighbour: $1 failed"
+    leader_found
+    result "neighbour.$1.elections" $((term - began))
+    elections=$((elections + term - began))
+}
+
 neighbour_round() {
-    local kind disturber writer puts
+    local kind puts
     puts=$(wc -l < "$TMP/neighbour.puts")
-    for kind in alone scan replace; do
+    for kind in alone scan replace $NEIGHBOUR_HOSTILE; do
         await_quiet
-        touch "$TMP/neighbour.on"
-        while [ -e "$TMP/neighbour.on" ]; do "neighbour_$kind"; done &
-        disturber=$!
-        neighbour_load "$kind.write" 1 $'POST /directories/few/users\n{"name":"{n}"}' '"id"' &
-        writer=$!
-        neighbour_load "$kind.read" 60 'GET /directories/few/scim/v2/Users/{u}' example.org
-        rm "$TMP/neighbour.on"
-        wait $writer $disturber
+        leader_found && neighbour_measure "$kind"
     done
     result neighbour.replace.us "$(awk '$1 == "scim.replace.ms" { print $2 * 1000 }' "$results" |
         tail -n $(($(wc -l < "$TMP/neighbour.puts") - puts)) | sort -g | tail -n 1)"
@@ -42,9 +66,12 @@ neighbour_round() {
 part_neighbour() {
     local scim_token kind half round members=$((million / 10))
     row text ''
-    row text "A directory of $SCIM_FEW users, beside one that scans $((2 * members)) users or replaces $members members:"
+    row text "A directory of $SCIM_FEW users, beside one that scans $((2 * members)) users, replaces $members members, or is hostile:"
     three_up || return
-    curl -s -o /dev/null "$url/directories" -H 'Content-Type: application/json' -d '{"name":"few"}'
+    for kind in few members; do
+        curl -s -o /dev/null "$url/directories" -H 'Content-Type: application/json' -d "{\"name\":\"$kind\"}"
+    done
+    scim_import members $members || return
     scim_import few "$SCIM_FEW" && scim_import default $((2 * members)) && leader_found || return
     scim_token=$(token_for_scim)
     scim_send scim_request created POST default Groups '{"displayName":"all"}' || return
@@ -55,16 +82,18 @@ part_neighbour() {
     : > "$TMP/neighbour.puts"
     results=/dev/null neighbour_replace
     elections=0
-    for ((round = 0; round < rounds; round++)); do with_leader neighbour neighbour_round; done
+    for ((round = 0; round < rounds; round++)); do neighbour_round; done
     three_down
     result neighbour.elections $elections
-    row head '' alone scan replace
-    for kind in read.{rate,p50_us,p99_us,max_us} write.{p50_us,max_us}; do
-        row row "$kind" "neighbour."{alone,scan,replace}".$kind"
+    row head beside read.{rate,p99_us,max_us} write.max_us elections
+    for kind in alone scan replace $NEIGHBOUR_HOSTILE; do
+        row row "$kind" "neighbour.$kind."{read.{rate,p99_us,max_us},write.max_us,elections}
     done
-    row row 'the disturbance, ms' '' scim.scan.ms scim.replace.ms
-    for kind in scan replace; do
-        row ratio "p99 of reads beside a $kind / alone" "neighbour.$kind.read.p99_us" neighbour.alone.read.p99_us '<=' 3
+    row head 'its own requests' served 'got 429' 'other status'
+    for kind in $NEIGHBOUR_HOSTILE; do row row "$kind" "neighbour.$kind."{served,limited,other}; done
+    row row 'a scan, a replace, ms' scim.scan.ms scim.replace.ms
+    for kind in scan replace $NEIGHBOUR_HOSTILE; do
+        row ratio "p99 of reads beside $kind / alone" "neighbour.$kind.read.p99_us" neighbour.alone.read.p99_us '<=' 3
     done
     row ratio 'slowest write / slowest replacement' neighbour.replace.write.max_us neighbour.replace.us '<=' 1
     row limit 'elections' neighbour.elections '<=' 0 ''
