@@ -44,10 +44,12 @@
  *   directories, tokens, answers   the last number given to a directory, the last id given to a
  *                token, and the next sequence number of an answer
  *   removals_floor   rows of TABLE_REMOVALS up to this index may be missing
+ *   fence        1 from format 5 on. Release 0.3.0 does not check `format`, but it refuses a
+ *                snapshot or backup with a field that it does not know
  */
 #define TABLE_COUNTERS_FIELDS(K, V) \
     K(number, id) V(number, format) V(number, time_ms) V(number, id_base) V(number, directories) \
-    V(number, tokens) V(number, answers) V(number, removals_floor)
+    V(number, tokens) V(number, answers) V(number, removals_floor) V(number, fence)
 
 /*
  * A directory.

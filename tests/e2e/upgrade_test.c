@@ -286,12 +286,17 @@ Test(upgrade, all_can_go_back_to_0_2_0_because_snapshots_are_deferred, .timeout 
 }
 
 /* A node without peers has nobody to refuse it. */
-Test(upgrade, release_0_3_0_does_not_replay_a_log_of_a_later_format, .timeout = 120)
+Test(upgrade, release_0_3_0_refuses_log_snapshot_and_backup_of_a_later_format, .timeout = 120)
 {
     use(with_rows);
     struct stack stack = stack_start();
 
-    operator_enrols(stack.port, 1, 3);
+    operator_does(&stack, 0, NULL,
+                  CTL "backup $D/file --socket $N/raft.sock && kill -USR1 $(cat $N/raft.pid) && "
+                      "until grep event=snapshot_done $N/log/raft.log; do sleep 0.1; done");
+    stack_down(&stack);
+    operator_does(&stack, 3, "newer version", OLD_CTL "restore $D/file --dir $D/new --cluster new");
+    operator_does(&stack, 1, "newer version", OLD "local up --dir $D --port $P");
     stack_down(&stack);
     operator_does(&stack, 1, "newer version", "rm -r $N/redis; " OLD "local up --dir $D --port $P");
     stack_stop(&stack);
