@@ -1,7 +1,7 @@
 /*
  * Applying a request. The order of the steps is part of the replicated state:
  *
- *   1. The log's time advances, and some old keys and tombstones expire.
+ *   1. The log's time advances, and some old rows expire (retention.c).
  *   2. A request that is not authorized gets DENIED, even if another answer is remembered for it.
  *   3. A request whose id is remembered gets its first answer, or ID_REUSED.
  *   4. So does one whose Idempotency-Key is less than a day old; or it gets KEY_REUSED.
@@ -33,17 +33,10 @@ static void store_if_changed(struct state_view *view, const struct directory_row
         view_store(view, &(struct row){.table = TABLE_DIRECTORIES, .directory = *now});
 }
 
-static void expire(struct state *state, struct directory_row *directory)
-{
-    replies_expire_keys(&state->view, directory);
-    users_expire_tombstones(state, directory);
-    members_expire(state, directory);
-}
-
 static void expire_other(struct state *state, const struct directory_row *old)
 {
     struct directory_row directory = *old;
-    expire(state, &directory);
+    retention_expire(state, &directory);
     store_if_changed(&state->view, old, &directory);
 }
 
@@ -100,12 +93,14 @@ bool state_answered(const struct state *state, const struct request_id *id,
     if (command == NULL)
         return true;
     enum denial denial = authorize(&state->view, command, &grant);
-    if (denial != DENIAL_NONE)
+    if (denial != DENIAL_NONE) {
         *ret_answer = ANSWER(USERS_DENIED, denied, (uint8_t)denial);
-    else if (row.command != 0 && row.command != users_command_digest(command))
+    } else if (row.command != 0 && row.command != users_command_digest(command)) {
         *ret_answer = ANSWER(USERS_ID_REUSED, id_reused, ret_answer->index);
-    else
+    } else {
+        replies_add_texts(&state->view, grant.directory.number, ret_answer);
         return true;
+    }
     ret_answer->index = state->view.index;
     return true;
 }
@@ -217,7 +212,7 @@ static struct bytes apply_to_view(struct state *state, const struct users_reques
     struct applying entry = {view, command, time_ms, grant.directory, state};
     if (state->work == NULL) {
         expire_others(state, entry.directory.number);
-        expire(state, &entry.directory);
+        retention_expire(state, &entry.directory);
     }
 
     struct users_answer answer;
@@ -228,7 +223,8 @@ static struct bytes apply_to_view(struct state *state, const struct users_reques
         held = answer_new(state, &entry, denial, budget);
         uint64_t digest = migrated ? 0 : users_command_digest(command);
         if (held.len > 0)
-            replies_remember(state, bytes_of_id(&request->id), digest, held);
+            replies_remember(state, entry.directory.number, bytes_of_id(&request->id), digest,
+                             held);
     }
     store_if_changed(view, &grant.directory, &entry.directory);
     return held;

@@ -108,24 +108,6 @@ struct users_answer directory_set_quota(struct applying *entry)
     return store(entry->view, directory);
 }
 
-/* Leaves the tombstone of a directory, and expires some that are too old or too many. */
-static void note_removal(struct state *state, struct bytes name)
-{
-    struct state_view *view = &state->view;
-    view_put(view, &ROW(TABLE_REMOVALS, removal, view->index, name, view->counters.time_ms));
-    struct map_range range = all_of(view, TABLE_REMOVALS);
-    struct map_cursor cursor;
-    struct row oldest;
-    for (unsigned i = 0; i < STATE_EXPIRE_AT_ONCE && view_first_row(view, range, &cursor, &oldest);
-         i++, range.end--) {
-        if (range.end - range.first <= state_limit(state, STATE_TOMBSTONES_MAX) &&
-            view->counters.time_ms - oldest.removal.time_ms < STATE_TOMBSTONES_MS)
-            return;
-        view->counters.removals_floor = oldest.removal.version;
-        (void)view_delete(view, &oldest);
-    }
-}
-
 struct users_answer directory_remove(struct applying *entry)
 {
     struct state_view *view = entry->view;
@@ -138,11 +120,23 @@ struct users_answer directory_remove(struct applying *entry)
     view_put(view, &ROW(TABLE_REMOVED, removed, name, row.directory.last_id, view->index,
                         row.directory.last_group));
     view_put(view, &ROW(TABLE_GARBAGE, garbage, row.directory.number));
-    note_removal(entry->state, name);
+    view_put(view, &ROW(TABLE_REMOVALS, removal, view->index, name, view->counters.time_ms));
+    retention_expire_table(entry->state, &entry->directory, TABLE_REMOVALS, STATE_EXPIRE_AT_ONCE,
+                           0);
     return ANSWER(USERS_DELETED, deleted, 0);
 }
 
-/* Deletes at most `most` rows of a removed directory, and returns how many. */
+/* Returns the rows that this one counts as in a SWEEP. A document may have many index rows. */
+static uint32_t weight_of(const struct state_view *view, const struct row *row)
+{
+    size_t bytes = row->table == TABLE_USERS    ? row->user.document.len
+                   : row->table == TABLE_GROUPS ? row->group.document.len
+                                                : 0;
+    bool weighs = view->counters.format >= STATE_FORMAT_BOUNDS;
+    return 1 + (weighs ? (uint32_t)(bytes / STATE_SWEEP_ROW_BYTES) : 0);
+}
+
+/* Deletes rows of a removed directory until they count as `most`, and returns their count. */
 static uint32_t sweep(struct state_view *view, struct garbage_row garbage, uint32_t most)
 {
     uint32_t count = 0;
@@ -153,10 +147,12 @@ static uint32_t sweep(struct state_view *view, struct garbage_row garbage, uint3
         struct row row = {.table = (enum table)table, .garbage = garbage};
         struct map_range range = view_range(view, &row, 1);
         struct map_cursor cursor;
-        for (; count < most && view_first_row(view, range, &cursor, &row); count++, range.end--)
+        for (; count < most && view_first_row(view, range, &cursor, &row); range.end--) {
+            count += weight_of(view, &row);
             (void)view_delete(view, &row);
+        }
     }
-    return count;
+    return count < most ? count : most;
 }
 
 struct users_answer directory_sweep(struct applying *entry)

@@ -188,6 +188,9 @@ static bool add(struct state *state, const struct row *row)
                             row->departure.version, 0);
     case TABLE_DEAD_GROUPS:
         return add_of_group(state, row->dead_group.directory, row->dead_group.id, 1, 0);
+    case TABLE_TEXTS:
+        return user_texts_fit(&(struct user_texts){row->text.name, row->text.email}) &&
+               took_entries(state, row->text.version);
     case TABLE_STAGES:
         break;
     }
@@ -240,7 +243,8 @@ static bool settle(struct state *state, const struct directory_row *old,
            took_entries(state, larger(now.last_group, now.departures_floor)) &&
            now.keys >= larger(tally->keys, now.keys_first) &&
            (tally->keys == 0 || now.keys_first <= tally->keys_first) &&
-           now.keys - now.keys_first <= state_limit(state, STATE_KEYS_MAX) &&
+           (state->view.counters.format >= STATE_FORMAT_BOUNDS ||
+            now.keys - now.keys_first <= state_limit(state, STATE_KEYS_MAX)) &&
            took_entries(state, larger(now.last_id, now.keys)) &&
            took_entries(state, larger(now.created, larger(now.changed, now.floor)));
 }

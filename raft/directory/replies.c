@@ -2,9 +2,10 @@
  * Remembered answers, so that a request that is tried again takes effect once: those of recent
  * requests by request id, and for a day those with an Idempotency-Key, by directory and key.
  *
- * Each gets the next sequence number of its table. The oldest page is evicted when there are too
- * many, or their texts are too long. These rules are those of every release, and a change to them
- * needs a new format of the cluster.
+ * Each gets the next sequence number of its table. The oldest page of answers is evicted when there
+ * are too many, or their texts are too long. From STATE_FORMAT_BOUNDS, their texts are rows of the
+ * directory, which expire like its keys (retention.c). Before it, keys are evicted like answers.
+ * A change to these rules needs a new format of the cluster.
  */
 #include "raft/directory/key.h"
 #include "raft/directory/state_private.h"
@@ -93,8 +94,44 @@ static void evict_answers(struct state *state)
     } while (state->answers_first % REPLIES_PAGE != 0);
 }
 
-void replies_remember(struct state *state, struct bytes id, uint64_t command, struct bytes answer)
+static bool has_own_texts(const struct state_view *view, const struct users_answer *answer)
 {
+    return answer->kind == USERS_PATCHED && view->counters.format >= STATE_FORMAT_BOUNDS;
+}
+
+void replies_add_texts(const struct state_view *view, uint64_t directory,
+                       struct users_answer *answer)
+{
+    struct users_patched *patched = &answer->patched;
+    struct row row = ROW(TABLE_TEXTS, text, directory, .version = answer->index);
+    struct user now;
+    if (!has_own_texts(view, answer) || patched->texts.name.len + patched->texts.email.len > 0)
+        return;
+    if (view_get(view, &row) &&
+        view->counters.time_ms - row.text.time_ms < table_retention(TABLE_TEXTS).age_ms)
+        patched->texts = (struct user_texts){row.text.name, row.text.email};
+    else if (search_get(view, directory, patched->id, &now))
+        *patched = (struct users_patched){now.id, now.index, now.texts, now.inactive};
+    else
+        *answer = (struct users_answer){answer->index, .kind = USERS_NOT_FOUND,
+                                        .not_found = {patched->id}};
+}
+
+void replies_remember(struct state *state, uint64_t directory, struct bytes id, uint64_t command,
+                      struct bytes answer)
+{
+    struct state_view *view = &state->view;
+    uint8_t bare[USERS_ANSWER_BYTES_MAX];
+    struct users_answer decoded = replies_decode(answer);
+    if (has_own_texts(view, &decoded)) {
+        struct writer out = writer_of(bare, sizeof(bare));
+        view_add(view,
+                 &ROW(TABLE_TEXTS, text, directory, view->index, view->counters.time_ms,
+                      decoded.patched.id, decoded.patched.texts.name, decoded.patched.texts.email));
+        decoded.patched.texts = (struct user_texts){0};
+        users_answer_put(&out, &decoded);
+        answer = writer_bytes(&out);
+    }
     struct row row =
         ROW(TABLE_ANSWERS, answer, state->view.counters.answers++, id, command, answer);
     view_store(&state->view, &row);
@@ -147,7 +184,8 @@ void replies_remember_key(struct state *state, struct directory_row *directory,
                          .time_ms = state->view.counters.time_ms, .answer = answer);
     view_put(&state->view, &row);
     directory->keys_bytes += replies_text_bytes(answer);
-    while (is_over(directory->keys - directory->keys_first, directory->keys_bytes,
+    while (state->view.counters.format < STATE_FORMAT_BOUNDS &&
+           is_over(directory->keys - directory->keys_first, directory->keys_bytes,
                    state_limit(state, STATE_KEYS_MAX)))
         evict_keys(&state->view, directory);
 }

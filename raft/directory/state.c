@@ -45,7 +45,7 @@ void state_skip(struct state *state, uint64_t index, uint32_t format)
     view->index = index;
     if (format >= STATE_FORMAT_ROWS)
         view->counters.format = larger(view->counters.format, format);
-    view->counters.fence = view->counters.format > STATE_FORMAT_ROWS;
+    view->counters.fence = view->counters.format >= STATE_FORMAT_BOUNDS;
     if (format < STATE_FORMAT_TOMBSTONES)
         return;
     struct directory_row directory = default_of(state);

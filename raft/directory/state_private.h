@@ -6,7 +6,8 @@
 #include "raft/directory/query.h"
 #include "raft/directory/state.h"
 
-/* Answers and keys are evicted in pages of this many sequence numbers. */
+/* Answers, and before STATE_FORMAT_BOUNDS keys, are evicted in pages of this many sequence numbers.
+ */
 #define REPLIES_PAGE 64u
 
 struct state {
@@ -77,8 +78,6 @@ void users_store(struct applying *entry, struct row *row, uint64_t old_bytes);
 void users_remove(struct applying *entry, const struct row *row);
 /* Returns what a user adds to the `bytes` of its directory. */
 uint64_t users_bytes(const struct user_row *user);
-/* Removes some tombstones that are too old or too many, and raises the floor. */
-void users_expire_tombstones(struct state *state, struct directory_row *directory);
 
 void directory_put(struct state_view *view, const struct directory_row *directory);
 struct users_answer directory_add(struct applying *entry);
@@ -91,6 +90,14 @@ struct users_answer tokens_add(struct applying *entry);
 struct users_answer tokens_add_secret(struct applying *entry, uint64_t id);
 struct users_answer tokens_revoke(struct state_view *view, uint64_t id);
 void tokens_revoke_bound(struct state_view *view, struct bytes directory);
+
+/* --- retention.c. Both raise the floors in `directory`, which the caller then stores. --------- */
+
+/* Expires some rows of each of the directory's tables. */
+void retention_expire(struct state *state, struct directory_row *directory);
+/* Expires at most `rows` rows that are too old or too many, and about `bytes` beyond the bound. */
+void retention_expire_table(struct state *state, struct directory_row *directory, enum table table,
+                            unsigned rows, uint64_t bytes);
 
 /* --- scim/write.c ----------------------------------------------------------------------------- */
 
@@ -117,8 +124,6 @@ bool members_continue(struct applying *entry, uint64_t budget, struct users_answ
 void members_work_free(struct members_work *work); /* It accepts NULL. */
 /* Returns about the most work that the command's change of members can cost in this version. */
 uint64_t members_cost(const struct state_view *view, const struct users_command *command);
-/* Removes some departures that are too old, and raises their floor. */
-void members_expire(struct state *state, struct directory_row *directory);
 
 /* Deletes at most `most` rows that deleted groups have left. */
 void groups_sweep(struct state_view *view, uint32_t most);
@@ -146,7 +151,11 @@ struct users_answer replies_decode(struct bytes answer);
 bool replies_find(const struct state *state, struct bytes id, struct answer_row *ret_row);
 /* Adds a row of TABLE_ANSWERS to what is derived from that table. */
 void replies_count(struct state *state, const struct answer_row *row);
-void replies_remember(struct state *state, struct bytes id, uint64_t command, struct bytes answer);
+void replies_remember(struct state *state, uint64_t directory, struct bytes id, uint64_t command,
+                      struct bytes answer);
+/* Gives a remembered answer its texts. If they have expired, it shows the user as it is now. */
+void replies_add_texts(const struct state_view *view, uint64_t directory,
+                       struct users_answer *answer);
 
 bool replies_find_key(const struct state_view *view, uint64_t directory, struct bytes key,
                       struct keyed_row *ret_row);
@@ -154,7 +163,7 @@ void replies_forget_key(struct state_view *view, struct directory_row *directory
                         uint64_t sequence);
 void replies_remember_key(struct state *state, struct directory_row *directory,
                           const struct users_key *key, struct bytes answer);
-/* Evicts the oldest page of keys if all of it has expired. */
+/* Before STATE_FORMAT_BOUNDS: evicts the oldest page of keys if all of it has expired. */
 void replies_expire_keys(struct state_view *view, struct directory_row *directory);
 
 #endif

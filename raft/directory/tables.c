@@ -19,14 +19,17 @@ struct table_column {
 #define COLUMN(type, name, key)    {"\"" #name "\"", COLUMN_##type, key, offsetof(this_row, name)},
 #define KEY_COLUMN(type, name)     COLUMN(type, name, true)
 #define VALUE_COLUMN(type, name)   COLUMN(type, name, false)
-#define COLUMNS_CASE(TABLE, tag, arm, number, hash)                                               \
+#define COLUMNS_CASE(TABLE, tag, ...)                                                             \
     case TABLE: {                                                                                 \
         typedef struct tag this_row;                                                              \
         static const struct table_column columns[] = {                                            \
             TABLE##_FIELDS(KEY_COLUMN, VALUE_COLUMN) {0}};                                        \
         return columns;                                                                           \
     }
-#define NAME_OF(TABLE, tag, arm, number, hash) [TABLE] = (hash),
+#define NAME_OF(TABLE, tag, arm, number, hash, life)      [TABLE] = (hash),
+#define RETENTION_OF(TABLE, tag, arm, number, hash, life) [TABLE] = {life},
+#define LASTS(ms, rows) (ms), (rows)
+#define STAYS           0, 0
 /* clang-format on */
 
 static const struct table_column *columns_of(enum table table)
@@ -60,6 +63,30 @@ bool table_is_per_directory(unsigned table)
 static bool is_empty(const struct row *row, const struct table_column *column)
 {
     return column->type == COLUMN_number ? NUMBER(row, column) == 0 : BYTES(row, column).len == 0;
+}
+
+/* --- retention -------------------------------------------------------------------------------- */
+
+struct retention table_retention(enum table table)
+{
+    static const struct retention retentions[] = {TABLES(RETENTION_OF)};
+    return retentions[table];
+}
+
+uint64_t row_retained_bytes(const struct row *row)
+{
+    uint64_t bytes = ROW_BYTES;
+    for (const struct table_column *c = columns_of(row->table); c->name != NULL; c++)
+        bytes += c->type != COLUMN_number ? BYTES(row, c).len : 0;
+    return bytes;
+}
+
+uint64_t row_time_ms(const struct row *row)
+{
+    const struct table_column *c = columns_of(row->table);
+    while (!bytes_equal(bytes_of_text(c->name), bytes_of_text("\"time_ms\"")))
+        c++;
+    return NUMBER(row, c);
 }
 
 /* --- as bytes --------------------------------------------------------------------------------- */

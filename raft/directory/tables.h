@@ -13,26 +13,44 @@
 #include "raft/directory/scim/resource.h"
 #include "raft/map/map.h"
 
+/* How many Idempotency-Keys and tombstones each directory keeps, and how long in the log's time. */
+#define STATE_KEYS_MAX       UINT64_C(1000000)
+#define STATE_KEYS_MS        (UINT64_C(24) * 3600 * 1000)
+#define STATE_TOMBSTONES_MAX UINT64_C(1000000)
+#define STATE_TOMBSTONES_MS  (UINT64_C(30) * 24 * 3600 * 1000)
+
 /* clang-format off */
-/* The columns are the table, the struct of its rows, the arm in struct row, its number, and the
- * name of its hash in Redis. Tables are numbered from 1, without gaps. */
+/*
+ * The columns are the table, the struct of its rows, the arm in struct row, its number, the name of
+ * its hash in Redis, and its retention. Tables are numbered from 1, without gaps.
+ *
+ * A row that STAYS goes only by a command or by its own module's rule. With LASTS(ms, rows), a
+ * directory keeps so many rows for so long, and within its bytes (retention.c). Such a table has a
+ * field `time_ms`.
+ */
 #define TABLES(T) \
-    T(TABLE_COUNTERS,    counters_row,  counters,  1, "counters") \
-    T(TABLE_DIRECTORIES, directory_row, directory, 2, "directories") \
-    T(TABLE_TOKENS,      token_row,     token,     3, "tokens") \
-    T(TABLE_SECRETS,     secret_row,    secret,    4, "secrets") \
-    T(TABLE_GARBAGE,     garbage_row,   garbage,   5, "garbage") \
-    T(TABLE_USERS,       user_row,      user,      6, "users") \
-    T(TABLE_TOMBSTONES,  tombstone_row, tombstone, 7, "tombstones") \
-    T(TABLE_KEYS,        keyed_row,     keyed,     8, "keys") \
-    T(TABLE_ANSWERS,     answer_row,    answer,    9, "replies") \
-    T(TABLE_REMOVED,     removed_row,   removed,  10, "removed") \
-    T(TABLE_GROUPS,      group_row,     group,    11, "groups") \
-    T(TABLE_MEMBERS,     member_row,    member,   12, "memberships") \
-    T(TABLE_DEPARTURES,  departure_row, departure, 13, "departures") \
-    T(TABLE_DEAD_GROUPS, dead_group_row, dead_group, 14, "dead_groups") \
-    T(TABLE_STAGES,      stage_row,     stage,    15, "stages") \
-    T(TABLE_REMOVALS,    removal_row,   removal,  16, "removals")
+    T(TABLE_COUNTERS,    counters_row,   counters,    1, "counters",    STAYS) \
+    T(TABLE_DIRECTORIES, directory_row,  directory,   2, "directories", STAYS) \
+    T(TABLE_TOKENS,      token_row,      token,       3, "tokens",      STAYS) \
+    T(TABLE_SECRETS,     secret_row,     secret,      4, "secrets",     STAYS) \
+    T(TABLE_GARBAGE,     garbage_row,    garbage,     5, "garbage",     STAYS) \
+    T(TABLE_USERS,       user_row,       user,        6, "users",       STAYS) \
+    T(TABLE_TOMBSTONES,  tombstone_row,  tombstone,   7, "tombstones", \
+        LASTS(STATE_TOMBSTONES_MS, STATE_TOMBSTONES_MAX)) \
+    T(TABLE_KEYS,        keyed_row,      keyed,       8, "keys", \
+        LASTS(STATE_KEYS_MS, STATE_KEYS_MAX)) \
+    T(TABLE_ANSWERS,     answer_row,     answer,      9, "replies",     STAYS) \
+    T(TABLE_REMOVED,     removed_row,    removed,    10, "removed",     STAYS) \
+    T(TABLE_GROUPS,      group_row,      group,      11, "groups",      STAYS) \
+    T(TABLE_MEMBERS,     member_row,     member,     12, "memberships", STAYS) \
+    T(TABLE_DEPARTURES,  departure_row,  departure,  13, "departures", \
+        LASTS(STATE_TOMBSTONES_MS, STATE_TOMBSTONES_MAX)) \
+    T(TABLE_DEAD_GROUPS, dead_group_row, dead_group, 14, "dead_groups", STAYS) \
+    T(TABLE_STAGES,      stage_row,      stage,      15, "stages",      STAYS) \
+    T(TABLE_REMOVALS,    removal_row,    removal,    16, "removals", \
+        LASTS(STATE_TOMBSTONES_MS, STATE_TOMBSTONES_MAX)) \
+    T(TABLE_TEXTS,       text_row,       text,       17, "texts", \
+        LASTS(STATE_KEYS_MS, STATE_KEYS_MAX))
 
 /*
  * The one row of this table has id 0. It is part of pinned versions only; the running state has it
@@ -88,11 +106,13 @@
 /*
  * `version` is the index of the last change. Both times are 0 for changes before the cluster's
  * format was STATE_FORMAT_ROWS. `name` and `email` are what /users shows. `document` is empty
- * until SCIM writes the user; scim/person.h describes it and the `flags`.
+ * until SCIM writes the user; scim/person.h describes it and the `flags`. `excess` is by how much
+ * it has grown beyond the directory's quota while it was disabled or enabled (scim/write.c).
  */
 #define TABLE_USERS_FIELDS(K, V) \
     K(number, directory) K(number, id) V(text, name) V(text, email) V(number, version) \
-    V(number, created_ms) V(number, modified_ms) V(number, flags) V(json, document)
+    V(number, created_ms) V(number, modified_ms) V(number, flags) V(json, document) \
+    V(number, excess)
 
 /* What entry `version` deleted. `type` is an enum item_type. */
 #define TABLE_TOMBSTONES_FIELDS(K, V) \
@@ -129,15 +149,21 @@
 #define TABLE_ANSWERS_FIELDS(K, V) \
     K(number, sequence) V(hex, request) V(number, command) V(hex, answer)
 
+/* From format 5, the texts in the answer of entry `version` are here and not in TABLE_ANSWERS, so
+ * that they count for their directory. `id` is that of their user. */
+#define TABLE_TEXTS_FIELDS(K, V) \
+    K(number, directory) K(number, version) V(number, time_ms) V(number, id) V(text, name) \
+    V(text, email)
+
 #define ROW_TYPE_number uint64_t
 #define ROW_TYPE_text   struct bytes
 #define ROW_TYPE_hex    struct bytes
 #define ROW_TYPE_json   struct bytes
 #define ROW_MEMBER(type, name)                     ROW_TYPE_##type name;
-#define ROW_STRUCT(TABLE, tag, arm, number, hash) \
+#define ROW_STRUCT(TABLE, tag, ...) \
     struct tag { TABLE##_FIELDS(ROW_MEMBER, ROW_MEMBER) };
-#define ROW_ENUM(TABLE, tag, arm, number, hash)    TABLE = (number),
-#define ROW_ARM(TABLE, tag, arm, number, hash)     struct tag arm;
+#define ROW_ENUM(TABLE, tag, arm, number, ...)     TABLE = (number),
+#define ROW_ARM(TABLE, tag, arm, ...)              struct tag arm;
 /* clang-format on */
 
 TABLES(ROW_STRUCT)
@@ -155,6 +181,16 @@ struct row {
 const char *table_name(unsigned table);
 /* Returns true if the keys of this table begin with the number of a directory. */
 bool table_is_per_directory(unsigned table);
+
+/* How long a table keeps its rows. `rows` is 0 if they stay. */
+struct retention {
+    uint64_t age_ms, rows;
+};
+struct retention table_retention(enum table table);
+/* These take a row of a table that LASTS. It counts as ROW_BYTES and the bytes of its fields. */
+#define ROW_BYTES 64u
+uint64_t row_retained_bytes(const struct row *row);
+uint64_t row_time_ms(const struct row *row);
 
 /* Writes the table and the first `fields` key fields; ROW_WHOLE_KEY writes all of them. */
 #define ROW_WHOLE_KEY 99u

@@ -223,19 +223,3 @@ struct users_answer users_delete(struct applying *entry)
     users_remove(entry, &row);
     return ANSWER(USERS_DELETED, deleted, id);
 }
-
-void users_expire_tombstones(struct state *state, struct directory_row *directory)
-{
-    struct state_view *view = &state->view;
-    struct row oldest = ROW(TABLE_TOMBSTONES, tombstone, .directory = directory->number);
-    struct map_range range = view_range(view, &oldest, 1);
-    struct map_cursor cursor;
-    for (unsigned i = 0; i < STATE_EXPIRE_AT_ONCE && range.first < range.end; i++, range.end--) {
-        (void)view_first_row(view, range, &cursor, &oldest);
-        if (range.end - range.first <= state_limit(state, STATE_TOMBSTONES_MAX) &&
-            view->counters.time_ms - oldest.tombstone.time_ms < STATE_TOMBSTONES_MS)
-            return;
-        directory->floor = oldest.tombstone.version;
-        (void)view_delete(view, &oldest);
-    }
-}

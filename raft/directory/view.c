@@ -149,12 +149,47 @@ static void index_text(struct map *indexes, bool add, enum view_index index,
     index_one(indexes, add, &key, NULL);
 }
 
+static struct writer retained_key(uint8_t buffer[MAP_KEY_MAX], uint64_t directory, enum table table)
+{
+    struct writer key = view_index_key(buffer, INDEX_RETAINED, directory);
+    put_u8(&key, (uint8_t)table);
+    return key;
+}
+
+static uint64_t retained_at(const struct map *indexes, const struct writer *key)
+{
+    struct bytes sum;
+    if (!map_get(indexes, writer_bytes(key), &sum))
+        return 0;
+    struct reader in = reader_of(sum);
+    return key_get_number(&in);
+}
+
+uint64_t view_retained_bytes(const struct state_view *view, uint64_t directory, enum table table)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer key = retained_key(buffer, directory, table);
+    return retained_at(&view->indexes, &key);
+}
+
+/* The rows of a directory's tables begin with its number, as a struct garbage_row does. */
+static void index_retained(struct map *indexes, bool add, const struct row *row)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer key = retained_key(buffer, row->garbage.directory, row->table);
+    uint64_t sum = retained_at(indexes, &key);
+    sum = add ? sum + row_retained_bytes(row) : sum - row_retained_bytes(row);
+    index_one(indexes, sum > 0, &key, &sum);
+}
+
 /* Adds or removes the index rows of a row. Those of its document are left out unless `values`. */
 static void index_row(struct map *indexes, bool add, const struct row *row, bool values)
 {
     uint8_t buffer[MAP_KEY_MAX];
     struct writer key;
     change_index(indexes, add, row);
+    if (table_retention(row->table).rows > 0 && table_is_per_directory(row->table))
+        index_retained(indexes, add, row);
     if (values && (row->table == TABLE_USERS || row->table == TABLE_GROUPS))
         value_index(indexes, add, row);
     if (row->table == TABLE_USERS) {

@@ -1,8 +1,9 @@
 /*
  * One version of the state: its rows, and the indexes that are derived from them.
  *
- * The index rows of a row depend on that row alone. They are in a map of their own, so they are
- * neither saved nor part of the digest, and a new index changes nothing that is stored.
+ * The index rows of a row depend on that row alone, or are sums over rows. They are in a map of
+ * their own, so they are neither saved nor part of the digest, and a new index changes nothing that
+ * is stored.
  *
  * Rows that are read borrow from the view until it is changed or unpinned.
  */
@@ -73,7 +74,8 @@ enum view_index {
     INDEX_DELETED_USERS, /* as INDEX_CHANGES: of the tombstones of users */
     INDEX_ALL_CHANGES,   /* version, the three numbers of a feed_step, directory */
     INDEX_DIRECTORIES,   /* directory → its name */
-    INDEX_FLOORS,        /* the index up to which its tombstones may be missing, directory */
+    INDEX_RETAINED, /* directory, table → the bytes of its rows, in a table that LASTS; never 0 */
+    INDEX_FLOORS,   /* the index up to which its tombstones may be missing, directory */
 };
 
 /* Begins the key of an index with its first number. `buffer` backs the writer. */
@@ -82,6 +84,9 @@ struct writer view_index_key(uint8_t buffer[MAP_KEY_MAX], enum view_index index,
 /* Reads the numbers with which the key of this rank in `indexes` begins. */
 void view_index_numbers(const struct state_view *view, uint64_t rank, uint64_t *ret_numbers,
                         size_t count);
+
+/* Returns the sum of row_retained_bytes over a directory's rows in a table that LASTS. */
+uint64_t view_retained_bytes(const struct state_view *view, uint64_t directory, enum table table);
 
 /* Asserts that the indexes are exactly those of the rows. It walks over everything. */
 void view_check(const struct state_view *view, uint32_t versions);

@@ -189,7 +189,7 @@ static uint64_t text_bytes(const model_replies *table)
     uint64_t bytes = 0;
     for (uint64_t i = table->first; i < table->next; i++) {
         const struct users_answer *answer = &table->at[i].answer;
-        if (!table->at[i].forgotten && answer->kind == USERS_PATCHED)
+        if (!table->at[i].forgotten && !table->at[i].has_own_texts && answer->kind == USERS_PATCHED)
             bytes += answer->patched.texts.name.len + answer->patched.texts.email.len;
     }
     return bytes;
@@ -219,7 +219,8 @@ static struct users_answer under_key(struct model *m, struct bytes home,
         answer.index = m->index;
         if (answer.kind == USERS_SCIM_REFUSED && answer.scim_refused.refusal == SCIM_PARTS_MISSING)
             return answer;
-        remember(&named(m, home)->by_key, m->answers_max,
+        remember(&named(m, home)->by_key,
+                 m->format < STATE_FORMAT_BOUNDS ? m->answers_max : UINT32_MAX,
                  (struct model_reply){.id = command->key.id,
                                       .fingerprint = command->key.fingerprint,
                                       .time_ms = m->time_ms,
@@ -238,13 +239,32 @@ static struct users_answer under_key(struct model *m, struct bytes home,
     return answer;
 }
 
-/* The oldest page of keys goes if all of it is a day old; one page stays. Up to 16 tombstones go
- * that are a month old, or too many. */
+static void expire_keys(const struct model *m, model_replies *keys)
+{
+    uint64_t count = 0;
+    for (uint64_t i = keys->first; i < keys->next; i++)
+        count += !keys->at[i].forgotten;
+    for (uint64_t i = keys->first, left = 16; i < keys->next && left > 0; i++) {
+        if (keys->at[i].forgotten)
+            continue;
+        if (count <= m->answers_max && keys->at[i].time_ms + STATE_KEYS_MS > m->time_ms)
+            return;
+        keys->first = i + 1;
+        count--;
+        left--;
+    }
+}
+
+/* The oldest page of keys goes if all of it is a day old; one page stays. From format 5, up to
+ * 16 keys go that are a day old or too many. Up to 16 tombstones go that are a month old, or too
+ * many. No test of the model reaches the bounds in bytes. */
 static void expire(const struct model *m, struct model_directory *d)
 {
     model_replies *keys = &d->by_key;
-    if (keys->next - keys->first > PAGE &&
-        keys->at[keys->first + PAGE - 1].time_ms + STATE_KEYS_MS <= m->time_ms)
+    if (m->format >= STATE_FORMAT_BOUNDS)
+        expire_keys(m, keys);
+    else if (keys->next - keys->first > PAGE &&
+             keys->at[keys->first + PAGE - 1].time_ms + STATE_KEYS_MS <= m->time_ms)
         keys->first += PAGE;
     for (unsigned i = 0; i < 16 && d->tombstones.first < d->tombstones.next; i++) {
         const struct tombstone *oldest = &d->tombstones.at[d->tombstones.first];
@@ -325,6 +345,26 @@ static struct users_answer answer_new(struct model *m, struct bytes home,
     return command->keyed ? under_key(m, home, command) : carry_out(m, named(m, home), command);
 }
 
+/* The texts of an answer last for a day, and end with their directory. */
+static struct users_answer recall(const struct model *m, const struct model_directory *d,
+                                  const struct model_reply *reply)
+{
+    struct users_answer answer = reply->answer;
+    const struct user_texts *texts = &answer.patched.texts;
+    if (answer.kind != USERS_PATCHED || m->format < STATE_FORMAT_BOUNDS)
+        return answer;
+    if (reply->has_own_texts
+            ? reply->created == d->created && reply->time_ms + STATE_KEYS_MS > m->time_ms
+            : texts->name.len + texts->email.len > 0)
+        return answer;
+    const struct user *now = model_user(d, answer.patched.id);
+    if (now == NULL)
+        return (struct users_answer){answer.index, .kind = USERS_NOT_FOUND,
+                                     .not_found = {answer.patched.id}};
+    answer.patched = (struct users_patched){now->id, now->index, now->texts, now->inactive};
+    return answer;
+}
+
 struct users_answer model_apply(struct model *m, uint64_t index,
                                 const struct users_request *request)
 {
@@ -355,10 +395,15 @@ struct users_answer model_apply(struct model *m, uint64_t index,
     else if (reply->command != digest)
         answer = RESULT(USERS_ID_REUSED, id_reused, reply->answer.index);
     else
-        return reply->answer;
+        return recall(m, named(m, home), reply);
     answer.index = index;
     if (reply == NULL)
         remember(&m->by_request, m->answers_max,
-                 (struct model_reply){.id = request->id, .command = digest, .answer = answer});
+                 (struct model_reply){.id = request->id,
+                                      .has_own_texts = m->format >= STATE_FORMAT_BOUNDS,
+                                      .created = named(m, home)->created,
+                                      .time_ms = m->time_ms,
+                                      .command = digest,
+                                      .answer = answer});
     return answer;
 }

@@ -21,7 +21,9 @@
 struct model_reply {
     struct request_id id;
     bool forgotten;
-    uint64_t command; /* of a request: its digest */
+    bool has_own_texts; /* Its texts are a row of their own, */
+    uint64_t created;   /* in the directory that this entry made. */
+    uint64_t command;   /* of a request: its digest */
     struct request_id fingerprint;
     uint64_t time_ms;
     struct users_answer answer;

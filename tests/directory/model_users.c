@@ -205,11 +205,14 @@ struct users_answer model_write_simple(const struct model *m, struct model_direc
 
 /* --- SCIM ------------------------------------------------------------------------------------- */
 
-/* A write that changes `active`, and makes nothing else longer, is exempt from the quota. */
-static bool is_exempt(const struct user *old, struct bytes old_login, struct user now,
-                      struct bytes login)
+/* A write that changes `active`, and makes nothing else longer, is exempt from the quota. From
+ * format 5, so is one that disables the user: no test of the model makes a user grow by 1 KiB. */
+static bool is_exempt(const struct model *m, const struct user *old, struct bytes old_login,
+                      struct user now, struct bytes login)
 {
     bool toggles = now.inactive != old->inactive;
+    if (toggles && now.inactive && m->format >= STATE_FORMAT_BOUNDS)
+        return true;
     now.inactive = old->inactive;
     return toggles && bytes_of_document(&now, login) <= bytes_of_document(old, old_login);
 }
@@ -226,7 +229,8 @@ static struct users_answer store_document(const struct model *m, struct model_di
     struct model_person person = {login, true};
     bytes -= old != NULL ? bytes_of_user(old, before) : 0;
     if (old == NULL || !model_same_user(old, &now) || !bytes_equal(before.login, login)) {
-        if (is_over_quota(d, bytes) && (old == NULL || !is_exempt(old, before.login, now, login)))
+        if (is_over_quota(d, bytes) &&
+            (old == NULL || !is_exempt(m, old, before.login, now, login)))
             return RESULT(USERS_OVER_LIMIT, over_limit, d->bytes, d->quota_bytes);
         note_change(m, d, bytes);
         now.index = m->index;

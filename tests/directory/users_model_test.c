@@ -318,7 +318,8 @@ static void skip(struct play *p)
 {
     uint32_t format = 0;
     if (chance_below(&p->chance, 8) == 0)
-        format = p->model.format == 0 ? STATE_FORMAT_TOMBSTONES : STATE_FORMAT_ROWS;
+        format = p->model.format == 0 ? STATE_FORMAT_TOMBSTONES
+                                      : p->model.format + (p->model.format < STATE_FORMAT_BOUNDS);
     model_skip(&p->model, p->model.index + 1 + chance_below(&p->chance, 5), format);
     state_skip(p->state, p->model.index, format);
     if (p->twin != NULL)

@@ -1,6 +1,7 @@
 /*
- * Deleting a group. Only its own row goes at once, and readers (links.h) ignore the memberships and
- * departures of a group that has no row. A row in TABLE_DEAD_GROUPS has them swept later.
+ * Deleting a group. Its departures, and before STATE_FORMAT_BOUNDS its memberships too, stay for
+ * now: readers (links.h) ignore those of a group that has no row. A row in TABLE_DEAD_GROUPS has
+ * them swept later.
  */
 #include "raft/directory/scim/document.h"
 #include "raft/directory/scim/links.h"

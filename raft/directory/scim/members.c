@@ -4,7 +4,8 @@
  *
  *   Storing a group:    COMPARE the request with the rows, and list the differences. This changes
  *                       nothing, so the quota can still refuse the whole command. Then WRITE them.
- *   Deleting a member:  LEAVE its groups, one a step.
+ *   Deleting a member:  LEAVE its groups, one a step. From STATE_FORMAT_BOUNDS a group is made
+ * EMPTY first, so that no rows outside the quota wait for a sweep.
  */
 #include "raft/directory/allocate.h"
 #include "raft/directory/scim/links.h"
@@ -16,12 +17,12 @@
 
 #define REF_END     UINT64_MAX /* follows all references */
 
-enum members_step { STEP_COMPARE, STEP_WRITE, STEP_LEAVE, STEP_DONE };
+enum members_step { STEP_COMPARE, STEP_WRITE, STEP_EMPTY, STEP_LEAVE, STEP_DONE };
 
 struct members_work {
     enum members_step step;
     struct users_answer answer; /* It borrows nothing. */
-    uint64_t leaver;            /* for STEP_LEAVE, which needs nothing below */
+    uint64_t leaver;            /* for STEP_EMPTY and STEP_LEAVE, which need nothing below */
 
     struct group_row group; /* with its new document, and with version 0 if it is new */
     uint64_t old_bytes;
@@ -59,34 +60,6 @@ static struct members_work *begin(struct applying *entry, enum members_step step
 
 /* --- rows ------------------------------------------------------------------------------------- */
 
-/* Removes the oldest departure if it is too old or there are too many. Returns true if it did. */
-static bool expire_departure(struct state *state, struct directory_row *directory)
-{
-    struct state_view *view = &state->view;
-    uint8_t buffer[MAP_KEY_MAX];
-    struct writer prefix = view_index_key(buffer, INDEX_DEPARTURES, directory->number);
-    struct map_range range = map_prefix(&view->indexes, writer_bytes(&prefix));
-    if (range.first == range.end)
-        return false;
-    uint64_t parts[4]; /* directory, version, group and member */
-    view_index_numbers(view, range.first, parts, ARRAY_LEN(parts));
-    struct row oldest = ROW(TABLE_DEPARTURES, departure, .directory = parts[0], .group = parts[2],
-                            .member = parts[3]);
-    (void)view_get(view, &oldest);
-    if (range.end - range.first <= state_limit(state, STATE_TOMBSTONES_MAX) &&
-        view->counters.time_ms - oldest.departure.time_ms < STATE_TOMBSTONES_MS)
-        return false;
-    directory->departures_floor = oldest.departure.version;
-    return view_delete(view, &oldest);
-}
-
-void members_expire(struct state *state, struct directory_row *directory)
-{
-    unsigned left = directory->last_group > 0 ? STATE_EXPIRE_AT_ONCE : 0;
-    while (left > 0 && expire_departure(state, directory))
-        left--;
-}
-
 static void add(struct applying *entry, uint64_t group, uint64_t member)
 {
     uint64_t directory = entry->directory.number;
@@ -111,7 +84,7 @@ static void depart(struct applying *entry, uint64_t group, uint64_t member)
     delete_row(entry, group, member);
     view_put(view, &ROW(TABLE_DEPARTURES, departure, entry->directory.number, group, member,
                         view->index, view->counters.time_ms));
-    (void)expire_departure(entry->state, &entry->directory);
+    retention_expire_table(entry->state, &entry->directory, TABLE_DEPARTURES, 1, ROW_BYTES);
     entry->directory.bytes -= MEMBERSHIP_BYTES;
 }
 
@@ -240,10 +213,25 @@ static enum members_step write_next(struct applying *entry, struct members_work 
 
 /* --- deleting a member ------------------------------------------------------------------------ */
 
+static bool is_emptied(const struct state_view *view, uint64_t ref)
+{
+    return ref_type(ref) == ITEM_GROUP && view->counters.format >= STATE_FORMAT_BOUNDS;
+}
+
 void members_leave(struct applying *entry, uint64_t ref)
 {
     if (entry->directory.last_group > 0)
-        begin(entry, STEP_LEAVE, 0)->leaver = ref;
+        begin(entry, is_emptied(entry->view, ref) ? STEP_EMPTY : STEP_LEAVE, 0)->leaver = ref;
+}
+
+static enum members_step empty_next(struct applying *entry, uint64_t group)
+{
+    struct row row = ROW(TABLE_MEMBERS, member, entry->directory.number, .group = group);
+    struct map_cursor cursor;
+    if (!view_first_row(entry->view, view_range(entry->view, &row, 2), &cursor, &row))
+        return STEP_LEAVE;
+    delete_row(entry, group, row.member.member);
+    return STEP_EMPTY;
 }
 
 static enum members_step leave_next(struct applying *entry, uint64_t member)
@@ -280,7 +268,9 @@ uint64_t members_cost(const struct state_view *view, const struct users_command 
                        ? ref_of(ITEM_USER, command->delete.id)
                        : ref_of((enum item_type)(scim->type & 1), scim->id);
     struct map_range ranks = links_ranks(view, directory.number, ref, 0);
-    return LEAVE_WORK * (ranks.end - ranks.first);
+    uint64_t own =
+        is_emptied(view, ref) ? links_count_members(view, directory.number, scim->id) : 0;
+    return LEAVE_WORK * (ranks.end - ranks.first) + MEMBER_WORK * own;
 }
 
 static enum members_step step(struct applying *entry, struct members_work *work)
@@ -293,6 +283,8 @@ static enum members_step step(struct applying *entry, struct members_work *work)
         return STEP_COMPARE;
     case STEP_WRITE:
         return write_next(entry, work);
+    case STEP_EMPTY:
+        return empty_next(entry, ref_id(work->leaver));
     case STEP_LEAVE:
         return leave_next(entry, work->leaver);
     case STEP_DONE:

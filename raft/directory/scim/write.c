@@ -142,6 +142,41 @@ static bool check_name(struct writing *w)
 
 /* --- storing ---------------------------------------------------------------------------------- */
 
+/*
+ * Returns true if the write may exceed the quota: it changes `active` and adds nothing else, or it
+ * disables the user and adds little, as Entra ID does when it puts digits before the userName.
+ */
+static bool is_spared(const struct writing *w, const struct user_row *old)
+{
+    const struct user_row *user = &w->row.user;
+    bool bounds = w->entry->view->counters.format >= STATE_FORMAT_BOUNDS;
+    bool was_off = (old->flags & PERSON_INACTIVE) != 0,
+         is_off = (user->flags & PERSON_INACTIVE) != 0;
+    size_t spare = bounds && old->version != 0 && !was_off && is_off ? STATE_DISABLE_BYTES_MAX : 0;
+    return !bytes_equal(person_active(w->now), person_active(w->old)) &&
+           person_bytes(w->now) <= person_bytes(w->old) + spare;
+}
+
+/* Sets the user's `excess`, and returns false if the quota refuses the write. A user whose excess
+ * is more than one disabling may add is not enabled, so that it cannot grow again. */
+static bool check_quota(struct writing *w, const struct user_row *old, uint64_t old_bytes)
+{
+    struct user_row *user = &w->row.user;
+    uint64_t used = w->entry->directory.bytes, quota = w->entry->directory.quota_bytes;
+    if (!is_spared(w, old) && !users_check_quota(w->entry, user, old_bytes, &w->refusal))
+        return false;
+    bool is_over = quota > 0 && used - old_bytes + users_bytes(user) > quota;
+    if (!is_over || w->entry->view->counters.format < STATE_FORMAT_BOUNDS) {
+        user->excess = 0;
+        return true;
+    }
+    uint64_t before = person_bytes(w->old);
+    user->excess = larger(old->excess + person_bytes(w->now), before) - before;
+    w->refusal = ANSWER(USERS_OVER_LIMIT, over_limit, used, quota);
+    return user->excess <= STATE_DISABLE_BYTES_MAX || (user->flags & PERSON_INACTIVE) != 0 ||
+           (old->flags & PERSON_INACTIVE) == 0;
+}
+
 static struct users_answer store_user(struct writing *w)
 {
     struct applying *entry = w->entry;
@@ -150,15 +185,13 @@ static struct users_answer store_user(struct writing *w)
     user->document = w->now;
     person_derive(user, texts);
     bool is_same = bytes_equal(w->now, w->old) && bytes_equal(user->email, old.email);
-    bool only_active = !bytes_equal(person_active(w->now), person_active(w->old)) &&
-                       person_bytes(w->now) <= person_bytes(w->old);
     uint64_t old_bytes = old.version != 0 ? users_bytes(&old) : 0;
     if (is_same && old.document.len == 0) {
         /* Nobody sees a change, but from now on the userName no longer follows the email. */
         entry->directory.bytes += users_bytes(user) - old_bytes;
         view_put(entry->view, &w->row);
     } else if (!is_same) {
-        if (!only_active && !users_check_quota(entry, user, old_bytes, &w->refusal))
+        if (!check_quota(w, &old, old_bytes))
             return w->refusal;
         users_store(entry, &w->row, old_bytes);
     }
