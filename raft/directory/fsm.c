@@ -76,6 +76,14 @@ static int check(struct bytes bytes, uint32_t format)
     return needed > larger(format, 1) ? -EPROTONOSUPPORT : 0;
 }
 
+static struct fsm_cost cost(const struct fsm *fsm, struct bytes bytes)
+{
+    struct users_command command;
+    int result = users_command_decode(bytes, &command);
+    assert(result == 0);
+    return cost_of(state_view((const struct state *)fsm), &command);
+}
+
 static int apply(struct fsm *fsm, uint64_t index, const struct fsm_request *request,
                  uint64_t budget, struct writer *out)
 {
@@ -175,6 +183,7 @@ struct fsm *state_fsm(struct state *state, const struct fsm_legacy_ops *legacy)
         .status = status,
         .can_read = can_read,
         .check = check,
+        .cost = cost,
         .apply = apply,
         .skip = skip,
         .answered = answered,

@@ -99,6 +99,10 @@ void retention_expire(struct state *state, struct directory_row *directory);
 void retention_expire_table(struct state *state, struct directory_row *directory, enum table table,
                             unsigned rows, uint64_t bytes);
 
+/* --- cost.c ----------------------------------------------------------------------------------- */
+
+struct fsm_cost cost_of(const struct state_view *view, const struct users_command *command);
+
 /* --- scim/write.c ----------------------------------------------------------------------------- */
 
 /* Returns true if the document or the operations, and the change of members, are well formed. */

@@ -77,6 +77,14 @@ struct fsm_status {
     uint64_t digest;  /* of the rows that a version pinned now would have */
 };
 
+/* What a command is expected to take (base/work.h), for the leader's shares (replica/shares.h). */
+struct fsm_cost {
+    uint64_t share;   /* whose it is; 0: nobody's, so that it never waits */
+    uint64_t subject; /* what it changes within that share, or 0 */
+    uint64_t work;
+    uint64_t work_max; /* if an entry that is not applied yet may enlarge the subject */
+};
+
 enum fsm_answered { FSM_UNANSWERED, FSM_ANSWERED, FSM_ID_REUSED /* by another command */ };
 
 /*
@@ -117,6 +125,8 @@ struct fsm_ops {
     /* Returns 0 if the command may be proposed in a cluster of this format (wire/peer.h),
      * -EPROTONOSUPPORT if it needs a later format, and -EBADMSG if it is invalid. */
     int (*check)(struct bytes command, uint32_t format);
+    /* Estimates a checked command in the current version. NULL: no command ever waits. */
+    struct fsm_cost (*cost)(const struct fsm *fsm, struct bytes command);
     /*
      * Applies entry `index`, and writes and remembers its answer. A request whose id is remembered
      * has no effect. Returns 0; or -EBADMSG, with nothing changed, if it cannot decode the command.

@@ -440,7 +440,7 @@ uint64_t replica_deadline_ms(const struct replica *replica)
 {
     const struct driver *driver = &replica->driver;
     uint64_t deadline_ms = replica->tick_ms;
-    if (replica->flush.wanted && !wal_flushing(driver->wal))
+    if ((replica->flush.wanted && !wal_flushing(driver->wal)) || replica->writes.released)
         return 0;
     if (driver->applied < driver->committed && !driver_lacks_state(driver) &&
         !repair_blocks_apply(driver))
@@ -467,6 +467,7 @@ static void install(struct replica *replica)
     receive->fsm = NULL;
     driver->applied = receive->index.n;
     driver->is_spent = false;
+    replica->entry_work = 0;
     digests_applied(&replica->digests, driver);
     saves_begin_with(&replica->saves, driver->applied);
     step(replica, &(struct raft_event){.kind = RAFT_SNAPSHOT_INSTALLED,

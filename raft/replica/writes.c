@@ -10,11 +10,14 @@
 #define REFUSED_PAUSE_MS 10u
 /* How long writes wait at most for the commit of the proposal before them (is_gathering). */
 #define GATHER_MS 5u
+/* How long the leader holds a forwarded write at most, and never for two election timeouts. */
+#define FORWARDED_HOLD_MS 500u
 
 int writes_init(struct writes *writes, uint64_t random)
 {
     TAILQ_INIT(&writes->unsent);
     TAILQ_INIT(&writes->sent);
+    shares_init(&writes->shares);
     writes->bucket = calloc(REPLICA_WAITING_MAX, sizeof(struct pending *));
     writes->key = (struct siphash_key){.low = random, .high = ~random};
     return writes->bucket != NULL ? 0 : -ENOMEM;
@@ -33,6 +36,7 @@ void writes_done(struct writes *writes)
     free_list(&writes->unsent);
     free_list(&writes->sent);
     free(writes->bucket);
+    shares_done(&writes->shares);
 }
 
 /* --- lists and hash --------------------------------------------------------------------------- */
@@ -89,6 +93,27 @@ static void end(struct writes *writes, struct pending *pending)
         writes->forwarded_bytes -= pending->len;
     }
     free(pending);
+}
+
+static struct fsm_request request_of(const struct pending *pending)
+{
+    struct fsm_request request;
+    int bad = fsm_request_decode(bytes_of(pending->request, pending->len), &request);
+    assert(bad == 0); /* it was encoded here */
+    return request;
+}
+
+static void give_up(struct writes *writes, const struct driver *driver, struct pending *pending)
+{
+    const struct replica_hooks *hooks = driver->options.hooks;
+    struct replica_client client = pending->client;
+    enum call_reason reason = pending->reason;
+    bool in_doubt = pending->in_doubt > 0;
+    end(writes, pending);
+    if (in_doubt)
+        hooks->unknown(driver->options.context, client);
+    else
+        hooks->refused(driver->options.context, client, reason);
 }
 
 /* --- the time in an entry --------------------------------------------------------------------- */
@@ -247,10 +272,17 @@ void writes_forward_refused(struct writes *writes, const struct driver *driver, 
         pending->in_doubt--;
         if (call_reason_text(refused->reason) != NULL)
             pending->reason = (enum call_reason)refused->reason;
+        bool is_limited = refused->reason == CALL_LIMIT;
+        if (is_limited && driver_now_ms(driver) - pending->born_ms >= SHARE_WAIT_MS) {
+            if (pending->in_doubt == 0) /* Otherwise the leader still holds another sending. */
+                give_up(writes, driver, pending);
+            return;
+        }
         TAILQ_REMOVE(&writes->sent, pending, link);
         pending->sent = false;
         TAILQ_INSERT_TAIL(&writes->unsent, pending, link);
-        writes->forward_after_ms = driver_now_ms(driver) + REFUSED_PAUSE_MS;
+        if (!is_limited)
+            writes->forward_after_ms = driver_now_ms(driver) + REFUSED_PAUSE_MS;
         return;
     }
 }
@@ -268,29 +300,80 @@ static void mark_sent(struct writes *writes, const struct driver *driver, struct
     TAILQ_INSERT_TAIL(&writes->sent, pending, link);
 }
 
-/* As many of the unsent as fit one proposal and the log, at the end of `entries`. */
-static uint32_t gather_proposal(struct writes *writes, const struct driver *driver)
+/* Returns true if the write's share admits it. The cost of one that waits is estimated again only
+ * when its last cost would be admitted. */
+static bool is_admitted(const struct writes *writes, const struct driver *driver,
+                        struct pending *pending, uint64_t now_ms)
 {
-    size_t room = driver_room(driver);
-    uint32_t count = 0;
-    const struct pending *pending = TAILQ_FIRST(&writes->unsent);
-    for (; pending != NULL && count < RAFT_APPEND_ENTRIES_MAX;
-         pending = TAILQ_NEXT(pending, link)) {
-        size_t bytes = wal_entry_bytes(pending->len);
-        if (bytes > room || !driver_make_room(driver, 1, pending->len))
-            break;
-        room -= bytes;
-        (void)entries_push(driver->entries, RAFT_COMMAND, bytes_of(pending->request, pending->len));
-        writes->sizes[count++] = pending->len;
+    const struct fsm *fsm = driver->fsm;
+    if (pending->held && !shares_admit(&writes->shares, &pending->cost, now_ms))
+        return false;
+    if (fsm->ops->cost != NULL)
+        pending->cost = fsm->ops->cost(fsm, request_of(pending).command);
+    pending->held = !shares_admit(&writes->shares, &pending->cost, now_ms);
+    return !pending->held;
+}
+
+/* Ends a write that its share has not admitted in time. */
+static void end_if_overdue(struct writes *writes, const struct driver *driver,
+                           struct pending *pending, uint64_t now_ms)
+{
+    uint64_t waited_ms = now_ms - pending->born_ms;
+    if (pending->from.n == 0 && waited_ms >= SHARE_WAIT_MS && pending->in_doubt == 0) {
+        pending->reason = CALL_LIMIT;
+        give_up(writes, driver, pending);
+    } else if (pending->from.n != 0 && (waited_ms >= FORWARDED_HOLD_MS ||
+                                        waited_ms >= 2 * (uint64_t)driver->options.election_ms)) {
+        refuse_forwarded(driver, pending->from, &pending->id, CALL_LIMIT);
+        end(writes, pending);
     }
-    return count;
+}
+
+/* Adds a write to the proposal, and to the end of `entries`. Returns false if there is no room. */
+static bool gather(struct writes *writes, const struct driver *driver, struct pending *pending,
+                   size_t *room)
+{
+    size_t bytes = wal_entry_bytes(pending->len);
+    if (writes->proposed == RAFT_APPEND_ENTRIES_MAX || bytes > *room ||
+        !driver_make_room(driver, 1, pending->len) ||
+        !shares_charge(&writes->shares, &pending->cost,
+                       writes->proposed_first.n + writes->proposed))
+        return false;
+    *room -= bytes;
+    (void)entries_push(driver->entries, RAFT_COMMAND, bytes_of(pending->request, pending->len));
+    writes->proposal[writes->proposed] = pending;
+    writes->sizes[writes->proposed++] = pending->len;
+    return true;
+}
+
+/* Gathers the unsent writes that are admitted and fit. A large one comes last. */
+static void gather_proposal(struct writes *writes, const struct driver *driver)
+{
+    const struct shares *shares = &writes->shares;
+    uint64_t now_ms = driver_now_ms(driver);
+    size_t room = driver_room(driver);
+    struct pending *large = NULL;
+    for (struct pending *p = TAILQ_FIRST(&writes->unsent), *next; p != NULL; p = next) {
+        next = TAILQ_NEXT(p, link);
+        if (!is_admitted(writes, driver, p, now_ms)) {
+            end_if_overdue(writes, driver, p, now_ms);
+        } else if (shares_expect(shares, &p->cost) <= SHARE_WORK) {
+            if (!gather(writes, driver, p, &room))
+                break;
+        } else if (large == NULL ||
+                   shares_debt(shares, p->cost.share) < shares_debt(shares, large->cost.share)) {
+            large = p;
+        }
+    }
+    if (large != NULL)
+        (void)gather(writes, driver, large, &room);
 }
 
 static bool propose(struct writes *writes, const struct driver *driver,
                     struct raft_event *ret_event)
 {
     writes->proposed_first = (raft_index){driver->entries->first.n + driver->entries->count};
-    writes->proposed = gather_proposal(writes, driver);
+    gather_proposal(writes, driver);
     if (writes->proposed == 0)
         return false;
     *ret_event = (struct raft_event){
@@ -305,11 +388,12 @@ void writes_proposed(struct writes *writes, const struct driver *driver, bool ac
     assert(writes->proposed > 0);
     writes->turned_away = !accepted;
     writes->gather_until_ms = accepted ? driver_now_ms(driver) + GATHER_MS : 0;
-    if (!accepted) /* the core is busy: they stay unsent */
+    if (!accepted) { /* the core is busy: they stay unsent */
         entries_drop_from(driver->entries, writes->proposed_first);
+        shares_cancel(&writes->shares, writes->proposed_first.n);
+    }
     for (uint32_t i = 0; accepted && i < writes->proposed; i++) {
-        struct pending *pending = TAILQ_FIRST(&writes->unsent);
-        assert(pending != NULL);
+        struct pending *pending = writes->proposal[i];
         if (pending->from.n != 0)
             end(writes, pending);
         else
@@ -376,7 +460,7 @@ static bool is_gathering(const struct writes *writes, const struct driver *drive
 bool writes_next(struct writes *writes, const struct driver *driver, struct raft_event *ret_event)
 {
     bool turned_away = writes->turned_away;
-    writes->turned_away = writes->gathers = false;
+    writes->turned_away = writes->gathers = writes->released = false;
     if (TAILQ_EMPTY(&writes->unsent))
         return false;
     struct raft_status status = raft_status(driver->raft);
@@ -410,22 +494,21 @@ void writes_unsend(struct writes *writes, const raft_node_id *to)
         TAILQ_INSERT_HEAD(&writes->unsent, p, link);
     }
     writes->forward_after_ms = 0;
+    if (to == NULL)
+        shares_cancel(&writes->shares, 0);
 }
 
 /* --- the end ---------------------------------------------------------------------------------- */
 
-static struct fsm_request request_of(const struct pending *pending)
-{
-    struct fsm_request request;
-    int bad = fsm_request_decode(bytes_of(pending->request, pending->len), &request);
-    assert(bad == 0); /* it was encoded here */
-    return request;
-}
-
 void writes_applied(struct writes *writes, const struct driver *driver,
-                    const struct fsm_request *request, uint64_t index, struct bytes answer)
+                    const struct fsm_request *request, uint64_t index, uint64_t work,
+                    struct bytes answer)
 {
     struct pending *next = NULL;
+    if (!TAILQ_EMPTY(&writes->shares.charges)) {
+        shares_settle(&writes->shares, index, work, driver_now_ms(driver));
+        writes->released = !TAILQ_EMPTY(&writes->unsent);
+    }
     if (writes->count == 0)
         return;
     for (struct pending *p = *bucket_of(writes, &request->id); p != NULL; p = next) {
@@ -464,19 +547,6 @@ void writes_installed(struct writes *writes, const struct driver *driver)
 {
     answer_installed(writes, driver, &writes->unsent);
     answer_installed(writes, driver, &writes->sent);
-}
-
-static void give_up(struct writes *writes, const struct driver *driver, struct pending *pending)
-{
-    const struct replica_hooks *hooks = driver->options.hooks;
-    struct replica_client client = pending->client;
-    enum call_reason reason = pending->reason;
-    bool in_doubt = pending->in_doubt > 0;
-    end(writes, pending);
-    if (in_doubt)
-        hooks->unknown(driver->options.context, client);
-    else
-        hooks->refused(driver->options.context, client, reason);
 }
 
 static void give_up_old(struct writes *writes, const struct driver *driver,

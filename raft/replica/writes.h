@@ -8,12 +8,16 @@
  *                ▲              │
  *                └──────────────┘
  *             another leader or term
+ *
+ * At the leader, a write stays UNSENT until its share admits it (shares.h). One that was forwarded
+ * is given back as CALL_LIMIT before its node would take it for lost, and that node sends it again.
  */
 #ifndef ROLLCALL_REPLICA_WRITES_H
 #define ROLLCALL_REPLICA_WRITES_H
 
 #include "raft/base/siphash.h"
 #include "raft/replica/driver.h"
+#include "raft/replica/shares.h"
 
 #include <sys/queue.h>
 
@@ -30,6 +34,8 @@ struct pending {
     uint64_t sent_ms;
     uint32_t in_doubt;       /* sendings of which nobody said that they are in no log */
     enum call_reason reason; /* of the last refusal */
+    bool held;               /* Its share did not admit it, */
+    struct fsm_cost cost;    /* at this cost. */
     uint32_t len;
     uint8_t request[]; /* an fsm_request */
 };
@@ -43,6 +49,8 @@ struct writes {
     uint32_t forwarded; /* of others */
     uint64_t bytes, forwarded_bytes;
     struct pending_list unsent, sent;
+    struct shares shares;
+    bool released; /* An entry was applied since the unsent writes were last considered. */
     uint64_t forward_after_ms;               /* the leader refused: not before */
     bool gathers;                            /* Writes wait for the commit of the last proposal, */
     uint64_t gather_until_ms;                /* but not beyond this time. */
@@ -52,6 +60,7 @@ struct writes {
     uint32_t proposed;                       /* its entries; 0: none waits for its result */
     bool turned_away;                        /* the core took none: not again in this turn */
     uint32_t sizes[RAFT_APPEND_ENTRIES_MAX]; /* of its entries */
+    struct pending *proposal[RAFT_APPEND_ENTRIES_MAX]; /* its writes, which are still unsent */
 };
 
 NODISCARD int writes_init(struct writes *writes, uint64_t random);
@@ -73,8 +82,10 @@ void writes_proposed(struct writes *writes, const struct driver *driver, bool ac
 
 /* What was sent to this node may be lost. NULL: to any, because the leader or the term changed. */
 void writes_unsend(struct writes *writes, const raft_node_id *to);
+/* `work` is what the entry took. */
 void writes_applied(struct writes *writes, const struct driver *driver,
-                    const struct fsm_request *request, uint64_t index, struct bytes answer);
+                    const struct fsm_request *request, uint64_t index, uint64_t work,
+                    struct bytes answer);
 /* The state is another: it may hold what waits. */
 void writes_installed(struct writes *writes, const struct driver *driver);
 /* What has waited too long ends; what was sent long ago is sent again. */

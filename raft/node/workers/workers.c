@@ -178,6 +178,7 @@ struct workers *workers_new(const struct workers_options *options)
         return NULL;
     workers->options = *options;
     TAILQ_INIT(&workers->turns);
+    TAILQ_INIT(&workers->resting);
     if (uv_timer_init(options->loop, &workers->wake) != 0 ||
         uv_idle_init(options->loop, &workers->busy) != 0)
         UNREACHABLE();
@@ -266,6 +267,7 @@ void workers_stop_listening(struct workers *workers)
 void workers_close(struct workers *workers)
 {
     workers_stop_listening(workers);
+    workers_end_rests(workers, UINT64_MAX);
     uv_close((uv_handle_t *)&workers->wake, NULL);
     uv_close((uv_handle_t *)&workers->busy, NULL);
     for (uint32_t i = 0; i < WORKERS_MAX && workers->connection[i] != NULL; i++) {

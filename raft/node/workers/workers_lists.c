@@ -26,6 +26,14 @@ struct share *workers_share(struct workers *workers, struct bytes name, bool mak
     return share;
 }
 
+void workers_release_share(struct share *share)
+{
+    if (--share->lists > 0)
+        return;
+    LIST_REMOVE(share, by_name);
+    free(share);
+}
+
 bool workers_load(struct list *list, enum share_load load)
 {
     static const uint32_t most[LOAD_COUNT] = {[LOAD_REQUESTS] = WORKERS_REQUESTS_MAX,
@@ -46,8 +54,9 @@ void workers_move(struct list *list, enum list_state state)
     struct share *share = list->share;
     if (list->state == LIST_WAITS)
         TAILQ_REMOVE(&share->waiting, list, queue);
-    if (list->state == LIST_QUEUED) {
+    if (list->state == LIST_QUEUED)
         TAILQ_REMOVE(&share->queued, list, queue);
+    if (list->state == LIST_QUEUED && share->rests_until_ms == 0) {
         TAILQ_REMOVE(&workers->turns, share, turn);
         if (!TAILQ_EMPTY(&share->queued))
             TAILQ_INSERT_TAIL(&workers->turns, share, turn);
@@ -56,7 +65,7 @@ void workers_move(struct list *list, enum list_state state)
     if (state == LIST_WAITS)
         TAILQ_INSERT_TAIL(&share->waiting, list, queue);
     if (state == LIST_QUEUED) {
-        if (TAILQ_EMPTY(&share->queued))
+        if (TAILQ_EMPTY(&share->queued) && share->rests_until_ms == 0)
             TAILQ_INSERT_TAIL(&workers->turns, share, turn);
         TAILQ_INSERT_TAIL(&share->queued, list, queue);
     }
@@ -124,10 +133,7 @@ void workers_close_list(struct list *list)
     workers_move(list, LIST_RUNS);
     for (unsigned i = 0; i < LOAD_COUNT; i++)
         list->share->load[i] -= list->loads[i];
-    if (--list->share->lists == 0) {
-        LIST_REMOVE(list->share, by_name);
-        free(list->share);
-    }
+    workers_release_share(list->share);
     LIST_REMOVE(list, by_call);
     list->connection->lists[list->lasts]--;
     free(list);

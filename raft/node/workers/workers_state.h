@@ -61,10 +61,12 @@ struct list {
 /* The open lists of one directory, over all connections. It exists while there are any. */
 struct share {
     LIST_ENTRY(share) by_name;
-    TAILQ_ENTRY(share) turn; /* in `turns` exactly while `queued` is not empty */
+    TAILQ_ENTRY(share)
+    turn; /* in `resting` while it rests, else in `turns` while `queued` is not empty */
     TAILQ_HEAD(, list) queued, waiting;
-    uint32_t lists, load[LOAD_COUNT];
-    size_t name_len; /* 0 for `default` */
+    uint32_t lists, load[LOAD_COUNT]; /* `lists` includes 1 while it is served or rests. */
+    uint64_t rests_until_ms; /* 0, or until when it is not served, because a step took long */
+    size_t name_len;         /* 0 for `default` */
     uint8_t name[DIRECTORY_NAME_BYTES_MAX];
 };
 
@@ -88,11 +90,11 @@ struct workers {
     char path[sizeof(((struct sockaddr_un *)0)->sun_path)];
     struct worker_connection *connection[WORKERS_MAX];
     LIST_HEAD(, share) by_name[WORKERS_BUCKETS];
-    TAILQ_HEAD(, share) turns;
+    TAILQ_HEAD(, share) turns, resting;
     uint64_t bytes;     /* what the queries of this turn have sent */
     bool asked;         /* one of them has given the replica work for another turn */
     uv_idle_t busy;     /* keeps the loop turning while there is work */
-    uv_timer_t wake;    /* makes it turn for the next SWEEP */
+    uv_timer_t wake;    /* makes it turn for the next SWEEP, or the end of a rest */
     bool ready;         /* the replica was, at the end of the last turn */
     uint64_t ready_ms;  /* when it last was */
     uint64_t scan_ms;   /* when the FOLLOWs that wait are next checked for their time */
@@ -122,6 +124,8 @@ void workers_answer(struct list *list, const struct call *call, size_t variable_
 
 /* Returns the share of a directory. If there is none, it makes one or returns NULL. */
 struct share *workers_share(struct workers *workers, struct bytes name, bool make);
+/* Takes back one of `lists`, and frees the share with the last. */
+void workers_release_share(struct share *share);
 /* Returns a copy that owns its bytes, or NULL if there are too many lists, or no memory. */
 struct list *workers_new_list(const struct list *asked);
 /* Sets the state, and moves the list to the queue of that state. */
@@ -151,6 +155,8 @@ void workers_advance(struct list *list);
 /* --- workers_turns.c: the steps that the budget allows, and the sweep of deleted directories */
 
 void workers_turn(struct workers *workers);
+/* Lets the shares be served again whose rest is over at `now_ms`. */
+void workers_end_rests(struct workers *workers, uint64_t now_ms);
 
 /* --- workers_users.c: the next chunk of a LIST */
 

@@ -11,6 +11,10 @@
 #define SCAN_MS 100u
 /* The work of one step of a list, beside what it reads. */
 #define STEP_WORK 300u
+/* A step cannot end within a resource. After one that took more than this, its directory rests
+ * REST_TIMES as long, so that the others keep most of the node's time. */
+#define REST_WORK  (2 * WORK_MS)
+#define REST_TIMES 3u
 /* One SWEEP removes so many rows, and the next follows after this pause. */
 #define SWEEP_ROWS     512u
 #define SWEEP_PAUSE_MS 10u
@@ -93,17 +97,42 @@ static bool needs_sweep(struct workers *workers, uint64_t now_ms)
     return directory_has_garbage(view) || now_ms - workers->stages_ms >= STAGES_PAUSE_MS;
 }
 
+void workers_end_rests(struct workers *workers, uint64_t now_ms)
+{
+    for (struct share *share = TAILQ_FIRST(&workers->resting), *next; share != NULL; share = next) {
+        next = TAILQ_NEXT(share, turn);
+        if (share->rests_until_ms > now_ms)
+            continue;
+        share->rests_until_ms = 0;
+        TAILQ_REMOVE(&workers->resting, share, turn);
+        if (!TAILQ_EMPTY(&share->queued))
+            TAILQ_INSERT_TAIL(&workers->turns, share, turn);
+        workers_release_share(share);
+    }
+}
+
 /* Many small reads of a directory get as much of the budget as one step of another's scan. */
 static void serve_share(struct workers *workers, struct share *share)
 {
-    uint64_t until = work_meter + WORKERS_TURN_WORK;
-    for (bool more = true; more && work_meter < until && workers->bytes < WORKERS_TURN_BYTES;) {
-        work_meter += STEP_WORK;
+    uint64_t before = work_meter;
+    share->lists++; /* It would otherwise end with its last list. */
+    while (!TAILQ_EMPTY(&share->queued) && work_meter - before < WORKERS_TURN_WORK &&
+           workers->bytes < WORKERS_TURN_BYTES) {
         struct list *list = TAILQ_FIRST(&share->queued);
-        more = TAILQ_NEXT(list, queue) != NULL; /* The share may end with its last list. */
+        work_meter += STEP_WORK;
         workers_move(list, LIST_RUNS);
         workers_advance(list);
     }
+    uint64_t work = work_meter - before;
+    if (work <= REST_WORK) {
+        workers_release_share(share);
+        return;
+    }
+    if (!TAILQ_EMPTY(&share->queued))
+        TAILQ_REMOVE(&workers->turns, share, turn);
+    TAILQ_INSERT_TAIL(&workers->resting, share, turn);
+    /* The loop's clock still has the time before the step. */
+    share->rests_until_ms = uv_now(workers->options.loop) + (1 + REST_TIMES) * work / WORK_MS;
 }
 
 void workers_turn(struct workers *workers)
@@ -119,6 +148,7 @@ void workers_turn(struct workers *workers)
         workers->scan_ms = now_ms + SCAN_MS;
         rouse_all(workers, recovered ? UINT64_MAX : now_ms, 0);
     }
+    workers_end_rests(workers, now_ms);
     uint64_t until = work_meter + WORKERS_TURN_WORK;
     workers->bytes = 0;
     workers->asked = false;
@@ -132,6 +162,6 @@ void workers_turn(struct workers *workers)
         return;
     /* A timer of 0 ms would fire before the loop polls, and the poll would then block. */
     (void)(again ? uv_idle_start(&workers->busy, on_busy) : uv_idle_stop(&workers->busy));
-    if (sweeps)
+    if (sweeps || !TAILQ_EMPTY(&workers->resting))
         (void)uv_timer_start(&workers->wake, on_wake, SWEEP_PAUSE_MS, 0);
 }

@@ -1,0 +1,65 @@
+/*
+ * The work that a command is expected to take, from its size and from that of what it changes. It
+ * only decides when the leader proposes the command, so it may be wrong, and may change at any
+ * time.
+ */
+#include "raft/directory/scim/document.h"
+#include "raft/directory/scim/values.h"
+#include "raft/directory/state_private.h"
+
+/* The work for each byte of a document that is validated, indexed and stored. */
+#define BYTE_WORK 60u
+
+/* Returns the user or group whose document the command changes or deletes, or 0. */
+static uint64_t subject_of(const struct users_command *command)
+{
+    const struct users_scim *scim = &command->scim;
+    if (command->kind == USERS_SCIM)
+        return scim->id != 0 && (scim->change.len > 0 || scim->verb == SCIM_DELETE)
+                   ? ref_of((enum item_type)scim->type, scim->id)
+                   : 0;
+    uint64_t id = command->kind == USERS_REPLACE  ? command->replace.id
+                  : command->kind == USERS_PATCH  ? command->patch.id
+                  : command->kind == USERS_DELETE ? command->delete.id
+                                                  : 0;
+    return ref_of(ITEM_USER, id);
+}
+
+/* Returns the size of a stored document. One that is still to be created may have any size. */
+static uint64_t stored_bytes(const struct state_view *view, const struct directory_row *directory,
+                             uint64_t ref)
+{
+    bool is_user = ref_type(ref) == ITEM_USER;
+    struct row row = row_of_ref(directory->number, ref);
+    if (ref_id(ref) > (is_user ? directory->last_id : directory->last_group))
+        return RESOURCE_DOCUMENT_BYTES_MAX;
+    if (ref == 0 || !view_get(view, &row))
+        return 0;
+    return is_user ? row.user.document.len : row.group.document.len;
+}
+
+/* In a PATCH, each byte of the operations may be compared with each byte of the document. */
+static uint64_t document_work(const struct users_command *command, uint64_t stored)
+{
+    bool is_scim = command->kind == USERS_SCIM;
+    uint64_t change = is_scim ? command->scim.change.len : 0;
+    uint64_t pairs = is_scim && command->scim.verb == SCIM_PATCH ? (stored + change) * change : 0;
+    return BYTE_WORK * (stored + change) + (pairs < PATCH_WORK_MAX ? pairs : PATCH_WORK_MAX);
+}
+
+struct fsm_cost cost_of(const struct state_view *view, const struct users_command *command)
+{
+    struct users_traits traits = users_command_traits(command->kind);
+    struct directory_row directory;
+    if (traits.global || !directory_find(view, command->scope.directory, &directory))
+        return (struct fsm_cost){0};
+    uint64_t ref = subject_of(command), work = traits.work_us * WORK_US;
+    if (command->kind != USERS_FINISH) /* What that one changes is not known before it is joined. */
+        work += members_cost(view, command);
+    return (struct fsm_cost){
+        .share = directory.number + 1,
+        .subject = ref,
+        .work = work + document_work(command, stored_bytes(view, &directory, ref)),
+        .work_max = work + document_work(command, RESOURCE_DOCUMENT_BYTES_MAX),
+    };
+}

@@ -1,0 +1,61 @@
+/*
+ * The shares of the log. Entries are applied in order, so whatever one client has in the log holds
+ * up all others. The leader therefore proposes a write only if its share (struct fsm_cost) admits
+ * it:
+ *
+ *  1. A share admits a write while its entries that are not applied yet are expected to take less
+ *     than SHARE_WORK.
+ *  2. A write that is expected to take more is large. One large entry at a time is not applied yet,
+ *     over all shares. Of the large writes that wait, that of the share with the least debt is
+ * next.
+ *  3. An entry that took more than SHARE_LIGHT_WORK adds SHARE_PART times its work to the debt of
+ *     its share, which time pays off. The first SHARE_BURST_MS are free, and at most
+ *     SHARE_DEBT_MS are owed. A share in debt admits only light writes, one at a time.
+ *
+ * So a share's costly entries take one SHARE_PART of the time, and a write waits for one large
+ * entry at most. None of this is replicated: a new leader begins without debts.
+ */
+#ifndef ROLLCALL_REPLICA_SHARES_H
+#define ROLLCALL_REPLICA_SHARES_H
+
+#include "raft/map/fsm.h"
+
+#include <sys/queue.h>
+
+#define SHARE_WORK       (16 * WORK_MS)
+#define SHARE_LIGHT_WORK (250 * WORK_US)
+#define SHARE_PART       4u
+#define SHARE_BURST_MS   2000u
+#define SHARE_DEBT_MS    1500u
+/* A write that is not admitted in this time is refused. It is longer than any debt. */
+#define SHARE_WAIT_MS 2000u
+
+/* Subjects are counted by their hash. Two with one hash only make an estimate too high. */
+#define SHARE_SUBJECTS 16384u
+
+TAILQ_HEAD(share_charges, share_charge);
+
+struct shares {
+    struct map accounts;               /* from a share to its struct share_account */
+    struct share_charges charges;      /* of the admitted entries that are not applied, in order */
+    uint32_t large;                    /* how many of these are large */
+    uint32_t subjects[SHARE_SUBJECTS]; /* how many of these have a subject with this hash */
+};
+
+void shares_init(struct shares *shares);
+void shares_done(struct shares *shares);
+
+/* Returns the expected work of a write, given the entries that are admitted. */
+uint64_t shares_expect(const struct shares *shares, const struct fsm_cost *cost);
+bool shares_admit(const struct shares *shares, const struct fsm_cost *cost, uint64_t now_ms);
+/* Returns a number that is lower for a share with less debt. */
+uint64_t shares_debt(const struct shares *shares, uint64_t share);
+
+/* Counts an admitted write as entry `index`. Returns false if there is no memory. */
+NODISCARD bool shares_charge(struct shares *shares, const struct fsm_cost *cost, uint64_t index);
+/* Forgets the entries from `index` on, which did not go into the log, or may be replaced. */
+void shares_cancel(struct shares *shares, uint64_t index);
+/* Entry `index` is applied, and took `work`. */
+void shares_settle(struct shares *shares, uint64_t index, uint64_t work, uint64_t now_ms);
+
+#endif
