@@ -20,7 +20,7 @@ struct counter_pair {
     uint64_t total, other;
 };
 
-uint64_t counter_work;
+uint64_t counter_work, counter_expected;
 static const struct bytes totals_key = {(const uint8_t *)"\1t", 2};
 
 static bool get_pair(const struct fsm *fsm, struct bytes key, struct counter_pair *ret_pair)
@@ -125,6 +125,14 @@ static void skip(struct fsm *fsm, uint64_t index, uint32_t format)
     ((struct counter *)fsm)->index = index;
 }
 
+/* Odd amounts belong to one share, and even ones to nobody. */
+static struct fsm_cost cost(const struct fsm *fsm, struct bytes command)
+{
+    (void)fsm;
+    uint64_t share = amount_of(command) % 2;
+    return (struct fsm_cost){.share = share, .work = share * counter_expected};
+}
+
 static int apply(struct fsm *fsm, uint64_t index, const struct fsm_request *request,
                  uint64_t budget, struct writer *answer)
 {
@@ -213,6 +221,7 @@ const struct fsm_ops counter_ops = {
     .status = status,
     .can_read = can_read,
     .check = check,
+    .cost = cost,
     .apply = apply,
     .skip = skip,
     .answered = answered,

@@ -6,8 +6,8 @@
 
 extern const struct fsm_ops counter_ops;
 
-/* So much work an entry claims to do, for the driver's budget. */
-extern uint64_t counter_work;
+/* So much work an entry claims to do, and is expected to. */
+extern uint64_t counter_work, counter_expected;
 
 struct fsm *counter_new(void);
 uint64_t counter_total(const struct fsm *fsm);

@@ -2,7 +2,7 @@
 #include "tests/replica/counter.h"
 
 #include "raft/node/backup.h"
-#include "raft/replica/replica.h"
+#include "raft/replica/turn.h"
 #include "raft/snapshots/snapshots.h"
 #include "raft/wire/peer.h"
 #include "tests/snapshots/fake_store.h"
@@ -295,6 +295,40 @@ Test(replica_counter, ends_a_turn_when_its_entries_did_much_work)
         cr_assert(le(u64, replica_status(node->replica).applied, applied + 2));
     }
     cr_assert(eq(u64, counter_total(replica_fsm(node->replica)), 820));
+}
+
+Test(replica_counter, refuses_at_any_node_the_writes_that_their_share_does_not_admit_in_time)
+{
+    counter_work = counter_expected = 2000 * WORK_MS;
+    for (uint8_t at = 0, amount = 21; at < NODES; at++) {
+        uint64_t total = counter_total(replica_fsm(nodes[at].replica));
+        refusal = 0;
+        for (uint8_t i = 0; i < 5; i++, amount += 2)
+            replica_write(nodes[at].replica, (struct replica_client){0},
+                          &(struct request_id){{amount}}, bytes_of((const uint8_t[8]){amount}, 8));
+        run(200);
+        answer = 0;
+        replica_write(nodes[at].replica, (struct replica_client){0},
+                      &(struct request_id){{amount + 1, 1}}, bytes_of((const uint8_t[8]){2}, 8));
+        run(50);
+        cr_assert(answer != 0 && refusal == 0, "another share's write does not wait");
+        run(REPLICA_WAIT_MS - 500); /* An unknown outcome would call a hook that is NULL. */
+        cr_assert(refusal == CALL_LIMIT && replica_status(nodes[at].replica).waiting == 0);
+        run(10000);
+        uint64_t added = counter_total(replica_fsm(nodes[at].replica)) - total - 2;
+        cr_assert(added == 2u * (amount - 10u) + 2, "the first two happen, and no refused one");
+    }
+}
+
+Test(replica_counter, saves_a_snapshot_after_costly_entries)
+{
+    uint64_t saved = replica_status(nodes[0].replica).snapshot_index;
+    nodes[0].replica->driver.options.snapshot_entries = UINT32_MAX;
+    add_range(21, 22);
+    cr_assert(eq(u64, replica_status(nodes[0].replica).snapshot_index, saved));
+    counter_work = SAVES_WORK_MAX / 2;
+    add_range(23, 24);
+    cr_assert(gt(u64, replica_status(nodes[0].replica).snapshot_index, saved));
 }
 
 Test(replica_counter, restarts_from_its_snapshot)
