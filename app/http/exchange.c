@@ -69,7 +69,7 @@ void respond(struct exchange *x, const struct response *response)
     answer.weak |= x->request.scim;
     if (x->request.scim && answer.status >= 400)
         response_make_scim_error(&answer, request_scim_media_type(&x->request));
-    if (x->request.probe && answer.status / 100 == 4)
+    if (x->request.probe && answer.status / 100 == 4 && answer.status != 429)
         answer.status = 403; /* nginx' auth_request takes this as a refusal, and adds no header. */
     exchange_set_raft_headers(x, &answer);
     struct writer out = writer_of(store, sizeof(store));
@@ -171,9 +171,7 @@ void respond_refusal(struct exchange *x, struct node_refusal refusal)
 {
     char detail[256];
     snprintf(detail, sizeof(detail), "%s; nothing was executed, try again", refusal.why);
-    /* nginx would take a 429 to its probe for a denial. */
-    bool limited = refusal.reason == CALL_LIMIT ||
-                   (refusal.reason == CALL_BUSY && x->request.scim && !x->request.probe);
+    bool limited = refusal.reason == CALL_LIMIT || (refusal.reason == CALL_BUSY && x->request.scim);
     respond_problem(x, limited ? PROBLEM_TOO_MANY_REQUESTS : PROBLEM_UNAVAILABLE, detail);
 }
 

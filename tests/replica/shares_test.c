@@ -6,7 +6,7 @@
 #include "tests/directory/scim/programs.h"
 #include "tests/replica/rig.h"
 
-enum { USERS = 4000, GROUPS = 4, CLIENTS = 16, QUIET = CLIENTS };
+enum { USERS = 4000, GROUPS = 4, CLIENTS = 48, QUIET = CLIENTS };
 /* A turn ends within the entry that spends its budget. The costliest one is a refused PATCH. */
 #define TURN_MAX (PATCH_WORK_MAX + 25 * WORK_MS)
 

@@ -82,7 +82,7 @@ static uint64_t write_scim(struct snapshots_rig *rig, enum scim_verb verb, uint6
     return answer.scim_done.ref;
 }
 
-/* Leaves a membership, a departure, a deleted group and a staged part in the store. */
+/* Leaves a membership, a departure, a deleted group, texts and a staged part in the store. */
 static void save_groups(struct snapshots_rig *rig, uint64_t saved[FSM_TABLES_MAX])
 {
     const struct member_change none = {0};
@@ -96,6 +96,8 @@ static void save_groups(struct snapshots_rig *rig, uint64_t saved[FSM_TABLES_MAX
     save_and_count(rig, false, saved);
     (void)write_scim(rig, SCIM_PATCH, crew, "", leaves);
     (void)write_scim(rig, SCIM_DELETE, deck, "", none);
+    state_skip(rig->users, ++rig->index, STATE_FORMAT_BOUNDS);
+    (void)run(rig, (struct users_command){.kind = USERS_PATCH, .patch = {.id = ref_id(ann)}});
     (void)run(rig, (struct users_command){.kind = USERS_STAGE,
                                           .stage = {request_id_of(1), 0, bytes_of_text("part")}});
     save_and_count(rig, false, saved);

@@ -91,15 +91,18 @@ struct workers {
     struct worker_connection *connection[WORKERS_MAX];
     LIST_HEAD(, share) by_name[WORKERS_BUCKETS];
     TAILQ_HEAD(, share) turns, resting;
-    uint64_t bytes;     /* what the queries of this turn have sent */
-    bool asked;         /* one of them has given the replica work for another turn */
-    uv_idle_t busy;     /* keeps the loop turning while there is work */
-    uv_timer_t wake;    /* makes it turn for the next SWEEP, or the end of a rest */
-    bool ready;         /* the replica was, at the end of the last turn */
-    uint64_t ready_ms;  /* when it last was */
-    uint64_t scan_ms;   /* when the FOLLOWs that wait are next checked for their time */
-    uint64_t sweep_ms;  /* when a SWEEP may be proposed */
-    uint64_t stages_ms; /* when there were last no parts of staged commands, or a SWEEP */
+    uint64_t bytes;  /* what the queries of this turn have sent */
+    bool asked;      /* one of them has given the replica work for another turn */
+    uv_idle_t busy;  /* keeps the loop turning while there is work */
+    uv_timer_t wake; /* makes it turn for the next SWEEP, or the end of a rest */
+    uint64_t served,
+        served_ms;            /* the hash of the name of the share that was served last, and when */
+    uint64_t shared_until_ms; /* Until then, a directory other than that one counts as reading. */
+    bool ready;               /* the replica was, at the end of the last turn */
+    uint64_t ready_ms;        /* when it last was */
+    uint64_t scan_ms;         /* when the FOLLOWs that wait are next checked for their time */
+    uint64_t sweep_ms;        /* when a SWEEP may be proposed */
+    uint64_t stages_ms;       /* when there were last no parts of staged commands, or a SWEEP */
     struct workers_measures measures;
 };
 

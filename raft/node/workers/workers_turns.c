@@ -5,16 +5,22 @@
  */
 #include "raft/node/workers/workers_state.h"
 
+#include "raft/base/siphash.h"
+
 #include <sys/random.h>
 
 /* How often the FOLLOWs that wait are checked for their time. */
 #define SCAN_MS 100u
 /* The work of one step of a list, beside what it reads. */
 #define STEP_WORK 300u
-/* A step cannot end within a resource. After one that took more than this, its directory rests
- * REST_TIMES as long, so that the others keep most of the node's time. */
-#define REST_WORK  (2 * WORK_MS)
+/*
+ * After a long step, a directory rests REST_TIMES as long, so that the others keep most of the time
+ * of node and workers. A step is long if it uses up a turn while another directory has read within
+ * OTHERS_MS, and in any case beyond LONG_WORK, because a step cannot end within a resource.
+ */
 #define REST_TIMES 3u
+#define OTHERS_MS  100u
+#define LONG_WORK  (2 * WORK_MS)
 /* One SWEEP removes so many rows, and the next follows after this pause. */
 #define SWEEP_ROWS     512u
 #define SWEEP_PAUSE_MS 10u
@@ -114,17 +120,22 @@ void workers_end_rests(struct workers *workers, uint64_t now_ms)
 /* Many small reads of a directory get as much of the budget as one step of another's scan. */
 static void serve_share(struct workers *workers, struct share *share)
 {
-    uint64_t before = work_meter;
+    uint64_t before = work_meter, step = 0, now_ms = uv_now(workers->options.loop);
+    uint64_t name = siphash((struct siphash_key){0}, bytes_of(share->name, share->name_len));
+    if (name != workers->served)
+        workers->shared_until_ms = workers->served_ms + OTHERS_MS;
+    workers->served = name;
+    workers->served_ms = now_ms;
     share->lists++; /* It would otherwise end with its last list. */
     while (!TAILQ_EMPTY(&share->queued) && work_meter - before < WORKERS_TURN_WORK &&
            workers->bytes < WORKERS_TURN_BYTES) {
         struct list *list = TAILQ_FIRST(&share->queued);
-        work_meter += STEP_WORK;
+        uint64_t begun = work_meter += STEP_WORK;
         workers_move(list, LIST_RUNS);
         workers_advance(list);
+        step = work_meter - begun;
     }
-    uint64_t work = work_meter - before;
-    if (work <= REST_WORK) {
+    if (step < (now_ms < workers->shared_until_ms ? WORKERS_TURN_WORK : LONG_WORK)) {
         workers_release_share(share);
         return;
     }
@@ -132,7 +143,7 @@ static void serve_share(struct workers *workers, struct share *share)
         TAILQ_REMOVE(&workers->turns, share, turn);
     TAILQ_INSERT_TAIL(&workers->resting, share, turn);
     /* The loop's clock still has the time before the step. */
-    share->rests_until_ms = uv_now(workers->options.loop) + (1 + REST_TIMES) * work / WORK_MS;
+    share->rests_until_ms = now_ms + (1 + REST_TIMES) * step / WORK_MS;
 }
 
 void workers_turn(struct workers *workers)
@@ -163,5 +174,5 @@ void workers_turn(struct workers *workers)
     /* A timer of 0 ms would fire before the loop polls, and the poll would then block. */
     (void)(again ? uv_idle_start(&workers->busy, on_busy) : uv_idle_stop(&workers->busy));
     if (sweeps || !TAILQ_EMPTY(&workers->resting))
-        (void)uv_timer_start(&workers->wake, on_wake, SWEEP_PAUSE_MS, 0);
+        (void)uv_timer_start(&workers->wake, on_wake, sweeps ? SWEEP_PAUSE_MS : 1, 0);
 }
