@@ -80,7 +80,11 @@ static int apply(void *context, raft_index index, raft_term term, enum raft_entr
     if (command && result == 0)
         result =
             driver->fsm->ops->apply(driver->fsm, index.n, &request, replica->slice_work, &answer);
-    replica->entry_work += work_meter - before;
+    uint64_t work = work_meter - before;
+    replica->saves.work += work;
+    replica->spent.work += work;
+    if (work > replica->spent.longest)
+        replica->spent.longest = work;
     driver->is_spent = result == -EAGAIN;
     if (result == -EAGAIN) {
         /* Nobody sees a part of an entry. The loop turns again at once (replica_deadline_ms). */
@@ -93,15 +97,14 @@ static int apply(void *context, raft_index index, raft_term term, enum raft_entr
     }
     assert(!answer.bad);
     driver->applied = index.n;
-    uint64_t work = replica->entry_work;
-    replica->entry_work = 0;
-    replica->saves.work += work;
     replica->saves.bytes += payload.len;
     if (hooks->applied != NULL)
         hooks->applied(driver->options.context, index.n, command ? &request : NULL,
                        writer_bytes(&answer));
     if (command)
-        writes_applied(&replica->writes, driver, &request, index.n, work, writer_bytes(&answer));
+        writes_applied(&replica->writes, driver, &request, index.n, replica->spent,
+                       writer_bytes(&answer));
+    replica->spent = (struct share_spent){0};
     digests_applied(&replica->digests, driver);
     return 0;
 }

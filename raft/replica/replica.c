@@ -233,6 +233,8 @@ static int receive_message(struct replica *replica, raft_node_id from, struct fr
     step(replica, &event);
     if (replica->output.impossible)
         return -EBADMSG;
+    if (message->kind == RAFT_READ_INDEX)
+        replica->writes.shares.others_ms = driver->stepped_ms;
     if (message->kind == RAFT_APPEND_ENTRIES_RESPONSE &&
         !message->append_entries_response.recovering)
         lives_acknowledged(&replica->lives, driver, from);
@@ -467,7 +469,7 @@ static void install(struct replica *replica)
     receive->fsm = NULL;
     driver->applied = receive->index.n;
     driver->is_spent = false;
-    replica->entry_work = 0;
+    replica->spent = (struct share_spent){0};
     digests_applied(&replica->digests, driver);
     saves_begin_with(&replica->saves, driver->applied);
     step(replica, &(struct raft_event){.kind = RAFT_SNAPSHOT_INSTALLED,
@@ -551,6 +553,7 @@ void replica_change(struct replica *replica, struct replica_client client,
 void replica_read(struct replica *replica, struct replica_client client, bool stale,
                   uint64_t min_index)
 {
+    replica->writes.shares.others_ms = replica->driver.stepped_ms;
     if (!refuse_if_gone(replica, client))
         reads_ask(&replica->reads, &replica->driver, client, stale, min_index);
 }

@@ -113,9 +113,16 @@ void shares_cancel(struct shares *shares, uint64_t index)
     }
 }
 
-void shares_settle(struct shares *shares, uint64_t index, uint64_t work, uint64_t now_ms)
+void shares_settle(struct shares *shares, uint64_t index, struct share_spent spent, uint64_t now_ms)
 {
     struct share_charge *first = TAILQ_FIRST(&shares->charges);
-    if (first != NULL && first->index <= index)
-        release(shares, first, work, now_ms);
+    if (first == NULL || first->index > index)
+        return;
+    if (first->cost.share != shares->last_share && shares->last_ms > shares->others_ms)
+        shares->others_ms = shares->last_ms;
+    shares->last_share = first->cost.share;
+    shares->last_ms = now_ms;
+    if (spent.longest > SHARE_STALL_WORK && now_ms < shares->others_ms + SHARE_OTHERS_MS)
+        spent.work += (SHARE_STALL_TIMES - 1) * spent.longest; /* rule 4 */
+    release(shares, first, spent.work, now_ms);
 }

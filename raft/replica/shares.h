@@ -11,6 +11,8 @@
  *  3. An entry that took more than SHARE_LIGHT_WORK adds SHARE_PART times its work to the debt of
  *     its share, which time pays off. The first SHARE_BURST_MS are free, and at most
  *     SHARE_DEBT_MS are owed. A share in debt admits only light writes, one at a time.
+ *  4. A step of more than SHARE_STALL_WORK cannot be sliced, and stalls all reads. Within
+ *     SHARE_OTHERS_MS of a read or of another share's write, it counts SHARE_STALL_TIMES.
  *
  * So a share's costly entries take one SHARE_PART of the time, and a write waits for one large
  * entry at most. None of this is replicated: a new leader begins without debts.
@@ -22,11 +24,14 @@
 
 #include <sys/queue.h>
 
-#define SHARE_WORK       (16 * WORK_MS)
-#define SHARE_LIGHT_WORK (250 * WORK_US)
-#define SHARE_PART       4u
-#define SHARE_BURST_MS   2000u
-#define SHARE_DEBT_MS    1500u
+#define SHARE_WORK        (16 * WORK_MS)
+#define SHARE_LIGHT_WORK  (250 * WORK_US)
+#define SHARE_PART        4u
+#define SHARE_BURST_MS    2000u
+#define SHARE_DEBT_MS     1500u
+#define SHARE_STALL_WORK  WORK_MS
+#define SHARE_STALL_TIMES 8u
+#define SHARE_OTHERS_MS   1000u
 /* A write that is not admitted in this time is refused. It is longer than any debt. */
 #define SHARE_WAIT_MS 2000u
 
@@ -36,9 +41,11 @@
 TAILQ_HEAD(share_charges, share_charge);
 
 struct shares {
-    struct map accounts;               /* from a share to its struct share_account */
-    struct share_charges charges;      /* of the admitted entries that are not applied, in order */
-    uint32_t large;                    /* how many of these are large */
+    struct map accounts;          /* from a share to its struct share_account */
+    struct share_charges charges; /* of the admitted entries that are not applied, in order */
+    uint64_t last_share, last_ms; /* of the entry that was applied last */
+    uint64_t others_ms; /* the time of the last read, or of an entry of a share other than that */
+    uint32_t large;     /* how many of these are large */
     uint32_t subjects[SHARE_SUBJECTS]; /* how many of these have a subject with this hash */
 };
 
@@ -55,7 +62,11 @@ uint64_t shares_debt(const struct shares *shares, uint64_t share);
 NODISCARD bool shares_charge(struct shares *shares, const struct fsm_cost *cost, uint64_t index);
 /* Forgets the entries from `index` on, which did not go into the log, or may be replaced. */
 void shares_cancel(struct shares *shares, uint64_t index);
-/* Entry `index` is applied, and took `work`. */
-void shares_settle(struct shares *shares, uint64_t index, uint64_t work, uint64_t now_ms);
+/* What an entry took in all, and in its longest step. */
+struct share_spent {
+    uint64_t work, longest;
+};
+void shares_settle(struct shares *shares, uint64_t index, struct share_spent spent,
+                   uint64_t now_ms);
 
 #endif

@@ -45,9 +45,9 @@ struct replica {
     bool leader_known; /* when it last looked */
     raft_node_id leader;
     raft_term leader_term;
-    uint64_t work_until; /* the reading of the meter at which this batch of entries ends */
-    uint64_t entry_work; /* what the slices of the next entry have taken so far */
-    uint64_t slice_work; /* the budget for one slice of an entry */
+    uint64_t work_until;      /* the reading of the meter at which this batch of entries ends */
+    struct share_spent spent; /* what the slices of the next entry have taken so far */
+    uint64_t slice_work;      /* the budget for one slice of an entry */
     raft_term measured_leader_term, measured_election_term;
 
     struct entries entries;

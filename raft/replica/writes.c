@@ -501,12 +501,12 @@ void writes_unsend(struct writes *writes, const raft_node_id *to)
 /* --- the end ---------------------------------------------------------------------------------- */
 
 void writes_applied(struct writes *writes, const struct driver *driver,
-                    const struct fsm_request *request, uint64_t index, uint64_t work,
+                    const struct fsm_request *request, uint64_t index, struct share_spent spent,
                     struct bytes answer)
 {
     struct pending *next = NULL;
     if (!TAILQ_EMPTY(&writes->shares.charges)) {
-        shares_settle(&writes->shares, index, work, driver_now_ms(driver));
+        shares_settle(&writes->shares, index, spent, driver_now_ms(driver));
         writes->released = !TAILQ_EMPTY(&writes->unsent);
     }
     if (writes->count == 0)

@@ -82,9 +82,8 @@ void writes_proposed(struct writes *writes, const struct driver *driver, bool ac
 
 /* What was sent to this node may be lost. NULL: to any, because the leader or the term changed. */
 void writes_unsend(struct writes *writes, const raft_node_id *to);
-/* `work` is what the entry took. */
 void writes_applied(struct writes *writes, const struct driver *driver,
-                    const struct fsm_request *request, uint64_t index, uint64_t work,
+                    const struct fsm_request *request, uint64_t index, struct share_spent spent,
                     struct bytes answer);
 /* The state is another: it may hold what waits. */
 void writes_installed(struct writes *writes, const struct driver *driver);

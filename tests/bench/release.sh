@@ -11,6 +11,7 @@ RELEASE_SCIM_USERS=1000 # that the filter looks for
 release_up() {
     three_up "$@" && users_ten || return
     curl -s -o /dev/null "$url/directories" -H 'Content-Type: application/json' -d '{"name":"acme"}'
+    rm -f "$TMP/acme.ndjson.import" # It is that of the other cluster.
     scim_import acme $RELEASE_SCIM_USERS || return
     release_tokens[$1]=$(token_for_scim)
     release_urls[$1]=$(declare -p three_url)

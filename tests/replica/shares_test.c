@@ -195,7 +195,7 @@ static void end(void)
 
 TestSuite(replica_shares, .init = begin, .fini = end, .timeout = 300);
 
-Test(replica_shares, a_hostile_directory_gets_a_quarter_of_the_time_in_short_turns)
+Test(replica_shares, a_hostile_directory_gets_a_small_part_of_the_time_in_short_turns)
 {
     struct chance chance = {1};
     uint64_t begun_ns = now_ns(), begun_work = work_meter, asked_ns = now_ns(), longest_wait = 0;
@@ -213,7 +213,7 @@ Test(replica_shares, a_hostile_directory_gets_a_quarter_of_the_time_in_short_tur
     }
     cr_assert(lt(u64, node.longest_turn, TURN_MAX));
     cr_assert(lt(u64, longest_wait, 3 * TURN_MAX));
-    cr_assert(lt(u64, work_meter - begun_work, (now_ns() - begun_ns) / 2));
+    cr_assert(lt(u64, work_meter - begun_work, (now_ns() - begun_ns) / 4));
     cr_assert(node.limited > 0 && node.too_costly > 0);
 }
 

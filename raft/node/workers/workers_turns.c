@@ -14,13 +14,16 @@
 /* The work of one step of a list, beside what it reads. */
 #define STEP_WORK 300u
 /*
- * After a long step, a directory rests REST_TIMES as long, so that the others keep most of the time
- * of node and workers. A step is long if it uses up a turn while another directory has read within
- * OTHERS_MS, and in any case beyond LONG_WORK, because a step cannot end within a resource.
+ * After a long step, a directory rests REST_TIMES as long, so that the others keep most of the
+ * time. A step is long beyond LONG_WORK, which one resource can take. Within OTHERS_MS of another
+ * directory's read, such a step counts STALL_TIMES, and one that sends LONG_BYTES is long too,
+ * because workers take no turns.
  */
-#define REST_TIMES 3u
-#define OTHERS_MS  100u
-#define LONG_WORK  (2 * WORK_MS)
+#define REST_TIMES  3u
+#define STALL_TIMES 8u
+#define OTHERS_MS   100u
+#define LONG_BYTES  (CALL_CHUNK_BYTES_MAX / 2)
+#define LONG_WORK   (2 * WORK_MS)
 /* One SWEEP removes so many rows, and the next follows after this pause. */
 #define SWEEP_ROWS     512u
 #define SWEEP_PAUSE_MS 10u
@@ -120,7 +123,7 @@ void workers_end_rests(struct workers *workers, uint64_t now_ms)
 /* Many small reads of a directory get as much of the budget as one step of another's scan. */
 static void serve_share(struct workers *workers, struct share *share)
 {
-    uint64_t before = work_meter, step = 0, now_ms = uv_now(workers->options.loop);
+    uint64_t before = work_meter, step = 0, sent = 0, now_ms = uv_now(workers->options.loop);
     uint64_t name = siphash((struct siphash_key){0}, bytes_of(share->name, share->name_len));
     if (name != workers->served)
         workers->shared_until_ms = workers->served_ms + OTHERS_MS;
@@ -130,18 +133,22 @@ static void serve_share(struct workers *workers, struct share *share)
     while (!TAILQ_EMPTY(&share->queued) && work_meter - before < WORKERS_TURN_WORK &&
            workers->bytes < WORKERS_TURN_BYTES) {
         struct list *list = TAILQ_FIRST(&share->queued);
-        uint64_t begun = work_meter += STEP_WORK;
+        work_meter += STEP_WORK;
+        uint64_t begun = work_meter, bytes = workers->bytes;
         workers_move(list, LIST_RUNS);
         workers_advance(list);
         step = work_meter - begun;
+        sent = workers->bytes - bytes;
     }
-    if (step < (now_ms < workers->shared_until_ms ? WORKERS_TURN_WORK : LONG_WORK)) {
+    bool is_shared = now_ms < workers->shared_until_ms;
+    if (step < LONG_WORK && (sent < LONG_BYTES || !is_shared)) {
         workers_release_share(share);
         return;
     }
     if (!TAILQ_EMPTY(&share->queued))
         TAILQ_REMOVE(&workers->turns, share, turn);
     TAILQ_INSERT_TAIL(&workers->resting, share, turn);
+    step *= is_shared && step >= LONG_WORK ? STALL_TIMES : 1;
     /* The loop's clock still has the time before the step. */
     share->rests_until_ms = now_ms + (1 + REST_TIMES) * step / WORK_MS;
 }

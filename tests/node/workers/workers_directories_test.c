@@ -382,6 +382,20 @@ Test(workers_directories, take_turns_at_the_budget)
         must(worker_expect(&worker, CALL_USERS).users.call == i);
 }
 
+Test(workers_directories, rest_after_a_long_step_only_while_another_reads)
+{
+    fill(OPEN, 70);
+    for (uint64_t call = 0; call < 2; call++) {
+        rig->workers->served_ms = call == 0 ? 0 : UINT64_MAX / 2;
+        rig->workers->served = 0; /* This is no directory's. */
+        list(call, OPEN, 1000);
+        must(TAILQ_EMPTY(&rig->workers->resting) == (call == 0));
+        (void)worker_expect(&worker, CALL_USERS);
+    }
+    list(2, OPEN, 1);
+    cr_assert(eq(u64, worker_expect(&worker, CALL_USERS).users.call, 2));
+}
+
 Test(workers_directories, are_listed_in_chunks)
 {
     enum { MORE = 1200 };
