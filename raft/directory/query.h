@@ -89,7 +89,7 @@ struct search {
  * further one after SEARCH_WORK, so it may return 0 although more are left.
  */
 #define SEARCH_ROWS_MAX 1024u
-#define SEARCH_WORK     (2 * WORK_MS)
+#define SEARCH_WORK     WORK_MS
 uint32_t search_next(const struct state_view *view, struct search *search, uint32_t limit,
                      struct writer *out, bool *ret_last);
 

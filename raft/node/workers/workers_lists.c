@@ -103,6 +103,7 @@ struct list *workers_new_list(const struct list *asked)
     if (list == NULL)
         return NULL;
     *list = *asked;
+    list->opened_ms = uv_now(connection->workers->options.loop);
     struct writer out = writer_of(list->bytes, len);
     list->scope.directory = keep(&out, asked->scope.directory);
     list->scope.token = keep(&out, asked->scope.token);

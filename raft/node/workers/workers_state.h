@@ -46,6 +46,7 @@ struct list {
     uint64_t token;         /* the id of its replicated token, once it is granted */
     bool owes_grant;        /* a GRANTED with `token_name` is still to precede its first answer */
     char token_name[TOKEN_NAME_MAX + 1];
+    uint64_t opened_ms;
     uint64_t until_ms; /* when a FOLLOW has waited long enough */
     bool pinned;       /* it has `view` */
     struct state_view view;

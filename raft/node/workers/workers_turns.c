@@ -15,12 +15,13 @@
 #define STEP_WORK 300u
 /*
  * After a long step, a directory rests REST_TIMES as long, so that the others keep most of the
- * time. A step is long beyond LONG_WORK, which one resource can take. Within OTHERS_MS of another
- * directory's read, such a step counts STALL_TIMES, and one that sends LONG_BYTES is long too,
- * because workers take no turns.
+ * time. A step is long beyond LONG_WORK, which one resource can take; it stalls the whole node, and
+ * counts STALL_TIMES. Within OTHERS_MS of another directory's read, a step that sends LONG_BYTES is
+ * long too, because workers take no turns. A call that has not begun after WAIT_MS is refused.
  */
 #define REST_TIMES  3u
 #define STALL_TIMES 8u
+#define WAIT_MS     2000u
 #define OTHERS_MS   100u
 #define LONG_BYTES  (CALL_CHUNK_BYTES_MAX / 2)
 #define LONG_WORK   (2 * WORK_MS)
@@ -106,12 +107,22 @@ static bool needs_sweep(struct workers *workers, uint64_t now_ms)
     return directory_has_garbage(view) || now_ms - workers->stages_ms >= STAGES_PAUSE_MS;
 }
 
+static void refuse_overdue(struct share *share, uint64_t now_ms)
+{
+    for (struct list *list = TAILQ_FIRST(&share->queued), *next; list != NULL; list = next) {
+        next = TAILQ_NEXT(list, queue);
+        if (!list->pinned && !list->lasts && now_ms - list->opened_ms >= WAIT_MS)
+            workers_refuse_list(list, CALL_LIMIT);
+    }
+}
+
 void workers_end_rests(struct workers *workers, uint64_t now_ms)
 {
     for (struct share *share = TAILQ_FIRST(&workers->resting), *next; share != NULL; share = next) {
         next = TAILQ_NEXT(share, turn);
         if (share->rests_until_ms > now_ms)
             continue;
+        refuse_overdue(share, uv_now(workers->options.loop));
         share->rests_until_ms = 0;
         TAILQ_REMOVE(&workers->resting, share, turn);
         if (!TAILQ_EMPTY(&share->queued))
@@ -148,7 +159,7 @@ static void serve_share(struct workers *workers, struct share *share)
     if (!TAILQ_EMPTY(&share->queued))
         TAILQ_REMOVE(&workers->turns, share, turn);
     TAILQ_INSERT_TAIL(&workers->resting, share, turn);
-    step *= is_shared && step >= LONG_WORK ? STALL_TIMES : 1;
+    step *= step >= LONG_WORK ? STALL_TIMES : 1;
     /* The loop's clock still has the time before the step. */
     share->rests_until_ms = now_ms + (1 + REST_TIMES) * step / WORK_MS;
 }

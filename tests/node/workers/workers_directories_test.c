@@ -396,6 +396,21 @@ Test(workers_directories, rest_after_a_long_step_only_while_another_reads)
     cr_assert(eq(u64, worker_expect(&worker, CALL_USERS).users.call, 2));
 }
 
+Test(workers_directories, refuse_a_read_that_has_waited_for_a_long_rest)
+{
+    fill(OPEN, 70);
+    rig->workers->served_ms = UINT64_MAX / 2;
+    rig->workers->served = 0;
+    list(1, OPEN, 1000);
+    struct share *share = TAILQ_FIRST(&rig->workers->resting);
+    share->rests_until_ms = UINT64_MAX;
+    (void)worker_expect(&worker, CALL_USERS);
+    list(2, OPEN, 1);
+    TAILQ_FIRST(&share->queued)->opened_ms -= 2000;
+    share->rests_until_ms = 1;
+    expect_limit();
+}
+
 Test(workers_directories, are_listed_in_chunks)
 {
     enum { MORE = 1200 };
