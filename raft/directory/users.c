@@ -129,6 +129,18 @@ static uint64_t plain_flags(const struct state_view *view, const struct user_row
     return owner != 0 && owner != user->id ? PERSON_NAMED_BY_ID : 0;
 }
 
+/* A new email may be one that the user has already, so the two elements become one. */
+static void merge_emails(struct user_row *user)
+{
+    static uint8_t merged[RESOURCE_DOCUMENT_BYTES_MAX], texts[USER_TEXTS_BYTES_MAX];
+    struct writer out = writer_of(merged, sizeof(merged));
+    if (patch_merge(user->document, &out) != PATCH_DONE || out.bad ||
+        writer_len(&out) == user->document.len)
+        return;
+    user->document = writer_bytes(&out);
+    person_derive(user, texts);
+}
+
 /* Stores a user that has new texts, if the limits allow it. `old` is NULL for a new user. */
 static bool store(struct applying *entry, struct row *row, const struct user_row *old,
                   struct users_answer *ret_answer)
@@ -144,6 +156,9 @@ static bool store(struct applying *entry, struct row *row, const struct user_row
     if (size > PERSON_BYTES_MAX)
         return refuse(ret_answer,
                       ANSWER(USERS_SCIM_REFUSED, scim_refused, .refusal = SCIM_TOO_LARGE));
+    if (size > 0 && old != NULL && !bytes_equal(old->email, user->email) &&
+        entry->view->counters.format >= STATE_FORMAT_BOUNDS)
+        merge_emails(user);
     uint64_t old_bytes = old != NULL ? users_bytes(old) : 0;
     if (!users_check_quota(entry, user, old_bytes, ret_answer))
         return false;

@@ -13,6 +13,8 @@
  * has no white space, and its strings are escaped as by json_put_string, so equal texts have equal
  * bytes. The other functions take only compact JSON. */
 bool document_valid(struct bytes json);
+/* Does the same for a value of any type and size. */
+bool document_value_valid(struct bytes json);
 /* Returns the value of a member, ignoring ASCII case; empty if it is missing, or `json` no object.
  * `name` is compared with the key as it stands between its quotes. */
 struct bytes document_member(struct bytes json, const char *name);
@@ -57,8 +59,19 @@ bool patch_valid(struct bytes operations);
  * Writes the patched document to `out`, which has room for RESOURCE_DOCUMENT_BYTES_MAX. Operations
  * that change nothing leave every byte as it is. After a failure, `*ret_position` is that of the
  * operation. The work of one call is bounded, so that no turn is long: see PATCH_TOO_COSTLY.
+ *
+ * If it `merges`, an operation leaves no two elements with one identity (elements.c) in the
+ * attribute that it writes. Otherwise, as in entries of format 4, two elements are the same only if
+ * all their members are.
  */
-enum patch_result patch_apply(struct bytes document, struct bytes operations, struct writer *out,
-                              uint16_t *ret_position);
+enum patch_result patch_apply_as(struct bytes document, struct bytes operations, bool merges,
+                                 struct writer *out, uint16_t *ret_position);
+static inline enum patch_result patch_apply(struct bytes document, struct bytes operations,
+                                            struct writer *out, uint16_t *ret_position)
+{
+    return patch_apply_as(document, operations, true, out, ret_position);
+}
+/* Writes the document with the elements of one identity merged, in all of its attributes. */
+enum patch_result patch_merge(struct bytes document, struct writer *out);
 
 #endif

@@ -1,60 +1,11 @@
 /*
- * Applies compiled PATCH operations (RFC 7644 §3.5.2) by editing the text of a document in place.
+ * Applies compiled PATCH operations (RFC 7644 §3.5.2) to the text of a document (patch_text.h).
  *
- * A slot is the address of a value in that text. An edit moves only what follows it, so the slots
- * of the enclosing values stay valid. A missing value is first created as null, then edited, and
- * removed again if it is still null or empty. Given values are copied in by the same steps, which
- * leaves no null, empty array, empty object or repeated name in them.
+ * A missing value is first created as null, then edited, and removed again if it is still null or
+ * empty. Given values are copied in by the same steps, which leaves no null, empty array, empty
+ * object or repeated name in them.
  */
-#include "raft/directory/scim/document_private.h"
-
-#include <string.h>
-
-struct patching {
-    struct patch_operation op; /* with its names escaped as in the text */
-    enum patch_result result;  /* After a failure the text no longer changes. */
-    uint64_t work;
-    unsigned depth; /* the number of objects and arrays around the slot that is being edited */
-    uint8_t *end;   /* of the text */
-    uint8_t text[2 * RESOURCE_DOCUMENT_BYTES_MAX]; /* An element is copied before it is compared. */
-    uint8_t names[RESOURCE_DOCUMENT_BYTES_MAX];
-};
-
-static bool operation_valid(const struct patch_operation *op)
-{
-    return op->verb >= PATCH_ADD && op->verb <= PATCH_REMOVE &&
-           op->shape <= (PATCH_PLURAL | PATCH_COMPLEX) && op->name.len > 0 &&
-           json_utf8_valid(op->extension) && json_utf8_valid(op->name) &&
-           json_utf8_valid(op->sub) && (op->filter.len == 0 || filter_valid(op->filter)) &&
-           (op->value.len == 0 ? op->verb == PATCH_REMOVE : document_value_valid(op->value)) &&
-           (op->template.len == 0 || document_valid(op->template));
-}
-
-bool patch_valid(struct bytes operations)
-{
-    for (struct reader in = reader_of(operations); !reader_done(&in);) {
-        struct patch_operation op = get_patch_operation(&in);
-        work_meter += 100 + 2 * op.filter.len;
-        if (in.bad || !operation_valid(&op))
-            return false;
-    }
-    return true;
-}
-
-static void fail(struct patching *p, enum patch_result result)
-{
-    if (p->result == PATCH_DONE)
-        p->result = result;
-}
-
-/* Returns true if the patch may go on. Every loop asks it. */
-static bool is_going(struct patching *p)
-{
-    p->work += 2;
-    if (p->work > PATCH_WORK_MAX)
-        fail(p, PATCH_TOO_COSTLY);
-    return p->result == PATCH_DONE;
-}
+#include "raft/directory/scim/patch_text.h"
 
 /* --- comparing -------------------------------------------------------------------------------- */
 
@@ -123,83 +74,6 @@ static bool is_listed(struct patching *p, struct bytes element)
             return true;
     }
     return false;
-}
-
-/* --- editing the text ------------------------------------------------------------------------- */
-
-static struct bytes text_from(const struct patching *p, const uint8_t *at)
-{
-    return (struct bytes){at, (size_t)(p->end - at)};
-}
-
-static struct bytes value_at(struct patching *p, const uint8_t *slot)
-{
-    return document_first_value(text_from(p, slot), &p->work);
-}
-
-/* Makes the `len` bytes at `at` `new_len` bytes long, and returns a writer for them. */
-static struct writer resize(struct patching *p, uint8_t *at, size_t len, size_t new_len)
-{
-    size_t tail = (size_t)(p->end - at) - len;
-    if (new_len > sizeof(p->text) - (size_t)(at - p->text) - tail)
-        fail(p, PATCH_TOO_LARGE);
-    if (!is_going(p))
-        return writer_of(at, 0);
-    p->work += 30 + (new_len + tail) / 32;
-    memmove(at + new_len, at + len, tail);
-    p->end = at + new_len + tail;
-    return writer_of(at, new_len);
-}
-
-static void set(struct patching *p, uint8_t *slot, struct bytes json)
-{
-    if (!is_going(p))
-        return;
-    struct writer out = resize(p, slot, value_at(p, slot).len, json.len);
-    put_raw(&out, json);
-}
-
-/* Inserts null before a closing bracket, as a member if it has a name. Returns the new item. */
-static uint8_t *append(struct patching *p, uint8_t *bracket, const struct bytes *name)
-{
-    bool comma = bracket[-1] != '{' && bracket[-1] != '[';
-    struct writer out = resize(p, bracket, 0, comma + (name != NULL ? name->len + 3 : 0) + 4);
-    put_text(&out, comma ? "," : "");
-    if (name != NULL) {
-        put_u8(&out, '"');
-        put_raw(&out, *name);
-        put_text(&out, "\":");
-    }
-    put_text(&out, "null");
-    return bracket + comma;
-}
-
-/* Returns the element after this one, or the closing bracket. */
-static uint8_t *after(struct patching *p, uint8_t *slot)
-{
-    uint8_t *end = slot + value_at(p, slot).len;
-    return end + (*end == ',');
-}
-
-/* Removes the item if its value, at `slot`, is null or empty. Then it returns the next item or the
- * closing bracket, and else NULL. */
-static uint8_t *prune(struct patching *p, uint8_t *item, uint8_t *slot)
-{
-    if (!is_going(p))
-        return item;
-    if (*slot != 'n' && memcmp(slot, "{}", 2) != 0 && memcmp(slot, "[]", 2) != 0)
-        return NULL;
-    uint8_t *next = after(p, slot);
-    item -= next[-1] != ',' && item[-1] == ',';
-    (void)resize(p, item, (size_t)(next - item), 0);
-    return item;
-}
-
-/* Prunes an element that was edited, and returns the next one or the closing bracket. */
-static uint8_t *leave(struct patching *p, uint8_t *element)
-{
-    uint8_t *next = prune(p, element, element);
-    return next != NULL ? next : after(p, element);
 }
 
 /* --- assigning values ------------------------------------------------------------------------- */
@@ -278,6 +152,12 @@ static bool is_repeated(struct patching *p, const uint8_t *array, const uint8_t 
     return false;
 }
 
+static struct element_id id_at(struct patching *p, const uint8_t *element)
+{
+    return element_id_of(element_rule_of(p->op.extension, p->op.name), value_at(p, element),
+                         &p->work);
+}
+
 /* Appends the given elements, or a single value, to the array. */
 static void extend(struct patching *p, uint8_t *array, const struct patch_step *step)
 {
@@ -287,7 +167,10 @@ static void extend(struct patching *p, uint8_t *array, const struct patch_step *
          is_going(p) && document_next_element(&in, step->value, &copy.value);) {
         uint8_t *element = append(p, bracket, NULL);
         descend(p, element, &copy);
-        if (step->verb == PATCH_ADD && is_going(p) && is_repeated(p, array, element))
+        bool merges_later = p->merges && step->is_attribute && is_going(p) && *element == '{' &&
+                            id_at(p, element).value != 0;
+        if (step->verb == PATCH_ADD && !merges_later && is_going(p) &&
+            is_repeated(p, array, element))
             set(p, element, NAME_OF("null"));
         if (step->is_attribute && is_primary(p, element))
             chosen = element;
@@ -318,6 +201,25 @@ static void assign(struct patching *p, uint8_t *slot, const struct patch_step *s
     }
 }
 
+/* Makes a set of the elements that a REMOVE lists. Returns true if all have an identity. */
+static bool list_ids(struct patching *p, struct bytes list)
+{
+    enum element_rule rule = element_rule_of(p->op.extension, p->op.name);
+    size_t count = 0, known = 0;
+    struct bytes item;
+    elements_begin(list.len, &p->work);
+    p->work += 3 * list.len;
+    for (struct reader in = reader_of(list); is_going(p) && document_next_element(&in, list, &item);
+         count++) {
+        struct element_id id = element_id_of(rule, item, &p->work);
+        if (id.value != 0 && ++known > ELEMENTS_MAX)
+            fail(p, PATCH_TOO_COSTLY);
+        else if (id.value != 0)
+            elements_list(id, &p->work);
+    }
+    return known == count;
+}
+
 /* Does REMOVE at the end of a path. A value selects elements of an array. */
 static void clear(struct patching *p, uint8_t *slot, const struct patch_step *step)
 {
@@ -325,9 +227,71 @@ static void clear(struct patching *p, uint8_t *slot, const struct patch_step *st
         set(p, slot, NAME_OF("null"));
         return;
     }
-    for (uint8_t *at = slot + 1; is_going(p) && *at != ']'; at = leave(p, at))
-        if (is_listed(p, value_at(p, at)))
+    bool by_id = p->merges && step->is_attribute, only_by_id = by_id && list_ids(p, step->value);
+    for (uint8_t *at = slot + 1; is_going(p) && *at != ']'; at = leave(p, at)) {
+        struct element_id id = by_id ? id_at(p, at) : (struct element_id){0};
+        if ((id.value != 0 && elements_is_listed(id, &p->work)) ||
+            ((id.value == 0 || !only_by_id) && is_listed(p, value_at(p, at))))
             set(p, at, NAME_OF("null"));
+    }
+}
+
+/* --- merging elements ------------------------------------------------------------------------- */
+
+/* Gives an element the members of a later one. It keeps the spelling of its identity, and stays
+ * primary unless an ADD says otherwise. */
+static void absorb(struct patching *p, uint8_t *element, struct bytes later)
+{
+    struct json_member member;
+    for (struct reader in = reader_of(later); next_item(p, &in, &member);) {
+        bool identifies = document_same_name(member.key, NAME_OF("value")) ||
+                          document_same_name(member.key, NAME_OF("type"));
+        bool demotes = document_same_name(member.key, NAME_OF("primary")) &&
+                       bytes_equal(member.value, NAME_OF("false"));
+        if (identifies ? document_lookup(text_from(p, element), member.key, &p->work).len == 0
+                       : !demotes || (p->op.verb == PATCH_ADD && is_primary(p, element)))
+            edit_member(p, element, member.key,
+                        &(struct patch_step){assign, member.value, PATCH_REPLACE, false});
+    }
+}
+
+static void merge_array(struct patching *p, uint8_t *array)
+{
+    static uint8_t copy[sizeof(p->text)];
+    static uint8_t *kept[ELEMENTS_MAX]; /* the elements that have an identity */
+    _Static_assert(sizeof(copy) / sizeof("{'value':1}") < ELEMENTS_MAX, "all elements fit");
+    size_t count = 0;
+    elements_begin(value_at(p, array).len, &p->work);
+    for (uint8_t *at = array + 1; is_going(p) && *at != ']'; at = leave(p, at)) {
+        struct element_id id = *at == '{' ? id_at(p, at) : (struct element_id){0};
+        size_t first = id.value != 0 ? elements_first_like(id, count, &p->work) : count;
+        if (first == count) {
+            kept[count] = at;
+            count += id.value != 0;
+            continue;
+        }
+        struct bytes later = value_at(p, at);
+        later.at = memcpy(copy, later.at, later.len);
+        set(p, at, NAME_OF("null"));
+        const uint8_t *end = p->end;
+        absorb(p, kept[first], later);
+        at += p->end - end;
+        for (size_t i = first + 1; p->end != end && i < count; i++, p->work++)
+            kept[i] += p->end - end;
+    }
+}
+
+/* Merges the elements of the attribute that `op` names. Its name may be that of an extension. */
+static void merge(struct patching *p, uint8_t *slot)
+{
+    bool is_schema = *slot == '{' && memchr(p->op.name.at, ':', p->op.name.len) != NULL;
+    if (*slot == '[' && is_going(p))
+        merge_array(p, slot);
+    for (uint8_t *at = slot + 1; is_schema && is_going(p) && *at != '}'; at = after(p, at)) {
+        at += value_at(p, at).len + 1;
+        if (*at == '[')
+            merge_array(p, at);
+    }
 }
 
 /* --- following the path ----------------------------------------------------------------------- */
@@ -397,6 +361,8 @@ static void edit_elements(struct patching *p, uint8_t *array, const struct patch
         (void)prune(p, at, at);
     }
     end_other_primaries(p, array, chosen);
+    if (!found && step->verb != PATCH_REMOVE && p->merges)
+        merge(p, array);
 }
 
 static void edit_attribute(struct patching *p, uint8_t *slot, const struct patch_step *step)
@@ -419,6 +385,12 @@ static void edit_attribute(struct patching *p, uint8_t *slot, const struct patch
     } else if (op->verb != PATCH_REMOVE && is_going(p)) {
         fail(p, PATCH_NO_TARGET);
     }
+    bool may_repeat = op->sub.len == 0 ? op->verb != PATCH_REMOVE
+                                       : document_same_name(op->sub, NAME_OF("value")) ||
+                                             document_same_name(op->sub, NAME_OF("type"));
+    bool may_wait = p->defers && text_from(p, p->text).len <= RESOURCE_DOCUMENT_BYTES_MAX;
+    if (p->merges && may_repeat && !may_wait)
+        merge(p, slot);
 }
 
 static void edit_schema(struct patching *p, uint8_t *object, const struct patch_step *step)
@@ -470,19 +442,53 @@ static void apply_operation(struct patching *p)
         fail(p, PATCH_TOO_LARGE);
 }
 
-enum patch_result patch_apply(struct bytes document, struct bytes operations, struct writer *out,
-                              uint16_t *ret_position)
+/* Returns true if the operation adds a list to the attribute of `other`. */
+static bool adds_list(struct patch_operation op, struct patch_operation other)
 {
-    struct patching p; /* An initialiser would clear the large buffers. */
+    return op.verb == PATCH_ADD && op.filter.len + op.sub.len == 0 && op.value.at[0] == '[' &&
+           bytes_equal(op.extension, other.extension) && bytes_equal(op.name, other.name);
+}
+
+/* An initialiser would clear the large buffers. */
+static void begin(struct patching *p, struct bytes document, bool merges)
+{
     assert(document.len <= RESOURCE_DOCUMENT_BYTES_MAX);
-    memcpy(p.text, document.at, document.len);
-    p.end = p.text + document.len;
-    p.result = PATCH_DONE;
-    p.work = p.depth = 0;
+    memcpy(p->text, document.at, document.len);
+    p->end = p->text + document.len;
+    p->result = PATCH_DONE;
+    p->work = p->depth = 0;
+    p->merges = merges;
+}
+
+enum patch_result patch_merge(struct bytes document, struct writer *out)
+{
+    struct patching p;
+    uint64_t before = work_meter;
+    begin(&p, document, true);
+    for (uint8_t *at = p.text + 1; is_going(&p) && *at != '}'; at = after(&p, at)) {
+        struct bytes key = value_at(&p, at);
+        p.op = (struct patch_operation){.verb = PATCH_REPLACE, .name = {at + 1, key.len - 2}};
+        at += key.len + 1;
+        merge(&p, at);
+    }
+    if (p.result == PATCH_DONE)
+        put_raw(out, text_from(&p, p.text));
+    work_meter = before + p.work;
+    return p.result;
+}
+
+enum patch_result patch_apply_as(struct bytes document, struct bytes operations, bool merges,
+                                 struct writer *out, uint16_t *ret_position)
+{
+    struct patching p;
+    begin(&p, document, merges);
     uint64_t before = work_meter;
     enum patch_result result = PATCH_DONE;
     for (struct reader in = reader_of(operations); result == PATCH_DONE && !reader_done(&in);) {
         p.op = get_patch_operation(&in);
+        struct reader ahead = in;
+        p.defers = adds_list(p.op, p.op) && !reader_done(&in) &&
+                   adds_list(get_patch_operation(&ahead), p.op);
         apply_operation(&p);
         result = is_going(&p) ? PATCH_DONE : p.result;
     }

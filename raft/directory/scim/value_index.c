@@ -51,6 +51,15 @@ struct indexing {
     enum value_kind kind;
 };
 
+static void index_key(const struct indexing *of, struct writer key)
+{
+    key_put_number(&key, of->id);
+    if (of->add)
+        (void)map_put(of->indexes, writer_bytes(&key), (struct bytes){0});
+    else
+        (void)map_delete(of->indexes, writer_bytes(&key));
+}
+
 /* Indexes every string that a filter on the attribute or on its `value` can reach. */
 static void index_strings(const struct indexing *of, struct bytes json)
 {
@@ -62,12 +71,7 @@ static void index_strings(const struct indexing *of, struct bytes json)
     } else if (bytes_begin(json, "{")) {
         index_strings(of, document_member(json, "value"));
     } else if (bytes_begin(json, "\"")) {
-        struct writer key = value_key(buffer, of->directory, of->kind, value_of(of->kind, json));
-        key_put_number(&key, of->id);
-        if (of->add)
-            (void)map_put(of->indexes, writer_bytes(&key), (struct bytes){0});
-        else
-            (void)map_delete(of->indexes, writer_bytes(&key));
+        index_key(of, value_key(buffer, of->directory, of->kind, value_of(of->kind, json)));
     }
 }
 
@@ -75,6 +79,19 @@ static struct bytes attribute_of(const struct row *row, enum value_kind kind)
 {
     return document_member(row->table == TABLE_USERS ? row->user.document : row->group.document,
                            kinds[kind].attribute);
+}
+
+struct bytes value_of_row(const struct row *row, enum value_kind kind)
+{
+    return value_of(kind, attribute_of(row, kind));
+}
+
+struct writer value_pair_key(uint8_t buffer[MAP_KEY_MAX], const struct row *row)
+{
+    struct writer key = value_key(buffer, row->group.directory, VALUE_GROUP_PAIR,
+                                  value_of_row(row, VALUE_GROUP_NAME));
+    put_u64(&key, siphash((struct siphash_key){0}, value_of_row(row, VALUE_GROUP_EXTERNAL_ID)));
+    return key;
 }
 
 void value_index(struct map *indexes, bool add, const struct row *row)
@@ -87,9 +104,12 @@ void value_index(struct map *indexes, bool add, const struct row *row)
     for (; of.kind < ARRAY_LEN(kinds); of.kind++)
         if (kinds[of.kind].table == row->table)
             index_strings(&of, attribute_of(row, of.kind));
+    uint8_t buffer[MAP_KEY_MAX];
+    if (!is_user)
+        index_key(&of, value_pair_key(buffer, row));
 }
 
 bool value_is(const struct row *row, enum value_kind kind, struct bytes value)
 {
-    return bytes_equal(value_of(kind, attribute_of(row, kind)), value);
+    return bytes_equal(value_of_row(row, kind), value);
 }

@@ -92,6 +92,27 @@ uint64_t values_owner(const struct state_view *view, uint64_t directory, enum it
     return type == ITEM_USER ? plain_owner(view, directory, name) : 0;
 }
 
+static uint64_t other_id(const struct state_view *view, struct writer key, uint64_t own)
+{
+    uint64_t id = next_id(view, key, 0);
+    id = id == own ? next_id(view, key, id) : id;
+    return id != VALUES_NONE ? id : 0;
+}
+
+/* A group without an externalId is the only one with its name, so any other one tells. */
+uint64_t values_rival(const struct state_view *view, const struct group_row *group)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct row row = {.table = TABLE_GROUPS, .group = *group}, other = row;
+    struct bytes name = value_of_row(&row, VALUE_GROUP_NAME);
+    other.group.id =
+        other_id(view, value_key(buffer, group->directory, VALUE_GROUP_NAME, name), group->id);
+    if (!view_get(view, &other) || value_of_row(&row, VALUE_GROUP_EXTERNAL_ID).len == 0 ||
+        value_of_row(&other, VALUE_GROUP_EXTERNAL_ID).len == 0)
+        return other.group.id;
+    return other_id(view, value_pair_key(buffer, &row), group->id);
+}
+
 /* --- plain users ------------------------------------------------------------------------------ */
 
 static bool may_be_named_by_email(const struct user_row *user)

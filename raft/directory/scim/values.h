@@ -35,6 +35,10 @@ bool values_next_by_email(const struct state_view *view, uint64_t directory, str
 uint64_t values_owner(const struct state_view *view, uint64_t directory, enum item_type type,
                       struct bytes name, bool *ret_reserved);
 
+/* Returns the id of another group that keeps this one from having its displayName, or 0. Groups
+ * may share a name if each has an externalId, and these differ. */
+uint64_t values_rival(const struct state_view *view, const struct group_row *group);
+
 /* Returns the document of a user. That of a plain user is written to `scratch`, which needs room
  * for PERSON_PLAIN_BYTES_MAX. */
 struct bytes values_document(const struct state_view *view, const struct user_row *user,

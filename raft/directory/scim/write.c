@@ -16,6 +16,27 @@
 
 /* --- validation ------------------------------------------------------------------------------- */
 
+static bool operation_valid(const struct patch_operation *op)
+{
+    return op->verb >= PATCH_ADD && op->verb <= PATCH_REMOVE &&
+           op->shape <= (PATCH_PLURAL | PATCH_COMPLEX) && op->name.len > 0 &&
+           json_utf8_valid(op->extension) && json_utf8_valid(op->name) &&
+           json_utf8_valid(op->sub) && (op->filter.len == 0 || filter_valid(op->filter)) &&
+           (op->value.len == 0 ? op->verb == PATCH_REMOVE : document_value_valid(op->value)) &&
+           (op->template.len == 0 || document_valid(op->template));
+}
+
+bool patch_valid(struct bytes operations)
+{
+    for (struct reader in = reader_of(operations); !reader_done(&in);) {
+        struct patch_operation op = get_patch_operation(&in);
+        work_meter += 100 + 2 * op.filter.len;
+        if (in.bad || !operation_valid(&op))
+            return false;
+    }
+    return true;
+}
+
 static bool members_valid(struct bytes members)
 {
     struct reader in = reader_of(members);
@@ -97,28 +118,48 @@ static bool adopt(struct writing *w)
     return !out.bad || refuse(w, SCIM_TOO_LARGE, 0, 0);
 }
 
-static bool make_document(struct writing *w, struct writer *out)
+static bool has_bounds(const struct writing *w)
+{
+    return w->entry->view->counters.format >= STATE_FORMAT_BOUNDS;
+}
+
+/* A write that leaves out or removes `active` must not enable the user. */
+static void keep_active(struct writing *w, struct writer *out)
+{
+    struct bytes active = person_active(w->old);
+    if (w->old.len == 0 || (active.len == 0 && has_bounds(w)))
+        active = bytes_of_text("true");
+    if (person_active(w->now).len == 0 && (w->command->verb != SCIM_PATCH || has_bounds(w)))
+        w->now = person_put_with(out, w->now, "active", active);
+}
+
+static bool make_document(struct writing *w)
 {
     static const enum scim_refusal refusals[] = {[PATCH_NO_TARGET] = SCIM_NO_TARGET,
                                                  [PATCH_BAD_VALUE] = SCIM_BAD_VALUE,
                                                  [PATCH_TOO_LARGE] = SCIM_TOO_LARGE,
                                                  [PATCH_TOO_COSTLY] = SCIM_TOO_COSTLY};
+    static uint8_t edited[RESOURCE_DOCUMENT_BYTES_MAX], made[RESOURCE_DOCUMENT_BYTES_MAX];
+    struct writer edit = writer_of(edited, sizeof(edited)), out = writer_of(made, sizeof(made));
     const struct users_scim *command = w->command;
+    enum patch_result result = PATCH_DONE;
+    uint16_t position = 0;
     w->now = command->change;
     if (is_import(command) && !adopt(w))
         return false;
-    if (command->verb == SCIM_PATCH) {
-        uint16_t position = 0;
-        enum patch_result result = patch_apply(w->old, command->change, out, &position);
-        if (result != PATCH_DONE)
-            return refuse(w, refusals[result], position, 0);
-        w->now = writer_bytes(out);
-    } else if (command->type == ITEM_USER && person_active(w->now).len == 0) {
-        /* A PUT that leaves out `active` must not enable the user. */
-        struct bytes active = w->old.len > 0 ? person_active(w->old) : bytes_of_text("true");
-        w->now = person_put_with(out, w->now, "active", active);
-    }
-    if (out->bad || (command->type == ITEM_USER && person_bytes(w->now) > PERSON_BYTES_MAX))
+    if (command->verb == SCIM_PATCH)
+        result = patch_apply_as(w->old, command->change, has_bounds(w), &edit, &position);
+    else if (has_bounds(w))
+        result = patch_merge(w->now, &edit);
+    else
+        put_raw(&edit, w->now);
+    if (result != PATCH_DONE)
+        return refuse(w, refusals[result], position, 0);
+    w->now = writer_bytes(&edit);
+    if (command->type == ITEM_USER && !edit.bad)
+        keep_active(w, &out);
+    if (edit.bad || out.bad ||
+        (command->type == ITEM_USER && person_bytes(w->now) > PERSON_BYTES_MAX))
         return refuse(w, SCIM_TOO_LARGE, 0, 0);
     return true;
 }
@@ -132,9 +173,13 @@ static bool check_name(struct writing *w)
     struct bytes name = document_text(document_member(w->now, attribute), &texts);
     if (name.len == 0)
         return refuse(w, SCIM_NAME_MISSING, 0, 0);
-    bool reserved;
+    const struct state_view *view = w->entry->view;
+    uint64_t directory = w->entry->directory.number;
+    bool reserved = false;
     uint64_t owner =
-        values_owner(w->entry->view, w->entry->directory.number, type, name, &reserved);
+        type == ITEM_GROUP && has_bounds(w)
+            ? values_rival(view, &(struct group_row){directory, ref_id(w->ref), .document = w->now})
+            : values_owner(view, directory, type, name, &reserved);
     if (owner != 0 && owner != ref_id(w->ref))
         return refuse(w, reserved ? SCIM_NAME_RESERVED : SCIM_NAME_TAKEN, 0, ref_of(type, owner));
     return true;
@@ -149,10 +194,10 @@ static bool check_name(struct writing *w)
 static bool is_spared(const struct writing *w, const struct user_row *old)
 {
     const struct user_row *user = &w->row.user;
-    bool bounds = w->entry->view->counters.format >= STATE_FORMAT_BOUNDS;
     bool was_off = (old->flags & PERSON_INACTIVE) != 0,
          is_off = (user->flags & PERSON_INACTIVE) != 0;
-    size_t spare = bounds && old->version != 0 && !was_off && is_off ? STATE_DISABLE_BYTES_MAX : 0;
+    size_t spare =
+        has_bounds(w) && old->version != 0 && !was_off && is_off ? STATE_DISABLE_BYTES_MAX : 0;
     return !bytes_equal(person_active(w->now), person_active(w->old)) &&
            person_bytes(w->now) <= person_bytes(w->old) + spare;
 }
@@ -166,7 +211,7 @@ static bool check_quota(struct writing *w, const struct user_row *old, uint64_t 
     if (!is_spared(w, old) && !users_check_quota(w->entry, user, old_bytes, &w->refusal))
         return false;
     bool is_over = quota > 0 && used - old_bytes + users_bytes(user) > quota;
-    if (!is_over || w->entry->view->counters.format < STATE_FORMAT_BOUNDS) {
+    if (!is_over || !has_bounds(w)) {
         user->excess = 0;
         return true;
     }
@@ -219,8 +264,8 @@ static bool find(struct writing *w)
 
 struct users_answer scim_write(struct applying *entry, const struct users_scim *command)
 {
-    static uint8_t plain[PERSON_PLAIN_BYTES_MAX], made[RESOURCE_DOCUMENT_BYTES_MAX];
-    struct writer scratch = writer_of(plain, sizeof(plain)), out = writer_of(made, sizeof(made));
+    static uint8_t plain[PERSON_PLAIN_BYTES_MAX];
+    struct writer scratch = writer_of(plain, sizeof(plain));
     struct writing w = {.entry = entry, .command = command};
     bool is_user = command->type == ITEM_USER;
     if (entry->view->counters.format < STATE_FORMAT_ROWS || !scim_command_valid(command))
@@ -236,7 +281,7 @@ struct users_answer scim_write(struct applying *entry, const struct users_scim *
     if (!creates(command))
         w.old =
             is_user ? values_document(entry->view, &w.row.user, &scratch) : w.row.group.document;
-    if (!make_document(&w, &out) || !check_name(&w))
+    if (!make_document(&w) || !check_name(&w))
         return w.refusal;
     return is_user ? store_user(&w) : groups_store(entry, w.row.group, w.now, command->members);
 }

@@ -5,8 +5,9 @@
 #include <json-c/json.h>
 
 static struct chance chance;
-static json_object *pool;   /* owns every value of one step */
-static json_object *chosen; /* the element that has become primary */
+static json_object *pool;    /* owns every value of one step */
+static bool merges, is_core; /* Elements have an identity; the attribute is `emails` itself. */
+static json_object *chosen;  /* the element that has become primary */
 
 #define PICK(...)      \
     ((const char *[]){ \
@@ -79,6 +80,28 @@ static bool is_primary(json_object *element)
     return json_object_equal(member(element, "primary"), parsed(quoted("true")));
 }
 
+static const char *text_of(json_object *value)
+{
+    bool is_text =
+        json_object_is_type(value, json_type_string) || json_object_is_type(value, json_type_int);
+    return is_text ? json_object_get_string(value) : NULL;
+}
+
+/* Returns the `value` that identifies an element, or NULL. "" is the only unusual name here. */
+static const char *id_of(json_object *element)
+{
+    if (!merges || (is_object(element) && !is_core && json_object_object_get_ex(element, "", NULL)))
+        return NULL;
+    return text_of(is_object(element) ? member(element, "value") : element);
+}
+
+static bool is_same(json_object *a, json_object *b)
+{
+    const char *types[] = {text_of(member(a, "type")), text_of(member(b, "type"))};
+    return id_of(a) != NULL && id_of(b) != NULL && strcmp(id_of(a), id_of(b)) == 0 &&
+           (types[0] == NULL || types[1] == NULL || strcmp(types[0], types[1]) == 0);
+}
+
 static json_object *merged(json_object *old, json_object *given, uint8_t verb, bool top)
 {
     bool extends = verb == PATCH_ADD && is_array(old) && given != NULL;
@@ -87,7 +110,8 @@ static json_object *merged(json_object *old, json_object *given, uint8_t verb, b
         for (size_t i = 0; i < (is_array(given) ? count_of(given) : 1); i++) {
             json_object *element = is_array(given) ? json_object_array_get_idx(given, i) : given;
             element = merged(NULL, element, PATCH_REPLACE, false);
-            for (size_t k = 0; verb == PATCH_ADD && k < count_of(array); k++)
+            bool merges_later = top && is_object(element) && id_of(element) != NULL;
+            for (size_t k = 0; verb == PATCH_ADD && !merges_later && k < count_of(array); k++)
                 element = json_object_equal(json_object_array_get_idx(array, k), element) ? NULL
                                                                                           : element;
             if (push(array, element) && top && is_primary(element))
@@ -101,6 +125,33 @@ static json_object *merged(json_object *old, json_object *given, uint8_t verb, b
     json_object_object_foreach(given, name, value) old =
         with(old, name, merged(member(old, name), value, verb, false));
     return old;
+}
+
+static json_object *without_repeats(json_object *old, uint8_t verb)
+{
+    json_object *array = pooled(json_object_new_array());
+    for (size_t i = 0; i < count_of(old); i++) {
+        json_object *element = json_object_array_get_idx(old, i), *first = NULL;
+        for (size_t k = count_of(array); k-- > 0;) {
+            json_object *other = json_object_array_get_idx(array, k);
+            first =
+                is_object(element) && is_object(other) && is_same(other, element) ? other : first;
+        }
+        if (first == NULL) {
+            (void)push(array, element);
+            continue;
+        }
+        json_object_object_foreach(element, name, value)
+        {
+            bool demotes =
+                strcmp(name, "primary") == 0 && json_object_equal(value, parsed(quoted("false")));
+            if (strcmp(name, "value") == 0 || strcmp(name, "type") == 0
+                    ? member(first, name) == NULL
+                    : !demotes || (verb == PATCH_ADD && is_primary(first)))
+                (void)with(first, name, merged(member(first, name), value, PATCH_REPLACE, false));
+        }
+    }
+    return array;
 }
 
 static bool describes(json_object *given, json_object *element)
@@ -124,9 +175,11 @@ static json_object *changed(json_object *old, json_object *given, uint8_t verb, 
     json_object *kept = pooled(json_object_new_array());
     for (size_t i = 0; given != NULL && i < count_of(old); i++) {
         json_object *element = json_object_array_get_idx(old, i);
-        bool listed = !is_array(given) && describes(given, element);
+        bool listed =
+            !is_array(given) && (describes(given, element) || (top && is_same(given, element)));
         for (size_t k = 0; k < count_of(given); k++)
-            listed |= describes(json_object_array_get_idx(given, k), element);
+            listed |= describes(json_object_array_get_idx(given, k), element) ||
+                      (top && is_same(json_object_array_get_idx(given, k), element));
         (void)push(kept, listed ? NULL : element);
     }
     return kept;
@@ -173,6 +226,7 @@ static bool model_apply(json_object *document, struct edit edit)
     json_object *value = member(schema, name), *given = parsed(quoted(edit.value));
     edit.verb = given == NULL ? PATCH_REMOVE : edit.verb;
     chosen = NULL;
+    is_core = *extension == 0 && strcmp(name, "emails") == 0;
     if (*sub == 0 && edit.filter.len == 0)
         value = changed(value, given, edit.verb, true);
     else if (edit.shape == PATCH_COMPLEX)
@@ -184,7 +238,7 @@ static bool model_apply(json_object *document, struct edit edit)
         if (element != chosen && is_primary(element))
             (void)with(element, "primary", parsed(quoted("false")));
     }
-    schema = with(schema, name, value);
+    schema = with(schema, name, is_array(value) ? without_repeats(value, edit.verb) : value);
     if (*extension != 0)
         (void)with(document, extension, schema);
     return true;
@@ -237,7 +291,7 @@ static struct edit random_edit(void)
     return edit;
 }
 
-Test(patch_model, agrees_on_random_operations)
+static void compare_random_operations(void)
 {
     static uint8_t texts[2][RESOURCE_DOCUMENT_BYTES_MAX];
     struct bytes document = bytes_of_text("{}");
@@ -254,7 +308,8 @@ Test(patch_model, agrees_on_random_operations)
             failed = failed == 0 && !model_apply(model, edit) ? i : failed;
         }
         must(patch_valid(writer_bytes(&program)));
-        enum patch_result result = patch_apply(document, writer_bytes(&program), &out, &position);
+        enum patch_result result =
+            patch_apply_as(document, writer_bytes(&program), merges, &out, &position);
         must(result == (failed != 0 ? PATCH_NO_TARGET : PATCH_DONE) && position == failed);
         if (result == PATCH_DONE) {
             struct bytes patched = writer_bytes(&out);
@@ -268,4 +323,15 @@ Test(patch_model, agrees_on_random_operations)
         }
         json_object_put(pool);
     }
+}
+
+Test(patch_model, agrees_on_random_operations)
+{
+    merges = true;
+    compare_random_operations();
+}
+
+Test(patch_model, agrees_on_random_operations_of_format_4)
+{
+    compare_random_operations();
 }

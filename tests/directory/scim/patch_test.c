@@ -11,12 +11,13 @@
 static uint8_t patched[RESOURCE_DOCUMENT_BYTES_MAX], program[2 << 20];
 static struct writer result;
 static uint16_t position;
+static bool merges = true;
 
 static enum patch_result apply(struct bytes document, struct bytes operations)
 {
     must(document_valid(document) && patch_valid(operations));
     result = writer_of(patched, sizeof(patched));
-    enum patch_result outcome = patch_apply(document, operations, &result, &position);
+    enum patch_result outcome = patch_apply_as(document, operations, merges, &result, &position);
     must(outcome != PATCH_DONE || document_valid(writer_bytes(&result)));
     return outcome;
 }
@@ -125,6 +126,51 @@ Test(patch, removes_only_the_listed_elements)
           {REMOVE, "roles", LIST, "[]"});
 }
 
+Test(patch, identifies_an_element_by_its_value_and_its_type)
+{
+    const char *ann = "{'emails':[{'value':'Änn@x','type':'work','primary':true}]}";
+    STAYS(ann, {ADD, "emails", LIST, "[{'value':'änn@X'},{'value':'Änn@x','type':'WORK'}]"});
+    STAYS(ann, {REMOVE, "emails", LIST, "[{'value':'Änn@x','type':'home'}]"});
+    BECOMES(ann, "{}",
+            {REMOVE, "emails", LIST, "[{'value':'änn@x','display':'d','primary':false}]"});
+    BECOMES(ann, "{'emails':[{'value':'Änn@x','type':'work','primary':false,'display':'d'}]}",
+            {ADD, "emails", LIST, "[{'value':'änn@x','primary':false,'display':'d'}]"});
+    BECOMES("{'roles':[{'value':'A','primary':true}]}",
+            "{'roles':[{'value':'A','primary':true},{'value':'B','primary':false}]}",
+            {ADD, "roles", LIST, "[{'value':'B','primary':true}]"},
+            {ADD, "roles", LIST, "[{'value':'A','primary':true}]"});
+    BECOMES("{'photos':[{'value':'a'}]}", "{'photos':[{'value':'A'}]}",
+            {ADD, "photos", LIST, "[{'value':'A'}]"}, {REMOVE, "photos", LIST, "[{'value':'a'}]"});
+    BECOMES("{'roles':[{'value':'a'},{'value':'b'},{'value':'a'}]}", "{'roles':[{'value':'b'}]}",
+            {REMOVE, "roles", LIST, "[{'value':'A'}]"});
+}
+
+Test(patch, keeps_custom_elements_that_only_share_a_value)
+{
+    const char *pairs = "{'urn:e':{'x':[{'name':'a','value':1},{'name':'b','value':1}]}}";
+    BECOMES("{}", pairs, {ADD, "urn:e/x", 0, "[{'name':'a','value':1},{'name':'b','value':1}]"});
+    BECOMES("{}", "{'urn:e':{'x':[{'value':1}]}}",
+            {ADD, "urn:e", 0, "{'x':[{'value':1},{'value':'1'}]}"});
+}
+
+Test(patch, adds_and_removes_a_whole_document_of_elements_again)
+{
+    struct writer list = room(RESOURCE_DOCUMENT_BYTES_MAX),
+                  document = room(RESOURCE_DOCUMENT_BYTES_MAX);
+    for (uint64_t i = 0; writer_room(&list) > 100; i++) {
+        put_text(&list, i == 0 ? "[{'value':'" : ",{'value':'");
+        put_decimal(&list, i);
+        put_text(&list, "'}");
+    }
+    put_text(&list, "]");
+    put_text(&document, "{'roles':");
+    put_raw(&document, writer_bytes(&list));
+    put_raw(&document, bytes_of("}", 2));
+    put_u8(&list, 0);
+    STAYS((char *)document.start, {ADD, "roles", LIST, (char *)list.start});
+    BECOMES((char *)document.start, "{}", {REMOVE, "roles", LIST, (char *)list.start});
+}
+
 Test(patch, names_the_operation_that_fails)
 {
     must(apply_edits("{'a':1}", EDITS({ADD, "b", 0, "1"}, {REPLACE, "emails.value", LIST, "'a'",
@@ -165,13 +211,20 @@ static enum patch_result apply_many(uint16_t emails, uint16_t titles)
     return apply(quoted("{}"), writer_bytes(&out));
 }
 
-Test(patch, bounds_its_work_alike_on_every_node)
+static void check_work(uint16_t last_position)
 {
     must(apply_many(1000, 0) == PATCH_DONE);
     must(apply_many(50, RESOURCE_OPERATIONS_MAX - 50) == PATCH_DONE);
     must(apply_many(1000, RESOURCE_OPERATIONS_MAX - 1000) == PATCH_TOO_COSTLY);
     /* Nodes of two versions diverge if this number changes within a cluster format. */
-    cr_assert(position == 1326, "%u", position);
+    cr_assert(position == last_position, "%u", position);
+}
+
+Test(patch, bounds_its_work_alike_on_every_node)
+{
+    check_work(2192);
+    merges = false;
+    check_work(1326);
 }
 
 Test(patch, refuses_malformed_programs)

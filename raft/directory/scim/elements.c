@@ -1,0 +1,125 @@
+/*
+ * The identity of the elements of a multi-valued attribute (RFC 7643 §2.4). Two elements are the
+ * same if they have one `value`, and their `type`s do not differ: a missing one matches any.
+ * Elements are compared by hashes of 64 bits, in a table that serves one array or list at a time.
+ */
+#include "raft/base/siphash.h"
+#include "raft/directory/fold.h"
+#include "raft/directory/scim/document_private.h"
+
+#include <string.h>
+
+#define SLOTS_MAX (4 * ELEMENTS_MAX)
+
+/* Beside the hash of a type, these mark what a key stands for. */
+enum { ANY_TYPE = 1, SOME_TYPE };
+
+static struct {
+    size_t size;              /* a power of two */
+    uint64_t keys[SLOTS_MAX]; /* 0: the slot is free */
+    uint16_t numbers[SLOTS_MAX];
+    bool has_type[ELEMENTS_MAX]; /* by number */
+} table;
+
+static bool is_among(struct bytes name, const char *const *names)
+{
+    while (*names != NULL && !document_same_name(name, bytes_of_text(*names)))
+        names++;
+    return *names != NULL;
+}
+
+enum element_rule element_rule_of(struct bytes extension, struct bytes name)
+{
+    static const char *const exact[] = {"photos", "x509Certificates", NULL};
+    static const char *const caseless[] = {"emails",       "phoneNumbers", "ims",
+                                           "entitlements", "roles",        NULL};
+    return extension.len > 0          ? ELEMENTS_CUSTOM
+           : is_among(name, exact)    ? ELEMENTS_EXACT
+           : is_among(name, caseless) ? ELEMENTS_CASELESS
+                                      : ELEMENTS_CUSTOM;
+}
+
+/* Returns 0 unless the value is a string or a number. A number counts as its digits. */
+static uint64_t hash_of(struct bytes json, bool folds, uint64_t *work)
+{
+    static uint8_t plain[RESOURCE_DOCUMENT_BYTES_MAX], folded[FOLD_GROWTH * sizeof(plain)];
+    struct writer texts = writer_of(plain, sizeof(plain)), out = writer_of(folded, sizeof(folded));
+    if (json.len == 0 || json.len > sizeof(plain) || json.at[0] > '9')
+        return 0;
+    struct bytes text = json.at[0] == '"' ? document_text(json, &texts) : json;
+    *work += 20 + 3 * text.len;
+    for (size_t i = 0; folds && i < text.len; i++)
+        *work += text.at[i] >= 0x80 ? 100 : 0;
+    if (folds)
+        fold_put(&out, text);
+    return siphash((struct siphash_key){0}, folds ? writer_bytes(&out) : text) | UINT64_C(1) << 63;
+}
+
+struct element_id element_id_of(enum element_rule rule, struct bytes element, uint64_t *work)
+{
+    static const char *const usual[] = {"display", "primary", "$ref", NULL};
+    struct bytes value = element.at[0] != '{' ? element : (struct bytes){0}, type = {0};
+    struct json_member member;
+    for (struct reader in = reader_of(element);
+         element.at[0] == '{' && document_next_item(&in, &member, work);) {
+        if (document_same_name(member.key, NAME_OF("value")))
+            value = member.value;
+        else if (document_same_name(member.key, NAME_OF("type")))
+            type = member.value;
+        else if (rule == ELEMENTS_CUSTOM && !is_among(member.key, usual))
+            return (struct element_id){0};
+    }
+    return (struct element_id){hash_of(value, rule != ELEMENTS_EXACT, work),
+                               hash_of(type, true, work)};
+}
+
+/* --- the table -------------------------------------------------------------------------------- */
+
+void elements_begin(size_t bytes, uint64_t *work)
+{
+    for (table.size = 16; table.size < bytes && table.size < SLOTS_MAX;)
+        table.size *= 2;
+    memset(table.keys, 0, table.size * sizeof(*table.keys));
+    *work += table.size / 4;
+}
+
+/* Returns the number that is stored under a value and a type. If there is none, it stores and
+ * returns `number`, unless that is ELEMENTS_MAX. */
+static size_t find(uint64_t value, uint64_t type, size_t number, uint64_t *work)
+{
+    uint64_t key = (value ^ type * UINT64_C(0x9e3779b97f4a7c15)) | UINT64_C(1) << 63;
+    size_t slot = key & (table.size - 1);
+    for (; table.keys[slot] != 0; slot = (slot + 1) & (table.size - 1), *work += 2)
+        if (table.keys[slot] == key)
+            return table.numbers[slot];
+    if (number < ELEMENTS_MAX) {
+        table.keys[slot] = key;
+        table.numbers[slot] = (uint16_t)number;
+    }
+    return number;
+}
+
+size_t elements_first_like(struct element_id id, size_t number, uint64_t *work)
+{
+    assert(number < ELEMENTS_MAX);
+    table.has_type[number] = false;
+    size_t first = find(id.value, ANY_TYPE, number, work);
+    if (id.type == 0)
+        return first;
+    first = find(id.value, id.type, table.has_type[first] ? number : first, work);
+    table.has_type[first] = true;
+    return first;
+}
+
+void elements_list(struct element_id id, uint64_t *work)
+{
+    (void)find(id.value, id.type != 0 ? id.type : ANY_TYPE, 0, work);
+    if (id.type != 0)
+        (void)find(id.value, SOME_TYPE, 0, work);
+}
+
+bool elements_is_listed(struct element_id id, uint64_t *work)
+{
+    return find(id.value, ANY_TYPE, ELEMENTS_MAX, work) == 0 ||
+           find(id.value, id.type != 0 ? id.type : SOME_TYPE, ELEMENTS_MAX, work) == 0;
+}
