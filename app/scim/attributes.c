@@ -12,97 +12,110 @@
 #define COMMON    ATTRIBUTE_COMMON
 
 /* clang-format off */
-#define STRING(name, flags)           {name, ATTRIBUTE_STRING, flags, NULL, NULL}
-#define CHOICE(name, flags, values)   {name, ATTRIBUTE_STRING, flags, NULL, values}
-#define BOOLEAN(name)                 {name, ATTRIBUTE_BOOLEAN, 0, NULL, NULL}
-#define TIME(name, flags)             {name, ATTRIBUTE_TIME, flags, NULL, NULL}
-#define BINARY(name)                  {name, ATTRIBUTE_BINARY, EXACT, NULL, NULL}
-#define REFERENCE(name, flags, types) {name, ATTRIBUTE_REFERENCE, flags, NULL, types}
-#define COMPLEX(name, flags, ...) \
-    {name, ATTRIBUTE_COMPLEX, flags, (const struct attribute[]){__VA_ARGS__, {0}}, NULL}
+#define STRING(name, flags, about)           {name, ATTRIBUTE_STRING, flags, NULL, NULL, about}
+#define CHOICE(name, flags, values, about)   {name, ATTRIBUTE_STRING, flags, NULL, values, about}
+#define BOOLEAN(name, about)                 {name, ATTRIBUTE_BOOLEAN, 0, NULL, NULL, about}
+#define TIME(name, flags, about)             {name, ATTRIBUTE_TIME, flags, NULL, NULL, about}
+#define BINARY(name, about)                  {name, ATTRIBUTE_BINARY, EXACT, NULL, NULL, about}
+#define REFERENCE(name, flags, types, about) {name, ATTRIBUTE_REFERENCE, flags, NULL, types, about}
+#define COMPLEX(name, flags, about, ...) \
+    {name, ATTRIBUTE_COMPLEX, flags, (const struct attribute[]){__VA_ARGS__, {0}}, NULL, about}
+
+#define TYPE(types) CHOICE("type", 0, types, "What kind of element this is; any text is accepted")
+#define PRIMARY     BOOLEAN("primary", "True for the one preferred element")
 
 /* A multi-valued attribute with the usual sub-attributes (§2.4). */
-#define VALUES(name, value, types) \
-    COMPLEX(name, PLURAL, value, STRING("display", 0), CHOICE("type", 0, types), BOOLEAN("primary"))
+#define VALUES(name, about, value, types) \
+    COMPLEX(name, PLURAL, about, \
+        value, STRING("display", 0, "The value as it is shown to people"), TYPE(types), PRIMARY)
 
 /* §3 and §3.1 */
 #define COMMON_ATTRIBUTES \
-    REFERENCE("schemas", COMMON | READ_ONLY | PLURAL, "uri"), \
-    STRING("id", COMMON | READ_ONLY | EXACT | UNIQUE), \
-    STRING("externalId", COMMON | EXACT), \
-    COMPLEX("meta", COMMON | READ_ONLY, \
-        STRING("resourceType", READ_ONLY | EXACT), \
-        TIME("created", READ_ONLY), \
-        TIME("lastModified", READ_ONLY), \
-        REFERENCE("location", READ_ONLY | EXACT, "uri"), \
-        STRING("version", READ_ONLY | EXACT))
+    REFERENCE("schemas", COMMON | READ_ONLY | PLURAL, "uri", "The schemas of the resource"), \
+    STRING("id", COMMON | READ_ONLY | EXACT | UNIQUE, "The id that Rollcall gave the resource"), \
+    STRING("externalId", COMMON | EXACT, "The id that the provider has for the resource"), \
+    COMPLEX("meta", COMMON | READ_ONLY, "What Rollcall records about the resource", \
+        STRING("resourceType", READ_ONLY | EXACT, "User or Group"), \
+        TIME("created", READ_ONLY, "When the resource was created"), \
+        TIME("lastModified", READ_ONLY, "When the resource last changed"), \
+        REFERENCE("location", READ_ONLY | EXACT, "uri", "The URL of the resource"), \
+        STRING("version", READ_ONLY | EXACT, "The entity tag of the resource"))
 
 /* §4.1, without `password`, which is never stored. */
 static const struct attribute user[] = {
     COMMON_ATTRIBUTES,
-    STRING("userName", REQUIRED | UNIQUE),
-    COMPLEX("name", 0,
-        STRING("formatted", 0),
-        STRING("familyName", 0),
-        STRING("givenName", 0),
-        STRING("middleName", 0),
-        STRING("honorificPrefix", 0),
-        STRING("honorificSuffix", 0)),
-    STRING("displayName", 0),
-    STRING("nickName", 0),
-    REFERENCE("profileUrl", 0, "external"),
-    STRING("title", 0),
-    STRING("userType", 0),
-    STRING("preferredLanguage", 0),
-    STRING("locale", 0),
-    STRING("timezone", 0),
-    BOOLEAN("active"),
-    VALUES("emails", STRING("value", 0), "work home other"),
-    VALUES("phoneNumbers", STRING("value", 0), "work home mobile fax pager other"),
-    VALUES("ims", STRING("value", 0), "aim gtalk icq xmpp msn skype qq yahoo"),
-    VALUES("photos", REFERENCE("value", EXACT, "external"), "photo thumbnail"),
-    COMPLEX("addresses", PLURAL,
-        STRING("formatted", 0),
-        STRING("streetAddress", 0),
-        STRING("locality", 0),
-        STRING("region", 0),
-        STRING("postalCode", 0),
-        STRING("country", 0),
-        CHOICE("type", 0, "work home other"),
-        BOOLEAN("primary")),
-    COMPLEX("groups", PLURAL | READ_ONLY,
-        STRING("value", READ_ONLY),
-        REFERENCE("$ref", READ_ONLY, "Group"),
-        STRING("display", READ_ONLY),
-        CHOICE("type", READ_ONLY, "direct indirect")),
-    VALUES("entitlements", STRING("value", 0), NULL),
-    VALUES("roles", STRING("value", 0), NULL),
-    VALUES("x509Certificates", BINARY("value"), NULL),
+    STRING("userName", REQUIRED | UNIQUE, "The name for signing in, unique in the directory"),
+    COMPLEX("name", 0, "The person's name and its parts",
+        STRING("formatted", 0, "The whole name, as it is written"),
+        STRING("familyName", 0, "The surname"),
+        STRING("givenName", 0, "The first name"),
+        STRING("middleName", 0, "Any names between the first name and the surname"),
+        STRING("honorificPrefix", 0, "What stands before the name, such as Dr."),
+        STRING("honorificSuffix", 0, "What stands after the name, such as Jr.")),
+    STRING("displayName", 0, "The name that applications show"),
+    STRING("nickName", 0, "What the person is informally called"),
+    REFERENCE("profileUrl", 0, "external", "The URL of a page about the person"),
+    STRING("title", 0, "The job title"),
+    STRING("userType", 0, "How the person belongs to the organization, such as Contractor"),
+    STRING("preferredLanguage", 0, "The languages that the person prefers, such as nl-BE"),
+    STRING("locale", 0, "The language tag that decides how dates and numbers are written"),
+    STRING("timezone", 0, "The name of the person's time zone, such as Europe/Oslo"),
+    BOOLEAN("active", "False if the account is disabled"),
+    VALUES("emails", "The person's email addresses",
+        STRING("value", 0, "An email address"), "work home other"),
+    VALUES("phoneNumbers", "The person's telephone numbers",
+        STRING("value", 0, "A telephone number"), "work home mobile fax pager other"),
+    VALUES("ims", "The person's addresses for instant messages",
+        STRING("value", 0, "An address at a messaging service"),
+        "aim gtalk icq xmpp msn skype qq yahoo"),
+    VALUES("photos", "Pictures of the person",
+        REFERENCE("value", EXACT, "external", "The URL of an image"), "photo thumbnail"),
+    COMPLEX("addresses", PLURAL, "The person's postal addresses",
+        STRING("formatted", 0, "The whole address, as on an envelope"),
+        STRING("streetAddress", 0, "The street and number, or the post box"),
+        STRING("locality", 0, "The city or town"),
+        STRING("region", 0, "The state or province"),
+        STRING("postalCode", 0, "The postcode"),
+        STRING("country", 0, "The country, usually as a code of two letters"),
+        TYPE("work home other"),
+        PRIMARY),
+    COMPLEX("groups", PLURAL | READ_ONLY, "The groups that have the user among their members",
+        STRING("value", READ_ONLY, "The id of the group"),
+        REFERENCE("$ref", READ_ONLY, "Group", "The URL of the group"),
+        STRING("display", READ_ONLY, "The displayName of the group"),
+        CHOICE("type", READ_ONLY, "direct indirect", "Always direct: groups are not expanded")),
+    VALUES("entitlements", "What the person may have or use",
+        STRING("value", 0, "The name of an entitlement"), NULL),
+    VALUES("roles", "The person's roles in the application",
+        STRING("value", 0, "The name of a role"), NULL),
+    VALUES("x509Certificates", "The person's certificates",
+        BINARY("value", "A certificate in DER, as base64"), NULL),
     {0},
 };
 
-/* §4.2. The RFC does not ask for unique names, but providers match groups by name. */
+/* §4.2 */
 static const struct attribute group[] = {
     COMMON_ATTRIBUTES,
-    STRING("displayName", REQUIRED | UNIQUE),
-    COMPLEX("members", PLURAL,
-        STRING("value", IMMUTABLE),
-        REFERENCE("$ref", IMMUTABLE, "User Group"),
-        CHOICE("type", IMMUTABLE, "User Group")),
+    STRING("displayName", REQUIRED,
+        "The name of the group; two groups may share it only if they have different externalIds"),
+    COMPLEX("members", PLURAL, "The users and groups that belong to the group",
+        STRING("value", IMMUTABLE, "The id of the member"),
+        REFERENCE("$ref", IMMUTABLE, "User Group", "The URL of the member"),
+        CHOICE("type", IMMUTABLE, "User Group", "Whether the member is a user or a group")),
     {0},
 };
 
 /* §4.3 */
 static const struct attribute enterprise[] = {
-    STRING("employeeNumber", 0),
-    STRING("costCenter", 0),
-    STRING("organization", 0),
-    STRING("division", 0),
-    STRING("department", 0),
-    COMPLEX("manager", 0,
-        STRING("value", 0),
-        REFERENCE("$ref", 0, "User"),
-        STRING("displayName", READ_ONLY)),
+    STRING("employeeNumber", 0, "The number or code by which the employer knows the person"),
+    STRING("costCenter", 0, "The cost center to which the person is charged"),
+    STRING("organization", 0, "The organization for which the person works"),
+    STRING("division", 0, "The division in which the person works"),
+    STRING("department", 0, "The department in which the person works"),
+    COMPLEX("manager", 0, "The person's manager, who need not be in the directory",
+        STRING("value", 0, "The id of the manager"),
+        REFERENCE("$ref", 0, "User", "The URL of the manager"),
+        STRING("displayName", READ_ONLY, "The name of the manager")),
     {0},
 };
 /* clang-format on */

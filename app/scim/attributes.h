@@ -34,6 +34,7 @@ struct attribute {
     unsigned flags;
     const struct attribute *sub; /* of a complex one */
     const char *canonical;       /* its canonical values or reference types, between blanks */
+    const char *description;
 };
 
 /* The core schema of each enum item_type, and then the extension, which has no endpoint. */

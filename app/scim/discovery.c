@@ -41,7 +41,6 @@ static void put_config(struct writer *out, struct bytes base)
 {
     put_text(out, "{\"schemas\":[\"" URN_CORE "ServiceProviderConfig\"],"
                   "\"patch\":{\"supported\":true},\"etag\":{\"supported\":true},"
-                  "\"bulk\":{\"supported\":false,\"maxOperations\":0,\"maxPayloadSize\":0},"
                   "\"changePassword\":{\"supported\":false},\"sort\":{\"supported\":false},"
                   "\"authenticationSchemes\":[{\"type\":\"oauthbearertoken\","
                   "\"name\":\"Bearer token\",\"primary\":true,"
@@ -49,8 +48,11 @@ static void put_config(struct writer *out, struct bytes base)
                   "\"specUri\":\"https://www.rfc-editor.org/info/rfc6750\"}],"
                   "\"filter\":{\"supported\":true");
     json_add_u64(out, "maxResults", RESOURCE_PAGE_MAX);
-    /* `pagination` of RFC 9865 §4 is left out, because python-scim's clients stop at it. */
+    /* authentik splits a PATCH by `maxOperations`, although there is no /Bulk. */
+    put_text(out, "},\"bulk\":{\"supported\":false,\"maxPayloadSize\":0");
+    json_add_u64(out, "maxOperations", RESOURCE_OPERATIONS_MAX);
     json_end(out, '}');
+    /* `pagination` of RFC 9865 §4 is left out, because python-scim's clients stop at it. */
     end_resource(out, "ServiceProviderConfig", base, "/ServiceProviderConfig", "");
 }
 
@@ -85,6 +87,7 @@ static void add_attributes(struct writer *out, const char *name, const struct at
         json_begin(out, NULL, '{');
         add_text(out, "name", row->name);
         add_text(out, "type", types[row->type]);
+        add_text(out, "description", row->description);
         json_add_bool(out, "multiValued", row->flags & ATTRIBUTE_PLURAL);
         json_add_bool(out, "required", row->flags & ATTRIBUTE_REQUIRED);
         json_add_bool(out, "caseExact", row->flags & ATTRIBUTE_CASE_EXACT);

@@ -254,8 +254,10 @@ void render_open(struct writer *out, struct rendering *r, const struct resource 
     r->type = ref_type(resource->ref);
     r->has_links = false;
     struct projected all = select_all(&r->projection), core = select_core(&r->projection, r->type);
-    if (!narrow(&core, bytes_of_text(scim_schemas[r->type].links), &r->of_links))
+    bool shows_links = narrow(&core, bytes_of_text(scim_schemas[r->type].links), &r->of_links);
+    if (!shows_links)
         r->of_links = (struct projected){.selective = true};
+    r->owes_members = shows_links && r->shows_no_members && r->type == ITEM_GROUP;
     out->bad |= !json_open_object(&members);
 
     put_text(out, "{\"schemas\":[");
@@ -290,6 +292,7 @@ void render_link(struct writer *out, struct rendering *r, const struct resource_
     put_url_member(&whole, "$ref", r->base, link->ref);
     json_end(&whole, '}');
     out->bad |= whole.bad;
+    r->owes_members = false;
 
     put_u8(out, ',');
     if (!r->has_links) {
@@ -304,7 +307,7 @@ void render_link(struct writer *out, struct rendering *r, const struct resource_
 
 void render_close(struct writer *out, const struct rendering *r)
 {
-    put_text(out, r->has_links ? "]}" : "}");
+    put_text(out, r->has_links ? "]}" : r->owes_members ? ",\"members\":[]}" : "}");
 }
 
 void scim_render(struct writer *out, const struct resource *resource, struct bytes base)

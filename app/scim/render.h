@@ -51,10 +51,12 @@ struct rendering {
     /* The caller's. */
     struct bytes base;
     struct projection projection;
+    bool shows_no_members; /* A group without members gets `"members":[]`, if they are asked for. */
 
     struct projected of_links;
     enum item_type type;
     bool has_links;
+    bool owes_members; /* The `[]` is due unless a member comes. */
 };
 
 void render_open(struct writer *out, struct rendering *rendering, const struct resource *resource);

@@ -49,6 +49,7 @@ struct scim_reply *reply_open(struct exchange *x)
     r->text = writer_of(r->text_bytes, sizeof(r->text_bytes));
     reply_put_base(&r->store, x);
     r->rendering.base = writer_bytes(&r->store);
+    r->rendering.shows_no_members = true; /* Older authentik fills no group that lacks `members`. */
     x->sender = &sender;
     return x->scim = r;
 }
@@ -252,6 +253,7 @@ static bool fill(struct exchange *x)
         } else { /* This is a replay, and the resource has been deleted since. */
             struct resource gone = {.ref = r->ref, .version = r->version};
             gone.document = bytes_of_text("{}");
+            r->rendering.shows_no_members = false;
             render_open(&r->text, &r->rendering, &gone);
             r->seen++;
         }

@@ -112,9 +112,31 @@ def patch_answers_with_a_user_but_not_with_a_group(d: Directory) -> None:
     same(d.patch(group, ("add", "externalId", "hr-7")), None)
 
 
-def bulk_does_not_limit_the_members_of_a_patch(d: Directory) -> None:
+def bulk_announces_the_operations_of_a_patch(d: Directory) -> None:
     bulk = d.read("/ServiceProviderConfig")["bulk"]
-    same([bulk["supported"], bulk["maxOperations"]], [False, 0])
+    same([bulk["supported"], bulk["maxOperations"]], [False, 10000])
+
+
+def every_attribute_has_a_description(d: Directory) -> None:
+    """SCIM-SDK refuses a schema otherwise."""
+    attributes = [one for schema in d.read("/Schemas")["Resources"] for one in schema["attributes"]]
+    attributes += [sub for one in attributes for sub in one.get("subAttributes", [])]
+    same([one["name"] for one in attributes if not one.get("description")], [])
+
+
+def empty_group_has_members_wherever_they_are_asked_for(d: Directory) -> None:
+    created = d.send(201, "POST", "/Groups", {"displayName": "late"}).json
+    empty, full = created["id"], d.group(user := d.user())
+    clear = patch_body(("remove", "members"))
+    for group in (created, d.get(empty), d.get(empty, "?attributes=MEMBERS.value"),
+                  d.put(empty, {"displayName": "late"}), d.read("/Groups")["Resources"][0],
+                  d.send(200, "POST", "/.search", {"filter": 'id eq "g1"'}).json["Resources"][0],
+                  d.send(200, "PATCH", f"/Groups/{empty}?attributes=members", clear).json):
+        same(group.get("members"), [])
+    for other in (d.get(empty, "?excludedAttributes=members"), d.get(empty, "?attributes=id"),
+                  d.get(full, "?attributes=members.display"), d.get(user),
+                  *(one["resource"] for one in d.changes()[0] if one["type"] == "Group")):
+        assert "members" not in other, other
 
 
 def trailing_slash_needs_no_user_agent(d: Directory) -> None:

@@ -34,7 +34,7 @@ Test(scim_discovery, the_configuration_says_what_is_supported)
     expect_values(DISCOVERY_CONFIG, "",
                   (const char *const[][2]){{"/patch/supported", "true"},
                                            {"/filter/maxResults", "1000"},
-                                           {"/bulk/maxOperations", "0"},
+                                           {"/bulk/maxOperations", "10000"},
                                            {"/sort/supported", "false"},
                                            {"/meta/location", BASE "/ServiceProviderConfig"},
                                            {NULL}});
@@ -70,6 +70,7 @@ Test(scim_discovery, schemas_list_the_table_without_common_attributes)
                   (const char *const[][2]){
                       {"/totalResults", "3"},
                       {"/Resources/1/attributes/1/subAttributes/1/referenceTypes/1", "Group"},
+                      {"/Resources/1/attributes/0/uniqueness", "none"},
                       {"/Resources/2/attributes/5/name", "manager"},
                       {"/Resources/2/meta/location", BASE "/Schemas/" URN_ENTERPRISE},
                       {NULL}});
