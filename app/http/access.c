@@ -115,17 +115,90 @@ static bool is_loopback(struct bytes address)
            bytes_begin(address, "unix:") || bytes_equal(address, bytes_of_text("::1"));
 }
 
-/* The word after "Bearer", in any case (RFC 9110 §11.4), and no more; false: it is another scheme.
- */
-static bool bearer_of(struct bytes credentials, struct bytes *ret_token)
+/* The forms of an Authorization header. Those from FORM_BEARER on have a token. */
+enum form {
+    FORM_NONE,
+    FORM_OTHER,
+    FORM_BAD_BASIC,
+    FORM_BEARER,
+    FORM_DOUBLED,
+    FORM_BARE,
+    FORM_BASIC
+};
+
+#define PASSWORD_BYTES_MAX 1024u
+
+static bool is_scheme(struct bytes word, const char *scheme)
 {
-    struct reader in = reader_of(credentials);
-    struct bytes scheme = token_word(&in);
-    if (scheme.len != strlen("bearer") ||
-        strncasecmp((const char *)scheme.at, "bearer", scheme.len) != 0)
-        return false;
-    *ret_token = token_word(&in);
-    return token_word(&in).len == 0;
+    return word.len == strlen(scheme) && strncasecmp((const char *)word.at, scheme, word.len) == 0;
+}
+
+/*
+ * Writes what follows the first colon in a base64 text (RFC 7617); false if there is nothing. Every
+ * further spelling that it accepted would be one more key for $sender in deploy/nginx/guard.conf.
+ */
+static bool put_password(struct writer *out, struct bytes text)
+{
+    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    unsigned bits = 0, count = 0;
+    bool after_colon = false;
+    while (text.len > 0 && text.at[text.len - 1] == '=')
+        text.len--;
+    for (size_t i = 0; i < text.len; i++) {
+        const char *digit = memchr(digits, text.at[i], sizeof(digits) - 1);
+        if (digit == NULL)
+            return false;
+        bits = (bits & 0xff) << 6 | (unsigned)(digit - digits);
+        count += 6;
+        if (count < 8)
+            continue;
+        count -= 8;
+        uint8_t byte = (uint8_t)(bits >> count);
+        if (after_colon)
+            put_u8(out, byte);
+        after_colon |= byte == ':';
+    }
+    return text.len % 4 != 1 && !out->bad && writer_len(out) > 0;
+}
+
+/* Schemes ignore case (RFC 9110 §11.1). The token borrows from the header, or from `store`. */
+static enum form form_of(struct bytes authorization, uint8_t store[static PASSWORD_BYTES_MAX],
+                         struct bytes *ret_token)
+{
+    struct reader in = reader_of(authorization);
+    struct writer password = writer_of(store, PASSWORD_BYTES_MAX);
+    struct bytes first = token_word(&in), second = token_word(&in), third = token_word(&in);
+    if (is_scheme(first, "basic")) {
+        bool good = third.len == 0 && put_password(&password, second);
+        *ret_token = writer_bytes(&password);
+        return good ? FORM_BASIC : FORM_BAD_BASIC;
+    }
+    if (!is_scheme(first, "bearer")) {
+        *ret_token = first;
+        return first.len == 0 ? FORM_NONE : second.len == 0 ? FORM_BARE : FORM_OTHER;
+    }
+    *ret_token = third.len == 0 ? second : third;
+    if (third.len == 0)
+        return FORM_BEARER;
+    return is_scheme(second, "bearer") && token_word(&in).len == 0 ? FORM_DOUBLED : FORM_OTHER;
+}
+
+const char *access_describe(const struct request *request)
+{
+    static const char *const texts[] = {
+        [FORM_NONE] = "no `Authorization` header came",
+        [FORM_OTHER] = "the header had another scheme, or more words than a scheme and a token",
+        [FORM_BAD_BASIC] = "the header had `Basic`, but no `user:password` in base64",
+        [FORM_BEARER] = "it came after `Bearer`",
+        [FORM_DOUBLED] = "it came after a doubled `Bearer`",
+        [FORM_BARE] = "it came bare, without `Bearer`",
+        [FORM_BASIC] = "it came as the password of `Basic`",
+    };
+    static_assert(ARRAY_LEN(texts) == FORM_BASIC + 1, "every form has a text");
+    uint8_t store[PASSWORD_BYTES_MAX];
+    struct bytes token;
+    enum form form = form_of(request->authorization, store, &token);
+    return form == FORM_BEARER && token.len == 0 ? "nothing came after `Bearer`" : texts[form];
 }
 
 /* Looks at every token, so that the time it takes says nothing about any. */
@@ -156,12 +229,14 @@ enum access_verdict access_judge(const struct access *access, enum token_role ne
     *ret_scope = (struct access_scope){0};
     if (needed == TOKEN_NONE)
         return ACCESS_GRANTED;
-    struct bytes text = bytes_of_text("");
-    bool bearer = bearer_of(request->authorization, &text);
-    bool replicated = bearer && bytes_begin(text, TOKEN_PREFIX);
+    uint8_t store[PASSWORD_BYTES_MAX];
+    struct bytes text;
+    enum form form = form_of(request->authorization, store, &text);
+    bool has_token = request->scim ? form >= FORM_BEARER : form == FORM_BEARER;
+    bool replicated = has_token && bytes_begin(text, TOKEN_PREFIX);
     if (access->path == NULL && !replicated && !request->scim)
         return judge_without_token(access, request);
-    if (!bearer)
+    if (!has_token)
         return ACCESS_NO_TOKEN;
     digest_sha256(text, ret_scope->hash);
     const struct token *token = find_token(access, ret_scope->hash);

@@ -10,7 +10,8 @@
  * An empty file lets nobody in. Without a file, anybody may ask on loopback, and nobody from
  * elsewhere, unless the operator opened access. A guarded request (route.h) then needs a token
  * unless it comes on loopback and nothing points to a proxy, whether access is open or not. A SCIM
- * request always needs a token.
+ * request always needs a token. It may also send it bare, after a doubled `Bearer`, or as the
+ * password of Basic, because the forms of identity providers invite these.
  *
  * A token that begins with TOKEN_PREFIX and is not in the file is left to the node.
  */
@@ -68,5 +69,9 @@ NODISCARD int access_load(struct access *access, struct access_fault *ret_fault)
  * *ret_scope names the owner of a known token, even if its role does not suffice. */
 enum access_verdict access_judge(const struct access *access, enum token_role needed,
                                  const struct request *request, struct access_scope *ret_scope);
+
+/* Returns a clause for the 401 of a SCIM request, which says in what form its token came, or why
+ * none was found. It repeats nothing of the header. */
+const char *access_describe(const struct request *request);
 
 #endif

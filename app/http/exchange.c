@@ -61,6 +61,19 @@ static void hold(struct exchange *x, unsigned status, struct bytes response)
     exchange_authorize(x, false, on_authorized);
 }
 
+/* A provider's administrator cannot see what it sends, so a 401 says how the token came. */
+static void make_scim_error(const struct exchange *x, struct response *response)
+{
+    char detail[512];
+    const char *plain = response->detail;
+    if (response->status == 401) {
+        snprintf(detail, sizeof(detail), "%s; %s", plain, access_describe(&x->request));
+        response->detail = detail;
+    }
+    response_make_scim_error(response, request_scim_media_type(&x->request));
+    response->detail = plain;
+}
+
 void respond(struct exchange *x, const struct response *response)
 {
     static uint8_t store[FASTCGI_WRITE_BYTES_MAX]; /* one loop, one answer at a time */
@@ -68,7 +81,7 @@ void respond(struct exchange *x, const struct response *response)
     answer.omit_body = x->request.method == METHOD_HEAD;
     answer.weak |= x->request.scim;
     if (x->request.scim && answer.status >= 400)
-        response_make_scim_error(&answer, request_scim_media_type(&x->request));
+        make_scim_error(x, &answer);
     if (x->request.probe && answer.status / 100 == 4 && answer.status != 429)
         answer.status = 403; /* nginx' auth_request takes this as a refusal, and adds no header. */
     exchange_set_raft_headers(x, &answer);

@@ -3,6 +3,7 @@
 
 Bugs that a numbered case of scim_cases_test.py or scim_provider_test.py catches are not repeated.
 """
+import base64
 import json
 import os
 import subprocess
@@ -137,6 +138,21 @@ def empty_group_has_members_wherever_they_are_asked_for(d: Directory) -> None:
                   d.get(full, "?attributes=members.display"), d.get(user),
                   *(one["resource"] for one in d.changes()[0] if one["type"] == "Group")):
         assert "members" not in other, other
+
+
+def token_may_be_bare_doubled_or_a_password(d: Directory) -> None:
+    def forms(token: str) -> dict[str, str]:
+        basic = base64.b64encode(f"okta:{token}".encode()).decode()
+        return {"bare": token, "doubled": f"bearer  BEARER {token}", "Basic": f"basic {basic}"}
+
+    token = d.bearer["Authorization"].split()[1]
+    for name, form in forms(token).items():
+        headers = {"Authorization": form}
+        d.send(201, "POST", "/Groups", f'{{"displayName":"{name}"}}'.ljust(70000).encode(), headers)
+        same(request("GET", d.root + "/users", None, headers | {"Forwarded": "for=x"}).status, 401)
+    for name, form in (*forms(token[:-1]).items(), ("another scheme", f"{token} {token}")):
+        detail = d.send(401, "GET", "/Users", None, {"Authorization": form}).json["detail"]
+        assert name in detail and token[4:12] not in detail, detail
 
 
 def trailing_slash_needs_no_user_agent(d: Directory) -> None:

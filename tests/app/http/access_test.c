@@ -177,6 +177,49 @@ Test(access, credentials_are_read_as_they_are_written)
     access_done(&access);
 }
 
+Test(access, scim_takes_a_token_in_further_forms_and_says_which_came)
+{
+    static const struct {
+        const char *authorization;
+        enum access_verdict verdict;
+        const char *form;
+    } rows[] = {
+        {"reader", ACCESS_GRANTED, "bare"},
+        {" \treader ", ACCESS_GRANTED, "bare"},
+        {"rcd_1", ACCESS_REPLICATED, "bare"},
+        {"Bearerreader", ACCESS_UNKNOWN_TOKEN, "bare"},
+        {"Bearer Bearer reader", ACCESS_GRANTED, "doubled"},
+        {"bearer \t BEARER  rcd_1 ", ACCESS_REPLICATED, "doubled"},
+        {"Basic OnJlYWRlcg==", ACCESS_GRANTED, "password of"},       /* :reader */
+        {"bASIC \t YTpyZWFkZXI ", ACCESS_GRANTED, "password of"},    /* a:reader */
+        {"Basic /+86cmVhZGVy", ACCESS_GRANTED, "password of"},       /* two bytes, then :reader */
+        {"Basic YTpyY2RfMQ==", ACCESS_REPLICATED, "password of"},    /* a:rcd_1 */
+        {"Basic YTo6cmVhZGVy", ACCESS_UNKNOWN_TOKEN, "password of"}, /* a::reader */
+        {"Basic cmVhZGVyOg==", ACCESS_NO_TOKEN, "base64"},           /* reader: */
+        {"Basic cmVhZGVy", ACCESS_NO_TOKEN, "base64"},               /* reader */
+        {"Basic /+86cmVhZGVyA", ACCESS_NO_TOKEN, "base64"},
+        {"Basic OnJl YWRlcg==", ACCESS_NO_TOKEN, "base64"},
+        {"Basic a:reader", ACCESS_NO_TOKEN, "base64"},
+        {"Basic", ACCESS_NO_TOKEN, "base64"},
+        {"Token reader", ACCESS_NO_TOKEN, "another scheme"},
+        {"Bearer writer reader", ACCESS_NO_TOKEN, "more words"},
+        {"Bearer Bearer reader writer", ACCESS_NO_TOKEN, "more words"},
+        {"Bearer ", ACCESS_UNKNOWN_TOKEN, "nothing came"},
+        {"", ACCESS_NO_TOKEN, "no `Authorization`"},
+    };
+    struct access access = access_of_three();
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct access_scope scope;
+        struct request request = ask(rows[i].authorization);
+        request.scim = true;
+        cr_expect(eq(int, access_judge(&access, TOKEN_READ, &request, &scope), rows[i].verdict),
+                  "%s", rows[i].authorization);
+        cr_expect(strstr(access_describe(&request), rows[i].form) != NULL, "%s",
+                  rows[i].authorization);
+    }
+    access_done(&access);
+}
+
 Test(access, scope_names_whoever_has_a_known_token_also_when_it_may_not)
 {
     struct access access = access_of_three();
