@@ -93,6 +93,17 @@ static bool reads_body(enum method method)
     return method == METHOD_POST || method == METHOD_PUT || method == METHOD_PATCH;
 }
 
+static const char *detail_of_nothing(const struct route *route)
+{
+    if (route->scim)
+        return "there is nothing at this path: no directory has such a name; " ROUTE_SCIM_ADVICE;
+    if (route->astray)
+        return "there is nothing at this path; " ROUTE_SCIM_ADVICE;
+    return "there is nothing at this path; the users are at /users, SCIM at "
+           "/directories/{name}/scim/v2, the description "
+           "of the API at /openapi.json, and the console at /console/";
+}
+
 /* Answers a request whose sender may ask. */
 static void dispatch(struct exchange *x, struct route route)
 {
@@ -122,11 +133,7 @@ static void dispatch(struct exchange *x, struct route route)
         respond_allow(x, &route);
         return;
     case ROUTE_NOT_FOUND:
-        respond_problem(
-            x, PROBLEM_NOT_FOUND,
-            route.scim ? "there is nothing at this path: no directory has such a name"
-                       : "there is nothing at this path; the users are at /users, the description "
-                         "of the API at /openapi.json, and the console at /console/");
+        respond_problem(x, PROBLEM_NOT_FOUND, detail_of_nothing(&route));
         return;
     }
     UNREACHABLE();
@@ -174,6 +181,13 @@ static void authorize(struct exchange *x, struct route route)
     exchange_authorize(x, !asks, on_authorized);
 }
 
+/* Every provider sends a token. A client without one keeps the errors of the plain API. */
+static bool may_be_provider(const struct request *request)
+{
+    return request->authorization.len > 0 ||
+           request_prefers(request, SCIM_MEDIA_TYPE, "application/json");
+}
+
 /*
  * Who may ask is judged first: unauthenticated clients cannot probe which paths exist. Then 404 and
  * 405, here; the endpoint judges the rest. (The order of an axum server, which this one replaced:
@@ -189,6 +203,7 @@ static void serve(struct exchange *x)
         request_read(fastcgi_environment(x->connection), body, too_big, &x->request);
     struct route route = route_find(x->request.method, x->request.path);
     x->request.scim = route.scim;
+    x->request.astray = route.astray && may_be_provider(&x->request);
     x->request.large = route.large;
     if (route.scim &&
         !x->request.probe) /* A provider with a wrong token shows in the metrics of its endpoint. */

@@ -232,7 +232,7 @@ enum access_verdict access_judge(const struct access *access, enum token_role ne
     uint8_t store[PASSWORD_BYTES_MAX];
     struct bytes text;
     enum form form = form_of(request->authorization, store, &text);
-    bool has_token = request->scim ? form >= FORM_BEARER : form == FORM_BEARER;
+    bool has_token = request->scim || request->astray ? form >= FORM_BEARER : form == FORM_BEARER;
     bool replicated = has_token && bytes_begin(text, TOKEN_PREFIX);
     if (access->path == NULL && !replicated && !request->scim)
         return judge_without_token(access, request);

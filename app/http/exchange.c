@@ -80,7 +80,7 @@ void respond(struct exchange *x, const struct response *response)
     struct response answer = *response;
     answer.omit_body = x->request.method == METHOD_HEAD;
     answer.weak |= x->request.scim;
-    if (x->request.scim && answer.status >= 400)
+    if ((x->request.scim || x->request.astray) && answer.status >= 400)
         make_scim_error(x, &answer);
     if (x->request.probe && answer.status / 100 == 4 && answer.status != 429)
         answer.status = 403; /* nginx' auth_request takes this as a refusal, and adds no header. */
@@ -171,6 +171,8 @@ void respond_denial(struct exchange *x, uint64_t index, uint8_t denial)
             PROBLEM_FORBIDDEN,
             x->role == TOKEN_READ ? "a token that is bound to no directory is required" : detail);
         response.www_authenticate = challenge;
+    } else if (denial == DENIAL_DIRECTORY && (x->request.scim || x->request.astray)) {
+        response.detail = NO_SUCH_DIRECTORY ", or the token is for another; " ROUTE_SCIM_ADVICE;
     } else if (denial == DENIAL_TOKEN && x->target.token.len == 0) { /* not of the token file */
         response.detail = "this token is unknown";
         response.body = response_of_problem(PROBLEM_UNAUTHORIZED, response.detail).body;

@@ -8,11 +8,13 @@
 #include "app/api/listing.h"
 #include "app/api/metrics.h"
 #include "app/http/problems.h"
+#include "app/scim/attributes.h"
 #include "app/scim/endpoints.h"
 #include "app/api/whoami.h"
 #include "app/api/writes.h"
 
 #include <string.h>
+#include <strings.h>
 
 /* Who may ask. A resource that does not say so does not compile, and if it did it would be for
  * admins: what is forgotten is locked. */
@@ -157,7 +159,35 @@ static bool is_scim(struct bytes path)
     return bytes_begin(path, ROUTE_SCIM "/") || bytes_equal(path, bytes_of_text(ROUTE_SCIM));
 }
 
-/* Returns the resource at a path under /scim/v2. A placeholder stands for any one segment. */
+/* Returns true if the segment is the name of a SCIM endpoint, in any case. */
+static bool is_scim_endpoint(struct bytes segment)
+{
+    for (const struct endpoint *it = resources; it < resources + ARRAY_LEN(resources); it++)
+        if (it->access == FOR_SCIM && it->path[strlen(ROUTE_SCIM)] == '/' &&
+            attribute_name_is(segment, it->path + strlen(ROUTE_SCIM "/")))
+            return true;
+    return false;
+}
+
+/* Returns true if a provider with a wrong base URL may ask for this path. `users` in lower case is
+ * no sign of that, since it belongs to the plain API. */
+static bool resembles_scim(struct bytes path)
+{
+    for (size_t start = 0, end = 0; start < path.len; start = ++end) {
+        while (end < path.len && path.at[end] != '/')
+            end++;
+        struct bytes segment = bytes_of(path.at + start, end - start);
+        if ((segment.len >= 4 && attribute_name_is(bytes_of(segment.at, 4), "scim")) ||
+            (is_scim_endpoint(segment) && !bytes_equal(segment, bytes_of_text("users"))))
+            return true;
+    }
+    return false;
+}
+
+/*
+ * Returns the resource at a path under /scim/v2. A placeholder stands for any one segment but the
+ * name of an endpoint, which comes from a base URL that ends in /Users.
+ */
 static const struct endpoint *scim_resource_at(struct bytes path, struct bytes *ret_item)
 {
     const struct endpoint *it = resources, *last = &resources[ARRAY_LEN(resources) - 1];
@@ -169,11 +199,12 @@ static const struct endpoint *scim_resource_at(struct bytes path, struct bytes *
             continue;
         const char *own = it->path + strlen(ROUTE_SCIM);
         size_t len = strcspn(own, "{");
-        if (path.len < len || memcmp(path.at, own, len) != 0)
+        if (path.len < len || strncasecmp((const char *)path.at, own, len) != 0)
             continue;
         *ret_item = bytes_from(path, len);
-        if (own[len] == '\0' ? ret_item->len == 0
-                             : memchr(ret_item->at, '/', ret_item->len) == NULL)
+        if (own[len] == '\0'
+                ? ret_item->len == 0
+                : memchr(ret_item->at, '/', ret_item->len) == NULL && !is_scim_endpoint(*ret_item))
             return it;
     }
     *ret_item = path;
@@ -243,6 +274,7 @@ struct route route_find(enum method method, struct bytes path)
     route.parameters = resource != NULL && reads ? resource->parameters : "";
     route.role = role_for(access, reads || route.handler == endpoints_list);
     route.scim = is_scim(bytes_from(path, prefix.len));
+    route.astray = resource == NULL && !route.scim && resembles_scim(bytes_from(path, prefix.len));
     route.constant = route.handler == endpoints_discover || route.handler == endpoints_other;
     route.large =
         route.handler == endpoints_write && method != METHOD_DELETE && route.types == GROUPS;

@@ -3,7 +3,8 @@
  * server: "/users/", "//users" and "/user%73" are other paths, and do not exist.
  *
  * What belongs to a directory is served under /directories/{name}, and for `default` at the root
- * too. Under /scim/v2 a slash may be doubled after that prefix, and added at the end.
+ * too. Under /scim/v2 the names of endpoints ignore case, and a slash may be doubled after that
+ * prefix, and added at the end.
  */
 #ifndef ROLLCALL_APP_ROUTE_H
 #define ROLLCALL_APP_ROUTE_H
@@ -32,6 +33,7 @@ struct route {
     bool guarded;           /* it is under /directories or /tokens: see access.h */
     bool in_directory;      /* it shows or changes the contents of a directory */
     bool scim;              /* it is under /scim/v2, whatever the kind */
+    bool astray;            /* it is not found and not under /scim/v2, but was meant for SCIM */
     bool large;             /* its handler takes a body of REQUEST_LARGE_BYTES_MAX */
     uint8_t types;          /* under /scim/v2, the bit 1 << item_type of each type that it serves */
     bool constant;  /* its handler shows nothing of the state, though it is in a directory */
@@ -39,6 +41,10 @@ struct route {
 };
 
 #define ROUTE_SCIM "/scim/v2"
+/* The end of each 404 that a wrong base URL can cause. */
+#define ROUTE_SCIM_ADVICE                                          \
+    "the base URL for SCIM ends in /directories/{name}" ROUTE_SCIM \
+    ", with nothing after it, not even a blank"
 
 /* The index of all paths that do not exist. */
 #define ROUTE_ELSEWHERE 0u

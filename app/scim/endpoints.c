@@ -3,6 +3,7 @@
 #include "app/api/reading.h"
 #include "app/api/writes.h"
 #include "app/http/route.h"
+#include "app/scim/attributes.h"
 #include "app/scim/compile.h"
 #include "app/scim/discovery.h"
 #include "app/scim/parameters.h"
@@ -263,10 +264,9 @@ void endpoints_other(struct exchange *x)
     struct response response = {
         .status = 404,
         .detail = "there is nothing at this path; the endpoints are /Users, /Groups, "
-                  "/ServiceProviderConfig, /ResourceTypes and /Schemas",
+                  "/ServiceProviderConfig, /ResourceTypes and /Schemas, and " ROUTE_SCIM_ADVICE,
     };
-    if (bytes_equal(x->request.item, bytes_of_text("/Bulk")) ||
-        bytes_equal(x->request.item, bytes_of_text("/Me"))) {
+    if (attribute_name_is(x->request.item, "/Bulk") || attribute_name_is(x->request.item, "/Me")) {
         response.status = 501;
         response.detail = "/Bulk and /Me are not supported: send requests to /Users and /Groups";
     }

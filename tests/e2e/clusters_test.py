@@ -51,6 +51,8 @@ try:
     same(request("GET", users, port=PROXY).status, 401)
     for path in ("/directories", "/directories/-/changes?view=scim", "/tokens", "/users"):
         same(request("GET", path, port=PROXY).status, 404)
+    astray = request("GET", "/scim/v2/Users", port=PROXY)
+    assert astray.status == 404 and "/directories/{name}/scim/v2" in astray.json["detail"]
     same(request("GET", "/directory/users", port=PROXY).status, 200)
     admin = {"name": "anybody", "role": "admin"}
     same(request("POST", "/directory/tokens", admin, port=PROXY).status, 401)

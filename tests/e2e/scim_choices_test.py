@@ -155,6 +155,34 @@ def token_may_be_bare_doubled_or_a_password(d: Directory) -> None:
         assert name in detail and token[4:12] not in detail, detail
 
 
+def names_of_endpoints_ignore_case(d: Directory) -> None:
+    user = d.send(201, "POST", "/users", {"userName": "noor"}).json
+    assert user["meta"]["location"].endswith("/Users/1")
+    same(d.read("/USERS/1"), user)
+    d.send(201, "POST", "/gROUPS/", b'{"displayName":"bakers"}'.ljust(70000))
+    same(d.send(200, "POST", "/groups/.SEARCH", {}).json["Resources"][0]["id"], "g1")
+    for path in "/serviceproviderconfig", "/SCHEMAS", "/resourcetypes/user":
+        d.read(path)
+    d.send(501, "GET", "/me")
+    same(d.send(405, "TRACE", "/users/1").headers["Allow"], "GET,HEAD,PUT,PATCH,DELETE")
+
+
+def wrong_url_names_the_right_one(d: Directory) -> None:
+    ends = ("/Users", "/groups", "/Users/1", "/ServiceProviderConfig", "/scim", "/scim/users",
+            "/v2/Schemas", "/scim/v1/Users", "/SCIM/V2/Users", "//scim/v2/Users", "/scim/v2%20",
+            "/scim/v2%20/Users", "/scim/v2/%20/Users", "%20/scim/v2/Users", "/scim/v2/Users/Users",
+            "/scim/v2/Users/Groups", "/scim/v2/scim/v2/Users", "x/scim/v2/Users", "x/Users")
+    roots = "/Users", "/scim/v2/Users", "/acme/scim/v2/Groups", "/directories/scim/v2/Users"
+    for headers in d.bearer, {"Authorization": d.bearer["Authorization"].split()[1]}:
+        for path in (*(d.root + end for end in ends), *roots):
+            for method, body in ("GET", None), ("POST", {"userName": "noor"}):
+                answer = request(method, path, body, headers)
+                same([path, answer.status, answer.json["status"]], [path, 404, "404"])
+                assert "/directories/{name}/scim/v2" in answer.json["detail"], path
+    for path in "/users/noor", "/user":
+        same(request("GET", d.root + path, None, d.bearer).json["type"], "/problems/not-found")
+
+
 def trailing_slash_needs_no_user_agent(d: Directory) -> None:
     """http.client sends no User-Agent."""
     d.finds('userName eq "person1"', d.users(2)[1], at="/Users/")

@@ -194,7 +194,7 @@ Test(scim_http, serves_resources_and_refuses_with_scim_errors, .timeout = 120)
            200, "\"id\":\"1\",\"name\":{\"givenName\":\"Ann\"}}]");
     expect("DELETE", USERS "/1", "", 403, "role write");
     token[0] = '\0';
-    expect_get(SCIM "/Users", 401, "WWW-Authenticate: Bearer");
+    expect_get(SCIM "/users", 401, "WWW-Authenticate: Bearer");
     expect_get(SCIM "/Schemas", 401, "a token is required");
     header = "Authorization: Bearer wrong";
     expect_get(USERS, 401, "unknown");
