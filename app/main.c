@@ -24,9 +24,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define LISTEN_FD          STDIN_FILENO /* FastCGI's contract: FCGI_LISTENSOCK_FILENO */
-#define DESCRIPTORS_WANTED 65536u
-#define BEAT_MS            1000u
+#define LISTEN_FD            STDIN_FILENO /* FastCGI's contract: FCGI_LISTENSOCK_FILENO */
+#define DESCRIPTORS_WANTED   65536u
+#define BEAT_MS              1000u
+#define LIGHT_USER_BYTES_MAX (1u << 20)
 
 static struct access who_may; /* the parent's, of which each worker begins with a copy */
 
@@ -112,7 +113,7 @@ static void dispatch(struct exchange *x, struct route route)
             respond(x, &(struct response){.status = 204, .length_is = LENGTH_NONE});
         else
             respond_problem(x, PROBLEM_FORBIDDEN,
-                            "Rollcall-Probe is only for writes to SCIM groups");
+                            "Rollcall-Probe is only for SCIM writes that take large bodies");
         return;
     }
     x->route = route.index;
@@ -163,6 +164,16 @@ static void on_authorized(struct node_call *call, const struct node_answer *answ
         respond_denial(x, answer->denied->index, answer->denied->denial);
 }
 
+/*
+ * Returns true if a large body counts as the one that its directory may have under way. A user that
+ * only its `groups` make large compiles to one small entry, so a provider may send several at once.
+ * nginx limits how many bodies of a known length one token has under way.
+ */
+static bool needs_seat(const struct request *request)
+{
+    return request->types != 1u << ITEM_USER || request->length > LIGHT_USER_BYTES_MAX;
+}
+
 /* Lets the node decide about the request's replicated token and its directory. */
 static void authorize(struct exchange *x, struct route route)
 {
@@ -176,7 +187,7 @@ static void authorize(struct exchange *x, struct route route)
         return;
     }
     x->request.body = bytes_of_text(""); /* It ends with this call, and no such handler reads it. */
-    if (loads)
+    if (loads && needs_seat(&x->request))
         x->seat = node_client_seat(x->service->node);
     exchange_authorize(x, !asks, on_authorized);
 }

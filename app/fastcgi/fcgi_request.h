@@ -16,7 +16,7 @@
 
 /* The largest body of a request; the same as client_max_body_size in deploy/nginx/guard.conf. */
 #define REQUEST_BODY_BYTES_MAX (64u << 10)
-/* The largest body of a write to a SCIM group; the same as in deploy/nginx/large.conf. */
+/* The largest body of a SCIM user or group; the same as in deploy/nginx/large.conf. */
 #define REQUEST_LARGE_BYTES_MAX (16u << 20)
 /*
  * A request's parameters. deploy/nginx/guard.conf lets 3 buffers of 16 KiB of headers through, and

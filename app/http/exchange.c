@@ -132,11 +132,13 @@ bool exchange_knows_query(struct exchange *x, const char *known)
 
 void respond_too_big(struct exchange *x)
 {
-    respond_problem(
-        x, PROBLEM_BODY_TOO_LARGE,
-        x->request.large
-            ? "the body is longer than 16777216 bytes; add the members in several PATCH requests"
-            : "the body is longer than 65536 bytes");
+    const char *detail = "the body is longer than 65536 bytes";
+    if (x->request.large && x->request.types == 1u << ITEM_USER)
+        detail = "the body is longer than 16777216 bytes; leave out `groups`, which is read-only";
+    else if (x->request.large)
+        detail =
+            "the body is longer than 16777216 bytes; add the members in several PATCH requests";
+    respond_problem(x, PROBLEM_BODY_TOO_LARGE, detail);
 }
 
 void respond_not_found(struct exchange *x, uint64_t index, const char *detail)

@@ -276,8 +276,8 @@ struct route route_find(enum method method, struct bytes path)
     route.scim = is_scim(bytes_from(path, prefix.len));
     route.astray = resource == NULL && !route.scim && resembles_scim(bytes_from(path, prefix.len));
     route.constant = route.handler == endpoints_discover || route.handler == endpoints_other;
-    route.large =
-        route.handler == endpoints_write && method != METHOD_DELETE && route.types == GROUPS;
+    route.large = route.handler == endpoints_write && method != METHOD_DELETE &&
+                  (route.types == GROUPS || method != METHOD_PATCH);
     route.prefix = prefix;
     if (named && !bytes_equal(name, bytes_of_text(DIRECTORY_DEFAULT)))
         route.directory = name;

@@ -179,7 +179,9 @@ Test(front, asks_another_node_when_one_says_that_it_cannot, .timeout = 120)
                   "printf '{\"displayName\":\"%d\"}%2000000s' $i >$D/body; for t in rcd_1 $T; do "
                   "curl -so /dev/null -w '%{http_code} %{size_upload},' --expect100-timeout 60 "
                   "-H \"$J\" -H \"Authorization: Bearer $t\" --data-binary @$D/body "
-                  "$F/scim/v2/Groups; done; done");
+                  "$F/scim/v2/Groups; done; done; printf '{\"userName\":\"a\"}%200000s' | "
+                  "curl -sfo /dev/null -H \"$J\" -H \"Authorization: $T\" -T - -X POST "
+                  "$F/scim/v2/users");
     stop(&stack);
 }
 

@@ -1,4 +1,4 @@
-/* Groups with large bodies, through nginx. */
+/* Groups and users with large bodies, through nginx. */
 #include "tests/e2e/http.h"
 #include "tests/e2e/operator.h"
 
@@ -38,7 +38,9 @@ Test(large, a_body_is_refused_before_it_is_sent, .timeout = 120)
         {"AUTH=X: ask $G -T body -X POST", "401 sent=0."},
         {"AUTH='Authorization: Bearer rcd_1' ask $G/g1 -T body", "401 sent=0."},
         {"ask localhost:$P/directories/nobody/scim/v2/Groups/g1 -T body", "404 sent=0."},
-        {"ask localhost:$P/scim/v2/Users/1 -T body", "413 sent=0."},
+        {"AUTH=X: ask localhost:$P/scim/v2/Users/1 -T body", "401 sent=0."},
+        {"ask localhost:$P/scim/v2/Users/1 -T body -X PATCH", "413 sent=0."},
+        {"ask localhost:$P/scim/v2/Users/1 -T huge", "413 sent=0."},
         {"ask $G/.search -T body -X POST", "413 sent=0."},
         {"ask $G/g1 -T huge", "413 sent=0."},
         {"ask $G/g1 -T - <huge", "413 "},

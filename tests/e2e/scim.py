@@ -10,7 +10,7 @@ import threading
 import time
 import traceback
 from email.message import Message
-from typing import Any, Callable, NamedTuple
+from typing import Any, Callable, Iterator, NamedTuple
 from urllib.parse import quote
 
 FRONT = int(os.environ["P"])
@@ -50,8 +50,8 @@ def wait_until(condition: Callable[[], Any]) -> Any:
 
 def request(method: str, path: str, body: Any = None, headers: Object | None = None,
             port: int = FRONT) -> Answer:
-    """Sends bytes as they are, and any other body as JSON in UTF-8."""
-    if body is not None and not isinstance(body, bytes):
+    """Sends bytes as they are, an iterator in chunks, and any other body as JSON in UTF-8."""
+    if body is not None and not isinstance(body, (bytes, Iterator)):
         body = json.dumps(body, ensure_ascii=False).encode()
     connection = vars(connections).setdefault(
         str(port), http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE_S))

@@ -124,7 +124,7 @@ static void expect_refusals(void)
     expect("POST", USERS "/.search", "[", 400, "invalidSyntax");
     header = "Content-Type: text/plain";
     expect("POST", USERS, ANN, 415, "Content-Type: application/scim+json`");
-    expect("POST", USERS, long_body, 413, "65536");
+    expect("PATCH", USERS "/1", long_body, 413, "65536");
     /* nginx answers these itself. */
     expect("TRACE", USERS "/1", "", 405, "Allow: GET,HEAD,PUT,PATCH,DELETE");
     expect_get(long_path, 414, "request line");

@@ -20,6 +20,14 @@ Test(scim, answers_what_providers_send_and_stores_no_password, .timeout = 120)
     stack_stop(&stack);
 }
 
+Test(scim, fills_large_groups_and_takes_back_large_users, .timeout = 300)
+{
+    struct stack stack = stack_start();
+
+    operator_does(&stack, 0, "4 passed", TESTS "scim_large_test.py");
+    stack_stop(&stack);
+}
+
 Test(scim, loses_no_request_or_member_of_a_provider_when_leaders_die, .timeout = 300)
 {
     struct stack stack = stack_start_nodes(3);

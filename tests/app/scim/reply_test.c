@@ -102,7 +102,7 @@ Test(scim_reply, a_denial_comes_before_any_error_that_the_worker_finds)
         {{"GET", "/scim/v2/Users/g7", .body = {0}}, 404},
         {{"GET", "/scim/v2/nothing", .body = {0}}, 404},
         {{"DELETE", "/scim/v2/Users", .body = {0}}, 405},
-        {{"POST", "/scim/v2/Users", .body = bytes_of_text(too_big)}, 413},
+        {{"PATCH", "/scim/v2/Users/7", .body = bytes_of_text(too_big)}, 413},
         {{"POST", "/scim/v2/Users", "text/plain", .body = bytes_of_text(ANN)}, 415},
     };
     static const int statuses[] = {
