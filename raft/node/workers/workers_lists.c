@@ -128,10 +128,21 @@ struct list *workers_new_list(const struct list *asked)
     return list;
 }
 
+static void rouse_next_scan(struct share *share)
+{
+    struct list *next = TAILQ_FIRST(&share->waiting);
+    while (next != NULL && next->ask.kind != CALL_QUERY)
+        next = TAILQ_NEXT(next, queue);
+    if (next != NULL)
+        workers_move(next, LIST_QUEUED);
+}
+
 void workers_close_list(struct list *list)
 {
     view_unpin(&list->view);
     workers_move(list, LIST_RUNS);
+    if (list->loads[LOAD_SCANS])
+        rouse_next_scan(list->share);
     for (unsigned i = 0; i < LOAD_COUNT; i++)
         list->share->load[i] -= list->loads[i];
     workers_release_share(list->share);

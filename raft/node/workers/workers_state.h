@@ -18,7 +18,7 @@ enum list_state {
     LIST_READS,    /* it waits in the replica for a state that is fresh enough */
     LIST_QUEUED,   /* it waits in its share's `queued` for the budget of a turn */
     LIST_PAUSED,   /* it waits for the worker's MORE */
-    LIST_WAITS,    /* a FOLLOW that waits in its share's `waiting` for a change */
+    LIST_WAITS,    /* in its share's `waiting`: a FOLLOW for a change, a QUERY for its scan */
     LIST_PROPOSED, /* a WRITE that waits in the replica for its result */
     LIST_SEAT,     /* no call: it counts a stream or a large write until the worker's DROP */
 };
@@ -47,7 +47,7 @@ struct list {
     bool owes_grant;        /* a GRANTED with `token_name` is still to precede its first answer */
     char token_name[TOKEN_NAME_MAX + 1];
     uint64_t opened_ms;
-    uint64_t until_ms; /* when a FOLLOW has waited long enough */
+    uint64_t until_ms; /* when a FOLLOW or a QUERY has waited long enough */
     bool pinned;       /* it has `view` */
     struct state_view view;
     uint64_t after; /* the rank at which a BACKUP continues */
@@ -166,7 +166,8 @@ void workers_end_rests(struct workers *workers, uint64_t now_ms);
 
 void workers_send_users(struct list *list, const struct directory_row *directory);
 /* Sends a chunk that was read from `view`, and closes or pauses the list. If `scans`, a list that
- * goes on counts as a scan, or is refused. */
+ * goes on counts as a scan; beyond the limit the chunk is dropped, and the list waits or is
+ * refused. */
 void workers_send_chunk(struct list *list, const struct state_view *view, struct bytes items,
                         bool last, bool scans);
 

@@ -79,12 +79,23 @@ void workers_send_users(struct list *list, const struct directory_row *directory
     workers_send_chunk(list, view, writer_bytes(&out), last, scans);
 }
 
+/* A QUERY waits until another scan ends, and then begins again. It holds no version meanwhile. */
+static void wait_or_refuse(struct list *list)
+{
+    uint64_t now_ms = uv_now(list->connection->workers->options.loop);
+    list->until_ms = list->opened_ms + WORKERS_SCAN_WAIT_MS;
+    if (list->ask.kind == CALL_QUERY && now_ms < list->until_ms)
+        workers_move(list, LIST_WAITS);
+    else
+        workers_refuse_list(list, CALL_LIMIT);
+}
+
 void workers_send_chunk(struct list *list, const struct state_view *view, struct bytes items,
                         bool last, bool scans)
 {
     bool counts = list->ask.kind == CALL_LIST ? list->ask.list.count != 0 : !last;
     if (!last && !list->pinned && scans && !workers_load(list, LOAD_SCANS)) {
-        workers_refuse_list(list, CALL_LIMIT);
+        wait_or_refuse(list);
         return;
     }
     /* A scan that has found nothing goes on by itself, and only now and then shows that it lives.

@@ -330,14 +330,17 @@ Test(workers_directories, a_query_reads_one_version_and_counts_as_a_scan_without
         query(i, writer_bytes(&filter));
         cr_assert(not(worker_expect(&worker, CALL_USERS).users.last));
     }
-    query(10, writer_bytes(&filter));
-    expect_limit();
+    query(10, writer_bytes(&filter)); /* It waits for one of them. */
     query(11, bytes_of_text(""));
     (void)worker_expect(&worker, CALL_USERS);
     fill(OPEN, 1);
     worker_send(&worker, (struct call){.kind = CALL_MORE, .more = {0}});
     struct call_users rest = worker_expect(&worker, CALL_USERS).users;
     cr_assert(rest.last && rest.total == 70);
+    struct call_users late = worker_expect(&worker, CALL_USERS).users;
+    cr_assert(late.call == 10 && late.index > rest.index);
+    query(13, writer_bytes(&filter));
+    expect_limit(); /* after WORKERS_SCAN_WAIT_MS */
     query(12, bytes_of_text("no filter"));
     cr_assert(worker_is_dropped(&worker));
 }
