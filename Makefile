@@ -81,7 +81,7 @@ DRIVER := $(filter-out raft/wal/disk_posix.c,$(WAL)) $(call src,raft/snapshots r
 NODE := $(sort $(SYS) $(WAL) $(DRIVER) $(filter-out $(PROCESS),$(call src,raft/node)))
 # It judges the settings of all programs, and reads and writes SCIM resources as the worker does.
 CTL  := $(filter-out raft/ctl/main.c,$(call src,raft/ctl)) app/options.c app/http/access.c app/http/digest.c \
-        $(addprefix app/scim/,attributes.c fault.c parse.c quirks.c render.c) $(wildcard app/scim/compile*.c) app/http/timestamp.c
+        $(addprefix app/scim/,attributes.c fault.c parse.c quirks.c render.c urn.c) $(wildcard app/scim/compile*.c) app/http/timestamp.c
 APP  := $(filter-out app/main.c,$(call src,app))
 OURS := $(PURE) $(call src,$(addprefix raft/,sys wal snapshots replica node ctl) app)
 

@@ -1,6 +1,7 @@
 /* Compiles a PatchOp message (RFC 7644 §3.5.2) to the operations of program.h. */
 #include "app/scim/compile_private.h"
 #include "app/scim/quirks.h"
+#include "app/scim/urn.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -81,13 +82,56 @@ static void put_operation(struct compiler *c, enum patch_verb verb, const struct
         compile_exceed(c, "the patch, without members,", COMPILE_OPERATIONS_BYTES_MAX, "bytes");
 }
 
+/*
+ * Removes an attribute of the extension `A:B` from {"A":{"B":{…}}}, where release 0.3.0 may have
+ * stored it. With a shape, the state machine does not take `A` and `B` for the member `A:B`.
+ */
+static void remove_misplaced(struct compiler *c, const struct scim_path *path, struct bytes listed)
+{
+    static const struct attribute complex = {.type = ATTRIBUTE_COMPLEX};
+    struct bytes shortened = urn_of(path->extension);
+    if (shortened.len == 0 || shortened.len == path->extension.len || path->filter.len > 0 ||
+        path->sub.len > 0)
+        return;
+    struct scim_path misplaced = {.extension = shortened,
+                                  .name = bytes_from(path->extension, shortened.len + 1),
+                                  .sub = path->name,
+                                  .attribute = &complex};
+    if (misplaced.name.len > 0)
+        put_operation(c, PATCH_REMOVE, &misplaced, listed, (struct bytes){0});
+}
+
+/* Removes the target, or the `listed` elements of it, wherever the document has it. */
+static void put_removal(struct compiler *c, const struct scim_path *path, struct bytes listed)
+{
+    put_operation(c, PATCH_REMOVE, path, listed, (struct bytes){0});
+    if (path->attribute != NULL || path->extension.len == 0)
+        return;
+    /* A document may have both {"URN:name":…}, which goes first, and {"URN":{"name":…}}. */
+    put_operation(c, PATCH_REMOVE, path, listed, (struct bytes){0});
+    remove_misplaced(c, path, listed);
+}
+
 static void remove_target(struct compiler *c, const struct scim_path *path)
 {
     if (compile_has(path->attribute, ATTRIBUTE_REQUIRED))
         compile_refuse(c, "mutability", "`%s` is required, and cannot be removed",
                        path->attribute->name);
     else
-        put_operation(c, PATCH_REMOVE, path, (struct bytes){0}, (struct bytes){0});
+        put_removal(c, path, (struct bytes){0});
+}
+
+/* Writes an `add` or `replace` of a compiled value. */
+static void put_assignment(struct compiler *c, enum patch_verb verb, struct scim_path path,
+                           struct bytes value)
+{
+    uint8_t element[2 * FILTER_TEXT_BYTES_MAX];
+    struct writer template = writer_of(element, sizeof(element));
+    if (path.spelled.len > 0)
+        put_template(c, verb, &path, &template);
+    if (value.at[0] != '{' && (value.at[0] != '[' || verb == PATCH_REPLACE))
+        remove_misplaced(c, &path, (struct bytes){0});
+    put_operation(c, verb, &path, value, writer_bytes(&template));
 }
 
 /* Returns true if a value names sub-attributes to replace. If it names none, nothing changes. */
@@ -102,9 +146,8 @@ static bool merges(const struct scim_path *path, struct bytes value)
 static void change_attribute(struct compiler *c, enum patch_verb verb, struct scim_path path,
                              struct bytes value)
 {
-    uint8_t json[RESOURCE_DOCUMENT_BYTES_MAX], element[2 * FILTER_TEXT_BYTES_MAX];
+    uint8_t json[RESOURCE_DOCUMENT_BYTES_MAX];
     struct writer out = writer_of(json, sizeof(json));
-    struct writer template = writer_of(element, sizeof(element));
     bool is_whole = path.filter.len == 0 && path.sub.len == 0;
     if (verb == PATCH_REMOVE && !(is_whole && quirk_removes_listed(path.attribute, value))) {
         remove_target(c, &path);
@@ -117,16 +160,27 @@ static void change_attribute(struct compiler *c, enum patch_verb verb, struct sc
         return;
     }
     compile_value(c, verb, &path, value, &out);
-    if (writer_len(&out) > 0) {
-        if (path.spelled.len > 0)
-            put_template(c, verb, &path, &template);
-        put_operation(c, verb, &path, writer_bytes(&out), writer_bytes(&template));
-    } else if (verb == PATCH_REPLACE && !merges(&path, value)) {
-        remove_target(c, &path);
+    if (writer_len(&out) == 0) {
+        if (verb == PATCH_REPLACE && !merges(&path, value))
+            remove_target(c, &path);
+    } else if (verb == PATCH_REMOVE) {
+        put_removal(c, &path, writer_bytes(&out));
+    } else {
+        put_assignment(c, verb, path, writer_bytes(&out));
     }
 }
 
 static void change_member(struct compiler *c, struct bytes name, struct bytes value, void *context);
+
+static void remove_extension(struct compiler *c, struct bytes urn)
+{
+    struct scim_path path = {.extension = urn_of(urn), .name = urn};
+    if (path.extension.len + 1 < urn.len) /* That also finds it under a shortened URN. */
+        path.name = bytes_from(urn, path.extension.len + 1);
+    else
+        path.extension.len = 0;
+    remove_target(c, &path);
+}
 
 /* Handles a path that is only the URN of a schema. */
 static void change_schema(struct compiler *c, enum patch_verb verb, struct bytes extension,
@@ -137,7 +191,7 @@ static void change_schema(struct compiler *c, enum patch_verb verb, struct bytes
     else if (verb != PATCH_ADD && extension.len == 0)
         compile_refuse(c, "mutability", "the core schema cannot be removed");
     else if (verb != PATCH_ADD)
-        remove_target(c, &(struct scim_path){.name = extension});
+        remove_extension(c, extension);
 }
 
 /* `is_member` is true if the path was the name of a member of the operation's value. */
@@ -163,19 +217,6 @@ static void change_target(struct compiler *c, enum patch_verb verb, const struct
     } else {
         change_attribute(c, verb, *path, value);
     }
-}
-
-/* Returns true if a path that was read as URN:name is rather the URN of an unknown extension. */
-static bool is_unknown_urn(const struct compiler *c, const struct scim_path *path,
-                           struct bytes value)
-{
-    const uint8_t *colon =
-        path->extension.len > 0 ? memrchr(path->extension.at, ':', path->extension.len) : NULL;
-    if (colon == NULL || attributes_of(c->type, path->extension) != NULL || path->filter.len > 0)
-        return false;
-    struct bytes last = bytes_from(path->extension, (size_t)(colon - path->extension.at));
-    return value.at[0] == '{' && !attribute_name_is(last, ":User") &&
-           !attribute_name_is(last, ":Group");
 }
 
 /* Returns true if a name that is no valid path was not meant as one. It may be a URL. */
@@ -208,7 +249,7 @@ static void change_path(struct compiler *c, enum patch_verb verb, struct bytes t
     }
     struct writer filter = writer_of(memory, SCIM_PATH_BYTES(text.len));
     if (scim_parse_path(c->type, text, &filter, &path, may_fail ? NULL : &fault)) {
-        if (is_member && is_unknown_urn(c, &path, value))
+        if (path.name.len > 0 && bytes_begin(value, "{") && urn_is_whole(text, !is_member))
             path = (struct scim_path){.extension = text};
         if (compile_charge(c, path.spelled.len))
             change_target(c, verb, &path, text, value, is_member);

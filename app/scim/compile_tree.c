@@ -7,12 +7,14 @@
  */
 #include "app/scim/compile_private.h"
 #include "app/scim/quirks.h"
+#include "app/scim/urn.h"
 
 #include <errno.h>
 #include <json-c/json.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 /* Where in a document a value stands. */
 struct tree_place {
@@ -136,22 +138,13 @@ static bool may_nest(struct compiler *c, const struct tree_place *place)
                           QUOTED(c->attribute), RESOURCE_DEPTH_MAX);
 }
 
-/* Takes `value`, which may be JSON's null. Two objects of one name merge. */
+/* Takes `value`, which may be JSON's null. */
 static void put_member(struct compiler *c, struct json_object *object, const char *name,
                        struct json_object *value)
 {
-    struct json_object *old = NULL;
-    if (!json_object_object_get_ex(object, name, &old)) {
-        if (json_object_object_add(object, name, value) == 0)
-            return;
-        compile_lack_memory(c);
-    } else if (json_object_is_type(old, json_type_object) &&
-               json_object_is_type(value, json_type_object)) {
-        for (struct lh_entry *at = json_object_get_object(value)->head; at != NULL; at = at->next)
-            put_member(c, old, lh_entry_k(at), json_object_get(lh_entry_v(at)));
-    } else {
-        compile_refuse(c, "invalidSyntax", "`%.160s` is given twice", name);
-    }
+    if (json_object_object_add(object, name, value) == 0)
+        return;
+    compile_lack_memory(c);
     json_object_put(value);
 }
 
@@ -348,6 +341,37 @@ struct tree_resource {
     struct json_object *object, *names;
 };
 
+/* Returns a name with a NUL after it, which lasts until `c->scratch` is used again. */
+static const char *terminated(struct compiler *c, struct bytes name)
+{
+    memcpy(c->scratch, name.at, name.len);
+    c->scratch[name.len] = '\0';
+    return c->scratch;
+}
+
+/* Like put_member, for a name that the object may have in any case. Two objects merge. */
+static void merge_member(struct compiler *c, struct json_object *object, const char *name,
+                         struct json_object *value)
+{
+    struct lh_table *members = json_object_get_object(object);
+    struct lh_entry *at = members->head;
+    while (at != NULL && ((*(const char *)lh_entry_k(at) | 0x20) != (name[0] | 0x20) ||
+                          strcasecmp(lh_entry_k(at), name) != 0))
+        at = at->next;
+    compile_charge(c, (size_t)members->count / 8);
+    if (at == NULL) {
+        put_member(c, object, name, value);
+        return;
+    }
+    struct json_object *old = lh_entry_v(at);
+    if (json_object_is_type(old, json_type_object) && json_object_is_type(value, json_type_object))
+        for (at = json_object_get_object(value)->head; at != NULL && !c->failed; at = at->next)
+            merge_member(c, old, lh_entry_k(at), json_object_get(lh_entry_v(at)));
+    else
+        compile_refuse(c, "invalidSyntax", "`%.160s` is given twice", name);
+    json_object_put(value);
+}
+
 /* Returns an object with this one member, or the value itself if there is no name. */
 static struct json_object *wrap(struct compiler *c, struct bytes name, struct json_object *value)
 {
@@ -355,20 +379,25 @@ static struct json_object *wrap(struct compiler *c, struct bytes name, struct js
         return value;
     struct json_object *object = made(c, json_object_new_object());
     if (object != NULL)
-        put_member(c, object, (const char *)name.at, value);
+        put_member(c, object, terminated(c, name), value);
     else
         json_object_put(value);
     return object;
 }
 
-/* Returns true if the attribute table knows all parts of a path, whose names then end with NUL. */
-static bool is_known(const struct compiler *c, const struct scim_path *path)
+/* Returns true if a member of a resource belongs at the path that its name spells. Otherwise it
+ * stays as it was sent. */
+static bool is_path(const struct compiler *c, struct bytes name, const struct scim_path *path,
+                    struct bytes value)
 {
+    struct bytes urn = urn_of(name);
     if (path->name.len == 0)
         return attributes_of(c->type, path->extension) != NULL;
-    return path->attribute != NULL && path->filter.len == 0 &&
-           (path->sub.len == 0 ||
-            (path->sub_attribute != NULL && !(path->attribute->flags & ATTRIBUTE_PLURAL)));
+    if (path->attribute != NULL)
+        return path->sub.len == 0 ||
+               (path->sub_attribute != NULL && !(path->attribute->flags & ATTRIBUTE_PLURAL));
+    return urn_is_whole(urn, false) && !compile_is_password(urn) &&
+           !(value.at[0] == '{' && urn_is_whole(name, false));
 }
 
 static void add_attribute(struct compiler *c, struct bytes name, struct bytes value, void *context)
@@ -378,7 +407,7 @@ static void add_attribute(struct compiler *c, struct bytes name, struct bytes va
     struct writer no_filter = writer_of(&path, 0);
     struct json_object *tree = NULL;
     if (memchr(name.at, '[', name.len) != NULL ||
-        !scim_parse_path(c->type, name, &no_filter, &path, NULL) || !is_known(c, &path))
+        !scim_parse_path(c->type, name, &no_filter, &path, NULL) || !is_path(c, name, &path, value))
         path = (struct scim_path){.name = name};
     if (compile_has(path.attribute, ATTRIBUTE_READ_ONLY) ||
         compile_has(path.sub_attribute, ATTRIBUTE_READ_ONLY) || compile_is_reserved(&path))
@@ -400,7 +429,7 @@ static void add_attribute(struct compiler *c, struct bytes name, struct bytes va
         return;
     name = path.extension.len > 0 ? path.extension : path.name;
     grow(c, path.name.len);
-    put_member(c, resource->object, (const char *)name.at, tree);
+    merge_member(c, resource->object, terminated(c, name), tree);
 }
 
 void compile_resource(struct compiler *c, struct bytes body)

@@ -13,6 +13,7 @@
 
 #include "app/http/timestamp.h"
 #include "app/scim/quirks.h"
+#include "app/scim/urn.h"
 #include "raft/base/json.h"
 #include "raft/directory/fold.h"
 
@@ -128,29 +129,6 @@ static bool parse_sub(struct scim_parser *p, struct scim_path *path)
     p->at++;
     return parse_attribute(p, path->attribute != NULL ? path->attribute->sub : NULL, &path->sub,
                            &path->sub_attribute);
-}
-
-/*
- * Returns the URN that begins a word, or nothing. It ends at the last colon, unless a version or a
- * resource type follows: the grammar alone cannot tell the end of a URN from an attribute.
- */
-static struct bytes urn_of(struct bytes word)
-{
-    const uint8_t *colon = word.len > 0 ? memrchr(word.at, ':', word.len) : NULL;
-    if (colon == NULL || !isalpha(word.at[0]) || !json_utf8_valid(word))
-        return bytes_of(NULL, 0);
-    size_t len = (size_t)(colon - word.at);
-    struct bytes last = bytes_from(word, len + 1);
-    if (last.len > 0 && isdigit(last.at[0]) && memchr(word.at, ':', len) != NULL)
-        return word;
-    const uint8_t *dot = memchr(last.at, '.', last.len);
-    last.len = dot != NULL ? (size_t)(dot - last.at) : last.len;
-    struct bytes whole = bytes_of(word.at, len + 1 + last.len);
-    bool is_schema = bytes_equal(last, bytes_of_text("User")) ||
-                     bytes_equal(last, bytes_of_text("Group")) ||
-                     attribute_name_is(whole, URN_USER) || attribute_name_is(whole, URN_GROUP) ||
-                     attribute_name_is(whole, URN_ENTERPRISE);
-    return is_schema ? whole : bytes_of(word.at, len);
 }
 
 static bool is_core(const struct scim_parser *p, struct bytes urn)

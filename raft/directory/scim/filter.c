@@ -254,6 +254,45 @@ static bool meta_matches(struct matching *m, const struct filter_node *node)
     return node->kind == FILTER_PR || value_fits(m, node, writer_bytes(&out));
 }
 
+/* Tests each value that the name leads to, if its colons may stand in keys or between them. */
+static bool name_matches(struct matching *m, const struct filter_node *node, struct bytes object,
+                         struct bytes name, bool *is_found)
+{
+    struct json_member item;
+    for (struct reader in = reader_of(object);
+         m->work <= m->work_max && document_next_item(&in, &item, &m->work);) {
+        size_t len = item.key.len;
+        if (len > name.len || (len < name.len && (name.at[len] != ':' || item.value.at[0] != '{')))
+            continue;
+        m->work += len;
+        if (!document_same_name(item.key, bytes_of(name.at, len)))
+            continue;
+        *is_found |= len == name.len;
+        if (len == name.len
+                ? path_matches(m, node, item.value, &node->sub, node->sub.len > 0)
+                : name_matches(m, node, item.value, bytes_from(name, len + 1), is_found))
+            return true;
+    }
+    return false;
+}
+
+/*
+ * Tests an attribute of an extension in a search, which is no part of the log. Without a schema
+ * nobody knows where a URN ends, so `A:B:c` is also found as {"A:B:c":…} and {"A":{"B":{"c":…}}}.
+ */
+static bool extension_matches(struct matching *m, const struct filter_node *node)
+{
+    uint8_t memory[FILTER_TEXT_BYTES_MAX + 128];
+    struct writer name = writer_of(memory, sizeof(memory));
+    put_raw(&name, node->extension);
+    put_u8(&name, ':');
+    put_raw(&name, node->name);
+    m->work += writer_len(&name) / 8;
+    bool is_found = false;
+    return (!name.bad && name_matches(m, node, m->root, writer_bytes(&name), &is_found)) ||
+           (!is_found && node->kind == FILTER_NE);
+}
+
 /* Reads one node and evaluates it on `scope`, the document or an element. */
 static bool node_matches(struct matching *m, struct reader *in, struct bytes scope)
 {
@@ -270,6 +309,8 @@ static bool node_matches(struct matching *m, struct reader *in, struct bytes sco
     if (node.source != FILTER_DOCUMENT)
         return m->subject != NULL &&
                (node.source >= FILTER_MEMBERS ? link_matches(m, &node) : meta_matches(m, &node));
+    if (m->subject != NULL && node.extension.len > 0 && scope.len > 0 && scope.at == m->root.at)
+        return extension_matches(m, &node);
     const struct bytes names[] = {node.extension, node.name, node.sub};
     size_t first = node.extension.len == 0, end = node.sub.len == 0 ? 2 : 3;
     return path_matches(m, &node, scope, names + first, end - first);

@@ -1,7 +1,7 @@
 /* In the bodies and results of this file, ' stands for " and @ for the enterprise URN. */
 #include "app/scim/compile.h"
 
-#include "app/scim/attributes.h"
+#include "app/scim/parse.h"
 #include "raft/directory/scim/document.h"
 
 #include <stdio.h>
@@ -371,6 +371,110 @@ Test(compile, operations_on_members_keep_the_meaning_of_their_order)
     patch_group(REMOVE("members[type eq User]"), "400 invalidFilter: operation 1: `members`*");
     patch_group(REMOVE("members[value ne 1]"), "400 invalidFilter*");
     patch_group(OP("replace", "members[value eq 1].value", "'2'"), "400 mutability*");
+}
+
+/* --- where a URN ends ------------------------------------------------------------------------- */
+
+static bool finds(const char *stored, const char *filter)
+{
+    static uint8_t program[FILTER_BYTES_MAX];
+    char document[1024], text[512];
+    struct writer json = writer_of(document, sizeof(document)), in = writer_of(text, sizeof(text));
+    struct writer out = writer_of(program, sizeof(program));
+    struct scim_fault fault;
+    put_spelled(&json, stored);
+    put_spelled(&in, filter);
+    cr_assert(scim_parse_filter(ITEM_USER, writer_bytes(&in), &out, &fault), "%s", fault.detail);
+    cr_assert(filter_valid(writer_bytes(&out)));
+    struct filter_subject subject = {.resource.document = writer_bytes(&json)};
+    return filter_matches(writer_bytes(&out), &subject);
+}
+
+/* Returns the format with each $ and ^ replaced. The text lasts for seven more calls. */
+static const char *with(const char *format, const char *dollar, const char *caret)
+{
+    static char texts[8][1024];
+    static unsigned next;
+    char *text = texts[next++ % ARRAY_LEN(texts)];
+    struct writer out = writer_of(text, sizeof(texts[0]));
+    for (; *format != '\0'; format++)
+        if (*format == '$' || *format == '^')
+            put_text(&out, *format == '$' ? dollar : caret);
+        else
+            put_u8(&out, (uint8_t)*format);
+    put_u8(&out, 0);
+    cr_assert(!out.bad);
+    return text;
+}
+
+Test(compile, every_way_to_write_an_extension_stores_it_where_its_name_finds_it)
+{
+    static const char *const urns[] = {"urn:x:custom:Space", "urn:x:1.0:user:custom", "urn:x:hr",
+                                       "urn:x:2.0:User",     "urn:x:2.0:user",        "urn:x:Group",
+                                       "urn:x:Oig:User",     "urn:x:crew:1.0",        "@"};
+    static const char *const names[] = {"badge", "Badge", "Group", "User", "user"};
+    static const char *const operations[] = {
+        OP("add", "$", "{'^':'7'}"), OP("replace", "$", "{'^':'7'}"), OP("replace", "$:^", "'7'"),
+        MERGE("{'$':{'^':'7'}}"), MERGE("{'$:^':'7'}")};
+    for (size_t i = 0; i < ARRAY_LEN(urns) * ARRAY_LEN(names); i++) {
+        const char *urn = urns[i / ARRAY_LEN(names)], *name = names[i % ARRAY_LEN(names)];
+        if (strcmp(urn, "urn:x:crew:1.0") == 0 && (name[0] == 'G' || name[0] == 'U'))
+            continue; /* After a version, that is the end of the URN. */
+        char stored[256];
+        snprintf(stored, sizeof(stored), "%s", with(U ",'$':{'^':'7'}}", urn, name));
+        user(stored, stored);
+        user(with(U ",'$:^':'7'}", urn, name), stored);
+        for (size_t k = 0; k < ARRAY_LEN(operations); k++)
+            patch(U "}", with(operations[k], urn, name), stored);
+        cr_expect(finds(stored, with("$:^ eq '7' and $ pr and $[^ pr]", urn, name)), "%s", stored);
+        cr_expect_not(finds(stored, with("$:^ ne '7'", urn, name)), "%s", stored);
+        patch(stored, with(REMOVE("$:^"), urn, name), U "}");
+        patch(stored, with(REMOVE("$"), urn, name), U "}");
+        patch(stored, with(MERGE("{'$':null}"), urn, name), U "}");
+    }
+}
+
+Test(compile, an_object_after_a_resource_type_is_an_attribute)
+{
+    const char *stored = U ",'urn:x:2.0:User':{'Group':{'a':1}}}";
+    user(U ",'urn:x:2.0:User:Group':{'a':1}}", stored);
+    user(U ",'urn:x:2.0:User:Group.a':1}", stored);
+    patch(U "}", OP("add", "urn:x:2.0:User:Group", "{'a':1}"), stored);
+    patch("{}", OP("add", "urn:x:Space:home", "{'a':1}"), "{'urn:x:Space':{'home':{'a':1}}}");
+    patch("{}", OP("add", "urn:x:hr:home.a", "{'b':1}"), "{'urn:x:hr':{'home':{'a':{'b':1}}}}");
+}
+
+Test(compile, the_attributes_of_one_extension_merge_in_any_case)
+{
+    user(U ",'urn:x:hr:a':1,'URN:X:HR':{'b':2},'urn:X:hr:c':[3],'" URN_USER ":d':4}",
+         U ",'urn:x:hr':{'a':1,'b':2,'c':[3]},'d':4}");
+    user(U ",'urn:x:hr:a':1,'urn:x:hr':{'A':2}}", "400 invalidSyntax: `A` is given twice");
+    const char *same = U ",'custom:team':1,'urn:x:2.0:User:a:b':2,'urn:x:password:a':3}";
+    user(same, same);
+}
+
+Test(compile, an_extension_that_a_release_misplaced_is_found_changed_and_removed)
+{
+    const char *shortened = "{'urn:x:custom':{'Space':{'badge':'7','tags':['a','b']}}}";
+    const char *flat = "{'urn:x:custom:Space:badge':'6'}";
+    const char *both = "{'urn:x:custom:Space:badge':'6','urn:x:custom':{'Space':{'badge':'7'}}}";
+    cr_expect(finds(shortened, "urn:x:custom:space:BADGE eq '7' and urn:x:custom:Space pr"));
+    cr_expect(finds(shortened, "urn:x:custom:Space:tags[value eq 'b']"));
+    cr_expect(finds(both, "urn:x:custom:Space:badge eq '6' and urn:x:custom:Space:badge eq '7'"));
+    cr_expect_not(finds(shortened, "urn:x:custom:Space:badge ne '7'"));
+    cr_expect_not(finds(flat, "urn:x:custom:Space:badge ne '6'"));
+    cr_expect(finds("{}", "urn:x:custom:Space:badge ne '6'"));
+    patch(shortened, OP("replace", "urn:x:custom:Space", "{'badge':'8','tags':['c']}"),
+          "{'urn:x:custom:Space':{'badge':'8','tags':['c']}}");
+    patch(shortened, OP("remove", "urn:x:custom:Space:tags", "['a']"),
+          "{'urn:x:custom':{'Space':{'badge':'7','tags':['b']}}}");
+    patch(shortened, REMOVE("urn:x:custom:Space"), "{}");
+    patch(shortened, OP("remove", "urn:x:custom:Space", "{}"), "{}");
+    patch(both, OP("add", "urn:x:custom:Space:badge", "'8'"), "{'urn:x:custom:Space:badge':'8'}");
+    patch(both, REMOVE("urn:x:custom:Space:badge"), "{}");
+    patch("{'urn:x:hr:a':1,'urn:x:hr':{'a':2}}", REMOVE("urn:x:hr:a"), "{}");
+    user(U ",'urn:x:custom:Space:badge':'6','urn:x:custom':{'Space':{'badge':'7'}}}",
+         U ",'urn:x:custom:Space':{'badge':'6'},'urn:x:custom':{'Space':{'badge':'7'}}}");
 }
 
 /* --- limits ----------------------------------------------------------------------------------- */

@@ -1,0 +1,55 @@
+#include "app/scim/urn.h"
+
+#include "app/scim/quirks.h"
+#include "raft/base/json.h"
+
+#include <ctype.h>
+#include <string.h>
+
+/* Returns what follows the last colon, or the whole name. */
+static struct bytes last_part(struct bytes name)
+{
+    const uint8_t *colon = name.len > 0 ? memrchr(name.at, ':', name.len) : NULL;
+    return colon != NULL ? bytes_from(name, (size_t)(colon - name.at) + 1) : name;
+}
+
+static int initial(struct bytes part)
+{
+    return part.len > 0 ? part.at[0] : 0;
+}
+
+/* Returns true if whatever follows this URN is an attribute. Case counts in an unknown one, because
+ * Okta's URNs end with `:user:custom`. */
+static bool is_complete(struct bytes urn)
+{
+    return bytes_equal(last_part(urn), bytes_of_text("User")) ||
+           bytes_equal(last_part(urn), bytes_of_text("Group")) ||
+           attribute_name_is(urn, URN_USER) || attribute_name_is(urn, URN_GROUP) ||
+           attribute_name_is(urn, URN_ENTERPRISE);
+}
+
+struct bytes urn_of(struct bytes name)
+{
+    struct bytes last = last_part(name);
+    if (last.len == name.len || !isalpha(name.at[0]) || !json_utf8_valid(name))
+        return bytes_of(NULL, 0);
+    struct bytes before = bytes_of(name.at, name.len - last.len - 1);
+    if (isdigit(initial(last)) && last_part(before).len < before.len)
+        return name;
+    const uint8_t *dot = memchr(last.at, '.', last.len);
+    struct bytes whole = dot != NULL ? bytes_of(name.at, (size_t)(dot - name.at)) : name;
+    bool may_be_type = dot != NULL || isdigit(initial(last_part(before)));
+    return may_be_type && is_complete(whole) && !is_complete(before) ? whole : before;
+}
+
+bool urn_is_whole(struct bytes name, bool is_path)
+{
+    struct bytes urn = urn_of(name), last = last_part(name);
+    if (urn.len == name.len)
+        return urn.len > 0;
+    if (urn.len == 0 || is_complete(urn) || quirk_unquoted(name) < name.len)
+        return false;
+    /* A path usually leads to an attribute, so it does if it looks like `Type:name` or `a.b`. */
+    return !is_path || (memchr(last.at, '.', last.len) == NULL &&
+                        !(isupper(initial(last_part(urn))) && islower(initial(last))));
+}
