@@ -115,7 +115,7 @@ static const struct attribute enterprise[] = {
     COMPLEX("manager", 0, "The person's manager, who need not be in the directory",
         STRING("value", 0, "The id of the manager"),
         REFERENCE("$ref", 0, "User", "The URL of the manager"),
-        STRING("displayName", READ_ONLY, "The name of the manager")),
+        STRING("displayName", 0, "The name of the manager")),
     {0},
 };
 /* clang-format on */

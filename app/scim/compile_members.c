@@ -44,7 +44,7 @@ static bool list_member(struct compiler *c, struct bytes id, bool remove)
     return true;
 }
 
-static bool list_string(struct compiler *c, struct bytes id, bool remove)
+static bool list_id(struct compiler *c, struct bytes id, bool remove)
 {
     uint8_t *mark = c->texts.at;
     bool listed = list_member(c, compile_word(c, id), remove);
@@ -59,22 +59,32 @@ static bool list_element(struct compiler *c, struct bytes element, bool remove)
     struct bytes id;
     if (compile_is_empty(element))
         return compile_charge(c, COMPILE_VALUE_COST);
+    if (quirk_is_text(element)) {
+        c->members.has_bare = true;
+        return list_id(c, element, remove);
+    }
     if (element.at[0] != '{')
         return compile_refuse(c, "invalidValue",
-                              "an element of `members` must be an object, not %s",
+                              "an element of `members` must be an object or an id, not %s",
                               json_kind(element));
     if (!compile_pick(c, element, names, 1, &id))
         return false;
-    if (id.len == 0 || id.at[0] != '"')
+    if (!quirk_is_text(id))
         return compile_refuse(c, "invalidValue", "`members.value` must be a string, but is %s",
                               id.len == 0 ? "missing" : json_kind(id));
-    return list_string(c, id, remove);
+    return list_id(c, id, remove);
 }
 
 static void list_value(struct compiler *c, struct bytes value, bool remove)
 {
+    /* Salesforce's manual wraps the list as {"members":[…]} (pond/scimitar#43). */
+    static const char *const names[] = {"value", "members"};
+    struct bytes element, found[ARRAY_LEN(names)];
+    if (!compile_pick(c, value, names, ARRAY_LEN(names), found))
+        return;
+    if (found[0].len == 0 && found[1].len > 0)
+        value = found[1];
     struct reader in = reader_of(value);
-    struct bytes element;
     if (value.at[0] == 'n' || quirk_lone_element(value))
         list_element(c, value, remove);
     else if (!json_open_array(&in))
@@ -122,10 +132,12 @@ void compile_members(struct compiler *c, enum patch_verb verb, const struct scim
     }
     if (verb == PATCH_REMOVE || c->failed)
         return;
-    if (c->position > 0 && quirk_bare_member(verb, value)) /* only in a PATCH */
-        list_string(c, value, false);
-    else
-        list_value(c, value, false);
+    count = list->count;
+    list->has_bare = false;
+    list_value(c, value, false);
+    /* A text such as "1,2" is a form that is not understood, and must not empty the group. */
+    if ((verb == PATCH_REPLACE || c->position == 0) && list->has_bare && list->count == count)
+        compile_refuse(c, "invalidValue", "`members` has only strings that are no ids");
 }
 
 static int compare_members(const void *left, const void *right)

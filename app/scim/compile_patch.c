@@ -14,21 +14,21 @@ struct patch_scope {
 
 /* --- the element that a filter describes ------------------------------------------------------ */
 
-/* Writes the members that the filters demand. Returns false unless all are equalities that may
- * create an element. */
-static bool put_equalities(struct writer *out, enum patch_verb verb,
-                           const struct attribute *attribute, struct bytes filters)
+/* Writes the members that the filters demand. Returns false unless all are equalities. Sets
+ * `*creates` if one of them lets a `replace` create the element. */
+static bool put_equalities(struct writer *out, struct bytes filters, bool *creates)
 {
     for (struct reader in = reader_of(filters); reader_left(&in) > 0;) {
         struct filter_node node = get_filter_node(&in);
         assert(!in.bad);
         if (node.kind == FILTER_AND) {
-            if (!put_equalities(out, verb, attribute, node.operand))
+            if (!put_equalities(out, node.operand, creates))
                 return false;
             continue;
         }
-        if (node.kind != FILTER_EQ || node.sub.len > 0 || !quirk_creates(verb, attribute, &node))
+        if (node.kind != FILTER_EQ || node.sub.len > 0)
             return false;
+        *creates |= quirk_creates(&node);
         put_text(out, writer_len(out) > 1 ? "," : "");
         json_put_string(out, node.name);
         put_u8(out, ':');
@@ -47,7 +47,8 @@ static void put_template(const struct compiler *c, enum patch_verb verb,
     uint8_t json[2 * FILTER_TEXT_BYTES_MAX], texts[sizeof(json)];
     struct writer element = writer_of(json, sizeof(json));
     put_u8(&element, '{');
-    if (!put_equalities(&element, verb, path->attribute, path->spelled))
+    bool creates = verb == PATCH_ADD;
+    if (!put_equalities(&element, path->spelled, &creates) || !creates)
         return;
     put_u8(&element, '}');
     /* A refusal, as for `type eq "a" and type eq "b"`, only leaves the template empty. */
@@ -117,8 +118,57 @@ static void remove_target(struct compiler *c, const struct scim_path *path)
     if (compile_has(path->attribute, ATTRIBUTE_REQUIRED))
         compile_refuse(c, "mutability", "`%s` is required, and cannot be removed",
                        path->attribute->name);
-    else
+    else if (!quirk_stays(path->attribute))
         put_removal(c, path, (struct bytes){0});
+}
+
+/* Removes what describes the stored manager, unless its `value` is `id`, which is JSON. What this
+ * PATCH has given stays, so the order of its operations does not matter. */
+static void forget_manager(struct compiler *c, const struct scim_path *manager, struct bytes id)
+{
+    uint8_t memory[RESOURCE_DOCUMENT_BYTES_MAX + 256], both[sizeof(memory)];
+    struct writer text = writer_of(c->scratch, RESOURCE_DOCUMENT_BYTES_MAX);
+    struct writer tests = writer_of(memory, sizeof(memory)), filter = writer_of(both, sizeof(both));
+    struct reader in = reader_of(id);
+    if (id.at[0] == '"')
+        json_get_string(&in, &text);
+    struct filter_node test = {
+        .kind = FILTER_PR, .type = FILTER_EXACT, .name = bytes_of_text("value")};
+    put_filter_node(&tests, test);
+    test.kind = FILTER_NE;
+    test.operand = writer_bytes(&text);
+    put_filter_node(&tests, test);
+    put_filter_node(&filter,
+                    (struct filter_node){.kind = FILTER_AND, .operand = writer_bytes(&tests)});
+    struct scim_path path = *manager;
+    path.filter = writer_bytes(&filter);
+    for (const struct attribute *all = path.attribute->sub, *at = all; at->name != NULL; at++) {
+        path.sub = bytes_of_text(at->name);
+        if (at != quirk_compared(path.attribute) && !(c->manager_parts >> (at - all) & 1))
+            put_removal(c, &path, (struct bytes){0});
+    }
+}
+
+/* Notes a compiled value for a sub-attribute of the manager. */
+static void change_part(struct compiler *c, const struct scim_path *path, struct bytes name,
+                        struct bytes value)
+{
+    const struct attribute *part = attribute_find(path->attribute->sub, name);
+    if (part == quirk_compared(path->attribute))
+        forget_manager(c, path, value);
+    else if (part != NULL)
+        c->manager_parts |= 1u << (part - path->attribute->sub);
+}
+
+static void change_reference(struct compiler *c, const struct scim_path *path, struct bytes value)
+{
+    struct reader in = reader_of(value);
+    struct json_member member;
+    if (path->sub.len > 0)
+        change_part(c, path, path->sub, value);
+    else
+        for (bool open = json_open_object(&in); open && json_next_member(&in, &member);)
+            change_part(c, path, bytes_of(member.key.at + 1, member.key.len - 2), member.value);
 }
 
 /* Writes an `add` or `replace` of a compiled value. */
@@ -131,6 +181,12 @@ static void put_assignment(struct compiler *c, enum patch_verb verb, struct scim
         put_template(c, verb, &path, &template);
     if (value.at[0] != '{' && (value.at[0] != '[' || verb == PATCH_REPLACE))
         remove_misplaced(c, &path, (struct bytes){0});
+    if (quirk_is_reference(path.attribute))
+        change_reference(c, &path, value);
+    if (path.sub_attribute != NULL && value.at[0] == '{') { /* a role in JSON text */
+        path.sub = (struct bytes){0};
+        verb = PATCH_ADD;
+    }
     put_operation(c, verb, &path, value, writer_bytes(&template));
 }
 
@@ -143,23 +199,38 @@ static bool merges(const struct scim_path *path, struct bytes value)
             (attribute->type == ATTRIBUTE_COMPLEX && !compile_has(attribute, ATTRIBUTE_PLURAL)));
 }
 
+/* Removes the elements in which release 0.3.0 stored these roles as JSON text. */
+static void remove_role_texts(struct compiler *c, const struct scim_path *path, struct writer *list)
+{
+    put_u8(list, ']');
+    list->start[0] = '[';
+    if (list->bad)
+        compile_exceed(c, "the resource", RESOURCE_DOCUMENT_BYTES_MAX, "bytes");
+    else
+        put_removal(c, path, writer_bytes(list));
+}
+
 static void change_attribute(struct compiler *c, enum patch_verb verb, struct scim_path path,
                              struct bytes value)
 {
-    uint8_t json[RESOURCE_DOCUMENT_BYTES_MAX];
-    struct writer out = writer_of(json, sizeof(json));
+    uint8_t json[RESOURCE_DOCUMENT_BYTES_MAX], roles[RESOURCE_DOCUMENT_BYTES_MAX];
+    struct writer out = writer_of(json, sizeof(json)), role_texts = writer_of(roles, sizeof(roles));
     bool is_whole = path.filter.len == 0 && path.sub.len == 0;
+    bool is_id = quirk_is_reference(path.attribute) &&
+                 (is_whole || path.sub_attribute == quirk_compared(path.attribute));
+    if (is_id && (verb == PATCH_REMOVE || quirk_clears(path.attribute, value) ||
+                  (verb == PATCH_REPLACE && value.at[0] == 'n'))) {
+        path.sub = (struct bytes){0}; /* Without its id, nothing of a manager stays. */
+        remove_target(c, &path);
+        return;
+    }
     if (verb == PATCH_REMOVE && !(is_whole && quirk_removes_listed(path.attribute, value))) {
         remove_target(c, &path);
         return;
     }
-    if ((is_whole || path.sub_attribute == quirk_compared(path.attribute)) &&
-        quirk_clears(path.attribute, value)) {
-        path.sub = (struct bytes){0};
-        remove_target(c, &path);
-        return;
-    }
+    c->role_texts = is_whole && verb != PATCH_REPLACE ? &role_texts : NULL;
     compile_value(c, verb, &path, value, &out);
+    c->role_texts = NULL;
     if (writer_len(&out) == 0) {
         if (verb == PATCH_REPLACE && !merges(&path, value))
             remove_target(c, &path);
@@ -168,6 +239,8 @@ static void change_attribute(struct compiler *c, enum patch_verb verb, struct sc
     } else {
         put_assignment(c, verb, path, writer_bytes(&out));
     }
+    if (writer_len(&role_texts) > 0)
+        remove_role_texts(c, &path, &role_texts);
 }
 
 static void change_member(struct compiler *c, struct bytes name, struct bytes value, void *context);

@@ -36,6 +36,7 @@ struct member_list {
     uint32_t count, capacity;
     uint32_t seen, skipped;
     bool replaces;
+    bool has_bare; /* The value that is being read has a string or an integer as an element. */
 };
 
 struct compiler {
@@ -43,13 +44,15 @@ struct compiler {
     uint64_t ref;
     struct writer change; /* the document, or the operations */
     struct member_list members;
-    struct writer texts;    /* decoded strings; as large as the body */
-    char *scratch;          /* room for a text of a document's size and its NUL */
-    size_t cost;            /* see COMPILE_COST_MAX */
-    size_t tree_bytes;      /* The tree that is being built has at least this size as text. */
-    uint16_t position;      /* of the operation that is being read, or 0 */
-    struct bytes attribute; /* that is being read, for details */
-    bool failed;            /* It stays set, and `fault` keeps the first refusal. */
+    struct writer texts;       /* decoded strings; as large as the body */
+    char *scratch;             /* room for a text of a document's size and its NUL */
+    size_t cost;               /* see COMPILE_COST_MAX */
+    size_t tree_bytes;         /* The tree that is being built has at least this size as text. */
+    uint16_t position;         /* of the operation that is being read, or 0 */
+    struct bytes attribute;    /* that is being read, for details */
+    struct writer *role_texts; /* if not NULL, gets ,{"value":TEXT} for each role in JSON text */
+    unsigned manager_parts;    /* Bit i is set once the PATCH has given sub-attribute i. */
+    bool failed;               /* It stays set, and `fault` keeps the first refusal. */
     struct scim_fault fault;
 };
 
@@ -72,7 +75,8 @@ bool compile_charge(struct compiler *c, size_t cost);
 bool compile_is_empty(struct bytes value);
 /* Returns the text of a JSON string, which lies in `c->texts` with a NUL after it. */
 struct bytes compile_text(struct compiler *c, struct bytes string);
-/* The same for an id or a keyword. A string that is too long for one gives the empty text. */
+/* The same for an id or a keyword, which may also be an integer. A string that is too long for one
+ * gives the empty text. */
 struct bytes compile_word(struct compiler *c, struct bytes string);
 /* Finds the members of an object that have these `count` names, in any case, and ignores others.
  * The value of a missing one is empty. */

@@ -51,6 +51,11 @@ static struct json_object *made(struct compiler *c, struct json_object *value)
     return value;
 }
 
+static struct json_object *string_of(struct compiler *c, struct bytes text)
+{
+    return made(c, json_object_new_string_len((const char *)text.at, (int)text.len));
+}
+
 /* --- names ------------------------------------------------------------------------------------ */
 
 bool compile_is_password(struct bytes path)
@@ -175,6 +180,30 @@ static struct json_object *unless_empty(struct compiler *c, struct json_object *
     return NULL;
 }
 
+/* If an element's `value` is a role in JSON text, this puts the role in its place. */
+static void read_role(struct compiler *c, const struct tree_place *place,
+                      struct json_object *element)
+{
+    struct json_object *value = json_object_object_get(element, "value");
+    struct writer texts = writer_of(c->scratch, RESOURCE_DOCUMENT_BYTES_MAX);
+    struct quirk_role role;
+    if (c->failed || !json_object_is_type(value, json_type_string))
+        return;
+    struct bytes text =
+        bytes_of(json_object_get_string(value), (size_t)json_object_get_string_len(value));
+    if (!quirk_role(place->attribute, text, &texts, &role))
+        return;
+    if (c->role_texts != NULL) {
+        put_text(c->role_texts, ",{\"value\":");
+        json_put_string(c->role_texts, text);
+        put_u8(c->role_texts, '}');
+    }
+    put_member(c, element, "value", string_of(c, role.value));
+    if (role.display.len > 0 && place->verb != PATCH_REMOVE &&
+        json_object_object_get(element, "display") == NULL)
+        put_member(c, element, "display", string_of(c, role.display));
+}
+
 static struct json_object *object_of(struct compiler *c, struct tree_place place,
                                      const struct attribute *attributes, struct bytes value)
 {
@@ -184,10 +213,11 @@ static struct json_object *object_of(struct compiler *c, struct tree_place place
     into.place.parent = place.attribute;
     into.place.depth++;
     const struct attribute *bare = quirk_bare_value(place.attribute, value);
-    if (bare != NULL && !c->failed)
+    if (bare != NULL && !c->failed && !bytes_equal(value, bytes_of_text("\"\"")))
         add_member(c, bytes_of_text(bare->name), value, &into);
-    else
+    else if (bare == NULL)
         compile_each(c, value, add_member, &into);
+    read_role(c, &place, into.object);
     return unless_empty(c, into.object);
 }
 
@@ -212,9 +242,9 @@ static struct json_object *scalar_of(struct compiler *c, const struct tree_place
         if (!is_flag && !(is_string && quirk_boolean(text, &flag)))
             return refuse_value(c, place, "be true or false", json_kind(value));
         is_flag = true;
-    } else if (attribute != NULL && !is_string) {
+    } else if (attribute != NULL && !quirk_is_text(value)) {
         return refuse_value(c, place, "be a string", json_kind(value));
-    } else if (compile_has(attribute, ATTRIBUTE_REQUIRED) &&
+    } else if (compile_has(attribute, ATTRIBUTE_REQUIRED) && is_string &&
                strspn((const char *)text.at, " \t\r\n") == text.len) {
         return refuse_value(c, place, "have a value", "be blank");
     }
@@ -222,8 +252,8 @@ static struct json_object *scalar_of(struct compiler *c, const struct tree_place
         return NULL;
     if (is_flag)
         return made(c, json_object_new_boolean(flag));
-    if (is_string)
-        return made(c, json_object_new_string_len((const char *)text.at, (int)text.len));
+    if (is_string || attribute != NULL)
+        return string_of(c, text);
     /* json-c prints a number as the text that it is given. */
     memcpy(c->scratch, text.at, text.len);
     c->scratch[text.len] = '\0';
@@ -296,6 +326,23 @@ static struct json_object *value_of(struct compiler *c, struct tree_place place,
     return unless_empty(c, array);
 }
 
+/* Takes the string for the `value` of elements. A role in JSON text becomes the element to merge
+ * into those that a filter selects, and without a filter its `value`. */
+static struct json_object *role_or_string(struct compiler *c, const struct scim_path *path,
+                                          struct json_object *string)
+{
+    struct json_object *element = made(c, json_object_new_object());
+    if (element == NULL)
+        return string;
+    put_member(c, element, "value", string);
+    read_role(c, &(struct tree_place){.attribute = path->attribute, .verb = PATCH_ADD}, element);
+    if (path->filter.len > 0 && json_object_object_length(element) > 1)
+        return element;
+    string = json_object_get(json_object_object_get(element, "value"));
+    json_object_put(element);
+    return string;
+}
+
 /* Reads the value that a path leads to. */
 static struct json_object *target_of(struct compiler *c, const struct scim_path *path,
                                      struct bytes value, enum patch_verb verb)
@@ -305,6 +352,8 @@ static struct json_object *target_of(struct compiler *c, const struct scim_path 
     place.attribute = has_sub ? path->sub_attribute : path->attribute;
     place.parent = has_sub ? path->attribute : NULL;
     place.depth = 1u + (path->extension.len > 0) + has_filter + has_sub;
+    if (place.attribute != NULL && place.attribute == quirk_compared(place.parent))
+        return role_or_string(c, path, value_of(c, place, value));
     /* A filter selects elements, but the value for them may come in an array. */
     return has_filter && !has_sub && value.at[0] != '[' ? single_of(c, place, value)
                                                         : value_of(c, place, value);

@@ -72,6 +72,8 @@ struct bytes compile_text(struct compiler *c, struct bytes string)
 
 struct bytes compile_word(struct compiler *c, struct bytes string)
 {
+    if (string.at[0] != '"')
+        return string;
     return string.len <= 256 ? compile_text(c, string) : bytes_of_text("");
 }
 

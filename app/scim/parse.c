@@ -357,6 +357,44 @@ static bool put_pr(struct scim_parser *p, const struct scim_path *path, bool pre
     return put_presence(p, node_of(p, path), present);
 }
 
+static bool put_comparison(struct scim_parser *p, struct filter_node node, struct scim_value value)
+{
+    uint8_t *start = p->out->at;
+    return put_operand(p, node, value) && wrap(p, start, node);
+}
+
+/* A missing `primary` is false (RFC 7643 §2.4), so this compares with true only. */
+static bool put_not_primary(struct scim_parser *p, struct filter_node node)
+{
+    uint8_t *start = p->out->at;
+    struct filter_node test = {.type = FILTER_BOOLEAN, .name = bytes_of_text("primary")};
+    test.kind = node.kind == FILTER_EQ ? FILTER_NE : FILTER_EQ;
+    struct filter_node any = {.kind = FILTER_ANY, .extension = node.extension, .name = node.name};
+    return put_comparison(p, test, (struct scim_value){.text = bytes_of_text("true")}) &&
+           (node.sub.len == 0 || wrap(p, start, any));
+}
+
+/* Writes a comparison as providers mean it. A role also matches its JSON text, stored by 0.3.0. */
+static bool put_meaning(struct scim_parser *p, const struct scim_path *path,
+                        struct filter_node node, struct scim_value value)
+{
+    uint8_t memory[FILTER_TEXT_BYTES_MAX], *start = p->out->at;
+    struct writer texts = writer_of(memory, sizeof(memory));
+    const struct attribute *plural = (p->outer != NULL ? p->outer : path)->attribute;
+    struct bytes sub = p->outer != NULL && path->sub.len == 0 ? path->name : path->sub;
+    struct quirk_role role;
+    if (p->keeps_case || node.kind > FILTER_NE)
+        return put_comparison(p, node, value);
+    if (node.type == FILTER_BOOLEAN && attribute_name_is(sub, "primary") &&
+        attribute_name_is(value.text, "false"))
+        return put_not_primary(p, node);
+    if (!attribute_name_is(sub, "value") || !quirk_role(plural, value.text, &texts, &role))
+        return put_comparison(p, node, value);
+    struct filter_node both = {.kind = node.kind == FILTER_EQ ? FILTER_OR : FILTER_AND};
+    return put_comparison(p, node, (struct scim_value){.text = role.value}) &&
+           put_comparison(p, node, value) && wrap(p, start, both);
+}
+
 /* Parses the value after an operator, which stands at `operator_at`. */
 static bool parse_comparison(struct scim_parser *p, struct scim_path path, enum filter_kind kind,
                              size_t operator_at)
@@ -391,7 +429,7 @@ static bool parse_comparison(struct scim_parser *p, struct scim_path path, enum 
                    : put_presence(p, (struct filter_node){.name = value.text}, kind == FILTER_EQ);
     bool negated = is_link(p, &path) && kind == FILTER_NE;
     node.kind = negated ? FILTER_EQ : node.kind;
-    return put_operand(p, node, value) && wrap(p, start, node) &&
+    return put_meaning(p, &path, node, value) &&
            (!negated || wrap(p, start, (struct filter_node){.kind = FILTER_NOT}));
 }
 

@@ -14,7 +14,7 @@ struct scim_path {
     struct bytes extension; /* empty for the core schema */
     struct bytes name;      /* empty if the path is only the URN of a schema */
     struct bytes filter;    /* compiled, in the caller's writer; empty if there is none */
-    struct bytes spelled;   /* the filter with its values not folded; empty for `members` */
+    struct bytes spelled;   /* the filter as it was written, not folded; empty for `members` */
     struct bytes sub;
     const struct attribute *attribute, *sub_attribute; /* NULL if unknown */
 };

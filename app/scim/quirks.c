@@ -13,8 +13,8 @@
 #include "app/scim/quirks.h"
 
 #include "raft/base/json.h"
-#include "raft/directory/user.h"
 
+#include <float.h>
 #include <string.h>
 
 /* --- names and filters ------------------------------------------------------------------------ */
@@ -58,6 +58,44 @@ bool quirk_sub_follows(struct bytes rest)
     return bytes_begin(rest, ".");
 }
 
+/* Returns the text of a string or the digits of an integer, and else nothing. */
+static struct bytes text_of(struct bytes value, struct writer *texts)
+{
+    const uint8_t *start = texts->at;
+    struct reader in = reader_of(value);
+    if (bytes_begin(value, "\""))
+        json_get_string(&in, texts);
+    else if (quirk_is_text(value))
+        put_raw(texts, value);
+    return writer_since(texts, start);
+}
+
+/* Without its flag, Entra ID sends a role as {"value":"{\"id\":…,\"value\":…}"} [attributes]. */
+bool quirk_role(const struct attribute *attribute, struct bytes text, struct writer *texts,
+                struct quirk_role *ret_role)
+{
+    struct json_error error;
+    struct json_member member;
+    struct reader in = reader_of(text);
+    struct quirk_role role = {0};
+    if (attribute == NULL ||
+        (strcmp(attribute->name, "roles") != 0 && strcmp(attribute->name, "entitlements") != 0) ||
+        json_check(text, &error) != 0 || !json_open_object(&in))
+        return false;
+    while (json_next_member(&in, &member))
+        if (attribute_name_is(member.key, "\"value\""))
+            role.value = text_of(member.value, texts);
+        else if (attribute_name_is(member.key, "\"displayName\"") ||
+                 attribute_name_is(member.key, "\"display\""))
+            role.display = text_of(member.value, texts);
+    /* A stored role must not change when it is sent back, so it cannot hold another. */
+    in = reader_of(role.value);
+    if (role.value.len == 0 || (json_check(role.value, &error) == 0 && json_open_object(&in)))
+        return false;
+    *ret_role = role;
+    return true;
+}
+
 /* --- bodies ----------------------------------------------------------------------------------- */
 
 /* Entra ID writes `Add`, `Replace` and `Remove` [tutorial]. */
@@ -69,20 +107,25 @@ enum patch_verb quirk_verb(struct bytes op)
                                               : 0;
 }
 
-/* OneLogin sends `emails` as one object (goauthentik/authentik#11249). */
+/* Clients send ids that are digits as numbers (PostHog/posthog#55852). A double holds them all. */
+bool quirk_is_text(struct bytes value)
+{
+    if (bytes_begin(value, "\""))
+        return true;
+    size_t end = bytes_begin(value, "-");
+    while (end < value.len && value.at[end] >= '0' && value.at[end] <= '9')
+        end++;
+    return end == value.len && end > 0 && end <= DBL_MAX_10_EXP;
+}
+
+/* OneLogin sends `emails` as one object (goauthentik/authentik#11249), and Microsoft's Postman
+ * tests add a member as `"value":"7"` (AzureAD/SCIMReferenceCode#24). */
 bool quirk_lone_element(struct bytes value)
 {
-    return value.at[0] == '{';
+    return value.at[0] == '{' || quirk_is_text(value);
 }
 
-/* Microsoft's Postman tests add a member as `"value":"7"` (AzureAD/SCIMReferenceCode#24). */
-bool quirk_bare_member(enum patch_verb verb, struct bytes value)
-{
-    return verb == PATCH_ADD && bytes_begin(value, "\"");
-}
-
-/* Returns true for a single-valued attribute that refers to a resource, such as `manager`. */
-static bool is_reference(const struct attribute *attribute)
+bool quirk_is_reference(const struct attribute *attribute)
 {
     return quirk_compared(attribute) != NULL && !(attribute->flags & ATTRIBUTE_PLURAL);
 }
@@ -92,22 +135,23 @@ struct bytes quirk_unwrapped(const struct attribute *attribute, struct bytes val
 {
     struct reader in = reader_of(value);
     struct bytes first, second;
-    return is_reference(attribute) && json_open_array(&in) && json_next_element(&in, &first) &&
-                   !json_next_element(&in, &second)
+    return quirk_is_reference(attribute) && json_open_array(&in) &&
+                   json_next_element(&in, &first) && !json_next_element(&in, &second)
                ? first
                : value;
 }
 
-/* Entra ID also sends `manager` as `"7"` (Captain-P-Goldfish/SCIM-SDK#686). */
+/* Entra ID also sends `manager` as `"7"` (Captain-P-Goldfish/SCIM-SDK#686), and Okta's template
+ * sends `roles` as `["ADMIN"]`. */
 const struct attribute *quirk_bare_value(const struct attribute *attribute, struct bytes value)
 {
-    return is_reference(attribute) && value.at[0] == '"' ? quirk_compared(attribute) : NULL;
+    return quirk_is_text(value) ? quirk_compared(attribute) : NULL;
 }
 
 /* Entra ID removes `manager` with an empty id (Captain-P-Goldfish/SCIM-SDK#653). */
 bool quirk_clears(const struct attribute *attribute, struct bytes value)
 {
-    if (!is_reference(attribute))
+    if (!quirk_is_reference(attribute))
         return false;
     value = quirk_unwrapped(attribute, value);
     struct reader in = reader_of(value);
@@ -126,19 +170,8 @@ bool quirk_clears(const struct attribute *attribute, struct bytes value)
 bool quirk_removes_listed(const struct attribute *attribute, struct bytes value)
 {
     if (attribute == NULL)
-        return bytes_begin(value, "[");
+        return bytes_begin(value, "[") || quirk_is_text(value);
     return (attribute->flags & ATTRIBUTE_PLURAL) && value.len > 0 && !bytes_begin(value, "null");
-}
-
-static bool has_word(const char *words, struct bytes word)
-{
-    for (const char *at = words; at != NULL && *at != '\0'; at += strspn(at, " ")) {
-        size_t len = strcspn(at, " ");
-        if (user_text_compare(bytes_of(at, len), word) == 0)
-            return true;
-        at += len;
-    }
-    return false;
 }
 
 /*
@@ -146,17 +179,17 @@ static bool has_word(const char *words, struct bytes word)
  * (Captain-P-Goldfish/SCIM-SDK#416) and by `replace` (Captain-P-Goldfish/scim-for-keycloak#73).
  * RFC 7644 §3.5.2.3 answers the latter with noTarget, so only its usual filters create an element.
  */
-bool quirk_creates(enum patch_verb verb, const struct attribute *attribute,
-                   const struct filter_node *equality)
+bool quirk_creates(const struct filter_node *equality)
 {
-    const struct attribute *sub =
-        attribute != NULL ? attribute_find(attribute->sub, equality->name) : NULL;
-    if (verb == PATCH_ADD)
-        return true;
-    if (attribute_name_is(equality->name, "primary"))
-        return attribute_name_is(equality->operand, "true");
-    return sub != NULL && sub->type == ATTRIBUTE_STRING &&
-           has_word(sub->canonical, equality->operand);
+    return attribute_name_is(equality->name, "type") ||
+           (attribute_name_is(equality->name, "primary") &&
+            attribute_name_is(equality->operand, "true"));
+}
+
+/* A user without `active` would count as enabled. RFC 7643 §4.1.1 leaves that to the server. */
+bool quirk_stays(const struct attribute *attribute)
+{
+    return attribute != NULL && strcmp(attribute->name, "active") == 0;
 }
 
 /*
@@ -176,8 +209,8 @@ bool quirk_echoes(enum patch_verb verb, const struct attribute *attribute, struc
     if (is_member && value.at[0] == 'n')
         return true;
     if (strcmp(attribute->name, "id") == 0) {
-        json_get_string(&in, &text);
-        return !in.bad && ref_read(writer_bytes(&text)) == ref;
+        struct bytes id = text_of(value, &text);
+        return !text.bad && ref_read(id) == ref;
     }
     if (strcmp(attribute->name, "groups") == 0)
         return is_member && json_open_array(&in) && !json_next_element(&in, &element);

@@ -18,25 +18,37 @@ size_t quirk_unquoted(struct bytes rest);
 /* Returns true if the rest of a filter, after a `]`, goes on with a sub-attribute. */
 bool quirk_sub_follows(struct bytes rest);
 
+/* The texts of a role that was sent as JSON inside a string. `display` may be empty. */
+struct quirk_role {
+    struct bytes value, display;
+};
+/* Returns true if this text, as the `value` of an element of the attribute, holds a role. The role
+ * lies in `texts`, which has as much room as the text. */
+bool quirk_role(const struct attribute *attribute, struct bytes text, struct writer *texts,
+                struct quirk_role *ret_role);
+
 /* --- bodies. `value` is valid JSON, and `attribute` is NULL if it is unknown. ----------------- */
 
 /* Returns the verb that an `op` names, or 0. */
 enum patch_verb quirk_verb(struct bytes op);
+/* Returns true if the value may stand where a string is due: it is one, or an integer. */
+bool quirk_is_text(struct bytes value);
 /* Returns true if the value is one element, where an array belongs. */
 bool quirk_lone_element(struct bytes value);
-/* Returns true if the value of an operation on `members` is the id of one member. */
-bool quirk_bare_member(enum patch_verb verb, struct bytes value);
 /* Returns the value without an array around it that does not belong there. */
 struct bytes quirk_unwrapped(const struct attribute *attribute, struct bytes value);
 /* Returns the sub-attribute that the value is meant for, if it is no object; else NULL. */
 const struct attribute *quirk_bare_value(const struct attribute *attribute, struct bytes value);
+/* Returns true for a single-valued attribute that refers to a resource, such as `manager`. */
+bool quirk_is_reference(const struct attribute *attribute);
 /* Returns true if the value, though it is not null, asks to remove the attribute. */
 bool quirk_clears(const struct attribute *attribute, struct bytes value);
 /* Returns true if a `remove` with this value removes only the elements that the value lists. */
 bool quirk_removes_listed(const struct attribute *attribute, struct bytes value);
-/* Returns true if a filter with this equality creates the element when none matches. */
-bool quirk_creates(enum patch_verb verb, const struct attribute *attribute,
-                   const struct filter_node *equality);
+/* Returns true if a `replace` through a filter with this equality creates a missing element. */
+bool quirk_creates(const struct filter_node *equality);
+/* Returns true if a removal of the attribute is passed over. */
+bool quirk_stays(const struct attribute *attribute);
 /* Returns true if an operation on a read-only attribute of resource `ref` only repeats what is so.
  * `is_member` is true if the attribute is named in the value of the operation, not in its path. */
 bool quirk_echoes(enum patch_verb verb, const struct attribute *attribute, struct bytes value,

@@ -157,10 +157,10 @@ def e22_primary_as_text_in_a_path(d: Directory) -> None:
     d.shows(user, roles=[other, main | {"value": "Chef"}])
 
 
-def e23_json_in_a_role_stays_text(d: Directory) -> None:
-    user, roles = d.user(), refs('{"id":"4f","value":"Chef"}')
-    d.patch(user, ("Add", "roles", roles))
-    d.shows(user, roles=roles)
+def e23_json_in_a_role_stands_for_that_role(d: Directory) -> None:
+    user = d.user()
+    d.patch(user, ("Add", "roles", refs('{"id":"4f","value":"Chef","displayName":"Head chef"}')))
+    d.shows(user, roles=[{"value": "Chef", "display": "Head chef"}])
 
 
 def e24_unlisted_extension_is_kept(d: Directory) -> None:

@@ -25,7 +25,7 @@ def _redis(*arguments: str | bytes) -> bytes:
     return subprocess.run(command, stdout=subprocess.PIPE, check=True).stdout
 
 
-def replace_creates_only_canonical_elements(d: Directory) -> None:
+def replace_creates_an_element_by_type_or_primary(d: Directory) -> None:
     user = d.user()
     d.patch(user, ("replace", 'emails[type eq "work"].value', "n@mill.example"),
             ("replace", 'phoneNumbers[type eq "fax"].value', "203"),
@@ -34,7 +34,7 @@ def replace_creates_only_canonical_elements(d: Directory) -> None:
             phoneNumbers=[{"type": "fax", "value": "203"}],
             roles=[{"primary": True, "value": "Chef"}])
     d.refuses(400, "noTarget", "PATCH", path_of(user),
-              patch_body(("replace", 'emails[type eq "boat"].value', "n@boat.example")))
+              patch_body(("replace", 'emails[display eq "boat"].value', "n@boat.example")))
 
 
 def unknown_member_is_skipped_and_logged(d: Directory) -> None:
@@ -64,7 +64,7 @@ def types_and_sizes_are_checked_but_not_formats(d: Directory) -> None:
     odd = {"locale": "QX7", "profileUrl": "no url", "addresses": [{"country": "Sint Maarten"}]}
     user = d.user(emails=[{"value": "no address", "primary": "True"}], **odd)
     d.shows(user, emails=[{"value": "no address", "primary": True}], **odd)
-    d.refuses(400, "invalidValue", "POST", "/Users", {"userName": "nora", "title": 7})
+    d.refuses(400, "invalidValue", "POST", "/Users", {"userName": "nora", "title": 7.5})
     d.send(413, "POST", "/Users", {"userName": "nora", "title": "x" * 33000})
 
 

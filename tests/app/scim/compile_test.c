@@ -1,153 +1,6 @@
-/* In the bodies and results of this file, ' stands for " and @ for the enterprise URN. */
-#include "app/scim/compile.h"
+#include "tests/app/scim/compile_support.h"
 
-#include "app/scim/parse.h"
-#include "raft/directory/scim/document.h"
-
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <criterion/criterion.h>
-
-#define BODY_BYTES   (17u << 20)
 #define SLOW_TO_FOLD "\xe1\xbe\x82" /* U+1F82, which decomposes into four code points */
-
-static char body[BODY_BYTES], result[3u << 20];
-static struct writer sent;
-static unsigned counter; /* what # stands for */
-
-static void put_spelled(struct writer *out, const char *text)
-{
-    for (; *text != '\0'; text++)
-        if (*text == '@')
-            put_text(out, URN_ENTERPRISE);
-        else if (*text == '#')
-            put_decimal(out, counter);
-        else
-            put_u8(out, *text == '\'' ? '"' : (uint8_t)*text);
-}
-
-static void begin(const char *text)
-{
-    sent = writer_of(body, sizeof(body));
-    put_spelled(&sent, text);
-}
-
-/* Appends the text `count` times. */
-static void repeat(unsigned count, const char *text)
-{
-    for (counter = 1; counter <= count; counter++)
-        put_spelled(&sent, text);
-}
-
-static void put_members(struct writer *out, struct bytes members)
-{
-    struct reader in = reader_of(members);
-    if (members.len > 0 && get_u8(&in) == MEMBERS_REPLACE)
-        put_text(out, " =");
-    for (uint64_t previous = 0; reader_left(&in) > 0;) {
-        struct member_change change = member_change_get(&in, &previous);
-        cr_assert(!in.bad);
-        put_text(out, change.remove ? " -" : " +");
-        ref_put(out, change.ref);
-    }
-}
-
-/*
- * Compiles what was sent for the resource with id 5; with `stored`, as a PATCH of that document.
- * Returns the new document and the change of members, or the refusal.
- */
-static const char *outcome(enum item_type type, const char *stored)
-{
-    struct users_scim write = {.verb = stored ? SCIM_PATCH : SCIM_REPLACE, .type = type, .id = 5};
-    struct compiled compiled;
-    struct scim_fault fault;
-    cr_assert(!sent.bad);
-    if (!scim_compile(writer_bytes(&sent), &write, &compiled, &fault)) {
-        snprintf(result, sizeof(result), "%u %s: %s", fault.status, fault.type ? fault.type : "-",
-                 fault.detail);
-        cr_assert(strstr(result, "secret") == NULL, "%s", result);
-        return result;
-    }
-    cr_assert(memmem(write.change.at, write.change.len, "secret", 6) == NULL);
-    struct writer out = writer_of(result, sizeof(result));
-    if (stored == NULL) {
-        cr_assert(document_valid(write.change));
-        put_raw(&out, write.change);
-    } else {
-        char memory[1024];
-        struct writer document = writer_of(memory, sizeof(memory));
-        uint16_t position = 0;
-        put_spelled(&document, stored);
-        cr_assert(patch_valid(write.change));
-        enum patch_result done =
-            patch_apply(writer_bytes(&document), write.change, &out, &position);
-        if (done != PATCH_DONE) {
-            put_text(&out, done == PATCH_NO_TARGET ? "no target in " : "refused in ");
-            put_decimal(&out, position);
-        }
-    }
-    put_members(&out, write.members);
-    if (compiled.skipped > 0) {
-        put_text(&out, " skipped ");
-        put_decimal(&out, compiled.skipped);
-    }
-    put_u8(&out, 0);
-    cr_assert(!out.bad);
-    free(compiled.memory);
-    return result;
-}
-
-/* A `wanted` that ends with * need only begin the outcome. */
-static void expect(enum item_type type, const char *stored, const char *wanted)
-{
-    char text[1024];
-    struct writer out = writer_of(text, sizeof(text));
-    put_spelled(&out, wanted);
-    put_u8(&out, 0);
-    size_t len = strlen(text);
-    const char *found = outcome(type, stored);
-    cr_expect(strncmp(found, text, text[len - 1] == '*' ? len - 1 : len + 1) == 0,
-              "\n sent   %.*s\n wanted %s\n found  %.400s",
-              writer_len(&sent) < 300 ? (int)writer_len(&sent) : 300, body, text, found);
-}
-
-static void user(const char *json, const char *wanted)
-{
-    begin(json);
-    expect(ITEM_USER, NULL, wanted);
-}
-
-static void group(const char *json, const char *wanted)
-{
-    begin(json);
-    expect(ITEM_GROUP, NULL, wanted);
-}
-
-static void patch_as(enum item_type type, const char *stored, const char *operations,
-                     const char *wanted)
-{
-    begin("{'Operations':[");
-    put_spelled(&sent, operations);
-    put_text(&sent, "]}");
-    expect(type, stored, wanted);
-}
-
-static void patch(const char *stored, const char *operations, const char *wanted)
-{
-    patch_as(ITEM_USER, stored, operations, wanted);
-}
-
-static void patch_group(const char *operations, const char *wanted)
-{
-    patch_as(ITEM_GROUP, "{}", operations, wanted);
-}
-
-#define OP(op, path, value) "{'op':'" op "','path':'" path "','value':" value "}"
-#define REMOVE(path)        "{'op':'remove','path':'" path "'}"
-#define MERGE(value)        "{'op':'replace','value':" value "}"
-#define U                   "{'userName':'u'"
 
 /* --- resources -------------------------------------------------------------------------------- */
 
@@ -179,14 +32,14 @@ Test(compile, empty_values_and_read_only_attributes_are_absent)
          U "}");
     user(U ",'ID':1,'meta':{'location':'x'},'groups':[{'value':'g1'}],'schemas':['urn:other'],"
            "'members':[1],'@':{'manager':{'value':'7','displayName':'M'}}}",
-         U ",'@':{'manager':{'value':'7'}}}");
+         U ",'@':{'manager':{'value':'7','displayName':'M'}}}");
 }
 
 Test(compile, types_are_checked_and_formats_are_not)
 {
     const char *same = U ",'emails':[{'value':'none','type':'odd'}],'profileUrl':'?','title':''}";
     user(same, same);
-    user("{'userName':7}", "400 invalidValue: `userName` must be a string, not a number");
+    user("{'userName':7.5}", "400 invalidValue: `userName` must be a string, not a number");
     user("{'userName':['u']}", "400 invalidValue: `userName` must be a string, not an array");
     user("{'userName':' '}", "400 invalidValue: `userName` must have a value*");
     user("{'userName':null}", "400 invalidValue: `userName` is required");
@@ -194,8 +47,9 @@ Test(compile, types_are_checked_and_formats_are_not)
     user(U ",'active':'yes'}", "400 invalidValue: `active` must be true or false, not a string");
     user(U ",'active':1}", "400 invalidValue: `active`*");
     user(U ",'name':'I'}", "400 invalidValue: `name` must be an object, not a string");
-    user(U ",'emails':'a'}", "400 invalidValue: `emails` must be an array, not a string");
-    user(U ",'emails':['a']}", "400 invalidValue: `emails` must hold objects, not a string");
+    user(U ",'emails':true}", "400 invalidValue: `emails` must be an array*");
+    user(U ",'emails':[1e3]}", "400 invalidValue: `emails` must hold objects, not a number");
+    user(U ",'addresses':['a']}", "400 invalidValue: `addresses` must hold objects, not a string");
     user(U ",'emails':[{'value':{'a':1}}]}", "400 invalidValue: `emails.value` must be a string*");
     user(U ",'@':'x'}", "400 invalidValue: `@` must be an object, not a string");
     user(U ",'emails':[{'primary':true},{'PRIMARY':'True'}]}",
@@ -244,10 +98,10 @@ Test(compile, a_group_has_exactly_the_members_of_its_body)
     group("{'MEMBERS':[{'value':'9','$ref':null},{'Value':'g2'},{'value':'9'},null,{'value':'x'},"
           "{'value':'07'}],'displayName':'d'}",
           "{'displayName':'d'} = +g2 +9 skipped 2");
-    group("{'displayName':'d','members':'7'}", "400 invalidValue: `members` must be an array*");
-    group("{'displayName':'d','members':['7']}", "400 invalidValue: an element of `members`*");
+    group("{'displayName':'d','members':true}", "400 invalidValue: `members` must be an array*");
+    group("{'displayName':'d','members':[['7']]}", "400 invalidValue: an element of `members`*");
     group("{'displayName':'d','members':[{'display':'I'}]}", "400 invalidValue: `members.value`*");
-    group("{'displayName':'d','members':[{'value':7}]}", "400 invalidValue: `members.value`*");
+    group("{'displayName':'d','members':[{'value':7.5}]}", "400 invalidValue: `members.value`*");
     group("{'members':[{'value':'7','VALUE':'8'}]}", "400 invalidSyntax: `value` is given twice");
 }
 
@@ -268,7 +122,7 @@ Test(compile, a_malformed_patch_is_refused_with_its_operation)
     patch("{}", OP("add", "a b", "1"), "400 invalidPath: operation 1: *");
     patch("{}", OP("add", "members", "[]"), "400 invalidPath: operation 1: a user has no*");
     patch("{}", REMOVE("emails[type like 1]"), "400 invalidFilter: operation 1: *");
-    patch("{}", OP("add", "name.givenName", "1"), "400 invalidValue: operation 1: `name.given*");
+    patch("{}", OP("add", "name.givenName", "[1]"), "400 invalidValue: operation 1: `name.given*");
     patch("{}", REMOVE("username"), "400 mutability: operation 1: `userName` is required*");
     patch("{}", MERGE("{'userName':null}"), "400 mutability: operation 1: `userName`*");
 }
@@ -284,7 +138,6 @@ Test(compile, a_read_only_attribute_may_only_be_repeated)
     patch("{}", OP("replace", "meta.created", "'x'"), "400 mutability: operation 1: `meta.cr*");
     patch("{}", OP("replace", "groups", "[]"), "400 mutability*");
     patch("{}", MERGE("{'groups':[{'value':'g1'}]}"), "400 mutability*");
-    patch("{}", OP("add", "manager.displayName", "'M'"), "400 mutability*");
 }
 
 Test(compile, each_name_of_a_value_without_path_is_a_path)
@@ -330,7 +183,11 @@ Test(compile, a_filter_of_equalities_describes_the_element_to_create)
     patch("{}", OP("Replace", "photos[value eq external].type", "'photo'"), "no target in 1");
     patch("{}", OP("Replace", "roles[primary eq true]", "{'value':'r'}"),
           "{'roles':[{'primary':true,'value':'r'}]}");
-    patch("{}", OP("Replace", "emails[type eq \\'wor\\'].value", "'a'"), "no target in 1");
+    patch("{}", OP("Replace", "roles[TYPE eq App and primary eq false].value", "'r'"),
+          "{'roles':[{'type':'App','primary':false,'value':'r'}]}");
+    patch("{}", MERGE("{'urn:x:hr:keys[type eq door].value':'7'}"),
+          "{'urn:x:hr':{'keys':[{'type':'door','value':'7'}]}}");
+    patch("{}", OP("Replace", "roles[primary eq false].value", "'r'"), "no target in 1");
     patch("{}", OP("Replace", "emails[value eq \\'a\\'].type", "'work'"), "no target in 1");
     patch("{}", OP("Add", "emails[type sw w].value", "'a'"), "no target in 1");
     patch("{}", OP("Add", "emails[type eq a and type eq b].value", "'a'"), "no target in 1");
@@ -346,12 +203,6 @@ Test(compile, remove_with_a_value_removes_only_what_it_lists)
     patch_group(OP("remove", "members", "[]"), "{}");
     patch_group(OP("remove", "members", "null"), "{} =");
     patch_group(REMOVE("members"), "{} =");
-}
-
-Test(compile, a_bare_id_adds_a_member_but_never_replaces_all)
-{
-    patch_group(OP("add", "members", "'2'"), "{} +2");
-    patch_group(OP("replace", "members", "'2'"), "400 invalidValue*");
 }
 
 #define ADD_1_2 OP("add", "members", "[{'value':'2'},{'value':'1'}]")
@@ -371,110 +222,6 @@ Test(compile, operations_on_members_keep_the_meaning_of_their_order)
     patch_group(REMOVE("members[type eq User]"), "400 invalidFilter: operation 1: `members`*");
     patch_group(REMOVE("members[value ne 1]"), "400 invalidFilter*");
     patch_group(OP("replace", "members[value eq 1].value", "'2'"), "400 mutability*");
-}
-
-/* --- where a URN ends ------------------------------------------------------------------------- */
-
-static bool finds(const char *stored, const char *filter)
-{
-    static uint8_t program[FILTER_BYTES_MAX];
-    char document[1024], text[512];
-    struct writer json = writer_of(document, sizeof(document)), in = writer_of(text, sizeof(text));
-    struct writer out = writer_of(program, sizeof(program));
-    struct scim_fault fault;
-    put_spelled(&json, stored);
-    put_spelled(&in, filter);
-    cr_assert(scim_parse_filter(ITEM_USER, writer_bytes(&in), &out, &fault), "%s", fault.detail);
-    cr_assert(filter_valid(writer_bytes(&out)));
-    struct filter_subject subject = {.resource.document = writer_bytes(&json)};
-    return filter_matches(writer_bytes(&out), &subject);
-}
-
-/* Returns the format with each $ and ^ replaced. The text lasts for seven more calls. */
-static const char *with(const char *format, const char *dollar, const char *caret)
-{
-    static char texts[8][1024];
-    static unsigned next;
-    char *text = texts[next++ % ARRAY_LEN(texts)];
-    struct writer out = writer_of(text, sizeof(texts[0]));
-    for (; *format != '\0'; format++)
-        if (*format == '$' || *format == '^')
-            put_text(&out, *format == '$' ? dollar : caret);
-        else
-            put_u8(&out, (uint8_t)*format);
-    put_u8(&out, 0);
-    cr_assert(!out.bad);
-    return text;
-}
-
-Test(compile, every_way_to_write_an_extension_stores_it_where_its_name_finds_it)
-{
-    static const char *const urns[] = {"urn:x:custom:Space", "urn:x:1.0:user:custom", "urn:x:hr",
-                                       "urn:x:2.0:User",     "urn:x:2.0:user",        "urn:x:Group",
-                                       "urn:x:Oig:User",     "urn:x:crew:1.0",        "@"};
-    static const char *const names[] = {"badge", "Badge", "Group", "User", "user"};
-    static const char *const operations[] = {
-        OP("add", "$", "{'^':'7'}"), OP("replace", "$", "{'^':'7'}"), OP("replace", "$:^", "'7'"),
-        MERGE("{'$':{'^':'7'}}"), MERGE("{'$:^':'7'}")};
-    for (size_t i = 0; i < ARRAY_LEN(urns) * ARRAY_LEN(names); i++) {
-        const char *urn = urns[i / ARRAY_LEN(names)], *name = names[i % ARRAY_LEN(names)];
-        if (strcmp(urn, "urn:x:crew:1.0") == 0 && (name[0] == 'G' || name[0] == 'U'))
-            continue; /* After a version, that is the end of the URN. */
-        char stored[256];
-        snprintf(stored, sizeof(stored), "%s", with(U ",'$':{'^':'7'}}", urn, name));
-        user(stored, stored);
-        user(with(U ",'$:^':'7'}", urn, name), stored);
-        for (size_t k = 0; k < ARRAY_LEN(operations); k++)
-            patch(U "}", with(operations[k], urn, name), stored);
-        cr_expect(finds(stored, with("$:^ eq '7' and $ pr and $[^ pr]", urn, name)), "%s", stored);
-        cr_expect_not(finds(stored, with("$:^ ne '7'", urn, name)), "%s", stored);
-        patch(stored, with(REMOVE("$:^"), urn, name), U "}");
-        patch(stored, with(REMOVE("$"), urn, name), U "}");
-        patch(stored, with(MERGE("{'$':null}"), urn, name), U "}");
-    }
-}
-
-Test(compile, an_object_after_a_resource_type_is_an_attribute)
-{
-    const char *stored = U ",'urn:x:2.0:User':{'Group':{'a':1}}}";
-    user(U ",'urn:x:2.0:User:Group':{'a':1}}", stored);
-    user(U ",'urn:x:2.0:User:Group.a':1}", stored);
-    patch(U "}", OP("add", "urn:x:2.0:User:Group", "{'a':1}"), stored);
-    patch("{}", OP("add", "urn:x:Space:home", "{'a':1}"), "{'urn:x:Space':{'home':{'a':1}}}");
-    patch("{}", OP("add", "urn:x:hr:home.a", "{'b':1}"), "{'urn:x:hr':{'home':{'a':{'b':1}}}}");
-}
-
-Test(compile, the_attributes_of_one_extension_merge_in_any_case)
-{
-    user(U ",'urn:x:hr:a':1,'URN:X:HR':{'b':2},'urn:X:hr:c':[3],'" URN_USER ":d':4}",
-         U ",'urn:x:hr':{'a':1,'b':2,'c':[3]},'d':4}");
-    user(U ",'urn:x:hr:a':1,'urn:x:hr':{'A':2}}", "400 invalidSyntax: `A` is given twice");
-    const char *same = U ",'custom:team':1,'urn:x:2.0:User:a:b':2,'urn:x:password:a':3}";
-    user(same, same);
-}
-
-Test(compile, an_extension_that_a_release_misplaced_is_found_changed_and_removed)
-{
-    const char *shortened = "{'urn:x:custom':{'Space':{'badge':'7','tags':['a','b']}}}";
-    const char *flat = "{'urn:x:custom:Space:badge':'6'}";
-    const char *both = "{'urn:x:custom:Space:badge':'6','urn:x:custom':{'Space':{'badge':'7'}}}";
-    cr_expect(finds(shortened, "urn:x:custom:space:BADGE eq '7' and urn:x:custom:Space pr"));
-    cr_expect(finds(shortened, "urn:x:custom:Space:tags[value eq 'b']"));
-    cr_expect(finds(both, "urn:x:custom:Space:badge eq '6' and urn:x:custom:Space:badge eq '7'"));
-    cr_expect_not(finds(shortened, "urn:x:custom:Space:badge ne '7'"));
-    cr_expect_not(finds(flat, "urn:x:custom:Space:badge ne '6'"));
-    cr_expect(finds("{}", "urn:x:custom:Space:badge ne '6'"));
-    patch(shortened, OP("replace", "urn:x:custom:Space", "{'badge':'8','tags':['c']}"),
-          "{'urn:x:custom:Space':{'badge':'8','tags':['c']}}");
-    patch(shortened, OP("remove", "urn:x:custom:Space:tags", "['a']"),
-          "{'urn:x:custom':{'Space':{'badge':'7','tags':['b']}}}");
-    patch(shortened, REMOVE("urn:x:custom:Space"), "{}");
-    patch(shortened, OP("remove", "urn:x:custom:Space", "{}"), "{}");
-    patch(both, OP("add", "urn:x:custom:Space:badge", "'8'"), "{'urn:x:custom:Space:badge':'8'}");
-    patch(both, REMOVE("urn:x:custom:Space:badge"), "{}");
-    patch("{'urn:x:hr:a':1,'urn:x:hr':{'a':2}}", REMOVE("urn:x:hr:a"), "{}");
-    user(U ",'urn:x:custom:Space:badge':'6','urn:x:custom':{'Space':{'badge':'7'}}}",
-         U ",'urn:x:custom:Space':{'badge':'6'},'urn:x:custom':{'Space':{'badge':'7'}}}");
 }
 
 /* --- limits ----------------------------------------------------------------------------------- */
