@@ -18,12 +18,16 @@ static int initial(struct bytes part)
     return part.len > 0 ? part.at[0] : 0;
 }
 
+static bool ends_with(struct bytes urn, const char *end)
+{
+    return urn.len >= strlen(end) && bytes_begin(bytes_from(urn, urn.len - strlen(end)), end);
+}
+
 /* Returns true if whatever follows this URN is an attribute. Case counts in an unknown one, because
  * Okta's URNs end with `:user:custom`. */
 static bool is_complete(struct bytes urn)
 {
-    return bytes_equal(last_part(urn), bytes_of_text("User")) ||
-           bytes_equal(last_part(urn), bytes_of_text("Group")) ||
+    return ends_with(urn, ":User") || ends_with(urn, ":Group") || ends_with(urn, ":user:custom") ||
            attribute_name_is(urn, URN_USER) || attribute_name_is(urn, URN_GROUP) ||
            attribute_name_is(urn, URN_ENTERPRISE);
 }

@@ -68,6 +68,9 @@ Test(quirks, an_object_after_a_resource_type_is_an_attribute)
     user(U ",'urn:x:2.0:User:Group':{'a':1}}", stored);
     user(U ",'urn:x:2.0:User:Group.a':1}", stored);
     patch(U "}", OP("add", "urn:x:2.0:User:Group", "{'a':1}"), stored);
+    patch("{'urn:x:1.0:user:custom':{'home':{'a':1}}}",
+          OP("add", "urn:x:1.0:user:custom:home", "{'a':2}"),
+          "{'urn:x:1.0:user:custom':{'home':{'a':2}}}");
     patch("{}", OP("add", "urn:x:Space:home", "{'a':1}"), "{'urn:x:Space':{'home':{'a':1}}}");
     patch("{}", OP("add", "urn:x:hr:home.a", "{'b':1}"), "{'urn:x:hr':{'home':{'a':{'b':1}}}}");
 }
