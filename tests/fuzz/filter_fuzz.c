@@ -20,6 +20,7 @@ static void check_filter(enum item_type type, struct bytes filter)
 {
     static const char document[] =
         "{\"userName\":\"Örjan\",\"active\":true,\"a\":[1.5,{\"b\":\"\"}],"
+        "\"urn:x:custom\":{\"Space\":{\"a\":{\"b\":1}}},\"urn:x:2.0:User:Group\":\"g\","
         "\"emails\":[{\"type\":\"work\",\"value\":\"w@x\"}]}";
     struct filter_subject subject = {.resource = {.ref = ref_of(type, 7),
                                                   .version = 9,

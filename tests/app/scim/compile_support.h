@@ -85,6 +85,13 @@ static inline const char *outcome(enum item_type type, const char *stored)
         cr_assert(patch_valid(write.change));
         enum patch_result done =
             patch_apply(writer_bytes(&document), write.change, &out, &position);
+        /* A worker does not know the cluster's format, so the result must not depend on it. */
+        static char before[sizeof(result)];
+        struct writer older = writer_of(before, sizeof(before));
+        cr_expect(patch_apply_as(writer_bytes(&document), write.change, false, &older, &position) ==
+                          done &&
+                      bytes_equal(writer_bytes(&older), writer_bytes(&out)),
+                  "%s", stored);
         if (done != PATCH_DONE) {
             put_text(&out, done == PATCH_NO_TARGET ? "no target in " : "refused in ");
             put_decimal(&out, position);
