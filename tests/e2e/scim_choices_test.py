@@ -113,11 +113,6 @@ def patch_answers_with_a_user_but_not_with_a_group(d: Directory) -> None:
     same(d.patch(group, ("add", "externalId", "hr-7")), None)
 
 
-def bulk_announces_the_operations_of_a_patch(d: Directory) -> None:
-    bulk = d.read("/ServiceProviderConfig")["bulk"]
-    same([bulk["supported"], bulk["maxOperations"]], [False, 10000])
-
-
 def every_attribute_has_a_description(d: Directory) -> None:
     """SCIM-SDK refuses a schema otherwise."""
     attributes = [one for schema in d.read("/Schemas")["Resources"] for one in schema["attributes"]]

@@ -40,10 +40,9 @@ def _sync_as_authentik(d: Directory, group: str, wanted: list[str]) -> int:
 def authentik_pushes_a_group_of_10001(d: Directory) -> None:
     users = [str(number) for number in range(1, 10002)]
     _import(d, [{"schemas": [USER], "userName": "person" + user} for user in users])
-    group = d.group(users[0])
-    d.patch(group, ("remove", "members"))
+    group = d.group(first := d.user())
     same(_sync_as_authentik(d, group, users), 2)
-    d.holds(group, *users)
+    d.holds(group, first, *users)
     d.send(413, "PATCH", path_of(group), patch_body(*[("add", "members", refs("1"))] * 10001))
 
 
