@@ -15,16 +15,16 @@
 #define STEP_WORK 300u
 /*
  * After a long step, a directory rests REST_TIMES as long, so that the others keep most of the
- * time. A step is long beyond LONG_WORK, which one resource can take; it stalls the whole node, and
- * counts STALL_TIMES. Within OTHERS_MS of another directory's read, a step that sends LONG_BYTES is
- * long too, because workers take no turns. A call that has not begun after WAIT_MS is refused.
+ * time. A step is long beyond LONG_WORK, which one resource can take, because it stalls the whole
+ * node. Within OTHERS_MS of another directory's read, so is a step that sends LONG_BYTES of
+ * resources, because the workers that render them take no turns. A call that has not begun after
+ * WAIT_MS of rests is refused.
  */
-#define REST_TIMES  3u
-#define STALL_TIMES 8u
-#define WAIT_MS     2000u
-#define OTHERS_MS   100u
-#define LONG_BYTES  (CALL_CHUNK_BYTES_MAX / 2)
-#define LONG_WORK   (2 * WORK_MS)
+#define REST_TIMES 31u
+#define LONG_WORK  (2 * WORK_MS)
+#define LONG_BYTES (16u << 10)
+#define OTHERS_MS  100u
+#define WAIT_MS    2000u
 /* One SWEEP removes so many rows, and the next follows after this pause. */
 #define SWEEP_ROWS     512u
 #define SWEEP_PAUSE_MS 10u
@@ -140,18 +140,19 @@ static void serve_share(struct workers *workers, struct share *share)
         workers->shared_until_ms = workers->served_ms + OTHERS_MS;
     workers->served = name;
     workers->served_ms = now_ms;
+    bool is_shared = now_ms < workers->shared_until_ms;
     share->lists++; /* It would otherwise end with its last list. */
     while (!TAILQ_EMPTY(&share->queued) && work_meter - before < WORKERS_TURN_WORK &&
-           workers->bytes < WORKERS_TURN_BYTES) {
+           (sent < LONG_BYTES || !is_shared) && workers->bytes < WORKERS_TURN_BYTES) {
         struct list *list = TAILQ_FIRST(&share->queued);
         work_meter += STEP_WORK;
         uint64_t begun = work_meter, bytes = workers->bytes;
+        bool renders = list->ask.kind == CALL_QUERY;
         workers_move(list, LIST_RUNS);
         workers_advance(list);
         step = work_meter - begun;
-        sent = workers->bytes - bytes;
+        sent = renders ? workers->bytes - bytes : 0;
     }
-    bool is_shared = now_ms < workers->shared_until_ms;
     if (step < LONG_WORK && (sent < LONG_BYTES || !is_shared)) {
         workers_release_share(share);
         return;
@@ -159,7 +160,6 @@ static void serve_share(struct workers *workers, struct share *share)
     if (!TAILQ_EMPTY(&share->queued))
         TAILQ_REMOVE(&workers->turns, share, turn);
     TAILQ_INSERT_TAIL(&workers->resting, share, turn);
-    step *= step >= LONG_WORK ? STALL_TIMES : 1;
     /* The loop's clock still has the time before the step. */
     share->rests_until_ms = now_ms + (1 + REST_TIMES) * step / WORK_MS;
 }

@@ -385,13 +385,20 @@ Test(workers_directories, take_turns_at_the_budget)
         must(worker_expect(&worker, CALL_USERS).users.call == i);
 }
 
+static void query_page(uint64_t call)
+{
+    struct call_query ask = {
+        .call = call, .consistency = CALL_STALE, .types = 1, .limit = 40, .scope = OPEN};
+    worker_send(&worker, (struct call){.kind = CALL_QUERY, .query = ask});
+}
+
 Test(workers_directories, rest_after_a_long_step_only_while_another_reads)
 {
     fill(OPEN, 70);
     for (uint64_t call = 0; call < 2; call++) {
         rig->workers->served_ms = call == 0 ? 0 : UINT64_MAX / 2;
         rig->workers->served = 0; /* This is no directory's. */
-        list(call, OPEN, 1000);
+        query_page(call);
         must(TAILQ_EMPTY(&rig->workers->resting) == (call == 0));
         (void)worker_expect(&worker, CALL_USERS);
     }
@@ -404,7 +411,7 @@ Test(workers_directories, refuse_a_read_that_has_waited_for_a_long_rest)
     fill(OPEN, 70);
     rig->workers->served_ms = UINT64_MAX / 2;
     rig->workers->served = 0;
-    list(1, OPEN, 1000);
+    query_page(1);
     struct share *share = TAILQ_FIRST(&rig->workers->resting);
     share->rests_until_ms = UINT64_MAX;
     (void)worker_expect(&worker, CALL_USERS);
