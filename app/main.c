@@ -4,6 +4,7 @@
  */
 #include "app/http/access.h"
 #include "app/http/exchange.h"
+#include "app/fastcgi/acceptor.h"
 #include "app/fastcgi/fastcgi.h"
 #include "app/http/idempotency.h"
 #include "app/options.h"
@@ -344,6 +345,7 @@ static int watch_signals(struct worker *worker)
 static int worker_init(struct worker *worker, const struct options *options)
 {
     worker->deadline_ms = options->deadline_ms;
+    worker->service.loop = &worker->loop;
     worker->service.access = &who_may;
     worker->service.route_template = route_template;
     const struct fastcgi_events events = {
@@ -410,7 +412,7 @@ int main(int argc, char **argv)
     enum settings_result result = options_read(argc, argv, &options);
     if (result != SETTINGS_RUN)
         return (int)result;
-    if (!fastcgi_is_listening(LISTEN_FD)) {
+    if (!acceptor_is_listening(LISTEN_FD)) {
         fprintf(stderr, "rollcall-app: standard input is not a listening socket; start it with "
                         "spawn-fcgi (see --help)\n");
         return 2;
@@ -421,6 +423,7 @@ int main(int argc, char **argv)
     if (load_tokens() != 0)
         return 1; /* not 2: it may be mended while this is tried again */
     raise_descriptor_limit();
+    (void)setenv("UV_THREADPOOL_SIZE", "1", 1); /* One large body is compiled at a time. */
     /* libfcgi allocates two buffers of 8 KiB a request, and glibc tidies up its fast bins at every
      * allocation of that size: without them a request costs a tenth less. */
     (void)mallopt(M_MXFAST, 0);

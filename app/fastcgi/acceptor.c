@@ -64,6 +64,13 @@ void acceptor_resume(struct acceptor *a)
     assert(error == 0);
 }
 
+bool acceptor_is_listening(int fd)
+{
+    int listening = 0;
+    socklen_t size = sizeof(listening);
+    return getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &listening, &size) == 0 && listening != 0;
+}
+
 int acceptor_start(struct acceptor *a, uv_loop_t *loop)
 {
     int error = uv_poll_init(loop, &a->poll, a->fd);

@@ -17,6 +17,7 @@ struct acceptor {
     bool paused, stopped;
 };
 
+bool acceptor_is_listening(int fd);
 NODISCARD int acceptor_start(struct acceptor *acceptor, uv_loop_t *loop);
 /* Goes on after a connection was closed, unless it waits for descriptors or is stopped. */
 void acceptor_resume(struct acceptor *acceptor);

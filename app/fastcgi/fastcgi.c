@@ -68,6 +68,7 @@ struct fastcgi {
     struct bytes body;          /* of the request that on_request is called for; points into `in` */
     struct connection *loading; /* the one that is LOADING, or NULL */
     struct fcgi_large large;    /* its request */
+    bool lent;                  /* A handler still has that request, so no other is loaded. */
     uint8_t in[FCGI_REQUEST_BYTES_MAX]; /* what was received last */
 };
 
@@ -360,8 +361,21 @@ static void load(struct connection *c)
         f->loading = NULL; /* The body outlives the connection, if the handler ends that. */
         f->events.on_body(c->exchange, bytes_of(f->large.at, c->too_big ? 0 : f->large.body_len),
                           c->too_big);
-        end_loading(f);
+        if (!f->lent)
+            end_loading(f);
     }
+}
+
+struct fastcgi *fastcgi_borrow_body(struct connection *c)
+{
+    c->fastcgi->lent = true;
+    return c->fastcgi;
+}
+
+void fastcgi_return_body(struct fastcgi *f)
+{
+    f->lent = false;
+    end_loading(f);
 }
 
 /* --- events of a connection ------------------------------------------------------------------- */
@@ -449,17 +463,10 @@ static void open_connection(struct acceptor *acceptor, int fd)
     /* Not received from yet, though it may all be there: the loop also tells who has hung up. */
 }
 
-bool fastcgi_is_listening(int fd)
-{
-    int listening = 0;
-    socklen_t size = sizeof(listening);
-    return getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &listening, &size) == 0 && listening != 0;
-}
-
 int fastcgi_open(uv_loop_t *loop, int listen_fd, const struct fastcgi_events *events,
                  struct fastcgi **ret_fastcgi)
 {
-    if (!fastcgi_is_listening(listen_fd))
+    if (!acceptor_is_listening(listen_fd))
         return -EINVAL;
     /* Should libfcgi close a descriptor after all, it must not wait for the peer to do so first. */
     if (setenv("LIBFCGI_OS_CLOSE_POLL_TIMEOUT", "0", 1) != 0 || FCGX_Init() != 0)
@@ -530,7 +537,7 @@ void fastcgi_load_body(struct connection *c)
 {
     assert(c->state == CONNECTION_SERVING && c->too_big && c->part != NULL);
     wait_for_peer(c, CONNECTION_QUEUED, STALL_MS);
-    if (c->fastcgi->loading == NULL)
+    if (c->fastcgi->loading == NULL && !c->fastcgi->lent)
         begin_loading(c->fastcgi);
 }
 

@@ -60,8 +60,6 @@ struct fastcgi_events {
     void (*on_stopped)(struct service *service);
 };
 
-bool fastcgi_is_listening(int fd);
-
 /*
  * Accepts connections on `listen_fd`, which stays the caller's and becomes non-blocking. -EINVAL:
  * it does not listen. Installs libfcgi's signal handlers, so install yours afterwards.
@@ -87,6 +85,10 @@ NODISCARD int fastcgi_body(const struct connection *connection, struct bytes *re
 bool fastcgi_body_is_unread(const struct connection *connection);
 /* Reads such a body, up to REQUEST_LARGE_BYTES_MAX. on_body or on_hangup is called later. */
 void fastcgi_load_body(struct connection *connection);
+
+/* Within on_body: keeps the body valid until it is returned, also if the connection ends. */
+struct fastcgi *fastcgi_borrow_body(struct connection *connection);
+void fastcgi_return_body(struct fastcgi *fastcgi);
 
 /* Adds to the answer. False when the peer is gone: abort then. */
 NODISCARD bool fastcgi_write(struct connection *connection, struct bytes bytes);

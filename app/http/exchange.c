@@ -284,6 +284,8 @@ void exchange_began(struct exchange *x)
 
 void exchange_ended(struct exchange *x, unsigned status)
 {
+    if (x->service->compiling == x)
+        x->service->compiling = NULL;
     x->unchecked = false;
     free(x->held);
     x->held = NULL;

@@ -20,6 +20,8 @@
 #include "raft/directory/command.h"
 
 struct service {
+    uv_loop_t *loop;
+    struct exchange *compiling; /* whose large body is being compiled, until that request ends */
     struct node_client *node;
     const struct counts *counts; /* of all workers */
     struct counts_slot *slot;    /* of this one */

@@ -12,7 +12,7 @@ struct compiled {
 
 /*
  * `write` comes with its verb, type and id. On success its `change` and `members` point into
- * `ret_compiled->memory`. It does no I/O, and rollcallctl uses it too.
+ * `ret_compiled->memory`. It does no I/O and has no static data, so any thread may call it.
  */
 NODISCARD bool scim_compile(struct bytes body, struct users_scim *write,
                             struct compiled *ret_compiled, struct scim_fault *ret_fault);

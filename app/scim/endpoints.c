@@ -2,6 +2,7 @@
 
 #include "app/api/reading.h"
 #include "app/api/writes.h"
+#include "app/fastcgi/fcgi_request.h"
 #include "app/http/route.h"
 #include "app/scim/attributes.h"
 #include "app/scim/compile.h"
@@ -188,6 +189,57 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
     return true;
 }
 
+/* A write whose body is compiled. */
+struct compiling {
+    struct bytes body;
+    struct users_command command;
+    bool is_valid;
+    struct compiled compiled;
+    struct scim_fault fault;
+    /* These serve a large body, which would hold up the loop, and so is compiled on a thread. */
+    uv_work_t work;
+    struct service *service;
+    struct fastcgi *lender;
+};
+
+static void compile(uv_work_t *work)
+{
+    struct compiling *c = CONTAINER_OF(work, struct compiling, work);
+    c->is_valid = scim_compile(c->body, &c->command.scim, &c->compiled, &c->fault);
+}
+
+/* `x` is NULL if the request has ended meanwhile. */
+static void submit(struct exchange *x, struct compiling *c)
+{
+    if (x != NULL && !c->is_valid) {
+        reply_fault(x, &c->fault);
+    } else if (x != NULL) {
+        x->scim->skipped = c->compiled.skipped;
+        writes_submit_showing(x, &c->command, reply_wants(x, type_of(x)), on_written);
+    }
+    free(c->compiled.memory);
+}
+
+static void on_compiled(uv_work_t *work, int status)
+{
+    struct compiling *c = CONTAINER_OF(work, struct compiling, work);
+    assert(status == 0); /* It is never cancelled. */
+    submit(c->service->compiling, c);
+    c->service->compiling = NULL;
+    fastcgi_return_body(c->lender);
+}
+
+static void compile_aside(struct exchange *x, const struct compiling *write)
+{
+    static struct compiling aside; /* A worker has one large body at a time. */
+    aside = *write;
+    aside.service = x->service;
+    aside.lender = fastcgi_borrow_body(x->connection);
+    x->service->compiling = x;
+    int error = uv_queue_work(x->service->loop, &aside.work, compile, on_compiled);
+    assert(error == 0);
+}
+
 void endpoints_write(struct exchange *x)
 {
     static const uint8_t verbs[METHOD_OTHER] = {
@@ -196,8 +248,7 @@ void endpoints_write(struct exchange *x)
         [METHOD_PATCH] = SCIM_PATCH,
         [METHOD_DELETE] = SCIM_DELETE,
     };
-    struct scim_reply *r = reply_open(x);
-    if (r == NULL)
+    if (reply_open(x) == NULL)
         return;
     uint8_t verb = verbs[x->request.method];
     uint64_t ref = verb == SCIM_CREATE ? ref_of(type_of(x), 0) : ref_of_path(x);
@@ -209,16 +260,16 @@ void endpoints_write(struct exchange *x)
     };
     if ((verb != SCIM_DELETE && !takes_body(x)) || !writes_read_fields(x, &command))
         return;
-    struct scim_fault fault;
-    struct compiled compiled = {0};
-    if (verb != SCIM_DELETE && (!parameters_read_projection(x, bytes_of_text(""), &fault) ||
-                                !scim_compile(x->request.body, &command.scim, &compiled, &fault))) {
-        reply_fault(x, &fault);
+    struct compiling write = {.body = x->request.body, .command = command};
+    write.is_valid =
+        verb == SCIM_DELETE || parameters_read_projection(x, bytes_of_text(""), &write.fault);
+    if (write.is_valid && write.body.len > REQUEST_BODY_BYTES_MAX) {
+        compile_aside(x, &write);
         return;
     }
-    r->skipped = compiled.skipped;
-    writes_submit_showing(x, &command, reply_wants(x, type_of(x)), on_written);
-    free(compiled.memory);
+    if (write.is_valid && verb != SCIM_DELETE)
+        compile(&write.work);
+    submit(x, &write);
 }
 
 /* --- discovery -------------------------------------------------------------------------------- */

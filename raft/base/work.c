@@ -1,3 +1,3 @@
 #include "raft/base/work.h"
 
-uint64_t work_meter;
+_Thread_local uint64_t work_meter;

@@ -4,7 +4,7 @@
  * step, so a new loop is counted without knowing of any budget.
  *
  * The meter is not replicated: no result of an entry may depend on it. It reads no clock, so a seed
- * of the simulator still gives the same run. It belongs to the thread that uses the state.
+ * of the simulator still gives the same run. Each thread has its own.
  */
 #ifndef ROLLCALL_BASE_WORK_H
 #define ROLLCALL_BASE_WORK_H
@@ -14,6 +14,6 @@
 #define WORK_US UINT64_C(1000)
 #define WORK_MS UINT64_C(1000000)
 
-extern uint64_t work_meter;
+extern _Thread_local uint64_t work_meter;
 
 #endif

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <criterion/criterion.h>
@@ -117,4 +118,15 @@ Test(staged, a_finish_in_doubt_is_sent_again_and_is_never_a_503)
     script.refuse = CALL_NO_LEADER;
     fake_node_play(&stage->node, script);
     expect(fd, 504);
+}
+
+Test(staged, a_large_body_is_compiled_beside_the_loop_and_its_sender_may_go_away)
+{
+    struct bytes request = put_of(REQUEST_LARGE_BYTES_MAX, NULL);
+    char path[64];
+    close(send_bytes(request));
+    expect(send_bytes(request), 404);
+    (void)snprintf(path, sizeof(path), "/proc/%d/task", (int)stage_worker(stage));
+    struct stat tasks;
+    cr_assert(stat(path, &tasks) == 0 && tasks.st_nlink == 2 + 2, "it has two threads");
 }
