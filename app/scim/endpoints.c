@@ -120,8 +120,9 @@ static void explain(const struct exchange *x, const struct users_scim_refused *r
     switch (refused->refusal) {
     case SCIM_NAME_TAKEN:
         scim_refuse(ret_fault, "uniqueness",
-                    "%s: the %s%" PRIu64 " has it already (upper and lower case count as equal)",
-                    name, of_group ? "group g" : "user ", ref_id(refused->other));
+                    "%s: the %s%" PRIu64 " has it already (upper and lower case count as equal)%s",
+                    name, of_group ? "group g" : "user ", ref_id(refused->other),
+                    of_group ? "; groups may share a name only if their externalIds differ" : "");
         ret_fault->status = 409;
         return;
     case SCIM_NAME_RESERVED:

@@ -27,8 +27,8 @@
 #define WORKERS_STREAMS_MAX  64u
 #define WORKERS_SCANS_MAX    4u
 #define WORKERS_LARGE_MAX    1u /* writes whose body is over 64 KiB */
-/* A QUERY beyond WORKERS_SCANS_MAX waits so long, which is less than a worker's deadline. */
-#define WORKERS_SCAN_WAIT_MS 2000u
+/* A read waits so long for a scan or a rest to end, which is less than a worker's deadline. */
+#define WORKERS_WAIT_MS 2000u
 
 /* All queries of a turn together stop once they have done so much work, or sent so many bytes. */
 #define WORKERS_TURN_WORK  (256 * WORK_US)

@@ -18,13 +18,12 @@
  * time. A step is long beyond LONG_WORK, which one resource can take, because it stalls the whole
  * node. Within OTHERS_MS of another directory's read, so is a step that sends LONG_BYTES of
  * resources, because the workers that render them take no turns. A call that has not begun after
- * WAIT_MS of rests is refused.
+ * WORKERS_WAIT_MS of rests is refused.
  */
 #define REST_TIMES 31u
 #define LONG_WORK  (2 * WORK_MS)
 #define LONG_BYTES (16u << 10)
 #define OTHERS_MS  100u
-#define WAIT_MS    2000u
 /* One SWEEP removes so many rows, and the next follows after this pause. */
 #define SWEEP_ROWS     512u
 #define SWEEP_PAUSE_MS 10u
@@ -111,7 +110,7 @@ static void refuse_overdue(struct share *share, uint64_t now_ms)
 {
     for (struct list *list = TAILQ_FIRST(&share->queued), *next; list != NULL; list = next) {
         next = TAILQ_NEXT(list, queue);
-        if (!list->pinned && !list->lasts && now_ms - list->opened_ms >= WAIT_MS)
+        if (!list->pinned && !list->lasts && now_ms - list->opened_ms >= WORKERS_WAIT_MS)
             workers_refuse_list(list, CALL_LIMIT);
     }
 }

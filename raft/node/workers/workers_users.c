@@ -83,7 +83,7 @@ void workers_send_users(struct list *list, const struct directory_row *directory
 static void wait_or_refuse(struct list *list)
 {
     uint64_t now_ms = uv_now(list->connection->workers->options.loop);
-    list->until_ms = list->opened_ms + WORKERS_SCAN_WAIT_MS;
+    list->until_ms = list->opened_ms + WORKERS_WAIT_MS;
     if (list->ask.kind == CALL_QUERY && now_ms < list->until_ms)
         workers_move(list, LIST_WAITS);
     else

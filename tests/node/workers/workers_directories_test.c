@@ -340,7 +340,7 @@ Test(workers_directories, a_query_reads_one_version_and_counts_as_a_scan_without
     struct call_users late = worker_expect(&worker, CALL_USERS).users;
     cr_assert(late.call == 10 && late.index > rest.index);
     query(13, writer_bytes(&filter));
-    expect_limit(); /* after WORKERS_SCAN_WAIT_MS */
+    expect_limit(); /* after WORKERS_WAIT_MS */
     query(12, bytes_of_text("no filter"));
     cr_assert(worker_is_dropped(&worker));
 }
