@@ -159,6 +159,10 @@ static struct users_answer carry_out(struct applying *entry)
         return stages_store(entry);
     case USERS_FINISH:
         return stages_finish(entry);
+    case USERS_RESERVE:
+        return ids_reserve(entry);
+    case USERS_KEEP:
+        return ids_keep(entry);
     }
     UNREACHABLE();
 }
@@ -209,7 +213,7 @@ static struct bytes apply_to_view(struct state *state, const struct users_reques
         (void)directory_find(view, (struct bytes){0}, &grant.directory);
     uint64_t wall_ms = larger(view->counters.time_ms, clock_ms + request->lag_ms);
     uint64_t time_ms = view->counters.format >= STATE_FORMAT_ROWS ? wall_ms : 0;
-    struct applying entry = {view, command, time_ms, grant.directory, state};
+    struct applying entry = {view, command, time_ms, grant.directory, state, 0};
     if (state->work == NULL) {
         expire_others(state, entry.directory.number);
         retention_expire(state, &entry.directory);

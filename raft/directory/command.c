@@ -279,6 +279,8 @@ bool users_command_valid(const struct users_command *command)
     case USERS_SCIM: /* See scim_command_valid, which only nodes have. */
     case USERS_STAGE:
     case USERS_FINISH:
+    case USERS_RESERVE:
+    case USERS_KEEP:
         return true;
     }
     UNREACHABLE();

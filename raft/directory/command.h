@@ -31,6 +31,10 @@
  * document, or for a PATCH the operations (scim/program.h); `members` is a change of members. A
  * SCIM command that is too large for one entry is cut into STAGEs, and FINISH then carries it out.
  *
+ * RESERVE and KEEP let an import keep ids (ids.c). RESERVE gives up all ids of a type up to `ref`,
+ * and its SCIM_DONE has the last one that was given before. KEEP carries out the encoded creation
+ * `create` under `id`; it gets CONDITION_FAILED if that id is in use.
+ *
  * The columns after the tag are those of struct users_traits: the role, whether the command is
  * global, its first format, the reads that it concerns, its usual work, and the answer to success.
  */
@@ -60,7 +64,11 @@
     M(USERS_STAGE, users_stage, stage, 13, \
         WRITE, false, 4, NOTHING,      500, SCIM_DONE) \
     M(USERS_FINISH, users_finish, finish, 14, \
-        WRITE, false, 4, DIRECTORY, 100000, SCIM_DONE)
+        WRITE, false, 4, DIRECTORY, 100000, SCIM_DONE) \
+    M(USERS_RESERVE, users_reserve, reserve, 15, \
+        ADMIN, false, 5, LISTS,         10, SCIM_DONE) \
+    M(USERS_KEEP, users_keep, keep, 16, \
+        ADMIN, false, 5, LISTS,         10, SCIM_DONE)
 
 #define USERS_CREATE_FIELDS(F)  F(texts, texts)
 #define USERS_REPLACE_FIELDS(F) F(u64, id) F(texts, texts)
@@ -76,6 +84,11 @@
 #define USERS_SCIM_FIELDS(F)   F(u8, verb) F(u8, type) F(u64, id) F(bytes, change) F(bytes, members)
 #define USERS_STAGE_FIELDS(F)  F(request_id, stage) F(u32, part) F(bytes, bytes)
 #define USERS_FINISH_FIELDS(F) F(request_id, stage) F(u32, parts) F(u64, digest)
+#define USERS_RESERVE_FIELDS(F) F(u64, ref)
+#define USERS_KEEP_FIELDS(F)    F(u64, id) F(bytes, create)
+
+/* The highest id that can be reserved. The upper half is left for later creations and restores. */
+#define USERS_KEPT_ID_MAX (USER_ID_MAX / 2)
 
 #define USERS_SETS(text) ((uint8_t)(1u << (text)))
 #define USERS_SETS_ALL   ((1u << USER_TEXTS_COUNT) - 1)

@@ -42,7 +42,9 @@ static uint64_t stored_bytes(const struct state_view *view, const struct directo
 static uint64_t document_work(const struct users_command *command, uint64_t stored)
 {
     bool is_scim = command->kind == USERS_SCIM;
-    uint64_t change = is_scim ? command->scim.change.len : 0;
+    uint64_t change = is_scim                       ? command->scim.change.len
+                      : command->kind == USERS_KEEP ? command->keep.create.len
+                                                    : 0;
     uint64_t pairs = is_scim && command->scim.verb == SCIM_PATCH ? (stored + change) * change : 0;
     return BYTE_WORK * (stored + change) + (pairs < PATCH_WORK_MAX ? pairs : PATCH_WORK_MAX);
 }

@@ -41,6 +41,13 @@ static bool took_entries(struct state *state, uint64_t number)
     return true;
 }
 
+/* Notes the last ids of a directory. It returns true. */
+static bool gave_ids(struct state *state, uint64_t last_id, uint64_t last_group)
+{
+    state->load.ids = larger(state->load.ids, larger(last_id, last_group));
+    return true;
+}
+
 /* --- one row ---------------------------------------------------------------------------------- */
 
 static bool is_id(uint64_t id)
@@ -152,8 +159,8 @@ static bool add(struct state *state, const struct row *row)
         return directory_name_valid(row->directory.name);
     case TABLE_REMOVED:
         return directory_name_valid(row->removed.name) &&
-               took_entries(state, larger(row->removed.last_id, row->removed.version)) &&
-               took_entries(state, row->removed.last_group);
+               took_entries(state, row->removed.version) &&
+               gave_ids(state, row->removed.last_id, row->removed.last_group);
     case TABLE_REMOVALS:
         return directory_name_valid(row->removal.name) && row->removal.version > 0 &&
                took_entries(state, row->removal.version);
@@ -239,13 +246,12 @@ static bool settle(struct state *state, const struct directory_row *old,
         directory_put(&state->view, &now);
     return (now.number == 0) == bytes_equal(now.name, bytes_of_text(DIRECTORY_DEFAULT)) &&
            now.last_id >= tally->last_id && now.changed >= tally->changed &&
-           now.last_group >= tally->last_group &&
-           took_entries(state, larger(now.last_group, now.departures_floor)) &&
+           now.last_group >= tally->last_group && gave_ids(state, now.last_id, now.last_group) &&
            now.keys >= larger(tally->keys, now.keys_first) &&
            (tally->keys == 0 || now.keys_first <= tally->keys_first) &&
            (state->view.counters.format >= STATE_FORMAT_BOUNDS ||
             now.keys - now.keys_first <= state_limit(state, STATE_KEYS_MAX)) &&
-           took_entries(state, larger(now.last_id, now.keys)) &&
+           took_entries(state, larger(now.departures_floor, now.keys)) &&
            took_entries(state, larger(now.created, larger(now.changed, now.floor)));
 }
 
@@ -278,7 +284,8 @@ int state_load_end(struct state *state, uint64_t index)
         counters->tokens >= state->load.tokens &&
         took_entries(state, larger(counters->id_base, counters->directories)) &&
         took_entries(state, larger(counters->tokens, counters->answers)) &&
-        state->load.entries <= index && index < ENTRIES_MAX;
+        state->load.entries <= index && index < ENTRIES_MAX &&
+        counters->id_lead <= USERS_KEPT_ID_MAX && state->load.ids <= index + counters->id_lead;
     map_drop(&state->load.tallies);
     view->index = index;
     return is_valid ? 0 : -EBADMSG;

@@ -55,17 +55,18 @@ void state_skip(struct state *state, uint64_t index, uint32_t format)
     }
 }
 
-/* --- restoring. No id is above the index, because each took an entry. ------------------------- */
+/* --- restoring. Each id took an entry, so none is more than `id_lead` above the index. -------- */
 
 bool state_begin_life(struct state *state, uint64_t seed)
 {
     struct state_view *view = &state->view;
-    uint64_t gap = STATE_LIFE + seed % STATE_LIFE_SPREAD;
+    uint64_t gap = view->counters.id_lead + STATE_LIFE + seed % STATE_LIFE_SPREAD;
     gap += STATE_PROVISIONAL - (view->index + gap) % STATE_PROVISIONAL;
     if (view->index > USER_ID_MAX - gap - STATE_LIFE_SPREAD)
         return false;
     view->index += gap;
     view->counters.id_base = view->index;
+    view->counters.id_lead = 0;
     return true;
 }
 

@@ -28,6 +28,7 @@ struct state {
     struct {
         struct map tallies; /* by the number of a directory */
         uint64_t entries;   /* The state must have applied at least this many. */
+        uint64_t ids;       /* the highest of a user or a group */
         uint64_t tokens, answers;
     } load;
 
@@ -42,6 +43,7 @@ struct applying {
     /* The command's directory; `default` if it is global. apply.c stores it if it has changed. */
     struct directory_row directory;
     struct state *state;
+    uint64_t kept_id; /* that a KEEP gives to the new user or group, or 0 */
 };
 
 #define ANSWER(KIND, arm, ...) ((struct users_answer){.kind = (KIND), .arm = {__VA_ARGS__}})
@@ -90,6 +92,18 @@ struct users_answer tokens_add(struct applying *entry);
 struct users_answer tokens_add_secret(struct applying *entry, uint64_t id);
 struct users_answer tokens_revoke(struct state_view *view, uint64_t id);
 void tokens_revoke_bound(struct state_view *view, struct bytes directory);
+
+/* --- ids.c ------------------------------------------------------------------------------------ */
+
+/* Returns the id for the user or group that the entry creates, or 0 if none is left. */
+static inline uint64_t ids_next(const struct applying *entry, enum item_type type)
+{
+    uint64_t last = type == ITEM_USER ? entry->directory.last_id : entry->directory.last_group;
+    return entry->kept_id != 0 ? entry->kept_id : view_next_id(entry->view, last);
+}
+
+struct users_answer ids_reserve(struct applying *entry);
+struct users_answer ids_keep(struct applying *entry);
 
 /* --- retention.c. Both raise the floors in `directory`, which the caller then stores. --------- */
 

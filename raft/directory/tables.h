@@ -64,10 +64,12 @@
  *   removals_floor   rows of TABLE_REMOVALS up to this index may be missing
  *   fence        1 from format 5 on. Release 0.3.0 does not check `format`, but it refuses a
  *                snapshot or backup with a field that it does not know
+ *   id_lead      no id is more than this above the index. It is 0 unless an import has kept ids
  */
 #define TABLE_COUNTERS_FIELDS(K, V) \
     K(number, id) V(number, format) V(number, time_ms) V(number, id_base) V(number, directories) \
-    V(number, tokens) V(number, answers) V(number, removals_floor) V(number, fence)
+    V(number, tokens) V(number, answers) V(number, removals_floor) V(number, fence) \
+    V(number, id_lead)
 
 /*
  * A directory.

@@ -169,7 +169,7 @@ static bool store(struct applying *entry, struct row *row, const struct user_row
 struct users_answer users_create(struct applying *entry)
 {
     const struct user_texts *texts = &entry->command->create.texts;
-    uint64_t id = view_next_id(entry->view, entry->directory.last_id);
+    uint64_t id = ids_next(entry, ITEM_USER);
     struct row row = ROW(TABLE_USERS, user, .directory = entry->directory.number, .id = id,
                          .name = texts->name, .email = texts->email, .created_ms = entry->time_ms);
     struct users_answer answer;
@@ -178,7 +178,7 @@ struct users_answer users_create(struct applying *entry)
     if (!check_conditions(entry, 0, entry->directory.changed, &answer) ||
         !users_check_email(entry, &row.user, &answer) || !store(entry, &row, NULL, &answer))
         return answer;
-    entry->directory.last_id = id;
+    entry->directory.last_id = larger(entry->directory.last_id, id);
     return ANSWER(USERS_CREATED, created, id, row.user.version);
 }
 

@@ -172,6 +172,8 @@ static struct users_answer answer_to(struct fake_node *node, const struct call_w
         return answer;
     case USERS_STAGE:
     case USERS_FINISH:
+    case USERS_RESERVE:
+    case USERS_KEEP:
         break;
     case USERS_CREATE:
         id = execute(node, write, command.create.texts.name);

@@ -170,6 +170,9 @@ static struct users_answer carry_out(struct model *m, struct model_directory *d,
         return revoke_token(m, command->revoke_token.id);
     case USERS_SWEEP:
         return RESULT(USERS_DELETED, deleted, 0);
+    case USERS_RESERVE: /* No play has these two; ids_test.c tests them. */
+    case USERS_KEEP:
+        break;
     }
     UNREACHABLE();
 }

@@ -251,8 +251,7 @@ static bool find(struct writing *w)
     const struct directory_row *directory = &entry->directory;
     enum item_type type = (enum item_type)w->command->type;
     bool is_user = type == ITEM_USER, is_new = creates(w->command);
-    uint64_t last = is_user ? directory->last_id : directory->last_group;
-    uint64_t id = is_new ? view_next_id(entry->view, last) : w->command->id;
+    uint64_t id = is_new ? ids_next(entry, type) : w->command->id;
     w->ref = ref_of(type, id);
     w->row = row_of_ref(directory->number, w->ref);
     if (!is_new)
