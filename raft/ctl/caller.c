@@ -131,12 +131,12 @@ int caller_list(struct caller *caller, struct call_list list,
     return read_chunks(caller, (struct call){.kind = CALL_LIST, .list = list}, each, context);
 }
 
-int caller_resources(struct caller *caller, struct scope scope, bool with_members,
+int caller_resources(struct caller *caller, struct scope scope, uint8_t types, bool with_members,
                      int (*each)(void *context, struct reader *in), void *context)
 {
     struct call_query query = {.call = 1,
                                .consistency = CALL_LINEARIZABLE,
-                               .types = 1u << ITEM_USER | 1u << ITEM_GROUP,
+                               .types = types,
                                .links = with_members ? 1u << ITEM_GROUP : 0,
                                .limit = UINT32_MAX,
                                .scope = scope};

@@ -36,9 +36,12 @@ NODISCARD int caller_ask(struct caller *caller, struct call call, enum call_kind
 /* Lists one linearizable version. `each` reads one packed item, and ends the list with an error. */
 NODISCARD int caller_list(struct caller *caller, struct call_list list,
                           int (*each)(void *context, struct reader *in), void *context);
-/* The same for all users and then all groups of a directory, as resource items. */
-NODISCARD int caller_resources(struct caller *caller, struct scope scope, bool with_members,
-                               int (*each)(void *context, struct reader *in), void *context);
+/* The same for all users and then all groups of a directory, as resource items. `types` has a bit
+ * for each enum item_type. */
+#define CALLER_ALL_TYPES (1u << ITEM_USER | 1u << ITEM_GROUP)
+NODISCARD int caller_resources(struct caller *caller, struct scope scope, uint8_t types,
+                               bool with_members, int (*each)(void *context, struct reader *in),
+                               void *context);
 /* Returns the scope of the directory that --directory names. */
 struct scope caller_scope(const char *directory);
 

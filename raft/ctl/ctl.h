@@ -21,6 +21,8 @@ struct ctl_arguments {
         const char *path;    /* FILE of a backup, DIR of a log, or NAME of who gets a token */
         const char *word[3]; /* what was typed after the command; NULL: nothing */
     };
+    char **paths; /* of a command that takes FILE... */
+    size_t path_count;
     const char *dir;                /* of a log, or of certificates */
     const char *socket;             /* of a node, where workers call */
     struct redis_server redis;      /* the node's; `at` NULL: none */

@@ -98,8 +98,9 @@ static int copy_users(struct caller *caller, struct export_output *output)
         put_text(&output->out, USER_CSV_HEAD);
     struct call_list list = {.scope = caller_scope(output->arguments->directory)};
     bool scim = output->arguments->scim;
-    int result = scim ? caller_resources(caller, list.scope, true, put_item, output)
-                      : caller_list(caller, list, put_user, output);
+    int result =
+        scim ? caller_resources(caller, list.scope, CALLER_ALL_TYPES, true, put_item, output)
+             : caller_list(caller, list, put_user, output);
     if (scim)
         end_resource(output);
     return result == 0 ? target_write(&output->target, writer_bytes(&output->out)) : result;

@@ -94,7 +94,8 @@ static const struct setting options[] = {
                   "of a file to import that is not Unicode, such as windows-1252"},
     [COLUMNS] = {"columns", "FIELD=COLUMN,...", NULL, NULL, SETTING_TEXT, AT(columns), 1, 4000,
                  "the columns that import takes for name, given, family, login, principal, email, "
-                 "title, department, phone, mobile, active or blocked"},
+                 "title, department, phone, mobile, externalId, employeeNumber, groups, active, "
+                 "blocked or id"},
     [DIRECTORY] = {"directory", "NAME", NULL, DIRECTORY_DEFAULT, SETTING_NAME, AT(directory), 1,
                    DIRECTORY_NAME_BYTES_MAX, "the directory that import and export use"},
     [CONFIG] = {"config", "FILE", NULL, "/etc/rollcall/rollcall.conf", SETTING_TEXT, AT(config), 1,
@@ -151,11 +152,14 @@ static const char *const command_help[] = {
     "                                       writes the users for other programs; with\n"
     "                                       --scim, all attributes and groups too; -\n"
     "                                       is standard output\n",
-    "  import FILE [--dry-run] [--json] [--exact] [--encoding NAME] [--columns FIELD=COLUMN,…]\n"
-    "              [--directory NAME]\n"
+    "  import FILE... [--dry-run] [--json] [--exact] [--encoding NAME]\n"
+    "              [--columns FIELD=COLUMN,…] [--directory NAME]\n"
     "                                       adds users from JSON or from CSV with a\n"
     "                                       header, and users and groups from SCIM\n"
-    "                                       resources. If interrupted, repeat it: it\n"
+    "                                       resources. It keeps ids where it can, and\n"
+    "                                       lists old and new ones in FILE.ids. Name\n"
+    "                                       all files that belong together in one\n"
+    "                                       command. If interrupted, repeat it: it\n"
     "                                       adds nobody twice. Refused lines go to\n"
     "                                       FILE.refused, with exit code 3. - is standard\n"
     "                                       input, and can be repeated within a day\n",
@@ -197,7 +201,8 @@ static const struct settings settings = {
         "then an import may have added users, and a change of members may still take effect, and\n"
         "stderr says so; 2 wrong arguments; 3 the log, file or settings are damaged or invalid, "
         "or\n"
-        "import refused lines. Results and errors go to stderr, one event per line.\n",
+        "import refused lines or lost links. Results and errors go to stderr, one event per "
+        "line.\n",
     .row = options,
     .rows = ARRAY_LEN(options),
 };
@@ -225,7 +230,7 @@ static const struct command {
      0,
      BIT(SOCKET) | BIT(CSV) | BIT(SCIM) | BIT(EXACT) | BIT(BOM) | BIT(DIRECTORY),
      ctl_export},
-    {{"import"}, "FILE", 0, OF_IMPORT, ctl_import},
+    {{"import"}, "FILE...", 0, OF_IMPORT, ctl_import},
     {{"check"}, "FILE", 0, 0, ctl_check},
     {{"restore"}, "FILE", BIT(LOG) | BIT(CLUSTER), 0, ctl_restore},
     {{"recover"},
@@ -333,12 +338,14 @@ static enum ctl_exit run(int count, char **words, struct ctl_arguments *argument
         if (len == 0)
             continue;
         const char *wanted = command->arguments[0] != '\0' ? command->arguments : NULL;
+        arguments->paths = words + len;
+        arguments->path_count = (size_t)(count - len);
         for (uint32_t word = 0; wanted != NULL; wanted = next_word(wanted), word++) {
             if (len == count)
                 return refuse("", wanted, "is missing");
             arguments->word[word] = words[len++];
         }
-        if (len < count)
+        if (len < count && strstr(command->arguments, "...") == NULL)
             return refuse("", words[len], "is an unexpected argument");
         enum ctl_exit code = judge(command, given);
         return code == CTL_DONE ? written(command->run(arguments)) : code;

@@ -2,10 +2,12 @@
 #include "app/scim/attributes.h"
 #include "raft/ctl/import/creation.h"
 #include "raft/ctl/import/entity.h"
+#include "raft/ctl/import/memberships.h"
 #include "raft/ctl/import/profile.h"
 
 #include <criterion/criterion.h>
 #include <criterion/new/assert.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define GROUP "{'schemas':['" URN_GROUP "'],"
@@ -81,6 +83,49 @@ Test(profile, is_inactive_if_any_status_says_so)
     }
 }
 
+Test(profile, is_inactive_in_the_spellings_of_other_directories)
+{
+    /* The column, a value that disables, one that does not, and --columns. */
+    static const char *const cases[][4] = {
+        {"state", "'inactive'", "'active'"},
+        {"State", "'SUSPENDED'", "''"},
+        {"state", "'blocked'", "null"},
+        {"state", "0", "1"},
+        {"userAccountControl", "514", "512"},
+        {"userAccountControl", "'66050'", "'66048.0'"},
+        {"userAccountControl", "['0x202']", "'0x200'"},
+        {"userAccountControl", "514", "544", "active=userAccountControl"},
+        {"userAccountControl", "514", "544", "blocked=userAccountControl"},
+        {"Activated", "0", "'2024-01-02T03:04:05Z'"},
+        {"active", "0.0", "1.0"},
+        {"enabled", "'0,00'", "-1"},
+        {"suspended", "1e0", "-0"},
+        {"deleted_at", "'2024-01-02'", "'0000-00-00 00:00:00'"},
+        {"Phase", "'Terminated'", "'Active'", "active=Phase"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        char text[256];
+        snprintf(text, sizeof(text), "{'name':'a','%s':%s}\n{'name':'b','%s':%s}", cases[i][0],
+                 cases[i][1], cases[i][0], cases[i][2]);
+        open_text(text, cases[i][3]);
+        struct profile first = next_profile(), second = next_profile();
+        cr_expect(first.inactive && !second.inactive && !second.unknown_status, "%s", text);
+    }
+    open_text("name,state\na,NO\nb,ON\nc,Texas\nd,06\n", NULL);
+    for (uint64_t i = 0; i < lines.rows; i++) {
+        struct profile profile = next_profile();
+        cr_expect(profile.inactive + profile.unknown_status == 0, "%s", shown(line.raw));
+    }
+}
+
+Test(profile, has_what_a_provider_matches_by)
+{
+    open_text("name,External ID,employee_number\na,00u1,17\n", NULL);
+    cr_expect(eq(str, shown(next_profile().document),
+                 "{'externalId':'00u1','" URN_ENTERPRISE "':{'employeeNumber':'17'},"
+                 "'displayName':'a','active':true}"));
+}
+
 Test(entity, is_told_from_a_flat_object_and_from_a_list)
 {
     static const enum row_kind kinds[] = {ROW_USER, ROW_FLAT,  ROW_FLAT, ROW_GROUP,
@@ -111,7 +156,7 @@ Test(entity, is_compiled_without_notes_and_links)
 {
     open_text("{'line':3,'reason':'x','userName':'a','password':'p','groups':[{'value':'g1'}]}\n"
               "{'id':'7','userName':'user-7','reason':'x'}\n{'id':'8','userName':'user-7'}\n"
-              "{'userName':'a','active':3}\n" GROUP "'displayName':'g','members':['1']}",
+              "{'userName':'a','active':3}\n" GROUP "'displayName':'g','members':[{'id':'1'}]}",
               NULL);
     cr_expect(eq(str, compile_next(SCIM_CREATE), "{'userName':'a'}"));
     cr_expect(eq(str, compile_next(SCIM_CREATE_NUMBERED), "{'userName':'user-7','reason':'x'}"));
@@ -120,32 +165,118 @@ Test(entity, is_compiled_without_notes_and_links)
     cr_expect(strstr(compile_next(0), "`members` must") != NULL);
 }
 
+Test(entity, within_a_row_is_taken_and_any_status_disables_it)
+{
+    open_text("{'email':'a@x.org','raw':{'userName':'a','externalId':'1'}}\n"
+              "{'state':'inactive','raw_attributes':{'userName':'b','active':true}}\n"
+              "{'userName':'c','enabled':false}\n{'userName':'d','state':'NO'}\n",
+              NULL);
+    cr_expect(eq(str, compile_next(SCIM_CREATE), "{'userName':'a','externalId':'1'}"));
+    cr_expect(eq(str, compile_next(SCIM_CREATE), "{'userName':'b','active':false}"));
+    cr_expect(strstr(compile_next(SCIM_CREATE), "'active':false") != NULL);
+    cr_expect(eq(str, compile_next(SCIM_CREATE), "{'userName':'d','state':'NO'}"));
+    open_text("name,raw\nE,'{''userName'':''e''}'\n", NULL);
+    cr_expect(eq(str, compile_next(SCIM_CREATE), "{'userName':'e'}"));
+    open_text("{'name':'F','raw':{'schemas':['" URN_USER "'],'userName':'f'}}",
+              "login=raw.userName");
+    cr_expect(eq(str, shown(next_profile().document),
+                 "{'userName':'f','displayName':'F','active':true}"));
+}
+
+Test(entity, with_a_number_that_a_double_cannot_hold_is_refused)
+{
+    open_text("{'userName':'a','n':1e999}\n{'name':'b','raw':{'userName':'b','n':[-1e999]}}", NULL);
+    cr_expect(strstr(compile_next(0), "number") != NULL, "%s", lines.row.why);
+    cr_expect(strstr(compile_next(0), "number") != NULL, "%s", lines.row.why);
+}
+
+/* Returns "g5<11 Ops<12 !1": the members of each group, and the number of lost links. Row N becomes
+ * the user or group N + 1, unless it is called `refused`. */
+static char *memberships_of(const char *text)
+{
+    static char all[1024];
+    struct writer out = writer_of((uint8_t *)all, sizeof(all));
+    struct relink relink = {0};
+    struct relink_file file = {.lines = &lines};
+    struct memberships found = {0};
+    uint64_t lost = 0;
+    open_text(text, NULL);
+    cr_assert(relink_add(&relink, &file));
+    relink_sort(&relink);
+    for (; lines_next(&lines, &line, &texts); file.settled++) {
+        if (strstr(shown(line.raw), "refused") == NULL)
+            file.refs[line.row] =
+                ref_of(line.kind == ROW_GROUP ? ITEM_GROUP : ITEM_USER, line.row + 1);
+    }
+    for (lines_rewind(&lines); lines_next(&lines, &line, &texts);) {
+        struct row_links links = {&relink, &file.refs[line.row], .lost = &lost};
+        memberships_add_row(&found, &links, &lines.row);
+        lost += links.dropped;
+    }
+    for (const struct group_member *at = found.at; at != NULL && at < found.at + found.count;
+         at++) {
+        const struct named_group *group = found.first;
+        while (group != NULL && &group->ref != at->group)
+            group = group->next;
+        if (group == NULL)
+            ref_put(&out, *at->group);
+        else
+            put_raw(&out, group->is_shared ? bytes_of_text("?") : group->name);
+        put_text(&out, "<");
+        ref_put(&out, at->member);
+        put_text(&out, " ");
+    }
+    put_text(&out, "!");
+    put_decimal(&out, lost);
+    put_u8(&out, 0);
+    memberships_done(&found);
+    relink_done(&relink);
+    free(file.refs);
+    return all;
+}
+
 Test(relink, never_points_at_a_stranger)
 {
-    const uint64_t refs[] = {ref_of(ITEM_GROUP, 5), ref_of(ITEM_USER, 11), ref_of(ITEM_GROUP, 6), 0,
-                             ref_of(ITEM_USER, 12), ref_of(ITEM_USER, 13)};
-    struct relink relink = {0};
-    open_text(GROUP
-              "'displayName':'g','members':[{'value':'99'},{'value':'1','type':'Group'},"
-              "{'value':'\\u0031','type':'User'},{'value':'1'},{'value':'2'},{'value':'3'}]}\n"
-              "{'id':'1','userName':'a'}\n" GROUP "'id':'1','displayName':'h'}\n"
-              "{'id':'2','userName':'refused'}\n"
-              "{'id':'3','userName':'b'}\n{'id':'3','userName':'c'}\n",
-              NULL);
-    cr_assert(relink_open(&relink, &lines));
-    memcpy(relink.refs, refs, sizeof(refs));
-    cr_assert(lines_next(&lines, &line, &texts));
-    struct writer out = writer_of(store, sizeof(store));
-    struct relinking links = relink_begin(&relink, &lines.row, refs[0], &out);
-    struct users_scim patch;
-    cr_assert(relink_next(&relink, &links, &out, &patch));
-    struct reader in = reader_of(bytes_from(patch.members, 1));
-    uint64_t previous = 0;
-    cr_expect(eq(u64, member_change_get(&in, &previous).ref, refs[2]));
-    cr_expect(eq(u64, member_change_get(&in, &previous).ref, refs[1]));
-    cr_expect(eq(sz, reader_left(&in), 0));
-    cr_expect(eq(u64, links.dropped, 4));
-    relink_done(&relink);
+    cr_expect(
+        eq(str,
+           memberships_of(
+               GROUP "'displayName':'g','members':[{'value':'99'},{'value':'1','type':'Group'},"
+                     "{'value':'\\u0031','type':'User'},{'value':'1'},{'value':'2'},{'value':'3'},"
+                     "{'value':'1','$ref':'https://x.org/v2/Groups/1'},{'value':'1','$ref':'../"
+                     "Users/1'},1,'h',"
+                     "{'value':'h','type':'User'}]}\n"
+                     "{'id':'1','userName':'a'}\n" GROUP "'id':'1','displayName':'h'}\n"
+                     "{'id':'2','userName':'refused'}\n"
+                     "{'id':'3','userName':'b'}\n{'id':'3','userName':'c'}\n" GROUP
+                     "'id':'h','displayName':'i'}"),
+           "g1<g3 g1<2 g1<2 g1<g3 g1<2 g1<2 g1<g7 !4"));
+}
+
+Test(memberships, are_found_wherever_a_file_states_them)
+{
+    static const char *const cases[][2] = {
+        {"name,groups\na,Admins|Sales\nb,'Sales, EMEA'\nc,\n", "Admins<1 Sales<1 Sales, EMEA<2 !0"},
+        {"name,Group Names\na,'Admins, Sales'\nb,sales\n", "Admins<1 Sales<1 Sales<2 !0"},
+        {"name,groups\na,'Admins; Sales\nOps;'\n", "Admins<1 Sales<1 Ops<1 !0"},
+        {"name,Group 1,Group 2\na,Admins,Sales\n", "Admins<1 Sales<1 !0"},
+        {"name,groups\na,'[''Admins'',''A|B'']'\n", "Admins<1 A|B<1 !0"},
+        {"name,memberOf\na,'CN=Admins,DC=x;cn=Sales\\, EMEA,OU=g,DC=x'\n",
+         "Admins<1 Sales, EMEA<1 !0"},
+        {"name,memberOf\na,'CN=Admins,CN=Users,DC=x CN=Ops,DC=x'\n", "Admins<1 Ops<1 !0"},
+        {"name,memberOf\na,'CN=Admins,OU=a,DC=x'\nb,'CN=Admins,OU=b,DC=x'\n", "?<1 ?<2 !0"},
+        {"{'username':'a','groups':['/Admins','/Sales/EMEA']}", "Admins<1 Sales/EMEA<1 !0"},
+        {"{'name':'a','groups':[{'id':'x','name':'Admins'},{'displayName':'Ops'},{'id':'y'}]}",
+         "Admins<1 Ops<1 !1"},
+        {"{'userName':'a','groups':[{'value':'G1'},{'value':'G2','display':'Gone'},"
+         "{'value':'G1','type':'indirect'}]}\n" GROUP "'id':'G1','displayName':'g'}",
+         "g2<1 !1"},
+        {"{'id':7,'name':'a'}\n" GROUP "'displayName':'g','members':{'value':'7'}}", "g2<1 !0"},
+        {"{'id':'u','email':'a@x.org','groups':[{'id':'x','name':'Ops'}],'raw':{'userName':'a'}}\n"
+         "{'id':'g','name':'g','raw':{'displayName':'g','members':[{'value':'u'}]}}",
+         "Ops<1 g2<1 !0"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++)
+        cr_expect(eq(str, memberships_of(cases[i][0]), (char *)cases[i][1]), "%s", cases[i][0]);
 }
 
 Test(creation, in_an_old_cluster_is_plain_and_enables_nobody)

@@ -84,6 +84,23 @@ Test(lines, that_hold_no_user_are_passed_over_or_refused)
            ROW("name,email,team\n,,Ops\n\033[1mMira\033[0m,,\n```", "2!name:  3!name:  4!it has"));
 }
 
+Test(lines, with_escape_codes_in_a_column_that_is_used_are_refused)
+{
+    EXPECT(ROW("username,name,dept,note\n\033[32ma\033[0m,A,,\nb,B,\033[1mOps,\nc,C,,\033[0m\n",
+               "2!userna 3!dept:  4:C/"),
+           ROW("{\"name\":\"\\u001b[1ma\"}\n{\"name\":\"b\",\"groups\":[\"\\u001b[1mg\"]}\n"
+               "{\"id\":1,\"name\":\"\\u001b\"}",
+               "1!name:  2!groups 3:\033/"));
+}
+
+Test(lines, go_on_if_no_status_is_lost_or_the_user_has_chosen)
+{
+    EXPECT(
+        ROW("name,mfa_enabled,LockedOut,lastActive,Phase\nMira,false,False,0,Active\n", "2:Mira/"),
+        {"name,Phase\nTao,Suspended\n", "2:Tao/", "active="},
+        {"name,status,MFA\nTao,Active,disabled\n", "2:Tao/", "active=status"});
+}
+
 Test(lines, lose_the_blanks_and_apostrophes_that_are_not_their_text)
 {
     EXPECT(ROW("email , name\nm@x.org\xc2\xa0, Mira \n , \"Li, Tao \"\n",
@@ -180,6 +197,15 @@ Test(lines, of_an_ambiguous_file_are_refused_as_a_whole)
         ROW("[\n{\"name\":\"a\"},\n{\"name\":", "at line 3, column 9"),
         ROW("{\n\"name\":\"a\"\n\"groups\":[\n{\"name\":\"Ops\"}\n]}", "malformed"),
         ROW("{\"realm\":\"r\",\"displayName\":\"R\",\"groups\":[]}", "has no `users`"),
+        ROW("name,Phase\nMira,Active\nTao,Suspended\n", "disable users in `Phase`"),
+        ROW("name,status,MFA\nMira,Active,disabled\n", "also `status`"),
+        ROW("name,login_enabled\nMira,1\nTao,0\n", "`login_enabled`"),
+        ROW("name,Termination Date\nMira,\nTao,31.12.2024\n", "`Termination Date`"),
+        ROW("{\"name\":\"a\",\"more\":{\"isSuspended\":true}}", "`more.isSuspended`"),
+        ROW("{\"name\":\"a\",\"ad\":{\"userAccountControl\":514}}", "`ad.userAccountControl`"),
+        ROW("{\"name\":\"a\",\"tags\":[\"inactive\"]}", "`tags`"),
+        ROW("version: 1\n\ndn: uid=a,dc=x\ncn: A\n", "LDIF"),
+        ROW("\xef\xbb\xbf# extended\r\n#\r\nDN:: dWlk\r\nname\r\n", "LDIF"),
         {"name\nMira\n", "no column `Post`", "email=Post"},
         {"name\nMira\n", "FIELD=COLUMN", "Post"},
     };

@@ -5,6 +5,7 @@
 #include "tests/e2e/operator.h"
 
 #include <criterion/criterion.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 /* At node 1. In shell: how many users there are; until there are more than $1. */
@@ -203,7 +204,7 @@ Test(import, of_scim_resources_that_is_killed_keeps_members_and_managers, .timeo
         "then {} else {\"" ENTERPRISE "\": {manager: {value: \"\\(16999 - .)\"}, division: "
         "\"a/b\"}, \"urn:x:y\": {z: [1.5]}} end), "
         "{id: \"few\", displayName: \"Few\", members: [{value: \"7\"}]}' >$D/0; "
-        "for W in 3 2; do strace -qq -o /dev/null -e inject=fdatasync:signal=KILL:when=$W " CTL
+        "for W in 4 2; do strace -qq -o /dev/null -e inject=fdatasync:signal=KILL:when=$W " CTL
         "import $D/0 || echo killed; done 2>/dev/null");
     operator_does(&stack, 0, "refused=0", IMPORT "$D/0");
     operator_does(&stack, 0, "users=17000 groups=2",
@@ -238,10 +239,137 @@ Test(import, gives_attributes_and_links_nobody_to_a_stranger, .timeout = 120)
                   "members: [{value: (\"1\", \"2\", \"9\")}]}' >$D/b; " IMPORT "$D/b --dry-run");
     operator_does(&stack, 3, "event=import_links_dropped line=3 links=2 first=1", IMPORT "$D/b");
     operator_does(&stack, 0,
-                  "{\"id\":\"4\",\"userName\":\"user-4\",\"active\":true}\n{\"id\":\"g1\","
-                  "\"displayName\":\"g\",\"members\":[{\"value\":\"4\",\"type\":\"User\"}]}\n",
+                  "{\"id\":\"9\",\"userName\":\"user-9\",\"active\":true}\n{\"id\":\"g1\","
+                  "\"displayName\":\"g\",\"members\":[{\"value\":\"9\",\"type\":\"User\"}]}\n",
                   AT_NODE_1 CTL "export - --scim | jq -c 'del(.schemas, .meta)'");
     operator_does(&stack, 0, "created=1 already=0 refused=0",
                   "echo '{\"id\":\"4\",\"userName\":\"user-4\"}' | " IMPORT "- --dry-run");
+    stack_stop(&stack);
+}
+
+/* In shell: import into the directory acme, query all its resources, list their ids and the members
+ * of its groups, and create it anew. */
+#define MOVING                                                                                   \
+    AT_NODE_1 "cd $D; "                                                                          \
+              "into() { " CTL "import --directory acme \"$@\"; }; "                              \
+              "all() { " CTL "export - --scim --directory acme 2>/dev/null | jq -rs \"$1\"; }; " \
+              "ids() { all 'map(\"\\(.id)=\\(.userName // .displayName)\") | join(\" \")'; }; "  \
+              "groups() { all '(map({key: .id, value: .userName}) | from_entries) as $n | "      \
+              "map(select(.userName | not) | \"\\(.displayName):\\([$n[.members[]?.value]] | "   \
+              "sort | join(\",\"))\") | join(\" \")'; }; "                                       \
+              "anew() { { " CTL "directory remove acme; " CTL                                    \
+              "directory add acme; } >/dev/null 2>&1; }; "
+
+static void put_file(const struct stack *stack, const char *name, const char *text)
+{
+    char path[4096];
+    snprintf(path, sizeof(path), "%s/%s", stack->dir, name);
+    FILE *file = fopen(path, "w");
+    cr_assert(file != NULL);
+    for (; *text != '\0'; text++)
+        fputc(*text == '\'' ? '"' : *text, file);
+    cr_assert(fclose(file) == 0);
+}
+
+Test(import, leaves_each_old_id_with_its_resource_or_with_none, .timeout = 120)
+{
+    struct stack stack = stack_start();
+    put_file(
+        &stack, "users",
+        "{'totalResults':7,'Resources':[{'id':'a-b','userName':'eve'},{'id':'5','userName':'cyd'},"
+        "{'id':2,'userName':'ann'},{'id':'3','userName':'bob'},{'id':'40','userName':'ANN'},"
+        "{'id':'9007199254740991','userName':'max'},{'id':'50','userName':'x','n':1e999}]}");
+    put_file(&stack, "groups",
+             "{'id':'2','displayName':'Ops','members':[{'value':'2'}]}\n"
+             "{'id':'g7','displayName':'Sales','externalId':'s1','members':['a-b','3']}\n"
+             "{'id':'g2','displayName':'Sales','externalId':'s2','members':[]}\n");
+    operator_does(&stack, 3, "groups created=3 already=0 refused=0",
+                  MOVING "anew; into users groups --dry-run");
+    operator_does(&stack, 3, "users created=5 already=0 refused=2", MOVING "into users groups");
+    operator_does(
+        &stack, 0,
+        "2=ann 3=bob 5=cyd 51=eve 52=max g2=Sales g7=Sales g8=Ops\nSales: Sales:bob,eve Ops:ann\n"
+        "old,new,type\na-b,51,User\n5,5,User\n2,2,User\n3,3,User\n9007199254740991,52,User\n"
+        "old,new,type\n2,g8,Group\ng7,g7,Group\ng2,g2,Group\n",
+        MOVING "ids; groups; cat users.ids groups.ids");
+    /* The directory's successor gives none of these ids again. A plain export keeps its ids too. */
+    put_file(&stack, "plain.csv", "id,name\n3,di\n70,ed\n60,fi\n60,gus\n");
+    operator_does(&stack, 0, "event=import_ids_changed file=plain.csv ids=3",
+                  MOVING "anew; into plain.csv");
+    operator_does(&stack, 0, "70=user-70 71=user-71 72=user-72 73=user-73\n70,70,User",
+                  MOVING "ids; grep ^70 plain.csv.ids");
+    operator_does(
+        &stack, 0, "4503599627370495=top 4503599627370496=next\n",
+        MOVING "echo '{\"id\":\"4503599627370495\",\"userName\":\"top\"} {\"userName\":\"next\"}' "
+               "| into - && " CTL "backup saved && " CTL "check saved && ids");
+    stack_stop(&stack);
+}
+
+/* The first kill comes when the ids are reserved, but the journal does not say so yet. */
+Test(import, that_is_killed_beside_a_provider_keeps_its_ids, .timeout = 120)
+{
+    struct stack stack = stack_start();
+    operator_does(
+        &stack, 0, "killed\n{\"id\":301,",
+        AT_NODE_1
+        "seq 300 -1 1 | jq -c '{id: tostring, userName: \"u\\(.)\"}' >$D/0; "
+        "strace -qq -o /dev/null -e inject=pwrite64:signal=KILL:error=EIO:when=3 " CTL
+        "import $D/0 2>/dev/null || echo killed; "
+        "curl -s localhost:$P/users -H 'Content-Type: application/json' -d '{\"name\":\"new\"}'");
+    operator_does(&stack, 0, "created=300", IMPORT "$D/0");
+    operator_does(&stack, 0, "[300]\n",
+                  AT_NODE_1 CTL
+                  "export - --scim | jq -cs '[map(select(.userName == \"u\" + .id)) | length]'");
+    stack_stop(&stack);
+}
+
+Test(import, loses_no_membership_silently, .timeout = 120)
+{
+    struct stack stack = stack_start();
+    put_file(&stack, "groups",
+             "{'totalResults':1,'Resources':[{'id':'G1','displayName':'Ops','members':"
+             "[{'value':'u1','display':'ann'},{'value':'u2'}]}]}");
+    put_file(&stack, "users",
+             "{'totalResults':250,'Resources':[{'id':'u1','userName':'ann'},"
+             "{'id':'u3','userName':'cyd','groups':[{'value':'G1'}]}]}");
+    put_file(&stack, "more", "{'id':'u2','userName':'bob'}");
+    operator_does(&stack, 1, "all members of the group would be lost", MOVING "anew; into groups");
+    operator_does(&stack, 3, "only 2 of 250 users", MOVING "into users");
+    operator_does(&stack, 3, "line=1 links=1 first=u2 file=groups", MOVING "into users groups");
+    operator_does(&stack, 0, "\nOps:ann,bob,cyd\n", MOVING "into users groups more && groups");
+    /* Without their journal the users are refused, and so is a group that has no others. */
+    operator_does(&stack, 3, "all members of the group would be lost",
+                  MOVING "sed 's/Ops/Dev/' groups | cat users - | into -");
+    put_file(&stack, "a.csv",
+             "username,email,first name,last name,groups\n"
+             "di,di@example.org,Di,Lee,Admins|ops\ned,ed@example.org,Ed,Ray,Ops\n");
+    operator_does(&stack, 0, "\nOps:ann,bob,cyd,di,ed Admins:di\n", MOVING "into a.csv && groups");
+    stack_stop(&stack);
+}
+
+Test(import, takes_the_lists_of_other_directory_services, .timeout = 120)
+{
+    struct stack stack = stack_start();
+    put_file(
+        &stack, "workos",
+        "{'object':'list','data':[{'id':'directory_user_1','idp_id':'00u1','email':'a@x.org',"
+        "'first_name':'A','last_name':'L','username':'a@x.org','state':'active','raw_attributes':{}"
+        ","
+        "'groups':[{'id':'directory_group_1','name':'Admins'}]},{'id':'directory_user_2',"
+        "'idp_id':'00u2','email':'b@x.org','first_name':'B','last_name':'R','state':'inactive'}]}");
+    put_file(
+        &stack, "polis",
+        "{'data':[{'id':'c-1','email':'c@x.org','first_name':'C','last_name':'L','active':true,"
+        "'raw':{'userName':'c.l@corp.example','externalId':'00u3','active':true}},"
+        "{'id':'d-1','email':'d@x.org','first_name':'D','last_name':'R','active':false,"
+        "'raw':{'userName':'d.r@corp.example','externalId':'00u4','active':false}}]}");
+    operator_does(&stack, 0,
+                  "a@x.org 00u1 true\nb@x.org 00u2 false\nc.l@corp.example 00u3 true\n"
+                  "d.r@corp.example 00u4 false\nAdmins:a@x.org\n",
+                  MOVING "anew; into workos polis && all '.[] | select(.userName) | "
+                         "\"\\(.userName) \\(.externalId) \\(.active)\"' && groups");
+    operator_does(&stack, 1, "it is LDIF", "printf 'version: 1\\n\\ndn: uid=a\\n' | " IMPORT "-");
+    operator_does(&stack, 3, "escape codes",
+                  "printf 'username,name\\n\\033[32ma,A\\n' | " IMPORT "-");
     stack_stop(&stack);
 }

@@ -2,7 +2,8 @@
 
 #include <string.h>
 
-/* The names of columns, as put_key() writes them. A text of a user also matches its own name. */
+/* The names of columns, as columns_put_key() writes them. A text of a user also matches its own
+ * name. */
 static const struct {
     enum column_field field;
     uint8_t rank;
@@ -31,12 +32,24 @@ static const struct {
      " phone phonenumber telephone telephonenumber tel primaryphone phone1value telefon "
      "téléphone "},
     {COLUMN_MOBILE, 0, " mobile mobilephone mobilenumber cellphone mobiltelefon "},
+    {COLUMN_EXTERNAL_ID, 0, " externalid scimexternalid "},
+    {COLUMN_EXTERNAL_ID, 1, " idpid "},
+    {COLUMN_EMPLOYEE_NUMBER, 0, " employeenumber employeeno personalnummer "},
+    {COLUMN_EMPLOYEE_NUMBER, 1, " employeeid "},
+    {COLUMN_GROUPS, 0,
+     " groups group group1 group2 group3 group4 group5 group6 group7 group8 group9 groupname"
+     " groupnames usergroups groupmembership groupmemberships memberof ismemberof gruppe gruppen"
+     " groupe groupes "},
     {COLUMN_ACTIVE, 0,
      " active isactive enabled isenabled accountenabled status accountstatus userstatus"
-     " signinstatus aktiv actif statut "},
+     " signinstatus activated isactivated accountactive accountstate userstate useraccountcontrol"
+     " uac aktiv actif statut "},
+    {COLUMN_ACTIVE, 1, " state "}, /* or a region: its values decide (status.c) */
     {COLUMN_BLOCKED, 0,
      " blocked isblocked blockcredential blocksignin signinblocked suspended issuspended disabled"
-     " isdisabled accountdisabled inactive deactivated archived gesperrt "},
+     " isdisabled accountdisabled inactive deactivated archived gesperrt isinactive isdeactivated"
+     " isarchived deleted isdeleted banned isbanned locked islocked accountlocked nsaccountlock"
+     " blockedat suspendedat disabledat deactivatedat deletedat "},
     {COLUMN_ID, 0, " id "},
     {COLUMN_NOTE, 0, " line reason "},
 };
@@ -48,15 +61,15 @@ static const char *const suffixes[] = {"(required)", "(optional)"};
 /* The fields that --columns can name. */
 static const char *field_name(unsigned field)
 {
-    static const char *const names[] = {"name",  "email",     "given",  "family",
-                                        "login", "principal", "title",  "department",
-                                        "phone", "mobile",    "active", "blocked"};
-    assert(field <= COLUMN_BLOCKED);
+    static const char *const names[] = {"name",   "email",     "given",      "family",
+                                        "login",  "principal", "title",      "department",
+                                        "phone",  "mobile",    "externalId", "employeeNumber",
+                                        "groups", "active",    "blocked",    "id"};
+    assert(field <= COLUMN_ID);
     return names[field];
 }
 
-/* Writes the form in which names are compared, between two blanks. */
-static void put_key(struct bytes name, char ret_key[static COLUMN_NAME_BYTES])
+void columns_put_key(struct bytes name, char ret_key[static COLUMN_NAME_BYTES])
 {
     size_t len = 1;
     ret_key[0] = ' ';
@@ -69,18 +82,24 @@ static void put_key(struct bytes name, char ret_key[static COLUMN_NAME_BYTES])
     memcpy(ret_key + len, " ", 2);
 }
 
+struct bytes columns_last_part(const struct column *column)
+{
+    const char *dot = strrchr(column->name, '.');
+    return bytes_of_text(dot != NULL ? dot + 1 : column->name);
+}
+
 bool columns_same_name(struct bytes a, struct bytes b)
 {
     char key[2][COLUMN_NAME_BYTES];
-    put_key(a, key[0]);
-    put_key(b, key[1]);
+    columns_put_key(a, key[0]);
+    columns_put_key(b, key[1]);
     return strcmp(key[0], key[1]) == 0;
 }
 
 bool columns_is_among(struct bytes name, const char *words)
 {
     char key[COLUMN_NAME_BYTES];
-    put_key(name, key);
+    columns_put_key(name, key);
     return key[1] != ' ' && strstr(words, key) != NULL;
 }
 
@@ -93,14 +112,14 @@ static enum column_field take_choice(const char **chosen, struct bytes *ret_name
     size_t len = strcspn(*chosen, "=,");
     *chosen += pair.len + ((*chosen)[pair.len] != '\0');
     *ret_name = csv_trim(bytes_from(pair, len + (len < pair.len)));
-    for (unsigned field = 0; field <= COLUMN_BLOCKED && len < pair.len; field++) {
+    for (unsigned field = 0; field <= COLUMN_ID && len < pair.len; field++) {
         if (columns_same_name(bytes_of(pair.at, len), bytes_of_text(field_name(field))))
             return (enum column_field)field;
     }
     return COLUMN_UNKNOWN;
 }
 
-static bool is_chosen(const struct columns *columns, enum column_field field)
+bool columns_is_chosen(const struct columns *columns, enum column_field field)
 {
     struct bytes name;
     for (const char *at = columns->chosen; *at != '\0';) {
@@ -114,9 +133,10 @@ bool columns_init(struct columns *columns, const char *chosen, char why[static W
 {
     columns->chosen = chosen != NULL ? chosen : "";
     columns->count = 0;
-    return !is_chosen(columns, COLUMN_UNKNOWN) ||
+    return !columns_is_chosen(columns, COLUMN_UNKNOWN) ||
            WHY(why, "--columns takes FIELD=COLUMN,... with the fields name, given, family, login, "
-                    "principal, email, title, department, phone, mobile, active and blocked");
+                    "principal, email, title, department, phone, mobile, externalId, "
+                    "employeeNumber, groups, active, blocked and id");
 }
 
 /* --- the mapping ------------------------------------------------------------------------------ */
@@ -128,7 +148,7 @@ static void look_up(struct bytes name, struct column *column)
         if (bytes_begin(name, prefixes[i]))
             name = bytes_from(name, strlen(prefixes[i]));
     }
-    put_key(name, key);
+    columns_put_key(name, key);
     for (size_t i = 0; i < ARRAY_LEN(suffixes); i++) {
         char *suffix = strstr(key, suffixes[i]);
         if (suffix != NULL)
@@ -160,10 +180,11 @@ struct column columns_describe(const struct columns *columns, struct bytes name)
     column.field = COLUMN_UNKNOWN;
     look_up(name, &column);
     /* A choice replaces the columns that would fill its field otherwise. */
-    bool parts = is_chosen(columns, COLUMN_GIVEN) || is_chosen(columns, COLUMN_FAMILY);
-    if (is_chosen(columns, column.field) || (column.field == COLUMN_NAME && parts) ||
-        (column.field == COLUMN_BLOCKED && is_chosen(columns, COLUMN_ACTIVE)) ||
-        (column.field == COLUMN_ACTIVE && is_chosen(columns, COLUMN_BLOCKED)))
+    bool parts =
+        columns_is_chosen(columns, COLUMN_GIVEN) || columns_is_chosen(columns, COLUMN_FAMILY);
+    if (columns_is_chosen(columns, column.field) || (column.field == COLUMN_NAME && parts) ||
+        (column.field == COLUMN_BLOCKED && columns_is_chosen(columns, COLUMN_ACTIVE)) ||
+        (column.field == COLUMN_ACTIVE && columns_is_chosen(columns, COLUMN_BLOCKED)))
         column.field = COLUMN_UNKNOWN;
     return column;
 }
@@ -194,8 +215,8 @@ static bool check_name(const struct columns *columns, bool csv, char why[static 
     const struct column *name = columns_find(columns, COLUMN_NAME);
     const struct column *given = columns_find(columns, COLUMN_GIVEN);
     const struct column *family = columns_find(columns, COLUMN_FAMILY);
-    if (is_chosen(columns, COLUMN_NAME) || is_chosen(columns, COLUMN_GIVEN) ||
-        is_chosen(columns, COLUMN_FAMILY))
+    if (columns_is_chosen(columns, COLUMN_NAME) || columns_is_chosen(columns, COLUMN_GIVEN) ||
+        columns_is_chosen(columns, COLUMN_FAMILY))
         return true;
     if (csv && name != NULL && name->rank == 1 && given != NULL && family == NULL)
         return WHY(why,
@@ -212,7 +233,7 @@ static bool check_name(const struct columns *columns, bool csv, char why[static 
 static bool settle_email(struct columns *columns, char why[static WHY_BYTES])
 {
     char names[WHY_BYTES / 2] = "";
-    if (columns_find(columns, COLUMN_EMAIL) != NULL || is_chosen(columns, COLUMN_EMAIL))
+    if (columns_find(columns, COLUMN_EMAIL) != NULL || columns_is_chosen(columns, COLUMN_EMAIL))
         return true;
     for (uint32_t i = 0; i < columns->count; i++) {
         struct column *column = &columns->at[i];
@@ -256,7 +277,7 @@ void columns_list(const struct columns *columns, bool used, char ret_list[static
     for (uint32_t i = 0; i < columns->count; i++) {
         const struct column *column = &columns->at[i];
         size_t len = strlen(ret_list);
-        if ((column->field <= COLUMN_BLOCKED) != used || column->name[0] == '\0')
+        if ((column->field <= COLUMN_ID) != used || column->name[0] == '\0')
             continue;
         int more = snprintf(ret_list + len, WHY_BYTES - len, "%s%s%s%s", len > 0 ? ", " : "",
                             used ? field_name(column->field) : "", used ? ": " : "", column->name);

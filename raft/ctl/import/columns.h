@@ -19,13 +19,16 @@ enum column_field {
     COLUMN_FAMILY,
     COLUMN_LOGIN,     /* the name of a user who has no other */
     COLUMN_PRINCIPAL, /* the email, if the file has no email column */
-    COLUMN_TITLE,     /* From here to COLUMN_BLOCKED, they only give attributes (profile.h). */
+    COLUMN_TITLE,     /* From here to COLUMN_BLOCKED, they give attributes and groups. */
     COLUMN_DEPARTMENT,
     COLUMN_PHONE,
     COLUMN_MOBILE,
+    COLUMN_EXTERNAL_ID,
+    COLUMN_EMPLOYEE_NUMBER,
+    COLUMN_GROUPS,
     COLUMN_ACTIVE,
     COLUMN_BLOCKED,
-    COLUMN_ID,   /* not imported, but its row is a user even without any text */
+    COLUMN_ID,   /* the old id; its row is a user even without any text */
     COLUMN_NOTE, /* added by FILE.refused */
     COLUMN_UNKNOWN,
     COLUMN_FIELDS,
@@ -41,6 +44,9 @@ struct column {
     enum column_field field;
     uint8_t rank; /* among the columns of one field, the lowest rank with a value wins */
     bool holds_addresses;
+    bool holds_status;          /* See status_survey(). */
+    bool holds_lists;           /* of groups, with another separator than the comma */
+    enum column_field likeness; /* the status that its name resembles; 0 until that is known */
 };
 
 struct columns {
@@ -54,6 +60,12 @@ NODISCARD bool columns_init(struct columns *columns, const char *chosen,
                             char why[static WHY_BYTES]);
 /* Returns the column that this name describes, without adding it. */
 struct column columns_describe(const struct columns *columns, struct bytes name);
+/* Writes the form in which names are compared, between two blanks. */
+void columns_put_key(struct bytes name, char ret_key[static COLUMN_NAME_BYTES]);
+/* Returns the name of a nested member without those of the objects around it. */
+struct bytes columns_last_part(const struct column *column);
+/* Returns true if --columns names this field. */
+bool columns_is_chosen(const struct columns *columns, enum column_field field);
 bool columns_same_name(struct bytes a, struct bytes b);
 /* Returns true if the name is one of these words, each of which stands between blanks. */
 bool columns_is_among(struct bytes name, const char *words);

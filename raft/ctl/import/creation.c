@@ -37,10 +37,12 @@ static void add_entity(const struct relink *relink, struct import_row *row, stru
     struct writer whole = writer_of(store[0], sizeof(store[0]));
     struct writer detached = writer_of(store[1], sizeof(store[1]));
     command->kind = USERS_SCIM;
-    if (entity_compile(row, &whole, &command->scim))
-        command->scim.change = relink_detach(relink, command->scim.change, &detached);
-    else
+    if (!entity_compile(row, &whole, &command->scim))
         memcpy(line->why, row->why, sizeof(line->why));
+    else if (relink_is_orphan(relink, row))
+        (void)WHY(line->why, CREATION_ORPHAN);
+    else
+        command->scim.change = relink_detach(relink, command->scim.change, &detached);
 }
 
 void creation_complete(struct creation *creation, const struct relink *relink,
@@ -50,6 +52,18 @@ void creation_complete(struct creation *creation, const struct relink *relink,
         add_profile(creation, row, line, command);
     else
         add_entity(relink, row, line, command);
+}
+
+void creation_keep(uint64_t id, struct users_command *command)
+{
+    static uint8_t store[USERS_ENTRY_BYTES_MAX];
+    struct writer out = writer_of(store, sizeof(store));
+    struct users_command create = *command;
+    create.scope = (struct scope){0};
+    create.keyed = false;
+    users_command_put(&out, &create);
+    command->kind = USERS_KEEP;
+    command->keep = (struct users_keep){id, writer_bytes(&out)};
 }
 
 void creation_explain(const struct users_answer *refusal, char why[static WHY_BYTES])
@@ -63,6 +77,8 @@ void creation_explain(const struct users_answer *refusal, char why[static WHY_BY
         (void)WHY(why, "the directory is full: raise its quota_bytes");
     else if (refusal->kind == USERS_EMAIL_TAKEN)
         (void)WHY(why, "email: user %" PRIu64 " has it", refusal->email_taken.id);
+    else if (refusal->kind == USERS_CONDITION_FAILED)
+        (void)WHY(why, "id: an earlier row has it");
     else if (scim.refusal == SCIM_NAME_TAKEN)
         (void)WHY(why, "%s%" PRIu64 " has it", owner, ref_id(scim.other));
     else if (scim.refusal == SCIM_NAME_RESERVED)

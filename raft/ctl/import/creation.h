@@ -5,6 +5,9 @@
 #include "raft/ctl/import/relink.h"
 
 #define CREATION_OLD_FORMAT "the cluster stores no attributes until all its nodes are upgraded"
+#define CREATION_ORPHAN                                                                       \
+    "all members of the group would be lost, because they are refused or in no file: import " \
+    "users and groups together, as in `import users.json groups.json`"
 
 struct creation {
     bool old_format;                /* The cluster cannot store attributes yet. */
@@ -16,6 +19,8 @@ struct creation {
  * `line->why`. The document is valid until the next call. */
 void creation_complete(struct creation *creation, const struct relink *relink,
                        struct import_row *row, struct line *line, struct users_command *command);
+/* Makes a creation give this id. The command is valid until the next call. */
+void creation_keep(uint64_t id, struct users_command *command);
 void creation_explain(const struct users_answer *refusal, char why[static WHY_BYTES]);
 /* Logs the rows that were not imported quite as they are. */
 void creation_report(const struct creation *creation);

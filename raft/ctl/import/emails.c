@@ -69,12 +69,26 @@ static const char *name_attribute(enum item_type type)
     return type == ITEM_USER ? "userName" : "displayName";
 }
 
-static uint64_t hash_document(enum item_type type, struct bytes document)
+/* Groups may share a name if their externalIds differ. So a resource claims up to two hashes, and
+ * needs up to two to be free. */
+struct naming {
+    uint64_t claims[2], needs[2];
+};
+
+static struct naming naming_of(enum item_type type, struct bytes document)
 {
     static uint8_t store[RESOURCE_DOCUMENT_BYTES_MAX];
     struct writer texts = writer_of(store, sizeof(store));
-    struct bytes name = document_member(document, name_attribute(type));
-    return hash_name(type, document_text(name, &texts));
+    if (document.len == 0)
+        return (struct naming){0};
+    struct bytes text = document_text(document_member(document, name_attribute(type)), &texts);
+    struct bytes external_id = document_text(document_member(document, "externalId"), &texts);
+    uint64_t name = hash_name(type, text), alone = ~name;
+    if (type == ITEM_USER || name == 0)
+        return (struct naming){{name}, {name}};
+    uint64_t both = siphash((struct siphash_key){.low = name}, external_id);
+    return external_id.len > 0 ? (struct naming){{name, both}, {alone, both}}
+                               : (struct naming){{name, alone}, {name}};
 }
 
 /* The first owner of a hash keeps it. */
@@ -92,6 +106,12 @@ static int add(struct emails *emails, uint64_t hash, uint64_t owner)
     return 0;
 }
 
+static int claim(struct emails *emails, struct naming naming, uint64_t owner)
+{
+    int result = add(emails, naming.claims[0], owner);
+    return result == 0 ? add(emails, naming.claims[1], owner) : result;
+}
+
 static int add_user(void *emails, struct reader *in)
 {
     struct user user = user_get(in);
@@ -105,7 +125,7 @@ static int add_resource(void *emails, struct reader *in)
     if (in->bad || item.kind != RESOURCE_ITEM)
         return -EBADMSG;
     uint64_t ref = item.resource.ref;
-    return add(emails, hash_document(ref_type(ref), item.resource.document), ref_id(ref));
+    return claim(emails, naming_of(ref_type(ref), item.resource.document), ref_id(ref));
 }
 
 int emails_add_users(struct emails *emails, struct caller *caller, struct scope scope)
@@ -113,7 +133,7 @@ int emails_add_users(struct emails *emails, struct caller *caller, struct scope 
     int result = caller_list(caller, (struct call_list){.scope = scope}, add_user, emails);
     return result != 0 || !emails->with_names
                ? result
-               : caller_resources(caller, scope, false, add_resource, emails);
+               : caller_resources(caller, scope, CALLER_ALL_TYPES, false, add_resource, emails);
 }
 
 static bool is_free(const struct emails *emails, uint64_t hash, const char *what,
@@ -128,12 +148,13 @@ int emails_add_line(struct emails *emails, struct bytes email, enum item_type ty
                     struct bytes document, uint64_t line, char why[static WHY_BYTES])
 {
     uint64_t address = hash_email(email);
-    uint64_t name = document.len > 0 ? hash_document(type, document) : 0;
+    struct naming naming = naming_of(type, document);
     if (!is_free(emails, address, "email", type, why) ||
-        !is_free(emails, name, name_attribute(type), type, why))
+        !is_free(emails, naming.needs[0], name_attribute(type), type, why) ||
+        !is_free(emails, naming.needs[1], name_attribute(type), type, why))
         return 0;
-    if (name == 0 && emails->with_names) /* The user will be named after its email. */
-        name = hash_name(ITEM_USER, email);
+    if (naming.claims[0] == 0 && emails->with_names) /* The user will be named after its email. */
+        naming.claims[0] = hash_name(ITEM_USER, email);
     int result = add(emails, address, line | OWNER_IS_LINE);
-    return result == 0 ? add(emails, name, line | OWNER_IS_LINE) : result;
+    return result == 0 ? claim(emails, naming, line | OWNER_IS_LINE) : result;
 }

@@ -2,10 +2,12 @@
 
 #include "app/scim/attributes.h"
 #include "app/scim/compile.h"
+#include "raft/ctl/import/status.h"
 #include "raft/directory/scim/document.h"
 #include "raft/directory/scim/person.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 /* Indentation and escapes make a resource longer than its document. */
 #define BODY_BYTES_MAX (8 * RESOURCE_DOCUMENT_BYTES_MAX)
@@ -67,26 +69,66 @@ enum row_kind entity_kind(struct bytes value, const struct columns *columns)
     return flat ? ROW_FLAT : likely;
 }
 
+enum row_kind entity_kind_within(struct bytes name, struct bytes value,
+                                 const struct columns *columns)
+{
+    struct json_error error;
+    bool holds = bytes_begin(value, "{") && columns_is_among(name, " raw rawattributes rawdata ") &&
+                 strcasestr(columns->chosen, "raw") == NULL && json_check(value, &error) == 0;
+    return holds ? entity_kind(value, columns) : ROW_FLAT;
+}
+
+struct bytes entity_text(struct bytes json, struct writer *store)
+{
+    if (!bytes_begin(json, "\""))
+        return json.len > 0 && strchr("-0123456789", json.at[0]) != NULL ? json : bytes_of("", 0);
+    struct reader in = reader_of(json);
+    size_t begin = writer_len(store);
+    json_get_string(&in, store);
+    return store->bad ? json : bytes_from(writer_bytes(store), begin);
+}
+
+struct bytes entity_link(struct bytes element)
+{
+    struct bytes id = bytes_begin(element, "{") ? entity_member(element, "value") : element;
+    return id.len > 0 && strchr("\"0123456789", id.at[0]) != NULL ? id : (struct bytes){0};
+}
+
+struct entity_list entity_list_of(struct bytes json)
+{
+    bool is_empty = json.len == 0 || json.at[0] == 'n';
+    struct entity_list list = {.in = reader_of(is_empty ? bytes_of("", 0) : json)};
+    list.is_array = bytes_begin(json, "[") && json_open_array(&list.in);
+    return list;
+}
+
+bool entity_next(struct entity_list *list, struct bytes *ret_element)
+{
+    if (list->is_array)
+        return json_next_element(&list->in, ret_element);
+    *ret_element = get_raw(&list->in, reader_left(&list->in));
+    return ret_element->len > 0;
+}
+
 static bool check_members(struct import_row *row, struct bytes members)
 {
-    struct reader in = reader_of(members);
-    struct bytes element;
-    bool good = json_open_array(&in);
-    while (good && json_next_element(&in, &element))
-        good = entity_member(element, "value").len > 0;
-    return good || members.at[0] == 'n' ||
-           WHY(row->why, "`members` must be an array of objects that have a `value`");
+    struct entity_list list = entity_list_of(members);
+    for (struct bytes element; entity_next(&list, &element);) {
+        if (entity_link(element).len == 0)
+            return WHY(row->why, "`members` must be ids, or objects that have a `value`");
+    }
+    return true;
 }
 
 /* Leaves out the links, which have no bound, and what FILE.refused has put in front. */
 static bool put_body(struct import_row *row, struct writer *body)
 {
-    struct reader in = reader_of(row->raw);
+    struct reader in = reader_of(row->resource);
     struct json_member member;
     const char *before = "";
     put_text(body, "{");
     for (bool open = json_open_object(&in); open && json_next_member(&in, &member);) {
-        bool is_note = before[0] == '\0' && bytes_begin(row->raw, "{\"line\":") &&
+        bool is_note = before[0] == '\0' && bytes_begin(row->resource, "{\"line\":") &&
                        (is_string(member.key, "line") || is_string(member.key, "reason"));
         bool is_members = is_string(member.key, "members");
         if (is_members && row->kind == ROW_GROUP && !check_members(row, member.value))
@@ -104,7 +146,7 @@ static bool put_body(struct import_row *row, struct writer *body)
            WHY(row->why, "the resource exceeds %u bytes", RESOURCE_DOCUMENT_BYTES_MAX);
 }
 
-/* Returns true if the user is called `user-ID` after its own id, which it is about to lose. */
+/* Returns true if the user is called `user-ID` after its own id, which it may lose. */
 static bool is_named_by_id(struct bytes raw, struct bytes document)
 {
     struct bytes name = document_member(document, "userName");
@@ -112,6 +154,28 @@ static bool is_named_by_id(struct bytes raw, struct bytes document)
     return bytes_begin(name, "\"" PERSON_NAME_PREFIX) && id.len > 2 &&
            bytes_equal(bytes_from(name, sizeof(PERSON_NAME_PREFIX)), bytes_from(id, 1)) &&
            ref_read(bytes_of(id.at + 1, id.len - 2)) != 0;
+}
+
+/* The row around a resource may be newer than it. A resource without `active` may have its status
+ * under another name. */
+static bool is_disabled(const struct import_row *row, struct bytes document)
+{
+    static struct columns usual;
+    usual.chosen = "";
+    struct reader in = reader_of(document);
+    struct json_member member;
+    bool disabled = false;
+    for (const struct cell *cell = row->cell; cell < row->cell + row->cells; cell++)
+        disabled |= status_read(cell->column, cell->text) == STATUS_DISABLED;
+    for (bool open = person_active(document).len == 0 && json_open_object(&in);
+         open && json_next_member(&in, &member);) {
+        struct column column =
+            columns_describe(&usual, bytes_of(member.key.at + 1, member.key.len - 2));
+        status_survey(&column, member.value);
+        disabled |= (column.rank == 0 || column.holds_status) &&
+                    status_read(&column, member.value) == STATUS_DISABLED;
+    }
+    return disabled;
 }
 
 bool entity_compile(struct import_row *row, struct writer *out, struct users_scim *ret_create)
@@ -126,11 +190,16 @@ bool entity_compile(struct import_row *row, struct writer *out, struct users_sci
         return false;
     if (!scim_compile(writer_bytes(&body), &create, &compiled, &fault))
         return WHY(row->why, "%s", fault.detail);
-    put_raw(out, create.change);
+    if (row->kind == ROW_USER && is_disabled(row, create.change))
+        (void)person_put_with(out, create.change, "active", bytes_of_text("false"));
+    else
+        put_raw(out, create.change);
     free(compiled.memory);
+    if (out->bad)
+        return WHY(row->why, "the resource exceeds %u bytes", RESOURCE_DOCUMENT_BYTES_MAX);
     *ret_create =
         (struct users_scim){.verb = SCIM_CREATE, .type = create.type, .change = writer_bytes(out)};
-    if (row->kind == ROW_USER && is_named_by_id(row->raw, ret_create->change))
+    if (row->kind == ROW_USER && is_named_by_id(row->resource, ret_create->change))
         ret_create->verb = SCIM_CREATE_NUMBERED;
     return true;
 }

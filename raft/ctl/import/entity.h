@@ -9,6 +9,20 @@
 struct bytes entity_member(struct bytes object, const char *name);
 /* Returns what a valid JSON value is. Without `schemas`, columns such as `email` make it flat. */
 enum row_kind entity_kind(struct bytes value, const struct columns *columns);
+/* Returns the kind of the resource that a row holds under a name such as `raw`, or ROW_FLAT. */
+enum row_kind entity_kind_within(struct bytes name, struct bytes value,
+                                 const struct columns *columns);
+/* Returns the text of a JSON string, which `store` then holds, or the digits of a number. */
+struct bytes entity_text(struct bytes json, struct writer *store);
+/* Returns the id, as JSON, in a link to a member, a group or a manager, or nothing. */
+struct bytes entity_link(struct bytes element);
+/* The elements of an array. Null has none, and another value is its own only element. */
+struct entity_list {
+    struct reader in;
+    bool is_array;
+};
+struct entity_list entity_list_of(struct bytes json);
+bool entity_next(struct entity_list *list, struct bytes *ret_element);
 /* Compiles the row without its members. `out` holds the document. A failure sets `row->why`. */
 NODISCARD bool entity_compile(struct import_row *row, struct writer *out,
                               struct users_scim *ret_create);

@@ -1,27 +1,8 @@
-/*
- * import FILE: users from a file (lines.h), many at once (pipeline.h).
- *
- *   1. Each line is written under an idempotency key of its own, made of the whole file's digest,
- *      the journal's salt and the line's key: sent twice, it happens once, for as long as the
- *      cluster remembers keys (a day, and a million).
- *   2. FILE.import (journal.h) says how far it is, so that no line is sent again after that.
- *   3. Lines that may have been sent so long ago are sent only where an email tells whether the
- *      user is there; the others are refused.
- *   4. What is refused goes to FILE.refused in the form of the file, with line numbers and reasons:
- *      once put right, it is a file to import.
- *   5. The members and managers of SCIM resources follow when all lines are settled (relink.h).
- */
-#include "raft/ctl/ctl.h"
+/* The import of one file: its text, its journal, and its lines. */
+#include "raft/ctl/import/import.h"
 
 #include "raft/base/siphash.h"
-#include "raft/ctl/caller.h"
-#include "raft/ctl/import/creation.h"
-#include "raft/ctl/import/emails.h"
-#include "raft/ctl/import/journal.h"
-#include "raft/ctl/import/linker.h"
-#include "raft/ctl/import/pipeline.h"
 #include "raft/ctl/import/refused.h"
-#include "raft/ctl/import/source.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"
 #include "raft/directory/state.h"
@@ -32,11 +13,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define PATH_BYTES 4096u
 /* How long an import waits for a node that is not ready: an election takes less. */
 #define READY_MS 15000u
 /* So many lines may be sent before the journal must say so. */
@@ -45,39 +24,15 @@
 #define SURE_MS      (STATE_KEYS_MS - UINT64_C(3600) * 1000)
 #define SURE_ENTRIES (STATE_KEYS_MAX - 2 * AHEAD)
 
-struct import {
-    const struct ctl_arguments *arguments;
-    struct source source;
-    struct lines lines;
-    struct emails emails; /* of a dry run */
-    struct relink relink; /* of a file with SCIM resources */
-    uint64_t saved_rows;  /* whose new references are in the journal */
-    struct creation creation;
-    struct pipeline *pipeline;
-    struct journal journal;
-    int journal_fd;       /* -1: there is none, for standard input */
-    uint64_t sent_before; /* an earlier run may have sent lines before this one */
-    uint64_t index;       /* of the log's last entry that is known to be the import's */
-    FILE *refused;        /* NULL: nothing was */
-    uint64_t run;         /* drawn: makes the request ids of this run its own */
-    uint64_t first, next;
-    struct line line[PIPELINE_WRITES_MAX]; /* those that are not settled */
-    bool ended;                            /* all lines were taken */
-    uint64_t short_rows;              /* accepted in this run, with fewer fields than the header */
-    uint64_t begun_ms, shown_ms;      /* the same until progress was shown */
-    size_t begun_at;                  /* lines before this offset were settled by an earlier run */
-    char why[PATH_BYTES + WHY_BYTES]; /* it cannot go on */
-};
-
-static bool fail(struct import *import, const char *what, const char *why)
+bool import_fail(struct import *import, const char *what, const char *why)
 {
     snprintf(import->why, sizeof(import->why), "%s: %s", what, why);
     return false;
 }
 
-static bool is_standard_input(const struct import *import)
+bool import_is_piped(const struct import *import)
 {
-    return strcmp(import->arguments->path, "-") == 0;
+    return strcmp(import->path, "-") == 0;
 }
 
 /* --- the file --------------------------------------------------------------------------------- */
@@ -85,18 +40,18 @@ static bool is_standard_input(const struct import *import)
 static bool read_source(struct import *import)
 {
     char why[WHY_BYTES];
-    const char *path = import->arguments->path;
+    const char *path = import->path;
     struct stat stat;
-    bool piped = is_standard_input(import);
+    bool piped = import_is_piped(import);
     int fd = piped ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
-        return fail(import, path, strerror(errno));
+        return import_fail(import, path, strerror(errno));
     bool good = (piped || (fstat(fd, &stat) == 0 && S_ISREG(stat.st_mode)) ||
                  WHY(why, "it is not a regular file; - is standard input")) &&
                 source_read(&import->source, fd, why);
     if (!piped)
         close(fd);
-    return good || fail(import, path, why);
+    return good || import_fail(import, path, why);
 }
 
 /* Options that change how rows are read make it another import. Without such options, the digest
@@ -129,10 +84,10 @@ static void report_columns(const struct import *import)
     columns_list(&lines->columns, true, used);
     columns_list(&lines->columns, false, others);
     log_event("import_columns", "file=%s encoding=%s format=\"%s\" used=\"%s\" passed_over=\"%s\"",
-              import->arguments->path, import->source.encoding, format, used, others);
+              import->path, import->source.encoding, format, used, others);
 }
 
-static bool open_text(struct import *import)
+bool import_open_text(struct import *import)
 {
     const struct ctl_arguments *arguments = import->arguments;
     char why[WHY_BYTES];
@@ -141,10 +96,11 @@ static bool open_text(struct import *import)
     digest(import);
     if (!source_decode(&import->source, arguments->encoding, why) ||
         !lines_open(&import->lines, import->source.text, arguments->columns, arguments->exact, why))
-        return fail(import, arguments->path, why);
+        return import_fail(import, import->path, why);
     report_columns(import);
-    return import->lines.entities == 0 || relink_open(&import->relink, &import->lines) ||
-           fail(import, arguments->path, strerror(ENOMEM));
+    import->file.lines = &import->lines;
+    return relink_add(&import->batch->relink, &import->file) ||
+           import_fail(import, import->path, strerror(ENOMEM));
 }
 
 /* --- what is refused -------------------------------------------------------------------------- */
@@ -153,8 +109,8 @@ static bool open_text(struct import *import)
 static bool open_refused(struct import *import)
 {
     char path[PATH_BYTES];
-    bool aside = !is_standard_input(import) && !import->arguments->dry_run;
-    snprintf(path, sizeof(path), "%s.refused", import->arguments->path);
+    bool aside = !import_is_piped(import) && !import->arguments->dry_run;
+    snprintf(path, sizeof(path), "%s.refused", import->path);
     off_t len = 0;
     struct stat stat;
     /* Appended to, so that lines that were put right or taken out since stay as they are. */
@@ -162,13 +118,13 @@ static bool open_refused(struct import *import)
                       : import->journal.refused > 0 ? fopen(path, "ae")
                                                     : fopen(path, "we");
     if (import->refused == NULL || (aside && fstat(fileno(import->refused), &stat) != 0))
-        return fail(import, path, strerror(errno));
+        return import_fail(import, path, strerror(errno));
     if (aside) {
         off_t known = (off_t)import->journal.refused_bytes;
         len = stat.st_size < known ? stat.st_size : known;
         if (ftruncate(fileno(import->refused), len) != 0 ||
             fseek(import->refused, 0, SEEK_END) != 0)
-            return fail(import, path, strerror(errno));
+            return import_fail(import, path, strerror(errno));
     }
     if (len == 0)
         refused_put_head(import->refused, &import->lines, aside && import->source.marked);
@@ -205,25 +161,25 @@ static int save_refs(struct import *import)
     const struct line *oldest = &import->line[import->first % PIPELINE_WRITES_MAX];
     uint64_t first = import->saved_rows;
     import->saved_rows = import->first != import->next ? oldest->row : import->lines.taken;
-    return journal_save_refs(import->journal_fd, import->relink.refs, first, import->saved_rows);
+    return journal_save_refs(import->journal_fd, import->file.refs, first, import->saved_rows);
 }
 
-static bool save(struct import *import)
+bool import_save(struct import *import)
 {
     struct journal *journal = &import->journal;
     FILE *refused = import->refused;
     mark(import);
     if (refused != NULL && (fflush(refused) != 0 || ferror(refused) != 0))
-        return fail(import, "the file of refused lines", strerror(errno));
+        return import_fail(import, "the file of refused lines", strerror(errno));
     if (import->journal_fd < 0 || import->arguments->dry_run)
         return true;
     if (refused != NULL && fdatasync(fileno(refused)) != 0)
-        return fail(import, "FILE.refused", strerror(errno));
+        return import_fail(import, "FILE.refused", strerror(errno));
     journal->refused_bytes = refused != NULL ? (uint64_t)ftell(refused) : journal->refused_bytes;
-    int result = import->relink.refs != NULL ? save_refs(import) : 0;
+    int result = import->file.refs != NULL ? save_refs(import) : 0;
     if (result == 0)
         result = journal_save(import->journal_fd, journal);
-    return result == 0 || fail(import, "FILE.import", strerror(-result));
+    return result == 0 || import_fail(import, "FILE.import", strerror(-result));
 }
 
 /* The journal belongs to one directory, so that directory is mixed into the cluster's id. */
@@ -255,19 +211,19 @@ static bool ask_once(struct import *import, bool *ret_ready)
     if (result == 0)
         result = caller_ask(&caller, call, CALL_STATUS_RESPONSE, &call);
     if (result != 0)
-        return fail(import, socket, caller_text(&caller, result));
+        return import_fail(import, socket, caller_text(&caller, result));
     struct reader in = reader_of(call.status_response.cluster_id);
     import->journal.cluster[0] = get_hex(&in, 16);
     import->journal.cluster[1] = get_hex(&in, 16);
     import->index = call.status_response.applied;
-    import->creation.old_format = call.status_response.format < STATE_FORMAT_ROWS;
+    import->batch->format = call.status_response.format;
     *ret_ready = call.status_response.ready;
     if (*ret_ready && !scope_is_empty(scope))
         result = ask_directory(&caller, scope, import->journal.cluster);
     if (result != 0)
-        return fail(import, socket, caller_text(&caller, result));
+        return import_fail(import, socket, caller_text(&caller, result));
     return !call.status_response.draining ||
-           fail(import, socket, "this node is drained: use another one");
+           import_fail(import, socket, "this node is drained: use another one");
 }
 
 static bool ask_cluster(struct import *import)
@@ -278,7 +234,7 @@ static bool ask_cluster(struct import *import)
         if (ready)
             return true;
         if (clock_ms() - begun_ms >= READY_MS)
-            return fail(import, import->arguments->socket, "the node is not ready yet");
+            return import_fail(import, import->arguments->socket, "the node is not ready yet");
         usleep(100 * 1000);
     }
     return false;
@@ -288,7 +244,7 @@ static bool ask_cluster(struct import *import)
 static bool is_short(struct import *import)
 {
     return import->lines.rows <= SURE_ENTRIES ||
-           fail(import, "-", "there are too many lines for standard input: use a FILE");
+           import_fail(import, "-", "there are too many lines for standard input: use a FILE");
 }
 
 /* Goes on where an earlier run was. */
@@ -298,14 +254,15 @@ static bool resume(struct import *import, const struct journal *was)
     if (was->done != 0 && was->created + was->again + was->doubtful == 0)
         return true; /* that run added nobody, so this one starts anew */
     if (memcmp(was->file, journal->file, sizeof(was->file)) != 0)
-        return fail(import, import->arguments->path,
-                    "it differs from the file that FILE.import says was imported, in part or "
-                    "whole, or --encoding or --columns differ: put the new lines into another file "
-                    "and import that, or delete "
-                    "FILE.import to import all of this one");
+        return import_fail(
+            import, import->path,
+            "it differs from the file that FILE.import says was imported, in part or "
+            "whole, or --encoding or --columns differ: put the new lines into another file "
+            "and import that, or delete "
+            "FILE.import to import all of this one");
     if (was->cluster[0] != journal->cluster[0] || was->cluster[1] != journal->cluster[1])
-        return fail(
-            import, import->arguments->path,
+        return import_fail(
+            import, import->path,
             "FILE.import says that it was imported, in part or whole, into another cluster or "
             "directory, or "
             "before this cluster was restored: delete FILE.import to import all of it here");
@@ -317,9 +274,11 @@ static bool resume(struct import *import, const struct journal *was)
                  "it was imported before; delete FILE.import to import it again");
     import->sent_before = was->ahead;
     import->begun_at = was->offset;
-    uint64_t *refs = import->relink.refs;
+    import->file.done = was->done != 0;
+    import->file.settled = import->file.done ? import->lines.rows : 0;
+    uint64_t *refs = import->file.refs;
     int result = refs != NULL ? journal_load_refs(import->journal_fd, refs, import->lines.rows) : 0;
-    return result == 0 || fail(import, "FILE.import", strerror(-result));
+    return result == 0 || import_fail(import, "FILE.import", strerror(-result));
 }
 
 static bool open_journal(struct import *import, const char *path)
@@ -327,58 +286,67 @@ static bool open_journal(struct import *import, const char *path)
     struct journal was;
     if (!ask_cluster(import))
         return false;
-    if (is_standard_input(import))
+    if (import_is_piped(import))
         return is_short(import);
     int fd = journal_open(path, &was);
     if (fd == -EWOULDBLOCK)
-        return fail(import, import->arguments->path, "another command is importing it");
+        return import_fail(import, import->path, "another command is importing it");
     if (fd < 0)
-        return fail(import, path,
-                    fd == -EBADMSG ? "it does not describe an import" : strerror(-fd));
+        return import_fail(import, path,
+                           fd == -EBADMSG ? "it does not describe an import" : strerror(-fd));
     import->journal_fd = fd;
     import->journal.salt = import->run; /* saved before the first line is sent */
     return was.line == 0 || resume(import, &was);
 }
 
+static bool may_have_names(const struct import_batch *batch)
+{
+    bool has_names = false;
+    for (size_t i = 0; i < batch->count; i++) {
+        const struct lines *lines = &batch->files[i].lines;
+        has_names |= lines->entities > 0 || columns_find(&lines->columns, COLUMN_LOGIN) != NULL ||
+                     columns_find(&lines->columns, COLUMN_PRINCIPAL) != NULL;
+    }
+    return has_names;
+}
+
 static int survey_directory(struct import *import, struct caller *caller)
 {
-    const struct columns *columns = &import->lines.columns;
+    struct import_batch *batch = import->batch;
     struct call call = {.kind = CALL_STATUS, .status = {.call = 1}};
     int result = caller_open(caller, import->arguments->socket);
     if (result == 0)
         result = caller_ask(caller, call, CALL_STATUS_RESPONSE, &call);
-    import->creation.old_format = result == 0 && call.status_response.format < STATE_FORMAT_ROWS;
-    import->emails.with_names =
-        !import->creation.old_format &&
-        (import->lines.entities > 0 || columns_find(columns, COLUMN_LOGIN) != NULL ||
-         columns_find(columns, COLUMN_PRINCIPAL) != NULL);
+    batch->format = result == 0 ? call.status_response.format : 0;
+    batch->emails.with_names = !batch_is_before(batch, STATE_FORMAT_ROWS) && may_have_names(batch);
     struct scope scope = caller_scope(import->arguments->directory);
-    return result == 0 ? emails_add_users(&import->emails, caller, scope) : result;
+    return result == 0 && import == batch->files ? emails_add_users(&batch->emails, caller, scope)
+                                                 : result;
 }
 
 /* A dry run takes the directory and an existing journal into account if a node answers. */
-static bool open_cluster(struct import *import)
+bool import_open_cluster(struct import *import)
 {
     char path[PATH_BYTES];
     struct caller caller;
-    snprintf(path, sizeof(path), "%s.import", import->arguments->path);
+    snprintf(path, sizeof(path), "%s.import", import->path);
     if (!import->arguments->dry_run)
         return open_journal(import, path);
     int result = survey_directory(import, &caller);
     caller_close(&caller);
     if (result == -EPROTO) /* The node answered, for example that the directory does not exist. */
-        return fail(import, import->arguments->socket, caller_text(&caller, result));
+        return import_fail(import, import->arguments->socket, caller_text(&caller, result));
     if (result != 0)
         log_event("import_unchecked",
                   "socket=%s text=\"did not look for emails that users already have: %s\"",
                   import->arguments->socket, caller_text(&caller, result));
-    return result != 0 || is_standard_input(import) || access(path, R_OK | W_OK) != 0 ||
+    return result != 0 || import_is_piped(import) || access(path, R_OK | W_OK) != 0 ||
            open_journal(import, path);
 }
 
 /* --- lines ------------------------------------------------------------------------------------ */
 
-static struct request_id id_of(uint64_t first, uint64_t second)
+struct request_id import_id_of(uint64_t first, uint64_t second)
 {
     struct request_id id;
     struct writer out = writer_of(id.at, sizeof(id.at));
@@ -387,13 +355,64 @@ static struct request_id id_of(uint64_t first, uint64_t second)
     return id;
 }
 
+/* The key is the same when the command is repeated, so an answer that was lost is given again. */
+static bool reserve_ids(struct import *import)
+{
+    struct import_batch *batch = import->batch;
+    uint64_t first[2], key[2] = {import->journal.salt, 0};
+    for (size_t i = 0; i < batch->count; i++)
+        key[1] += batch->files[i].journal.file[0];
+    for (enum item_type type = ITEM_USER; type <= ITEM_GROUP; type++) {
+        struct users_command command = {.scope = caller_scope(import->arguments->directory),
+                                        .keyed = true,
+                                        .kind = USERS_RESERVE,
+                                        .reserve = {ref_of(type, batch->relink.highest[type])}};
+        struct request_id id = import_id_of(import->run, UINT64_MAX - type);
+        struct users_answer answer;
+        command.key.id = command.key.fingerprint = import_id_of(key[0] + type, key[1]);
+        if (pipeline_ask(import->pipeline, &id, &command, &answer) != 0)
+            return import_fail(import, import->arguments->socket,
+                               pipeline_failure(import->pipeline));
+        if (answer.kind != USERS_SCIM_DONE)
+            return import_fail(import, import->arguments->directory,
+                               "it does not reserve the files' ids");
+        first[type] = ref_id(answer.scim_done.ref) + 1;
+    }
+    for (struct import *each = import; each < batch->files + batch->count; each++) {
+        if (each->journal.users != 0 || each->file.done)
+            continue;
+        each->journal.users = first[ITEM_USER];
+        each->journal.groups = first[ITEM_GROUP];
+        if (!import_save(each))
+            return false;
+    }
+    return true;
+}
+
+/* Makes the creation of the current row keep its id, if it can. The first call reserves the ids. */
+static bool keep_id(struct import *import, struct line *line, struct users_command *command)
+{
+    const struct journal *journal = &import->journal;
+    if (!batch_has_own_ids(import->batch) || batch_is_before(import->batch, STATE_FORMAT_BOUNDS))
+        return true;
+    if (journal->users == 0 && !reserve_ids(import))
+        return false;
+    uint64_t ref = relink_keepable(&import->batch->relink, &import->lines.row);
+    if (ref_id(ref) >= (ref_type(ref) == ITEM_USER ? journal->users : journal->groups)) {
+        line->kept = ref;
+        creation_keep(ref_id(ref), command);
+    }
+    return true;
+}
+
 static bool send_line(struct import *import, struct line *line, const struct user_texts *texts)
 {
     struct users_command command = {.scope = caller_scope(import->arguments->directory),
                                     .keyed = true,
                                     .kind = USERS_CREATE,
                                     .create = {.texts = *texts}};
-    creation_complete(&import->creation, &import->relink, &import->lines.row, line, &command);
+    creation_complete(&import->creation, &import->batch->relink, &import->lines.row, line,
+                      &command);
     if (line->why[0] != '\0')
         return true;
     struct users_scim scim = command.kind == USERS_SCIM ? command.scim : (struct users_scim){0};
@@ -406,32 +425,16 @@ static bool send_line(struct import *import, struct line *line, const struct use
     if (scim.verb == SCIM_CREATE_NUMBERED) /* It gets a new name, which nobody can have. */
         scim.change.len = 0;
     if (import->arguments->dry_run)
-        return emails_add_line(&import->emails, texts->email, (enum item_type)scim.type,
+        return emails_add_line(&import->batch->emails, texts->email, (enum item_type)scim.type,
                                scim.change, line->number, line->why) == 0 ||
-               fail(import, "the import", strerror(ENOMEM));
-    struct request_id id = id_of(import->run, import->next);
+               import_fail(import, "the import", strerror(ENOMEM));
+    struct request_id id = import_id_of(import->run, import->next);
     const struct journal *journal = &import->journal;
-    command.key.id = id_of(journal->file[0] ^ journal->salt, journal->file[1] ^ line->key);
+    command.key.id = import_id_of(journal->file[0] ^ journal->salt, journal->file[1] ^ line->key);
     command.key.fingerprint = command.key.id;
+    if (!keep_id(import, line, &command))
+        return false;
     pipeline_add(import->pipeline, &id, &command);
-    return true;
-}
-
-/* Takes lines while others are under way. */
-static bool take_lines(struct import *import)
-{
-    while (!import->ended && import->next - import->first < PIPELINE_WRITES_MAX) {
-        struct line *line = &import->line[import->next % PIPELINE_WRITES_MAX];
-        struct user_texts texts;
-        import->ended = !lines_next(&import->lines, line, &texts);
-        if (import->ended || line->offset < import->begun_at)
-            continue;
-        import->next++;
-        if (line->rank >= import->journal.ahead && !save(import))
-            return false;
-        if (line->why[0] == '\0' && !send_line(import, line, &texts))
-            return false;
-    }
     return true;
 }
 
@@ -439,15 +442,21 @@ static bool judge(struct import *import, struct line *line, const struct users_a
 {
     if (answer->index > import->index)
         import->index = answer->index;
-    if (answer->kind == USERS_SCIM_DONE && line->kind != ROW_FLAT)
-        import->relink.refs[line->row] = answer->scim_done.ref;
-    if (answer->kind == USERS_CREATED || answer->kind == USERS_SCIM_DONE) {
-        import->journal.created += !answer->replayed;
-        import->journal.again += answer->replayed;
+    /* The id is reserved for this line, so an earlier run has sent it, and its key is forgotten. */
+    bool is_there = answer->kind == USERS_CONDITION_FAILED && line->rank < import->sent_before;
+    uint64_t ref = answer->kind == USERS_SCIM_DONE ? answer->scim_done.ref
+                   : answer->kind == USERS_CREATED ? ref_of(ITEM_USER, answer->created.id)
+                   : is_there                      ? line->kept
+                                                   : 0;
+    if (ref != 0) {
+        if (import->file.refs != NULL)
+            import->file.refs[line->row] = ref;
+        import->journal.created += !answer->replayed && !is_there;
+        import->journal.again += answer->replayed || is_there;
         return true;
     }
     if (answer->kind == USERS_DENIED)
-        return fail(import, import->arguments->directory, "this directory was removed");
+        return import_fail(import, import->arguments->directory, "this directory was removed");
     creation_explain(answer, line->why);
     return refuse(import, line);
 }
@@ -459,8 +468,8 @@ static bool settle_lines(struct import *import)
     bool good = true;
     for (; good && import->first != import->next; import->first++) {
         struct line *line = &import->line[import->first % PIPELINE_WRITES_MAX];
-        if (line->kind != ROW_FLAT) /* A dry run needs only to know that there is a reference. */
-            import->relink.refs[line->row] = import->arguments->dry_run && line->why[0] == '\0';
+        if (import->file.refs != NULL) /* A dry run needs only to know that there is a reference. */
+            import->file.refs[line->row] = import->arguments->dry_run && line->why[0] == '\0';
         if (line->why[0] != '\0')
             good = refuse(import, line);
         else if (import->arguments->dry_run)
@@ -469,12 +478,46 @@ static bool settle_lines(struct import *import)
             good = judge(import, line, &answer);
         else
             return true;
+        import->file.settled = line->row + 1;
         import->short_rows += line->is_short && line->why[0] == '\0';
     }
     return good;
 }
 
-/* --- all of it -------------------------------------------------------------------------------- */
+static bool turn(struct import *import)
+{
+    return import->first == import->next || pipeline_turn(import->pipeline) == 0 ||
+           import_fail(import, import->arguments->socket, pipeline_failure(import->pipeline));
+}
+
+/* Takes lines while others are under way. A group waits for the users before it, because it is
+ * refused if all its members are. */
+static bool take_lines(struct import *import)
+{
+    while (!import->ended && import->next - import->first < PIPELINE_WRITES_MAX) {
+        struct line *line = &import->line[import->next % PIPELINE_WRITES_MAX];
+        struct user_texts texts;
+        import->ended = !lines_next(&import->lines, line, &texts);
+        if (!import->ended && line->offset < import->begun_at)
+            import->file.settled = line->row + 1;
+        if (import->ended || line->offset < import->begun_at)
+            continue;
+        bool waits = line->kind == ROW_GROUP && import->last_kind != ROW_GROUP;
+        while (waits && import->first != import->next) {
+            if (!settle_lines(import) || !turn(import))
+                return false;
+        }
+        import->last_kind = line->kind;
+        import->next++;
+        if (line->rank >= import->journal.ahead && !import_save(import))
+            return false;
+        if (line->why[0] == '\0' && !send_line(import, line, &texts))
+            return false;
+    }
+    return true;
+}
+
+/* --- one file --------------------------------------------------------------------------------- */
 
 static void show_progress(struct import *import)
 {
@@ -491,33 +534,18 @@ static void show_progress(struct import *import)
             trouble != NULL ? trouble : "");
 }
 
-/* The journal is saved first, so that a later run only repeats the links. */
-static bool link_lines(struct import *import)
+/* The journal is saved at the end, so that a later run only repeats the links. */
+bool import_send_lines(struct import *import)
 {
-    struct linker linker = {.pipeline = import->arguments->dry_run ? NULL : import->pipeline,
-                            .scope = caller_scope(import->arguments->directory),
-                            .id = {~import->run}};
-    return save(import) && (linker_run(&linker, &import->relink, &import->lines) ||
-                            fail(import, "members and managers", linker.why));
-}
-
-static bool run(struct import *import)
-{
-    if (import->creation.old_format && import->lines.entities > 0)
-        return fail(import, import->arguments->path,
-                    "it holds SCIM resources, and " CREATION_OLD_FORMAT);
-    for (;;) {
-        if (!take_lines(import) || !settle_lines(import))
+    while (!import->file.done && (import->first != import->next || !import->ended)) {
+        if (!take_lines(import) || !settle_lines(import) || !turn(import))
             return false;
         show_progress(import);
-        if (import->first == import->next && import->ended)
-            return import->lines.entities == 0 || link_lines(import);
-        if (import->first != import->next && pipeline_turn(import->pipeline) != 0)
-            return fail(import, import->arguments->socket, pipeline_failure(import->pipeline));
     }
+    return import->file.done || import_save(import);
 }
 
-static enum ctl_exit report(struct import *import, bool good)
+void import_report(struct import *import, bool good)
 {
     const struct journal *journal = &import->journal;
     const char *event = !good                        ? "import_failed"
@@ -528,9 +556,10 @@ static enum ctl_exit report(struct import *import, bool good)
     if (import->shown_ms != import->begun_ms)
         fprintf(stderr, "\r\033[K");
     log_fields(counts, sizeof(counts),
-               "file=%s created=%" PRIu64 " already=%" PRIu64 " refused=%" PRIu64 " ms=%" PRIu64,
-               import->arguments->path, journal->created, journal->again, journal->refused,
-               clock_ms() - import->begun_ms);
+               "file=%s created=%" PRIu64 " already=%" PRIu64 " refused=%" PRIu64 " ms=%" PRIu64
+               " links_dropped=%" PRIu64,
+               import->path, journal->created, journal->again, journal->refused,
+               clock_ms() - import->begun_ms, journal->lost);
     if (import->short_rows > 0)
         log_event("import_short_rows",
                   "rows=%" PRIu64 " text=\"these users have fewer fields than the header\"",
@@ -541,32 +570,4 @@ static enum ctl_exit report(struct import *import, bool good)
     else
         log_event(event, "%s text=\"%s%s\"", counts, import->why,
                   partial ? "; users that were added stay: repeat the command to go on" : "");
-    if (good && import->arguments->json)
-        printf("{\"created\":%" PRIu64 ",\"already\":%" PRIu64 ",\"refused\":%" PRIu64 "}\n",
-               journal->created, journal->again, journal->refused);
-    return !good ? CTL_FAILED : journal->refused > 0 ? CTL_DAMAGED : CTL_DONE;
-}
-
-enum ctl_exit ctl_import(const struct ctl_arguments *arguments)
-{
-    static struct import import;
-    if (arguments->json && (arguments->dry_run || strcmp(arguments->path, "-") == 0))
-        return ctl_report(CTL_USAGE,
-                          "--json needs a FILE, and no --dry-run: refused lines go to standard "
-                          "output");
-    import.arguments = arguments;
-    import.journal_fd = -1;
-    import.begun_ms = import.shown_ms = clock_ms();
-    import.pipeline = pipeline_new(arguments->socket);
-    bool good = import.pipeline != NULL &&
-                getrandom(&import.run, sizeof(import.run), 0) == (ssize_t)sizeof(import.run);
-    good = good && open_text(&import) && open_cluster(&import);
-    good = good && (import.journal.done != 0 || run(&import));
-    import.journal.done = good;
-    good = good && save(&import);
-    pipeline_free(import.pipeline);
-    emails_done(&import.emails);
-    relink_done(&import.relink);
-    source_done(&import.source);
-    return report(&import, good);
 }

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <string.h>
 #include <sys/file.h>
 #include <unistd.h>
 
@@ -40,6 +41,9 @@ int journal_open(const char *path, struct journal *ret_journal)
         journal.cluster[0] = get_hex(&in, 16);
         journal.cluster[1] = get_hex(&in, 16);
         JOURNAL_NUMBERS(GET)
+        if (memmem(at, (size_t)got, " users=", strlen(" users=")) != NULL) {
+            JOURNAL_LATER_NUMBERS(GET)
+        }
         json_get_literal(&in, " ");
     }
     if (in.bad) {
@@ -61,6 +65,7 @@ int journal_save(int fd, const struct journal *journal)
     put_hex(&out, journal->cluster[0], 16);
     put_hex(&out, journal->cluster[1], 16);
     JOURNAL_NUMBERS(PUT)
+    JOURNAL_LATER_NUMBERS(PUT)
     put_text(&out, " ");
     assert(!out.bad);
     while (writer_room(&out) > 1)

@@ -9,7 +9,7 @@
  * All lines before `line` are settled. Those from `line` up to `ahead` may have been sent: they are
  * sent again, each under the key that it had.
  *
- * For a file of SCIM resources, the new reference of each settled row follows that line, as 8
+ * For a file with ids or groups, the new reference of each settled row follows that line, as 8
  * bytes.
  */
 #ifndef ROLLCALL_CTL_IMPORT_JOURNAL_H
@@ -25,6 +25,9 @@
 #define JOURNAL_NUMBERS(N) \
     N(line) N(ahead) N(offset) N(created) N(again) N(refused) N(refused_bytes) N(index) N(time_ms) \
     N(doubtful) N(done) N(salt)
+/* Release 0.3.0 wrote none of these. `users` and `groups`: the first id that the file may keep, or
+ * 0 until its ids are reserved. `lost`: the links that were dropped. */
+#define JOURNAL_LATER_NUMBERS(N) N(users) N(groups) N(lost)
 /* clang-format on */
 #define JOURNAL_NUMBER(name) uint64_t name;
 
@@ -32,6 +35,7 @@ struct journal {
     uint64_t file[2];    /* digest of what is imported */
     uint64_t cluster[2]; /* its id */
     JOURNAL_NUMBERS(JOURNAL_NUMBER)
+    JOURNAL_LATER_NUMBERS(JOURNAL_NUMBER)
 };
 
 /* Opens or makes it, and locks it; zeros where there was none. A descriptor, or −errno; -EBADMSG:

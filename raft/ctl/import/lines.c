@@ -1,6 +1,8 @@
 #include "raft/ctl/import/lines.h"
 
+#include "raft/ctl/import/entity.h"
 #include "raft/ctl/import/source.h"
+#include "raft/ctl/import/status.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -9,8 +11,17 @@
 
 static bool next_row(struct lines *lines)
 {
-    return lines->csv ? sheet_next(&lines->sheet, &lines->columns, &lines->row)
-                      : objects_next(&lines->objects, &lines->columns, &lines->row);
+    struct import_row *row = &lines->row;
+    if (!(lines->csv ? sheet_next(&lines->sheet, &lines->columns, row)
+                     : objects_next(&lines->objects, &lines->columns, row)))
+        return false;
+    for (const struct cell *cell = row->cell;
+         cell < row->cell + row->cells && row->kind == ROW_FLAT; cell++) {
+        row->kind =
+            entity_kind_within(bytes_of_text(cell->column->name), cell->text, &lines->columns);
+        row->resource = cell->text;
+    }
+    return true;
 }
 
 void lines_rewind(struct lines *lines)
@@ -25,11 +36,16 @@ void lines_rewind(struct lines *lines)
 struct survey {
     bool prefixed_email; /* an email begins with an apostrophe */
     bool unprefixed;     /* a name or an email does not */
+    size_t page;         /* the end of the list of the last row */
+    bool of_groups;      /* That list begins with a group. */
 };
 
 static void survey_cell(struct survey *survey, const struct cell *cell)
 {
     struct column *column = cell->column;
+    status_survey(column, cell->text);
+    for (size_t i = 0; column->field == COLUMN_GROUPS && cell->string && i < cell->text.len; i++)
+        column->holds_lists |= strchr(LINES_GROUP_SEPARATORS, cell->text.at[i]) != NULL;
     if (column->field <= COLUMN_FAMILY && cell->text.len > 0) {
         survey->unprefixed |= cell->text.at[0] != '\'';
         survey->prefixed_email |= cell->text.at[0] == '\'' && column->field == COLUMN_EMAIL;
@@ -40,6 +56,19 @@ static void survey_cell(struct survey *survey, const struct cell *cell)
     }
 }
 
+static void survey_page(struct survey *survey, struct lines *lines)
+{
+    const struct objects *objects = &lines->objects;
+    if (objects->after_array == 0 || objects->total == 0)
+        return;
+    if (survey->page != objects->after_array)
+        survey->of_groups = lines->row.kind == ROW_GROUP;
+    survey->page = objects->after_array;
+    lines->paged[survey->of_groups]++;
+    if (lines->total[survey->of_groups] < objects->total)
+        lines->total[survey->of_groups] = objects->total;
+}
+
 static bool survey_rows(struct lines *lines, char why[static WHY_BYTES])
 {
     struct survey survey = {0};
@@ -47,6 +76,7 @@ static bool survey_rows(struct lines *lines, char why[static WHY_BYTES])
     lines->first = lines->sheet.at;
     for (lines->rows = lines->entities = 0; next_row(lines); lines->rows++) {
         lines->entities += row->kind != ROW_FLAT;
+        survey_page(&survey, lines);
         for (uint32_t i = 0; i < row->cells; i++)
             survey_cell(&survey, &row->cell[i]);
         (void)row_user(row);
@@ -82,12 +112,15 @@ bool lines_open(struct lines *lines, struct bytes text, const char *chosen, bool
                 char why[static WHY_BYTES])
 {
     lines->text = text;
+    lines->exact = exact;
+    lines->paged[0] = lines->paged[1] = lines->total[0] = lines->total[1] = 0;
     lines->csv = !objects_recognize(text);
     lines->objects = (struct objects){.text = text};
     /* Among SCIM resources, a stray object costs only its own line. */
     return columns_init(&lines->columns, chosen, why) &&
            (!lines->csv || open_sheet(lines, exact, why)) && survey_rows(lines, why) &&
-           (columns_settle(&lines->columns, lines->csv, why) || lines->entities > 0);
+           (columns_settle(&lines->columns, lines->csv, why) || lines->entities > 0) &&
+           status_settle(&lines->columns, why);
 }
 
 /* --- the second pass -------------------------------------------------------------------------- */
@@ -120,6 +153,23 @@ static void check_members(const struct columns *columns, struct import_row *row)
                   address->column->name);
 }
 
+/* A name may hold anything if its row has an id, as in an export. A cell of a sheet is looked at
+ * as it was read, because trimming takes an escape for a blank. */
+static void check_escapes(const struct lines *lines, struct import_row *row)
+{
+    for (uint32_t i = 0; i < row->cells; i++) {
+        const struct column *column = row->cell[i].column;
+        struct bytes text = lines->csv ? lines->sheet.record.field[i] : row->cell[i].text;
+        const char *escape = row->cell[i].string ? "\033" : "\\u001";
+        if (column->field > COLUMN_ID || text.len == 0 ||
+            (column->field == COLUMN_NAME && row->fields.at[COLUMN_ID].text.len > 0))
+            continue;
+        if (memmem(text.at, text.len, escape, strlen(escape)) != NULL)
+            (void)WHY(row->why, "%s: it holds a terminal's escape codes: remove them",
+                      column->name);
+    }
+}
+
 bool lines_next(struct lines *lines, struct line *ret_line, struct user_texts *ret_texts)
 {
     struct import_row *row = &lines->row;
@@ -128,10 +178,12 @@ bool lines_next(struct lines *lines, struct line *ret_line, struct user_texts *r
         return false;
     }
     *ret_texts = row_user(row);
-    if (lines->csv)
+    if (row->kind == ROW_FLAT && lines->csv)
         sheet_check_user(&lines->sheet, &lines->columns, ret_texts, row);
-    else
+    else if (row->kind == ROW_FLAT)
         check_members(&lines->columns, row);
+    if (row->kind == ROW_FLAT && !lines->exact)
+        check_escapes(lines, row);
     advance(lines, (size_t)(row->raw.at - lines->text.at));
     lines->rank += lines->key >= KEY_ROW;
     *ret_line = (struct line){.offset = lines->at,

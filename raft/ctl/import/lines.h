@@ -8,6 +8,9 @@
 #include "raft/ctl/import/objects.h"
 #include "raft/ctl/import/sheet.h"
 
+/* What separates the groups in a cell. A column that has none of these takes commas. */
+#define LINES_GROUP_SEPARATORS "|;\r\n"
+
 struct line {
     size_t offset;   /* where the row begins in the text */
     uint64_t number; /* of its first line, as an editor counts */
@@ -20,6 +23,7 @@ struct line {
     uint64_t key, rank;
     uint64_t row; /* the number of rows before it */
     enum row_kind kind;
+    uint64_t kept; /* the reference that the row keeps, or 0 */
     struct bytes raw;
     bool torn, is_short; /* see struct import_row */
     char why[WHY_BYTES]; /* not empty: the row is refused */
@@ -27,12 +31,14 @@ struct line {
 
 struct lines {
     struct bytes text;
-    bool csv;
+    bool csv, exact;
     struct sheet sheet;
     struct objects objects;
     struct columns columns;
     struct import_row row;
-    uint64_t rows, entities;    /* in the whole text: all rows, and the SCIM resources among them */
+    uint64_t rows, entities; /* in the whole text: all rows, and the SCIM resources among them */
+    /* Of users and of groups: the rows in lists that are pages, and the total that these state. */
+    uint64_t paged[2], total[2];
     size_t first;               /* where the rows of a sheet begin */
     uint64_t taken;             /* rows so far */
     size_t at;                  /* the end of the last row; the counters below are valid here */

@@ -1,12 +1,21 @@
 #include "raft/ctl/import/linker.h"
 
+#include "app/scim/attributes.h"
+#include "raft/ctl/caller.h"
+#include "raft/ctl/import/entity.h"
+#include "raft/directory/scim/document.h"
+#include "raft/directory/scim/person.h"
 #include "raft/sys/log.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <string.h>
 
 /* So many patches are under way at once. Each may hold thousands of members. */
 #define PATCHES_MAX 64u
+/* The members of one command. Each takes at most 9 bytes. */
+#define MEMBERS_AT_ONCE 2048u
+#define FULL            "the directory is full: raise its quota_bytes"
 
 /* Waits until at most `left` patches have no answer. A resource may have been deleted since. */
 static bool settle(struct linker *linker, uint64_t left)
@@ -20,60 +29,196 @@ static bool settle(struct linker *linker, uint64_t left)
         }
         linker->patches--;
         if (answer.kind == USERS_OVER_LIMIT)
-            linker->why = "the directory is full: raise its quota_bytes";
+            linker->why = FULL;
         else if (answer.kind != USERS_SCIM_DONE && answer.kind != USERS_NOT_FOUND)
             linker->why = "the directory refuses them";
     }
     return linker->why == NULL;
 }
 
-static void send_links(struct linker *linker, const struct relink *relink, struct relinking *links)
+static struct request_id next_id(struct linker *linker)
 {
-    static uint8_t store[PIPELINE_CHANGE_BYTES_MAX];
-    struct users_command command = {.scope = linker->scope, .kind = USERS_SCIM};
     struct request_id id;
-    while (settle(linker, PATCHES_MAX - 1)) {
-        struct writer out = writer_of(store, sizeof(store));
-        if (!relink_next(relink, links, &out, &command.scim))
-            return;
-        if (linker->pipeline == NULL)
-            continue;
-        linker->id[1]++;
-        memcpy(id.at, linker->id, sizeof(id.at));
-        pipeline_add(linker->pipeline, &id, &command);
-        linker->patches++;
-    }
+    linker->id[1]++;
+    memcpy(id.at, linker->id, sizeof(id.at));
+    return id;
 }
 
-static void report(const struct relinking *links, uint64_t line)
+static void send_patch(struct linker *linker, uint64_t ref, struct bytes change,
+                       struct bytes members)
 {
-    uint8_t first[64] = "";
-    struct bytes id = links->first_dropped;
-    for (size_t i = 0, len = 0; i < id.len && len < sizeof(first) - 1; i++) {
-        if (id.at[i] > ' ' && id.at[i] <= '~' && id.at[i] != '"')
-            first[len++] = id.at[i];
-    }
-    log_event("import_links_dropped",
-              "line=%" PRIu64 " links=%" PRIu64
-              " first=%s text=\"these members or this manager are not in the file, were refused, "
-              "or share their id\"",
-              line, links->dropped, (const char *)first);
+    struct users_command command = {
+        .scope = linker->scope,
+        .kind = USERS_SCIM,
+        .scim = {SCIM_PATCH, (uint8_t)ref_type(ref), ref_id(ref), change, members}};
+    if (linker->pipeline == NULL || !settle(linker, PATCHES_MAX - 1))
+        return;
+    struct request_id id = next_id(linker);
+    pipeline_add(linker->pipeline, &id, &command);
+    linker->patches++;
 }
 
-bool linker_run(struct linker *linker, const struct relink *relink, struct lines *lines)
+/* --- rows ------------------------------------------------------------------------------------- */
+
+/* Writes the operation that gives the manager its new id, or that removes it if `ref` is 0. */
+static void put_manager(struct writer *out, struct bytes manager, uint64_t ref)
 {
-    static uint8_t document[RESOURCE_DOCUMENT_BYTES_MAX];
+    static uint8_t store[2 * (RESOURCE_DOCUMENT_BYTES_MAX + 128)];
+    struct writer steps = writer_of(store, sizeof(store));
+    put_text(&steps, "../Users/");
+    ref_put(&steps, ref);
+    struct bytes url = writer_bytes(&steps), id = bytes_from(url, strlen("../Users/"));
+    manager = person_put_with_text(&steps, manager, "value", id);
+    if (entity_member(manager, "$ref").len > 0)
+        manager = person_put_with_text(&steps, manager, "$ref", url);
+    put_patch_operation(out,
+                        (struct patch_operation){.verb = ref != 0 ? PATCH_REPLACE : PATCH_REMOVE,
+                                                 .shape = PATCH_COMPLEX,
+                                                 .position = 1,
+                                                 .extension = bytes_of_text(URN_ENTERPRISE),
+                                                 .name = bytes_of_text("manager"),
+                                                 .value = ref != 0 ? manager : (struct bytes){0}});
+}
+
+static void send_manager(struct linker *linker, struct row_links *links, struct import_row *row)
+{
+    static uint8_t store[2][PIPELINE_CHANGE_BYTES_MAX];
+    struct writer texts = writer_of(store[0], sizeof(store[0]));
+    struct writer out = writer_of(store[1], sizeof(store[1]));
+    struct users_scim create;
+    if (row->kind != ROW_USER || !entity_compile(row, &texts, &create))
+        return;
+    struct bytes manager = relink_manager(linker->relink, create.change);
+    if (manager.len == 0)
+        return;
+    struct bytes id = entity_text(entity_link(manager), &texts);
+    struct relink_target target = relink_find(linker->relink, ITEM_USER, id);
+    bool is_found = memberships_accept(links, target, id);
+    put_manager(&out, manager, is_found ? *target.ref : 0);
+    if (is_found || !links->done)
+        send_patch(linker, *links->ref, writer_bytes(&out), (struct bytes){0});
+}
+
+void linker_add(struct linker *linker, const struct relink_file *file, const char *path,
+                uint64_t *lost)
+{
     struct line line;
     struct user_texts texts;
-    lines_rewind(lines);
-    while (linker->why == NULL && lines_next(lines, &line, &texts)) {
-        if (line.kind == ROW_FLAT || relink->refs[line.row] == 0)
+    lines_rewind(file->lines);
+    while (linker->why == NULL && lines_next(file->lines, &line, &texts)) {
+        struct row_links links = {linker->relink, &file->refs[line.row], file->done, .lost = lost};
+        if (*links.ref == 0)
             continue;
-        struct writer store = writer_of(document, sizeof(document));
-        struct relinking links = relink_begin(relink, &lines->row, relink->refs[line.row], &store);
-        send_links(linker, relink, &links);
+        send_manager(linker, &links, &file->lines->row);
+        memberships_add_row(&linker->memberships, &links, &file->lines->row);
+        *lost += links.dropped;
         if (links.dropped > 0)
-            report(&links, line.number);
+            log_event(
+                "import_links_dropped",
+                "line=%" PRIu64 " links=%" PRIu64
+                " first=%s file=%s text=\"these members, groups or this manager are in none of "
+                "the files, were refused, or share their id: name all files in one command\"",
+                line.number, links.dropped, links.first_dropped, path);
     }
+}
+
+/* --- groups by name --------------------------------------------------------------------------- */
+
+static int find_named(void *memberships, struct reader *in)
+{
+    static uint8_t store[RESOURCE_DOCUMENT_BYTES_MAX];
+    struct writer texts = writer_of(store, sizeof(store));
+    struct resource_item item;
+    resource_item_get(in, &item);
+    if (in->bad || item.kind != RESOURCE_ITEM)
+        return -EBADMSG;
+    struct bytes name = document_member(item.resource.document, "displayName");
+    struct named_group *group = memberships_find_group(memberships, document_text(name, &texts));
+    if (group != NULL) {
+        group->is_shared |= group->ref != 0;
+        group->ref = item.resource.ref;
+    }
+    return 0;
+}
+
+/* A provider may have created the group since the directory was listed. */
+static void create_named(struct linker *linker, struct named_group *group)
+{
+    static uint8_t store[RESOURCE_DOCUMENT_BYTES_MAX];
+    struct writer out = writer_of(store, sizeof(store));
+    struct users_answer answer;
+    struct request_id id = next_id(linker);
+    json_begin(&out, NULL, '{');
+    json_add_string(&out, "displayName", group->name);
+    json_end(&out, '}');
+    struct users_command command = {
+        .scope = linker->scope,
+        .kind = USERS_SCIM,
+        .scim = {SCIM_CREATE, ITEM_GROUP, .change = writer_bytes(&out)}};
+    if (pipeline_ask(linker->pipeline, &id, &command, &answer) != 0)
+        linker->why = pipeline_failure(linker->pipeline);
+    else if (answer.kind == USERS_SCIM_DONE)
+        group->ref = answer.scim_done.ref;
+    else if (answer.kind == USERS_SCIM_REFUSED && answer.scim_refused.refusal == SCIM_NAME_TAKEN)
+        group->ref = answer.scim_refused.other;
+    else
+        linker->why = answer.kind == USERS_OVER_LIMIT ? FULL : "the directory refuses a group";
+}
+
+/* A dry run may have no node to ask. */
+static void settle_named(struct linker *linker)
+{
+    CLEANUP(caller_close) struct caller caller;
+    int result = caller_open(&caller, linker->socket);
+    if (result == 0)
+        result = caller_resources(&caller, linker->scope, 1u << ITEM_GROUP, false, find_named,
+                                  &linker->memberships);
+    if (result != 0 && linker->pipeline != NULL)
+        linker->why = caller_text(&caller, result);
+    for (struct named_group *group = linker->memberships.first;
+         group != NULL && linker->why == NULL; group = group->next) {
+        if (group->is_shared) {
+            group->ref = 0;
+            *group->lost += group->members;
+            log_event("import_links_dropped",
+                      "links=%" PRIu64 " text=\"different groups are called `%.*s`\"",
+                      group->members, (int)group->name.len, (const char *)group->name.at);
+        } else if (group->ref == 0 && linker->pipeline != NULL) {
+            create_named(linker, group);
+        }
+    }
+}
+
+/* --- members ---------------------------------------------------------------------------------- */
+
+/* Sends some members of one group, and returns the first membership that is left. */
+static size_t send_members(struct linker *linker, size_t first)
+{
+    static uint8_t store[PIPELINE_CHANGE_BYTES_MAX];
+    const struct memberships *all = &linker->memberships;
+    struct writer out = writer_of(store, sizeof(store));
+    uint64_t group = *all->at[first].group, previous = 0;
+    size_t i = first;
+    put_u8(&out, MEMBERS_AMEND);
+    for (; i < all->count && i < first + MEMBERS_AT_ONCE && *all->at[i].group == group; i++) {
+        if (all->at[i].member != previous)
+            member_change_put(&out, &previous, (struct member_change){.ref = all->at[i].member});
+    }
+    if (group != 0)
+        send_patch(linker, group, (struct bytes){0}, writer_bytes(&out));
+    return i;
+}
+
+bool linker_finish(struct linker *linker)
+{
+    struct memberships *all = &linker->memberships;
+    if (all->no_memory)
+        linker->why = strerror(ENOMEM);
+    if (settle(linker, 0) && all->first != NULL)
+        settle_named(linker);
+    memberships_sort(all);
+    for (size_t i = 0; i < all->count && linker->why == NULL;)
+        i = send_members(linker, i);
+    memberships_done(all);
     return settle(linker, 0);
 }

@@ -11,6 +11,9 @@ static const char *const lists[] = {"users",    "value",   "Resources", "data",
                                     "items",    "results", "records",   "members",
                                     "contacts", "people",  "entries",   "rows"};
 
+/* The members in which they say how many there are on all pages. */
+#define TOTALS " totalresults total totalcount @odatacount "
+
 /* Returns the offset of the next byte that is neither a blank nor one of `also`. */
 static size_t skip_blanks(struct bytes text, size_t at, char also)
 {
@@ -100,7 +103,8 @@ static void take_members(struct columns *columns, struct import_row *row)
         struct writer path = writer_of(path_store, sizeof(path_store));
         struct reader nested = reader_of(member.value);
         put_name(&path, member.key);
-        if (!json_open_object(&nested)) {
+        if (!json_open_object(&nested) ||
+            entity_kind_within(writer_bytes(&path), member.value, columns) != ROW_FLAT) {
             add_cell(columns, row, writer_bytes(&path), member.value, &store);
             continue;
         }
@@ -149,6 +153,18 @@ static const uint8_t *find_list(struct bytes value, const struct columns *column
     if (row->fatal)
         (void)WHY(row->why, "this Keycloak realm has no `users`: import its files of users");
     return best == 0 || (!named && !realm) ? list : NULL;
+}
+
+static uint64_t total_of(struct bytes list)
+{
+    struct reader in = reader_of(list);
+    struct json_member member;
+    for (bool open = json_open_object(&in); open && json_next_member(&in, &member);) {
+        struct reader digits = reader_of(bytes_from(member.value, member.value.at[0] == '"'));
+        if (columns_is_among(bytes_of(member.key.at + 1, member.key.len - 2), TOTALS))
+            return json_get_u64(&digits);
+    }
+    return 0;
 }
 
 static void refuse_malformed(struct objects *objects, const struct json_error *error,
@@ -215,6 +231,7 @@ bool objects_next(struct objects *objects, struct columns *columns, struct impor
             objects->after_array = objects->at + value.len;
             objects->at += (size_t)(list - value.at) + 1;
             objects->had_array = true;
+            objects->total = total_of(value);
             continue;
         }
         objects->at += value.len;

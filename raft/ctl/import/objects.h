@@ -13,6 +13,7 @@ struct objects {
     size_t at;          /* where the next value is searched */
     size_t after_array; /* inside an array: the end of the outermost value; else 0 */
     bool had_array;
+    uint64_t total; /* the rows on all pages, as the object around this array says; or 0 */
 };
 
 bool objects_recognize(struct bytes text);

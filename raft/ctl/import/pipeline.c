@@ -273,3 +273,14 @@ int pipeline_turn(struct pipeline *p)
         receive(p);
     return 0;
 }
+
+int pipeline_ask(struct pipeline *p, const struct request_id *id,
+                 const struct users_command *command, struct users_answer *ret_answer)
+{
+    int result = 0;
+    assert(p->first == p->next);
+    pipeline_add(p, id, command);
+    while (result == 0 && !pipeline_take(p, ret_answer))
+        result = pipeline_turn(p);
+    return result;
+}

@@ -38,4 +38,9 @@ const char *pipeline_failure(const struct pipeline *pipeline);
  * left out. */
 bool pipeline_take(struct pipeline *pipeline, struct users_answer *ret_answer);
 
+/* Sends one write while no other is under way, and waits for its answer, or gives up like a turn.
+ */
+NODISCARD int pipeline_ask(struct pipeline *pipeline, const struct request_id *id,
+                           const struct users_command *command, struct users_answer *ret_answer);
+
 #endif

@@ -1,28 +1,8 @@
 #include "raft/ctl/import/profile.h"
 
 #include "app/scim/attributes.h"
+#include "raft/ctl/import/status.h"
 #include "raft/directory/scim/person.h"
-
-/* The words of a status, as columns_is_among() compares them. Yes and no answer the column's name.
- */
-#define YES " true yes y t 1 on x wahr ja vrai oui "
-#define NO  " false no n f 0 off falsch nein faux non "
-#define ENABLED                                                                                  \
-    " active enabled activated allowed allowsignin signinallowed unblocked provisioned recovery" \
-    " lockedout passwordexpired passwordreset pendinguseraction invited aktiv actif "
-#define DISABLED                                                                        \
-    " inactive disabled deactivated suspended deprovisioned staged blocked blocksignin" \
-    " signinblocked archived deleted terminated notactive inaktiv deaktiviert gesperrt" \
-    " inactif désactivé suspendu "
-
-static void read_status(const struct cell *cell, struct profile *profile)
-{
-    bool inverse = cell->column->field == COLUMN_BLOCKED;
-    if (columns_is_among(cell->text, DISABLED) || columns_is_among(cell->text, inverse ? YES : NO))
-        profile->inactive = true;
-    else if (!columns_is_among(cell->text, YES NO ENABLED))
-        profile->unknown_status = true;
-}
 
 /* A nickname need not be unique, and `user-N` belongs to the user with that id. */
 static struct bytes user_name(const struct cell *at)
@@ -56,6 +36,7 @@ static bool add_attributes(struct writer *out, const struct cell *at)
 {
     size_t before = writer_len(out);
     add_text(out, "userName", user_name(at));
+    add_text(out, "externalId", at[COLUMN_EXTERNAL_ID].text);
     if (at[COLUMN_GIVEN].text.len + at[COLUMN_FAMILY].text.len > 0) {
         json_begin(out, "name", '{');
         add_text(out, "givenName", at[COLUMN_GIVEN].text);
@@ -69,9 +50,10 @@ static bool add_attributes(struct writer *out, const struct cell *at)
         add_element(out, at[COLUMN_MOBILE].text, "mobile", false);
         json_end(out, ']');
     }
-    if (at[COLUMN_DEPARTMENT].text.len > 0) {
+    if (at[COLUMN_DEPARTMENT].text.len + at[COLUMN_EMPLOYEE_NUMBER].text.len > 0) {
         json_begin(out, URN_ENTERPRISE, '{');
         add_text(out, "department", at[COLUMN_DEPARTMENT].text);
+        add_text(out, "employeeNumber", at[COLUMN_EMPLOYEE_NUMBER].text);
         json_end(out, '}');
     }
     return writer_len(out) > before || out->bad;
@@ -81,10 +63,9 @@ struct profile profile_of(const struct import_row *row, struct user_texts texts,
 {
     struct profile profile = {0};
     for (const struct cell *cell = row->cell; cell < row->cell + row->cells; cell++) {
-        bool is_status =
-            cell->column->field == COLUMN_ACTIVE || cell->column->field == COLUMN_BLOCKED;
-        if (is_status && csv_trim(cell->text).len > 0)
-            read_status(cell, &profile);
+        enum import_status status = status_read(cell->column, cell->text);
+        profile.inactive |= status == STATUS_DISABLED;
+        profile.unknown_status |= status == STATUS_UNKNOWN;
     }
     json_begin(out, NULL, '{');
     if (!add_attributes(out, row->fields.at) && !profile.inactive)

@@ -3,32 +3,27 @@
 #include "app/scim/attributes.h"
 #include "raft/base/siphash.h"
 #include "raft/ctl/import/entity.h"
-#include "raft/directory/scim/document.h"
-#include "raft/directory/scim/person.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* The members of one command. Each takes at most 9 bytes. */
-#define MEMBERS_AT_ONCE 2048u
-
 struct old_id {
-    uint64_t hash[2]; /* of the id */
+    uint64_t hash[2]; /* of the id and its type */
     uint64_t content; /* a hash of the row, which tells a repeated row from another resource */
+    uint64_t order;
     uint64_t row;
-    enum row_kind kind;
+    const struct relink_file *file; /* NULL: different rows have this id */
 };
 
-/* Returns the key of a JSON string or number. */
-static struct old_id old_id_of(struct bytes json)
+static enum item_type type_of(const struct import_row *row)
 {
-    uint8_t store[1024];
-    struct writer text = writer_of(store, sizeof(store));
-    struct reader in = reader_of(json);
-    json_get_string(&in, &text);
-    struct bytes id = in.bad ? json : writer_bytes(&text);
-    return (struct old_id){.hash = {siphash((struct siphash_key){.low = 1}, id),
-                                    siphash((struct siphash_key){.low = 2}, id)}};
+    return row->kind == ROW_GROUP ? ITEM_GROUP : ITEM_USER;
+}
+
+static struct old_id key_of(enum item_type type, struct bytes id)
+{
+    return (struct old_id){.hash = {siphash((struct siphash_key){1, type}, id),
+                                    siphash((struct siphash_key){2, type}, id)}};
 }
 
 static int compare_hashes(const void *a, const void *b)
@@ -36,86 +31,188 @@ static int compare_hashes(const void *a, const void *b)
     return memcmp(a, b, sizeof(((struct old_id *)NULL)->hash));
 }
 
-static int compare_refs(const void *left, const void *right)
+static int compare_ids(const void *left, const void *right)
 {
-    const uint64_t *a = left, *b = right;
-    return (*a > *b) - (*a < *b);
+    const struct old_id *a = left, *b = right;
+    int order = compare_hashes(a, b);
+    return order != 0 ? order : (a->order > b->order) - (a->order < b->order);
 }
 
-bool relink_open(struct relink *relink, struct lines *lines)
+struct bytes relink_old_id(const struct import_row *row, struct writer *store)
 {
+    struct bytes id = {0};
+    if (row->kind != ROW_FLAT)
+        id = entity_text(entity_member(row->resource, "id"), store);
+    for (uint32_t i = 0; i < row->cells && id.len == 0; i++) {
+        if (row->cell[i].column->field == COLUMN_ID)
+            id = csv_trim(row->cell[i].text);
+    }
+    return id;
+}
+
+/* --- reading the files ------------------------------------------------------------------------ */
+
+static void note_id(struct relink *relink, struct bytes id)
+{
+    uint64_t ref = id.len > 0 ? ref_read(id) : 0, number = ref_id(ref);
+    uint64_t *highest = &relink->highest[ref_type(ref)], *beyond = &relink->beyond[ref_type(ref)];
+    if (number <= USERS_KEPT_ID_MAX && number > *highest)
+        *highest = number;
+    if (number > USERS_KEPT_ID_MAX && (*beyond == 0 || number < *beyond))
+        *beyond = number;
+}
+
+/* The provider knows the ids in links too, even if their resources are in no file. */
+static void note_links(struct relink *relink, struct bytes links)
+{
+    uint8_t store[RELINK_ID_BYTES];
+    struct entity_list list = entity_list_of(links);
+    for (struct bytes element; entity_next(&list, &element);) {
+        struct writer text = writer_of(store, sizeof(store));
+        note_id(relink, entity_text(entity_link(element), &text));
+    }
+}
+
+bool relink_add(struct relink *relink, struct relink_file *file)
+{
+    struct lines *lines = file->lines;
+    const struct import_row *row = &lines->row;
     struct line line;
     struct user_texts texts;
-    relink->refs = calloc(lines->rows, sizeof(*relink->refs));
-    relink->ids = calloc(lines->entities, sizeof(*relink->ids));
-    if (relink->refs == NULL || relink->ids == NULL)
+    relink->has_users |= lines->rows > lines->entities;
+    if (lines->entities == 0 && columns_find(&lines->columns, COLUMN_ID) == NULL &&
+        columns_find(&lines->columns, COLUMN_GROUPS) == NULL)
+        return true;
+    file->refs = calloc(lines->rows + 1, sizeof(*file->refs));
+    struct old_id *ids = reallocarray(relink->ids, relink->count + lines->rows + 1, sizeof(*ids));
+    relink->ids = ids != NULL ? ids : relink->ids;
+    if (file->refs == NULL || ids == NULL)
         return false;
     while (lines_next(lines, &line, &texts)) {
-        struct bytes json = line.kind != ROW_FLAT ? entity_member(line.raw, "id") : bytes_of("", 0);
-        if (json.len == 0 || json.at[0] == 'n')
+        uint8_t store[RELINK_ID_BYTES];
+        struct writer text = writer_of(store, sizeof(store));
+        struct bytes id = relink_old_id(row, &text);
+        relink->has_users |= row->kind == ROW_USER;
+        if (row->kind != ROW_FLAT) {
+            note_links(relink,
+                       entity_member(row->resource, row->kind == ROW_USER ? "groups" : "members"));
+            note_links(relink,
+                       entity_member(entity_member(row->resource, URN_ENTERPRISE), "manager"));
+        }
+        if (id.len == 0)
             continue;
-        struct old_id *id = &relink->ids[relink->count++];
-        *id = old_id_of(json);
-        id->content = siphash((struct siphash_key){0}, line.raw);
-        id->row = line.row;
-        id->kind = line.kind;
+        note_id(relink, id);
+        struct old_id *old = &ids[relink->count];
+        *old = key_of(type_of(row), id);
+        old->content = siphash((struct siphash_key){0}, line.raw);
+        old->order = relink->count++;
+        old->row = line.row;
+        old->file = file;
+        file->has_ids = true;
     }
-    qsort(relink->ids, relink->count, sizeof(*relink->ids), compare_hashes);
     lines_rewind(lines);
     return true;
 }
 
+/* A row that an earlier run has refused leaves its id to the corrected row in FILE.refused. */
+void relink_sort(struct relink *relink)
+{
+    struct old_id *ids = relink->ids;
+    size_t kept = 0;
+    if (relink->count > 0)
+        qsort(ids, relink->count, sizeof(*ids), compare_ids);
+    for (size_t i = 0; i < relink->count; i++) {
+        if (ids[i].file->done && ids[i].file->refs[ids[i].row] == 0)
+            continue;
+        if (kept == 0 || compare_hashes(&ids[kept - 1], &ids[i]) != 0)
+            ids[kept++] = ids[i];
+        else if (ids[kept - 1].content != ids[i].content)
+            ids[kept - 1].file = NULL;
+    }
+    relink->count = kept;
+}
+
 void relink_done(struct relink *relink)
 {
-    free(relink->refs);
     free(relink->ids);
 }
 
-static const struct old_id *find(const struct relink *relink, struct bytes json)
+/* --- looking up ------------------------------------------------------------------------------- */
+
+static const struct old_id *find(const struct relink *relink, enum item_type type, struct bytes id)
 {
-    struct old_id key = old_id_of(json);
+    if (relink->count == 0 || id.len == 0)
+        return NULL;
+    struct old_id key = key_of(type, id);
     return bsearch(&key, relink->ids, relink->count, sizeof(key), compare_hashes);
 }
 
-/* Returns the new reference of an id, or 0 and counts it. With ROW_FLAT it may be of either kind.
- */
-static uint64_t resolve(const struct relink *relink, struct relinking *links, struct bytes json,
-                        enum row_kind kind)
+struct relink_target relink_find(const struct relink *relink, enum item_type type, struct bytes id)
 {
-    const struct old_id *any = find(relink, json), *at = any, *found = NULL;
-    uint64_t ref = 0;
-    while (at != NULL && at > relink->ids && compare_hashes(at - 1, any) == 0)
-        at--;
-    for (; at != NULL && at < relink->ids + relink->count && compare_hashes(at, any) == 0; at++) {
-        if (kind != ROW_FLAT && at->kind != kind)
-            continue;
-        if (found != NULL && found->content != at->content) {
-            ref = 0;
-            break;
-        }
-        found = at;
-        ref = ref != 0 ? ref : relink->refs[at->row];
+    const struct old_id *old = find(relink, type, id);
+    if (old == NULL || old->file == NULL)
+        return (struct relink_target){.is_lost = true};
+    const uint64_t *ref = &old->file->refs[old->row];
+    return (struct relink_target){ref, *ref == 0 && old->row < old->file->settled, old->file->done};
+}
+
+uint64_t relink_keepable(const struct relink *relink, const struct import_row *row)
+{
+    uint8_t store[RELINK_ID_BYTES];
+    struct writer text = writer_of(store, sizeof(store));
+    struct bytes id = relink_old_id(row, &text);
+    uint64_t ref = id.len > 0 ? ref_read(id) : 0;
+    bool fits = ref != 0 && ref_type(ref) == type_of(row) && ref_id(ref) <= USERS_KEPT_ID_MAX;
+    return fits && relink_find(relink, type_of(row), id).ref != NULL ? ref : 0;
+}
+
+/* Returns true if the element's `type` is this word, or its `$ref` has the word's plural. */
+static bool says(struct bytes element, const char *type, const char *endpoint)
+{
+    char url[RELINK_ID_BYTES] = "";
+    struct writer text = writer_of((uint8_t *)url, sizeof(url) - 1);
+    (void)entity_text(entity_member(element, "$ref"), &text);
+    return attribute_name_is(entity_member(element, "type"), type) ||
+           strcasestr(url, endpoint) != NULL;
+}
+
+struct relink_target relink_member(const struct relink *relink, struct bytes element)
+{
+    uint8_t store[RELINK_ID_BYTES];
+    struct writer text = writer_of(store, sizeof(store));
+    struct bytes id = entity_text(entity_link(element), &text);
+    bool is_group = says(element, "\"Group\"", "Groups/") ||
+                    (find(relink, ITEM_USER, id) == NULL && !says(element, "\"User\"", "Users/"));
+    return relink_find(relink, is_group ? ITEM_GROUP : ITEM_USER, id);
+}
+
+bool relink_is_orphan(const struct relink *relink, const struct import_row *row)
+{
+    bool is_group = row->kind == ROW_GROUP, has_members = false;
+    struct entity_list list =
+        entity_list_of(is_group ? entity_member(row->resource, "members") : (struct bytes){0});
+    for (struct bytes element; entity_next(&list, &element); has_members = true) {
+        if (!relink_member(relink, element).is_lost)
+            return false;
     }
-    if (ref == 0 && links->dropped++ == 0)
-        links->first_dropped = json;
-    return ref;
+    return has_members;
 }
 
 /* --- the manager ------------------------------------------------------------------------------ */
 
-/* Returns the manager, unless its value is a text that is an id neither in the file nor here. */
-static struct bytes manager_of(const struct relink *relink, struct bytes document)
+struct bytes relink_manager(const struct relink *relink, struct bytes document)
 {
+    uint8_t store[RELINK_ID_BYTES];
+    struct writer text = writer_of(store, sizeof(store));
     struct bytes manager = entity_member(entity_member(document, URN_ENTERPRISE), "manager");
-    struct bytes id = entity_member(manager, "value");
-    bool is_id =
-        id.len > 2 && (find(relink, id) != NULL || ref_read(bytes_of(id.at + 1, id.len - 2)) != 0);
+    struct bytes id = entity_text(entity_member(manager, "value"), &text);
+    bool is_id = id.len > 0 && (find(relink, ITEM_USER, id) != NULL || ref_read(id) != 0);
     return is_id ? manager : (struct bytes){0};
 }
 
 struct bytes relink_detach(const struct relink *relink, struct bytes document, struct writer *out)
 {
-    struct bytes manager = manager_of(relink, document);
+    struct bytes manager = relink_manager(relink, document);
     if (manager.len == 0)
         return document;
     size_t offset = (size_t)(manager.at - document.at);
@@ -123,79 +220,4 @@ struct bytes relink_detach(const struct relink *relink, struct bytes document, s
     put_text(out, "{\"value\":\"\"}");
     put_raw(out, bytes_from(document, offset + manager.len));
     return writer_bytes(out);
-}
-
-/* Writes the operation that gives the manager its new id, or that removes it if `ref` is 0. */
-static void put_manager(struct writer *out, struct bytes manager, uint64_t ref)
-{
-    static uint8_t store[2 * (RESOURCE_DOCUMENT_BYTES_MAX + 128)];
-    struct writer steps = writer_of(store, sizeof(store));
-    put_text(&steps, "../Users/");
-    ref_put(&steps, ref);
-    struct bytes url = writer_bytes(&steps), id = bytes_from(url, strlen("../Users/"));
-    manager = person_put_with_text(&steps, manager, "value", id);
-    if (entity_member(manager, "$ref").len > 0)
-        manager = person_put_with_text(&steps, manager, "$ref", url);
-    put_patch_operation(out,
-                        (struct patch_operation){.verb = ref != 0 ? PATCH_REPLACE : PATCH_REMOVE,
-                                                 .shape = PATCH_COMPLEX,
-                                                 .position = 1,
-                                                 .extension = bytes_of_text(URN_ENTERPRISE),
-                                                 .name = bytes_of_text("manager"),
-                                                 .value = ref != 0 ? manager : (struct bytes){0}});
-}
-
-/* --- members ---------------------------------------------------------------------------------- */
-
-static void put_members(const struct relink *relink, struct relinking *links, struct writer *out)
-{
-    uint64_t refs[MEMBERS_AT_ONCE], previous = 0;
-    size_t count = 0;
-    struct bytes element;
-    while (count < MEMBERS_AT_ONCE &&
-           (links->has_members = json_next_element(&links->members, &element))) {
-        struct bytes type = entity_member(element, "type");
-        enum row_kind kind = attribute_name_is(type, "\"User\"")    ? ROW_USER
-                             : attribute_name_is(type, "\"Group\"") ? ROW_GROUP
-                                                                    : ROW_FLAT;
-        refs[count] = resolve(relink, links, entity_member(element, "value"), kind);
-        count += refs[count] != 0;
-    }
-    qsort(refs, count, sizeof(*refs), compare_refs);
-    put_u8(out, MEMBERS_AMEND);
-    for (size_t i = 0; i < count; i++) {
-        if (refs[i] != previous)
-            member_change_put(out, &previous, (struct member_change){.ref = refs[i]});
-    }
-}
-
-struct relinking relink_begin(const struct relink *relink, struct import_row *row, uint64_t ref,
-                              struct writer *store)
-{
-    struct relinking links = {.ref = ref};
-    struct users_scim create;
-    if (row->kind == ROW_GROUP) {
-        links.members = reader_of(entity_member(row->raw, "members"));
-        links.has_members = reader_left(&links.members) > 0 && json_open_array(&links.members);
-    } else if (entity_compile(row, store, &create)) {
-        links.manager = manager_of(relink, create.change);
-    }
-    return links;
-}
-
-bool relink_next(const struct relink *relink, struct relinking *links, struct writer *out,
-                 struct users_scim *ret_patch)
-{
-    *ret_patch = (struct users_scim){
-        .verb = SCIM_PATCH, .type = (uint8_t)ref_type(links->ref), .id = ref_id(links->ref)};
-    if (links->has_members) {
-        put_members(relink, links, out);
-        ret_patch->members = writer_bytes(out);
-    } else if (links->manager.len > 0) {
-        struct bytes id = entity_member(links->manager, "value");
-        put_manager(out, links->manager, resolve(relink, links, id, ROW_USER));
-        ret_patch->change = writer_bytes(out);
-        links->manager.len = 0;
-    }
-    return writer_len(out) > 0;
 }

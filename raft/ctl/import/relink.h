@@ -1,7 +1,7 @@
 /*
- * Maps the ids in a file of SCIM resources to the new ones. Resources are created without members
- * and manager. When all exist, a second pass adds these links with commands that may be repeated.
- * A link is dropped unless its id belongs to exactly one resource that this import has created.
+ * Maps the ids in the files of a run to the new ones. Resources are created without members and
+ * manager. When all exist, linker.h adds these links with commands that may be repeated. An id
+ * counts only if it belongs to exactly one user, or to exactly one group, in the files.
  */
 #ifndef ROLLCALL_CTL_IMPORT_RELINK_H
 #define ROLLCALL_CTL_IMPORT_RELINK_H
@@ -9,34 +9,53 @@
 #include "raft/ctl/import/lines.h"
 #include "raft/directory/command.h"
 
-/* It is empty if it is zeroed. */
+/* Room for the text of an id. A longer one is compared as JSON. */
+#define RELINK_ID_BYTES 1024u
+
+struct relink_file {
+    struct lines *lines;
+    uint64_t *refs;   /* the new reference of each row, or 0; NULL: the file has no ids or groups */
+    uint64_t settled; /* The references of the rows before this one are final. */
+    bool done;        /* An earlier run has imported all of it. */
+    bool has_ids;
+};
+
+/* It is empty if it is zeroed. The arrays are indexed by enum item_type. */
 struct relink {
-    uint64_t *refs; /* the new reference of each row, or 0 */
     struct old_id *ids;
     size_t count;
+    uint64_t highest[2]; /* of the ids that can be kept, also in refused rows and in links */
+    uint64_t beyond[2];  /* the lowest of those that are too high for that, or 0 */
+    bool has_users;
 };
 
-/* The links of one row that are still to be sent. */
-struct relinking {
-    uint64_t ref;
-    struct reader members;
-    bool has_members;
-    struct bytes manager;
-    uint64_t dropped;
-    struct bytes first_dropped; /* an id, as JSON */
-};
-
-/* Reads all rows for their ids, and rewinds them. Returns false if there is no memory. */
-NODISCARD bool relink_open(struct relink *relink, struct lines *lines);
+/* Reads all rows for their ids, and rewinds them. The caller frees `file->refs`. Returns false if
+ * there is no memory. */
+NODISCARD bool relink_add(struct relink *relink, struct relink_file *file);
+/* Ends the adding, when the references of files that are done are loaded. */
+void relink_sort(struct relink *relink);
 void relink_done(struct relink *relink);
 
+/* Returns the id that a row has in its file, or nothing. */
+struct bytes relink_old_id(const struct import_row *row, struct writer *store);
+/* Returns that id as a reference, if it has Rollcall's shape and no other row has it; or 0. */
+uint64_t relink_keepable(const struct relink *relink, const struct import_row *row);
+
+/* The row that an id names. `ref` is NULL if there is no such row, or more than one. */
+struct relink_target {
+    const uint64_t *ref;
+    bool is_lost; /* There is no such row, or it is known to be refused. */
+    bool done;    /* as its file */
+};
+struct relink_target relink_find(const struct relink *relink, enum item_type type, struct bytes id);
+/* Finds an element of `members`. Its `type` or `$ref` decides; without them a user comes first. */
+struct relink_target relink_member(const struct relink *relink, struct bytes element);
+/* Returns true if the row is a group that has members, and all of them are lost. */
+bool relink_is_orphan(const struct relink *relink, const struct import_row *row);
+
+/* Returns the manager, unless its value is a text that is an id neither in the files nor here. */
+struct bytes relink_manager(const struct relink *relink, struct bytes document);
 /* Returns the document with an empty manager in the place of one that needs a new id. */
 struct bytes relink_detach(const struct relink *relink, struct bytes document, struct writer *out);
-/* Begins with the row that became `ref`. `store` holds a user's document until the last command. */
-struct relinking relink_begin(const struct relink *relink, struct import_row *row, uint64_t ref,
-                              struct writer *store);
-/* Gives the next command, whose bytes `out` holds. Returns false if there is none. */
-bool relink_next(const struct relink *relink, struct relinking *links, struct writer *out,
-                 struct users_scim *ret_patch);
 
 #endif

@@ -5,7 +5,7 @@
 void row_init(struct import_row *row, struct bytes raw, bool csv)
 {
     row->kind = ROW_FLAT;
-    row->raw = raw;
+    row->raw = row->resource = raw;
     row->csv = csv;
     row->why[0] = '\0';
     row->fatal = row->torn = row->is_short = false;

@@ -15,14 +15,15 @@ struct row_fields {
     struct cell at[COLUMN_FIELDS];
 };
 
-/* A flat row has cells. The others are SCIM resources (entity.h). */
+/* A flat row has only cells. The others are, or hold, SCIM resources (entity.h). */
 enum row_kind { ROW_FLAT, ROW_USER, ROW_GROUP };
 
 struct import_row {
     enum row_kind kind;
-    struct bytes raw;    /* as it stands in the file, without its line end */
-    char why[WHY_BYTES]; /* not empty: the row is refused */
-    bool fatal;          /* the whole file is refused for that reason */
+    struct bytes raw;      /* as it stands in the file, without its line end */
+    struct bytes resource; /* the SCIM resource: all of `raw`, or one of the row's cells */
+    char why[WHY_BYTES];   /* not empty: the row is refused */
+    bool fatal;            /* the whole file is refused for that reason */
     bool csv;
     bool torn;     /* CSV: the record is malformed, so each of its lines may be a row */
     bool is_short; /* CSV: it has fewer fields than the header */

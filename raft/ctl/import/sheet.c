@@ -256,8 +256,6 @@ void sheet_check_user(const struct sheet *sheet, const struct columns *columns,
     else if (joined)
         (void)WHY(row->why, "name: it holds a separator and an address: check the row's "
                             "separators and quotes, or add --exact");
-    else if (plausible && memmem(name.at, name.len, "\033[", 2) != NULL)
-        (void)WHY(row->why, "name: it holds a terminal's escape codes: remove them");
     else if (bare && row->is_short && is_remark(name))
         (void)WHY(row->why, "it has fewer fields than the header, and looks like a comment");
     else if (bare && columns->count > 1 && is_total(name))

@@ -2,6 +2,7 @@
 
 #include "raft/base/csv.h"
 #include "raft/base/json.h"
+#include "raft/directory/user.h"
 
 #include <errno.h>
 #include <iconv.h>
@@ -28,6 +29,15 @@ uint64_t source_line_at(struct bytes text, size_t offset)
 }
 
 /* --- reading ---------------------------------------------------------------------------------- */
+
+/* LDIF begins with `dn:`, below its version and comments. */
+static bool is_ldif(struct bytes text)
+{
+    struct bytes line = source_first_line(text = csv_trim(text));
+    while (bytes_begin(line, "#") || bytes_begin(line, "version:"))
+        line = source_first_line(text = csv_trim(bytes_from(text, line.len)));
+    return line.len > 3 && user_text_compare(bytes_of(line.at, 3), bytes_of_text("dn:")) == 0;
+}
 
 static bool is_text(struct bytes bytes, char why[static WHY_BYTES])
 {
@@ -164,5 +174,7 @@ bool source_decode(struct source *source, const char *encoding, char why[static 
         source->text = bytes_from(source->text, strlen(SOURCE_MARK));
         source->marked = true;
     }
-    return check_utf8(source->text, why);
+    if (is_ldif(source->text))
+        return WHY(why, "it is LDIF: export the users from the LDAP server as CSV");
+    return is_text(source->text, why) && check_utf8(source->text, why);
 }

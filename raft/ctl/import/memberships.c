@@ -1,0 +1,220 @@
+#include "raft/ctl/import/memberships.h"
+
+#include "app/scim/attributes.h"
+#include "raft/base/siphash.h"
+#include "raft/ctl/import/entity.h"
+#include "raft/directory/fold.h"
+
+#include <search.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define NAME_BYTES_MAX 1024u
+
+static int compare(uint64_t a, uint64_t b)
+{
+    return (a > b) - (a < b);
+}
+
+static void add(struct memberships *all, const uint64_t *group, uint64_t member)
+{
+    if (all->count == all->capacity) {
+        struct group_member *more = reallocarray(all->at, 2 * all->count + 64, sizeof(*more));
+        all->no_memory |= more == NULL;
+        if (more == NULL)
+            return;
+        all->at = more;
+        all->capacity = 2 * all->count + 64;
+    }
+    all->at[all->count++] = (struct group_member){group, member};
+}
+
+bool memberships_accept(struct row_links *links, struct relink_target target, struct bytes id)
+{
+    if (!target.is_lost)
+        return !links->done || !target.done;
+    for (size_t i = 0, len = 0; links->dropped == 0 && i < id.len && len < 60; i++) {
+        if (id.at[i] > ' ' && id.at[i] <= '~' && id.at[i] != '"')
+            links->first_dropped[len++] = (char)id.at[i];
+    }
+    links->dropped++;
+    return false;
+}
+
+/* --- groups by name --------------------------------------------------------------------------- */
+
+static uint64_t hash_of(struct bytes text)
+{
+    uint8_t store[FOLD_GROWTH * NAME_BYTES_MAX];
+    struct writer folded = writer_of(store, sizeof(store));
+    if (text.len == 0 || text.len > NAME_BYTES_MAX)
+        return 0;
+    fold_put(&folded, text);
+    return siphash((struct siphash_key){0}, writer_bytes(&folded));
+}
+
+static int compare_groups(const void *a, const void *b)
+{
+    return compare(((const struct named_group *)a)->hash, ((const struct named_group *)b)->hash);
+}
+
+struct named_group *memberships_find_group(const struct memberships *all, struct bytes name)
+{
+    struct named_group key = {.hash = hash_of(name)};
+    struct named_group **found = tfind(&key, &all->by_name, compare_groups);
+    return found != NULL ? *found : NULL;
+}
+
+static struct named_group *add_group(struct memberships *all, struct bytes name, uint64_t *lost)
+{
+    struct named_group *group = malloc(sizeof(*group) + name.len);
+    if (group == NULL)
+        return NULL;
+    *group = (struct named_group){.hash = hash_of(name), .name = bytes_of(group + 1, name.len)};
+    group->lost = lost;
+    memcpy(group + 1, name.at, name.len);
+    if (tsearch(group, &all->by_name, compare_groups) == NULL) {
+        free(group);
+        return NULL;
+    }
+    *(all->last != NULL ? &all->last->next : &all->first) = group;
+    return all->last = group;
+}
+
+/* Joins the group that has this id in the files, or else the one of this name. */
+static void join(struct memberships *all, struct row_links *links, struct bytes id,
+                 struct bytes name)
+{
+    struct relink_target target = relink_find(links->relink, ITEM_GROUP, id);
+    if (target.ref != NULL || hash_of(name) == 0) {
+        if (memberships_accept(links, target, id))
+            add(all, target.ref, *links->ref);
+        return;
+    }
+    if (links->done)
+        return;
+    struct named_group *group = memberships_find_group(all, name);
+    group = group != NULL ? group : add_group(all, name, links->lost);
+    all->no_memory |= group == NULL;
+    if (group == NULL)
+        return;
+    uint64_t origin = bytes_equal(id, name) ? 0 : hash_of(id);
+    group->is_shared |= origin != 0 && group->origin != 0 && origin != group->origin;
+    group->origin = origin != 0 ? origin : group->origin;
+    group->members++;
+    add(all, &group->ref, *links->ref);
+}
+
+/* --- spellings -------------------------------------------------------------------------------- */
+
+static bool begins(struct bytes text, size_t at, const char *three)
+{
+    return at + 3 <= text.len &&
+           user_text_compare(bytes_of(text.at + at, 3), bytes_of_text(three)) == 0;
+}
+
+/* Joins `Admins` for `CN=Admins,DC=example`, and returns the length of this first LDAP name. */
+static size_t join_ldap(struct memberships *all, struct row_links *links, struct bytes text)
+{
+    uint8_t store[NAME_BYTES_MAX];
+    struct writer name = writer_of(store, sizeof(store));
+    size_t at = strlen("cn=");
+    for (; at < text.len && text.at[at] != ','; at++) {
+        at += text.at[at] == '\\' && at + 1 < text.len;
+        put_u8(&name, text.at[at]);
+    }
+    for (bool in_domain = false; at < text.len && !(in_domain && begins(text, at, "cn=")); at++)
+        in_domain |= begins(text, at, "dc=");
+    struct bytes whole = csv_trim(bytes_of(text.at, at));
+    whole.len -= whole.at[whole.len - 1] == ',';
+    join(all, links, whole, name.bad ? (struct bytes){0} : csv_trim(writer_bytes(&name)));
+    return at;
+}
+
+/* Keycloak writes a group as a path. */
+static void join_text(struct memberships *all, struct row_links *links, struct bytes text)
+{
+    text = csv_trim(text);
+    while (begins(text, 0, "cn="))
+        text = bytes_from(text, join_ldap(all, links, text));
+    text = bytes_from(text, bytes_begin(text, "/"));
+    if (text.len > 0)
+        join(all, links, text, text);
+}
+
+/* The `display` of a SCIM link makes no group, because its resource may come in a later file. */
+static void join_json(struct memberships *all, struct row_links *links, struct bytes json,
+                      bool is_scim)
+{
+    static const char *const names[] = {"name", "displayName", "display"};
+    static uint8_t store[CSV_RECORD_BYTES_MAX];
+    struct entity_list list = entity_list_of(json);
+    for (struct bytes element; entity_next(&list, &element);) {
+        struct writer texts = writer_of(store, sizeof(store));
+        struct bytes link = entity_link(element), name = {0};
+        struct bytes id = entity_text(link.len > 0 ? link : entity_member(element, "id"), &texts);
+        for (size_t i = 0; i < ARRAY_LEN(names) && name.len == 0 && !(is_scim && link.len > 0); i++)
+            name = entity_text(entity_member(element, names[i]), &texts);
+        if (element.at[0] == '"')
+            join_text(all, links, id);
+        else if (!attribute_name_is(entity_member(element, "type"), "\"indirect\""))
+            join(all, links, id, csv_trim(name));
+    }
+}
+
+static void join_cell(struct memberships *all, struct row_links *links, const struct cell *cell)
+{
+    struct json_error error;
+    struct bytes text = csv_trim(cell->text);
+    if (!cell->string || (bytes_begin(text, "[") && json_check(text, &error) == 0)) {
+        join_json(all, links, text, false);
+        return;
+    }
+    bool has_commas = !cell->column->holds_lists && !begins(text, 0, "cn=");
+    const char *separators = has_commas ? "," : LINES_GROUP_SEPARATORS;
+    for (size_t begin = 0, end = 0; text.len > 0 && end <= text.len; end++) {
+        if (end < text.len && strchr(separators, text.at[end]) == NULL)
+            continue;
+        join_text(all, links, bytes_of(text.at + begin, end - begin));
+        begin = end + 1;
+    }
+}
+
+void memberships_add_row(struct memberships *all, struct row_links *links,
+                         const struct import_row *row)
+{
+    if (row->kind == ROW_USER)
+        join_json(all, links, entity_member(row->resource, "groups"), true);
+    for (const struct cell *cell = row->cell; cell < row->cell + row->cells; cell++) {
+        if (cell->column->field == COLUMN_GROUPS)
+            join_cell(all, links, cell);
+    }
+    struct bytes members =
+        row->kind == ROW_GROUP ? entity_member(row->resource, "members") : (struct bytes){0};
+    struct entity_list list = entity_list_of(members);
+    for (struct bytes element; entity_next(&list, &element);) {
+        struct relink_target member = relink_member(links->relink, element);
+        if (memberships_accept(links, member, entity_link(element)))
+            add(all, links->ref, *member.ref);
+    }
+}
+
+/* --- all of them ------------------------------------------------------------------------------ */
+
+static int compare_memberships(const void *left, const void *right)
+{
+    const struct group_member *a = left, *b = right;
+    return *a->group != *b->group ? compare(*a->group, *b->group) : compare(a->member, b->member);
+}
+
+void memberships_sort(struct memberships *all)
+{
+    if (all->count > 0)
+        qsort(all->at, all->count, sizeof(*all->at), compare_memberships);
+}
+
+void memberships_done(struct memberships *all)
+{
+    tdestroy(all->by_name, free);
+    free(all->at);
+}

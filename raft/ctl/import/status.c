@@ -1,0 +1,180 @@
+#include "raft/ctl/import/status.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* The words of a status, as columns_is_among() compares them. Yes and no answer the column's name.
+ */
+#define YES     " true yes y t on x wahr ja vrai oui "
+#define NO      " false no n f off falsch nein faux non "
+#define NOTHING " null \\n "
+#define ENABLED                                                                                  \
+    " active enabled activated allowed allowsignin signinallowed unblocked provisioned recovery" \
+    " lockedout passwordexpired passwordreset pendinguseraction invited aktiv actif "
+#define DISABLED                                                                                  \
+    " inactive disabled deactivated suspended deprovisioned staged blocked blocksignin"           \
+    " signinblocked archived deleted terminated notactive deactive locked banned revoked"         \
+    " offboarded ldapblocked accountdisable accountdisabled inaktiv deaktiviert gesperrt inactif" \
+    " désactivé suspendu inactivo suspendido "
+
+/* Active Directory's flags, of which this one disables the account. */
+#define FLAG_COLUMNS  " useraccountcontrol uac "
+#define FLAG_DISABLED 2u
+
+/* An unknown column looks like the opposite of `active` if its name holds one of these stems. */
+static const char *const blocked_stems[] = {"disabled", "suspend",  "deactivat", "blocked",
+                                            "locked",   "banned",   "deleted",   "terminat",
+                                            "inactive", "archived", "offboard",  "deprovision"};
+/* It looks like `active` if its name consists of these words, and ends with one of the first 8. */
+static const char *const active_words[] = {
+    "active", "enabled", "activated", "status", "allowed",  "employed",   "flag",   "canlogin",
+    "is",     "user",    "account",   "login",  "employee", "employment", "signin", "member"};
+#define ACTIVE_ENDINGS 8u
+
+enum yes_or_no { ANSWER_NONE, ANSWER_YES, ANSWER_NO };
+
+/* A JSON string, or an array with one, counts as its text. */
+static struct bytes unwrapped(struct bytes text)
+{
+    while (text.len >= 2 && strchr("[\"", text.at[0]) != NULL &&
+           strchr("]\"", text.at[text.len - 1]) != NULL)
+        text = csv_trim(bytes_of(text.at + 1, text.len - 2));
+    return text;
+}
+
+/* Takes `0.0`, `0,0` and `0x202` too. */
+static bool read_number(struct bytes text, double *ret_number)
+{
+    char digits[32], *end;
+    if (text.len >= sizeof(digits) || strchr("+-.0123456789", text.at[0]) == NULL)
+        return false;
+    for (size_t i = 0; i < text.len; i++)
+        digits[i] = (char)(text.at[i] == ',' ? '.' : text.at[i]);
+    digits[text.len] = '\0';
+    *ret_number = strtod(digits, &end);
+    return end == digits + text.len;
+}
+
+/* A time, as in `deleted_at`, says yes, unless it is one that programs write for none. */
+static enum yes_or_no answer_of(struct bytes text)
+{
+    double number;
+    if (read_number(text, &number))
+        return number == 0                                   ? ANSWER_NO
+               : number == 1 || number == -1 || number > 1e8 ? ANSWER_YES
+                                                             : ANSWER_NONE;
+    if (text.len >= strlen("1/1/20") && text.at[0] >= '0' && text.at[0] <= '9')
+        return bytes_begin(text, "000") ? ANSWER_NO : ANSWER_YES;
+    return columns_is_among(text, YES)  ? ANSWER_YES
+           : columns_is_among(text, NO) ? ANSWER_NO
+                                        : ANSWER_NONE;
+}
+
+static enum import_status read_as(enum column_field field, struct bytes text)
+{
+    if (columns_is_among(text, DISABLED))
+        return STATUS_DISABLED;
+    enum yes_or_no answer = field != COLUMN_UNKNOWN ? answer_of(text) : ANSWER_NONE;
+    if (answer != ANSWER_NONE)
+        return (answer == ANSWER_YES) == (field == COLUMN_ACTIVE) ? STATUS_ENABLED
+                                                                  : STATUS_DISABLED;
+    return field != COLUMN_UNKNOWN && columns_is_among(text, ENABLED) ? STATUS_ENABLED
+                                                                      : STATUS_UNKNOWN;
+}
+
+static bool has_flags(const struct column *column)
+{
+    return columns_is_among(columns_last_part(column), FLAG_COLUMNS);
+}
+
+static enum import_status read_flags(struct bytes text)
+{
+    double flags;
+    if (read_number(text, &flags) && flags >= 0 && flags <= UINT32_MAX)
+        return ((uint32_t)flags & FLAG_DISABLED) != 0 ? STATUS_DISABLED : STATUS_ENABLED;
+    return memmem(text.at, text.len, "ACCOUNTDISABLE", strlen("ACCOUNTDISABLE")) != NULL
+               ? STATUS_DISABLED
+               : read_as(COLUMN_ACTIVE, text);
+}
+
+enum import_status status_read(const struct column *column, struct bytes text)
+{
+    if (column->field != COLUMN_ACTIVE && column->field != COLUMN_BLOCKED)
+        return STATUS_SILENT;
+    text = unwrapped(csv_trim(text));
+    if (text.len == 0 || columns_is_among(text, NOTHING))
+        return STATUS_SILENT;
+    return has_flags(column) ? read_flags(text) : read_as(column->field, text);
+}
+
+/* --- columns that are passed over ------------------------------------------------------------- */
+
+static enum column_field likeness_of(const struct column *column)
+{
+    char key[COLUMN_NAME_BYTES];
+    columns_put_key(columns_last_part(column), key);
+    for (size_t i = 0; i < ARRAY_LEN(blocked_stems); i++) {
+        if (strstr(key, blocked_stems[i]) != NULL)
+            return COLUMN_BLOCKED;
+    }
+    const char *rest = key + 1;
+    for (size_t i = 0; i < ARRAY_LEN(active_words); i++) {
+        if (!bytes_begin(bytes_of_text(rest), active_words[i]))
+            continue;
+        rest += strlen(active_words[i]);
+        if (*rest == ' ' && i < ACTIVE_ENDINGS)
+            return COLUMN_ACTIVE;
+        i = SIZE_MAX; /* The next word may be any of them. */
+    }
+    return COLUMN_UNKNOWN;
+}
+
+static bool may_be_region(const struct column *column)
+{
+    return column->field == COLUMN_ACTIVE && column->rank > 0;
+}
+
+void status_survey(struct column *column, struct bytes text)
+{
+    if (column->holds_status || (column->field != COLUMN_UNKNOWN && !may_be_region(column)))
+        return;
+    text = unwrapped(csv_trim(text));
+    if (text.len == 0 || text.len > 40)
+        return;
+    if (may_be_region(column)) { /* `ON` and `NO` are regions, and so are most numbers. */
+        column->holds_status = text.at[0] > '9'
+                                   ? text.len > 2 && read_as(COLUMN_ACTIVE, text) != STATUS_UNKNOWN
+                                   : text.len != 2 && answer_of(text) == ANSWER_NO;
+        return;
+    }
+    if (column->likeness == 0)
+        column->likeness = likeness_of(column);
+    enum import_status status =
+        has_flags(column) ? read_flags(text) : read_as(column->likeness, text);
+    column->holds_status = status == STATUS_DISABLED;
+}
+
+bool status_settle(struct columns *columns, char why[static WHY_BYTES])
+{
+    char names[WHY_BYTES / 3] = "";
+    const char *used = NULL;
+    for (struct column *column = columns->at; column < columns->at + columns->count; column++) {
+        size_t len = strlen(names);
+        if (may_be_region(column) && !column->holds_status)
+            column->field = COLUMN_UNKNOWN;
+        else if (column->field == COLUMN_UNKNOWN && column->holds_status)
+            snprintf(names + len, sizeof(names) - len, "%s`%.95s`", len > 0 ? ", " : "",
+                     column->name);
+        else if (column->field == COLUMN_ACTIVE || column->field == COLUMN_BLOCKED)
+            used = column->name;
+    }
+    return names[0] == '\0' || columns_is_chosen(columns, COLUMN_ACTIVE) ||
+           columns_is_chosen(columns, COLUMN_BLOCKED) ||
+           WHY(why,
+               "a status seems to disable users in %s, which would be passed over. Name each "
+               "column that counts%s%.95s%s: add --columns 'active=COLUMN', or 'blocked=COLUMN' "
+               "where "
+               "yes disables; --columns 'active=' imports everybody as active",
+               names, used != NULL ? ", also `" : "", used != NULL ? used : "",
+               used != NULL ? "`" : "");
+}

@@ -1,0 +1,16 @@
+/* What a cell says about whether its user is disabled, and which columns look like a status. */
+#ifndef ROLLCALL_CTL_IMPORT_STATUS_H
+#define ROLLCALL_CTL_IMPORT_STATUS_H
+
+#include "raft/ctl/import/columns.h"
+
+enum import_status { STATUS_SILENT, STATUS_ENABLED, STATUS_DISABLED, STATUS_UNKNOWN };
+
+/* Reads a text or a JSON value. A column that is no status is always silent. */
+enum import_status status_read(const struct column *column, struct bytes text);
+/* Notes in the column what one of its values looks like. */
+void status_survey(struct column *column, struct bytes text);
+/* Fails if a column that is passed over seems to disable users. It follows the survey. */
+NODISCARD bool status_settle(struct columns *columns, char why[static WHY_BYTES]);
+
+#endif
