@@ -23,7 +23,7 @@ def valid_patch(text: str) -> Object:
 
 
 def many_roles() -> Object:
-    return {"roles": [{"value": "a"}] * 2300}
+    return {"roles": [{"value": str(number)} for number in range(1900)]}
 
 
 def refused_patch() -> Object:
