@@ -158,15 +158,33 @@ static void end_op(struct world *world, struct ask *ask, uint64_t place)
         think(world, op->client);
 }
 
-/* A retry is denied if its token or directory is gone, whatever its entry was answered. */
-static bool is_denied_since(struct world *world, const struct op *op,
-                            const struct users_answer *answer)
+static struct users_command command_of(const struct op *op)
 {
     struct users_command command;
     int result = users_command_decode(op->command, &command);
     assert(result == 0);
+    return command;
+}
+
+/* A retry is denied if its token or directory is gone, whatever its entry was answered. */
+static bool is_denied_since(struct world *world, const struct op *op,
+                            const struct users_answer *answer)
+{
+    struct users_command command = command_of(op);
     return answer->kind == USERS_DENIED && op->applied != 0 && op->applied <= answer->index &&
            answer->denied.denial == rules_denial(world, &command, answer->index);
+}
+
+/* The texts in the answer to a PATCH end with their directory, also if its name is used again. */
+static bool is_removed_since(struct world *world, const struct op *op,
+                             const struct users_answer *answer, uint64_t index)
+{
+    struct users_command command = command_of(op);
+    const struct ledger *ledger = &world->rules.ledger;
+    uint32_t name = ledger_name_of(command.scope.directory);
+    return answer->kind == USERS_NOT_FOUND && op->answer.kind == USERS_PATCHED &&
+           answer->not_found.id == op->answer.patched.id &&
+           ledger_directory(ledger, name, answer->index) != ledger_directory(ledger, name, index);
 }
 
 void clients_written(struct world *world, uint32_t node, uint64_t call, uint64_t index,
@@ -193,7 +211,9 @@ void clients_written(struct world *world, uint32_t node, uint64_t call, uint64_t
     RULE(world, op->applied == at || denied_since,
          "request %llu is told to be entry %llu, and was executed by %llu", number,
          (unsigned long long)at, (unsigned long long)op->applied);
-    RULE(world, op->applied != at || denied_since || wishes_answers_equal(answer, &op->answer),
+    RULE(world,
+         op->applied != at || denied_since || wishes_answers_equal(answer, &op->answer) ||
+             is_removed_since(world, op, answer, index),
          "request %llu is told another answer than entry %llu gave", number,
          (unsigned long long)at);
     op->told = true;
