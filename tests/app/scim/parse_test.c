@@ -378,7 +378,7 @@ static void draw_test(struct writer *out, uint64_t *random, bool inside)
                                         "emails.primary eq false",
                                         "roles[primary ne False or primary eq false]",
                                         "urn:x:keys.primary ne false",
-                                        CUSTOM ":Group eq 7",
+                                        (CUSTOM ":Group eq 7"),
                                         "urn:x:1.0:user:custom:User pr",
                                         "schemas ne \"urn:example:crew:1.0\""};
     uint64_t shape = fake_random(random) % 4;

@@ -108,8 +108,8 @@ Test(scim_reply, a_denial_comes_before_any_error_that_the_worker_finds)
     static const int statuses[] = {
         [DENIAL_TOKEN] = 401, [DENIAL_DIRECTORY] = 404, [DENIAL_ROLE] = 403};
     struct stage *stage = stage_start((struct stage_options){0});
-    for (uint8_t denial = DENIAL_NONE; denial < ARRAY_LEN(statuses); denial++) {
-        fake_node_play(&stage->node, (struct fake_script){.denial = denial});
+    for (size_t denial = DENIAL_NONE; denial < ARRAY_LEN(statuses); denial++) {
+        fake_node_play(&stage->node, (struct fake_script){.denial = (uint8_t)denial});
         for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
             struct fcgi_ask asked = rows[i].ask;
             asked.authorization = "Bearer rcd_1";
