@@ -186,6 +186,7 @@ enum ctl_exit ctl_import(const struct ctl_arguments *arguments)
 {
     struct import_batch batch = {.count = arguments->path_count};
     bool to_output = arguments->dry_run;
+    assert(batch.count > 0);
     for (size_t i = 0; i < batch.count; i++)
         to_output |= strcmp(arguments->paths[i], "-") == 0;
     if (arguments->json && to_output)
