@@ -67,6 +67,7 @@ struct users_answer ids_keep(struct applying *entry)
     struct users_answer answer = is_scim ? scim_write(entry, &create.scim) : users_create(entry);
     entry->command = keep;
     return answer.kind == USERS_CREATED
-               ? ANSWER(USERS_SCIM_DONE, scim_done, ref_of(type, id), answer.created.etag)
+               ? ANSWER(USERS_SCIM_DONE, scim_done, .ref = ref_of(type, id),
+                        .etag = answer.created.etag)
                : answer;
 }
