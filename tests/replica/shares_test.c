@@ -140,8 +140,8 @@ static struct users_command large_user(uint64_t id, uint64_t kind)
         }
     }
     put_text(&out, kind == 2 ? "\"}]}" : "{\"value\":\"z\"}]}");
-    return (struct users_command){.kind = USERS_SCIM,
-                                  .scim = {SCIM_REPLACE, ITEM_USER, id, writer_bytes(&out)}};
+    return (struct users_command){
+        .kind = USERS_SCIM, .scim = {SCIM_REPLACE, ITEM_USER, id, .change = writer_bytes(&out)}};
 }
 
 static struct users_command costly_patch(uint64_t id, uint64_t terms)
@@ -152,8 +152,8 @@ static struct users_command costly_patch(uint64_t id, uint64_t terms)
     put_edit(&out, 1,
              &(struct edit){PATCH_REMOVE, "roles", PATCH_PLURAL,
                             .filter = term("", FILTER_OR, 0, writer_bytes(&operands))});
-    return (struct users_command){.kind = USERS_SCIM,
-                                  .scim = {SCIM_PATCH, ITEM_USER, id, writer_bytes(&out)}};
+    return (struct users_command){
+        .kind = USERS_SCIM, .scim = {SCIM_PATCH, ITEM_USER, id, .change = writer_bytes(&out)}};
 }
 
 static struct users_command hostile_command(struct chance *chance)
@@ -175,7 +175,8 @@ static void begin(void)
 {
     fake_disk_init(&node.disk);
     start();
-    insist("", (struct users_command){.kind = USERS_ADD_DIRECTORY, .add_directory = {T("bad")}});
+    insist("", (struct users_command){.kind = USERS_ADD_DIRECTORY,
+                                      .add_directory = {.name = T("bad")}});
     for (uint64_t i = 0; i < USERS; i++)
         ask(0, "bad", (struct users_command){.kind = USERS_CREATE});
     while (replica_status(node.replica).waiting > 0)

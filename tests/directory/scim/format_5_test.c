@@ -63,8 +63,9 @@ Test(scim_format_5, active_cannot_be_removed)
 /* Creates a group, or replaces that with this id. Returns the id of the group in its way, or 0. */
 static uint64_t rival_of(uint64_t id, const char *document)
 {
-    struct users_answer answer = RUN(&s, USERS_SCIM, scim, id == 0 ? SCIM_CREATE : SCIM_REPLACE,
-                                     ITEM_GROUP, id, quoted(document));
+    struct users_answer answer =
+        RUN(&s, USERS_SCIM, scim, .verb = id == 0 ? SCIM_CREATE : SCIM_REPLACE, ITEM_GROUP, id,
+            quoted(document));
     return answer.kind == USERS_SCIM_DONE ? 0 : ref_id(answer.scim_refused.other);
 }
 
