@@ -116,11 +116,14 @@ Test(large, a_group_of_250000_arrives_whole_also_if_the_leader_dies, .timeout = 
     operator_does(&stack, 0, "100000", SHELL "group 100000 | ask $G/g1 -T - >/dev/null; members");
 
 #ifndef __SANITIZE_ADDRESS__
-    /* Eight bodies of 14 MB arrive at two workers at once. */
-    operator_does(&stack, 0, "8",
-                  SHELL "for i in $(seq 8); do ask -T body "
-                        "\"localhost:$((P + 1))/scim/v2/Groups/g1?attributes=id\" & done | "
-                        "grep -o '200 sent' | wc -l");
+    /* Eight bodies of 14 MB arrive at two workers at once. The leader admits one large write at a
+     * time, so on a busy machine one may get 429, and is sent again. */
+    operator_does(&stack, 0, "served=8",
+                  SHELL "put() { while said=$(ask -T body "
+                        "\"localhost:$((P + 1))/scim/v2/Groups/g1?attributes=id\"); "
+                        "[ ${said%% *} = 429 ]; do sleep 1; done; echo $said; }; "
+                        "for i in $(seq 8); do put & done | cat >said; cat said; "
+                        "echo served=$(grep -c '^200 sent' said)");
     operator_does(&stack, 0, NULL,
                   "for pid in $(cat $D/node-*/app.pid); do awk '/^VmHWM/ && $2 > 49152 "
                   "{ print; exit 1 }' /proc/$pid/status || exit 1; done");
