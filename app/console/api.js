@@ -179,7 +179,8 @@ export const mayRetry = ({status}) => [0, 429, 502, 503, 504].includes(status);
 
 /** Says what a failed answer means, and what to do. @param {Answer} answer */
 export function explain({path, status, body}, writes = false) {
-  const said = `${body?.detail ?? ''}`.replace(/^Failed to deserialize[^:]*: /, '');
+  // The advice about the base URL is for a provider, not for a visitor of this page.
+  const said = `${body?.detail ?? ''}`.replace(/^Failed to deserialize[^:]*: |, or the token is for another;.*/, '');
   const detail = said && `${/^\S+:/.test(said) ? said : said[0].toUpperCase() + said.slice(1)}.`;
   const perhaps = 'It may be done. Try again: it is done once, however often it is sent.';
   return {
