@@ -26,8 +26,8 @@ struct table_column {
             TABLE##_FIELDS(KEY_COLUMN, VALUE_COLUMN) {0}};                                        \
         return columns;                                                                           \
     }
-#define NAME_OF(TABLE, tag, arm, number, hash, life)      [TABLE] = (hash),
-#define RETENTION_OF(TABLE, tag, arm, number, hash, life) [TABLE] = {life},
+#define NAME_OF(TABLE, tag, arm, number, hash, ...)      [TABLE] = (hash),
+#define RETENTION_OF(TABLE, tag, arm, number, hash, ...) [TABLE] = {__VA_ARGS__},
 #define LASTS(ms, rows) (ms), (rows)
 #define STAYS           0, 0
 /* clang-format on */
