@@ -93,9 +93,7 @@ bool exchange_send(struct exchange *x, struct bytes *left);
 /* Sends x->call.ask to the node; refuses the request if that is impossible. */
 void exchange_ask(struct exchange *x,
                   void (*on_answer)(struct node_call *, const struct node_answer *));
-/* Does the same, but returns the refusal instead of answering. Its `why` is NULL if the call is
- * open.
- */
+/* Does the same, but returns a refusal instead of answering. `why` is NULL if the call is open. */
 struct node_refusal exchange_try_ask(struct exchange *x,
                                      void (*on_answer)(struct node_call *,
                                                        const struct node_answer *));

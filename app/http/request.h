@@ -38,7 +38,7 @@ struct request {
     uint64_t user_id;
     bool guarded, scim, large;
     uint8_t types;
-    bool astray; /* its route is, and it may come from a provider: it gets SCIM errors */
+    bool astray; /* It may be from a provider with a wrong base URL, so it gets SCIM errors. */
     struct bytes content_type;  /* empty when there is none */
     struct bytes address;       /* our address at which it arrived; empty if unknown */
     struct bytes origin;        /* "http://host:port" as the client asked; empty if unknown */

@@ -41,7 +41,7 @@ static bool took_entries(struct state *state, uint64_t number)
     return true;
 }
 
-/* Notes the last ids of a directory. It returns true. */
+/* Notes the last ids of a directory. It returns true, so that it fits into a chain of checks. */
 static bool gave_ids(struct state *state, uint64_t last_id, uint64_t last_group)
 {
     state->load.ids = larger(state->load.ids, larger(last_id, last_group));

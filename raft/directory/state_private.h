@@ -6,8 +6,7 @@
 #include "raft/directory/query.h"
 #include "raft/directory/state.h"
 
-/* Answers, and before STATE_FORMAT_BOUNDS keys, are evicted in pages of this many sequence numbers.
- */
+/* Answers are evicted in pages of so many sequence numbers; before STATE_FORMAT_BOUNDS keys too. */
 #define REPLIES_PAGE 64u
 
 struct state {

@@ -6,8 +6,7 @@
  *  1. A share admits a write while its entries that are not applied yet are expected to take less
  *     than SHARE_WORK.
  *  2. A write that is expected to take more is large. One large entry at a time is not applied yet,
- *     over all shares. Of the large writes that wait, that of the share with the least debt is
- * next.
+ *     over all shares. Among large writes that wait, the share with the least debt goes first.
  *  3. An entry that took more than SHARE_LIGHT_WORK adds SHARE_PART times its work to the debt of
  *     its share, which time pays off. The first SHARE_BURST_MS are free, and at most
  *     SHARE_DEBT_MS are owed. A share in debt admits only light writes, one at a time.
@@ -45,8 +44,8 @@ struct shares {
     struct share_charges charges; /* of the admitted entries that are not applied, in order */
     uint64_t last_share, last_ms; /* of the entry that was applied last */
     uint64_t others_ms; /* the time of the last read, or of an entry of a share other than that */
-    uint32_t large;     /* how many of these are large */
-    uint32_t subjects[SHARE_SUBJECTS]; /* how many of these have a subject with this hash */
+    uint32_t large;     /* how many of the charges are large */
+    uint32_t subjects[SHARE_SUBJECTS]; /* how many charges have a subject with this hash */
 };
 
 void shares_init(struct shares *shares);

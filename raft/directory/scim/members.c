@@ -4,8 +4,8 @@
  *
  *   Storing a group:    COMPARE the request with the rows, and list the differences. This changes
  *                       nothing, so the quota can still refuse the whole command. Then WRITE them.
- *   Deleting a member:  LEAVE its groups, one a step. From STATE_FORMAT_BOUNDS a group is made
- * EMPTY first, so that no rows outside the quota wait for a sweep.
+ *   Deleting a member:  LEAVE its groups, one a step. From STATE_FORMAT_BOUNDS a group is first
+ *                       made EMPTY, so that no rows outside the quota wait for a sweep.
  */
 #include "raft/directory/allocate.h"
 #include "raft/directory/scim/links.h"

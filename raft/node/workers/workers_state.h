@@ -62,8 +62,8 @@ struct list {
 /* The open lists of one directory, over all connections. It exists while there are any. */
 struct share {
     LIST_ENTRY(share) by_name;
-    TAILQ_ENTRY(share)
-    turn; /* in `resting` while it rests, else in `turns` while `queued` is not empty */
+    /* The share is in `resting` while it rests, and else in `turns` while `queued` has a list. */
+    TAILQ_ENTRY(share) turn;
     TAILQ_HEAD(, list) queued, waiting;
     uint32_t lists, load[LOAD_COUNT]; /* `lists` includes 1 while it is served or rests. */
     uint64_t rests_until_ms; /* 0, or until when it is not served, because a step took long */
@@ -92,12 +92,12 @@ struct workers {
     struct worker_connection *connection[WORKERS_MAX];
     LIST_HEAD(, share) by_name[WORKERS_BUCKETS];
     TAILQ_HEAD(, share) turns, resting;
-    uint64_t bytes;  /* what the queries of this turn have sent */
-    bool asked;      /* one of them has given the replica work for another turn */
-    uv_idle_t busy;  /* keeps the loop turning while there is work */
-    uv_timer_t wake; /* makes it turn for the next SWEEP, or the end of a rest */
-    uint64_t served,
-        served_ms;            /* the hash of the name of the share that was served last, and when */
+    uint64_t bytes;           /* what the queries of this turn have sent */
+    bool asked;               /* one of them has given the replica work for another turn */
+    uv_idle_t busy;           /* keeps the loop turning while there is work */
+    uv_timer_t wake;          /* makes it turn for the next SWEEP, or the end of a rest */
+    uint64_t served;          /* the hash of the name of the share that was served last */
+    uint64_t served_ms;       /* when that was */
     uint64_t shared_until_ms; /* Until then, a directory other than that one counts as reading. */
     bool ready;               /* the replica was, at the end of the last turn */
     uint64_t ready_ms;        /* when it last was */
