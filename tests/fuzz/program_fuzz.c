@@ -47,7 +47,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     static uint8_t patched[RESOURCE_DOCUMENT_BYTES_MAX];
     struct writer out = writer_of(patched, sizeof(patched));
     uint16_t position;
-    if (!patch_valid(program) || patch_apply(document, program, &out, &position) != PATCH_DONE)
+    if (!patch_valid(program) ||
+        patch_apply(document, program, true, &out, &position) != PATCH_DONE)
         return 0;
     struct bytes result = writer_bytes(&out);
     if (out.bad || !document_valid(result) ||

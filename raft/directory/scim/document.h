@@ -64,13 +64,8 @@ bool patch_valid(struct bytes operations);
  * attribute that it writes. Otherwise, as in entries of format 4, two elements are the same only if
  * all their members are.
  */
-enum patch_result patch_apply_as(struct bytes document, struct bytes operations, bool merges,
-                                 struct writer *out, uint16_t *ret_position);
-static inline enum patch_result patch_apply(struct bytes document, struct bytes operations,
-                                            struct writer *out, uint16_t *ret_position)
-{
-    return patch_apply_as(document, operations, true, out, ret_position);
-}
+enum patch_result patch_apply(struct bytes document, struct bytes operations, bool merges,
+                              struct writer *out, uint16_t *ret_position);
 /* Writes the document with the elements of one identity merged, in all of its attributes. */
 enum patch_result patch_merge(struct bytes document, struct writer *out);
 

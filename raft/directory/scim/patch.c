@@ -477,8 +477,8 @@ enum patch_result patch_merge(struct bytes document, struct writer *out)
     return p.result;
 }
 
-enum patch_result patch_apply_as(struct bytes document, struct bytes operations, bool merges,
-                                 struct writer *out, uint16_t *ret_position)
+enum patch_result patch_apply(struct bytes document, struct bytes operations, bool merges,
+                              struct writer *out, uint16_t *ret_position)
 {
     struct patching p;
     begin(&p, document, merges);

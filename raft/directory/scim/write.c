@@ -148,7 +148,7 @@ static bool make_document(struct writing *w)
     if (is_import(command) && !adopt(w))
         return false;
     if (command->verb == SCIM_PATCH)
-        result = patch_apply_as(w->old, command->change, has_bounds(w), &edit, &position);
+        result = patch_apply(w->old, command->change, has_bounds(w), &edit, &position);
     else if (has_bounds(w))
         result = patch_merge(w->now, &edit);
     else

@@ -84,11 +84,11 @@ static inline const char *outcome(enum item_type type, const char *stored)
         put_spelled(&document, stored);
         cr_assert(patch_valid(write.change));
         enum patch_result done =
-            patch_apply(writer_bytes(&document), write.change, &out, &position);
+            patch_apply(writer_bytes(&document), write.change, true, &out, &position);
         /* A worker does not know the cluster's format, so the result must not depend on it. */
         static char before[sizeof(result)];
         struct writer older = writer_of(before, sizeof(before));
-        cr_expect(patch_apply_as(writer_bytes(&document), write.change, false, &older, &position) ==
+        cr_expect(patch_apply(writer_bytes(&document), write.change, false, &older, &position) ==
                           done &&
                       bytes_equal(writer_bytes(&older), writer_bytes(&out)),
                   "%s", stored);
