@@ -3,47 +3,17 @@
 #include "raft/directory/scim/program.h"
 #include "raft/node/workers/workers_state.h"
 #include "raft/replica/turn.h"
-#include "tests/node/workers_rig.h"
+#include "tests/node/workers/workers_admin.h"
 #include "tests/patience.h"
 
-#define ACME   bytes_of_text("acme")
-#define SECRET bytes_of_text("0123456789abcdef0123456789abcdef")
-#define BOUND  ((struct scope){ACME, SECRET})
-#define OPEN   ((struct scope){.directory = ACME})
-
 static struct workers_rig *rig;
-static struct worker worker, admin;
-static uint64_t requests, token_id;
-
-static struct users_answer run(struct users_command command)
-{
-    struct users_answer answer;
-    worker_command(&admin, 1, ++requests, command);
-    must(users_answer_decode(worker_expect(&admin, CALL_WRITTEN).written.answer, &answer) == 0);
-    return answer;
-}
-
-static void add_directory(struct bytes name)
-{
-    struct users_command command = {.kind = USERS_ADD_DIRECTORY, .add_directory = {.name = name}};
-    must(run(command).kind == USERS_DIRECTORY);
-}
+static struct worker worker;
+static uint64_t token_id;
 
 static void remove_acme(void)
 {
     struct users_command command = {.kind = USERS_REMOVE_DIRECTORY, .remove_directory = {ACME}};
     must(run(command).kind == USERS_DELETED);
-}
-
-static uint64_t add_token(struct bytes hash, enum token_role role, uint64_t expires_ms)
-{
-    struct users_answer answer = run((struct users_command){
-        .kind = USERS_ADD_TOKEN,
-        .keyed = true,
-        .key = {.id = request_id_of(requests)},
-        .add_token = {bytes_of_text("okta"), (uint8_t)role, ACME, expires_ms, hash}});
-    must(answer.kind == USERS_TOKEN);
-    return answer.token.info.id;
 }
 
 static void revoke_token(void)
