@@ -261,6 +261,26 @@ static bool fill(struct exchange *x)
     return true;
 }
 
+/* Returns true if the head of a read's reply would come after nginx has given up, provided that the
+ * next chunk takes as long as the last. A directory's rests at the node cause that. */
+static bool is_too_late(struct exchange *x)
+{
+    struct scim_reply *r = x->scim;
+    uint64_t spent_ms = (uv_hrtime() - x->began_ns) / 1000000, chunk_ms = spent_ms - r->chunk_ms;
+    r->chunk_ms = spent_ms;
+    return !r->begun && !r->of_write && spent_ms + chunk_ms > REPLY_HEAD_MS;
+}
+
+static void ask_for_more(struct exchange *x)
+{
+    if (!is_too_late(x)) {
+        node_client_more(x->service->node, &x->call);
+        return;
+    }
+    node_client_cancel(x->service->node, &x->call);
+    respond_refusal(x, node_refusal_of(CALL_LIMIT));
+}
+
 /* Writes what the client takes now, then waits for room or for the node. */
 static void go_on(struct exchange *x)
 {
@@ -274,7 +294,7 @@ static void go_on(struct exchange *x)
             if (!fill(x))
                 return;
             if (!r->ended && writer_len(&r->text) < REPLY_PIECE_BYTES) {
-                node_client_more(x->service->node, &x->call);
+                ask_for_more(x);
                 return;
             }
             if (!r->begun && !begin(x))

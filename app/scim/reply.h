@@ -17,6 +17,8 @@
 #define REPLY_PARAMETERS_BYTES_MAX (16u << 10)
 /* Text is sent when there is this much. */
 #define REPLY_PIECE_BYTES (32u << 10)
+/* A read that has nothing to send by then gets 429. nginx waits 6 s, and would answer 504. */
+#define REPLY_HEAD_MS 5500u
 
 /* The request owns it, as x->scim, from reply_open until it ends. */
 struct scim_reply {
@@ -33,6 +35,7 @@ struct scim_reply {
     bool last, begun, ended; /* The last chunk has come; the head, and the end, are written. */
     uint64_t index;          /* of the write, or of the version that is read */
     uint64_t total;          /* of the last chunk */
+    uint64_t chunk_ms;       /* when that came, counted from the request's beginning */
     uint64_t seen;           /* resources so far */
     uint64_t ref, version;   /* of the last one that is shown, or is to be */
     struct reader chunk;

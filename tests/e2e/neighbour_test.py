@@ -1,8 +1,8 @@
 #!/usr/bin/python3 -B
 """One directory does its worst on three nodes, and neither the cluster nor a neighbour suffers.
 
-No test compares wall-clock times. They look at terms, statuses, the order of the log, sizes, and
-the share of a node's processor time that one turn of its loop takes.
+No test sets an upper bound on wall-clock time. They look at terms, statuses, the order of the log,
+sizes, and the share of a node's processor time that one turn of its loop takes.
 """
 import contextlib
 import json
@@ -10,6 +10,7 @@ import os
 import signal
 import socket
 import subprocess
+import time
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -195,6 +196,20 @@ def costly_searches_cause_no_election(d: Directory) -> None:
                 assert answer.status == 200 or answer.json["scimType"] == "tooMany"
     d.bearer = writer
     d.finds('userName eq "nobody"')
+
+
+def slow_pages_end_with_429_and_never_with_a_timeout(d: Directory) -> None:
+    _users(d, 100, costly.nested())
+    with _beside_a_neighbour(d):
+        _at_once(d, [("POST", "/Users/.search", costly.projection())] * 60, 200, 429)
+
+
+def huge_bodies_wait_before_they_are_read(d: Directory) -> None:
+    body, began = b" " * 1_100_000 + json.dumps(costly.remove_members()).encode(), time.monotonic()
+    group = d.group()
+    for _ in range(3):
+        d.send(204, "PATCH", path_of(group), body)
+    assert time.monotonic() - began >= 1.9
 
 
 def deleted_users_do_not_fill_the_memory(d: Directory) -> None:

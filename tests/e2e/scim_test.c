@@ -43,7 +43,7 @@ Test(scim, lets_no_directory_hurt_the_cluster_or_its_neighbour, .timeout = 600)
     setenv("ROLLCALL_ELECTION_MS", "2000", 1);
     struct stack stack = stack_start_nodes(3);
 
-    operator_does(&stack, 0, "7 passed", TESTS "neighbour_test.py");
+    operator_does(&stack, 0, "9 passed", TESTS "neighbour_test.py");
     stack_stop(&stack);
 }
 

@@ -17,13 +17,14 @@
  * After a long step, a directory rests REST_TIMES as long, so that the others keep most of the
  * time. A step is long beyond LONG_WORK, which one resource can take, because it stalls the whole
  * node. Within OTHERS_MS of another directory's read, so is a step that sends LONG_BYTES of
- * resources, because the workers that render them take no turns. A call that has not begun after
- * WORKERS_WAIT_MS of rests is refused.
+ * resources, because the workers that render them take no turns; each of its bytes then counts as
+ * RENDER_WORK. A call that has not begun after WORKERS_WAIT_MS of rests is refused.
  */
-#define REST_TIMES 31u
-#define LONG_WORK  (2 * WORK_MS)
-#define LONG_BYTES (16u << 10)
-#define OTHERS_MS  100u
+#define REST_TIMES  31u
+#define LONG_WORK   (2 * WORK_MS)
+#define LONG_BYTES  (16u << 10)
+#define RENDER_WORK 8u
+#define OTHERS_MS   100u
 /* One SWEEP removes so many rows, and the next follows after this pause. */
 #define SWEEP_ROWS     512u
 #define SWEEP_PAUSE_MS 10u
@@ -156,6 +157,7 @@ static void serve_share(struct workers *workers, struct share *share)
         workers_release_share(share);
         return;
     }
+    step += is_shared ? RENDER_WORK * sent : 0;
     if (!TAILQ_EMPTY(&share->queued))
         TAILQ_REMOVE(&workers->turns, share, turn);
     TAILQ_INSERT_TAIL(&workers->resting, share, turn);

@@ -2,7 +2,9 @@
  * chunks follow. */
 #include "raft/node/workers/workers_state.h"
 
+/* A scan that has found nothing sends one of so many chunks, and every one after this time. */
 #define SILENT_CHUNKS 8u
+#define SILENT_MS     1000u
 
 static void begin(struct list *list, const struct state_view *view,
                   const struct directory_row *directory)
@@ -101,7 +103,8 @@ void workers_send_chunk(struct list *list, const struct state_view *view, struct
     /* A scan that has found nothing goes on by itself, and only now and then shows that it lives.
      */
     bool is_silent = list->ask.kind == CALL_QUERY && !last && items.len == 0 &&
-                     ++list->empty_chunks % SILENT_CHUNKS != 0;
+                     ++list->empty_chunks % SILENT_CHUNKS != 0 &&
+                     uv_now(list->connection->workers->options.loop) < list->opened_ms + SILENT_MS;
     struct call call = {
         .kind = CALL_USERS,
         .users = {.call = list->call,
