@@ -85,7 +85,7 @@ static bool add_user(struct state *state, const struct user_row *user)
         !json_utf8_valid(user->email))
         return false;
     struct load_tally tally = tally_get(state, user->directory);
-    tally.bytes += users_bytes(user);
+    tally.bytes += change_user_bytes(user);
     tally.last_id = larger(tally.last_id, user->id);
     tally.changed = larger(tally.changed, user->version);
     tally_put(state, user->directory, &tally);

@@ -73,12 +73,6 @@ bool users_check_email(const struct applying *entry, const struct user_row *user
 /* `old_bytes` is what the user added to its directory before, or 0 if it is new. */
 bool users_check_quota(const struct applying *entry, const struct user_row *user,
                        uint64_t old_bytes, struct users_answer *ret_answer);
-/* Stores a user as a new version. */
-void users_store(struct applying *entry, struct row *row, uint64_t old_bytes);
-/* Deletes a user that users_find gave, and ends with members_leave. */
-void users_remove(struct applying *entry, const struct row *row);
-/* Returns what a user adds to the `bytes` of its directory. */
-uint64_t users_bytes(const struct user_row *user);
 
 void directory_put(struct state_view *view, const struct directory_row *directory);
 struct users_answer directory_add(struct applying *entry);
@@ -91,6 +85,16 @@ struct users_answer tokens_add(struct applying *entry);
 struct users_answer tokens_add_secret(struct applying *entry, uint64_t id);
 struct users_answer tokens_revoke(struct state_view *view, uint64_t id);
 void tokens_revoke_bound(struct state_view *view, struct bytes directory);
+
+/* --- history/change.c ------------------------------------------------------------------------- */
+
+/*
+ * Replaces a row of TABLE_USERS, TABLE_GROUPS or TABLE_MEMBERS. `old` is NULL if the row is new,
+ * and `now` if it is deleted. `now` gets its version and time. Both may borrow from the view.
+ */
+void change_apply(struct applying *entry, const struct row *old, struct row *now);
+/* Returns what a user adds to the `bytes` of its directory. */
+uint64_t change_user_bytes(const struct user_row *user);
 
 /* --- ids.c ------------------------------------------------------------------------------------ */
 
@@ -129,12 +133,12 @@ struct users_answer scim_write(struct applying *entry, const struct users_scim *
 /*
  * These three begin a change of members, so each must be the last thing that a command does.
  * groups_store takes the group's row, with version 0 if it is new, its new document, and a valid
- * change of members. members_leave removes a deleted user or group from its groups.
+ * change of members. members_delete removes a user or a group from its groups, and deletes it.
  */
 struct users_answer groups_store(struct applying *entry, struct group_row group,
                                  struct bytes document, struct bytes members);
 struct users_answer groups_delete(struct applying *entry, const struct group_row *group);
-void members_leave(struct applying *entry, uint64_t ref);
+void members_delete(struct applying *entry, uint64_t ref);
 /* Continues that change, if there is one, for about `budget` of work. The first call takes the
  * command's answer. Returns true when nothing is left, and `answer` is then the final one. */
 bool members_continue(struct applying *entry, uint64_t budget, struct users_answer *answer);

@@ -13,7 +13,6 @@
 #include "raft/directory/scim/person.h"
 #include "raft/directory/scim/values.h"
 #include "raft/directory/state_private.h"
-#include "raft/directory/user_json.h"
 
 /* Emails are unique apart from ASCII case, but indexed by their folded text. One that this many
  * others share counts as taken, so that no client can make the check slow. */
@@ -22,16 +21,6 @@
 static struct user_texts texts_of(const struct user_row *user)
 {
     return (struct user_texts){.name = user->name, .email = user->email};
-}
-
-uint64_t users_bytes(const struct user_row *user)
-{
-    if (user->document.len > 0)
-        return user->document.len;
-    uint8_t json[USER_JSON_BYTES_MAX];
-    struct writer out = writer_of(json, sizeof(json));
-    user_json_put(&out, &(struct user){.id = user->id, .texts = texts_of(user)});
-    return writer_len(&out);
 }
 
 /* The first release asked only for one `@` inside an email. Its logs, which precede all tombstones,
@@ -94,28 +83,13 @@ bool users_find(const struct applying *entry, uint64_t id, struct row *row,
                             ret_answer);
 }
 
-static void note_change(struct applying *entry, uint64_t bytes)
-{
-    entry->directory.bytes = bytes;
-    entry->directory.changed = entry->view->index;
-    entry->directory.modified_ms = entry->time_ms;
-}
-
 bool users_check_quota(const struct applying *entry, const struct user_row *user,
                        uint64_t old_bytes, struct users_answer *ret_answer)
 {
     uint64_t used = entry->directory.bytes, quota = entry->directory.quota_bytes;
-    uint64_t bytes = quota > 0 ? used - old_bytes + users_bytes(user) : 0;
+    uint64_t bytes = quota > 0 ? used - old_bytes + change_user_bytes(user) : 0;
     return bytes <= larger(quota, used) ||
            refuse(ret_answer, ANSWER(USERS_OVER_LIMIT, over_limit, used, quota));
-}
-
-void users_store(struct applying *entry, struct row *row, uint64_t old_bytes)
-{
-    note_change(entry, entry->directory.bytes - old_bytes + users_bytes(&row->user));
-    row->user.version = entry->view->index;
-    row->user.modified_ms = entry->time_ms;
-    (old_bytes == 0 ? view_add : view_put)(entry->view, row);
 }
 
 /* Returns the flags of a plain user: it is named by its id if another user has its email as name.
@@ -141,10 +115,11 @@ static void merge_emails(struct user_row *user)
     person_derive(user, texts);
 }
 
-/* Stores a user that has new texts, if the limits allow it. `old` is NULL for a new user. */
-static bool store(struct applying *entry, struct row *row, const struct user_row *old,
+/* Stores a user that has new texts, if the limits allow it. `old_row` is NULL for a new one. */
+static bool store(struct applying *entry, struct row *row, const struct row *old_row,
                   struct users_answer *ret_answer)
 {
+    const struct user_row *old = old_row != NULL ? &old_row->user : NULL;
     static uint8_t edited[2 * RESOURCE_DOCUMENT_BYTES_MAX];
     struct writer out = writer_of(edited, sizeof(edited));
     struct user_row *user = &row->user;
@@ -159,10 +134,10 @@ static bool store(struct applying *entry, struct row *row, const struct user_row
     if (size > 0 && old != NULL && !bytes_equal(old->email, user->email) &&
         entry->view->counters.format >= STATE_FORMAT_BOUNDS)
         merge_emails(user);
-    uint64_t old_bytes = old != NULL ? users_bytes(old) : 0;
+    uint64_t old_bytes = old != NULL ? change_user_bytes(old) : 0;
     if (!users_check_quota(entry, user, old_bytes, ret_answer))
         return false;
-    users_store(entry, row, old_bytes);
+    change_apply(entry, old_row, row);
     return true;
 }
 
@@ -191,13 +166,13 @@ struct users_answer users_change(struct applying *entry, struct users_patch patc
         return ANSWER(USERS_REJECTED, rejected, patch.id <= USER_ID_MAX ? patch.id : 0);
     if (!users_find(entry, patch.id, &row, &answer))
         return answer;
-    struct user_row old = row.user;
+    struct row old = row;
     if ((patch.sets & USERS_SETS(USER_TEXT_name)) != 0)
         row.user.name = patch.texts.name;
     if ((patch.sets & USERS_SETS(USER_TEXT_email)) != 0)
         row.user.email = patch.texts.email;
-    bool new_name = !bytes_equal(row.user.name, old.name);
-    bool new_email = !bytes_equal(row.user.email, old.email);
+    bool new_name = !bytes_equal(row.user.name, old.user.name);
+    bool new_email = !bytes_equal(row.user.email, old.user.email);
     if ((new_name && !user_name_valid(row.user.name)) ||
         (new_email && !is_email(entry, row.user.email)))
         return ANSWER(USERS_REJECTED, rejected, patch.id);
@@ -213,21 +188,6 @@ struct users_answer users_change(struct applying *entry, struct users_patch patc
                   inactive);
 }
 
-void users_remove(struct applying *entry, const struct row *row)
-{
-    struct state_view *view = entry->view;
-    const struct user_row *user = &row->user;
-    uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX];
-    struct writer texts = writer_of(buffer, sizeof(buffer));
-    struct bytes external_id = document_member(user->document, "externalId");
-    note_change(entry, entry->directory.bytes - users_bytes(user));
-    if (entry->directory.floor != 0)
-        view_put(view, &ROW(TABLE_TOMBSTONES, tombstone, user->directory, view->index, ITEM_USER,
-                            user->id, view->counters.time_ms, document_text(external_id, &texts)));
-    (void)view_delete(view, row);
-    members_leave(entry, ref_of(ITEM_USER, user->id));
-}
-
 struct users_answer users_delete(struct applying *entry)
 {
     uint64_t id = entry->command->delete.id;
@@ -235,6 +195,6 @@ struct users_answer users_delete(struct applying *entry)
     struct users_answer answer;
     if (!users_find(entry, id, &row, &answer))
         return answer;
-    users_remove(entry, &row);
+    members_delete(entry, ref_of(ITEM_USER, id));
     return ANSWER(USERS_DELETED, deleted, id);
 }

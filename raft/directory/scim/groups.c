@@ -3,7 +3,6 @@
  * now: readers (links.h) ignore those of a group that has no row. A row in TABLE_DEAD_GROUPS has
  * them swept later.
  */
-#include "raft/directory/scim/document.h"
 #include "raft/directory/scim/links.h"
 #include "raft/directory/state_private.h"
 
@@ -19,23 +18,16 @@ static bool find_remains(const struct state_view *view, struct dead_group_row de
 
 struct users_answer groups_delete(struct applying *entry, const struct group_row *group)
 {
-    static uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX];
     struct state_view *view = entry->view;
     struct dead_group_row dead = {entry->directory.number, group->id};
-    struct writer texts = writer_of(buffer, sizeof(buffer));
-    struct bytes external_id =
-        document_text(document_member(group->document, "externalId"), &texts);
-    entry->directory.bytes -=
-        group->document.len + MEMBERSHIP_BYTES * links_count_members(view, dead.directory, dead.id);
-    entry->directory.modified_ms = entry->time_ms;
-    view_put(view, &ROW(TABLE_TOMBSTONES, tombstone, dead.directory, view->index, ITEM_GROUP,
-                        dead.id, view->counters.time_ms, external_id));
-    (void)view_delete(view, &ROW(TABLE_GROUPS, group, dead.directory, .id = dead.id));
+    if (view->counters.format < STATE_FORMAT_BOUNDS)
+        entry->directory.bytes -=
+            MEMBERSHIP_BYTES * links_count_members(view, dead.directory, dead.id);
     struct map_cursor cursor;
     struct row row;
     if (find_remains(view, dead, &cursor, &row))
         view_put(view, &(struct row){.table = TABLE_DEAD_GROUPS, .dead_group = dead});
-    members_leave(entry, ref_of(ITEM_GROUP, dead.id));
+    members_delete(entry, ref_of(ITEM_GROUP, dead.id));
     return ANSWER(USERS_SCIM_DONE, scim_done, ref_of(ITEM_GROUP, dead.id), .etag = view->index);
 }
 

@@ -4,11 +4,13 @@
  *
  *   Storing a group:    COMPARE the request with the rows, and list the differences. This changes
  *                       nothing, so the quota can still refuse the whole command. Then WRITE them.
- *   Deleting a member:  LEAVE its groups, one a step. From STATE_FORMAT_BOUNDS a group is first
- *                       made EMPTY, so that no rows outside the quota wait for a sweep.
+ *   Deleting a member:  LEAVE its groups, one a step, and then delete its row. From
+ *                       STATE_FORMAT_BOUNDS a group is first made EMPTY, so that no rows outside
+ *                       the quota wait for a sweep.
  */
 #include "raft/directory/allocate.h"
 #include "raft/directory/scim/links.h"
+#include "raft/directory/scim/values.h"
 #include "raft/directory/state_private.h"
 
 /* The most work for one member of a change, and for one group that a deleted member leaves. */
@@ -60,39 +62,9 @@ static struct members_work *begin(struct applying *entry, enum members_step step
 
 /* --- rows ------------------------------------------------------------------------------------- */
 
-static void add(struct applying *entry, uint64_t group, uint64_t member)
+static struct row membership(const struct applying *entry, uint64_t group, uint64_t member)
 {
-    uint64_t directory = entry->directory.number;
-    view_put(entry->view,
-             &ROW(TABLE_MEMBERS, member, directory, group, member, entry->view->index));
-    (void)view_delete(entry->view, &ROW(TABLE_DEPARTURES, departure, .directory = directory,
-                                        .group = group, .member = member));
-    entry->directory.bytes += MEMBERSHIP_BYTES;
-}
-
-static void delete_row(struct applying *entry, uint64_t group, uint64_t member)
-{
-    bool found = view_delete(
-        entry->view, &ROW(TABLE_MEMBERS, member, entry->directory.number, group, .member = member));
-    assert(found);
-}
-
-/* Each new departure expires an old one if it can, so there are never too many. */
-static void depart(struct applying *entry, uint64_t group, uint64_t member)
-{
-    struct state_view *view = entry->view;
-    delete_row(entry, group, member);
-    view_put(view, &ROW(TABLE_DEPARTURES, departure, entry->directory.number, group, member,
-                        view->index, view->counters.time_ms));
-    retention_expire_table(entry->state, &entry->directory, TABLE_DEPARTURES, 1, ROW_BYTES);
-    entry->directory.bytes -= MEMBERSHIP_BYTES;
-}
-
-static void put_group(struct applying *entry, struct group_row *group)
-{
-    group->version = entry->view->index;
-    group->modified_ms = entry->directory.modified_ms = entry->time_ms;
-    view_put(entry->view, &(struct row){.table = TABLE_GROUPS, .group = *group});
+    return ROW(TABLE_MEMBERS, member, entry->directory.number, group, .member = member);
 }
 
 /* --- storing a group -------------------------------------------------------------------------- */
@@ -150,10 +122,9 @@ static enum members_step decide(struct applying *entry, struct members_work *wor
         return STEP_DONE;
     }
     if (work->is_changed || work->added + work->removed > 0) {
-        if (group->version == 0)
-            group->created_ms = entry->time_ms;
-        put_group(entry, group);
-        directory->bytes = directory->bytes - work->old_bytes + group->document.len;
+        struct row now = {.table = TABLE_GROUPS, .group = *group}, old = now;
+        change_apply(entry, view_get(entry->view, &old) ? &old : NULL, &now);
+        group->version = now.group.version;
         directory->last_group = larger(directory->last_group, group->id);
     }
     work->answer = ANSWER(USERS_SCIM_DONE, scim_done, ref_of(ITEM_GROUP, group->id), group->version,
@@ -207,7 +178,9 @@ static enum members_step write_next(struct applying *entry, struct members_work 
     if (work->written == work->added + work->removed)
         return STEP_DONE;
     uint64_t difference = work->differences[work->written++];
-    ((difference & 1) != 0 ? depart : add)(entry, work->group.id, difference >> 1);
+    struct row row = membership(entry, work->group.id, difference >> 1);
+    bool ends = (difference & 1) != 0;
+    change_apply(entry, ends ? &row : NULL, ends ? NULL : &row);
     return STEP_WRITE;
 }
 
@@ -218,10 +191,9 @@ static bool is_emptied(const struct state_view *view, uint64_t ref)
     return ref_type(ref) == ITEM_GROUP && view->counters.format >= STATE_FORMAT_BOUNDS;
 }
 
-void members_leave(struct applying *entry, uint64_t ref)
+void members_delete(struct applying *entry, uint64_t ref)
 {
-    if (entry->directory.last_group > 0)
-        begin(entry, is_emptied(entry->view, ref) ? STEP_EMPTY : STEP_LEAVE, 0)->leaver = ref;
+    begin(entry, is_emptied(entry->view, ref) ? STEP_EMPTY : STEP_LEAVE, 0)->leaver = ref;
 }
 
 static enum members_step empty_next(struct applying *entry, uint64_t group)
@@ -230,25 +202,29 @@ static enum members_step empty_next(struct applying *entry, uint64_t group)
     struct map_cursor cursor;
     if (!view_first_row(entry->view, view_range(entry->view, &row, 2), &cursor, &row))
         return STEP_LEAVE;
-    delete_row(entry, group, row.member.member);
+    change_apply(entry, &row, NULL);
     return STEP_EMPTY;
 }
 
 static enum members_step leave_next(struct applying *entry, uint64_t member)
 {
     struct state_view *view = entry->view;
-    struct map_range ranks = links_ranks(view, entry->directory.number, member, 0);
-    if (ranks.first == ranks.end)
-        return STEP_DONE;
-    struct row row = ROW(TABLE_GROUPS, group, .directory = entry->directory.number,
-                         .id = links_group_at(view, ranks.first));
-    if (view_get(view, &row)) {
-        put_group(entry, &row.group);
-        depart(entry, row.group.id, member);
-    } else {
-        delete_row(entry, row.group.id, member); /* The group is deleted, but not swept yet. */
+    uint64_t directory = entry->directory.number;
+    struct map_range ranks = links_ranks(view, directory, member, 0);
+    bool is_last = ranks.first == ranks.end;
+    uint64_t ref = is_last ? member : ref_of(ITEM_GROUP, links_group_at(view, ranks.first));
+    struct row link = membership(entry, ref_id(ref), member), row = row_of_ref(directory, ref);
+    if (!is_last && view_get(view, &ROW(TABLE_DEAD_GROUPS, dead_group, directory, ref_id(ref)))) {
+        (void)view_delete(view, &link); /* It ended with its group, and was not swept yet. */
+        return STEP_LEAVE;
     }
-    return STEP_LEAVE;
+    bool found = view_get(view, &row);
+    assert(found);
+    struct row touched = row;
+    change_apply(entry, &row, is_last ? NULL : &touched);
+    if (!is_last)
+        change_apply(entry, &link, NULL);
+    return is_last ? STEP_DONE : STEP_LEAVE;
 }
 
 /* --- slices ----------------------------------------------------------------------------------- */

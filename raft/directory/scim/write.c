@@ -210,7 +210,7 @@ static bool check_quota(struct writing *w, const struct user_row *old, uint64_t 
     uint64_t used = w->entry->directory.bytes, quota = w->entry->directory.quota_bytes;
     if (!is_spared(w, old) && !users_check_quota(w->entry, user, old_bytes, &w->refusal))
         return false;
-    bool is_over = quota > 0 && used - old_bytes + users_bytes(user) > quota;
+    bool is_over = quota > 0 && used - old_bytes + change_user_bytes(user) > quota;
     if (!is_over || !has_bounds(w)) {
         user->excess = 0;
         return true;
@@ -230,15 +230,16 @@ static struct users_answer store_user(struct writing *w)
     user->document = w->now;
     person_derive(user, texts);
     bool is_same = bytes_equal(w->now, w->old) && bytes_equal(user->email, old.email);
-    uint64_t old_bytes = old.version != 0 ? users_bytes(&old) : 0;
+    uint64_t old_bytes = old.version != 0 ? change_user_bytes(&old) : 0;
     if (is_same && old.document.len == 0) {
         /* Nobody sees a change, but from now on the userName no longer follows the email. */
-        entry->directory.bytes += users_bytes(user) - old_bytes;
+        entry->directory.bytes += change_user_bytes(user) - old_bytes;
         view_put(entry->view, &w->row);
     } else if (!is_same) {
         if (!check_quota(w, &old, old_bytes))
             return w->refusal;
-        users_store(entry, &w->row, old_bytes);
+        change_apply(entry, old.version != 0 ? &(struct row){TABLE_USERS, .user = old} : NULL,
+                     &w->row);
     }
     entry->directory.last_id = larger(entry->directory.last_id, user->id);
     return ANSWER(USERS_SCIM_DONE, scim_done, .ref = w->ref, .etag = user->version);
@@ -274,7 +275,7 @@ struct users_answer scim_write(struct applying *entry, const struct users_scim *
     if (command->verb == SCIM_DELETE && !is_user)
         return groups_delete(entry, &w.row.group);
     if (command->verb == SCIM_DELETE) {
-        users_remove(entry, &w.row);
+        members_delete(entry, w.ref);
         return ANSWER(USERS_SCIM_DONE, scim_done, .ref = w.ref, .etag = entry->view->index);
     }
     if (!creates(command))

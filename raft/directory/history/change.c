@@ -1,0 +1,91 @@
+/*
+ * The one place where users, groups and memberships change. It keeps what follows from a change:
+ * the version and time of the row, the sums and times of its directory, and the tombstone.
+ */
+#include "raft/directory/scim/document.h"
+#include "raft/directory/scim/person.h"
+#include "raft/directory/scim/values.h"
+#include "raft/directory/state_private.h"
+#include "raft/directory/user_json.h"
+
+uint64_t change_user_bytes(const struct user_row *user)
+{
+    if (user->document.len > 0)
+        return user->document.len;
+    uint8_t json[USER_JSON_BYTES_MAX];
+    struct writer out = writer_of(json, sizeof(json));
+    user_json_put(&out, &(struct user){.id = user->id, .texts = {user->name, user->email}});
+    return writer_len(&out);
+}
+
+static uint64_t bytes_of_row(const struct row *row)
+{
+    if (row == NULL)
+        return 0;
+    return row->table == TABLE_USERS    ? change_user_bytes(&row->user)
+           : row->table == TABLE_GROUPS ? row->group.document.len
+                                        : MEMBERSHIP_BYTES;
+}
+
+/* Each new departure expires an old one if it can, so there are never too many. The tombstone of a
+ * deleted group stands for its departures. */
+static void change_membership(struct applying *entry, struct member_row link, bool begins)
+{
+    struct state_view *view = entry->view;
+    link.version = view->index;
+    struct row row = {.table = TABLE_MEMBERS, .member = link};
+    struct row departure = ROW(TABLE_DEPARTURES, departure, link.directory, link.group, link.member,
+                               view->index, view->counters.time_ms);
+    if (begins) {
+        view_put(view, &row);
+        (void)view_delete(view, &departure);
+        return;
+    }
+    bool found = view_delete(view, &row);
+    assert(found);
+    if (view_get(view, &ROW(TABLE_DEAD_GROUPS, dead_group, link.directory, link.group)))
+        return;
+    view_put(view, &departure);
+    retention_expire_table(entry->state, &entry->directory, TABLE_DEPARTURES, 1, ROW_BYTES);
+}
+
+static void delete_resource(struct applying *entry, const struct row *old)
+{
+    static uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX];
+    struct state_view *view = entry->view;
+    struct writer texts = writer_of(buffer, sizeof(buffer));
+    bool is_user = old->table == TABLE_USERS;
+    struct bytes document = is_user ? old->user.document : old->group.document;
+    if (entry->directory.floor != 0)
+        view_put(view, &ROW(TABLE_TOMBSTONES, tombstone, entry->directory.number, view->index,
+                            is_user ? ITEM_USER : ITEM_GROUP,
+                            is_user ? old->user.id : old->group.id, view->counters.time_ms,
+                            document_text(document_member(document, "externalId"), &texts)));
+    (void)view_delete(view, old);
+}
+
+static void change_resource(struct applying *entry, const struct row *old, struct row *now)
+{
+    struct state_view *view = entry->view;
+    bool is_user = (old != NULL ? old : now)->table == TABLE_USERS;
+    entry->directory.modified_ms = entry->time_ms;
+    if (is_user)
+        entry->directory.changed = view->index;
+    if (now == NULL) {
+        delete_resource(entry, old);
+        return;
+    }
+    *(is_user ? &now->user.version : &now->group.version) = view->index;
+    *(is_user ? &now->user.modified_ms : &now->group.modified_ms) = entry->time_ms;
+    (old == NULL ? view_add : view_put)(view, now);
+}
+
+void change_apply(struct applying *entry, const struct row *old, struct row *now)
+{
+    const struct row *either = old != NULL ? old : now;
+    entry->directory.bytes += bytes_of_row(now) - bytes_of_row(old);
+    if (either->table == TABLE_MEMBERS)
+        change_membership(entry, either->member, old == NULL);
+    else
+        change_resource(entry, old, now);
+}
