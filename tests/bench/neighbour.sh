@@ -22,10 +22,11 @@ neighbour_replace() {
     wait $pause
 }
 
-# neighbour_disturb KIND: prints a line when it has begun, and goes on until its input ends
+# neighbour_disturb KIND: prints a line when it has begun, and goes on until its input ends. A real
+# customer has processors of its own, so the hostile client runs at a lower priority.
 neighbour_disturb() {
     if [[ " $NEIGHBOUR_HOSTILE " == *" $1 "* ]]; then
-        "$BENCH/hostile.py" "$1" "$members" "${three_url[@]}"
+        nice -n 10 "$BENCH/hostile.py" "$1" "$members" "${three_url[@]}"
     else
         echo ready
         until read -r -t 0; do "neighbour_$1" < /dev/null; done
