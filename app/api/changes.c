@@ -1,8 +1,5 @@
 #include "app/api/changes.h"
 
-#include "app/http/public_url.h"
-#include "raft/directory/scope.h"
-
 #include <errno.h>
 
 void changes_cursor_put(struct writer *out, const struct cursor *cursor)
@@ -37,7 +34,7 @@ int changes_cursor_read(struct bytes text, struct cursor *ret_cursor)
     for (size_t i = 0; i < ARRAY_LEN(step) && (i > 0 || reader_left(&in) > 0); i++) {
         json_get_literal(&in, "_");
         *step[i] = json_get_u64(&in);
-        in.bad |= cursor.step.kind < FEED_USER || cursor.step.kind > FEED_REMOVAL;
+        in.bad |= cursor.step.kind < FEED_USER || cursor.step.kind > FEED_EVENT;
     }
     if (!reader_done(&in) || cursor.cluster == 0 || cursor.after > USER_ID_MAX ||
         cursor.seen > USER_ID_MAX || cursor.begin > cursor.seen ||
@@ -91,31 +88,12 @@ static uint64_t put_simple(struct writer *out, struct reader *packed)
     return user.index;
 }
 
-static void put_ref(struct writer *out, const char *name, uint64_t ref)
-{
-    uint8_t text[24];
-    struct writer id = writer_of(text, sizeof(text));
-    ref_put(&id, ref);
-    json_add_string(out, name, writer_bytes(&id));
-}
-
-/* A change is the same for every client at every node, so only a public URL gives a `location`. */
 static void put_resource(struct writer *out, const struct feed_item *item)
 {
-    uint8_t text[RENDER_BASE_BYTES_MAX];
-    struct writer base = writer_of(text, sizeof(text));
-    if (public_url().len > 0) {
-        put_raw(&base, public_url());
-        if (!bytes_equal(item->directory, bytes_of_text(DIRECTORY_DEFAULT))) {
-            put_text(&base, "/directories/");
-            put_raw(&base, item->directory);
-        }
-        put_text(&base, "/scim/v2");
-    }
     const struct resource resource = {feed_step_ref(item->step), item->index, item->created_ms,
                                       item->modified_ms, item->text};
     put_text(out, ",\"resource\":");
-    scim_render(out, &resource, writer_bytes(&base));
+    event_json_put_resource(out, &resource, item->directory);
 }
 
 static struct feed_place put_scim(struct writer *out, struct reader *packed)
@@ -133,12 +111,12 @@ static struct feed_place put_scim(struct writer *out, struct reader *packed)
         json_add_string(out, "id", item.directory);
     } else if (feed_step_is_member(step)) {
         json_add_string(out, "type", bytes_of_text("Member"));
-        put_ref(out, "group", ref_of(ITEM_GROUP, step.first));
-        put_ref(out, "id", step.second);
+        event_json_add_ref(out, "group", ref_of(ITEM_GROUP, step.first));
+        event_json_add_ref(out, "id", step.second);
     } else {
         uint64_t ref = feed_step_ref(step);
         json_add_string(out, "type", bytes_of_text(ref_type(ref) == ITEM_USER ? "User" : "Group"));
-        put_ref(out, "id", ref);
+        event_json_add_ref(out, "id", ref);
         if (step.kind != FEED_TOMBSTONE)
             put_resource(out, &item);
         else if (item.text.len > 0)
@@ -148,16 +126,33 @@ static struct feed_place put_scim(struct writer *out, struct reader *packed)
     return feed_place_after(&item);
 }
 
-struct feed_place change_put(struct writer *out, struct reader *packed, bool scim)
+struct feed_place change_put(struct writer *out, struct reader *packed, enum feed_view view)
 {
-    return scim ? put_scim(out, packed) : (struct feed_place){.after = put_simple(out, packed)};
+    if (view == VIEW_SIMPLE)
+        return (struct feed_place){.after = put_simple(out, packed)};
+    if (view == VIEW_SCIM)
+        return put_scim(out, packed);
+    struct event event = event_json_put(out, packed);
+    return (struct feed_place){event.after, event.step};
 }
 
-void change_put_event(struct writer *out, struct reader *packed, bool scim,
+const char *changes_page_head(enum feed_view view)
+{
+    return view == VIEW_EVENTS ? "{\"events\":[" : "{\"changes\":[";
+}
+
+void changes_page_end(struct writer *out, const struct cursor *next, bool more)
+{
+    put_text(out, "],\"next\":\"");
+    changes_cursor_put(out, next);
+    put_text(out, more ? "\",\"more\":true}" : "\",\"more\":false}");
+}
+
+void change_put_event(struct writer *out, struct reader *packed, enum feed_view view,
                       const struct cursor *cursor)
 {
     put_text(out, "data: ");
-    struct cursor next = changes_cursor_at(cursor, change_put(out, packed, scim));
+    struct cursor next = changes_cursor_at(cursor, change_put(out, packed, view));
     put_text(out, "\nid: ");
     changes_cursor_put(out, &next);
     put_text(out, "\n\n");

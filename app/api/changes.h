@@ -1,5 +1,5 @@
 /*
- * The change feed as text: cursors and changes.
+ * The change feeds and the events as text: cursors, changes and pages.
  *
  * A cursor names a feed and an entry, and is opaque to clients: "0123456789abcdef-1042". While a
  * client reads pages, its cursor also names the newest state it saw: "…-17-1042". An older state
@@ -7,12 +7,15 @@
  * copy a third number names the state with which the copy began. Up to there the client needs no
  * tombstones (raft/directory/query.h), so a first copy may take any time. In the SCIM view a
  * cursor may lie among the changes of one entry, and then ends with its step: "…-17-1042_2_3_14".
+ * Events have the cursors of the SCIM view, with steps of their own.
  */
 #ifndef ROLLCALL_APP_CHANGES_H
 #define ROLLCALL_APP_CHANGES_H
 
-#include "app/scim/render.h"
+#include "app/api/event_json.h"
 #include "raft/directory/user_json.h"
+
+enum feed_view { VIEW_SIMPLE, VIEW_SCIM, VIEW_EVENTS };
 
 struct cursor {
     uint64_t cluster; /* the feed of one directory in one cluster (workers_feed.c); 0: not known */
@@ -32,16 +35,20 @@ struct feed_place changes_cursor_place(const struct cursor *cursor);
 
 /* An event takes at most the first number of bytes beside the texts that were packed with it. */
 #define CHANGE_FRAME_BYTES_MAX (RENDER_BASE_BYTES_MAX + 768u)
-#define CHANGE_EVENT_BYTES_MAX (RENDER_BYTES_MAX + CHANGE_FRAME_BYTES_MAX)
+#define CHANGE_EVENT_BYTES_MAX (EVENT_JSON_BYTES_MAX + CHANGE_FRAME_BYTES_MAX)
 
 /*
- * Writes the next of the packed changes (feed_next, or scim_changes_next) as JSON, and returns the
- * place after it. The reader becomes bad if there is no valid change.
+ * Writes the next of the packed changes (feed_next, scim_changes_next or events_next) as JSON, and
+ * returns the place after it. The reader becomes bad if there is no valid change.
  */
-struct feed_place change_put(struct writer *out, struct reader *packed, bool scim);
+struct feed_place change_put(struct writer *out, struct reader *packed, enum feed_view view);
 
 /* The same as a server-sent event, whose id is the cursor after this change. */
-void change_put_event(struct writer *out, struct reader *packed, bool scim,
+void change_put_event(struct writer *out, struct reader *packed, enum feed_view view,
                       const struct cursor *cursor);
+
+/* The texts before and after the changes of a page. */
+const char *changes_page_head(enum feed_view view);
+void changes_page_end(struct writer *out, const struct cursor *next, bool more);
 
 #endif

@@ -32,6 +32,9 @@ static void put_json(struct writer *out, const struct exchange *x, struct direct
         json_add_u64(out, "quota_bytes", info.quota_bytes);
     else
         json_add_null(out, "quota_bytes");
+    json_add_u64(out, "history_days",
+                 info.history_days != 0 ? info.history_days : DIRECTORY_HISTORY_DAYS);
+    json_add_u64(out, "history_bytes", info.history_bytes);
     timestamp_add(out, "created", info.created_ms);
     timestamp_add(out, "modified", info.modified_ms);
     json_end(out, '}');
@@ -51,7 +54,7 @@ static void put_after(struct writer *out, const struct exchange *x, struct reade
     put_raw(out, get_directory_info(in).name);
 }
 
-static const struct listing_kind kind = {PATH, CALL_BY_DIRECTORIES, put_item, put_after,
+static const struct listing_kind kind = {PATH, CALL_BY_DETAILS, put_item, put_after,
                                          NO_SUCH_DIRECTORY};
 
 void directories_get_all(struct exchange *x)
@@ -93,56 +96,87 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
     return true;
 }
 
-enum { NAME, QUOTA, MEMBERS };
-static const struct body_form form = {MEMBERS, {"name", "quota_bytes"}, .closed = false};
+enum { NAME, QUOTA, HISTORY, MEMBERS };
+static const struct body_form form = {
+    MEMBERS, {"name", "quota_bytes", "history_days"}, .closed = false};
 
-/* Leaves *ret_quota as it is if the member is missing. Returns NULL, or what is wrong. */
-static const char *read_quota(struct bytes value, uint64_t *ret_quota)
+/* Notes the member in `sets` unless it is missing. Null is 0. Returns false if it is out of range.
+ */
+static bool read_number(struct bytes value, uint64_t max, uint8_t part, uint8_t *sets,
+                        uint64_t *number)
 {
     struct reader in = reader_of(value);
-    uint64_t quota = json_get_u64(&in);
-    if (body_has(value) && (!reader_done(&in) || quota == 0 || quota > USER_ID_MAX))
+    if (value.len == 0)
+        return true;
+    *sets |= part;
+    *number = body_has(value) ? json_get_u64(&in) : 0;
+    return !body_has(value) || (reader_done(&in) && *number >= 1 && *number <= max);
+}
+
+/* Returns NULL, or what is wrong. */
+static const char *read_settings(const struct bytes values[MEMBERS], struct users_configure *wanted)
+{
+    if (!read_number(values[QUOTA], USER_ID_MAX, CONFIGURE_QUOTA, &wanted->sets,
+                     &wanted->quota_bytes))
         return "quota_bytes: it must be an integer from 1 to 9007199254740991, or null for none";
-    if (value.len > 0)
-        *ret_quota = body_has(value) ? quota : 0;
+    if (!read_number(values[HISTORY], DIRECTORY_HISTORY_DAYS_MAX, CONFIGURE_HISTORY, &wanted->sets,
+                     &wanted->history_days))
+        return "history_days: it must be an integer from 1 to 400, or null for 30";
     return NULL;
+}
+
+/* What release 0.3.0 could do takes its commands, which work before the cluster's format rises. */
+static void submit(struct exchange *x, struct users_command *command, struct users_configure wanted)
+{
+    if (wanted.sets == (CONFIGURE_CREATE | CONFIGURE_QUOTA)) {
+        command->kind = USERS_ADD_DIRECTORY;
+        command->add_directory = (struct users_add_directory){wanted.name, wanted.quota_bytes};
+    } else if (wanted.sets == CONFIGURE_QUOTA) {
+        command->kind = USERS_SET_QUOTA;
+        command->set_quota = (struct users_set_quota){wanted.name, wanted.quota_bytes};
+    } else {
+        command->configure = wanted;
+    }
+    writes_submit(x, command, on_written);
 }
 
 void directories_post(struct exchange *x)
 {
-    struct users_command command = {.kind = USERS_ADD_DIRECTORY};
+    struct users_command command = {.kind = USERS_CONFIGURE};
     struct bytes values[MEMBERS];
     struct writer store = writer_of(x->text, sizeof(x->text));
     if (!writes_read_object(x, &command, &form, values))
         return;
-    struct users_add_directory *add = &command.add_directory;
-    *add = (struct users_add_directory){body_string(values[NAME], &store), DIRECTORY_QUOTA_BYTES};
-    const char *fault = directory_name_valid(add->name)
-                            ? read_quota(values[QUOTA], &add->quota_bytes)
+    struct users_configure wanted = {.name = body_string(values[NAME], &store),
+                                     .sets = CONFIGURE_CREATE | CONFIGURE_QUOTA,
+                                     .quota_bytes = DIRECTORY_QUOTA_BYTES};
+    const char *fault = directory_name_valid(wanted.name)
+                            ? read_settings(values, &wanted)
                             : "name: it must be a string of 1 to 63 lower-case letters, digits and "
                               "hyphens that does not begin with a hyphen";
     if (fault != NULL)
         respond_problem(x, PROBLEM_INVALID_BODY, fault);
     else
-        writes_submit(x, &command, on_written);
+        submit(x, &command, wanted);
 }
 
 void directories_patch(struct exchange *x)
 {
-    struct users_command command = {.kind = USERS_SET_QUOTA, .set_quota.name = x->request.item};
+    struct users_command command = {.kind = USERS_CONFIGURE};
+    struct users_configure wanted = {.name = x->request.item};
     struct bytes values[MEMBERS];
     struct writer store = writer_of(x->text, sizeof(x->text));
     if (!writes_read_object(x, &command, &form, values))
         return;
-    const char *fault = read_quota(values[QUOTA], &command.set_quota.quota_bytes);
+    const char *fault = read_settings(values, &wanted);
     if (values[NAME].len > 0 && !bytes_equal(body_string(values[NAME], &store), x->request.item))
         fault = "name: it must be the same as in the path; a directory cannot be renamed";
     if (fault != NULL)
         respond_problem(x, PROBLEM_INVALID_BODY, fault);
-    else if (values[QUOTA].len == 0) /* the patch changes nothing */
+    else if (wanted.sets == 0) /* the patch changes nothing */
         directories_get(x);
     else
-        writes_submit(x, &command, on_written);
+        submit(x, &command, wanted);
 }
 
 void directories_delete(struct exchange *x)

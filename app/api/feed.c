@@ -11,7 +11,10 @@
 /* Of a page: of the longest texts each byte is escaped, and the shortest changes are tombstones.
  * A page of the SCIM view has at most FEED_LIMIT_MAX changes. */
 #define PAGE_BYTES_MAX \
-    (8u * CALL_CHUNK_BYTES_MAX + FEED_LIMIT_MAX * CHANGE_FRAME_BYTES_MAX + RESPONSE_HEAD_BYTES_MAX)
+    (8u * CALL_EVENTS_BYTES_MAX + FEED_LIMIT_MAX * CHANGE_FRAME_BYTES_MAX + RESPONSE_HEAD_BYTES_MAX)
+
+/* For so long, the worker passes over pages in which no event is of the wanted types. */
+#define SEARCH_MS 2000u
 
 static uint8_t page[PAGE_BYTES_MAX]; /* one loop, one page at a time */
 
@@ -36,7 +39,7 @@ static const char *read_cursor(struct exchange *x)
     if (found < 0)
         return "`since` must be a cursor as in `next`, given once";
     struct bytes cursor = writer_bytes(&out);
-    if (x->feed.events && x->request.last_event_id != NULL &&
+    if (x->feed.is_stream && x->request.last_event_id != NULL &&
         x->request.last_event_id[0] != '\0') { /* newer than the URL */
         cursor = bytes_of_text(x->request.last_event_id);
         found = cursor.len > 0;
@@ -45,10 +48,73 @@ static const char *read_cursor(struct exchange *x)
     x->feed.has_cursor = found > 0 && !x->feed.from_now;
     if (x->feed.has_cursor && changes_cursor_read(cursor, &x->feed.cursor) != 0)
         return "`since` and `Last-Event-ID` must be a cursor from `next` or from an event's `id`";
+    uint64_t kind = x->feed.cursor.step.kind;
+    if (kind != 0 && x->feed.view != VIEW_SIMPLE &&
+        (kind == FEED_EVENT) != (x->feed.view == VIEW_EVENTS))
+        return "`since` must be a cursor of this resource; /events also takes the `next` of an "
+               "answer of /changes?view=scim in which `more` is false";
     return NULL;
 }
 
-static const char *read_query(struct exchange *x)
+static const char *read_view(struct exchange *x)
+{
+    int scim = reading_choice(&x->request, "view", "simple", "scim");
+    if (scim < 0)
+        return "`view` must be `simple` or `scim`, given once";
+    x->feed.view = scim > 0 ? VIEW_SCIM : VIEW_SIMPLE;
+    if (scim == 0 && scope_is_all(x->target))
+        return "the feed over all directories has only one view: add `view=scim`";
+    return NULL;
+}
+
+/* Returns false unless the parameter is missing, or is the id of a resource of this type. */
+static bool read_ref(const struct request *request, const char *name, enum item_type type,
+                     uint64_t *ret_ref)
+{
+    uint8_t text[24];
+    struct writer out = writer_of(text, sizeof(text));
+    int found = request_parameter(request, name, &out);
+    *ret_ref = found > 0 ? ref_read(writer_bytes(&out)) : 0;
+    return found == 0 || (*ret_ref != 0 && ref_type(*ret_ref) == type);
+}
+
+static bool read_types(const struct request *request, uint64_t *types)
+{
+    uint8_t text[1024];
+    struct writer out = writer_of(text, sizeof(text));
+    int found = request_parameter(request, "type", &out);
+    for (size_t start = 0, end = 0; found > 0 && start <= writer_len(&out); start = ++end) {
+        while (end < writer_len(&out) && text[end] != ',')
+            end++;
+        *types |= UINT64_C(1) << event_type_named(bytes_of(text + start, end - start));
+    }
+    return found >= 0 && (*types & 1) == 0;
+}
+
+static const char *read_choice(struct exchange *x)
+{
+    struct event_choice *choice = &x->feed.choice;
+    int descends = reading_choice(&x->request, "order", "asc", "desc");
+    x->feed.view = VIEW_EVENTS;
+    choice->order = descends > 0 ? EVENTS_DESCENDING : EVENTS_ASCENDING;
+    if (descends < 0)
+        return "`order` must be `asc` or `desc`, given once";
+    if (descends > 0 && (x->feed.is_stream || x->feed.wait_s > 0))
+        return "`order=desc` reads the past: leave it out to wait for events or to stream them";
+    if (!read_ref(&x->request, "user", ITEM_USER, &choice->user))
+        return "`user` must be the id of a user, such as 7, given once";
+    if (!read_ref(&x->request, "group", ITEM_GROUP, &choice->group))
+        return "`group` must be the id of a group, such as g7, given once";
+    if ((choice->user != 0 || choice->group != 0) && scope_is_all(x->target))
+        return "ids belong to one directory: use `user` and `group` at /directories/{name}/events";
+    return read_types(&x->request, &choice->types)
+               ? NULL
+               : "`type` must list types of events between commas, such as "
+                 "`user.deactivated,user.deleted`, and be given once";
+}
+
+/* `read_own` reads the parameters that /changes and /events do not share. */
+static const char *read_query(struct exchange *x, const char *(*read_own)(struct exchange *x))
 {
     struct call_follow *follow = &x->call.ask.follow;
     x->call.ask = (struct call){.kind = CALL_FOLLOW, .follow = {.scope = x->target}};
@@ -56,7 +122,7 @@ static const char *read_query(struct exchange *x)
     x->sender = &sender;
     x->feed = (struct feed){
         .limit = FEED_LIMIT_MAX,
-        .events = request_prefers(&x->request, "text/event-stream", "application/json"),
+        .is_stream = request_prefers(&x->request, "text/event-stream", "application/json"),
     };
     if (fault != NULL)
         return fault;
@@ -64,13 +130,8 @@ static const char *read_query(struct exchange *x)
         return "`limit` must be a number from 1 to 1000, given once";
     if (reading_number(&x->request, "wait", 0, FEED_WAIT_S_MAX, &x->feed.wait_s) < 0)
         return "`wait` must be a number of seconds from 0 to 60, given once";
-    int scim = reading_choice(&x->request, "view", "simple", "scim");
-    if (scim < 0)
-        return "`view` must be `simple` or `scim`, given once";
-    x->feed.scim = scim > 0;
-    if (!x->feed.scim && scope_is_all(x->target))
-        return "the feed over all directories has only one view: add `view=scim`";
-    return read_cursor(x);
+    fault = read_own(x);
+    return fault != NULL ? fault : read_cursor(x);
 }
 
 /* --- pages ------------------------------------------------------------------------------------ */
@@ -79,9 +140,9 @@ static struct response head_of(const struct exchange *x, const struct call_chang
 {
     struct response response = reading_response(x, changes->index, 0);
     response.etagged = false;
-    response.content_type = x->feed.events ? "text/event-stream" : "application/json";
+    response.content_type = x->feed.is_stream ? "text/event-stream" : "application/json";
     response.vary = "Accept";
-    response.unbuffered = x->feed.events;
+    response.unbuffered = x->feed.is_stream;
     response.length_is = LENGTH_STREAMED; /* page_respond sets the length of a page */
     return response;
 }
@@ -99,14 +160,12 @@ static void answer_page(struct exchange *x, const struct call_changes *changes)
 {
     struct writer out = writer_of(page, sizeof(page));
     struct reader in = reader_of(changes->changes);
-    put_text(&out, "{\"changes\":[");
+    put_text(&out, changes_page_head(x->feed.view));
     for (bool first = true; !in.bad && reader_left(&in) > 0; first = false) {
         put_text(&out, first ? "" : ",");
-        (void)change_put(&out, &in, x->feed.scim);
+        (void)change_put(&out, &in, x->feed.view);
     }
-    put_text(&out, "],\"next\":\"");
-    changes_cursor_put(&out, &x->feed.cursor);
-    put_text(&out, changes->last != 0 ? "\",\"more\":false}" : "\",\"more\":true}");
+    changes_page_end(&out, &x->feed.cursor, changes->last == 0);
     uint8_t *owned = in.bad || out.bad ? NULL : malloc(writer_len(&out));
     if (owned == NULL) {
         fail(x, "the page could not be written");
@@ -127,8 +186,9 @@ static void watch(struct exchange *x, uint64_t index)
     }
     struct watch wanted = {
         .cursor = x->feed.cursor,
-        .scim = x->feed.scim,
-        .events = x->feed.events,
+        .view = x->feed.view,
+        .choice = x->feed.choice,
+        .is_stream = x->feed.is_stream,
         .limit = (uint32_t)x->feed.limit,
         .wait_ms = 1000 * (uint32_t)x->feed.wait_s,
         .index = index,
@@ -181,7 +241,7 @@ static void send_events(struct exchange *x, const struct call_changes *changes,
         put_text(&out, ": the feed begins\n\n"); /* so that the head goes out */
     }
     while (!in.bad && reader_left(&in) > 0)
-        change_put_event(&out, &in, x->feed.scim, from);
+        change_put_event(&out, &in, x->feed.view, from);
     if (!x->feed.begun && !x->feed.has_cursor && changes->changes.len == 0) {
         /* Without data it is no event; but whoever comes again says this id. */
         put_text(&out, "id: ");
@@ -232,12 +292,15 @@ static void take(struct exchange *x, const struct call_changes *changes)
     feed->cursor = changes_cursor_at(&from, (struct feed_place){changes->next, changes->step});
     feed->last = changes->last != 0;
     bool head = x->request.method == METHOD_HEAD;
-    if (feed->events && !feed->begun && !watchers_have_room(x->service->watchers))
+    if (feed->is_stream && !feed->begun && !watchers_have_room(x->service->watchers))
         fail(x, "too many clients are waiting for changes");
-    else if (feed->events && !head)
+    else if (feed->is_stream && !head)
         send_events(x, changes, &from);
-    else if (feed->events)
+    else if (feed->is_stream)
         answer_head(x, changes);
+    else if (feed->view == VIEW_EVENTS && changes->changes.len == 0 && !feed->last &&
+             uv_hrtime() - x->began_ns < SEARCH_MS * UINT64_C(1000000))
+        ask(x);
     else if (head || changes->changes.len > 0 || !feed->last || feed->wait_s == 0 ||
              !watchers_have_room(x->service->watchers))
         answer_page(x, changes);
@@ -250,11 +313,11 @@ static void on_changes(struct exchange *x, const struct call_changes *changes)
     struct call_changes end;
     switch ((enum call_feed)changes->result) {
     case CALL_FEED_GOOD:
-        if (x->feed.from_now) {
-            x->feed.from_now = false;
+        if (x->feed.from_now && x->feed.view != VIEW_EVENTS) {
             end = without_past(changes);
             changes = &end;
         }
+        x->feed.from_now = false;
         take(x, changes);
         return;
     case CALL_FEED_NOT_YET:
@@ -269,7 +332,10 @@ static void on_changes(struct exchange *x, const struct call_changes *changes)
         return;
     }
     respond_problem(x, PROBLEM_CHANGES_GONE,
-                    changes->result == CALL_FEED_GONE
+                    changes->result == CALL_FEED_GONE && x->feed.view == VIEW_EVENTS
+                        ? "this cursor is older than the first event that was recorded; read "
+                          "/changes?view=scim to its end, and go on from there"
+                    : changes->result == CALL_FEED_GONE
                         ? "deletions after this cursor are forgotten; begin again without `since`"
                         : "this cursor is from another cluster, directory or view; begin again "
                           "without `since`");
@@ -298,26 +364,41 @@ static void ask(struct exchange *x)
     x->call.ask.follow.begin = feed->cursor.begin;
     if (feed->cursor.seen > x->call.ask.follow.min_index)
         x->call.ask.follow.min_index = feed->cursor.seen;
-    x->call.ask.follow.limit = feed->from_now ? 1 : feed->events ? 0 : (uint32_t)feed->limit;
+    x->call.ask.follow.limit = feed->from_now && feed->view != VIEW_EVENTS ? 1
+                               : feed->is_stream                           ? 0
+                                                                           : (uint32_t)feed->limit;
     x->call.ask.follow.wait_ms = 0;
+    x->call.ask.follow.events = feed->choice;
+    if (feed->from_now && feed->choice.order == EVENTS_ASCENDING)
+        x->call.ask.follow.events.order = EVENTS_END;
     x->call.on_answer = on_answer;
     if (node_client_ask(x->service->node, &x->call) != 0)
         fail(x, "the node cannot be reached, or is overloaded");
 }
 
-void feed_get(struct exchange *x)
+static void get(struct exchange *x, const char *fault)
 {
-    const char *fault = read_query(x);
     if (fault != NULL) {
         respond_problem(x, PROBLEM_INVALID_PARAMETER, fault);
         return;
     }
-    if (!x->feed.scim) /* A step belongs to the other view, and an older node cannot read it. */
+    if (x->feed.view ==
+        VIEW_SIMPLE) /* A step belongs to the other view, and an older node cannot read it. */
         x->feed.cursor.step = (struct feed_step){0};
-    bool stays = (x->feed.events || x->feed.wait_s > 0) && x->request.method != METHOD_HEAD;
+    bool stays = (x->feed.is_stream || x->feed.wait_s > 0) && x->request.method != METHOD_HEAD;
     if (stays && x->target.directory.len > 0)
         x->feed.seat = node_client_seat(x->service->node);
-    x->call.ask.follow.scim = x->feed.scim;
+    x->call.ask.follow.scim = x->feed.view != VIEW_SIMPLE;
     x->call.ask.follow.seat = x->feed.seat;
     ask(x);
+}
+
+void feed_get(struct exchange *x)
+{
+    get(x, read_query(x, read_view));
+}
+
+void feed_get_events(struct exchange *x)
+{
+    get(x, read_query(x, read_choice));
 }

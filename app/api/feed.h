@@ -1,5 +1,5 @@
 /*
- * GET /changes: pages and streams of the change feed.
+ * GET /changes and GET /events: pages and streams.
  *
  * The worker asks the node for a page, with the same consistency as for a list. If the page is
  * empty and the client wants to wait, or if a stream has reached the feed's end, the request moves
@@ -20,18 +20,20 @@ struct exchange;
 struct feed {
     struct cursor cursor;
     uint64_t limit, wait_s;
-    uint64_t seat;   /* under which the node counts it as a stream; 0: it is not counted */
-    bool scim;       /* `view=scim` */
-    bool events;     /* text/event-stream */
-    bool from_now;   /* `since=now`: no cursor yet */
-    bool has_cursor; /* the client named one */
-    bool begun;      /* the head has been written */
-    bool last;       /* there are no changes after `left` yet */
-    uint8_t *text;   /* owned: events, not yet all written */
+    uint64_t seat; /* under which the node counts it as a stream; 0: it is not counted */
+    enum feed_view view;
+    struct event_choice choice; /* all zeros unless the view is VIEW_EVENTS */
+    bool is_stream;             /* text/event-stream */
+    bool from_now;              /* `since=now`: no cursor yet */
+    bool has_cursor;            /* the client named one */
+    bool begun;                 /* the head has been written */
+    bool last;                  /* there are no changes after `left` yet */
+    uint8_t *text;              /* owned: events, not yet all written */
     struct bytes left;
 };
 
-/* GET and HEAD of /changes. */
+/* GET and HEAD of /changes, and of /events. */
 void feed_get(struct exchange *x);
+void feed_get_events(struct exchange *x);
 
 #endif

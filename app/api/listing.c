@@ -552,7 +552,7 @@ void listing_get_one(struct exchange *x, const struct listing_kind *kind)
     x->listing.kind = kind;
     list->by = (uint8_t)kind->by;
     list->limit = 1;
-    if (kind->by == CALL_BY_DIRECTORIES)
+    if (kind->by == CALL_BY_DETAILS)
         list->text = x->request.item;
     else
         list->after = x->request.user_id - 1;

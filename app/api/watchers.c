@@ -17,7 +17,8 @@
 #define BATCH_BYTES (32u << 10)
 #define BATCH_ROWS  FEED_LIMIT_MAX
 /* One entry may have very many changes in the SCIM view. The text of this many fits a socket. */
-#define SCIM_ASK_ROWS 256u
+#define SCIM_ASK_ROWS   256u
+#define EVENTS_ASK_ROWS 128u
 /* Changes of this time come together, and the more watchers there are, the longer it is: to reach
  * one costs the machine some 20 us, nginx included, however much there is to say. */
 #define PAUSE_MS_MIN      10u
@@ -65,7 +66,8 @@ struct audience {
     LIST_HEAD(, watcher) watchers;
     uint32_t count;
     uint64_t told_ms; /* when the node last said what changed, or the first watcher came */
-    bool scim;
+    enum feed_view view;
+    struct event_choice choice;
     uint64_t cluster;
     struct feed_place at; /* its watchers have everything up to this place of that feed */
     uint64_t index;       /* the newest state heard of */
@@ -103,12 +105,12 @@ static struct iovec part_of(struct bytes bytes)
     return (struct iovec){(void *)(uintptr_t)bytes.at, bytes.len};
 }
 
-/* Sends up to three texts, of which one may need two records, and if `last` the end of the request.
- * Returns false if not all was taken. */
+/* Sends up to three texts, of which one may need four records, and if `last` the end of the
+ * request. Returns false if not all was taken. */
 static bool send_texts(const struct watcher *w, const struct bytes *texts, size_t count, bool last)
 {
-    _Static_assert(BATCH_BYTES + CHANGE_EVENT_BYTES_MAX <= 2 * UINT16_MAX, "a batch fits");
-    uint8_t heads[4][FCGI_HEADER_LEN], end[3 * FCGI_HEADER_LEN] = {0};
+    _Static_assert(BATCH_BYTES + CHANGE_EVENT_BYTES_MAX <= 4 * UINT16_MAX, "a batch fits");
+    uint8_t heads[6][FCGI_HEADER_LEN], end[3 * FCGI_HEADER_LEN] = {0};
     struct iovec part[2 * ARRAY_LEN(heads) + 1];
     size_t parts = 0, total = 0;
     for (size_t i = 0; i < count; i++) {
@@ -197,19 +199,17 @@ static void put_response(struct writer *out, const struct watcher *w, struct res
 /* The page that it waited for: `rows`, separated by commas, or nothing. Then it is gone. */
 static void answer(struct watcher *w, struct bytes rows, const struct cursor *next, bool more)
 {
-    static const char begin[] = "{\"changes\":[";
+    const char *begin = changes_page_head(w->watch.view);
     uint8_t head[RESPONSE_HEAD_BYTES_MAX], end[CURSOR_TEXT_BYTES_MAX + 40];
     struct writer out = writer_of(end, sizeof(end)), top = writer_of(head, sizeof(head));
-    put_text(&out, "],\"next\":\"");
-    changes_cursor_put(&out, next);
-    put_text(&out, more ? "\",\"more\":true}" : "\",\"more\":false}");
+    changes_page_end(&out, next, more);
     const struct response response = {
         .status = 200,
         .content_type = "application/json",
         .cache_control = "private, no-cache",
         .vary = "Accept",
         .length_is = LENGTH_GIVEN,
-        .length = sizeof(begin) - 1 + rows.len + writer_len(&out),
+        .length = strlen(begin) + rows.len + writer_len(&out),
     };
     put_response(&top, w, response);
     put_text(&top, begin);
@@ -226,11 +226,11 @@ static void end(struct watcher *w, const struct response *problem)
     uint8_t text[RESPONSE_HEAD_BYTES_MAX + PROBLEM_BODY_BYTES_MAX];
     struct writer out = writer_of(text, sizeof(text));
     struct cursor next = cursor_of_watcher(w);
-    if (!w->watch.events && problem == NULL) {
+    if (!w->watch.is_stream && problem == NULL) {
         answer(w, bytes_of(NULL, 0), &next, false);
         return;
     }
-    if (!w->watch.events)
+    if (!w->watch.is_stream)
         put_response(&out, w, *problem);
     const struct bytes written = writer_bytes(&out);
     (void)!send_texts(w, &written, 1, true);
@@ -270,7 +270,7 @@ static void tick(struct audience *a, uint64_t now)
         next = LIST_NEXT(w, link);
         if (now < w->due_ms)
             continue;
-        if (w->watch.events)
+        if (w->watch.is_stream)
             send_events(w, bytes_of_text(":\n\n"));
         else
             end(w, NULL);
@@ -301,8 +301,8 @@ static bool write_batch(struct audience *a, struct reader *in, uint64_t index)
     while (reader_left(in) > 0 && batch->rows < BATCH_ROWS && writer_len(&events) < BATCH_BYTES) {
         struct reader again = *in;
         put_text(&json, batch->rows > 0 ? "," : "");
-        batch->place[batch->rows] = change_put(&json, in, a->scim);
-        change_put_event(&events, &again, a->scim, &cursor);
+        batch->place[batch->rows] = change_put(&json, in, a->view);
+        change_put_event(&events, &again, a->view, &cursor);
         if (in->bad || json.bad || events.bad)
             return false;
         batch->json.end[batch->rows] = (uint32_t)writer_len(&json);
@@ -326,7 +326,7 @@ static void hand_out_to(struct watcher *w, const struct batch *batch)
         first++;
     if (first == rows)
         return; /* it had them on its last page */
-    if (w->watch.events) {
+    if (w->watch.is_stream) {
         w->watch.cursor = changes_cursor_at(&w->watch.cursor, batch->place[rows - 1]);
         send_events(w, rows_of(&batch->events, first, rows));
         return;
@@ -371,12 +371,12 @@ static bool hand_out(struct audience *a, const struct call_changes *changes)
 
 /* --- the node --------------------------------------------------------------------------------- */
 
-/* A lone stream of the SCIM view sets the pace, so that a large entry does not overrun it. If its
- * client reads nothing, SILENT_MS ends it. */
+/* A lone stream of the SCIM view or of events sets the pace, so that a large entry does not overrun
+ * it. If its client reads nothing, SILENT_MS ends it. */
 static bool is_congested(const struct audience *a)
 {
     const struct watcher *w = LIST_FIRST(&a->watchers);
-    return a->scim && a->count == 1 && w->watch.events &&
+    return a->view != VIEW_SIMPLE && a->count == 1 && w->watch.is_stream &&
            poll(&(struct pollfd){.fd = w->fd, .events = POLLOUT}, 1, 0) == 0;
 }
 
@@ -440,8 +440,11 @@ static void ask(struct audience *a)
         .kind = CALL_FOLLOW,
         .follow = {.cluster = a->cluster,
                    .after = a->at.after,
-                   .limit = a->scim ? SCIM_ASK_ROWS : 0,
-                   .scim = a->scim,
+                   .limit = a->view == VIEW_EVENTS ? EVENTS_ASK_ROWS
+                            : a->view == VIEW_SCIM ? SCIM_ASK_ROWS
+                                                   : 0,
+                   .scim = a->view != VIEW_SIMPLE,
+                   .events = a->choice,
                    .step = a->at.step,
                    .wait_ms = ASK_MS,
                    .scope = a->scope,
@@ -467,20 +470,22 @@ static void go_back_to(struct audience *a, const struct cursor *cursor)
 
 /* Finds or makes the audience of a new watcher. Returns NULL if there is no memory. */
 static struct audience *audience_for(struct watchers *all, struct bytes packed, uint64_t seat,
-                                     bool scim)
+                                     const struct watch *watch)
 {
     struct reader in = reader_of(packed);
     struct scope scope = get_scope(&in);
     struct audience *a = TAILQ_FIRST(&all->audiences);
     for (; seat == 0 && a != NULL && a->seat == 0; a = TAILQ_NEXT(a, link))
-        if (a->scim == scim && bytes_equal(a->scope.token, scope.token))
+        if (a->view == watch->view && memcmp(&a->choice, &watch->choice, sizeof(a->choice)) == 0 &&
+            bytes_equal(a->scope.token, scope.token))
             return a;
     assert(seat != 0 || scope.directory.len == 0);
     if ((a = calloc(1, sizeof(*a))) == NULL)
         return NULL;
     a->all = all;
     a->seat = seat;
-    a->scim = scim;
+    a->view = watch->view;
+    a->choice = watch->choice;
     in = reader_of(bytes_of(memcpy(a->packed, packed.at, packed.len), packed.len));
     a->scope = get_scope(&in);
     if (uv_timer_init(all->loop, &a->again) != 0)
@@ -519,7 +524,7 @@ bool watchers_add(struct watchers *all, int fd, const struct watch *watch, struc
                   uint64_t seat)
 {
     struct watcher *w = calloc(1, sizeof(*w));
-    struct audience *a = w != NULL ? audience_for(all, scope, seat, watch->scim) : NULL;
+    struct audience *a = w != NULL ? audience_for(all, scope, seat, watch) : NULL;
     if (a == NULL || uv_poll_init(all->loop, &w->poll, fd) != 0) {
         log_event("watcher-refused", "text=\"no memory\"");
         if (a != NULL && a->count == 0)
@@ -532,7 +537,7 @@ bool watchers_add(struct watchers *all, int fd, const struct watch *watch, struc
     w->audience = a;
     w->fd = fd;
     w->watch = *watch;
-    w->due_ms = uv_now(all->loop) + (watch->events ? COMMENT_MS : watch->wait_ms);
+    w->due_ms = uv_now(all->loop) + (watch->is_stream ? COMMENT_MS : watch->wait_ms);
     if (a->count++ == 0)
         a->told_ms = uv_now(all->loop);
     LIST_INSERT_HEAD(&a->watchers, w, link);

@@ -3,10 +3,10 @@
  * a descriptor and a place in the feed, about 300 bytes; its original request is freed.
  *
  * Watchers form audiences. The worker asks its node once for each audience, and formats each batch
- * of changes once. Those of `default` that have the same view and the same replicated token, or
- * none, are one audience. Any other watcher is an audience alone, because the node counts it by the
- * seat in its calls. A client that asked for a page is no watcher any more once it has its answer;
- * an event stream goes on. All of an audience have all changes up to `at`:
+ * of changes once. Those of `default` that have the same view, choice of events and replicated
+ * token, or none, are one audience. Any other watcher is an audience alone, because the node counts
+ * it by the seat in its calls. A client that asked for a page is no watcher any more once it has
+ * its answer; an event stream goes on. All of an audience have all changes up to `at`:
  *
  *     node    ──▶ CHANGES after `at` ──▶ text, at most BATCH_BYTES at a time ──▶ each watcher
  *      ▲                                                                           │
@@ -40,9 +40,10 @@ bool watchers_have_room(const struct watchers *watchers);
 
 struct watch {
     struct cursor cursor;
-    uint16_t request;               /* FastCGI's number of it */
-    bool scim;                      /* its view */
-    bool events;                    /* a stream, of which the head has been written; else a page */
+    uint16_t request; /* FastCGI's number of it */
+    enum feed_view view;
+    struct event_choice choice;
+    bool is_stream;                 /* a stream, of which the head has been written; else a page */
     uint32_t limit;                 /* of a page */
     uint32_t wait_ms;               /* how long to wait for it */
     uint64_t index;                 /* of the newest state that it has seen */

@@ -1,5 +1,6 @@
 #include "app/api/writes.h"
 
+#include "app/api/reading.h"
 #include "app/api/staged.h"
 #include "app/http/idempotency.h"
 #include "raft/directory/scim/cut.h"
@@ -293,6 +294,8 @@ void writes_submit_showing(struct exchange *x, struct users_command *command,
 {
     x->on_written = on_written;
     command->scope = x->target;
+    if (x->target.token.len == 0) /* The state knows the name of a replicated token. */
+        write.actor = bytes_of_text(x->scope.name);
     write.request = idempotency_scoped(&x->request.id, x->scope.at);
     struct writer out = writer_of(x->command, sizeof(x->command));
     users_command_put(&out, command);
@@ -368,10 +371,13 @@ void writes_patch(struct exchange *x)
 
 void writes_delete(struct exchange *x)
 {
-    struct users_command command = {
-        .kind = USERS_DELETE,
-        .delete = {.id = x->request.user_id},
-    };
-    if (writes_read_fields(x, &command))
+    struct users_command command = {.kind = USERS_DELETE, .delete = {x->request.user_id}};
+    int erases = reading_choice(&x->request, "erase", "false", "true");
+    if (erases > 0)
+        command = (struct users_command){.kind = USERS_ERASE, .erase = {x->request.user_id}};
+    if (erases < 0)
+        respond_problem(x, PROBLEM_INVALID_PARAMETER,
+                        "`erase` must be `true` or `false`, given once");
+    else if (writes_read_fields(x, &command))
         writes_submit(x, &command, NULL);
 }

@@ -55,6 +55,8 @@ static const struct endpoint resources[] = {
      NULL, NULL},
     {"/changes", FOR_DIRECTORY, "GET,HEAD", READING " since limit wait view", feed_get, NULL, NULL,
      NULL, NULL},
+    {"/events", FOR_DIRECTORY, "GET,HEAD", READING " since limit wait order type user group",
+     feed_get_events, NULL, NULL, NULL, NULL},
     {"/directories", FOR_MANAGERS, "GET,HEAD,POST", PAGING, directories_get_all, directories_post,
      NULL, NULL, NULL},
     {"/directories/{directory}", FOR_MANAGERS, "GET,HEAD,PATCH,DELETE", READING, directories_get,
@@ -259,7 +261,8 @@ struct route route_find(enum method method, struct bytes path)
     enum access_level access = FOR_ROLES;
     struct bytes prefix, item = {0}, name = directory_of(path, &prefix);
     bool named = directory_name_valid(name) ||
-                 bytes_equal(path, bytes_of_text("/directories/" DIRECTORY_ALL "/changes"));
+                 bytes_equal(path, bytes_of_text("/directories/" DIRECTORY_ALL "/changes")) ||
+                 bytes_equal(path, bytes_of_text("/directories/" DIRECTORY_ALL "/events"));
     const struct endpoint *resource = NULL;
     if (named || prefix.len == 0)
         resource = resource_at(bytes_of(path.at + prefix.len, path.len - prefix.len), named,
@@ -271,7 +274,9 @@ struct route route_find(enum method method, struct bytes path)
         route.item = item;
         route.user_id = id_of(item);
     }
-    route.parameters = resource != NULL && reads ? resource->parameters : "";
+    route.parameters = resource != NULL && reads        ? resource->parameters
+                       : route.handler == writes_delete ? "erase"
+                                                        : "";
     route.role = role_for(access, reads || route.handler == endpoints_list);
     route.scim = is_scim(bytes_from(path, prefix.len));
     route.astray = resource == NULL && !route.scim && resembles_scim(bytes_from(path, prefix.len));

@@ -249,6 +249,11 @@ void endpoints_write(struct exchange *x)
         [METHOD_PATCH] = SCIM_PATCH,
         [METHOD_DELETE] = SCIM_DELETE,
     };
+    if (x->request.method == METHOD_DELETE && type_of(x) == ITEM_USER && x->request.user_id != 0 &&
+        request_has_parameter(&x->request, "erase")) {
+        writes_delete(x);
+        return;
+    }
     if (reply_open(x) == NULL)
         return;
     uint8_t verb = verbs[x->request.method];

@@ -430,6 +430,12 @@ void json_add_bool(struct writer *out, const char *name, bool value)
     put_text(out, value ? "true" : "false");
 }
 
+void json_add_raw(struct writer *out, const char *name, struct bytes json)
+{
+    begin_value(out, name);
+    put_raw(out, json);
+}
+
 void json_add_null(struct writer *out, const char *name)
 {
     begin_value(out, name);

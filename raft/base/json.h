@@ -61,6 +61,7 @@ void json_end(struct writer *out, char bracket);                     /* '}' or '
 void json_add_string(struct writer *out, const char *name, struct bytes text);
 void json_add_u64(struct writer *out, const char *name, uint64_t value);
 void json_add_bool(struct writer *out, const char *name, bool value);
+void json_add_raw(struct writer *out, const char *name, struct bytes json);
 void json_add_null(struct writer *out, const char *name);
 void json_add_string_or_null(struct writer *out, const char *name,
                              struct bytes text); /* if empty */

@@ -142,9 +142,16 @@ static struct users_answer carry_out(struct applying *entry)
     case USERS_DELETE:
         return users_delete(entry);
     case USERS_ADD_DIRECTORY:
-        return directory_add(entry);
+        return directory_configure(
+            entry, (struct users_configure){command->add_directory.name,
+                                            CONFIGURE_CREATE | CONFIGURE_QUOTA,
+                                            .quota_bytes = command->add_directory.quota_bytes});
     case USERS_SET_QUOTA:
-        return directory_set_quota(entry);
+        return directory_configure(
+            entry, (struct users_configure){command->set_quota.name, CONFIGURE_QUOTA,
+                                            .quota_bytes = command->set_quota.quota_bytes});
+    case USERS_CONFIGURE:
+        return directory_configure(entry, command->configure);
     case USERS_REMOVE_DIRECTORY:
         return directory_remove(entry);
     case USERS_ADD_TOKEN:
@@ -163,6 +170,12 @@ static struct users_answer carry_out(struct applying *entry)
         return ids_reserve(entry);
     case USERS_KEEP:
         return ids_keep(entry);
+    case USERS_ERASE:
+        return users_erase(entry);
+    case USERS_EXPIRE:
+        for (uint32_t i = 0; i < command->expire.rounds && i < STATE_EXPIRE_ROUNDS; i++)
+            retention_expire(entry->state, &entry->directory);
+        return ANSWER(USERS_DELETED, deleted, 0);
     }
     UNREACHABLE();
 }
@@ -176,7 +189,9 @@ static struct bytes answer_new(struct state *state, struct applying *entry, enum
     struct users_answer answer;
     if (denial != DENIAL_NONE)
         return hold(state, index, ANSWER(USERS_DENIED, denied, (uint8_t)denial));
-    if (users_command_traits(command->kind).global && !users_command_valid(command))
+    struct users_traits traits = users_command_traits(command->kind);
+    if ((traits.global && !users_command_valid(command)) ||
+        (traits.format >= STATE_FORMAT_BOUNDS && traits.format > state->view.counters.format))
         return hold(state, index, ANSWER(USERS_REJECTED, rejected, 0));
     if (command->keyed && replay(entry, &answer)) {
         struct bytes held = hold(state, index, answer);
@@ -213,7 +228,12 @@ static struct bytes apply_to_view(struct state *state, const struct users_reques
         (void)directory_find(view, (struct bytes){0}, &grant.directory);
     uint64_t wall_ms = larger(view->counters.time_ms, clock_ms + request->lag_ms);
     uint64_t time_ms = view->counters.format >= STATE_FORMAT_ROWS ? wall_ms : 0;
-    struct applying entry = {view, command, time_ms, grant.directory, state, 0};
+    char actor[TOKEN_NAME_MAX + 1] = "";
+    (void)!token_name_read(grant.token.id != 0 ? grant.token.name : command->actor, actor);
+    uint64_t nonce =
+        siphash((struct siphash_key){view->index, clock_ms}, bytes_of_id(&request->id));
+    struct applying entry = {view,  command, time_ms, grant.directory, state, bytes_of_text(actor),
+                             nonce, 0};
     if (state->work == NULL) {
         expire_others(state, entry.directory.number);
         retention_expire(state, &entry.directory);

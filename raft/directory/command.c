@@ -36,7 +36,8 @@ enum {
     HEAD_NONE_MATCH = 8,
     HEAD_NONE_MATCH_ANY = 16,
     HEAD_SCOPE = 32,
-    HEAD_ALL = 63,
+    HEAD_ACTOR = 64,
+    HEAD_ALL = 127,
 };
 
 /* `list` or `any`, which are bits of the head. */
@@ -56,12 +57,14 @@ static unsigned condition_bit(const struct condition *condition, unsigned list, 
 static void put_head(struct writer *out, const struct users_command *value)
 {
     const struct condition *match = &value->if_match, *none_match = &value->if_none_match;
-    unsigned bits = (value->keyed ? HEAD_KEY : 0u) |
+    unsigned bits = (value->keyed ? HEAD_KEY : 0u) | (value->actor.len > 0 ? HEAD_ACTOR : 0u) |
                     (scope_is_empty(value->scope) ? 0u : HEAD_SCOPE) |
                     condition_bit(match, HEAD_MATCH, HEAD_MATCH_ANY) |
                     condition_bit(none_match, HEAD_NONE_MATCH, HEAD_NONE_MATCH_ANY);
     put_u8(out, (uint8_t)bits);
     put_scope(out, value->scope);
+    if (value->actor.len > 0)
+        put_bytes(out, value->actor);
     if (value->keyed) {
         put_request_id(out, value->key.id);
         put_request_id(out, value->key.fingerprint);
@@ -89,6 +92,9 @@ static void get_head(struct reader *in, struct users_command *value)
     if ((bits & ~(unsigned)HEAD_ALL) != 0)
         in->bad = true;
     value->scope = (bits & HEAD_SCOPE) != 0 ? get_scope(in) : (struct scope){0};
+    value->actor = (bits & HEAD_ACTOR) != 0 ? get_bytes(in) : (struct bytes){0};
+    if ((bits & HEAD_ACTOR) != 0 && !token_name_read(value->actor, (char[TOKEN_NAME_MAX + 1]){0}))
+        in->bad = true;
     value->keyed = (bits & HEAD_KEY) != 0;
     if (value->keyed) {
         value->key.id = get_request_id(in);
@@ -146,6 +152,8 @@ void users_command_print(struct writer *out, const struct users_command *value)
 {
     print_fields(out, value);
     print_scope(out, "scope", value->scope);
+    if (value->actor.len > 0)
+        print_bytes(out, "actor", value->actor);
     if (value->keyed) {
         print_request_id(out, "key", value->key.id);
         print_request_id(out, "fingerprint", value->key.fingerprint);
@@ -189,7 +197,9 @@ uint64_t users_command_digest(const struct users_command *command)
     static const struct siphash_key key = {.low = 3, .high = 0};
     static uint8_t at[USERS_ENTRY_BYTES_MAX]; /* On the stack, each of its pages would be probed. */
     struct writer out = writer_of(at, sizeof(at));
-    users_command_put(&out, command);
+    struct users_command anonymous = *command;
+    anonymous.actor.len = 0;
+    users_command_put(&out, &anonymous);
     assert(!out.bad);
     work_meter += writer_len(&out);
     return siphash(key, writer_bytes(&out));
@@ -269,6 +279,12 @@ bool users_command_valid(const struct users_command *command)
     case USERS_SET_QUOTA:
         return directory_name_valid(command->set_quota.name) &&
                command->set_quota.quota_bytes <= USER_ID_MAX;
+    case USERS_CONFIGURE:
+        return directory_name_valid(command->configure.name) &&
+               command->configure.quota_bytes <= USER_ID_MAX &&
+               command->configure.history_days <= DIRECTORY_HISTORY_DAYS_MAX;
+    case USERS_ERASE:
+        return is_user(command->erase.id);
     case USERS_REMOVE_DIRECTORY:
         return directory_name_valid(command->remove_directory.name) &&
                !bytes_equal(command->remove_directory.name, bytes_of_text(DIRECTORY_DEFAULT));
@@ -281,6 +297,7 @@ bool users_command_valid(const struct users_command *command)
     case USERS_FINISH:
     case USERS_RESERVE:
     case USERS_KEEP:
+    case USERS_EXPIRE:
         return true;
     }
     UNREACHABLE();

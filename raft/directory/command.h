@@ -16,7 +16,7 @@
  * their stages are limited only by the size of a log entry. */
 #define USERS_ENTRY_BYTES_MAX (64u << 10)
 #define USERS_COMMAND_BYTES_MAX \
-    (USER_TEXTS_PUT_BYTES_MAX + 2 * CONDITION_BYTES_MAX + SCOPE_BYTES_MAX + 88u)
+    (USER_TEXTS_PUT_BYTES_MAX + 2 * CONDITION_BYTES_MAX + SCOPE_BYTES_MAX + TOKEN_NAME_MAX + 92u)
 #define USERS_REQUEST_BYTES_MAX (USERS_COMMAND_BYTES_MAX + 32u)
 
 /* clang-format off */
@@ -34,6 +34,10 @@
  * RESERVE and KEEP let an import keep ids (ids.c). RESERVE gives up all ids of a type up to `ref`,
  * and its SCIM_DONE has the last one that was given before. KEEP carries out the encoded creation
  * `create` under `id`; it gets CONDITION_FAILED if that id is in use.
+ *
+ * CONFIGURE creates a directory or changes it; `sets` has bits of enum configure_part. ERASE
+ * deletes a user if it exists, and removes its attributes from all rows. EXPIRE removes rows of a
+ * directory that are too old; the leader proposes it for directories that nobody writes to.
  *
  * The columns after the tag are those of struct users_traits: the role, whether the command is
  * global, its first format, the reads that it concerns, its usual work, and the answer to success.
@@ -68,7 +72,13 @@
     M(USERS_RESERVE, users_reserve, reserve, 15, \
         ADMIN, false, 5, LISTS,         10, SCIM_DONE) \
     M(USERS_KEEP, users_keep, keep, 16, \
-        ADMIN, false, 5, LISTS,         10, SCIM_DONE)
+        ADMIN, false, 5, LISTS,         10, SCIM_DONE) \
+    M(USERS_CONFIGURE, users_configure, configure, 17, \
+        ADMIN, true,  5, ALL,           10, DIRECTORY) \
+    M(USERS_ERASE, users_erase, erase, 18, \
+        WRITE, false, 5, DIRECTORY,     10, DELETED) \
+    M(USERS_EXPIRE, users_expire, expire, 19, \
+        ADMIN, false, 5, NOTHING,     1000, DELETED)
 
 #define USERS_CREATE_FIELDS(F)  F(texts, texts)
 #define USERS_REPLACE_FIELDS(F) F(u64, id) F(texts, texts)
@@ -86,6 +96,10 @@
 #define USERS_FINISH_FIELDS(F) F(request_id, stage) F(u32, parts) F(u64, digest)
 #define USERS_RESERVE_FIELDS(F) F(u64, ref)
 #define USERS_KEEP_FIELDS(F)    F(u64, id) F(bytes, create)
+#define USERS_CONFIGURE_FIELDS(F) \
+    F(bytes, name) F(u8, sets) F(u64, quota_bytes) F(u64, history_days)
+#define USERS_ERASE_FIELDS(F)   F(u64, id)
+#define USERS_EXPIRE_FIELDS(F)  F(u32, rounds)
 
 /* The highest id that can be reserved. The upper half is left for later creations and restores. */
 #define USERS_KEPT_ID_MAX (USER_ID_MAX / 2)
@@ -150,6 +164,9 @@
 /* A last field that takes no bytes if it is false, so that released readers still decode it. */
 #define SCHEMA_TYPE_mark bool
 
+/* The numbers are stored. */
+enum configure_part { CONFIGURE_CREATE = 1, CONFIGURE_QUOTA = 2, CONFIGURE_HISTORY = 4 };
+
 /* The last two create a user for an import. The numbers are stored. */
 enum scim_verb {
     SCIM_CREATE = 1,
@@ -208,6 +225,8 @@ struct users_key {
 
 struct users_command {
     struct scope scope;
+    /* For events: who sends it, unless the scope has a token. It needs format 5. */
+    struct bytes actor;
     bool keyed;
     struct users_key key; /* where it is keyed */
     /* RFC 9110 §13.1: what the user, or for CREATE the directory, must be like. */
@@ -253,7 +272,8 @@ NODISCARD int users_command_decode(struct bytes bytes, struct users_command *ret
 NODISCARD int users_answer_decode(struct bytes bytes, struct users_answer *ret_answer);
 NODISCARD int users_request_decode(struct bytes bytes, struct users_request *ret_request);
 
-/* What tells one command from another under the same request id. Part of the replicated state. */
+/* What tells one command from another under the same request id. Part of the replicated state.
+ * The actor does not count, because a try before format 5 has none. */
 uint64_t users_command_digest(const struct users_command *command);
 
 /* One line for people: "USERS_CREATE name="Alice"". */

@@ -21,6 +21,7 @@ static uint64_t subject_of(const struct users_command *command)
     uint64_t id = command->kind == USERS_REPLACE  ? command->replace.id
                   : command->kind == USERS_PATCH  ? command->patch.id
                   : command->kind == USERS_DELETE ? command->delete.id
+                  : command->kind == USERS_ERASE  ? command->erase.id
                                                   : 0;
     return ref_of(ITEM_USER, id);
 }

@@ -11,9 +11,9 @@ void directory_put(struct state_view *view, const struct directory_row *director
 }
 
 struct directory_info directory_describe(const struct state_view *view,
-                                         const struct directory_row *directory)
+                                         const struct directory_row *directory, bool details)
 {
-    return (struct directory_info){
+    struct directory_info info = {
         .name = directory->name,
         .users = search_count(view, directory->number),
         .groups = links_count_groups(view, directory->number),
@@ -22,6 +22,11 @@ struct directory_info directory_describe(const struct state_view *view,
         .created_ms = directory->created_ms,
         .modified_ms = directory->modified_ms,
     };
+    if (details) {
+        info.history_days = directory_history_days(directory);
+        info.history_bytes = view_retained_bytes(view, directory->number, TABLE_EVENTS);
+    }
+    return info;
 }
 
 static struct map_range all_of(const struct state_view *view, enum table table)
@@ -46,66 +51,74 @@ uint64_t directory_count_users(const struct state_view *view)
 
 bool directory_has_garbage(const struct state_view *view)
 {
-    return view_count(view, TABLE_GARBAGE) > 0 || view_count(view, TABLE_DEAD_GROUPS) > 0;
+    return view_count(view, TABLE_GARBAGE) > 0 || view_count(view, TABLE_DEAD_GROUPS) > 0 ||
+           view->counters.unscrubbed > 0;
 }
 
 static void put_info(struct writer *out, const struct state_view *view, const struct row *row)
 {
-    put_directory_info(out, directory_describe(view, &row->directory));
+    put_directory_info(out, directory_describe(view, &row->directory, false));
+}
+
+static void put_details(struct writer *out, const struct state_view *view, const struct row *row)
+{
+    put_directory_info(out, directory_describe(view, &row->directory, true));
 }
 
 uint32_t directory_list(const struct state_view *view, struct bytes after, uint32_t limit,
-                        struct writer *out, bool *ret_last)
+                        bool details, struct writer *out, bool *ret_last)
 {
-    return view_list(view, &ROW(TABLE_DIRECTORIES, directory, .name = after), limit, put_info, out,
-                     ret_last);
+    return view_list(view, &ROW(TABLE_DIRECTORIES, directory, .name = after), limit,
+                     details ? put_details : put_info, out, ret_last);
 }
 
 /* --- commands --------------------------------------------------------------------------------- */
 
-static struct users_answer store(struct state_view *view, const struct directory_row *directory)
-{
-    directory_put(view, directory);
-    return ANSWER(USERS_DIRECTORY, directory, directory_describe(view, directory));
-}
-
-struct users_answer directory_add(struct applying *entry)
+static struct directory_row new_directory(struct applying *entry, struct bytes name)
 {
     struct state_view *view = entry->view;
-    const struct users_add_directory *add = &entry->command->add_directory;
-    struct directory_row directory;
-    if (directory_find(view, add->name, &directory))
-        return ANSWER(USERS_DIRECTORY_EXISTS, directory_exists, directory.created_ms);
-    struct row predecessor = ROW(TABLE_REMOVED, removed, .name = add->name);
+    struct row predecessor = ROW(TABLE_REMOVED, removed, .name = name);
     if (view_get(view, &predecessor))
         (void)view_delete(view, &predecessor);
-    directory = (struct directory_row){
-        .name = add->name,
+    return (struct directory_row){
+        .name = name,
         .number = ++view->counters.directories,
         .created = view->index,
         .created_ms = entry->time_ms,
         .modified_ms = entry->time_ms,
-        .quota_bytes = add->quota_bytes,
         .last_id = predecessor.removed.last_id,
         .last_group = predecessor.removed.last_group,
+        .last_event = predecessor.removed.last_event,
         .changed = view->index,
         .floor = view->index,
     };
-    return store(view, &directory);
 }
 
-struct users_answer directory_set_quota(struct applying *entry)
+struct users_answer directory_configure(struct applying *entry, struct users_configure wanted)
 {
-    const struct users_set_quota *set = &entry->command->set_quota;
-    struct directory_row other, *directory = &other;
-    if (bytes_equal(set->name, entry->directory.name))
-        directory = &entry->directory;
-    else if (!directory_find(entry->view, set->name, &other))
+    struct state_view *view = entry->view;
+    struct directory_row other, *directory = &entry->directory;
+    bool creates = (wanted.sets & CONFIGURE_CREATE) != 0, exists = true;
+    if (!bytes_equal(wanted.name, directory->name))
+        exists = directory_find(view, wanted.name, directory = &other);
+    if (creates && exists)
+        return ANSWER(USERS_DIRECTORY_EXISTS, directory_exists, directory->created_ms);
+    if (!creates && !exists)
         return ANSWER(USERS_NOT_FOUND, not_found, 0);
-    if (directory->quota_bytes != set->quota_bytes)
+    if (creates)
+        other = new_directory(entry, wanted.name);
+    struct directory_row old = *directory;
+    if ((wanted.sets & CONFIGURE_QUOTA) != 0)
+        directory->quota_bytes = wanted.quota_bytes;
+    if ((wanted.sets & CONFIGURE_HISTORY) != 0)
+        directory->history_days = wanted.history_days;
+    if (old.quota_bytes != directory->quota_bytes || old.history_days != directory->history_days)
         directory->modified_ms = entry->time_ms;
-    directory->quota_bytes = set->quota_bytes;
-    return store(entry->view, directory);
+    directory_put(view, directory);
+    /* An earlier rollcallctl cannot read details. It sends ADD_DIRECTORY, which sets none. */
+    bool details =
+        view->counters.format >= STATE_FORMAT_BOUNDS && entry->command->kind != USERS_ADD_DIRECTORY;
+    return ANSWER(USERS_DIRECTORY, directory, directory_describe(view, directory, details));
 }
 
 struct users_answer directory_remove(struct applying *entry)
@@ -117,10 +130,19 @@ struct users_answer directory_remove(struct applying *entry)
         return ANSWER(USERS_NOT_FOUND, not_found, 0);
     tokens_revoke_bound(view, name);
     (void)view_delete(view, &row);
+    struct removal_row removal = {view->index, name, .time_ms = view->counters.time_ms};
+    if (view->counters.format >= STATE_FORMAT_BOUNDS)
+        removal = (struct removal_row){view->index,
+                                       name,
+                                       view->counters.time_ms,
+                                       events_next_sequence(entry, &row.directory),
+                                       entry->time_ms,
+                                       entry->nonce,
+                                       entry->actor};
     view_put(view, &ROW(TABLE_REMOVED, removed, name, row.directory.last_id, view->index,
-                        row.directory.last_group));
+                        row.directory.last_group, removal.sequence));
     view_put(view, &ROW(TABLE_GARBAGE, garbage, row.directory.number));
-    view_put(view, &ROW(TABLE_REMOVALS, removal, view->index, name, view->counters.time_ms));
+    view_put(view, &(struct row){.table = TABLE_REMOVALS, .removal = removal});
     retention_expire_table(entry->state, &entry->directory, TABLE_REMOVALS, STATE_EXPIRE_AT_ONCE,
                            0);
     return ANSWER(USERS_DELETED, deleted, 0);
@@ -165,9 +187,12 @@ struct users_answer directory_sweep(struct applying *entry)
     left -= stages_sweep(view, left);
     while (left > 0 && view_first_row(view, all_of(view, TABLE_GARBAGE), &cursor, &row)) {
         left -= sweep(view, row.garbage, left);
+        if (left > 0 && view->counters.format >= STATE_FORMAT_BOUNDS)
+            view->counters.erased = view->index;
         if (left > 0)
             left -= view_delete(view, &row);
     }
     groups_sweep(view, left);
+    replies_scrub(entry->state, 2 * STATE_SWEEP_ROWS_MAX);
     return ANSWER(USERS_DELETED, deleted, 0);
 }

@@ -72,7 +72,9 @@ static int check(struct bytes bytes, uint32_t format)
         return -EBADMSG;
     /* A node that knows no cluster yet has the format 0. */
     uint64_t needed = larger(users_command_traits(command.kind).format,
-                             scope_is_empty(command.scope) ? 1 : STATE_FORMAT_ROWS);
+                             command.actor.len > 0           ? STATE_FORMAT_BOUNDS
+                             : scope_is_empty(command.scope) ? 1
+                                                             : STATE_FORMAT_ROWS);
     return needed > larger(format, 1) ? -EPROTONOSUPPORT : 0;
 }
 

@@ -18,7 +18,7 @@ struct users_answer ids_reserve(struct applying *entry)
 {
     struct counters_row *counters = &entry->view->counters;
     uint64_t ref = entry->command->reserve.ref, id = ref_id(ref), index = entry->view->index;
-    if (counters->format < STATE_FORMAT_BOUNDS || id > USERS_KEPT_ID_MAX)
+    if (id > USERS_KEPT_ID_MAX)
         return ANSWER(USERS_REJECTED, rejected, 0);
     uint64_t *last = last_of(&entry->directory, ref_type(ref));
     uint64_t before = larger(*last, counters->id_base);
@@ -53,8 +53,7 @@ struct users_answer ids_keep(struct applying *entry)
     const struct counters_row *counters = &entry->view->counters;
     uint64_t id = keep->keep.id;
     struct users_command create;
-    if (counters->format < STATE_FORMAT_BOUNDS ||
-        users_command_decode(keep->keep.create, &create) != 0 || !is_creation(&create))
+    if (users_command_decode(keep->keep.create, &create) != 0 || !is_creation(&create))
         return ANSWER(USERS_REJECTED, rejected, 0);
     bool is_scim = create.kind == USERS_SCIM;
     enum item_type type = is_scim && create.scim.type == ITEM_GROUP ? ITEM_GROUP : ITEM_USER;

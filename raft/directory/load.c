@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "raft/directory/history/event.h"
 #include "raft/directory/scim/document.h"
 #include "raft/directory/scim/person.h"
 #include "raft/directory/state_private.h"
@@ -16,6 +17,7 @@
 struct load_tally {
     uint64_t bytes, last_id, last_group, changed; /* `bytes` includes deleted groups' members. */
     uint64_t keys, keys_bytes, keys_first;        /* The last counts only if `keys` is not 0. */
+    uint64_t last_event;
     uint64_t owners; /* the rows of TABLE_DIRECTORIES and TABLE_GARBAGE that have its number */
 };
 
@@ -132,6 +134,29 @@ static bool add_key(struct state *state, const struct keyed_row *key)
     return true;
 }
 
+static bool is_actor(struct bytes name)
+{
+    return name.len == 0 || is_token(name, TOKEN_READ, (struct bytes){0});
+}
+
+/* Counts a row of TABLE_EVENTS or TABLE_EXPIRED. */
+static bool add_sequence(struct state *state, uint64_t directory, uint64_t sequence,
+                         uint64_t version)
+{
+    struct load_tally tally = tally_get(state, directory);
+    tally.last_event = larger(tally.last_event, sequence);
+    tally_put(state, directory, &tally);
+    return is_id(sequence) && version > 0 && took_entries(state, version);
+}
+
+static bool add_event(struct state *state, const struct event_row *event)
+{
+    return event_type_name(event->type) != NULL && is_actor(event->actor) &&
+           (event->document.len == 0 || (document_valid(event->document) && event->group == 0)) &&
+           (event->group == 0 || (ref_type(event->group) == ITEM_GROUP && event->ref != 0)) &&
+           add_sequence(state, event->directory, event->sequence, event->version);
+}
+
 /* Sequence numbers that are at most `answers_max` apart never share a slot of the lookup. */
 static bool add_answer(struct state *state, const struct answer_row *answer)
 {
@@ -154,16 +179,20 @@ static bool add(struct state *state, const struct row *row)
     switch (row->table) {
     case TABLE_COUNTERS:
         state->view.counters = row->counters;
-        return row->counters.id == 0 && took_entries(state, row->counters.removals_floor);
+        return row->counters.id == 0 && took_entries(state, row->counters.removals_floor) &&
+               took_entries(state, larger(row->counters.history, row->counters.erased)) &&
+               row->counters.unscrubbed <= row->counters.answers;
     case TABLE_DIRECTORIES:
-        return directory_name_valid(row->directory.name);
+        return directory_name_valid(row->directory.name) &&
+               row->directory.last_event <= USER_ID_MAX &&
+               row->directory.history_days <= DIRECTORY_HISTORY_DAYS_MAX;
     case TABLE_REMOVED:
         return directory_name_valid(row->removed.name) &&
                took_entries(state, row->removed.version) &&
                gave_ids(state, row->removed.last_id, row->removed.last_group);
     case TABLE_REMOVALS:
         return directory_name_valid(row->removal.name) && row->removal.version > 0 &&
-               took_entries(state, row->removal.version);
+               is_actor(row->removal.actor) && took_entries(state, row->removal.version);
     case TABLE_TOKENS:
         state->load.tokens = larger(state->load.tokens, row->token.id);
         return is_id(row->token.id) &&
@@ -198,6 +227,11 @@ static bool add(struct state *state, const struct row *row)
     case TABLE_TEXTS:
         return user_texts_fit(&(struct user_texts){row->text.name, row->text.email}) &&
                took_entries(state, row->text.version);
+    case TABLE_EVENTS:
+        return add_event(state, &row->event);
+    case TABLE_EXPIRED:
+        return add_sequence(state, row->expired.directory, row->expired.sequence,
+                            row->expired.version);
     case TABLE_STAGES:
         break;
     }
@@ -246,7 +280,8 @@ static bool settle(struct state *state, const struct directory_row *old,
         directory_put(&state->view, &now);
     return (now.number == 0) == bytes_equal(now.name, bytes_of_text(DIRECTORY_DEFAULT)) &&
            now.last_id >= tally->last_id && now.changed >= tally->changed &&
-           now.last_group >= tally->last_group && gave_ids(state, now.last_id, now.last_group) &&
+           now.last_group >= tally->last_group && now.last_event >= tally->last_event &&
+           gave_ids(state, now.last_id, now.last_group) &&
            now.keys >= larger(tally->keys, now.keys_first) &&
            (tally->keys == 0 || now.keys_first <= tally->keys_first) &&
            (state->view.counters.format >= STATE_FORMAT_BOUNDS ||

@@ -19,13 +19,23 @@ bool search_is_concerned(const struct state_view *view, struct bytes directory, 
 bool directory_find(const struct state_view *view, struct bytes name,
                     struct directory_row *ret_directory);
 struct directory_info directory_describe(const struct state_view *view,
-                                         const struct directory_row *directory);
+                                         const struct directory_row *directory, bool details);
 /* Returns the number of directories, `default` included, and of users in all of them. Both take
  * O(log n), the second also for each removed directory that is still to be swept. */
 uint64_t directory_count(const struct state_view *view);
 uint64_t directory_count_users(const struct state_view *view);
-/* Returns true if a deleted directory or group has rows left. The leader then proposes SWEEP. */
+/* Returns true if a deleted directory or group has rows left, or answers of an earlier format have
+ * texts. The leader then proposes SWEEP. */
 bool directory_has_garbage(const struct state_view *view);
+/* Returns true if the directory has rows that are too old at this time, or too large together. The
+ * leader then proposes EXPIRE (retention.c). */
+bool retention_is_due(const struct state_view *view, const struct directory_row *directory,
+                      uint64_t now_ms);
+
+static inline uint64_t directory_history_days(const struct directory_row *directory)
+{
+    return directory->history_days != 0 ? directory->history_days : DIRECTORY_HISTORY_DAYS;
+}
 
 /* What a request wants to do. A request that is `global` concerns no single directory. If it needs
  * no role either, every valid token passes. */
@@ -53,7 +63,7 @@ enum denial tokens_authorize(const struct state_view *view, struct scope scope, 
  * whether none is left.
  */
 uint32_t directory_list(const struct state_view *view, struct bytes after, uint32_t limit,
-                        struct writer *out, bool *ret_last);
+                        bool details, struct writer *out, bool *ret_last);
 uint32_t tokens_list(const struct state_view *view, uint64_t after, uint32_t limit,
                      struct writer *out, bool *ret_last);
 

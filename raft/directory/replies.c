@@ -99,6 +99,31 @@ static bool has_own_texts(const struct state_view *view, const struct users_answ
     return answer->kind == USERS_PATCHED && view->counters.format >= STATE_FORMAT_BOUNDS;
 }
 
+/* No row tells the directory of such an answer, so an erasure could not find it. */
+void replies_scrub(struct state *state, uint32_t most)
+{
+    struct counters_row *counters = &state->view.counters;
+    if (counters->unscrubbed == 0)
+        return;
+    for (; most > 0 && counters->unscrubbed > state->answers_first; most--) {
+        uint8_t bare[USERS_ANSWER_BYTES_MAX];
+        struct writer out = writer_of(bare, sizeof(bare));
+        struct row row = answer_at(state, --counters->unscrubbed);
+        struct users_answer answer = replies_decode(row.answer.answer);
+        if (answer.kind != USERS_PATCHED)
+            continue;
+        state->answers_bytes -= replies_text_bytes(row.answer.answer);
+        answer.patched.texts = (struct user_texts){0};
+        users_answer_put(&out, &answer);
+        row.answer.answer = writer_bytes(&out);
+        view_store(&state->view, &row);
+    }
+    if (counters->unscrubbed > state->answers_first)
+        return;
+    counters->unscrubbed = 0;
+    counters->erased = counters->erased != 0 ? state->view.index : 0;
+}
+
 void replies_add_texts(const struct state_view *view, uint64_t directory,
                        struct users_answer *answer)
 {

@@ -4,11 +4,13 @@
  *
  * One call removes STATE_EXPIRE_AT_ONCE rows of a table, and beyond its bound in bytes as many as
  * make up EXPIRE_BYTES. That is more than an entry can add, so a backlog shrinks. The exception are
- * departures, each of which expires another (scim/members.c).
+ * departures and events, each of which expires others (history/change.c).
  */
+#include "raft/directory/history/events.h"
 #include "raft/directory/state_private.h"
 
 #define EXPIRE_BYTES MAP_VALUE_MAX
+#define DAY_MS       (UINT64_C(24) * 3600 * 1000)
 
 static uint64_t bytes_max(const struct state_view *view, const struct directory_row *directory)
 {
@@ -27,7 +29,10 @@ static uint64_t find_oldest(const struct state_view *view, enum table table, uin
     if (table != TABLE_DEPARTURES) { /* The keys of the others rise with their times. */
         struct row like = {.table = table, .garbage = {directory}};
         range = view_range(view, &like, table_is_per_directory(table));
-        return view_first_row(view, range, cursor, ret_row) ? range.end - range.first : 0;
+        bool found = view_first_row(view, range, cursor, ret_row);
+        if (found && table == TABLE_EVENTS && ret_row->event.type == EVENT_LOST)
+            found = view_next(cursor, ret_row);
+        return found ? range.end - range.first : 0;
     }
     uint8_t buffer[MAP_KEY_MAX];
     struct writer prefix = view_index_key(buffer, INDEX_DEPARTURES, directory);
@@ -56,26 +61,60 @@ static void raise_floor(struct state_view *view, struct directory_row *directory
     }
 }
 
+static bool is_too_old(const struct directory_row *directory, const struct row *row,
+                       uint64_t now_ms)
+{
+    uint64_t age_ms = table_retention(row->table).age_ms, time_ms = row_time_ms(row);
+    if (age_ms == DIRECTORY_DAYS)
+        age_ms = DAY_MS * directory_history_days(directory);
+    return now_ms >= time_ms &&
+           now_ms - time_ms >= age_ms; /* An event has the wall clock's time. */
+}
+
+static bool lasts_in_directory(enum table table)
+{
+    return table_retention(table).rows > 0 && table_is_per_directory(table);
+}
+
+bool retention_is_due(const struct state_view *view, const struct directory_row *directory,
+                      uint64_t now_ms)
+{
+    struct map_cursor cursor;
+    struct row oldest;
+    for (enum table table = TABLE_COUNTERS; table_name(table) != NULL; table++)
+        if (lasts_in_directory(table) &&
+            find_oldest(view, table, directory->number, &cursor, &oldest) > 0 &&
+            (is_too_old(directory, &oldest, now_ms) ||
+             view_retained_bytes(view, directory->number, table) > bytes_max(view, directory)))
+            return true;
+    return false;
+}
+
 void retention_expire_table(struct state *state, struct directory_row *directory, enum table table,
                             unsigned rows, uint64_t bytes)
 {
     struct state_view *view = &state->view;
     struct retention retention = table_retention(table);
     uint64_t held = view_retained_bytes(view, directory->number, table), freed = 0;
-    if (held == 0 && table_is_per_directory(table))
+    uint64_t most = retention.rows == ANY_ROWS ? ANY_ROWS : state_limit(state, retention.rows);
+    if ((held == 0 && table_is_per_directory(table)) ||
+        (rows == 0 && held <= bytes_max(view, directory)))
         return;
     struct map_cursor cursor;
     struct row oldest;
     for (uint64_t done = 0, count;
          (count = find_oldest(view, table, directory->number, &cursor, &oldest)) > 0; done++) {
-        bool is_over = held > freed && held - freed > bytes_max(view, directory);
-        bool is_due = count > state_limit(state, retention.rows) ||
-                      view->counters.time_ms - row_time_ms(&oldest) >= retention.age_ms;
+        bool is_over = held > bytes_max(view, directory);
+        bool is_due = count > most || is_too_old(directory, &oldest, view->counters.time_ms);
         if (!(is_due && done < rows) && !(is_over && freed < bytes))
             return;
         freed += row_retained_bytes(&oldest);
         raise_floor(view, directory, &oldest);
-        (void)view_delete(view, &oldest);
+        if (table == TABLE_EVENTS)
+            events_expire(view, &oldest.event);
+        else
+            (void)view_delete(view, &oldest);
+        held = view_retained_bytes(view, directory->number, table);
     }
 }
 
@@ -85,7 +124,7 @@ void retention_expire(struct state *state, struct directory_row *directory)
     for (enum table table = TABLE_COUNTERS; table_name(table) != NULL; table++) {
         if (table == TABLE_KEYS && pages)
             replies_expire_keys(&state->view, directory);
-        else if (table_retention(table).rows > 0 && table_is_per_directory(table))
+        else if (lasts_in_directory(table))
             retention_expire_table(state, directory, table, STATE_EXPIRE_AT_ONCE, EXPIRE_BYTES);
     }
 }

@@ -50,5 +50,36 @@ void print_scope(struct writer *out, const char *name, struct scope scope)
         put_text(out, " token=yes");
 }
 
-SCHEMA_FIELD_CODEC(directory_info, DIRECTORY_INFO_FIELDS)
+/* Details come first, after a byte with which the length of no name begins. */
+#define MARK_DETAILS 0xfeu
+
+void put_directory_info(struct writer *out, struct directory_info info)
+{
+    const struct directory_info *value = &info;
+    if (info.history_days != 0) {
+        put_u8(out, MARK_DETAILS);
+        DIRECTORY_DETAILS_FIELDS(SCHEMA_PUT)
+    }
+    DIRECTORY_INFO_FIELDS(SCHEMA_PUT)
+}
+
+struct directory_info get_directory_info(struct reader *in)
+{
+    struct directory_info info = {.history_days = 0}, *value = &info;
+    if (reader_left(in) > 0 && *in->at == MARK_DETAILS) {
+        (void)get_u8(in);
+        DIRECTORY_DETAILS_FIELDS(SCHEMA_GET)
+        in->bad |= info.history_days == 0;
+    }
+    DIRECTORY_INFO_FIELDS(SCHEMA_GET)
+    return info;
+}
+
+void print_directory_info(struct writer *out, const char *name, struct directory_info info)
+{
+    const struct directory_info *value = &info;
+    (void)name;
+    DIRECTORY_INFO_FIELDS(SCHEMA_PRINT)
+}
+
 SCHEMA_FIELD_CODEC(token_info, TOKEN_INFO_FIELDS)

@@ -5,12 +5,14 @@
 #include "raft/base/schema.h"
 #include "raft/base/token.h"
 
-#define DIRECTORY_DEFAULT        "default"
-#define DIRECTORY_ALL            "-" /* no name: it stands for all directories in a feed */
-#define DIRECTORY_NAME_BYTES_MAX 63u
-#define DIRECTORY_QUOTA_BYTES    (UINT64_C(1) << 30) /* unless it is set; 0 means none */
-#define DIRECTORY_TOKENS_MAX     1000u               /* that are bound to one directory */
-#define TOKEN_PREFIX             "rcd_"              /* of the secret of a replicated token */
+#define DIRECTORY_DEFAULT          "default"
+#define DIRECTORY_ALL              "-" /* no name: it stands for all directories in a feed */
+#define DIRECTORY_NAME_BYTES_MAX   63u
+#define DIRECTORY_QUOTA_BYTES      (UINT64_C(1) << 30) /* unless it is set; 0 means none */
+#define DIRECTORY_HISTORY_DAYS     30u                 /* unless it is set */
+#define DIRECTORY_HISTORY_DAYS_MAX 400u
+#define DIRECTORY_TOKENS_MAX       1000u  /* that are bound to one directory */
+#define TOKEN_PREFIX               "rcd_" /* of the secret of a replicated token */
 
 /* Returns true if the name matches [a-z0-9][a-z0-9-]{0,62}. */
 bool directory_name_valid(struct bytes name);
@@ -44,11 +46,14 @@ enum denial {
 #define DIRECTORY_INFO_FIELDS(F) \
     F(bytes, name) F(u64, users) F(u64, groups) F(u64, bytes) F(u64, quota_bytes) \
     F(u64, created_ms) F(u64, modified_ms)
+/* Release 0.3.0 knows none of these. They take no bytes if `history_days` is 0. */
+#define DIRECTORY_DETAILS_FIELDS(F) F(u64, history_days) F(u64, history_bytes)
+#define DIRECTORY_ALL_FIELDS(F)     DIRECTORY_INFO_FIELDS(F) DIRECTORY_DETAILS_FIELDS(F)
 /* `role` is an enum token_role. `directory` is empty if it is bound to none. */
 #define TOKEN_INFO_FIELDS(F) \
     F(u64, id) F(bytes, name) F(u8, role) F(bytes, directory) F(u64, created_ms) F(u64, expires_ms)
 /* clang-format on */
-SCHEMA_STRUCT(directory_info, DIRECTORY_INFO_FIELDS)
+SCHEMA_STRUCT(directory_info, DIRECTORY_ALL_FIELDS)
 SCHEMA_STRUCT(token_info, TOKEN_INFO_FIELDS)
 
 /* Both are fields of schemas, and items of packed lists. Neither takes more than this. */

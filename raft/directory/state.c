@@ -45,7 +45,11 @@ void state_skip(struct state *state, uint64_t index, uint32_t format)
     view->index = index;
     if (format >= STATE_FORMAT_ROWS)
         view->counters.format = larger(view->counters.format, format);
-    view->counters.fence = view->counters.format >= STATE_FORMAT_BOUNDS;
+    if (view->counters.format >= STATE_FORMAT_BOUNDS && view->counters.fence == 0) {
+        view->counters.fence = 1;
+        view->counters.history = index;
+        view->counters.unscrubbed = state->answers_bytes > 0 ? view->counters.answers : 0;
+    }
     if (format < STATE_FORMAT_TOMBSTONES)
         return;
     struct directory_row directory = default_of(state);

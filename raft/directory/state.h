@@ -15,7 +15,7 @@
 #include "raft/map/fsm.h"
 
 /* The cluster's formats (wire/peer.h) with which tombstones begin; then directories, tokens and the
- * times of users; and then the bounds in bytes of what a directory leaves behind. */
+ * times of users; and then events, and the bounds in bytes of what a directory leaves behind. */
 #define STATE_FORMAT_TOMBSTONES 3u
 #define STATE_FORMAT_ROWS       4u
 #define STATE_FORMAT_BOUNDS     5u
@@ -29,6 +29,8 @@
 #define STATE_RETAINED_BYTES_UNLIMITED (UINT64_C(256) << 20)
 /* So many rows of each such table expire with an entry, so a backlog shrinks. */
 #define STATE_EXPIRE_AT_ONCE 16u
+/* One EXPIRE does that at most so many times. */
+#define STATE_EXPIRE_ROUNDS 16u
 /* A write that disables a user may add this much beyond the quota. */
 #define STATE_DISABLE_BYTES_MAX 1024u
 /* How many parts of unfinished commands a directory keeps, and how long in the log's time. */

@@ -42,7 +42,9 @@ struct applying {
     /* The command's directory; `default` if it is global. apply.c stores it if it has changed. */
     struct directory_row directory;
     struct state *state;
-    uint64_t kept_id; /* that a KEEP gives to the new user or group, or 0 */
+    struct bytes actor; /* who sent it, for its events; it does not borrow from the view */
+    uint64_t nonce;     /* of its events */
+    uint64_t kept_id;   /* that a KEEP gives to the new user or group, or 0 */
 };
 
 #define ANSWER(KIND, arm, ...) ((struct users_answer){.kind = (KIND), .arm = {__VA_ARGS__}})
@@ -64,6 +66,7 @@ static inline uint64_t state_limit(const struct state *state, uint64_t max)
 struct users_answer users_create(struct applying *entry);
 struct users_answer users_change(struct applying *entry, struct users_patch patch);
 struct users_answer users_delete(struct applying *entry);
+struct users_answer users_erase(struct applying *entry);
 /* Reads the row of a user or a group, and checks the command's conditions. Like users_check_quota,
  * it returns false if the command is refused, and `ret_answer` then says why. */
 bool users_find(const struct applying *entry, uint64_t id, struct row *row,
@@ -75,8 +78,7 @@ bool users_check_quota(const struct applying *entry, const struct user_row *user
                        uint64_t old_bytes, struct users_answer *ret_answer);
 
 void directory_put(struct state_view *view, const struct directory_row *directory);
-struct users_answer directory_add(struct applying *entry);
-struct users_answer directory_set_quota(struct applying *entry);
+struct users_answer directory_configure(struct applying *entry, struct users_configure wanted);
 struct users_answer directory_remove(struct applying *entry);
 struct users_answer directory_sweep(struct applying *entry);
 
@@ -86,7 +88,7 @@ struct users_answer tokens_add_secret(struct applying *entry, uint64_t id);
 struct users_answer tokens_revoke(struct state_view *view, uint64_t id);
 void tokens_revoke_bound(struct state_view *view, struct bytes directory);
 
-/* --- history/change.c ------------------------------------------------------------------------- */
+/* --- history/ --------------------------------------------------------------------------------- */
 
 /*
  * Replaces a row of TABLE_USERS, TABLE_GROUPS or TABLE_MEMBERS. `old` is NULL if the row is new,
@@ -95,6 +97,17 @@ void tokens_revoke_bound(struct state_view *view, struct bytes directory);
 void change_apply(struct applying *entry, const struct row *old, struct row *now);
 /* Returns what a user adds to the `bytes` of its directory. */
 uint64_t change_user_bytes(const struct user_row *user);
+
+uint64_t events_next_sequence(const struct applying *entry, const struct directory_row *directory);
+/* Adds an event to the entry's directory, and fills in the fields that follow from the entry. */
+void events_add(struct applying *entry, struct event_row event);
+/* Makes a directory's oldest event its EVENT_LOST. */
+void events_expire(struct state_view *view, const struct event_row *oldest);
+
+/* Returns the number of rows, beside its own, that have attributes of a user. */
+uint64_t erasure_count(const struct state_view *view, uint64_t directory, uint64_t id);
+/* Removes the attributes from one such row. Returns false if there was none. */
+bool erasure_next(struct applying *entry, uint64_t id);
 
 /* --- ids.c ------------------------------------------------------------------------------------ */
 
@@ -133,7 +146,8 @@ struct users_answer scim_write(struct applying *entry, const struct users_scim *
 /*
  * These three begin a change of members, so each must be the last thing that a command does.
  * groups_store takes the group's row, with version 0 if it is new, its new document, and a valid
- * change of members. members_delete removes a user or a group from its groups, and deletes it.
+ * change of members. members_delete removes a user or a group from its groups, and deletes it. For
+ * an ERASE it goes on with erasure_next.
  */
 struct users_answer groups_store(struct applying *entry, struct group_row group,
                                  struct bytes document, struct bytes members);
@@ -174,6 +188,8 @@ bool replies_find(const struct state *state, struct bytes id, struct answer_row 
 void replies_count(struct state *state, const struct answer_row *row);
 void replies_remember(struct state *state, uint64_t directory, struct bytes id, uint64_t command,
                       struct bytes answer);
+/* Removes the texts from at most `most` answers that precede STATE_FORMAT_BOUNDS. */
+void replies_scrub(struct state *state, uint32_t most);
 /* Gives a remembered answer its texts. If they have expired, it shows the user as it is now. */
 void replies_add_texts(const struct state_view *view, uint64_t directory,
                        struct users_answer *answer);

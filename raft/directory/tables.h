@@ -19,6 +19,10 @@
 #define STATE_TOMBSTONES_MAX UINT64_C(1000000)
 #define STATE_TOMBSTONES_MS  (UINT64_C(30) * 24 * 3600 * 1000)
 
+/* A table that LASTS so long follows the directory's `history_days`. */
+#define DIRECTORY_DAYS 0u
+#define ANY_ROWS       UINT64_MAX
+
 /* clang-format off */
 /*
  * The columns are the table, the struct of its rows, the arm in struct row, its number, the name of
@@ -50,7 +54,10 @@
     T(TABLE_REMOVALS,    removal_row,    removal,    16, "removals", \
         LASTS(STATE_TOMBSTONES_MS, STATE_TOMBSTONES_MAX)) \
     T(TABLE_TEXTS,       text_row,       text,       17, "texts", \
-        LASTS(STATE_KEYS_MS, STATE_KEYS_MAX))
+        LASTS(STATE_KEYS_MS, STATE_KEYS_MAX)) \
+    T(TABLE_EVENTS,      event_row,      event,      18, "events", \
+        LASTS(DIRECTORY_DAYS, ANY_ROWS)) \
+    T(TABLE_EXPIRED,     expired_row,    expired,    19, "expired",     STAYS)
 
 /*
  * The one row of this table has id 0. It is part of pinned versions only; the running state has it
@@ -65,11 +72,14 @@
  *   fence        1 from format 5 on. Release 0.3.0 does not check `format`, but it refuses a
  *                snapshot or backup with a field that it does not know
  *   id_lead      no id is more than this above the index. It is 0 unless an import has kept ids
+ *   history      the entry with which format 5 and events began
+ *   erased       the last entry that erased a user, or swept the last row of a directory
+ *   unscrubbed   answers with a lower sequence number may still have texts of their own
  */
 #define TABLE_COUNTERS_FIELDS(K, V) \
     K(number, id) V(number, format) V(number, time_ms) V(number, id_base) V(number, directories) \
     V(number, tokens) V(number, answers) V(number, removals_floor) V(number, fence) \
-    V(number, id_lead)
+    V(number, id_lead) V(number, history) V(number, erased) V(number, unscrubbed)
 
 /*
  * A directory.
@@ -80,19 +90,24 @@
  *   floor        tombstones up to this index may be missing; 0: tombstones have not begun
  *   keys_first, keys   its rows in TABLE_KEYS have sequence numbers from the first and below the
  *                second, with gaps; `keys_bytes` is the sum of the texts in their answers
+ *   last_event   a sequence number; `history_days` is 0 unless it was set
  */
 #define TABLE_DIRECTORIES_FIELDS(K, V) \
     K(text, name) V(number, number) V(number, created) V(number, created_ms) \
     V(number, modified_ms) V(number, quota_bytes) V(number, bytes) V(number, last_id) \
     V(number, changed) V(number, floor) V(number, keys) V(number, keys_bytes) \
-    V(number, keys_first) V(number, last_group) V(number, departures_floor)
+    V(number, keys_first) V(number, last_group) V(number, departures_floor) \
+    V(number, last_event) V(number, history_days)
 
 /* A directory that entry `version` removed. A successor continues its ids, and deletes this row. */
 #define TABLE_REMOVED_FIELDS(K, V) K(text, name) V(number, last_id) V(number, version) \
-    V(number, last_group)
+    V(number, last_group) V(number, last_event)
 
-/* The tombstone of a directory, for the feed over all directories. A successor leaves it. */
-#define TABLE_REMOVALS_FIELDS(K, V) K(number, version) V(text, name) V(number, time_ms)
+/* The tombstone of a directory, for the feed over all directories. A successor leaves it. From
+ * `sequence` on, the fields are those of its event. */
+#define TABLE_REMOVALS_FIELDS(K, V) \
+    K(number, version) V(text, name) V(number, time_ms) V(number, sequence) V(number, wall_ms) \
+    V(number, nonce) V(text, actor)
 
 /* `directory` is empty for a token that is bound to none. `expires_ms` 0 means never. */
 #define TABLE_TOKENS_FIELDS(K, V) \
@@ -156,6 +171,23 @@
 #define TABLE_TEXTS_FIELDS(K, V) \
     K(number, directory) K(number, version) V(number, time_ms) V(number, id) V(text, name) \
     V(text, email)
+
+/*
+ * What entry `version` did (history/events.h).
+ *   nonce        the same for all events of an entry, and for no other in any cluster
+ *   ref, group   the user or group that changed; or the member, and the reference of its group
+ *   document     for an update or a deletion: the one before it, with its `created_ms`, and for a
+ *                deletion with its version and time
+ *   expired      for EVENT_LOST: the entry that expired the event
+ */
+#define TABLE_EVENTS_FIELDS(K, V) \
+    K(number, directory) K(number, sequence) V(number, version) V(number, time_ms) \
+    V(number, nonce) V(number, type) V(number, ref) V(text, actor) V(number, group) \
+    V(number, created_ms) V(json, document) V(number, last_version) V(number, last_ms) \
+    V(number, expired)
+
+/* The first sequence number of an entry whose events have begun to expire. */
+#define TABLE_EXPIRED_FIELDS(K, V) K(number, directory) K(number, version) V(number, sequence)
 
 #define ROW_TYPE_number uint64_t
 #define ROW_TYPE_text   struct bytes

@@ -198,3 +198,16 @@ struct users_answer users_delete(struct applying *entry)
     members_delete(entry, ref_of(ITEM_USER, id));
     return ANSWER(USERS_DELETED, deleted, id);
 }
+
+/* A user that was deleted before can be erased too, and erasing it again does no harm. */
+struct users_answer users_erase(struct applying *entry)
+{
+    uint64_t id = entry->command->erase.id;
+    struct row row = ROW(TABLE_USERS, user, .directory = entry->directory.number, .id = id);
+    struct users_answer answer;
+    if (!users_find(entry, id, &row, &answer) &&
+        (answer.kind != USERS_NOT_FOUND || id > entry->directory.last_id))
+        return answer;
+    members_delete(entry, ref_of(ITEM_USER, id));
+    return ANSWER(USERS_DELETED, deleted, id);
+}

@@ -1,5 +1,6 @@
 #include "raft/directory/view.h"
 
+#include "raft/directory/history/events.h"
 #include "raft/directory/key.h"
 #include "raft/directory/scim/change_index.h"
 #include "raft/directory/scim/value_index.h"
@@ -188,7 +189,9 @@ static void index_row(struct map *indexes, bool add, const struct row *row, bool
     uint8_t buffer[MAP_KEY_MAX];
     struct writer key;
     change_index(indexes, add, row);
-    if (table_retention(row->table).rows > 0 && table_is_per_directory(row->table))
+    events_index(indexes, add, row);
+    if (table_retention(row->table).rows > 0 && table_is_per_directory(row->table) &&
+        !(row->table == TABLE_EVENTS && row->event.type == EVENT_LOST))
         index_retained(indexes, add, row);
     if (values && (row->table == TABLE_USERS || row->table == TABLE_GROUPS))
         value_index(indexes, add, row);

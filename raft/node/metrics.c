@@ -283,6 +283,11 @@ static void put_state_and_queues(struct writer *out, const struct metrics_source
     metric_gauge(out, "rollcall_tokens", "Replicated tokens.", view_count(view, TABLE_TOKENS));
     metric_gauge(out, "rollcall_unswept_rows", "Rows of deleted directories that are left.",
                  count_garbage(view));
+    metric_gauge(out, "rollcall_events", "Events that are kept, in all directories.",
+                 view_count(view, TABLE_EVENTS));
+    metric_counter(out, "rollcall_events_lost_total",
+                   "Times that a reader at this node was told that it had lost events.",
+                   source->calls.lost);
     metric_counter(out, "rollcall_denied_calls_total",
                    "Calls that this node denied for their token or directory.",
                    source->calls.denied);

@@ -16,8 +16,8 @@ static uint64_t get_seat(struct reader *in)
 #define print_seat print_u64
 
 /* An optional field before a scope begins with a byte with which no scope begins. */
-enum { MARK_FLAG = 0xfe, MARK_STEP = 0xff };
-_Static_assert(DIRECTORY_NAME_BYTES_MAX < MARK_FLAG, "a scope begins with the length of a name");
+enum { MARK_ACTOR = 0xfc, MARK_CHOICE = 0xfd, MARK_FLAG = 0xfe, MARK_STEP = 0xff };
+_Static_assert(DIRECTORY_NAME_BYTES_MAX < MARK_ACTOR, "a scope begins with the length of a name");
 
 static bool get_mark(struct reader *in, uint8_t mark)
 {
@@ -56,6 +56,52 @@ static struct feed_step get_step(struct reader *in)
 }
 
 #define print_step print_feed_step
+
+static void put_choice(struct writer *out, struct event_choice choice)
+{
+    if (choice.order == 0)
+        return;
+    put_u8(out, MARK_CHOICE);
+    put_event_choice(out, choice);
+}
+
+static struct event_choice get_choice(struct reader *in)
+{
+    if (!get_mark(in, MARK_CHOICE))
+        return (struct event_choice){0};
+    struct event_choice choice = get_event_choice(in);
+    in->bad |= choice.order < EVENTS_ASCENDING || choice.order > EVENTS_END;
+    return choice;
+}
+
+static void print_choice(struct writer *out, const char *name, struct event_choice choice)
+{
+    if (choice.order != 0)
+        print_event_choice(out, name, choice);
+}
+
+static void put_actor(struct writer *out, struct bytes actor)
+{
+    if (actor.len == 0)
+        return;
+    put_u8(out, MARK_ACTOR);
+    put_bytes(out, actor);
+}
+
+static struct bytes get_actor(struct reader *in)
+{
+    if (!get_mark(in, MARK_ACTOR))
+        return (struct bytes){0};
+    struct bytes actor = get_bytes(in);
+    in->bad |= !token_name_read(actor, (char[TOKEN_NAME_MAX + 1]){0});
+    return actor;
+}
+
+static void print_actor(struct writer *out, const char *name, struct bytes actor)
+{
+    if (actor.len > 0)
+        print_bytes(out, name, actor);
+}
 
 CALLS(SCHEMA_FAMILY_CODEC)
 SCHEMA_CODEC(call_member, CALL_MEMBER_FIELDS)

@@ -52,7 +52,7 @@
 
 #include "raft/base/frame.h"
 #include "raft/directory/command.h"
-#include "raft/directory/scim/resource.h"
+#include "raft/directory/history/event.h"
 #include "raft/wire/reason.h"
 
 /* A node speaks both versions, and repeats that of HELLO. rollcallctl needs only the first, which
@@ -62,6 +62,9 @@
 
 /* The packed users of one USERS frame (see user_put) take at most so many bytes. */
 #define CALL_CHUNK_BYTES_MAX (64u << 10)
+
+/* The same for the events of one CHANGES frame. */
+#define CALL_EVENTS_BYTES_MAX EVENT_BYTES_MAX
 
 /* The text of a METRICS_RESPONSE. */
 #define CALL_METRICS_BYTES_MAX (48u << 10)
@@ -105,9 +108,12 @@
 /* `applied`: the state that any answer to come is of, or of a later one. */
 #define CALL_WELCOME_FIELDS(F) F(u32, version) F(u64, node) F(u64, applied)
 /* With `shows`, a SCIM write that is done is followed by its resource, as of the entry that wrote
- * it; for a replay, as it is now. `links` needs `shows`. A flag takes no bytes if it is false. */
+ * it; for a replay, as it is now. `links` needs `shows`. A flag takes no bytes if it is false.
+ * The node makes `actor` that of the command, if the cluster's format has events. */
 #define CALL_WRITE_FIELDS(F) \
-    F(u64, call) F(request_id, request) F(bytes, command) F(flag, shows) F(flag, links)
+    F(u64, call) F(request_id, request) F(bytes, command) F(flag, shows) F(flag, links) \
+    F(actor, actor)
+#define SCHEMA_TYPE_actor struct bytes /* It takes no bytes if it is empty. */
 #define CALL_WRITTEN_FIELDS(F) F(u64, call) F(u64, index) F(bytes, answer) F(flag, more)
 #define CALL_REFUSED_FIELDS(F) F(u64, call) F(u8, reason)
 #define CALL_UNKNOWN_FIELDS(F) F(u64, call)
@@ -173,10 +179,14 @@
  *
  * With `scim`, the changes are those of scim_changes_next, the place may have a `step`, and the
  * scope may name DIRECTORY_ALL. Both fields take no bytes in the simple view.
+ *
+ * With `scim` and the order of `events`, the changes are those of events_next.
  */
 #define CALL_FOLLOW_FIELDS(F) \
     F(u64, call) F(u64, cluster) F(u64, after) F(u64, begin) F(u32, limit) F(u8, consistency) \
-    F(u64, min_index) F(u32, wait_ms) F(flag, scim) F(step, step) F(scope, scope) F(seat, seat)
+    F(u64, min_index) F(u32, wait_ms) F(flag, scim) F(step, step) F(choice, events) \
+    F(scope, scope) F(seat, seat)
+#define SCHEMA_TYPE_choice struct event_choice
 #define SCHEMA_TYPE_seat uint64_t
 #define SCHEMA_TYPE_flag bool
 #define SCHEMA_TYPE_step struct feed_step
@@ -235,9 +245,9 @@ enum call_snapshot { CALL_SNAPSHOTS(CALL_ENUM_VALUE) };
 enum call_consistency { CALL_LINEARIZABLE = 1, CALL_STALE = 2 };
 enum call_feed {
     CALL_FEED_GOOD,
-    CALL_FEED_GONE,          /* tombstones after that place are missing */
+    CALL_FEED_GONE,          /* tombstones or events after that place are missing */
     CALL_FEED_OTHER_CLUSTER, /* the place is one of another cluster or directory */
-    CALL_FEED_NOT_YET,       /* there are no tombstones: not all members can keep them */
+    CALL_FEED_NOT_YET,       /* not all members can keep tombstones, or events */
 };
 enum call_by {
     CALL_BY_ID = 0,
@@ -247,6 +257,7 @@ enum call_by {
     /* These list no users, and need the role admin. */
     CALL_BY_DIRECTORIES = 4, /* after the name `after_text`; or only the one that `text` names */
     CALL_BY_TOKENS = 5,      /* after the id `after` */
+    CALL_BY_DETAILS = 6,     /* as BY_DIRECTORIES, with the details of each */
 };
 
 CALLS(SCHEMA_FAMILY_STRUCT)

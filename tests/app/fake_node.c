@@ -208,6 +208,9 @@ static struct users_answer answer_to(struct fake_node *node, const struct call_w
     case USERS_REMOVE_DIRECTORY:
     case USERS_REVOKE_TOKEN:
     case USERS_SWEEP:
+    case USERS_CONFIGURE:
+    case USERS_ERASE:
+    case USERS_EXPIRE:
         answer.kind = USERS_DELETED;
         return answer;
     }

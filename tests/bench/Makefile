@@ -2,8 +2,8 @@
 
 B     := build/bench
 PARTS := $(wildcard raft/base/*.c) raft/wire/call.c \
-         $(addprefix raft/directory/,command.c condition.c email.c fold.c key.c scope.c user.c scim/resource.c)
-HEADS := $(wildcard raft/base/*.h raft/directory/*.h raft/directory/scim/*.h raft/wire/call.h \
+         $(addprefix raft/directory/,command.c condition.c email.c fold.c key.c scope.c user.c scim/resource.c history/event.c)
+HEADS := $(wildcard raft/base/*.h raft/directory/*.h raft/directory/*/*.h raft/wire/call.h \
            raft/wire/reason.h raft/wire/record.h raft/wal/disk.h tests/bench/*.h)
 
 CC     ?= gcc
@@ -20,9 +20,9 @@ $(B)/noop_fastcgi: LIBS := -lfcgi
 $(B)/node_load $(B)/floor_node: SOURCES := $(PARTS)
 $(B)/wal_flushes: SOURCES := $(wildcard raft/base/*.c) raft/wire/record.c
 $(B)/node_load: SOURCES += tests/bench/node_client.c
-$(B)/state_rows $(B)/scim_rows: SOURCES := $(wildcard raft/base/*.c raft/map/*.c raft/directory/*.c raft/directory/scim/*.c)
+$(B)/state_rows $(B)/scim_rows: SOURCES := $(wildcard raft/base/*.c raft/map/*.c raft/directory/*.c raft/directory/*/*.c)
 $(B)/node_load $(B)/floor_node $(B)/state_rows $(B)/scim_rows: LIBS := -lutf8proc
-$(B)/state_rows $(B)/scim_rows: $(wildcard raft/map/* raft/directory/*.[ch] raft/directory/scim/*) tests/directory/people.h
+$(B)/state_rows $(B)/scim_rows: $(wildcard raft/map/* raft/directory/*.[ch] raft/directory/*/*) tests/directory/people.h
 
 $(B)/%: tests/bench/%.c tests/bench/samples.c tests/bench/node_client.c $(PARTS) raft/wire/record.c $(HEADS) tests/bench/Makefile
 	@mkdir -p $(B)

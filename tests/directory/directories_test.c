@@ -150,7 +150,7 @@ Test(directories, ten_thousand_are_listed_by_name_in_pages)
     for (bool last = false; !last;) {
         uint8_t page[4096];
         struct writer out = writer_of(page, sizeof(page));
-        uint32_t count = directory_list(s.view, T(after), listed == 0 ? 3 : 0, &out, &last);
+        uint32_t count = directory_list(s.view, T(after), listed == 0 ? 3 : 0, false, &out, &last);
         must(count > 0 && (listed > 0 || count == 3));
         struct reader in = reader_of(writer_bytes(&out));
         for (; count > 0; count--, listed++) {

@@ -172,6 +172,9 @@ static struct users_answer carry_out(struct model *m, struct model_directory *d,
         return RESULT(USERS_DELETED, deleted, 0);
     case USERS_RESERVE: /* No play has these two; ids_test.c tests them. */
     case USERS_KEEP:
+    case USERS_CONFIGURE:
+    case USERS_ERASE:
+    case USERS_EXPIRE:
         break;
     }
     UNREACHABLE();

@@ -1,6 +1,7 @@
 #include "raft/ctl/import/pipeline.h"
 
 #include "raft/ctl/caller.h"
+#include "raft/directory/state.h"
 #include "raft/sys/clock.h"
 
 #include <errno.h>
@@ -32,7 +33,8 @@ struct write {
 struct pipeline {
     const char *path;
     struct caller caller; /* Its socket does not block. */
-    bool greeted;
+    bool greeted;         /* The node has told its status. */
+    bool has_events;      /* The cluster's format has events, so writes name their actor. */
     bool scoped;          /* The writes are for a directory other than `default`. */
     uint64_t first, next; /* numbers of the oldest write and of the next to come */
     uint64_t retry_ms;    /* the end of the pause; 0: there is none */
@@ -144,6 +146,7 @@ static void dial(struct pipeline *p)
     }
     p->out_len = p->out_sent = 0;
     put(p, &(struct call){.kind = CALL_HELLO, .hello = {.version = CALL_VERSION}});
+    put(p, &(struct call){.kind = CALL_STATUS});
 }
 
 /* As many as there is room for. */
@@ -158,11 +161,12 @@ static void gather(struct pipeline *p)
             continue;
         if (OUT_BYTES - p->out_len < CALL_FRAME_BYTES_MAX(write->len))
             return;
-        put(p, &(struct call){
-                   .kind = CALL_WRITE,
-                   .write = {.call = number,
-                             .request = write->id,
-                             .command = bytes_of(p->command[write - p->write], write->len)}});
+        put(p,
+            &(struct call){.kind = CALL_WRITE,
+                           .write = {.call = number,
+                                     .request = write->id,
+                                     .command = bytes_of(p->command[write - p->write], write->len),
+                                     .actor = bytes_of_text(p->has_events ? "rollcallctl" : "")}});
         write->state = WRITE_SENT;
     }
 }
@@ -215,8 +219,9 @@ static void on_refused(struct pipeline *p, const struct call_refused *refused)
 static void on_call(struct pipeline *p, const struct call *call)
 {
     struct write *write;
-    if (call->kind == CALL_WELCOME) {
+    if (call->kind == CALL_STATUS_RESPONSE) {
         p->greeted = true;
+        p->has_events = call->status_response.format >= STATE_FORMAT_BOUNDS;
     } else if (call->kind == CALL_WRITTEN) {
         on_written(p, &call->written);
     } else if (call->kind == CALL_REFUSED) {
@@ -225,7 +230,7 @@ static void on_call(struct pipeline *p, const struct call *call)
         write = asked(p, call->unknown.call);
         if (write != NULL)
             write->state = WRITE_READY;
-    } else {
+    } else if (call->kind != CALL_WELCOME) {
         hang_up(p, "the node's answer is invalid");
     }
 }

@@ -1,7 +1,9 @@
 /*
  * The one place where users, groups and memberships change. It keeps what follows from a change:
- * the version and time of the row, the sums and times of its directory, and the tombstone.
+ * the version and time of the row, the sums and times of its directory, the tombstone, and from
+ * STATE_FORMAT_BOUNDS the event.
  */
+#include "raft/directory/history/events.h"
 #include "raft/directory/scim/document.h"
 #include "raft/directory/scim/person.h"
 #include "raft/directory/scim/values.h"
@@ -80,12 +82,74 @@ static void change_resource(struct applying *entry, const struct row *old, struc
     (old == NULL ? view_add : view_put)(view, now);
 }
 
+/* --- events ----------------------------------------------------------------------------------- */
+
+static enum event_type type_of_update(const struct row *old, const struct row *now)
+{
+    if (old->table == TABLE_GROUPS)
+        return EVENT_GROUP_UPDATED;
+    if (((old->user.flags ^ now->user.flags) & PERSON_INACTIVE) == 0)
+        return EVENT_USER_UPDATED;
+    return (now->user.flags & PERSON_INACTIVE) != 0 ? EVENT_USER_DEACTIVATED
+                                                    : EVENT_USER_REACTIVATED;
+}
+
+/* Returns the event of a change that is about to be made. Its type is 0 if no attribute changes.
+ * It has a copy of the old document, because the change moves the rows. */
+static struct event_row event_of_resource(const struct applying *entry, const struct row *old,
+                                          const struct row *now)
+{
+    static uint8_t copy[RESOURCE_DOCUMENT_BYTES_MAX], plain[PERSON_PLAIN_BYTES_MAX];
+    struct writer out = writer_of(copy, sizeof(copy)), scratch = writer_of(plain, sizeof(plain));
+    const struct row *either = old != NULL ? old : now;
+    bool is_user = either->table == TABLE_USERS;
+    struct event_row event = {.type = is_user ? EVENT_USER_CREATED : EVENT_GROUP_CREATED,
+                              .ref = is_user ? ref_of(ITEM_USER, either->user.id)
+                                             : ref_of(ITEM_GROUP, either->group.id)};
+    if (old == NULL)
+        return event;
+    struct bytes before =
+        is_user ? values_document(entry->view, &old->user, &scratch) : old->group.document;
+    if (now == NULL) {
+        event.type = is_user ? EVENT_USER_DELETED : EVENT_GROUP_DELETED;
+        event.last_version = is_user ? old->user.version : old->group.version;
+        event.last_ms = is_user ? old->user.modified_ms : old->group.modified_ms;
+    } else if (document_same(before, is_user ? now->user.document : now->group.document,
+                             entry->nonce)) {
+        return (struct event_row){.type = 0};
+    } else {
+        event.type = type_of_update(old, now);
+    }
+    put_raw(&out, before);
+    event.document = writer_bytes(&out);
+    event.created_ms = is_user ? old->user.created_ms : old->group.created_ms;
+    return event;
+}
+
+static struct event_row event_of_membership(const struct member_row *link, bool begins)
+{
+    return (struct event_row){.type = begins ? EVENT_MEMBER_ADDED : EVENT_MEMBER_REMOVED,
+                              .ref = link->member,
+                              .group = ref_of(ITEM_GROUP, link->group)};
+}
+
 void change_apply(struct applying *entry, const struct row *old, struct row *now)
 {
     const struct row *either = old != NULL ? old : now;
+    bool is_link = either->table == TABLE_MEMBERS;
+    struct event_row event = {.type = 0};
+    if (entry->view->counters.format >= STATE_FORMAT_BOUNDS)
+        event = is_link ? event_of_membership(&either->member, old == NULL)
+                        : event_of_resource(entry, old, now);
     entry->directory.bytes += bytes_of_row(now) - bytes_of_row(old);
-    if (either->table == TABLE_MEMBERS)
+    if (is_link)
         change_membership(entry, either->member, old == NULL);
     else
         change_resource(entry, old, now);
+    if (event.type == 0)
+        return;
+    events_add(entry, event);
+    /* The new event makes room for itself, so even one large entry stays within the bound. */
+    retention_expire_table(entry->state, &entry->directory, TABLE_EVENTS, 0,
+                           ROW_BYTES + entry->actor.len + event.document.len);
 }

@@ -3,8 +3,6 @@
 #include "raft/directory/key.h"
 #include "raft/directory/view.h"
 
-#define NUMBERS(...) (const uint64_t[]){__VA_ARGS__}, ARRAY_LEN(((const uint64_t[]){__VA_ARGS__}))
-
 struct bytes change_index_key(uint8_t buffer[CHANGE_KEY_BYTES_MAX], uint8_t index,
                               const uint64_t *numbers, size_t count)
 {

@@ -1,5 +1,6 @@
 #include "raft/directory/scim/document_private.h"
 
+#include "raft/base/siphash.h"
 #include "raft/base/work.h"
 #include "raft/directory/user.h"
 
@@ -165,4 +166,33 @@ struct bytes document_text(struct bytes json, struct writer *texts)
     work_meter += 4 * json.len;
     json_get_string(&in, texts);
     return bytes_of(start, in.bad ? 0 : (size_t)(texts->at - start));
+}
+
+/* Reads a value once, however deeply it is nested. The hashes of an object's members add up. */
+static uint64_t hash_next(struct reader *in, uint64_t seed)
+{
+    uint8_t open = *in->at;
+    if (!is_opening(open)) {
+        struct bytes value = document_first_value(bytes_of(in->at, reader_left(in)), &work_meter);
+        work_meter += 20 + value.len;
+        return siphash((struct siphash_key){seed, 0}, get_raw(in, value.len));
+    }
+    uint64_t hash = open;
+    while (has_item(in)) {
+        in->at++;
+        uint64_t name = open == '{' ? hash_next(in, seed) : hash;
+        in->at += open == '{';
+        uint64_t value = hash_next(in, seed);
+        hash += siphash((struct siphash_key){name ^ seed, value}, bytes_of_text(""));
+        work_meter += 20;
+    }
+    in->at += is_closing(*in->at) ? 1 : 2;
+    return hash;
+}
+
+bool document_same(struct bytes a, struct bytes b, uint64_t seed)
+{
+    struct reader first = reader_of(a), second = reader_of(b);
+    return bytes_equal(a, b) ||
+           (a.len == b.len && hash_next(&first, seed) == hash_next(&second, seed));
 }

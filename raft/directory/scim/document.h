@@ -24,6 +24,10 @@ bool document_next_element(struct reader *in, struct bytes json, struct bytes *r
 /* Returns the text of a JSON string, which borrows from `json` or `texts`; else it is empty. */
 struct bytes document_text(struct bytes json, struct writer *texts);
 
+/* Returns true if two values differ at most in the order of their objects' members. It compares
+ * hashes, so `seed` must be a number that their author cannot foresee. */
+bool document_same(struct bytes a, struct bytes b, uint64_t seed);
+
 /* --- filter.c --------------------------------------------------------------------------------- */
 
 /* What a filter is asked about. */

@@ -7,6 +7,7 @@
  *   Deleting a member:  LEAVE its groups, one a step, and then delete its row. From
  *                       STATE_FORMAT_BOUNDS a group is first made EMPTY, so that no rows outside
  *                       the quota wait for a sweep.
+ *   Erasing a user:     the same, and then ERASE its attributes from one row a step.
  */
 #include "raft/directory/allocate.h"
 #include "raft/directory/scim/links.h"
@@ -14,17 +15,17 @@
 #include "raft/directory/state_private.h"
 
 /* The most work for one member of a change, and for one group that a deleted member leaves. */
-#define MEMBER_WORK (6 * WORK_US)
+#define MEMBER_WORK (12 * WORK_US)
 #define LEAVE_WORK  (MEMBER_WORK + UINT64_C(2) * RESOURCE_DOCUMENT_BYTES_MAX)
 
 #define REF_END     UINT64_MAX /* follows all references */
 
-enum members_step { STEP_COMPARE, STEP_WRITE, STEP_EMPTY, STEP_LEAVE, STEP_DONE };
+enum members_step { STEP_COMPARE, STEP_WRITE, STEP_EMPTY, STEP_LEAVE, STEP_ERASE, STEP_DONE };
 
 struct members_work {
     enum members_step step;
     struct users_answer answer; /* It borrows nothing. */
-    uint64_t leaver;            /* for STEP_EMPTY and STEP_LEAVE, which need nothing below */
+    uint64_t leaver;            /* for the steps from STEP_EMPTY on, which need nothing below */
 
     struct group_row group; /* with its new document, and with version 0 if it is new */
     uint64_t old_bytes;
@@ -218,13 +219,15 @@ static enum members_step leave_next(struct applying *entry, uint64_t member)
         (void)view_delete(view, &link); /* It ended with its group, and was not swept yet. */
         return STEP_LEAVE;
     }
-    bool found = view_get(view, &row);
-    assert(found);
+    bool erases = entry->command->kind == USERS_ERASE, found = view_get(view, &row);
+    assert(found || (is_last && erases));
     struct row touched = row;
-    change_apply(entry, &row, is_last ? NULL : &touched);
-    if (!is_last)
-        change_apply(entry, &link, NULL);
-    return is_last ? STEP_DONE : STEP_LEAVE;
+    if (found)
+        change_apply(entry, &row, is_last ? NULL : &touched);
+    if (is_last)
+        return erases ? STEP_ERASE : STEP_DONE;
+    change_apply(entry, &link, NULL);
+    return STEP_LEAVE;
 }
 
 /* --- slices ----------------------------------------------------------------------------------- */
@@ -235,18 +238,20 @@ uint64_t members_cost(const struct state_view *view, const struct users_command 
     struct directory_row directory;
     if (command->kind == USERS_FINISH)
         return UINT64_MAX;
-    if ((command->kind != USERS_DELETE && command->kind != USERS_SCIM) ||
+    bool erases = command->kind == USERS_ERASE;
+    if ((command->kind != USERS_DELETE && command->kind != USERS_SCIM && !erases) ||
         !directory_find(view, command->scope.directory, &directory))
         return 0;
     if (command->kind == USERS_SCIM && scim->verb != SCIM_DELETE)
         return MEMBER_WORK * touched_max(view, directory.number, scim->id, scim->members);
-    uint64_t ref = command->kind == USERS_DELETE
-                       ? ref_of(ITEM_USER, command->delete.id)
-                       : ref_of((enum item_type)(scim->type & 1), scim->id);
+    uint64_t ref = command->kind == USERS_SCIM
+                       ? ref_of((enum item_type)(scim->type & 1), scim->id)
+                       : ref_of(ITEM_USER, erases ? command->erase.id : command->delete.id);
     struct map_range ranks = links_ranks(view, directory.number, ref, 0);
-    uint64_t own =
-        is_emptied(view, ref) ? links_count_members(view, directory.number, scim->id) : 0;
-    return LEAVE_WORK * (ranks.end - ranks.first) + MEMBER_WORK * own;
+    uint64_t own = erases                  ? erasure_count(view, directory.number, ref_id(ref))
+                   : is_emptied(view, ref) ? links_count_members(view, directory.number, scim->id)
+                                           : 0;
+    return LEAVE_WORK * (ranks.end - ranks.first) + (erases ? LEAVE_WORK : MEMBER_WORK) * own;
 }
 
 static enum members_step step(struct applying *entry, struct members_work *work)
@@ -263,6 +268,8 @@ static enum members_step step(struct applying *entry, struct members_work *work)
         return empty_next(entry, ref_id(work->leaver));
     case STEP_LEAVE:
         return leave_next(entry, work->leaver);
+    case STEP_ERASE:
+        return erasure_next(entry, ref_id(work->leaver)) ? STEP_ERASE : STEP_DONE;
     case STEP_DONE:
         break;
     }

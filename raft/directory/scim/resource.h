@@ -90,6 +90,7 @@ enum feed_kind {
     FEED_DEPARTURE, /* the group's id, the reference of a former member */
     FEED_TOMBSTONE, /* enum item_type, id */
     FEED_REMOVAL,   /* 0, 0: of a directory */
+    FEED_EVENT,     /* a place among the events: see history/events.h */
 };
 
 /*

@@ -76,6 +76,7 @@ void workers_applied(struct workers *workers, const struct fsm_request *request)
 /* Since the process began. */
 struct workers_measures {
     uint64_t denied, limited;
+    uint64_t lost; /* how often a reader was told that events have expired */
 };
 struct workers_measures workers_measures(const struct workers *workers);
 

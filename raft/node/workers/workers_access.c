@@ -9,6 +9,8 @@
  *     by this clock. In CALL_VERSION_WORKER no AUTHORIZE has checked these two, so they deny it
  *     too; the worker knows whether it has an earlier try in doubt.
  *  3. After WORKERS_LEADERLESS_MS without a leader, the applied state grants no replicated token.
+ *  4. A WRITE with an actor waits for a linearizable read while a later format is known than the
+ *     applied one, so that its events do not lose the actor.
  */
 #include "raft/node/workers/workers_state.h"
 
@@ -29,6 +31,34 @@ static bool is_leaderless(const struct list *list)
     const struct workers *workers = list->connection->workers;
     return list->scope.token.len > 0 && !workers->ready &&
            uv_now(workers->options.loop) >= workers->ready_ms + WORKERS_LEADERLESS_MS;
+}
+
+static uint32_t applied_format(struct replica *replica)
+{
+    return replica_members_at(replica, (raft_index){replica_view(replica)->index})->format;
+}
+
+/* Rule 4. */
+static bool awaits_format(struct replica *replica, const struct call *call)
+{
+    return call->kind == CALL_WRITE && call->write.actor.len > 0 &&
+           applied_format(replica) < STATE_FORMAT_BOUNDS &&
+           replica_known_members(replica, NULL)->format >= STATE_FORMAT_BOUNDS;
+}
+
+/* Only the node knows whether the cluster's format lets a command have an actor. */
+static void propose(struct replica *replica, struct replica_client client, struct call_write write)
+{
+    static uint8_t encoded[USERS_ENTRY_BYTES_MAX];
+    struct writer out = writer_of(encoded, sizeof(encoded));
+    struct users_command command;
+    if (write.actor.len > 0 && applied_format(replica) >= STATE_FORMAT_BOUNDS &&
+        users_command_decode(write.command, &command) == 0) {
+        command.actor = write.actor;
+        users_command_put(&out, &command);
+        write.command = out.bad ? write.command : writer_bytes(&out);
+    }
+    replica_write(replica, client, &write.request, write.command);
 }
 
 static void await_state(struct list *list, bool stale, uint64_t min_index)
@@ -99,8 +129,7 @@ static void serve(struct list *list, uint64_t index, const struct grant *grant)
     if (list->ask.kind == CALL_WRITE) {
         list->state = LIST_PROPOSED;
         connection->workers->asked = true;
-        replica_write(replica, workers_list_client(connection, list->call),
-                      &list->ask.write.request, list->ask.write.command);
+        propose(replica, workers_list_client(connection, list->call), list->ask.write);
     } else if (list->ask.kind == CALL_FOLLOW) {
         workers_follow(list, &grant->directory);
     } else if (list->ask.kind == CALL_LIST) {
@@ -125,7 +154,8 @@ static void serve(struct list *list, uint64_t index, const struct grant *grant)
 
 void workers_advance(struct list *list)
 {
-    const struct state_view *view = replica_view(list->connection->workers->options.replica);
+    struct replica *replica = list->connection->workers->options.replica;
+    const struct state_view *view = replica_view(replica);
     bool writes = list->ask.kind == CALL_WRITE, first = !list->granted;
     bool lenient = is_left_to_log(list);
     uint64_t now_ms = list->scope.token.len > 0 && !lenient ? clock_wall_ms() : 0;
@@ -137,6 +167,7 @@ void workers_advance(struct list *list)
     bool doubted = denial != DENIAL_NONE || (foreign && grant.directory.number != 0);
     doubted =
         doubted || (writes && is_leaderless(list)); /* A replay is answered from this state. */
+    doubted = doubted || awaits_format(replica, &list->ask);
     if (first && denial == DENIAL_NONE)
         note_grant(list, &grant);
     if (doubted && first && !list->fresh) { /* rule 1 */
@@ -175,7 +206,7 @@ static bool describe(struct list *list, const struct call *call)
         if (ask->one && (ask->by != CALL_BY_ID || ask->limit != 1 || ask->count != 0 ||
                          ask->after >= USER_ID_MAX))
             return false;
-        return ask->by <= CALL_BY_TOKENS && ask->text.len <= USER_NAME_BYTES_MAX &&
+        return ask->by <= CALL_BY_DETAILS && ask->text.len <= USER_NAME_BYTES_MAX &&
                ask->after_by < USER_TEXTS_COUNT && ask->after_text.len <= USER_NAME_BYTES_MAX;
     }
     if (call->kind == CALL_QUERY) {
@@ -214,11 +245,11 @@ static bool describe(struct list *list, const struct call *call)
 bool workers_open_list(struct worker_connection *connection, const struct call *call)
 {
     struct users_command command;
-    if (call->kind == CALL_WRITE && (users_command_decode(call->write.command, &command) != 0 ||
-                                     (scope_is_empty(command.scope) && !call->write.shows))) {
-        replica_write(connection->workers->options.replica,
-                      workers_client(connection, call->write.call), &call->write.request,
-                      call->write.command);
+    struct replica *replica = connection->workers->options.replica;
+    if (call->kind == CALL_WRITE &&
+        (users_command_decode(call->write.command, &command) != 0 ||
+         (scope_is_empty(command.scope) && !call->write.shows && !awaits_format(replica, call)))) {
+        propose(replica, workers_client(connection, call->write.call), call->write);
         return true;
     }
     struct list asked = {.connection = connection, .ask = *call, .need = {TOKEN_READ, false}};

@@ -1,9 +1,10 @@
 /*
- * The change feed of a directory (directory/query.h), page by page. A worker that has read it to
+ * The change feeds and the events of a directory, page by page. A worker that has read it to
  * its end asks to be told what comes next.
  */
 #include "raft/node/workers/workers_state.h"
 
+#include "raft/directory/history/events.h"
 #include "raft/directory/scim/changes.h"
 
 /*
@@ -28,7 +29,7 @@ bool workers_is_foreign(const struct list *list, const struct directory_row *dir
     return feed != 0 && feed != list->ask.follow.cluster;
 }
 
-/* Both read a page, and set the result and the next place in `changes`. */
+/* These read a page, and set the result and the next place in `changes`. */
 static void read_simple(const struct list *list, const struct state_view *view,
                         const struct directory_row *directory, struct writer *out,
                         struct call_changes *changes)
@@ -58,10 +59,30 @@ static void read_scim(const struct list *list, const struct state_view *view,
     changes->last = feed.last;
 }
 
+static void read_events(const struct list *list, const struct state_view *view,
+                        const struct directory_row *directory, struct writer *out,
+                        struct call_changes *changes)
+{
+    const struct call_follow *ask = &list->ask.follow;
+    struct events_reader reader = {.directory = list->need.global ? NULL : directory,
+                                   .choice = ask->events,
+                                   .place = {ask->after, ask->step},
+                                   .begin = ask->begin,
+                                   .limit = ask->limit};
+    if (!events_next(view, &reader, out))
+        changes->result = CALL_FEED_GONE;
+    changes->next = reader.place.after;
+    changes->step = reader.place.step;
+    changes->last = reader.last;
+    list->connection->workers->measures.lost += reader.lost;
+}
+
 /* Tombstones begin with a format of the cluster, before any directory but `default` exists. */
-static bool has_begun(const struct state_view *view)
+static bool has_begun(const struct state_view *view, const struct call_follow *ask)
 {
     struct directory_row directory;
+    if (ask->events.order != 0)
+        return view->counters.format >= STATE_FORMAT_BOUNDS;
     return directory_find(view, (struct bytes){0}, &directory) && directory.floor != 0;
 }
 
@@ -83,8 +104,9 @@ void workers_follow(struct list *list, const struct directory_row *directory)
         }
     }
     const struct state_view *view = replica_view(options->replica);
-    static uint8_t chunk[CALL_CHUNK_BYTES_MAX];
-    struct writer out = writer_of(chunk, sizeof(chunk));
+    static uint8_t chunk[CALL_EVENTS_BYTES_MAX];
+    struct writer out =
+        writer_of(chunk, ask->events.order != 0 ? sizeof(chunk) : CALL_CHUNK_BYTES_MAX);
     struct call call = {
         .kind = CALL_CHANGES,
         .changes = {.call = list->call,
@@ -95,8 +117,10 @@ void workers_follow(struct list *list, const struct directory_row *directory)
     };
     if (foreign)
         call.changes.result = CALL_FEED_OTHER_CLUSTER;
-    else if (!has_begun(view))
+    else if (!has_begun(view, ask))
         call.changes.result = CALL_FEED_NOT_YET;
+    else if (ask->events.order != 0)
+        read_events(list, view, directory, &out, &call.changes);
     else
         (ask->scim ? read_scim : read_simple)(list, view, directory, &out, &call.changes);
     if (ask->scim && !over && call.changes.last != 0 && writer_len(&out) == 0) {

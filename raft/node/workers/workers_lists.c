@@ -94,7 +94,7 @@ struct list *workers_new_list(const struct list *asked)
     struct worker_connection *connection = asked->connection;
     const struct call *ask = &asked->ask;
     size_t len = asked->scope.directory.len + asked->scope.token.len +
-                 (ask->kind == CALL_WRITE ? ask->write.command.len : 0) +
+                 (ask->kind == CALL_WRITE ? ask->write.command.len + ask->write.actor.len : 0) +
                  (ask->kind == CALL_LIST ? ask->list.text.len + ask->list.after_text.len : 0);
     if (ask->kind == CALL_QUERY)
         len += ask->query.user_filter.len + ask->query.group_filter.len;
@@ -107,8 +107,10 @@ struct list *workers_new_list(const struct list *asked)
     struct writer out = writer_of(list->bytes, len);
     list->scope.directory = keep(&out, asked->scope.directory);
     list->scope.token = keep(&out, asked->scope.token);
-    if (ask->kind == CALL_WRITE)
+    if (ask->kind == CALL_WRITE) {
         list->ask.write.command = keep(&out, ask->write.command);
+        list->ask.write.actor = keep(&out, ask->write.actor);
+    }
     if (ask->kind == CALL_LIST) {
         list->ask.list.text = keep(&out, ask->list.text);
         list->ask.list.after_text = keep(&out, ask->list.after_text);

@@ -102,8 +102,13 @@ struct workers {
     bool ready;               /* the replica was, at the end of the last turn */
     uint64_t ready_ms;        /* when it last was */
     uint64_t scan_ms;         /* when the FOLLOWs that wait are next checked for their time */
-    uint64_t sweep_ms;        /* when a SWEEP may be proposed */
-    uint64_t stages_ms;       /* when there were last no parts of staged commands, or a SWEEP */
+    struct upkeep {
+        uint64_t next_ms;   /* when the next entry may be proposed */
+        uint64_t stages_ms; /* when there were last no parts of staged commands, or a SWEEP */
+        uint64_t round_ms;  /* when the next round over the directories begins */
+        uint64_t rank;      /* of the directory that the round has reached */
+        bool has_tried;     /* That one has had an EXPIRE. */
+    } upkeep;
     struct workers_measures measures;
 };
 
@@ -156,11 +161,18 @@ NODISCARD bool workers_open_list(struct worker_connection *connection, const str
 /* Takes the next step of a list that is new, or whose turn has come. */
 void workers_advance(struct list *list);
 
-/* --- workers_turns.c: the steps that the budget allows, and the sweep of deleted directories */
+/* --- workers_turns.c: the steps that the budget allows */
 
 void workers_turn(struct workers *workers);
 /* Lets the shares be served again whose rest is over at `now_ms`. */
 void workers_end_rests(struct workers *workers, uint64_t now_ms);
+
+/* --- workers_upkeep.c */
+
+#define WORKERS_UPKEEP_PAUSE_MS 10u
+/* Proposes an entry if one is due. Returns true if it wants another turn after that pause. */
+bool workers_upkeep(struct workers *workers);
+void workers_upkeep_applied(struct workers *workers, const struct users_command *command);
 
 /* --- workers_users.c: the next chunk of a LIST */
 

@@ -7,8 +7,6 @@
 
 #include "raft/base/siphash.h"
 
-#include <sys/random.h>
-
 /* How often the FOLLOWs that wait are checked for their time. */
 #define SCAN_MS 100u
 /* The work of one step of a list, beside what it reads. */
@@ -25,11 +23,6 @@
 #define LONG_BYTES  (16u << 10)
 #define RENDER_WORK 8u
 #define OTHERS_MS   100u
-/* One SWEEP removes so many rows, and the next follows after this pause. */
-#define SWEEP_ROWS     512u
-#define SWEEP_PAUSE_MS 10u
-/* While there are parts of staged commands, a SWEEP at this interval advances the log's time. */
-#define STAGES_PAUSE_MS 10000u
 
 /* --- FOLLOWs that wait ------------------------------------------------------------------------ */
 
@@ -55,10 +48,7 @@ void workers_applied(struct workers *workers, const struct fsm_request *request)
     struct users_command command;
     if (request == NULL || users_command_decode(request->command, &command) != 0)
         return;
-    if (command.kind == USERS_SWEEP) {
-        workers->stages_ms = uv_now(workers->options.loop);
-        workers->sweep_ms = workers->stages_ms + SWEEP_PAUSE_MS;
-    }
+    workers_upkeep_applied(workers, &command);
     if (users_command_traits(command.kind).concerns == CONCERNS_NOTHING)
         return;
     if (command.kind == USERS_REVOKE_TOKEN)
@@ -82,29 +72,6 @@ static void on_wake(uv_timer_t *timer)
 static void on_busy(uv_idle_t *idle)
 {
     (void)idle;
-}
-
-/* The next SWEEP is due a pause after this one is applied, or when the replica has given it up. */
-static bool sweep(struct workers *workers, uint64_t now_ms)
-{
-    struct request_id id;
-    if (now_ms < workers->sweep_ms || getrandom(&id, sizeof(id), 0) != (ssize_t)sizeof(id))
-        return false;
-    uint8_t encoded[USERS_COMMAND_BYTES_MAX];
-    struct writer out = writer_of(encoded, sizeof(encoded));
-    users_command_put(&out, &(struct users_command){.kind = USERS_SWEEP, .sweep = {SWEEP_ROWS}});
-    workers->sweep_ms = now_ms + REPLICA_WAIT_MS;
-    /* No connection has the generation 0, so the result goes to nobody. */
-    replica_write(workers->options.replica, (struct replica_client){0}, &id, writer_bytes(&out));
-    return true;
-}
-
-static bool needs_sweep(struct workers *workers, uint64_t now_ms)
-{
-    const struct state_view *view = replica_view(workers->options.replica);
-    if (view_count(view, TABLE_STAGES) == 0)
-        workers->stages_ms = now_ms;
-    return directory_has_garbage(view) || now_ms - workers->stages_ms >= STAGES_PAUSE_MS;
 }
 
 static void refuse_overdue(struct share *share, uint64_t now_ms)
@@ -185,13 +152,12 @@ void workers_turn(struct workers *workers)
     while (!TAILQ_EMPTY(&workers->turns) && work_meter < until &&
            workers->bytes < WORKERS_TURN_BYTES)
         serve_share(workers, TAILQ_FIRST(&workers->turns));
-    bool sweeps = status.ready && status.raft.role == RAFT_LEADER && needs_sweep(workers, now_ms);
-    bool again = (sweeps && sweep(workers, now_ms)) || workers->asked;
-    again = again || !TAILQ_EMPTY(&workers->turns);
+    bool sweeps = status.ready && status.raft.role == RAFT_LEADER && workers_upkeep(workers);
+    bool again = workers->asked || !TAILQ_EMPTY(&workers->turns);
     if (uv_is_closing((uv_handle_t *)&workers->busy))
         return;
     /* A timer of 0 ms would fire before the loop polls, and the poll would then block. */
     (void)(again ? uv_idle_start(&workers->busy, on_busy) : uv_idle_stop(&workers->busy));
     if (sweeps || !TAILQ_EMPTY(&workers->resting))
-        (void)uv_timer_start(&workers->wake, on_wake, sweeps ? SWEEP_PAUSE_MS : 1, 0);
+        (void)uv_timer_start(&workers->wake, on_wake, sweeps ? WORKERS_UPKEEP_PAUSE_MS : 1, 0);
 }

@@ -37,13 +37,14 @@ static uint32_t next_infos(struct list *list, const struct state_view *view, str
     struct call_list *ask = &list->ask.list;
     struct directory_row one;
     uint32_t packed = 0;
+    bool details = ask->by == CALL_BY_DETAILS;
     *ret_last = true;
     if (ask->by == CALL_BY_TOKENS)
         packed = tokens_list(view, ask->after, ask->limit, out, ret_last);
     else if (ask->text.len == 0)
-        packed = directory_list(view, ask->after_text, ask->limit, out, ret_last);
+        packed = directory_list(view, ask->after_text, ask->limit, details, out, ret_last);
     else if (directory_find(view, ask->text, &one))
-        put_directory_info(out, directory_describe(view, &one));
+        put_directory_info(out, directory_describe(view, &one, details));
     struct reader in = reader_of(writer_bytes(out));
     for (uint32_t i = 0; i < packed; i++) {
         struct writer name = writer_of(list->name, sizeof(list->name));

@@ -56,7 +56,8 @@ static void write_showing(uint64_t call, struct scope scope, struct users_scim s
     struct writer out = writer_of(store, sizeof(store));
     users_command_put(&out,
                       &(struct users_command){.scope = scope, .kind = USERS_SCIM, .scim = scim});
-    struct call_write write = {call, request_id_of(1000000 + call), writer_bytes(&out), true, true};
+    struct call_write write = {
+        call, request_id_of(1000000 + call), writer_bytes(&out), true, true, .actor = {0}};
     worker_send(&worker, (struct call){.kind = CALL_WRITE, .write = write});
 }
 

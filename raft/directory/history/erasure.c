@@ -1,0 +1,66 @@
+/*
+ * Erasing a user's attributes from the rows that outlive it. INDEX_TRACES leads to them.
+ *
+ * Older copies of these rows are in logs and snapshots. `erased` in the counters tells each node
+ * from which entry on its files may stay.
+ */
+#include "raft/directory/history/events.h"
+
+#include "raft/directory/scim/change_index.h"
+#include "raft/directory/state_private.h"
+
+static struct map_range traces_of(const struct state_view *view, uint64_t directory, uint64_t id)
+{
+    uint8_t buffer[CHANGE_KEY_BYTES_MAX];
+    const uint64_t bare[] = {directory, ref_of(ITEM_USER, id), TRACE_BARE_EVENT};
+    const struct map *indexes = &view->indexes;
+    uint64_t first = map_prefix(indexes, change_index_key(buffer, INDEX_TRACES, bare, 3)).end;
+    uint64_t end = map_prefix(indexes, change_index_key(buffer, INDEX_TRACES, bare, 2)).end;
+    return (struct map_range){first, end};
+}
+
+uint64_t erasure_count(const struct state_view *view, uint64_t directory, uint64_t id)
+{
+    struct map_range range = traces_of(view, directory, id);
+    return range.end - range.first;
+}
+
+/* A retry under this key is told that the user is gone. */
+static void erase_key(struct applying *entry, struct row *row, uint64_t id)
+{
+    uint8_t buffer[USERS_ANSWER_BYTES_MAX];
+    struct writer out = writer_of(buffer, sizeof(buffer));
+    struct users_answer gone = ANSWER(USERS_NOT_FOUND, not_found, id);
+    gone.index = replies_decode(row->keyed.answer).index;
+    users_answer_put(&out, &gone);
+    entry->directory.keys_bytes -= replies_text_bytes(row->keyed.answer);
+    row->keyed.answer = writer_bytes(&out);
+    view_put(entry->view, row);
+}
+
+bool erasure_next(struct applying *entry, uint64_t id)
+{
+    struct state_view *view = entry->view;
+    uint64_t directory = entry->directory.number;
+    struct map_range range = traces_of(view, directory, id);
+    view->counters.erased = view->index;
+    if (range.first == range.end)
+        return false;
+    uint64_t key[4]; /* directory, reference, table and number */
+    view_index_numbers(view, range.first, key, ARRAY_LEN(key));
+    /* The keys of all four tables begin with these two numbers. */
+    struct row row = {.table = (enum table)key[2],
+                      .tombstone = {directory, key[3], ITEM_USER, id, 0, {0}}};
+    bool found = view_get(view, &row);
+    assert(found);
+    if (row.table == TABLE_KEYS) {
+        erase_key(entry, &row, id);
+    } else if (row.table == TABLE_TEXTS) {
+        (void)view_delete(view, &row);
+    } else {
+        *(row.table == TABLE_EVENTS ? &row.event.document : &row.tombstone.external_id) =
+            (struct bytes){0};
+        view_put(view, &row);
+    }
+    return true;
+}

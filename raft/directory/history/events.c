@@ -1,0 +1,62 @@
+/* Adding events, and expiring them. */
+#include "raft/directory/history/events.h"
+
+#include "raft/directory/state_private.h"
+
+uint64_t events_next_sequence(const struct applying *entry, const struct directory_row *directory)
+{
+    return larger(directory->last_event, entry->view->counters.id_base) + 1;
+}
+
+void events_add(struct applying *entry, struct event_row event)
+{
+    struct directory_row *directory = &entry->directory;
+    event.directory = directory->number;
+    event.sequence = directory->last_event = events_next_sequence(entry, directory);
+    event.version = entry->view->index;
+    event.time_ms = entry->time_ms;
+    event.nonce = entry->nonce;
+    event.actor = entry->actor;
+    view_add(entry->view, &(struct row){.table = TABLE_EVENTS, .event = event});
+}
+
+bool events_find_lost(const struct state_view *view, uint64_t directory, struct event_row *ret_row)
+{
+    struct row row = ROW(TABLE_EVENTS, event, .directory = directory);
+    struct map_cursor cursor;
+    if (!view_first_row(view, view_range(view, &row, 1), &cursor, &row) ||
+        row.event.type != EVENT_LOST)
+        return false;
+    *ret_row = row.event;
+    return true;
+}
+
+/* The oldest row hands its sequence number on, so that no reader is told of too few events. */
+static void note_expired_entry(struct state_view *view, const struct event_row *first)
+{
+    struct row oldest =
+                   ROW(TABLE_EXPIRED, expired, first->directory, first->version, first->sequence),
+               next;
+    struct map_cursor cursor;
+    view_put(view, &oldest);
+    struct map_range range = view_range(view, &oldest, 1);
+    map_seek(&cursor, &view->rows, range);
+    if (range.end - range.first <= EVENTS_EXPIRED_MAX || !view_next(&cursor, &oldest) ||
+        !view_next(&cursor, &next))
+        return;
+    next.expired.sequence = oldest.expired.sequence;
+    view_put(view, &next);
+    (void)view_delete(view, &oldest);
+}
+
+void events_expire(struct state_view *view, const struct event_row *oldest)
+{
+    struct row lost = ROW(TABLE_EVENTS, event, oldest->directory, oldest->sequence, oldest->version,
+                          oldest->time_ms, ~oldest->nonce, EVENT_LOST, .expired = view->index);
+    struct row before = {.table = TABLE_EVENTS};
+    if (events_find_lost(view, lost.event.directory, &before.event))
+        (void)view_delete(view, &before);
+    if (before.event.version != lost.event.version)
+        note_expired_entry(view, &lost.event);
+    view_put(view, &lost);
+}

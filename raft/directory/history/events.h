@@ -1,0 +1,59 @@
+/*
+ * The history of a directory: its rows in TABLE_EVENTS, in the order of their sequence numbers.
+ *
+ *  1. change.c adds an event in the entry that makes its change. Sequence numbers have no gaps,
+ *     except that a restore raises them as it raises ids.
+ *  2. An update or a deletion stores the document before it. So a resource as of an event is the
+ *     document of its next such event, or else its current row.
+ *  3. Events expire oldest first, so rule 2 always finds what it needs. The last one that expired
+ *     stays as an EVENT_LOST, which readers meet in its place.
+ *  4. An erased user has neither a row nor an event with a document.
+ */
+#ifndef ROLLCALL_DIRECTORY_HISTORY_EVENTS_H
+#define ROLLCALL_DIRECTORY_HISTORY_EVENTS_H
+
+#include "raft/directory/history/event.h"
+#include "raft/directory/view.h"
+
+/* So many rows of TABLE_EXPIRED let a reader without a sequence number learn what it has lost. */
+#define EVENTS_EXPIRED_MAX 4096u
+
+/* In INDEX_TRACES, a row is filed under the number of its table, or an event without a document
+ * under this one. */
+#define TRACE_BARE_EVENT 0u
+
+/* Adds or removes the index rows of a row of any table (events_index.c). */
+void events_index(struct map *indexes, bool add, const struct row *row);
+
+/* Gives the EVENT_LOST of a directory, if any of its events have expired. */
+bool events_find_lost(const struct state_view *view, uint64_t directory, struct event_row *ret_row);
+
+/*
+ * A reader's place lies between two events. With a step, it follows the sequence number
+ * `step.first`, which over all directories is one of entry `after` + 1. There `step.second` is 0,
+ * or the entry from which on the reader has passed events that are lost without being told yet.
+ * Without a step, the place follows entry `after`. Zeros are the oldest event, or in descending
+ * order the newest.
+ */
+struct events_reader {
+    const struct directory_row *directory; /* NULL: all directories, and no `user` or `group` */
+    struct event_choice choice;
+    struct feed_place place;
+    uint64_t begin; /* It began with the oldest event at this index, or it is 0. */
+    uint32_t limit; /* 0: EVENTS_PAGE_MAX */
+
+    /* A call sets these. */
+    bool last;     /* No event follows `place`. */
+    uint32_t lost; /* how many EVENT_LOST it packed */
+};
+
+/*
+ * Packs the next events (put_event) and moves the place past them. `out` needs room for
+ * EVENT_BYTES_MAX. It stops after EVENTS_WORK, so it may pack none although more follow. Returns
+ * false if the place precedes the entry with which events began.
+ */
+#define EVENTS_WORK WORK_MS
+NODISCARD bool events_next(const struct state_view *view, struct events_reader *reader,
+                           struct writer *out);
+
+#endif

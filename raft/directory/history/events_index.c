@@ -1,0 +1,52 @@
+/* The indexes for reading events and for erasing a user (view.h lists their keys). */
+#include "raft/directory/history/events.h"
+
+#include "raft/directory/command.h"
+#include "raft/directory/scim/change_index.h"
+
+static void set(struct map *indexes, bool add, enum view_index index, const uint64_t *numbers,
+                size_t count)
+{
+    uint8_t buffer[CHANGE_KEY_BYTES_MAX];
+    struct bytes key = change_index_key(buffer, (uint8_t)index, numbers, count);
+    (void)(add ? map_put(indexes, key, bytes_of_text("")) : map_delete(indexes, key));
+}
+
+static void index_event(struct map *indexes, bool add, const struct event_row *event)
+{
+    uint64_t directory = event->directory, sequence = event->sequence;
+    uint64_t kind = event->document.len > 0 ? TABLE_EVENTS : TRACE_BARE_EVENT;
+    set(indexes, add, INDEX_ALL_EVENTS, NUMBERS(event->version, sequence, directory + 1));
+    if (event->type == EVENT_LOST)
+        set(indexes, add, INDEX_LOSSES, NUMBERS(event->version, sequence, directory + 1));
+    if (event->ref != 0)
+        set(indexes, add, INDEX_TRACES, NUMBERS(directory, event->ref, kind, sequence));
+    if (event->group != 0)
+        set(indexes, add, INDEX_TRACES, NUMBERS(directory, event->group, kind, sequence));
+}
+
+static void index_trace(struct map *indexes, bool add, const struct row *row, uint64_t user,
+                        uint64_t number)
+{
+    set(indexes, add, INDEX_TRACES,
+        NUMBERS(row->garbage.directory, ref_of(ITEM_USER, user), row->table, number));
+}
+
+void events_index(struct map *indexes, bool add, const struct row *row)
+{
+    const struct tombstone_row *tombstone = &row->tombstone;
+    struct users_answer answer;
+    if (row->table == TABLE_EVENTS)
+        index_event(indexes, add, &row->event);
+    else if (row->table == TABLE_REMOVALS && row->removal.sequence != 0)
+        set(indexes, add, INDEX_ALL_EVENTS,
+            NUMBERS(row->removal.version, row->removal.sequence, 0));
+    else if (row->table == TABLE_TOMBSTONES && tombstone->type == ITEM_USER &&
+             tombstone->external_id.len > 0)
+        index_trace(indexes, add, row, tombstone->id, tombstone->version);
+    else if (row->table == TABLE_TEXTS)
+        index_trace(indexes, add, row, row->text.id, row->text.version);
+    else if (row->table == TABLE_KEYS && users_answer_decode(row->keyed.answer, &answer) == 0 &&
+             answer.kind == USERS_PATCHED)
+        index_trace(indexes, add, row, answer.patched.id, row->keyed.sequence);
+}

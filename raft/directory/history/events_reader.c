@@ -1,0 +1,337 @@
+/* Reading events. Each is found by one search from the one before, so a page costs the same in a
+ * history of any length. */
+#include "raft/directory/history/events.h"
+
+#include "raft/directory/key.h"
+#include "raft/directory/scim/change_index.h"
+#include "raft/directory/scim/document.h"
+#include "raft/directory/scim/person.h"
+#include "raft/directory/scim/values.h"
+#include "raft/directory/state_private.h"
+
+/* A key that consists of the number of a table or an index, and of `count` numbers. */
+struct number_key {
+    const struct map *map;
+    uint8_t index;
+    size_t count;
+    uint64_t numbers[4];
+};
+
+/*
+ * Moves the key to the first one above all that begin with its first `given` numbers, or
+ * `backwards` to the one before that. Returns false unless the first `shared` numbers stay.
+ */
+static bool move(struct number_key *key, size_t given, size_t shared, bool backwards)
+{
+    uint8_t buffer[CHANGE_KEY_BYTES_MAX];
+    struct map_cursor cursor;
+    struct map_row row;
+    uint64_t rank =
+        map_prefix(key->map, change_index_key(buffer, key->index, key->numbers, given)).end;
+    if (backwards && rank-- == 0)
+        return false;
+    map_seek(&cursor, key->map, (struct map_range){rank, rank + 1});
+    if (!map_next(&cursor, &row))
+        return false;
+    struct bytes prefix = change_index_key(buffer, key->index, key->numbers, shared);
+    struct reader in = reader_of(row.key);
+    if (!bytes_equal(get_raw(&in, prefix.len), prefix))
+        return false;
+    for (size_t i = shared; i < key->count; i++)
+        key->numbers[i] = key_get_number(&in);
+    return true;
+}
+
+/* Returns the sequence number of the next event of this kind that names `ref`, or 0. */
+static uint64_t next_trace(const struct state_view *view, uint64_t directory, uint64_t ref,
+                           uint64_t kind, uint64_t sequence, bool backwards)
+{
+    struct number_key key = {&view->indexes, INDEX_TRACES, 4, {directory, ref, kind, sequence}};
+    return move(&key, 4, 3, backwards) ? key.numbers[3] : 0;
+}
+
+/* --- one event -------------------------------------------------------------------------------- */
+
+/* Returns a user or a group as it was after this event: rules 2 and 4. */
+static struct resource resource_after(const struct state_view *view, const struct event_row *event,
+                                      uint64_t ref, struct writer *scratch)
+{
+    struct resource resource = {
+        .ref = ref, .version = event->version, .modified_ms = event->time_ms};
+    struct row row = ROW(
+        TABLE_EVENTS, event, event->directory,
+        .sequence = next_trace(view, event->directory, ref, TABLE_EVENTS, event->sequence, false));
+    if (row.event.sequence == 0)
+        row = row_of_ref(event->directory, ref);
+    if (!view_get(view, &row))
+        return resource;
+    resource.created_ms = row.table == TABLE_EVENTS  ? row.event.created_ms
+                          : row.table == TABLE_USERS ? row.user.created_ms
+                                                     : row.group.created_ms;
+    resource.document = row.table == TABLE_EVENTS  ? row.event.document
+                        : row.table == TABLE_USERS ? values_document(view, &row.user, scratch)
+                                                   : row.group.document;
+    return resource;
+}
+
+/* Writes a document with only the attributes that name its resource. */
+static struct bytes put_names(struct writer *out, struct resource resource)
+{
+    const char *const names[] = {ref_type(resource.ref) == ITEM_USER ? "userName" : "displayName",
+                                 "externalId"};
+    struct writer names_only = writer_of(out->at, writer_room(out));
+    if (resource.document.len == 0)
+        return resource.document;
+    json_begin(&names_only, NULL, '{');
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        struct bytes value = document_member(resource.document, names[i]);
+        if (value.len > 0)
+            json_add_raw(&names_only, names[i], value);
+    }
+    json_end(&names_only, '}');
+    out->at = names_only.at;
+    return writer_bytes(&names_only);
+}
+
+/* Fills in the resources of an event. They are valid until the next call. */
+static void describe(const struct state_view *view, const struct event_row *row,
+                     struct event *event)
+{
+    static uint8_t buffer[PERSON_PLAIN_BYTES_MAX + 2 * RESOURCE_DOCUMENT_BYTES_MAX];
+    static uint8_t texts[USER_TEXTS_BYTES_MAX];
+    struct writer scratch = writer_of(buffer, sizeof(buffer));
+    if (row->type == EVENT_USER_DELETED || row->type == EVENT_GROUP_DELETED) {
+        event->subject = (struct resource){row->ref, row->last_version, row->created_ms,
+                                           row->last_ms, row->document};
+    } else {
+        event->subject = resource_after(view, row, row->ref, &scratch);
+        event->other = row->document;
+    }
+    if (ref_type(row->ref) == ITEM_USER && event->subject.document.len > 0) {
+        struct user_row user = {.document = event->subject.document};
+        person_derive(&user, texts);
+        event->name = user.name;
+        event->email = user.email;
+        event->inactive = (user.flags & PERSON_INACTIVE) != 0;
+    }
+    if (row->group != 0) {
+        event->group = row->group;
+        event->subject.document = put_names(&scratch, event->subject);
+        event->other = put_names(&scratch, resource_after(view, row, row->group, &scratch));
+    }
+}
+
+/* --- places ----------------------------------------------------------------------------------- */
+
+/* Returns the sequence number of a directory's first expired event from entry `version` on, or a
+ * lower one. `skipped` is a sequence number of that very entry, or 0. */
+static uint64_t first_expired(const struct state_view *view, uint64_t directory, uint64_t version,
+                              uint64_t skipped)
+{
+    struct row row = ROW(TABLE_EXPIRED, expired, directory, .version = larger(version, 1) - 1);
+    struct map_cursor cursor;
+    if (!view_first_row(view, view_range_after(view, &row, 1), &cursor, &row))
+        return 1;
+    return larger(row.expired.sequence, row.expired.version == version ? skipped + 1 : 0);
+}
+
+/* Returns the sequence number that a directory had reached with entry `version`. */
+static uint64_t sequence_at(const struct state_view *view, const struct directory_row *directory,
+                            uint64_t version)
+{
+    struct row row = ROW(TABLE_EVENTS, event, .directory = directory->number);
+    struct map_range range = view_range(view, &row, 1);
+    struct map_cursor cursor;
+    uint64_t sequence = directory->last_event;
+    while (range.first < range.end) {
+        uint64_t middle = range.first + (range.end - range.first) / 2;
+        (void)view_first_row(view, (struct map_range){middle, range.end}, &cursor, &row);
+        if (row.event.version <= version) {
+            range.first = middle + 1;
+            continue;
+        }
+        range.end = middle;
+        sequence = row.event.type == EVENT_LOST
+                       ? first_expired(view, directory->number, version + 1, 0) - 1
+                       : row.event.sequence - 1;
+    }
+    return sequence;
+}
+
+/* Gives the place a step. */
+static void settle_place(const struct state_view *view, struct events_reader *reader)
+{
+    struct feed_place *place = &reader->place;
+    bool is_new = place->after == 0 && place->step.kind == 0;
+    if (reader->choice.order == EVENTS_END || (is_new && reader->choice.order == EVENTS_DESCENDING))
+        *place = (struct feed_place){.after = view->index};
+    else if (is_new)
+        reader->begin = view->index;
+    if (place->step.kind == FEED_EVENT)
+        return;
+    struct event_row lost = {.sequence = 0};
+    place->step = (struct feed_step){.kind = FEED_EVENT};
+    if (reader->directory != NULL && place->after != 0)
+        place->step.first = sequence_at(view, reader->directory, place->after);
+    else if (reader->directory != NULL && events_find_lost(view, reader->directory->number, &lost))
+        place->step.first = lost.sequence;
+}
+
+/* Returns true if an EVENT_LOST follows the place in the order over all directories. */
+static bool is_loss_ahead(const struct state_view *view, struct feed_place place)
+{
+    struct number_key key = {&view->indexes, INDEX_LOSSES, 3, {place.after + 1, place.step.first}};
+    return move(&key, 2, 0, false);
+}
+
+/* --- the next event --------------------------------------------------------------------------- */
+
+/* These give the event beside the place, and the name of its directory. The name is empty if that
+ * directory was removed. */
+static bool next_of_all(const struct state_view *view, struct feed_place place, bool backwards,
+                        struct event_row *ret_row, struct bytes *ret_name)
+{
+    uint8_t buffer[CHANGE_KEY_BYTES_MAX];
+    struct number_key key = {
+        &view->indexes, INDEX_ALL_EVENTS, 3, {place.after + 1, place.step.first}};
+    if (!move(&key, 2, 0, backwards))
+        return false;
+    uint64_t directory = key.numbers[2] - 1;
+    struct row row = key.numbers[2] == 0
+                         ? ROW(TABLE_REMOVALS, removal, .version = key.numbers[0])
+                         : ROW(TABLE_EVENTS, event, directory, .sequence = key.numbers[1]);
+    bool found = view_get(view, &row);
+    assert(found);
+    if (row.table == TABLE_REMOVALS) {
+        const struct removal_row *removal = &row.removal;
+        *ret_row = (struct event_row){0,
+                                      removal->sequence,
+                                      removal->version,
+                                      removal->wall_ms,
+                                      removal->nonce,
+                                      EVENT_DIRECTORY_DELETED,
+                                      .actor = removal->actor};
+        *ret_name = removal->name;
+        return true;
+    }
+    *ret_row = row.event;
+    if (!map_get(&view->indexes, change_index_key(buffer, INDEX_DIRECTORIES, &directory, 1),
+                 ret_name))
+        *ret_name = (struct bytes){0};
+    return true;
+}
+
+static bool next_of_one(const struct state_view *view, const struct events_reader *reader,
+                        bool backwards, struct event_row *ret_row, struct bytes *ret_name)
+{
+    uint64_t directory = reader->directory->number, at = reader->place.step.first, next = 0;
+    uint64_t ref = reader->choice.user != 0 ? reader->choice.user : reader->choice.group;
+    struct number_key key = {&view->rows, TABLE_EVENTS, 2, {directory, at}};
+    *ret_name = reader->directory->name;
+    if (ref == 0) {
+        next = move(&key, 2, 1, backwards) ? key.numbers[1] : 0;
+    } else if (!backwards && events_find_lost(view, directory, ret_row) && ret_row->sequence > at) {
+        return true;
+    } else {
+        uint64_t bare = next_trace(view, directory, ref, TRACE_BARE_EVENT, at, backwards);
+        next = next_trace(view, directory, ref, TABLE_EVENTS, at, backwards);
+        next = next == 0 || (bare != 0 && (bare > next) == backwards) ? bare : next;
+    }
+    struct row row = ROW(TABLE_EVENTS, event, directory, .sequence = next);
+    if (next == 0 || !view_get(view, &row))
+        return false;
+    *ret_row = row.event;
+    return true;
+}
+
+static bool is_wanted(const struct events_reader *reader, const struct event_row *row)
+{
+    const struct event_choice *choice = &reader->choice;
+    if (row->type == EVENT_LOST)
+        return choice->order == EVENTS_ASCENDING && row->expired > reader->begin;
+    return (choice->types == 0 || (choice->types >> row->type & 1) != 0) &&
+           (choice->user == 0 || choice->group == 0 || row->group == choice->group);
+}
+
+/* Returns the first sequence number that an EVENT_LOST stands for, for a reader that was at `from`.
+ */
+static uint64_t first_lost(const struct state_view *view, const struct events_reader *reader,
+                           struct feed_place from, uint64_t directory)
+{
+    if (reader->directory != NULL)
+        return larger(first_expired(view, directory, 0, 0), from.step.first + 1);
+    if (from.step.second != 0)
+        return first_expired(view, directory, from.step.second, 0);
+    return first_expired(view, directory, from.after + 1, from.step.first);
+}
+
+/* Returns the place beyond an event, for a reader that was at `from` when the call began. */
+static struct feed_place place_beyond(const struct state_view *view,
+                                      const struct events_reader *reader, struct feed_place from,
+                                      const struct event_row *row)
+{
+    bool backwards = reader->choice.order == EVENTS_DESCENDING;
+    struct feed_place place = {row->version - 1, {FEED_EVENT, row->sequence - backwards, 0}};
+    if (reader->directory == NULL && !backwards && is_loss_ahead(view, place))
+        place.step.second = from.step.second != 0 ? from.step.second : from.after + 1;
+    return place;
+}
+
+/* Returns false if the page has no room for the event. */
+static bool pack(const struct state_view *view, struct events_reader *reader,
+                 struct feed_place from, const struct event_row *row, struct event event,
+                 struct writer *out)
+{
+    struct writer trial = *out;
+    if (row->type == EVENT_LOST)
+        event.first = first_lost(view, reader, from, row->directory);
+    else if (row->ref != 0)
+        describe(view, row, &event);
+    put_event(&trial, event);
+    if (trial.bad)
+        return false;
+    *out = trial;
+    reader->lost += row->type == EVENT_LOST;
+    return true;
+}
+
+bool events_next(const struct state_view *view, struct events_reader *reader, struct writer *out)
+{
+    struct feed_place *place = &reader->place;
+    if (place->step.kind == 0 && place->after != 0 && place->after + 1 < view->counters.history)
+        return false;
+    settle_place(view, reader);
+    const struct feed_place from = *place;
+    bool backwards = reader->choice.order == EVENTS_DESCENDING;
+    uint32_t left =
+        reader->limit > 0 && reader->limit < EVENTS_PAGE_MAX ? reader->limit : EVENTS_PAGE_MAX;
+    struct event_row row;
+    struct bytes name;
+    reader->last = false;
+    for (uint64_t until = work_meter + EVENTS_WORK;
+         reader->directory != NULL ? next_of_one(view, reader, backwards, &row, &name)
+                                   : next_of_all(view, *place, backwards, &row, &name);) {
+        struct feed_place beyond = place_beyond(view, reader, from, &row);
+        struct event event = {beyond.after,
+                              beyond.step,
+                              row.type,
+                              row.nonce,
+                              row.sequence,
+                              .index = row.version,
+                              .time_ms = row.time_ms,
+                              .directory = name,
+                              .actor = row.actor};
+        bool is_sent = name.len > 0 && is_wanted(reader, &row);
+        if (work_meter > until ||
+            (is_sent && (left == 0 || !pack(view, reader, from, &row, event, out))))
+            return true;
+        left -= is_sent;
+        *place = beyond;
+    }
+    reader->last = true;
+    if (!backwards && place->after < view->index)
+        *place = (struct feed_place){view->index, {FEED_EVENT, 0, 0}};
+    if (!backwards && reader->directory != NULL)
+        place->step.first = larger(from.step.first, reader->directory->last_event);
+    return true;
+}

@@ -1,0 +1,90 @@
+/*
+ * The entries that the leader proposes by itself, one at a time and with a pause between them.
+ *
+ * SWEEP removes what deleted directories and groups have left. EXPIRE removes a directory's old
+ * rows, which otherwise only a write would do. The leader looks for those in rounds over all
+ * directories.
+ */
+#include "raft/node/workers/workers_state.h"
+
+#include "raft/sys/clock.h"
+
+#include <sys/random.h>
+
+#define SWEEP_ROWS 512u
+/* While there are parts of staged commands, a SWEEP at this interval advances the log's time. */
+#define STAGES_PAUSE_MS 10000u
+/* The pause between two rounds, and the directories that one turn looks at. */
+#define ROUND_PAUSE_MS   30000u
+#define TURN_DIRECTORIES 16u
+
+/* The next entry is due a pause after this one is applied, or when the replica has given it up. */
+static void propose(struct workers *workers, uint64_t now_ms, struct users_command command)
+{
+    struct request_id id;
+    uint8_t encoded[USERS_COMMAND_BYTES_MAX];
+    struct writer out = writer_of(encoded, sizeof(encoded));
+    if (getrandom(&id, sizeof(id), 0) != (ssize_t)sizeof(id))
+        return;
+    users_command_put(&out, &command);
+    workers->upkeep.next_ms = now_ms + REPLICA_WAIT_MS;
+    workers->asked = true;
+    /* No connection has the generation 0, so the result goes to nobody. */
+    replica_write(workers->options.replica, (struct replica_client){0}, &id, writer_bytes(&out));
+}
+
+void workers_upkeep_applied(struct workers *workers, const struct users_command *command)
+{
+    uint64_t now_ms = uv_now(workers->options.loop);
+    if (command->kind == USERS_SWEEP)
+        workers->upkeep.stages_ms = now_ms;
+    if (command->kind == USERS_SWEEP || command->kind == USERS_EXPIRE)
+        workers->upkeep.next_ms = now_ms + WORKERS_UPKEEP_PAUSE_MS;
+}
+
+/*
+ * Rows expire by the log's time, which stands still without entries and may lag after a long stop.
+ * So the wall clock decides about a directory's first EXPIRE, and the log's time about further
+ * ones.
+ */
+static void continue_round(struct workers *workers, const struct state_view *view, uint64_t now_ms)
+{
+    struct upkeep *upkeep = &workers->upkeep;
+    struct row row = {.table = TABLE_DIRECTORIES};
+    struct map_cursor cursor;
+    for (unsigned i = 0; i < TURN_DIRECTORIES; i++, upkeep->rank++, upkeep->has_tried = false) {
+        struct map_range range = view_range(view, &row, 0);
+        range.first += upkeep->rank;
+        if (range.first >= range.end || !view_first_row(view, range, &cursor, &row)) {
+            upkeep->rank = 0;
+            upkeep->round_ms = now_ms + ROUND_PAUSE_MS;
+            return;
+        }
+        uint64_t time_ms = upkeep->has_tried ? view->counters.time_ms : clock_wall_ms();
+        if (!retention_is_due(view, &row.directory, time_ms))
+            continue;
+        upkeep->has_tried = true;
+        propose(workers, now_ms,
+                (struct users_command){.scope = {.directory = row.directory.name},
+                                       .kind = USERS_EXPIRE,
+                                       .expire = {STATE_EXPIRE_ROUNDS}});
+        return;
+    }
+}
+
+bool workers_upkeep(struct workers *workers)
+{
+    const struct state_view *view = replica_view(workers->options.replica);
+    struct upkeep *upkeep = &workers->upkeep;
+    uint64_t now_ms = uv_now(workers->options.loop);
+    if (view_count(view, TABLE_STAGES) == 0)
+        upkeep->stages_ms = now_ms;
+    bool sweeps = directory_has_garbage(view) || now_ms - upkeep->stages_ms >= STAGES_PAUSE_MS;
+    bool expires = view->counters.format >= STATE_FORMAT_BOUNDS && now_ms >= upkeep->round_ms;
+    if (now_ms >= upkeep->next_ms && sweeps)
+        propose(workers, now_ms,
+                (struct users_command){.kind = USERS_SWEEP, .sweep = {SWEEP_ROWS}});
+    else if (now_ms >= upkeep->next_ms && expires)
+        continue_round(workers, view, now_ms);
+    return sweeps || expires;
+}
