@@ -106,6 +106,7 @@ ROWS = [
     ("deleteUser", "/users/2?_=1", GONE, None, 204, "Idempotency-Replayed"),
     ("deleteUser", "/users/2", {}, None, 404),
     ("deleteUser", "/users/2", {}, LONG, 413),
+    ("deleteUser", "/users/2?erase=true", {}, None, 204),
 
     ("getChanges", "/changes", {}, None, 200, "Vary"),
     ("getChanges", "/changes?limit=2&consistency=stale&x=1", {}, None, 200),
@@ -115,6 +116,12 @@ ROWS = [
     ("headChanges", "/changes?wait=60", {}, None, 200),
     ("headChanges", "/changes?wait=61", {}, None, 400),
     ("headChanges", "/changes?since=0123456789abcdef-7", {}, None, 410),
+
+    ("getEvents", "/events", {}, None, 200, "Vary"),
+    ("getEvents", "/events?order=desc&user=2&type=user.deleted,user.updated", {}, None, 200),
+    ("getEvents", "/events?type=user.gone", {}, None, 400),
+    ("getEvents", "/events?since=0123456789abcdef-7", {}, None, 410),
+    ("headEvents", "/events?since=0123456789abcdef-7", {}, None, 410),
 
     ("getLivez", "/livez", {}, None, 200),
     ("getReadyz", "/readyz?verbose", {}, None, 200),
@@ -133,7 +140,7 @@ TEXT = {"Content-Type": "text/plain"}
 ROWS += [
     ("createDirectory", "/directories", JSON, '{"name":"acme"}', 201),
     *[(name + "InDirectory", ACME + path, *rest) for name, path, *rest in ROWS
-      if path.startswith(("/users", "/changes"))],
+      if path.startswith(("/users", "/changes", "/events"))],
     ("createDirectory", "/directories", JSON, '{"name":"acme"}', 409),
     ("createDirectory", "/directories", JSON, LONG, 413),
     ("createDirectory", "/directories", TEXT, "{}", 415),
@@ -164,6 +171,8 @@ ROWS += [
       for query, status in (("?view=scim", 200), ("", 400),
                             ("?view=scim&since=0123456789abcdef-7_2_1_0", 410))],
     ("optionsChangesOfAllDirectories", "/directories/-/changes", {}, None, 204),
+    *[(method + "EventsOfAllDirectories", "/directories/-/events?since=0123456789abcdef-7", {},
+       None, 410) for method in ("get", "head")],
 
     ("deleteDirectory", ACME + "?confirm=acme", KEY, None, 422),
     ("deleteDirectory", ACME + "?confirm=acme", {}, None, 204),
@@ -235,7 +244,7 @@ def bound_elsewhere(operation: Operation, answer: Answer) -> int:
     """The status for a token that is bound to another directory than `default`."""
     if operation.role == "admin" or "/-/" in operation.path:
         return 403
-    return 404 if re.search("/users|/changes", operation.path) else answer.status
+    return 404 if re.search("/users|/changes|/events", operation.path) else answer.status
 
 
 def ask_with_a_bound_token(document: Document, seen: set[tuple[str, str]]) -> None:

@@ -47,6 +47,15 @@ Test(readme, the_example_of_directories_has_the_answers_that_it_says, .timeout =
     stack_stop(&stack);
 }
 
+Test(readme, the_example_of_events_has_the_answers_that_it_says, .timeout = 60)
+{
+    struct stack stack = stack_start();
+
+    operator_does(&stack, 0, "user.updated",
+                  REQUESTS("docs/events.md", "An example") EXPECT "set -e; . $D/requests");
+    stack_stop(&stack);
+}
+
 Test(readme, the_example_of_scim_has_the_answers_that_it_says, .timeout = 60)
 {
     struct stack stack = stack_start();

@@ -11,7 +11,7 @@ import time
 import traceback
 from email.message import Message
 from typing import Any, Callable, Iterator, NamedTuple
-from urllib.parse import quote
+from urllib.parse import quote, urlencode
 
 FRONT = int(os.environ["P"])
 NODES = (1, 2, 3)
@@ -157,6 +157,19 @@ class Directory:
             since = answer.json["next"]
             if not answer.json["more"]:
                 return changes, since
+
+
+def events(path: str, since: str = "", **query: Any) -> tuple[list[Object], str]:
+    """Returns all events at this path after the cursor, and the next cursor."""
+    found = []
+    while True:
+        place = {"since": since} if since else {}
+        answer = request("GET", f"{path}/events?{urlencode(query | place)}")
+        assert answer.status == 200, answer.json
+        found += answer.json["events"]
+        since = answer.json["next"]
+        if not answer.json["more"]:
+            return found, since
 
 
 def run(module: Object) -> None:

@@ -21,6 +21,14 @@ Test(scim, answers_what_providers_send_and_stores_no_password, .timeout = 120)
     stack_stop(&stack);
 }
 
+Test(scim, tells_what_happened_as_events, .timeout = 300)
+{
+    struct stack stack = stack_start_nodes(3);
+
+    operator_does(&stack, 0, "10 passed", TESTS "events_test.py");
+    stack_stop(&stack);
+}
+
 Test(scim, fills_large_groups_and_takes_back_large_users, .timeout = 300)
 {
     struct stack stack = stack_start();

@@ -58,7 +58,7 @@ Test(changes, what_is_no_cursor_is_refused)
         "0123456789abcdef-7_",
         "0123456789abcdef-7_2_3",
         "0123456789abcdef-7_0_0_0",
-        "0123456789abcdef-7_6_0_0",
+        "0123456789abcdef-7_7_0_0",
         "0123456789abcdef-7_2_3_4_5",
     };
     struct cursor cursor;

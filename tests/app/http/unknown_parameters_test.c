@@ -75,7 +75,8 @@ Test(unknown_parameters, that_would_mislead_are_refused_with_what_to_use_instead
         {"GET", "/metrics", "filter=a", "takes no parameters"},
         {"PUT", "/users/1", "filter=a", "takes no parameters"},
         {"PATCH", "/users/1", "filter=a", "takes no parameters"},
-        {"DELETE", "/users/1", "filter=a", "takes no parameters"},
+        {"DELETE", "/users/1", "filter=a", "takes only erase"},
+        {"DELETE", "/users/1", "erasee=true", "use `erase`"},
     };
     struct stage *stage = stage_start((struct stage_options){0});
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {

@@ -426,7 +426,7 @@ Test(workers_directories, the_leader_sweeps_a_removed_one)
     fill(OPEN, 3);
     rig->workers->upkeep.next_ms = UINT64_MAX;
     remove_acme();
-    cr_assert(has_metric("\nrollcall_unswept_rows 3\n") && has_metric("\nrollcall_users 0\n"));
+    cr_assert(has_metric("\nrollcall_unswept_rows 6\n") && has_metric("\nrollcall_users 0\n"));
     rig->workers->upkeep.next_ms = 0;
     for (uint64_t from = uv_now(&rig->loop); !has_metric("\nrollcall_unswept_rows 0\n");)
         must(uv_now(&rig->loop) - from < patience_ms());
