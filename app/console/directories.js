@@ -1,16 +1,17 @@
 // The pages Directories, and one directory, where a provider is connected.
 
 import {ask, base, explain} from './api.js';
-import {changeList} from './changes.js';
 import {labelled, writeDialog} from './dialog.js';
 import {keepLoaded} from './feed.js';
+import {eventList} from './history.js';
 import {failure, findInAll, list} from './list.js';
-import {button, copyable, count, counted, fill, heading, href, link, make, say, size, toast, when} from './page.js';
+import {button, copyable, count, counted, facts, fill, heading, href, link, make, say, size, toast, when} from './page.js';
 import {hasScim, isAdmin} from './session.js';
 import {SHOWN_ONCE, tokenList} from './tokens.js';
 
 /** @typedef {import('./page.js').View} View */
 
+const MIB = 1024 * 1024;
 const NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
 const NAME_RULE = 'A name has up to 63 lower-case letters, digits and hyphens, and no hyphen first.';
 
@@ -67,6 +68,31 @@ function remove(directory) {
   });
 }
 
+/** Sends only the limits that were changed. @param {any} info @param {() => void} reload */
+function editLimits(info, reload) {
+  const quota = make('input', {inputmode: 'decimal', placeholder: 'none', value: info.quota_bytes && info.quota_bytes / MIB});
+  const days = make('input', {inputmode: 'numeric', value: info.history_days});
+  writeDialog({
+    title: [`Limits of ${info.name}`], action: 'Save',
+    content: [make('div', {class: 'fields'}, labelled('Quota in MiB', quota), labelled('Days of history', days)),
+      make('p', {class: 'quiet'}, `The history has ${size(info.history_bytes)}, and may take a quarter of the quota. ` +
+        'If you lower a limit, the events beyond it are deleted for good.')],
+    call() {
+      const wanted = {quota_bytes: quota.value.trim() ? Math.round(Number(quota.value) * MIB) : null, history_days: Number(days.value)};
+      const changed = Object.entries(wanted).filter(([name, value]) => value !== info[name]);
+      if (wanted.quota_bytes !== null && !(Number.isSafeInteger(wanted.quota_bytes) && wanted.quota_bytes > 0))
+        return 'A quota is a number above 0, or empty for none.';
+      if (!(Number.isInteger(wanted.history_days) && wanted.history_days >= 1 && wanted.history_days <= 400))
+        return 'A history is kept for 1 to 400 days.';
+      return changed.length === 0 ? 'Nothing is changed.' : {path: `/directories/${info.name}`, method: 'PATCH', body: Object.fromEntries(changed)};
+    },
+    done() {
+      toast('Saved.');
+      reload();
+    },
+  });
+}
+
 /** Only an administrator may list directories, so other tokens open one by its name. */
 function openByName() {
   const name = make('input', {required: true, pattern: '[a-z0-9][a-z0-9\\-]*', title: NAME_RULE, value: 'default'});
@@ -90,6 +116,7 @@ export function directoriesPage(view) {
         {title: 'Users', cell: ({name, users}) => link(href(name, 'users'), count(users)), kind: 'number'},
         {title: 'Groups', cell: ({name, groups}) => link(href(name, 'groups'), count(groups)), kind: 'number'},
         {title: 'Size', cell: ({bytes}) => size(bytes), kind: 'number wide'},
+        {title: 'History', cell: info => size(info.history_bytes), kind: 'number wide'},
         {title: 'Last change', cell: ({modified}) => when(modified), kind: 'number wide'},
       ],
     }).element);
@@ -109,28 +136,34 @@ const connection = (url, token) => [
 export function directoryPage(view) {
   const {root, directory, signal} = view, token = secret;
   secret = '';
-  const connect = make('section'), notice = make('div', {class: 'notice', role: 'alert'}), used = make('small');
+  const connect = make('section'), notice = make('div', {class: 'notice', role: 'alert'}), used = make('div');
+  /** The directory as it was last read. @type {any} */
+  let info;
   const users = link(href(directory, 'users'), 'Users'), groups = link(href(directory, 'groups'), 'Groups');
   const tokens = isAdmin() && tokenList(view, directory);
   const body = make('div', {hidden: isAdmin()},
-    make('div', {class: 'columns'}, connect, make('section', null, make('h2', null, 'Arriving', used),
-      make('p', {class: 'totals'}, users, hasScim() && groups), changeList(signal, 10, 'New users and groups appear here as they arrive.'))),
+    make('div', {class: 'columns'}, connect, make('section', null, make('h2', null, 'Arriving'),
+      make('p', {class: 'totals'}, users, hasScim() && groups), used,
+      eventList(view, {most: 5, none: 'New users and groups appear here as they arrive.', isBrief: true}).element)),
     tokens && make('section', null, make('div', {class: 'pager'}, make('h2', null, 'Tokens'), tokens.add), tokens.element));
   fill(root, heading(directory, [isAdmin() ? link('#/directories', 'Directories') : 'Directory'],
+    isAdmin() && button('Limits', () => info && editLimits(info, reload)),
     isAdmin() && directory !== 'default' && button('Delete', () => remove(directory), {class: 'warns'})), notice, body);
   if (!isAdmin())
     return void fill(connect, ...connection(`${base}/directories/${directory}/scim/v2`, ''));
 
   const reload = keepLoaded(signal, async () => {
-    const answer = await ask(`/directories/${directory}`), info = answer.body;
+    const answer = await ask(`/directories/${directory}`);
     fill(notice, ...answer.ok ? [] : failure(answer, reload));
     body.hidden = !answer.ok && (body.hidden || answer.status === 404);
     if (!answer.ok)
       return;
+    info = answer.body;
     if (!connect.firstChild)
       fill(connect, ...connection(info.scim_url, token));
     say(users, counted(info.users, 'user'));
     say(groups, counted(info.groups, 'group'));
-    say(used, size(info.bytes) + (info.quota_bytes ? ` of ${size(info.quota_bytes)}` : ''));
+    fill(used, facts([['Size', size(info.bytes) + (info.quota_bytes ? ` of ${size(info.quota_bytes)}` : '')],
+      ['History', `${size(info.history_bytes)}, kept for ${counted(info.history_days, 'day')}`]]));
   });
 }

@@ -1,4 +1,4 @@
-// Creating, changing and deleting a user or a group. If-Match makes sure that what was seen is what is changed.
+// Creating, changing, deleting and erasing users and groups. If-Match makes sure that what was seen is what is changed.
 
 import {explain} from './api.js';
 import {labelled, writeDialog} from './dialog.js';
@@ -127,7 +127,7 @@ export function edit(directory, type, old = {}, saved) {
 export function remove(directory, type, resource) {
   const dialog = writeDialog({
     title: ['Delete ', named(nameOf(resource)), '?'],
-    content: [make('p', null, type === 'Users' ? 'The user and its memberships are deleted for good.'
+    content: [make('p', null, type === 'Users' ? 'The user and its memberships are deleted for good. Its history stays, unless you erase it.'
       : 'The group is deleted for good. Its members stay in the directory.')],
     action: `Delete the ${NOUN[type]}`, danger: true,
     call: () => ({path: resourcePath(directory, type, resource.id), method: 'DELETE', headers: {'If-Match': resource.meta.version}}),
@@ -141,6 +141,25 @@ export function remove(directory, type, resource) {
     done() {
       toast('Deleted ', named(nameOf(resource)), '.');
       location.hash = href(directory, type.toLowerCase());
+    },
+  });
+}
+
+/** Asks before it erases a user, who may be deleted already. @param {string} directory @param {any} user @param {boolean} isDeleted */
+export function erase(directory, user, isDeleted) {
+  const word = make('input', {autocapitalize: 'none'});
+  writeDialog({
+    title: ['Erase ', named(nameOf(user)), '?'], action: 'Erase the user', danger: true,
+    content: [
+      make('p', null, !isDeleted && 'The user is deleted. ',
+        `Its name, email and all other attributes are removed from the history, which then tells only of “user ${user.id}”. This cannot be undone.`),
+      make('p', {class: 'quiet'}, 'Earlier backups and your applications keep their copies. A connected provider may create the user again.'),
+      labelled('Type “erase” to confirm', word)],
+    call: () => word.value.trim().toLowerCase() === 'erase' ? {path: `${resourcePath(directory, 'Users', user.id)}?erase=true`, method: 'DELETE'}
+      : 'The word does not match.',
+    done() {
+      toast(`Erased user ${user.id}.`);
+      dispatchEvent(new Event('hashchange'));   // The page is made anew, so that nothing of the user stays in it.
     },
   });
 }

@@ -12,10 +12,18 @@ import {button, count, curlFooter, fill, make, say, showCurl} from './page.js';
  * @typedef {{title: string, cell: (item: any) => Child, kind?: string}} Column `kind` is a CSS class.
  */
 
-const PAGE = 25, TYPING_MS = 150;
+const PAGE = 25;
+export const TYPING_MS = 150;
 
 /** Returns a sentence for a failed read, and a button if it may help. @param {Answer} answer @param {() => unknown} again */
 export const failure = (answer, again) => [explain(answer), mayRetry(answer) && button('Try again', again)];
+
+/** Writes the parameters that are not empty into the page's URL. @param {AbortSignal} signal @param {Record<string, string>} parameters */
+export function keepInUrl(signal, parameters) {
+  const query = new URLSearchParams(Object.entries(parameters).filter(([, value]) => value));
+  if (!signal.aborted)
+    history.replaceState(null, '', `${location.hash.split('?')[0]}${query.size > 0 ? '?' : ''}${query}`);
+}
 
 /**
  * Searches in the browser, for lists that the API cannot search.
@@ -70,9 +78,7 @@ export function list({query, signal}, {name, search, columns, find, empty}) {
   /** @param {number} to */
   function go(to) {
     page = to;
-    const now = new URLSearchParams([...asked() ? [['q', asked()]] : [], ...page > 1 ? [['page', `${page}`]] : []]);
-    if (!signal.aborted)
-      history.replaceState(null, '', `${location.hash.split('?')[0]}${now.size > 0 ? '?' : ''}${now}`);
+    keepInUrl(signal, {q: asked(), page: page > 1 ? `${page}` : ''});
     reload();
   }
 

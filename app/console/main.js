@@ -1,11 +1,11 @@
 // The console starts here, and shows the page that the URL names. It uses only the public API of its own server.
 
 import {ask, hasToken, hold, on} from './api.js';
-import {changesPage} from './changes.js';
 import {watchCluster} from './cluster.js';
 import {directoriesPage, directoryPage} from './directories.js';
 import {ALL, feed, follow} from './feed.js';
 import {groupPage, groupsPage} from './groups.js';
+import {historyPage} from './history.js';
 import {failure} from './list.js';
 import {$, age, fill, heading, href, link, make} from './page.js';
 import {askForToken, hasScim, identify, isAdmin, seesCluster, who} from './session.js';
@@ -31,7 +31,7 @@ const ROUTES = /** @type {[string, Page, string, () => boolean][]} */ ([
   ['directories/*/groups', groupsPage, 'Groups', hasScim],
   ['directories/*/groups/+', groupPage, 'Groups', hasScim],
   ['tokens', tokensPage, 'Tokens', isAdmin],
-  ['directories/*/changes', changesPage, 'Changes', always],
+  ['directories/*/history', historyPage, 'History', always],
   ['cluster', clusterPage, 'Cluster', seesCluster],
 ]);
 
@@ -70,12 +70,14 @@ function route() {
   const root = clear(), [path, query] = location.hash.slice(2).split('?'), parts = path.split('/');
   if (!path)
     return void goHome();
-  if (['users', 'groups', 'changes'].includes(parts[0]))
+  if (['users', 'groups', 'history', 'changes'].includes(parts[0]))
     return location.replace(`${href(directory)}/${location.hash.slice(2)}`);
+  if (parts[2] === 'changes')   // This was the URL of History in release 0.3.0.
+    return location.replace(`#/${parts.with(2, 'history').join('/')}`);
   const [, name = directory, , id = ''] = parts;
   const shape = parts.map((part, i) => i === 1 ? '*' : i === 3 ? '+' : part).join('/');
   const [, page, title, isOffered] = ROUTES.find(([url]) => url === shape) ?? [];
-  const exists = page && /^\w*$/.test(id) && (name === ALL ? page === changesPage : /^[a-z0-9][a-z0-9-]*$/.test(name));
+  const exists = page && /^\w*$/.test(id) && (name === ALL ? page === historyPage : /^[a-z0-9][a-z0-9-]*$/.test(name));
   const isAllowed = exists && isOffered?.() && (!who.directory || name === who.directory);
   if (isAllowed && name !== ALL)
     directory = name;

@@ -17,7 +17,7 @@ export async function empty() {
   await titled(page, 'Users');
   const pages = {
     Users: 'There are no users yet.', Groups: 'There are no groups yet.', Directories: '1 in all', Tokens: 'console-session',
-    Changes: 'Nothing has changed since', Cluster: 'leader',
+    History: 'There are no events yet.', Cluster: 'leader',
   };
   for (const [name, text] of Object.entries(pages)) {
     await go(page, name);
@@ -27,7 +27,7 @@ export async function empty() {
   }
   await page.goBack();
   await page.reload();
-  await titled(page, 'Changes');
+  await titled(page, 'History');
 
   // The page's own token went with the reload.
   await go(page, 'Tokens');
@@ -55,12 +55,11 @@ export async function connect() {
   await has(page, '0 users');
   await send('POST', `${url}/Users`, {userName: 'ann@acme.example', displayName: 'Ann Lee'}, token);
   await send('POST', `${url}/Groups`, {displayName: 'Sales', members: [{value: '1'}]}, token);
-  for (const text of ['1 user', '1 group', 'Ann Lee was added', 'Ann Lee joined Sales'])
+  for (const text of ['1 user', '1 group', 'Ann Lee was created by provider', 'Ann Lee was added to Sales'])
     await has(page, text);
   await isAccessible(page, 'connect');
-  await go(page, 'Changes');
-  await has(page, 'The group Sales was added');
-  await isAccessible(page, 'changes');
+  await go(page, 'History');
+  await has(page, 'The group Sales was created');
   await page.goBack();
   await has(page, 'A token is shown only when it is created.');
   assert.ok(!(await page.content()).includes(token));
@@ -127,8 +126,8 @@ export async function token() {
     assert.deepEqual(await offered(), []);
     await go(page, 'Groups');
     assert.deepEqual(await offered(), ['Export']);
-    await go(page, 'Changes');
-    await has(page, 'Nothing has changed since');
+    await go(page, 'History');
+    await has(page, 'ann was added to Sales by idp');
     await has(page.getByRole('banner'), 'Serving.');
     await page.goto(`${at}/console/#/tokens`);
     await titled(page, 'This page needs another token');
@@ -140,7 +139,7 @@ export async function token() {
   await has(dialog(page), 'This cluster does not know that token.');
   await type(read, false);
   await has(page, 'There are no users yet.');
-  assert.deepEqual(await menu(page), ['Directories', 'Users', 'Groups', 'Changes']);
+  assert.deepEqual(await menu(page), ['Directories', 'Users', 'Groups', 'History']);
   await go(page, 'Directories');
   await field(page, 'Name of a directory').fill('acme');
   await page.keyboard.press('Enter');
@@ -149,7 +148,7 @@ export async function token() {
   await type((await bound('read')).token);
   await has(page, 'Token acme-read: read in acme');
   await onlyReads();
-  assert.deepEqual(await menu(page), ['Users', 'Groups', 'Changes']);
+  assert.deepEqual(await menu(page), ['Users', 'Groups', 'History']);
 
   const writer = await bound('write');
   await type(writer.token);

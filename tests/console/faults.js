@@ -55,7 +55,7 @@ export async function leader() {
   assert.notEqual(await page.locator('.leads').textContent(), `${first}`);
   assert.equal(await page.locator('tr.bad .number').first().textContent(), '–');
   await isAccessible(page, 'cluster');
-  const pages = {Directories: '1 in all', Groups: 'no groups yet', Tokens: 'console-session', Changes: 'Nothing has changed', Users: 'Ann'};
+  const pages = {Directories: '1 in all', Groups: 'no groups yet', Tokens: 'console-session', History: 'Ann was created', Users: 'Ann'};
   for (const [name, text] of Object.entries(pages)) {
     await go(page, name);
     await has(page, text);
@@ -79,7 +79,7 @@ export async function leader() {
 
 // A page that slept hears of all that it missed, in order.
 export async function sleep() {
-  const page = await open({hash: 'changes'});
+  const page = await open({hash: 'history'});
   await page.waitForRequest(/changes.*wait=4/);
   const lifecycle = await page.context().newCDPSession(page);
   await lifecycle.send('Page.setWebLifecycleState', {state: 'frozen'});
@@ -88,8 +88,8 @@ export async function sleep() {
     await add({name});
   await page.context().setOffline(false);
   await lifecycle.send('Page.setWebLifecycleState', {state: 'active'});
-  await has(page, 'Cid was added');
-  assert.deepEqual(await page.locator('.changes a').allTextContents(), ['Cid', 'Bob', 'Ann']);
+  await has(page, 'Cid was created');
+  assert.deepEqual(await page.locator('.events a').allTextContents(), ['Cid', 'Bob', 'Ann']);
 }
 
 // nginx answers 403 where the cluster is not shown, and 429 to a client that asks too often.

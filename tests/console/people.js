@@ -190,14 +190,14 @@ export async function many() {
   await go(page, 'Directories');
   await has(rows(page), shown);
 
-  // The page Changes skips most of a flood, and goes on.
-  await go(page, 'Changes');
-  await page.waitForRequest(/changes.*wait=4/);
+  // The page History holds one page of a flood, and goes on.
+  await go(page, 'History');
+  await has(page, 'was added to Everybody');
   await scim('PATCH', '/Groups/g1', {Operations: [{op: 'remove', path: 'members'}]});
-  await has(page, 'Changes are missing here');
-  await page.waitForRequest(/changes.*wait=4/);
+  await has(page, 'was removed from Everybody');
   await add({name: 'Zoë'});
-  await has(page, 'Zoë was added');
+  await has(page, 'Zoë was created');
+  assert.equal(await page.locator('.events li').count(), 50);
 }
 
 // Two tabs change the same user. The second is told, and neither change is lost.

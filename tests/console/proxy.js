@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import {spawn} from 'node:child_process';
 import {once} from 'node:events';
 import {writeFileSync} from 'node:fs';
-import {act, add, at, button, dialog, field, get, has, lacks, menu, open, rows, search, shell, titled, visit} from './browser.js';
+import {act, add, at, button, dialog, field, get, go, has, lacks, link, menu, open, rows, search, shell, titled, visit} from './browser.js';
 
 const port = Number(process.env.P) + 50, proxy = `http://127.0.0.1:${port}`;
 const UP = '"$ROOT/deploy/local" up --nodes 1 --dir $D --port $P 2>&1';
@@ -51,7 +51,7 @@ async function useConsole(base, hasScim) {
   await button(page, 'Last').click();
   await has(page, '26 to 26 of 26');
   await has(rows(page), '2nd floor');
-  assert.equal((await menu(page)).join(), hasScim ? 'Directories,Users,Groups,Tokens,Changes,Cluster' : 'Users,Changes,Cluster');
+  assert.equal((await menu(page)).join(), hasScim ? 'Directories,Users,Groups,Tokens,History,Cluster' : 'Users,History,Cluster');
   await search(page, '2nd f');
   await has(page, '1 found');
 
@@ -67,6 +67,12 @@ async function useConsole(base, hasScim) {
   assert.deepEqual(await get('/users/27'), {id: 27, name: 'Ann'});
   await act(page, 'Delete', {}, 'Delete the user');
   await has(page, 'of 26 in all');
+  await go(page, 'History');
+  await link(page, 'Ann').click();
+  await has(page, /ann@example.org.* → none/);
+  await act(page, 'Erase', {'Type “erase” to confirm': 'erase'}, 'Erase the user');
+  await titled(page, 'User 27');
+  await go(page, 'Users');
 
   await page.route(/users\?/i, route => route.fulfill({status: 404}));
   await search(page, 'Bob');

@@ -7,7 +7,8 @@
 import * as administration from './administration.js';
 import {run} from './browser.js';
 import * as faults from './faults.js';
+import * as history from './history.js';
 import * as people from './people.js';
 import * as proxy from './proxy.js';
 
-await run({...administration, ...faults, ...people, ...proxy}[process.argv[2]]);
+await run({...administration, ...faults, ...history, ...people, ...proxy}[process.argv[2]]);

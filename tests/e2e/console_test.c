@@ -56,6 +56,16 @@ Test(console, lets_people_manage_groups_and_export_them, .timeout = 300)
     tell_of(1, "groups");
 }
 
+Test(console, tells_what_happened_to_bob_until_he_is_erased, .timeout = 300)
+{
+    tell_of(1, "bob");
+}
+
+Test(console, pages_filters_and_limits_the_history, .timeout = 300)
+{
+    tell_of(1, "past");
+}
+
 Test(console, pages_and_searches_20000_users_and_members, .timeout = 300)
 {
     tell_of(1, "many");
