@@ -36,7 +36,7 @@ static void store_if_changed(struct state_view *view, const struct directory_row
 static void expire_other(struct state *state, const struct directory_row *old)
 {
     struct directory_row directory = *old;
-    retention_expire(state, &directory);
+    retention_expire(state, &directory, 1);
     store_if_changed(&state->view, old, &directory);
 }
 
@@ -173,8 +173,9 @@ static struct users_answer carry_out(struct applying *entry)
     case USERS_ERASE:
         return users_erase(entry);
     case USERS_EXPIRE:
-        for (uint32_t i = 0; i < command->expire.rounds && i < STATE_EXPIRE_ROUNDS; i++)
-            retention_expire(entry->state, &entry->directory);
+        retention_expire(entry->state, &entry->directory,
+                         command->expire.rounds < STATE_EXPIRE_ROUNDS ? command->expire.rounds
+                                                                      : STATE_EXPIRE_ROUNDS);
         return ANSWER(USERS_DELETED, deleted, 0);
     }
     UNREACHABLE();
@@ -236,7 +237,7 @@ static struct bytes apply_to_view(struct state *state, const struct users_reques
                              nonce, 0};
     if (state->work == NULL) {
         expire_others(state, entry.directory.number);
-        retention_expire(state, &entry.directory);
+        retention_expire(state, &entry.directory, 1);
     }
 
     struct users_answer answer;

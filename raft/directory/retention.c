@@ -2,9 +2,9 @@
  * Expiry in the tables that LAST (tables.h). The oldest rows of a directory go first, while they
  * are too old, too many, or from STATE_FORMAT_BOUNDS on, too large together.
  *
- * One call removes STATE_EXPIRE_AT_ONCE rows of a table, and beyond its bound in bytes as many as
- * make up EXPIRE_BYTES. That is more than an entry can add, so a backlog shrinks. The exception are
- * departures and events, each of which expires others (history/change.c).
+ * An entry removes STATE_EXPIRE_AT_ONCE rows of a table, and beyond its bound in bytes as many as
+ * make up EXPIRE_BYTES. That is more than it can add, so a backlog shrinks. Departures and events
+ * make room for themselves (history/change.c), so they need only the former.
  */
 #include "raft/directory/history/events.h"
 #include "raft/directory/state_private.h"
@@ -67,8 +67,8 @@ static bool is_too_old(const struct directory_row *directory, const struct row *
     uint64_t age_ms = table_retention(row->table).age_ms, time_ms = row_time_ms(row);
     if (age_ms == DIRECTORY_DAYS)
         age_ms = DAY_MS * directory_history_days(directory);
-    return now_ms >= time_ms &&
-           now_ms - time_ms >= age_ms; /* An event has the wall clock's time. */
+    /* An event has the wall clock's time, which may be ahead of the log's. */
+    return now_ms >= time_ms && now_ms - time_ms >= age_ms;
 }
 
 static bool lasts_in_directory(enum table table)
@@ -106,7 +106,7 @@ void retention_expire_table(struct state *state, struct directory_row *directory
          (count = find_oldest(view, table, directory->number, &cursor, &oldest)) > 0; done++) {
         bool is_over = held > bytes_max(view, directory);
         bool is_due = count > most || is_too_old(directory, &oldest, view->counters.time_ms);
-        if (!(is_due && done < rows) && !(is_over && freed < bytes))
+        if (!((is_due || is_over) && done < rows) && !(is_over && freed < bytes))
             return;
         freed += row_retained_bytes(&oldest);
         raise_floor(view, directory, &oldest);
@@ -118,13 +118,14 @@ void retention_expire_table(struct state *state, struct directory_row *directory
     }
 }
 
-void retention_expire(struct state *state, struct directory_row *directory)
+void retention_expire(struct state *state, struct directory_row *directory, unsigned rounds)
 {
     bool pages = state->view.counters.format < STATE_FORMAT_BOUNDS;
     for (enum table table = TABLE_COUNTERS; table_name(table) != NULL; table++) {
+        uint64_t bytes = table == TABLE_EVENTS || table == TABLE_DEPARTURES ? 0 : EXPIRE_BYTES;
         if (table == TABLE_KEYS && pages)
             replies_expire_keys(&state->view, directory);
         else if (lasts_in_directory(table))
-            retention_expire_table(state, directory, table, STATE_EXPIRE_AT_ONCE, EXPIRE_BYTES);
+            retention_expire_table(state, directory, table, rounds * STATE_EXPIRE_AT_ONCE, bytes);
     }
 }

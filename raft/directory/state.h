@@ -29,7 +29,7 @@
 #define STATE_RETAINED_BYTES_UNLIMITED (UINT64_C(256) << 20)
 /* So many rows of each such table expire with an entry, so a backlog shrinks. */
 #define STATE_EXPIRE_AT_ONCE 16u
-/* One EXPIRE does that at most so many times. */
+/* One EXPIRE takes at most so many times as many. */
 #define STATE_EXPIRE_ROUNDS 16u
 /* A write that disables a user may add this much beyond the quota. */
 #define STATE_DISABLE_BYTES_MAX 1024u

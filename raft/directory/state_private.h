@@ -123,9 +123,9 @@ struct users_answer ids_keep(struct applying *entry);
 
 /* --- retention.c. Both raise the floors in `directory`, which the caller then stores. --------- */
 
-/* Expires some rows of each of the directory's tables. */
-void retention_expire(struct state *state, struct directory_row *directory);
-/* Expires at most `rows` rows that are too old or too many, and about `bytes` beyond the bound. */
+/* Expires some rows of each of the directory's tables: `rounds` times as many as usual. */
+void retention_expire(struct state *state, struct directory_row *directory, unsigned rounds);
+/* Expires at most `rows` rows that are due, or beyond the bound about `bytes` if that is more. */
 void retention_expire_table(struct state *state, struct directory_row *directory, enum table table,
                             unsigned rows, uint64_t bytes);
 
