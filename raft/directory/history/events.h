@@ -32,6 +32,7 @@ bool events_find_lost(const struct state_view *view, uint64_t directory, struct 
  * A reader's place lies between two events. With a step, it follows the sequence number
  * `step.first`, which over all directories is one of entry `after` + 1. There `step.second` is 0,
  * or the entry from which on the reader has passed events that are lost without being told yet.
+ * That is one number for all directories, so an EVENT_LOST may then begin with events it has got.
  * Without a step, the place follows entry `after`. Zeros are the oldest event, or in descending
  * order the newest.
  */

@@ -272,7 +272,13 @@ static struct feed_place place_beyond(const struct state_view *view,
 {
     bool backwards = reader->choice.order == EVENTS_DESCENDING;
     struct feed_place place = {row->version - 1, {FEED_EVENT, row->sequence - backwards, 0}};
-    if (reader->directory == NULL && !backwards && is_loss_ahead(view, place))
+    if (reader->directory != NULL || backwards)
+        return place;
+    /* `step.second` names a whole entry, so it must not name one that the reader has finished. */
+    struct number_key key = {&view->indexes, INDEX_ALL_EVENTS, 2, {row->version, row->sequence}};
+    if (!move(&key, 2, 1, false))
+        place = (struct feed_place){row->version, {FEED_EVENT, 0, 0}};
+    if (is_loss_ahead(view, place))
         place.step.second = from.step.second != 0 ? from.step.second : from.after + 1;
     return place;
 }
@@ -298,7 +304,8 @@ static bool pack(const struct state_view *view, struct events_reader *reader,
 bool events_next(const struct state_view *view, struct events_reader *reader, struct writer *out)
 {
     struct feed_place *place = &reader->place;
-    if (place->step.kind == 0 && place->after != 0 && place->after + 1 < view->counters.history)
+    if (place->step.kind != FEED_EVENT && place->after != 0 &&
+        place->after + 1 < view->counters.history)
         return false;
     settle_place(view, reader);
     const struct feed_place from = *place;
