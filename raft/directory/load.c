@@ -187,7 +187,7 @@ static bool add(struct state *state, const struct row *row)
                row->directory.last_event <= USER_ID_MAX &&
                row->directory.history_days <= DIRECTORY_HISTORY_DAYS_MAX;
     case TABLE_REMOVED:
-        return directory_name_valid(row->removed.name) &&
+        return directory_name_valid(row->removed.name) && row->removed.last_event <= USER_ID_MAX &&
                took_entries(state, row->removed.version) &&
                gave_ids(state, row->removed.last_id, row->removed.last_group);
     case TABLE_REMOVALS:
