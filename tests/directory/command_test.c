@@ -54,6 +54,7 @@ Test(command, the_largest_fits_and_so_does_its_request)
     struct users_request written = {
         .command = {.scope = {bytes_of(text, DIRECTORY_NAME_BYTES_MAX),
                               bytes_of(text, TOKEN_HASH_BYTES)},
+                    .actor = bytes_of(text, TOKEN_NAME_MAX),
                     .keyed = true,
                     .if_match = most,
                     .if_none_match = most,
@@ -203,7 +204,7 @@ Test(command, an_unknown_tag_is_refused)
     for (unsigned tag = 0; tag < 256; tag++) {
         at[0] = (uint8_t)tag;
         bool fits = tag == USERS_CREATE || tag == USERS_DELETE || tag == USERS_REVOKE_TOKEN ||
-                    tag == USERS_RESERVE;
+                    tag == USERS_RESERVE || tag == USERS_ERASE;
         int error = fits ? 0 : -EBADMSG; /* all is empty */
         cr_assert(eq(int, users_command_decode(bytes_of(at, 10), &command), error));
         error = tag == USERS_REPLACE ? 0 : -EBADMSG;

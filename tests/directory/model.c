@@ -18,13 +18,6 @@ struct model_directory *model_directory(const struct model *m, struct bytes name
     return d != NULL && d->exists ? d : NULL;
 }
 
-static struct users_answer describe(const struct model_directory *d)
-{
-    return RESULT(USERS_DIRECTORY, directory,
-                  {d->name, d->users.next, d->groups.next, d->bytes, d->quota_bytes, d->created_ms,
-                   d->modified_ms});
-}
-
 static void empty(struct model_directory *d)
 {
     for (uint64_t i = 0; i < d->groups.next; i++)
@@ -39,30 +32,38 @@ static void empty(struct model_directory *d)
         .name = d->name, .last_id = d->last_id, .last_group = d->last_group};
 }
 
-static struct users_answer add_directory(struct model *m, const struct users_add_directory *add)
+static struct users_answer configure(struct model *m, struct users_configure wish, bool details)
 {
-    struct model_directory fresh = {.name = add->name};
-    if (named(m, add->name) == NULL)
-        APPEND(m->directories, fresh);
-    struct model_directory *d = named(m, add->name);
-    if (d->exists)
+    struct model_directory fresh = {.name = wish.name}, *d = model_directory(m, wish.name);
+    bool creates = (wish.sets & CONFIGURE_CREATE) != 0;
+    if (creates && d != NULL)
         return RESULT(USERS_DIRECTORY_EXISTS, directory_exists, d->created_ms);
-    d->exists = true;
-    d->created = d->changed = d->floor = m->index;
-    d->created_ms = d->modified_ms = time_of_rows(m);
-    d->quota_bytes = add->quota_bytes;
-    return describe(d);
-}
-
-static struct users_answer set_quota(struct model *m, const struct users_set_quota *set)
-{
-    struct model_directory *d = model_directory(m, set->name);
-    if (d == NULL)
+    if (!creates && d == NULL)
         return RESULT(USERS_NOT_FOUND, not_found, 0);
-    if (d->quota_bytes != set->quota_bytes)
+    if (named(m, wish.name) == NULL)
+        APPEND(m->directories, fresh);
+    d = named(m, wish.name);
+    if (creates) {
+        d->exists = true;
+        d->created = d->changed = d->floor = m->index;
+        d->created_ms = time_of_rows(m);
+    }
+    uint64_t quota = (wish.sets & CONFIGURE_QUOTA) != 0 ? wish.quota_bytes : d->quota_bytes;
+    uint64_t days = (wish.sets & CONFIGURE_HISTORY) != 0 ? wish.history_days : d->history_days;
+    if (creates || quota != d->quota_bytes || days != d->history_days)
         d->modified_ms = time_of_rows(m);
-    d->quota_bytes = set->quota_bytes;
-    return describe(d);
+    d->quota_bytes = quota;
+    d->history_days = days;
+    struct directory_info info = {d->name,
+                                  d->users.next,
+                                  d->groups.next,
+                                  d->bytes,
+                                  quota,
+                                  d->created_ms,
+                                  .modified_ms = d->modified_ms};
+    if (details)
+        info.history_days = days != 0 ? days : 30;
+    return RESULT(USERS_DIRECTORY, directory, info);
 }
 
 static struct users_answer remove_directory(struct model *m, struct bytes name)
@@ -145,6 +146,53 @@ static struct users_answer revoke_token(struct model *m, uint64_t id)
     return found ? RESULT(USERS_DELETED, deleted, id) : RESULT(USERS_NOT_FOUND, not_found, id);
 }
 
+/* --- erasure ---------------------------------------------------------------------------------- */
+
+static bool shows(const struct model_reply *reply, uint64_t id)
+{
+    return reply->answer.kind == USERS_PATCHED && reply->answer.patched.id == id;
+}
+
+static void drop_texts(struct model_reply *reply)
+{
+    reply->has_own_texts = false;
+    reply->answer.patched.texts = (struct user_texts){0};
+}
+
+static struct users_answer erase(struct model *m, struct model_directory *d,
+                                 struct users_command command)
+{
+    uint64_t id = command.erase.id;
+    command.kind = USERS_DELETE;
+    command.delete.id = id;
+    struct users_answer answer = model_write_simple(m, d, &command);
+    if (answer.kind == USERS_CONDITION_FAILED || id > d->last_id)
+        return answer;
+    for (uint64_t i = d->by_key.first; i < d->by_key.next; i++) {
+        struct model_reply *reply = &d->by_key.at[i];
+        if (shows(reply, id))
+            reply->answer = (struct users_answer){reply->answer.index, .kind = USERS_NOT_FOUND,
+                                                  .not_found = {id}};
+    }
+    for (uint64_t i = m->by_request.first; i < m->by_request.next; i++) {
+        struct model_reply *reply = &m->by_request.at[i];
+        if (shows(reply, id) && reply->has_own_texts && reply->created == d->created)
+            drop_texts(reply);
+    }
+    return RESULT(USERS_DELETED, deleted, id);
+}
+
+static void scrub(struct model *m)
+{
+    for (unsigned i = 0; i < 2 * STATE_SWEEP_ROWS_MAX && m->unscrubbed > m->by_request.first; i++)
+        if (m->by_request.at[--m->unscrubbed].answer.kind == USERS_PATCHED)
+            drop_texts(&m->by_request.at[m->unscrubbed]);
+}
+
+/* --- commands --------------------------------------------------------------------------------- */
+
+static void expire(const struct model *m, struct model_directory *d);
+
 static struct users_answer carry_out(struct model *m, struct model_directory *d,
                                      const struct users_command *command)
 {
@@ -159,22 +207,35 @@ static struct users_answer carry_out(struct model *m, struct model_directory *d,
     case USERS_DELETE:
         return model_write_simple(m, d, command);
     case USERS_ADD_DIRECTORY:
-        return add_directory(m, &command->add_directory);
+        return configure(m,
+                         (struct users_configure){
+                             command->add_directory.name, CONFIGURE_CREATE | CONFIGURE_QUOTA,
+                             .quota_bytes = command->add_directory.quota_bytes},
+                         false);
     case USERS_SET_QUOTA:
-        return set_quota(m, &command->set_quota);
+        return configure(m,
+                         (struct users_configure){command->set_quota.name, CONFIGURE_QUOTA,
+                                                  .quota_bytes = command->set_quota.quota_bytes},
+                         m->format >= STATE_FORMAT_BOUNDS);
+    case USERS_CONFIGURE:
+        return configure(m, command->configure, true);
     case USERS_REMOVE_DIRECTORY:
         return remove_directory(m, command->remove_directory.name);
     case USERS_ADD_TOKEN:
         return add_token(m, &command->add_token);
     case USERS_REVOKE_TOKEN:
         return revoke_token(m, command->revoke_token.id);
+    case USERS_ERASE:
+        return erase(m, d, *command);
+    case USERS_EXPIRE:
+        for (uint32_t i = 0; i < command->expire.rounds && i < STATE_EXPIRE_ROUNDS; i++)
+            expire(m, d);
+        return RESULT(USERS_DELETED, deleted, 0);
     case USERS_SWEEP:
+        scrub(m);
         return RESULT(USERS_DELETED, deleted, 0);
     case USERS_RESERVE: /* No play has these two; ids_test.c tests them. */
     case USERS_KEEP:
-    case USERS_CONFIGURE:
-    case USERS_ERASE:
-    case USERS_EXPIRE:
         break;
     }
     UNREACHABLE();
@@ -338,6 +399,8 @@ void model_skip(struct model *m, uint64_t index, uint32_t format)
 {
     assert(index > m->index);
     m->index = index;
+    if (m->format < STATE_FORMAT_BOUNDS && format >= STATE_FORMAT_BOUNDS)
+        m->unscrubbed = m->by_request.next;
     m->format = format > m->format ? format : m->format;
     if (format >= STATE_FORMAT_TOMBSTONES && m->directories.at[0].floor == 0)
         m->directories.at[0].floor = index;
@@ -346,7 +409,8 @@ void model_skip(struct model *m, uint64_t index, uint32_t format)
 static struct users_answer answer_new(struct model *m, struct bytes home,
                                       const struct users_command *command)
 {
-    if (users_command_traits(command->kind).global && !users_command_valid(command))
+    if ((users_command_traits(command->kind).global && !users_command_valid(command)) ||
+        (command->kind >= USERS_RESERVE && m->format < STATE_FORMAT_BOUNDS))
         return RESULT(USERS_REJECTED, rejected, 0);
     return command->keyed ? under_key(m, home, command) : carry_out(m, named(m, home), command);
 }
@@ -382,8 +446,8 @@ struct users_answer model_apply(struct model *m, uint64_t index,
     if (m->wall_ms < m->time_ms)
         m->wall_ms = m->time_ms;
     bool global = users_command_traits(command->kind).global;
-    enum denial denial =
-        model_authorize(m, command->scope, global ? TOKEN_ADMIN : TOKEN_WRITE, global);
+    enum token_role role = global || command->kind == USERS_EXPIRE ? TOKEN_ADMIN : TOKEN_WRITE;
+    enum denial denial = model_authorize(m, command->scope, role, global);
     struct bytes home =
         global || denial != DENIAL_NONE ? bytes_of("", 0) : command->scope.directory;
     for (uint64_t i = 0; i < m->directories.next; i++) {

@@ -56,7 +56,7 @@ struct model_part {
 struct model_directory {
     struct bytes name;
     bool exists;
-    uint64_t created, created_ms, modified_ms, quota_bytes, bytes;
+    uint64_t created, created_ms, modified_ms, quota_bytes, history_days, bytes;
     uint64_t last_id, last_group, changed, deleted_groups;
     uint64_t floor;                         /* 0: tombstones have not begun */
     MODEL_LIST(struct user) users;          /* ascending by id; `first` is 0 */
@@ -83,6 +83,7 @@ struct model {
     MODEL_LIST(struct model_directory) directories; /* the first is `default` */
     MODEL_LIST(struct model_secret) secrets;
     model_replies by_request;
+    uint64_t unscrubbed;        /* Answers below this one precede format 5, and await a SWEEP. */
     struct users_command whole; /* Before a FINISH, the caller sets the command that was cut. */
 };
 
@@ -123,6 +124,8 @@ enum denial model_authorize(const struct model *model, struct scope scope, enum 
 
 /* --- model_check.c ---------------------------------------------------------------------------- */
 
+/* The model has no events, so `history_bytes` is not compared. */
+bool model_same_answer(const struct users_answer *a, const struct users_answer *b);
 bool model_same_email(struct bytes a, struct bytes b);
 bool model_same_user(const struct user *a, const struct user *b);
 

@@ -5,6 +5,21 @@
 
 #include <strings.h>
 
+static struct bytes encoded(struct users_answer answer, uint8_t buffer[USERS_ANSWER_BYTES_MAX])
+{
+    struct writer out = writer_of(buffer, USERS_ANSWER_BYTES_MAX);
+    if (answer.kind == USERS_DIRECTORY)
+        answer.directory.info.history_bytes = 0;
+    users_answer_put(&out, &answer);
+    return writer_bytes(&out);
+}
+
+bool model_same_answer(const struct users_answer *a, const struct users_answer *b)
+{
+    uint8_t at[2][USERS_ANSWER_BYTES_MAX];
+    return bytes_equal(encoded(*a, at[0]), encoded(*b, at[1]));
+}
+
 bool model_same_email(struct bytes a, struct bytes b)
 {
     return a.len == b.len &&

@@ -156,8 +156,11 @@ static void set_command(struct chance *chance, const struct plays_style *style,
         command->kind = USERS_PATCH;
         command->patch = (struct users_patch){id, sets, texts};
     } else if (dice < style->replace + style->patch + style->delete) {
-        command->kind = USERS_DELETE;
-        command->delete.id = id;
+        command->kind = id > 0 && chance_below(chance, 4) == 0 ? USERS_ERASE : USERS_DELETE;
+        *(command->kind == USERS_ERASE ? &command->erase.id : &command->delete.id) = id;
+    } else if (chance_below(chance, 100) == 0 && style->directories) {
+        command->kind = USERS_EXPIRE;
+        command->expire.rounds = (uint32_t)chance_below(chance, STATE_EXPIRE_ROUNDS + 4);
     } else {
         command->kind = USERS_CREATE;
         command->create = (struct users_create){texts};
@@ -185,6 +188,10 @@ static void set_global_command(struct chance *chance, const struct model *m,
     if (dice < 25) {
         command->kind = USERS_ADD_DIRECTORY;
         command->add_directory = (struct users_add_directory){name, quota};
+    } else if (dice < 30) {
+        uint8_t sets = (uint8_t)chance_below(chance, 8);
+        command->kind = USERS_CONFIGURE;
+        command->configure = (struct users_configure){name, sets, quota, chance_below(chance, 3)};
     } else if (dice < 35) {
         command->kind = USERS_SET_QUOTA;
         command->set_quota = (struct users_set_quota){name, quota};

@@ -299,9 +299,11 @@ static void apply(struct play *p)
     request.lag_ms = request.time_ms % 8 == 0 ? request.time_ms % STATE_KEYS_MS : 0;
     struct users_answer expected = model_apply(&p->model, index, &request);
     struct users_answer answer = state_apply(p->state, index, &request);
-    if (!answers_equal(&answer, &expected))
+    if (!model_same_answer(&answer, &expected))
         cr_fatal("command %d got answer %d; the model has %d", request.command.kind, answer.kind,
                  expected.kind);
+    if (answer.kind == USERS_DIRECTORY)
+        expected.directory.info.history_bytes = answer.directory.info.history_bytes;
     must(state_answered(p->state, &request.id, &request.command, &answer));
     /* A token may have revoked itself. */
     must(answers_equal(&answer, &expected) ||

@@ -175,16 +175,24 @@ static bool is_denied_since(struct world *world, const struct op *op,
            answer->denied.denial == rules_denial(world, &command, answer->index);
 }
 
-/* The texts in the answer to a PATCH end with their directory, also if its name is used again. */
-static bool is_removed_since(struct world *world, const struct op *op,
-                             const struct users_answer *answer, uint64_t index)
+/* The texts in the answer to a PATCH end with an erasure, and with their directory, also if its
+ * name is used again. Those from before format 5 give way to the user as it is now. */
+static bool has_lost_texts(struct world *world, const struct op *op,
+                           const struct users_answer *answer, uint64_t index)
 {
     struct users_command command = command_of(op);
     const struct ledger *ledger = &world->rules.ledger;
     uint32_t name = ledger_name_of(command.scope.directory);
-    return answer->kind == USERS_NOT_FOUND && op->answer.kind == USERS_PATCHED &&
-           answer->not_found.id == op->answer.patched.id &&
-           ledger_directory(ledger, name, answer->index) != ledger_directory(ledger, name, index);
+    uint32_t directory = ledger_directory(ledger, name, answer->index);
+    if (op->answer.kind != USERS_PATCHED)
+        return false;
+    uint64_t id = op->answer.patched.id, rise = world->upgrades.rise;
+    bool is_scrubbed = answer->index < rise && rise < index;
+    if (answer->kind == USERS_PATCHED)
+        return is_scrubbed && answer->patched.id == id;
+    return answer->kind == USERS_NOT_FOUND && answer->not_found.id == id &&
+           (is_scrubbed || directory != ledger_directory(ledger, name, index) ||
+            ledger_is_erased(ledger, directory, id, index));
 }
 
 void clients_written(struct world *world, uint32_t node, uint64_t call, uint64_t index,
@@ -212,8 +220,8 @@ void clients_written(struct world *world, uint32_t node, uint64_t call, uint64_t
          "request %llu is told to be entry %llu, and was executed by %llu", number,
          (unsigned long long)at, (unsigned long long)op->applied);
     RULE(world,
-         op->applied != at || denied_since || wishes_answers_equal(answer, &op->answer) ||
-             is_removed_since(world, op, answer, index),
+         op->applied != at || denied_since || model_same_answer(answer, &op->answer) ||
+             has_lost_texts(world, op, answer, index),
          "request %llu is told another answer than entry %llu gave", number,
          (unsigned long long)at);
     op->told = true;
@@ -480,6 +488,7 @@ void clients_check_state(struct world *world, uint32_t node)
          (unsigned long long)index, (unsigned long long)world->rules.model.index);
     state_check(state);
     isolation_check_state(world, node);
+    replays_finish(world, node);
     mirrors_finish(world, node);
     for (uint64_t i = 1; i < clients->ops; i++) {
         const struct op *op = &clients->op[i];

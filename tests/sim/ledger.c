@@ -54,6 +54,7 @@ void ledger_done(struct ledger *ledger)
     free(ledger->directory);
     free(ledger->secret);
     free(ledger->version);
+    free(ledger->erasure);
 }
 
 /* --- names and secrets ------------------------------------------------------------------------ */
@@ -123,6 +124,17 @@ const struct ledger_version *ledger_find(const struct ledger *ledger, enum item_
     return NULL;
 }
 
+bool ledger_is_erased(const struct ledger *ledger, uint32_t directory, uint64_t id, uint64_t index)
+{
+    for (uint32_t i = 0; i < ledger->erasures; i++) {
+        const struct ledger_erasure *erasure = &ledger->erasure[i];
+        if (erasure->id == id && erasure->directory == directory &&
+            ledger_holds(erasure->span, index))
+            return true;
+    }
+    return false;
+}
+
 struct user ledger_user(const struct ledger_version *version)
 {
     return (struct user){version->id, version->span.since, .texts = version->texts,
@@ -162,7 +174,7 @@ struct need ledger_need(const struct users_command *command)
     bool of_items = command->kind == USERS_CREATE || command->kind == USERS_REPLACE ||
                     command->kind == USERS_PATCH || command->kind == USERS_DELETE ||
                     command->kind == USERS_SCIM || command->kind == USERS_STAGE ||
-                    command->kind == USERS_FINISH;
+                    command->kind == USERS_FINISH || command->kind == USERS_ERASE;
     return (struct need){of_items ? TOKEN_WRITE : TOKEN_ADMIN, !of_items};
 }
 
@@ -227,6 +239,8 @@ static void record_items(struct world *world, struct scope scope, uint64_t ref)
         version.texts = user->texts;
         version.login = model_person(d, user)->login;
     }
+    if (version.type == ITEM_USER && d->changed != world->rules.model.index)
+        return; /* The erased user was deleted before. */
     if (user != NULL || version.deleted)
         record_item(world, name, version);
     for (uint64_t i = 0; i < d->groups.next; i++) {
@@ -287,6 +301,12 @@ void ledger_record(struct world *world, const struct users_command *command,
         record_items(world, command->scope, written_ref(answer));
     if (answer->kind == USERS_DELETED)
         record_deletion(world, command, index);
+    if (answer->kind == USERS_DELETED && command->kind == USERS_ERASE) {
+        uint32_t name = ledger_name_of(command->scope.directory);
+        APPEND(ledger->erasure, ledger->erasures,
+               (struct ledger_erasure){from(index), ledger_directory(ledger, name, index),
+                                       command->erase.id});
+    }
     if (answer->kind == USERS_DIRECTORY && command->kind == USERS_ADD_DIRECTORY)
         APPEND(ledger->directory, ledger->directories,
                (struct ledger_directory){from(index), ledger_name_of(command->add_directory.name)});
@@ -306,6 +326,7 @@ void ledger_rewind(struct ledger *ledger, uint64_t index)
 {
     REWIND(ledger->directory, ledger->directories, index);
     REWIND(ledger->secret, ledger->secrets, index);
+    REWIND(ledger->erasure, ledger->erasures, index);
     free_members_after(ledger, index);
     REWIND(ledger->version, ledger->versions, index);
 }

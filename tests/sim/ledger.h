@@ -55,13 +55,21 @@ struct ledger_version {
     struct model_group group; /* The ledger owns its members. */
 };
 
+struct ledger_erasure {
+    struct ledger_span span;
+    uint32_t directory;
+    uint64_t id;
+};
+
 /* Each array is sorted by `since`. */
 struct ledger {
-    uint32_t directories, secrets, versions;
+    uint32_t directories, secrets, versions, erasures;
     struct ledger_directory *directory;
     struct ledger_secret *secret;
     struct ledger_version *version;
+    struct ledger_erasure *erasure;
     uint64_t last_id[LEDGER_NAMES][LEDGER_TYPES], last_token;
+    uint64_t last_event[LEDGER_NAMES]; /* a sequence number; see replays.h */
 };
 
 struct world;
@@ -94,6 +102,7 @@ bool ledger_shows(const struct ledger_version *version, enum item_type type, uin
 /* Returns the version of an item that entry `index` wrote, or NULL. */
 const struct ledger_version *ledger_find(const struct ledger *ledger, enum item_type type,
                                          uint64_t id, uint64_t index);
+bool ledger_is_erased(const struct ledger *ledger, uint32_t directory, uint64_t id, uint64_t index);
 struct user ledger_user(const struct ledger_version *version);
 bool ledger_is_user(const struct ledger_version *version, const struct user *user);
 

@@ -7,42 +7,28 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define STEPS         19u /* of nodes, between two pages */
-#define COMPARE_EVERY 48u /* entries */
-
-/* The key of the copy. `member` is 0 for the resource itself. */
-struct mirrored {
-    uint64_t name, ref, member;
-};
-
-static struct bytes key_of(const struct mirrored *fact, size_t fields)
-{
-    return bytes_of(fact, fields * sizeof(uint64_t));
-}
-
 void mirrors_done(struct mirrors *mirrors)
 {
     for (uint32_t i = 0; i <= MIRROR_OF_ALL; i++)
         map_drop(&mirrors->at[i].copy);
 }
 
-static void begin_again(struct mirror *mirror)
+void mirror_begin_again(struct mirror *mirror)
 {
     map_drop(&mirror->copy);
     *mirror = (struct mirror){.directory = mirror->directory};
 }
 
-/* Removes all that has the first `fields` fields of this fact. */
-static void forget(struct mirror *mirror, struct mirrored fact, size_t fields)
+void mirror_forget(struct mirror *mirror, struct mirrored fact, size_t fields)
 {
     struct map_cursor cursor;
     struct map_row row;
     for (;;) {
-        map_seek(&cursor, &mirror->copy, map_prefix(&mirror->copy, key_of(&fact, fields)));
+        map_seek(&cursor, &mirror->copy, map_prefix(&mirror->copy, mirror_key(&fact, fields)));
         if (!map_next(&cursor, &row))
             return;
         memcpy(&fact, row.key.at, sizeof(fact));
-        (void)map_delete(&mirror->copy, key_of(&fact, 3));
+        (void)map_delete(&mirror->copy, mirror_key(&fact, 3));
     }
 }
 
@@ -97,13 +83,13 @@ static void take(struct world *world, uint32_t name, uint64_t now, struct bytes 
         last = feed_place_after(&item);
         mirror->newest = mirror->newest < item.index ? item.index : mirror->newest;
         if (item.step.kind == FEED_REMOVAL)
-            forget(mirror, fact, 1);
+            mirror_forget(mirror, fact, 1);
         else if (item.step.kind == FEED_TOMBSTONE)
-            forget(mirror, fact, 2);
+            mirror_forget(mirror, fact, 2);
         else if (item.step.kind == FEED_DEPARTURE)
-            forget(mirror, fact, 3);
+            mirror_forget(mirror, fact, 3);
         else
-            (void)map_put(&mirror->copy, key_of(&fact, 3),
+            (void)map_put(&mirror->copy, mirror_key(&fact, 3),
                           bytes_of(&item.index, sizeof(item.index)));
     }
 }
@@ -111,14 +97,13 @@ static void take(struct world *world, uint32_t name, uint64_t now, struct bytes 
 static bool has(const struct mirror *mirror, struct mirrored fact, uint64_t index)
 {
     struct bytes value;
-    return map_get(&mirror->copy, key_of(&fact, 3), &value) &&
+    return map_get(&mirror->copy, mirror_key(&fact, 3), &value) &&
            bytes_equal(value, bytes_of(&index, sizeof(index)));
 }
 
-static void compare(struct world *world, uint32_t name, uint64_t now)
+void mirror_compare(struct world *world, struct mirror *mirror, uint32_t name, uint64_t now)
 {
     const struct ledger *ledger = &world->rules.ledger;
-    struct mirror *mirror = &world->mirrors.at[name];
     uint64_t count = 0;
     bool is_equal = true;
     for (uint32_t i = 0; i < ledger->versions; i++) {
@@ -137,9 +122,10 @@ static void compare(struct world *world, uint32_t name, uint64_t now)
         count += 1 + version->group.members.next;
     }
     RULE(world, is_equal && count == mirror->copy.count,
-         "mirror %u differs from the ledger after entry %" PRIu64 ": it has %" PRIu64
+         "%s %u differs from the ledger after entry %" PRIu64 ": it has %" PRIu64
          " items for %" PRIu64,
-         name, now, mirror->copy.count, count);
+         mirror == &world->mirrors.at[name] ? "mirror" : "replay", name, now, mirror->copy.count,
+         count);
     mirror->compared = now;
 }
 
@@ -160,7 +146,7 @@ static bool read_page(struct world *world, uint32_t node, uint32_t name, uint64_
     uint32_t directory =
         name != MIRROR_OF_ALL ? ledger_directory(&world->rules.ledger, name, view->index) : 0;
     if (mirror->directory != directory)
-        begin_again(mirror);
+        mirror_begin_again(mirror);
     mirror->directory = directory;
     struct scim_changes feed = {.directory = name != MIRROR_OF_ALL ? &row : NULL,
                                 .place = mirror->place,
@@ -173,24 +159,26 @@ static bool read_page(struct world *world, uint32_t node, uint32_t name, uint64_
     }
     take(world, name, view->index, writer_bytes(&out));
     if (feed.last && view->index >= mirror->newest &&
-        (turn == 0 || view->index >= mirror->compared + COMPARE_EVERY))
-        compare(world, name, view->index);
+        (turn == 0 || view->index >= mirror->compared + MIRROR_COMPARE_EVERY)) {
+        mirror_compare(world, mirror, name, view->index);
+        replays_offer(world, view, name, feed.place);
+    }
     if (turn % 11 != 1) { /* Otherwise it dies before it has stored its place. */
         mirror->place = feed.place;
         mirror->begin = feed.begin;
         mirror->seen = feed.last ? 0 : view->index;
     } else if (mirror->begin == 0) {
-        begin_again(mirror);
+        mirror_begin_again(mirror);
     }
     if (feed.last && turn % 47 == 1) /* So first copies are also made of a full directory. */
-        begin_again(mirror);
+        mirror_begin_again(mirror);
     return !feed.last;
 }
 
 void mirrors_look(struct world *world, uint32_t node)
 {
-    uint64_t turn = ++world->mirrors.turns / STEPS;
-    if (world->mirrors.turns % STEPS == 0)
+    uint64_t turn = ++world->mirrors.turns / MIRROR_STEPS;
+    if (world->mirrors.turns % MIRROR_STEPS == 0)
         (void)read_page(world, node, (uint32_t)(turn % (MIRROR_OF_ALL + 1)), turn);
 }
 

@@ -9,7 +9,9 @@
 
 #include "tests/sim/ledger.h"
 
-#define MIRROR_OF_ALL LEDGER_NAMES
+#define MIRROR_OF_ALL        LEDGER_NAMES
+#define MIRROR_STEPS         19u /* of nodes, between two pages */
+#define MIRROR_COMPARE_EVERY 48u /* entries */
 
 struct mirror {
     uint32_t directory; /* in the ledger; 0 for the mirror of all */
@@ -26,6 +28,22 @@ struct mirrors {
 };
 
 struct world;
+
+/* The key of the copy. `member` is 0 for the resource itself. */
+struct mirrored {
+    uint64_t name, ref, member;
+};
+
+static inline struct bytes mirror_key(const struct mirrored *fact, size_t fields)
+{
+    return bytes_of(fact, fields * sizeof(uint64_t));
+}
+
+void mirror_begin_again(struct mirror *mirror);
+/* Removes all that has the first `fields` fields of this fact. */
+void mirror_forget(struct mirror *mirror, struct mirrored fact, size_t fields);
+/* Checks that the copy is what the ledger has under this name after entry `now`. */
+void mirror_compare(struct world *world, struct mirror *mirror, uint32_t name, uint64_t now);
 
 void mirrors_done(struct mirrors *mirrors);
 /* Now and then one of them reads a page at this node. */

@@ -175,7 +175,7 @@ static void apply_request(struct world *world, const struct state_view *view, ui
     if (!world->may_diverge)
         isolation_check_entry(world, &world->rules.rows, view, &wish.command, answer);
     struct users_answer expected = model_apply(&world->rules.model, index, &wish);
-    RULE(world, wishes_answers_equal(answer, &expected),
+    RULE(world, model_same_answer(answer, &expected),
          "entry %llu is answered with kind %u, and should be with %u", LLU(index), answer->kind,
          expected.kind);
     /* A second entry of a request changes nothing: it gets the first answer, or is denied. */
@@ -233,6 +233,7 @@ void rules_applied(struct world *world, uint32_t node, uint64_t index,
         upgrades_check_entry(world, index, format, NULL);
         model_skip(&rules->model, index, format);
     }
+    replays_check_entry(world, view);
     const char *differs = model_compare_counters(&rules->model, view);
     RULE(world, differs == NULL, "the state after entry %llu differs from the model in %s",
          LLU(index), differs);
@@ -431,4 +432,5 @@ void rules_step(struct world *world, uint32_t node)
     known->applied = applied;
     watchers_look(world, node);
     mirrors_look(world, node);
+    replays_look(world, node);
 }

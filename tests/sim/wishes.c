@@ -175,8 +175,9 @@ static void set_command(struct draw *draw, uint64_t id, const struct user_texts 
         command->kind = USERS_PATCH;
         command->patch = (struct users_patch){id, (uint8_t)below(draw, USERS_SETS_ALL + 1), *texts};
     } else {
-        command->kind = USERS_DELETE;
-        command->delete.id = id;
+        bool erases = dice == 19 && draw->model->format >= STATE_FORMAT_BOUNDS;
+        command->kind = erases ? USERS_ERASE : USERS_DELETE;
+        *(erases ? &command->erase.id : &command->delete.id) = id;
     }
 }
 
@@ -407,13 +408,4 @@ void wishes_read(struct world *world, uint64_t number, struct wish_read *ret_rea
     ret_read->scim = world->clients.scim;
     ret_read->ref =
         below(&draw, 4) == 0 ? 0 : ref_of(type, any_item(&draw, ret_read->scope, type).id);
-}
-
-bool wishes_answers_equal(const struct users_answer *a, const struct users_answer *b)
-{
-    uint8_t at[2][USERS_ANSWER_BYTES_MAX];
-    struct writer out[2] = {writer_of(at[0], sizeof(at[0])), writer_of(at[1], sizeof(at[1]))};
-    users_answer_put(&out[0], a);
-    users_answer_put(&out[1], b);
-    return bytes_equal(writer_bytes(&out[0]), writer_bytes(&out[1]));
 }

@@ -36,6 +36,4 @@ struct wish_read {
 };
 void wishes_read(struct world *world, uint64_t number, struct wish_read *ret_read);
 
-bool wishes_answers_equal(const struct users_answer *a, const struct users_answer *b);
-
 #endif

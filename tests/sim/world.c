@@ -59,6 +59,7 @@ void world_free(struct world *world)
     rules_done(&world->rules);
     watchers_done(&world->watchers);
     mirrors_done(&world->mirrors);
+    mirrors_done(&world->replays);
     free(world);
 }
 

@@ -16,6 +16,7 @@
 #include "tests/sim/nemesis.h"
 #include "tests/sim/net.h"
 #include "tests/sim/queue.h"
+#include "tests/sim/replays.h"
 #include "tests/sim/rollbacks.h"
 #include "tests/sim/rules.h"
 #include "tests/sim/story.h"
@@ -58,6 +59,7 @@ struct world {
     struct rules rules;
     struct watchers watchers;
     struct mirrors mirrors;
+    struct mirrors replays;
     struct faults faults;
     struct rollbacks rollbacks;
     struct folders folders;

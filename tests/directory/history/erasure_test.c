@@ -1,0 +1,137 @@
+/* After an erasure, no row has an attribute of the person. */
+#include "tests/directory/history/events_support.h"
+
+TestSuite(erasure, .fini = end, .timeout = 120);
+
+/* Returns the set of tables whose stored bytes have this text, with the bit 1 << table for each. */
+static uint64_t tables_with(const char *text)
+{
+    struct map_cursor cursor;
+    uint64_t tables = 0;
+    map_seek(&cursor, &s.view->rows, (struct map_range){0, s.view->rows.count});
+    for (struct map_row row; map_next(&cursor, &row);)
+        if (row.value.len > 0 && memmem(row.value.at, row.value.len, text, strlen(text)) != NULL)
+            tables |= UINT64_C(1) << row.key.at[0];
+    return tables;
+}
+
+/* Every attribute of user 1 has "zora" in it, and every one of user 2 has "bert". */
+static void write_people(void)
+{
+    (void)post_user(&s, "{'userName':'zora','externalId':'zora-1','title':'zora'}");
+    (void)post_user(&s, "{'userName':'bert','externalId':'bert-2'}");
+    write_group(SCIM_CREATE, 1, users_between(MEMBERS_AMEND, 1, 2, false));
+    s.id = s.key = 1;
+    (void)set_email(&s, 1, "zora@x.org");
+    (void)set_email(&s, 1, "zora@x.org"); /* The key's answer is remembered under a second id. */
+    s.id = s.key = 2;
+    (void)rename_user(&s, 2, "bert 2");
+    s.key = 0;
+    (void)rename_user(&s, 1, "zora z");
+}
+
+static void erase(uint64_t id)
+{
+    must(RUN(&s, USERS_ERASE, erase, id).kind == USERS_DELETED);
+    must(s.view->counters.erased == s.view->index);
+}
+
+#define REMEMBERED (1u << TABLE_EVENTS | 1u << TABLE_KEYS | 1u << TABLE_TEXTS)
+
+Test(erasure, a_user_is_deleted_and_its_events_keep_only_ids)
+{
+    begin(STATE_FORMAT_BOUNDS, 0);
+    write_people();
+    cr_assert(eq(u64, tables_with("zora"), REMEMBERED | 1u << TABLE_USERS));
+    erase(1);
+    cr_assert(eq(u64, tables_with("zora"), 0));
+    cr_assert(eq(u64, tables_with("bert"), REMEMBERED | 1u << TABLE_USERS));
+    struct follower f = {"acme", .reader.choice.user = USER(1)}, again = f;
+    expect_told(&f, "1 user.created u1, 4 group.member_added g1 u1, 6 user.updated u1, "
+                    "8 user.updated u1, 9 group.member_removed g1 u1, 10 user.deleted u1");
+    for (struct event event; next_event(&again, &event);)
+        must(event.subject.document.len + event.name.len + event.email.len == 0 &&
+             (event.other.len > 0) == (event.group != 0));
+    s.id = s.key = 1;
+    for (unsigned try = 0; try < 2; try++) /* The first has the same id, and the second the key. */
+        must(set_email(&s, 1, "zora@x.org").kind == USERS_NOT_FOUND);
+    cr_assert(eq(u64, tables_with("zora"), 0));
+}
+
+Test(erasure, a_deleted_user_is_erased_without_another_event)
+{
+    begin(STATE_FORMAT_BOUNDS, 0);
+    write_people();
+    (void)delete_user(&s, 1);
+    cr_assert(eq(u64, tables_with("zora"), REMEMBERED | 1u << TABLE_TOMBSTONES));
+    struct follower f = {"acme", .reader.place.after = s.view->index};
+    erase(1);
+    cr_assert(eq(u64, tables_with("zora"), 0));
+    erase(1);
+    must(RUN(&s, USERS_ERASE, erase, 3).kind == USERS_NOT_FOUND);
+    expect_told(&f, "");
+    must(rows_in(&s, TABLE_TOMBSTONES) == 1);
+}
+
+Test(erasure, the_same_id_in_another_directory_stays)
+{
+    begin(STATE_FORMAT_BOUNDS, 0);
+    write_people();
+    s.directory = "";
+    (void)add_user(&s, "", "");
+    erase(1);
+    cr_assert(eq(u64, tables_with("zora"), REMEMBERED | 1u << TABLE_USERS));
+}
+
+Test(erasure, a_sweep_removes_the_texts_of_answers_from_before_format_5)
+{
+    begin(STATE_FORMAT_ROWS, 0);
+    write_people();
+    for (unsigned i = 0; i < 5000; i++)
+        (void)rename_user(&s, 1, "zora");
+    (void)delete_user(&s, 1);
+    state_skip(s.state, s.view->index + 1, STATE_FORMAT_BOUNDS);
+    erase(1);
+    cr_assert(eq(u64, tables_with("zora"), 1u << TABLE_ANSWERS));
+    while (directory_has_garbage(s.view)) {
+        state_check(s.state);
+        (void)RUN(&s, USERS_SWEEP, sweep, 1);
+    }
+    must(tables_with("zora") == 0 && s.view->counters.erased == s.view->index);
+    s.id = s.key = 2;
+    must(bytes_equal(rename_user(&s, 2, "bert 2").patched.texts.name, T("bert 2")));
+}
+
+Test(erasure, a_removed_directory_leaves_nobody)
+{
+    begin(STATE_FORMAT_BOUNDS, 0);
+    write_people();
+    (void)delete_user(&s, 1);
+    (void)remove_directory(&s, "acme");
+    while (directory_has_garbage(s.view))
+        (void)RUN(&s, USERS_SWEEP, sweep, 3);
+    must((tables_with("zora") | tables_with("bert")) == 0);
+    must(s.view->counters.erased == s.view->index);
+}
+
+Test(erasure, slices_are_bounded_and_give_the_same_state)
+{
+    uint64_t digests[2], slices = 0;
+    struct users_command command = {.kind = USERS_ERASE, .erase = {1}};
+    for (unsigned sliced = 0; sliced < 2; sliced++) {
+        state_free(s.state);
+        begin(STATE_FORMAT_BOUNDS, 0);
+        write_people();
+        (void)put_user(&s, 1, padded("{'userName':'zora','title':'", 30000, 'z'));
+        for (s.key = 10; s.key < 1010; s.key++)
+            (void)rename_user(&s, 1, s.key % 2 == 0 ? "zora 1" : "zora 2");
+        s.key = 0;
+        if (sliced)
+            cr_assert(lt(u64, run_in_slices(command, &slices), 2 * WORK_MS));
+        else
+            erase(1);
+        must(tables_with("zora") == 0);
+        digests[sliced] = s.view->rows.digest;
+    }
+    must(digests[0] == digests[1] && slices > 3);
+}
