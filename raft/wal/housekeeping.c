@@ -87,11 +87,22 @@ static void remove_done(struct job *job)
         wal_fail(wal, "removing a segment", wal->remove.error);
 }
 
+/*
+ * Returns true if segment i has no live entry after `index`. An idle log may never reach the index
+ * of a truncated entry again, so these do not count once their truncation is durable.
+ */
+static bool is_spent(const struct wal_map *map, uint32_t i, raft_index index)
+{
+    const struct wal_tail *end = wal_map_after(map, i);
+    return !index_less(index, index_min(end->highest, end->last)) ||
+           (map->synced == map->tail.sequence && !index_less(index, map->tail.last));
+}
+
 void wal_compact(struct wal *wal, raft_index index)
 {
     struct wal_map *map = &wal->map;
     uint32_t gone = 0; /* what is left must begin with something that is durable */
-    while (gone + 1 < map->segments && !index_less(index, wal_map_after(map, gone)->highest) &&
+    while (gone + 1 < map->segments && is_spent(map, gone, index) &&
            wal_map_after(map, gone)->sequence < map->synced)
         gone++;
     if (gone == 0 || wal->removing || wal->failed)
@@ -104,4 +115,14 @@ void wal_compact(struct wal *wal, raft_index index)
     };
     wal_map_remove(map, gone);
     wal->options.runner->submit(wal->options.runner, RUNNER_HOUSEKEEPING, &wal->remove.job);
+}
+
+bool wal_has_records_before(const struct wal *wal, raft_index index)
+{
+    return index_less(wal->map.segment[0].before.last, index) || wal->map.truncations > 0;
+}
+
+bool wal_is_removed(const struct wal *wal, uint64_t segment)
+{
+    return wal->map.segment[0].number > segment && !wal->removing;
 }

@@ -194,18 +194,31 @@ static bool fits_segment(const struct wal *wal, size_t bytes)
            records_end(wal);
 }
 
+static void end_segment(struct wal *wal)
+{
+    close_block(wal);
+    struct wal_block *block = open_block(wal);
+    if (block == NULL)
+        block = begin_block(wal); /* empty: so that the flush closes the full file */
+    block->close_file = true;
+    wal_next_segment(wal);
+    wal_prepare(wal);
+}
+
+uint64_t wal_end_segment(struct wal *wal)
+{
+    uint64_t number = last_segment(wal)->number;
+    if (wal->next_state != WAL_NEXT_READY || wal->gathered->blocks == 2 || wal_room(wal) == 0)
+        return 0;
+    end_segment(wal);
+    return number;
+}
+
 /* Puts a record to this segment, or to the next when it does not fit. */
 static void gather(struct wal *wal, struct record *record)
 {
-    if (!fits_segment(wal, record_bytes(record->payload.len))) {
-        close_block(wal);
-        struct wal_block *block = open_block(wal);
-        if (block == NULL)
-            block = begin_block(wal); /* empty: so that the flush closes the full file */
-        block->close_file = true;
-        wal_next_segment(wal);
-        wal_prepare(wal);
-    }
+    if (!fits_segment(wal, record_bytes(record->payload.len)))
+        end_segment(wal);
     put_record(wal, record);
 }
 

@@ -54,7 +54,8 @@
  * REMOVING
  *  (16) A TRUNCATE record removes the end of the log, a RESET record all of it; the order of the
  *       records alone decides which entries are live. To remove the beginning of the log, whole
- *       segments are deleted, oldest first.
+ *       segments are deleted, oldest first. A segment may be ended before it is full, so that it
+ * can be deleted; the next one begins as in (4) and (5).
  *
  * DISKS WITH SECTORS OF 4096 BYTES
  *  (17) Each flush also writes a copy of the page in which its block ends (tail_copy.h). When the
@@ -183,6 +184,13 @@ void wal_tick(struct wal *wal);
 
 /* Entries up to `index` are in a durable snapshot: removes the segments that hold no others. */
 void wal_compact(struct wal *wal, raft_index index);
+
+/* Returns false only if all entries in the files, live or not, follow the committed entry. */
+bool wal_has_records_before(const struct wal *wal, raft_index index);
+/* Continues in the next segment. Returns the number of the ended one; 0 if there is no room now. */
+uint64_t wal_end_segment(struct wal *wal);
+/* Returns true if this segment and all earlier ones are gone from the disk. */
+bool wal_is_removed(const struct wal *wal, uint64_t segment);
 
 /*
  * Reads the live entries first … last from disk, in order; they must be durable. -EBADMSG: one is
