@@ -92,6 +92,7 @@ void snapshots_forget_base(struct snapshots *snapshots)
 {
     map_drop(&snapshots->base);
     snapshots->held.format = 0;
+    snapshots->rewrite.step = REWRITE_NEW; /* Redis may have written older rows to its files. */
     snapshots->base_durable = false;
 }
 

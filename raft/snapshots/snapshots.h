@@ -60,7 +60,7 @@
  */
 #define SNAPSHOTS_ACL                                                                              \
     "~rollcall:* +@connection +@transaction +@hash -@dangerous +unlink +rename +info +config|get " \
-    "+bgsave"
+    "+bgsave +bgrewriteaof"
 
 struct snapshots;
 
@@ -126,5 +126,13 @@ void snapshots_explain(struct bytes error, char *ret_text, size_t text_bytes);
  * is under way, or after a failed save.
  */
 void snapshots_look(struct snapshots *snapshots);
+
+/*
+ * Makes Redis replace its files, once it holds a snapshot of entry `index` or later. Call it with
+ * the same index until it returns 0, or -EIO with the reason in `ret_text`; the next call begins
+ * anew. -EAGAIN: call again after SNAPSHOTS_REWRITE_MS. -EBUSY: nothing was sent, call at any time.
+ */
+#define SNAPSHOTS_REWRITE_MS 50u
+NODISCARD int snapshots_rewrite(struct snapshots *snapshots, uint64_t index, const char **ret_text);
 
 #endif

@@ -93,6 +93,23 @@ struct snapshots_look {
     struct map_range asked; /* the rows whose replies are still to come */
 };
 
+/* A rewrite of Redis' files also runs beside saves, and counts its commands itself. */
+enum snapshots_rewrite_step {
+    REWRITE_NEW,
+    REWRITE_APPEND_FILE,
+    REWRITE_DUMP,
+    REWRITE_DONE,
+    REWRITE_FAILED
+};
+
+struct snapshots_rewrite {
+    enum snapshots_rewrite_step step;
+    uint32_t open;
+    char run_id[SNAPSHOTS_RUN_ID_BYTES]; /* of the Redis process that was asked */
+    char dumped[24];                     /* rdb_last_save_time before our BGSAVE */
+    char text[SNAPSHOTS_TEXT_BYTES];     /* why it failed */
+};
+
 struct snapshots {
     struct store *store;
     struct fsm_ops ops;
@@ -120,6 +137,7 @@ struct snapshots {
     struct snapshots_save save;
     struct snapshots_load load;
     struct snapshots_look look;
+    struct snapshots_rewrite rewrite;
     /* The command that is being built, and its texts. */
     struct bytes word[STORE_ARGUMENTS_MAX];
     uint8_t scratch[SNAPSHOTS_BATCH_BYTES + FSM_TEXT_BYTES_MAX];

@@ -1,0 +1,114 @@
+/*
+ * Making Redis replace its files, which hold the rows of earlier snapshots too.
+ *
+ * Each poll reads INFO. When Redis has no child process, the result of the last command is judged
+ * and the next is sent: BGREWRITEAOF if Redis has an append-only file, then BGSAVE if it has dumps.
+ * No command is sent during a save, whose transaction it would join.
+ */
+#include "raft/snapshots/state.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+static void fail(struct snapshots_rewrite *rewrite, const char *text)
+{
+    snprintf(rewrite->text, sizeof(rewrite->text), "%s", text);
+    rewrite->step = REWRITE_FAILED;
+}
+
+static void on_reply(void *context, const struct store_reply *reply)
+{
+    struct snapshots_rewrite *rewrite = &((struct snapshots *)context)->rewrite;
+    assert(rewrite->open > 0);
+    rewrite->open--;
+    if (reply == NULL) {
+        fail(rewrite, "the connection to Redis ended");
+    } else if (reply->kind == STORE_ERROR) {
+        snapshots_explain(reply->text, rewrite->text, sizeof(rewrite->text));
+        rewrite->step = REWRITE_FAILED;
+    }
+}
+
+static void send_word(struct snapshots *snapshots, const char *command, store_on_reply *then)
+{
+    struct bytes word = bytes_of_text(command);
+    snapshots->rewrite.open++;
+    snapshots->store->command(snapshots->store, 1, &word, then, snapshots);
+}
+
+/* A process that died during a complete snapshot has left its rows under "new:…". */
+static void remove_new(struct snapshots *snapshots)
+{
+    struct bytes words[1 + KEY_NEW] = {bytes_of_text("UNLINK")};
+    for (unsigned key = 1; key <= snapshots->hashes; key++)
+        words[key] = snapshots_key(snapshots, KEY_NEW + key);
+    snapshots->rewrite.open++;
+    snapshots->store->command(snapshots->store, 1 + snapshots->hashes, words, on_reply, snapshots);
+}
+
+/* Returns true if INFO has the field, with another value than this one. */
+static bool differs(struct bytes info, const char *name, const char *value)
+{
+    char found[SNAPSHOTS_RUN_ID_BYTES];
+    snapshots_info(info, name, found, sizeof(found));
+    return found[0] != '\0' && strcmp(found, value) != 0;
+}
+
+static void go_on(struct snapshots *snapshots, struct bytes info)
+{
+    struct snapshots_rewrite *rewrite = &snapshots->rewrite;
+    const struct snapshots_settings *settings = &snapshots->save.settings;
+    bool appends = differs(info, "aof_enabled:", "0");
+    bool dumps =
+        !appends || (settings->known && !settings->no_dumps) || differs(info, "rdb_saves:", "0");
+    if (rewrite->step == REWRITE_NEW || differs(info, "run_id:", rewrite->run_id)) {
+        snapshots_info(info, "run_id:", rewrite->run_id, sizeof(rewrite->run_id));
+        rewrite->step = REWRITE_APPEND_FILE;
+        remove_new(snapshots);
+        if (appends)
+            send_word(snapshots, "BGREWRITEAOF", on_reply);
+    } else if (appends && differs(info, "aof_last_bgrewrite_status:", "ok")) {
+        fail(rewrite, "BGREWRITEAOF failed: see the log of Redis");
+    } else if (rewrite->step == REWRITE_APPEND_FILE && dumps) {
+        snapshots_info(info, "rdb_last_save_time:", rewrite->dumped, sizeof(rewrite->dumped));
+        rewrite->step = REWRITE_DUMP;
+        send_word(snapshots, "BGSAVE", on_reply);
+    } else if (rewrite->step == REWRITE_DUMP && differs(info, "rdb_last_bgsave_status:", "ok")) {
+        fail(rewrite, "BGSAVE failed: see the log of Redis");
+    } else if (rewrite->step == REWRITE_DUMP &&
+               !differs(info, "rdb_last_save_time:", rewrite->dumped)) {
+        rewrite->step = REWRITE_APPEND_FILE; /* Only a new time proves a dump (confirm.c). */
+    } else {
+        rewrite->step = REWRITE_DONE;
+    }
+}
+
+static void on_info(void *context, const struct store_reply *reply)
+{
+    struct snapshots *snapshots = context;
+    on_reply(snapshots, reply);
+    if (reply == NULL || reply->kind != STORE_TEXT || snapshots->phase != SNAPSHOTS_IDLE ||
+        snapshots->held.format == 0)
+        return;
+    if (!differs(reply->text, "aof_rewrite_in_progress:", "0") &&
+        !differs(reply->text, "aof_rewrite_scheduled:", "0") &&
+        !differs(reply->text, "rdb_bgsave_in_progress:", "0"))
+        go_on(snapshots, reply->text);
+}
+
+int snapshots_rewrite(struct snapshots *snapshots, uint64_t index, const char **ret_text)
+{
+    struct snapshots_rewrite *rewrite = &snapshots->rewrite;
+    enum snapshots_rewrite_step step = rewrite->step;
+    if (rewrite->open > 0 || snapshots->phase != SNAPSHOTS_IDLE)
+        return -EBUSY;
+    if (step == REWRITE_DONE || step == REWRITE_FAILED) {
+        rewrite->step = REWRITE_NEW;
+        *ret_text = rewrite->text;
+        return step == REWRITE_DONE ? 0 : -EIO;
+    }
+    if (snapshots->held.format != 0 && snapshots->held.summary.index >= index)
+        send_word(snapshots, "INFO", on_info);
+    return -EAGAIN;
+}
