@@ -142,6 +142,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: Redis does not keep snapshots"
           description: "So the log cannot be shortened and grows; service goes on."
+      - alert: RollcallErasureOverdue
+        expr: rollcall_erasure_overdue_seconds > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }}: files still hold what was erased"
+          description: "The log or the files of Redis were not renewed within ROLLCALL_ERASE_S."
       - alert: RollcallLogGrows
         expr: rollcall_wal_size_bytes > 2e9
         for: 10m

@@ -42,7 +42,7 @@ static struct fsm_status status(const struct fsm *fsm)
     struct counters_buffer buffer;
     struct map_row counters = counters_of(view, &buffer);
     uint64_t digest = view->rows.digest + map_row_hash(counters.key, counters.value);
-    return (struct fsm_status){view->index, view->counters.time_ms, digest};
+    return (struct fsm_status){view->index, view->counters.time_ms, digest, view->counters.erased};
 }
 
 static struct fsm_version pin(const struct fsm *fsm)

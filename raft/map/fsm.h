@@ -75,6 +75,7 @@ struct fsm_status {
     uint64_t index;   /* of the last entry; 0 at first */
     uint64_t time_ms; /* the latest that came with a request */
     uint64_t digest;  /* of the rows that a version pinned now would have */
+    uint64_t erased;  /* the last entry after which no file may keep older rows or entries, or 0 */
 };
 
 /* What a command is expected to take (base/work.h), for the leader's shares (replica/shares.h). */

@@ -50,6 +50,8 @@ static const struct setting rows[] = {
      "file for the process id; removed at stop"},
     {"snapshot-entries", "N", "ROLLCALL_SNAPSHOT_ENTRIES", "100000", SETTING_U64,
      AT(snapshot_entries), 1, UINT32_MAX, "log entries between snapshots"},
+    {"erase-s", "S", "ROLLCALL_ERASE_S", "3600", SETTING_U32, AT(erase_s), 1, 30 * 24 * 3600,
+     "how long the log and Redis' files may still hold what was erased"},
     {"scrub-kib-per-s", "N", "ROLLCALL_SCRUB_KIB_PER_S", "2048", SETTING_U32, AT(scrub_kib_per_s),
      0, 1 << 20, "how much of the log is read to find damage; 0: none"},
     {"election-ms", "MS", "ROLLCALL_ELECTION_MS", "300", SETTING_U32, AT(election_ms), 10, 60000,

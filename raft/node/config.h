@@ -33,6 +33,7 @@ struct config {
     bool moved;           /* the addresses of `members` replace those in the log */
     const char *pid_file; /* empty: none */
     uint64_t snapshot_entries;
+    uint32_t erase_s;
     uint32_t scrub_kib_per_s; /* 0: the log is not scrubbed */
     uint32_t election_ms;
     uint32_t heartbeat_ms;

@@ -311,6 +311,7 @@ static int open_log(struct node *node)
         .heartbeat_ms = config->heartbeat_ms,
         .snapshot_entries = config->snapshot_entries,
         .snapshot_bytes = SNAPSHOT_LOG_BYTES,
+        .erase_ms = config->erase_s * UINT64_C(1000),
         .scrub_bytes_per_s = config->scrub_kib_per_s << 10,
         .random = random,
         .drawn = drawn,

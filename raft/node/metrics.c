@@ -254,6 +254,15 @@ static void put_snapshots(struct writer *out, const struct metrics_source *sourc
     metric_family(out, last, METRIC_GAUGE, "When this process last saved a durable snapshot.");
     if (source->saves->last_wall_ms != 0)
         metric_sample_ns(out, last, NULL, 0, source->saves->last_wall_ms * NS_PER_MS);
+
+    static const char overdue[] = "rollcall_erasure_overdue_seconds";
+    struct replica_erasure erasure = replica_erasure(source->replica);
+    metric_gauge(out, "rollcall_erasure_pending",
+                 "1 while the log or the files of Redis may hold what was erased.",
+                 erasure.pending);
+    metric_family(out, overdue, METRIC_GAUGE,
+                  "How much longer than ROLLCALL_ERASE_S the oldest erasure has been pending.");
+    metric_sample_ns(out, overdue, NULL, 0, erasure.overdue_ms * NS_PER_MS);
 }
 
 static uint64_t count_garbage(const struct state_view *view)

@@ -73,6 +73,8 @@ struct node {
     bool redis_was_down;
     char redis_why[128]; /* what was said last of that */
     uint64_t look_ms;    /* when to look after the snapshot again */
+    uint64_t rewrite_ms; /* when to continue the rewrite of Redis' files */
+    bool rewrite_failed; /* The last one failed, which was logged. */
 };
 
 /* --- stop.c */

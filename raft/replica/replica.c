@@ -396,6 +396,7 @@ static void tick(struct replica *replica, uint64_t now_ms)
         membership_tick(&replica->membership, driver);
         identity_follow(driver);
         compact(replica);
+        renewal_tick(&replica->renewal, driver, &replica->saves, replica->reads.ready, now_ms);
     }
     lives_tick(&replica->lives, driver, now_ms);
     rejoin_tick(&replica->rejoin, driver, now_ms);
@@ -523,6 +524,7 @@ void replica_want_snapshot(struct replica *replica)
 void replica_store_lost(struct replica *replica)
 {
     saves_store_lost(&replica->saves);
+    renewal_store_lost(&replica->renewal);
 }
 
 /* --- asked, stopped, looked into -------------------------------------------------------------- */

@@ -92,6 +92,7 @@ struct replica_options {
     uint32_t election_ms, heartbeat_ms;  /* see raft_options */
     uint64_t snapshot_entries;           /* log entries between snapshots */
     uint64_t snapshot_bytes;             /* and at most so many bytes of them; 0: no such limit */
+    uint64_t erase_ms;                   /* the period of snapshot/renewal.h; 0: no renewals */
     uint64_t random;                     /* for timeouts, and as generation of a new log */
     struct raft_cluster_id drawn;        /* id for a new cluster; zeros: made from `random` */
     uint32_t segment_bytes;              /* WAL_SEGMENT_BYTES */
@@ -197,6 +198,17 @@ void replica_want_snapshot(struct replica *replica);
 void replica_store_lost(struct replica *replica);
 /* The save that hooks.save began has ended. `durable`: the state at `index` survives a crash. */
 void replica_saved(struct replica *replica, bool durable, uint64_t index);
+
+/* Returns an entry such that the store must rewrite its files without older rows, or 0. It stays
+ * the same until replica_store_renewed reports that this is done. */
+uint64_t replica_store_to_renew(const struct replica *replica);
+void replica_store_renewed(struct replica *replica);
+
+struct replica_erasure {
+    bool pending;        /* Files may still hold what was erased, */
+    uint64_t overdue_ms; /* and have for so much longer than options.erase_ms. */
+};
+struct replica_erasure replica_erasure(const struct replica *replica);
 
 /* Takes no more writes and reads, but still answers those that wait; hands over leadership if
  * another node can take it. */

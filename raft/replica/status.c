@@ -71,6 +71,21 @@ const struct members *replica_members_at(const struct replica *replica, raft_ind
     return membership_at(&replica->membership, index);
 }
 
+uint64_t replica_store_to_renew(const struct replica *replica)
+{
+    return renewal_store_wanted(&replica->renewal, &replica->saves);
+}
+
+void replica_store_renewed(struct replica *replica)
+{
+    renewal_store_done(&replica->renewal, &replica->driver, &replica->saves);
+}
+
+struct replica_erasure replica_erasure(const struct replica *replica)
+{
+    return renewal_status(&replica->renewal, &replica->driver);
+}
+
 struct replica_status replica_status(const struct replica *replica)
 {
     const struct driver *driver = &replica->driver;

@@ -13,6 +13,7 @@
 #include "raft/replica/messages.h"
 #include "raft/replica/reads.h"
 #include "raft/replica/recovery/rejoin.h"
+#include "raft/replica/snapshot/renewal.h"
 #include "raft/replica/snapshot/saves.h"
 #include "raft/replica/snapshot/snapshot_receive.h"
 #include "raft/replica/snapshot/snapshot_send.h"
@@ -34,6 +35,7 @@ struct replica {
     struct snapshot_sends sends;
     struct snapshot_receive receive;
     struct saves saves;
+    struct renewal renewal;
     struct flush flush;
 
     struct wal_recovered recovered;

@@ -206,3 +206,18 @@ tests:
               summary: "a: the new certificate for other nodes is invalid"
               description: "The node uses the old one until it expires."
       - {eval_time: 150s, alertname: RollcallPeerCertificateRefused, exp_alerts: []}
+
+  - name: an erasure that stays overdue is a ticket
+    interval: 1m
+    input_series:
+      - {series: 'rollcall_erasure_overdue_seconds{job="rollcall",instance="a"}', values: '0+60x7 0'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: RollcallErasureOverdue, exp_alerts: []}
+      - eval_time: 7m
+        alertname: RollcallErasureOverdue
+        exp_alerts:
+          - exp_labels: {job: rollcall, instance: a, severity: ticket}
+            exp_annotations:
+              summary: "a: files still hold what was erased"
+              description: "The log or the files of Redis were not renewed within ROLLCALL_ERASE_S."
+      - {eval_time: 8m, alertname: RollcallErasureOverdue, exp_alerts: []}

@@ -20,7 +20,7 @@ struct counter_pair {
     uint64_t total, other;
 };
 
-uint64_t counter_work, counter_expected;
+uint64_t counter_work, counter_expected, counter_erased;
 static const struct bytes totals_key = {(const uint8_t *)"\1t", 2};
 
 static bool get_pair(const struct fsm *fsm, struct bytes key, struct counter_pair *ret_pair)
@@ -74,7 +74,8 @@ static struct fsm_status status(const struct fsm *fsm)
     const struct counter *counter = (const struct counter *)fsm;
     struct counter_pair totals;
     (void)get_pair(fsm, totals_key, &totals);
-    return (struct fsm_status){counter->index, totals.other, counter->rows.digest};
+    uint64_t erased = counter_erased <= counter->index ? counter_erased : 0;
+    return (struct fsm_status){counter->index, totals.other, counter->rows.digest, erased};
 }
 
 /* --- entries ---------------------------------------------------------------------------------- */

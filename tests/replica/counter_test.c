@@ -26,10 +26,12 @@ static struct counter_node {
     struct snapshots *snapshots;
     struct replica *replica; /* NULL while the node is down */
     uint64_t loaded_index;
-    uint32_t installed, differences, lost;
+    uint32_t installed, differences, lost, log_renewals;
     uint8_t inbox[1u << 18]; /* the sender's id and the frame, for each frame */
     size_t inbox_bytes;
 } nodes[NODES];
+
+#define ERASE_MS 8000u
 
 static uint64_t clock_ms = 1000, answer;
 static enum call_reason refusal;
@@ -71,6 +73,7 @@ static void on_ready(void *context)
 static void on_log_event(void *context, const char *fact, const char *text)
 {
     ((struct counter_node *)context)->installed += strcmp(fact, "snapshot_installed") == 0;
+    ((struct counter_node *)context)->log_renewals += strcmp(fact, "log_renewed") == 0;
     raised += strcmp(fact, "format_raised") == 0;
     cr_assert(strcmp(fact, "state_diverged") != 0, "%s", text);
 }
@@ -135,6 +138,7 @@ static void open_replica(struct counter_node *node)
         .election_ms = 100,
         .heartbeat_ms = 10,
         .snapshot_entries = 4,
+        .erase_ms = ERASE_MS,
         .random = clock_ms * NODES + node->id,
         .segment_bytes = 8192,
         .piece_bytes = 256,
@@ -391,4 +395,102 @@ Test(replica_counter, is_backed_up_and_read_back)
     backup_done(&reader);
     fsm_destroy(copy);
     cr_assert(eq(int, fclose(writer.context), 0));
+}
+
+/* --- renewal ---------------------------------------------------------------------------------- */
+
+/* Adds the amount by an entry that counts as an erasure. No other reason for a snapshot is left. */
+static void erase(uint8_t amount)
+{
+    for (struct counter_node *node = nodes; node < nodes + NODES; node++)
+        if (node->replica != NULL)
+            node->replica->driver.options.snapshot_entries = UINT32_MAX;
+    cr_assert(add(&nodes[0], amount) != 0);
+    counter_erased = replica_status(nodes[0].replica).applied;
+}
+
+static bool is_renewed(const struct counter_node *node)
+{
+    return !wal_has_records_before(node->replica->driver.wal, (raft_index){counter_erased});
+}
+
+Test(replica_counter, renews_an_idle_log_and_store_within_the_period)
+{
+    erase(21);
+    run(ERASE_MS / 4);
+    for (struct counter_node *node = nodes; node < nodes + NODES; node++)
+        cr_assert(is_renewed(node) == false && replica_erasure(node->replica).pending);
+    run(ERASE_MS / 2);
+    for (struct counter_node *node = nodes; node < nodes + NODES; node++) {
+        cr_assert(is_renewed(node) && node->log_renewals == 1);
+        cr_assert(eq(u64, replica_store_to_renew(node->replica), counter_erased));
+        replica_store_renewed(node->replica);
+        cr_assert(not(replica_erasure(node->replica).pending));
+    }
+    for (struct counter_node *node = nodes; node < nodes + NODES; node++)
+        stop(node);
+    for (struct counter_node *node = nodes; node < nodes + NODES; node++)
+        start(node);
+    run(1000);
+    for (struct counter_node *node = nodes; node < nodes + NODES; node++)
+        cr_assert(replica_store_to_renew(node->replica) != 0, "a start renews the store again");
+    add_range(22, 23);
+}
+
+/* The store is never renewed here, which must not hold up the log. */
+Test(replica_counter, renews_about_once_a_period_however_much_is_erased)
+{
+    for (uint8_t amount = 21; amount < 21 + 60; amount++) {
+        erase(amount);
+        run(ERASE_MS / 10);
+    }
+    for (struct counter_node *node = nodes; node < nodes + NODES; node++) {
+        cr_assert(node->log_renewals >= 6 && node->log_renewals <= 8, "%u", node->log_renewals);
+        cr_assert(ge(u64, replica_erasure(node->replica).overdue_ms, 4 * ERASE_MS));
+    }
+}
+
+Test(replica_counter, keeps_its_log_while_no_snapshot_has_the_erasure)
+{
+    struct counter_node *node = &nodes[1];
+    node->replica->saves.after_ms = clock_ms + 2 * ERASE_MS; /* as after a failed save */
+    erase(21);
+    run(ERASE_MS + 500);
+    cr_assert(is_renewed(node) == false && replica_store_to_renew(node->replica) == 0);
+    cr_assert(replica_erasure(node->replica).overdue_ms > 0);
+    run(ERASE_MS);
+    cr_assert(is_renewed(node) && replica_store_to_renew(node->replica) != 0);
+}
+
+Test(replica_counter, renews_at_once_what_was_erased_while_it_was_down)
+{
+    stop(&nodes[2]);
+    erase(21);
+    run(ERASE_MS);
+    cr_assert(is_renewed(&nodes[0]) && is_renewed(&nodes[1]));
+    start(&nodes[2]);
+    run(ERASE_MS / 4);
+    cr_assert(is_renewed(&nodes[2]));
+}
+
+Test(replica_counter, renews_a_log_whose_truncated_entries_went_beyond_its_end)
+{
+    struct counter_node *old = nodes;
+    while (replica_status(old->replica).raft.role != RAFT_LEADER)
+        old++;
+    for (uint8_t i = 100; i < 110; i++)
+        replica_write(old->replica, (struct replica_client){0}, &(struct request_id){{i}},
+                      bytes_of((const uint8_t[8]){i}, 8));
+    turn(old);
+    uint64_t highest = replica_status(old->replica).raft.last.n;
+    for (struct counter_node *node = nodes; node < nodes + NODES; node++)
+        node->inbox_bytes = 0;
+    stop(old);
+    run(1000);
+    start(old);
+    run(1000);
+    erase(21);
+    run(ERASE_MS);
+    cr_assert(lt(u64, replica_status(old->replica).raft.last.n, highest));
+    cr_assert(is_renewed(old));
 }

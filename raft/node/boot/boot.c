@@ -19,6 +19,8 @@
 
 /* How often a first snapshot is tried that a restore cannot do without. */
 #define SAVE_AGAIN_MS 1000u
+/* A failed rewrite of Redis' files is tried again after this, or a tenth of --erase-s. */
+#define REWRITE_AGAIN_MS 30000u
 
 static void start_replica(struct node *node);
 
@@ -244,12 +246,34 @@ static const struct snapshots_hooks snapshots_hooks = {
     .lost = on_lost,
 };
 
+static void renew_redis(struct node *node, uint64_t now_ms)
+{
+    uint64_t index = replica_store_to_renew(node->replica);
+    if (index == 0 || now_ms < node->rewrite_ms || !redis_connected(node->redis))
+        return;
+    const char *text;
+    int result = snapshots_rewrite(node->snapshots, index, &text);
+    if (result == -EAGAIN)
+        node->rewrite_ms = now_ms + SNAPSHOTS_REWRITE_MS;
+    if (result == 0) {
+        replica_store_renewed(node->replica);
+        node->rewrite_failed = false;
+    } else if (result == -EIO) {
+        if (!node->rewrite_failed)
+            log_event("redis_not_renewed", "text=\"%s\"", text);
+        node->rewrite_failed = true;
+        uint64_t pause_ms = node->config.erase_s * UINT64_C(100);
+        node->rewrite_ms = now_ms + (pause_ms < REWRITE_AGAIN_MS ? pause_ms : REWRITE_AGAIN_MS);
+    }
+}
+
 void boot_tick(struct node *node)
 {
     uint64_t now_ms = clock_ms();
     boot_members_keep(node);
     boot_move_tick(node);
     boot_judge_clock(node);
+    renew_redis(node, now_ms);
     if (now_ms < node->look_ms || !redis_connected(node->redis))
         return;
     node->look_ms = now_ms + SNAPSHOTS_LOOK_MS;

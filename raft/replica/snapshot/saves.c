@@ -38,13 +38,14 @@ static uint64_t interval_of(const struct driver *driver, uint64_t index)
 }
 
 /*
- * A full log takes no entry that could make another snapshot worth saving. So the newest one is
- * confirmed once more, and the log is cut up to it.
+ * A full log takes no entry that could make another snapshot worth saving, and a renewal cannot
+ * wait for one. So the newest snapshot is confirmed once more, and the log is cut up to it.
  */
 static bool must_confirm(const struct saves *saves, const struct driver *driver)
 {
-    return raft_status(driver->raft).log_nearly_full && driver->applied == saves->last &&
-           saves->cut < saves->last;
+    bool renews = saves->cut < saves->cut_wanted && saves->cut_wanted <= saves->last;
+    return (renews || raft_status(driver->raft).log_nearly_full) &&
+           driver->applied == saves->last && saves->cut < saves->last;
 }
 
 /* Returns true if the earlier version must still be able to start on this store and this log. */
@@ -58,7 +59,9 @@ bool saves_due(struct saves *saves, const struct driver *driver, uint64_t now_ms
 {
     bool news = driver->applied > saves->last;
     uint64_t most = driver->options.snapshot_bytes;
-    bool due = interval_of(driver, driver->applied) > interval_of(driver, saves->last) ||
+    bool renews = saves->last < saves->last_wanted ||
+                  (saves->cut < saves->cut_wanted && saves->cut_wanted <= driver->applied);
+    bool due = renews || interval_of(driver, driver->applied) > interval_of(driver, saves->last) ||
                (most > 0 && saves->bytes >= most) || (news && saves->work >= SAVES_WORK_MAX) ||
                (news && raft_status(driver->raft).log_nearly_full) || must_confirm(saves, driver);
     if (saves->under_way || !(due || saves->wanted) || now_ms < saves->after_ms ||

@@ -23,6 +23,7 @@ struct saves {
     uint64_t retry_ms, after_ms;
     uint64_t last; /* the entry of the newest snapshot that is durable */
     uint64_t cut;  /* that of the one before, or 0: up to here the log can be cut */
+    uint64_t last_wanted, cut_wanted; /* Snapshots are due until these are reached (renewal.h). */
 };
 
 void saves_init(struct saves *saves);

@@ -1,0 +1,50 @@
+/*
+ * Renewal: after an erasure (`erased` in map/fsm.h), the files that hold older rows are replaced.
+ * The log and the store are renewed separately, so that one that is stuck does not hold up the
+ * other.
+ *
+ *   (1) A renewal covers all erasures that are applied when it begins. It begins half a period
+ *       (options.erase_ms) after the first of them, and at least three quarters of a period after
+ *       the last renewal began. The rest of the period is for doing it.
+ *   (2) What was renewed is not stored. So a process renews as soon as it is ready, if its state
+ *       has any erasure. It also renews a store that may have been replaced.
+ *   (3) The log is renewed by ending its segment, and by asking for snapshots until that segment
+ *       can go. Nothing is removed here: saves_spare alone decides what the log can do without.
+ *   (4) The store rewrites its files only after a durable snapshot has the erasure.
+ */
+#ifndef ROLLCALL_REPLICA_RENEWAL_H
+#define ROLLCALL_REPLICA_RENEWAL_H
+
+#include "raft/replica/snapshot/saves.h"
+
+/* Erasures up to the entry `index`, of which the first was noticed at `since_ms`. 0: none. */
+struct erasures {
+    uint64_t index, since_ms;
+};
+
+struct renewal_schedule {
+    uint64_t noticed; /* the last erasure that waits, is under way or is done */
+    struct erasures waiting, under_way;
+    uint64_t due_ms; /* No renewal begins earlier. */
+};
+
+struct renewal {
+    struct renewal_schedule log, store;
+    bool was_ready;   /* at the last tick */
+    uint64_t segment; /* that was ended for the log's renewal; 0: none */
+    raft_index last;  /* of the log at that time */
+};
+
+/* Begins and continues renewals, and tells `saves` which snapshots they need. */
+void renewal_tick(struct renewal *renewal, const struct driver *driver, struct saves *saves,
+                  bool ready, uint64_t now_ms);
+
+/* See replica_store_to_renew, replica_store_renewed and replica_store_lost. */
+uint64_t renewal_store_wanted(const struct renewal *renewal, const struct saves *saves);
+void renewal_store_done(struct renewal *renewal, const struct driver *driver,
+                        const struct saves *saves);
+void renewal_store_lost(struct renewal *renewal);
+
+struct replica_erasure renewal_status(const struct renewal *renewal, const struct driver *driver);
+
+#endif
