@@ -30,7 +30,7 @@ struct seen {
 static struct seen seen_of(const struct event *event)
 {
     uint64_t name = 0;
-    while (!bytes_equal(T(names[name]), event->directory))
+    while (name + 1 < ARRAY_LEN(names) && !bytes_equal(T(names[name]), event->directory))
         name++;
     return (struct seen){name, event->sequence, event->type, event->subject.ref, event->group};
 }
