@@ -72,7 +72,8 @@ obj = $(patsubst %.c,$(B)/obj/%.o,$(1))
 PURE := $(call src,$(addprefix raft/,base core map directory legacy wire))
 CALL := $(call src,raft/base) $(addprefix raft/directory/,command.c condition.c email.c fold.c scope.c user.c user_csv.c user_json.c) \
         raft/directory/key.c raft/directory/scim/program.c raft/directory/scim/resource.c raft/directory/scim/cut.c \
-        raft/directory/scim/document.c raft/directory/history/event.c raft/wire/call.c
+        raft/directory/scim/document.c raft/directory/history/event.c raft/directory/webhooks/webhook.c \
+        raft/wire/call.c
 SYS  := $(call src,raft/sys)
 PROCESS := raft/node/main.c $(wildcard raft/node/boot/boot*.c)
 WAL  := $(call src,raft/wal)
@@ -82,7 +83,11 @@ NODE := $(sort $(SYS) $(WAL) $(DRIVER) $(filter-out $(PROCESS),$(call src,raft/n
 # It judges the settings of all programs, and reads and writes SCIM resources as the worker does.
 CTL  := $(filter-out raft/ctl/main.c,$(call src,raft/ctl)) app/options.c app/http/access.c app/http/digest.c \
         $(addprefix app/scim/,attributes.c fault.c parse.c quirks.c render.c urn.c) $(wildcard app/scim/compile*.c) app/http/timestamp.c
-APP  := $(filter-out app/main.c,$(call src,app))
+APP  := $(filter-out app/main.c app/sender/%,$(call src,app))
+# The parts of the sender that need neither a node nor libcurl, and all of it.
+SENDER_PURE := $(addprefix app/sender/,networks.c schedule.c sender_options.c)
+SENDER := $(call src,app/sender app/node) app/api/event_json.c app/options.c app/scim/attributes.c app/scim/render.c \
+          $(addprefix app/http/,digest.c public_url.c timestamp.c)
 OURS := $(PURE) $(call src,$(addprefix raft/,sys wal snapshots replica node ctl) app)
 
 UNIT_TESTS := $(filter-out tests/core/seeds_main.c,$(call src,$(addprefix tests/,base sys core map directory legacy wire wal snapshots replica node ctl app)))
@@ -96,7 +101,7 @@ C_FILES     = $(shell find app raft tests -name '*.[ch]')
 
 NODE_LIBS = $(call libs,libuv hiredis openssl libutf8proc) -lpthread
 APP_LIBS  = $(call libs,libuv fcgi json-c libcrypto libutf8proc) -lpthread
-PROGRAMS  := $(addprefix $(B)/,rollcall-node rollcall-app rollcallctl)
+PROGRAMS  := $(addprefix $(B)/,rollcall-node rollcall-app rollcall-sender rollcallctl)
 LINK       = @echo "  LD    $@" && $(if $(V),set -x;) $(CC) $(LDFLAGS_ALL) $(if $(filter-out $(PROGRAMS),$@),$(NO_LTO)) -o $@ $^
 
 .DEFAULT_GOAL := all
@@ -112,7 +117,10 @@ $(B)/rollcallctl: $(call obj,raft/ctl/main.c $(CTL) $(PURE) $(NODE))
 $(B)/rollcall-app: $(call obj,app/main.c $(CALL) $(SYS) $(APP))
 	$(LINK) $(APP_LIBS)
 
-$(B)/test-unit: $(call obj,tests/runner.c $(UNIT_TESTS) $(PURE) $(NODE) $(sort $(CTL) $(APP)))
+$(B)/rollcall-sender: $(call obj,$(SENDER) $(CALL) $(SYS))
+	$(LINK) $(call libs,libuv libcurl libcrypto libutf8proc)
+
+$(B)/test-unit: $(call obj,tests/runner.c $(UNIT_TESTS) $(PURE) $(NODE) $(sort $(CTL) $(APP) $(SENDER_PURE)))
 	$(LINK) $(NODE_LIBS) $(APP_LIBS) $(call libs,criterion)
 
 $(B)/test-e2e: $(call obj,tests/runner.c $(E2E_TESTS) tests/wal/newer.c tests/wal/fake_disk.c $(PURE) $(WAL))

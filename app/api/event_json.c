@@ -166,11 +166,13 @@ struct event event_json_put(struct writer *out, struct reader *packed)
     put_u8(out, '"');
     json_add_string(out, "type", bytes_of_text(event_type_name(event.type)));
     timestamp_add(out, "timestamp", event.time_ms);
-    json_add_string(out, "directory", event.directory);
-    json_add_null(out, "customer_id");
-    json_add_u64(out, "sequence", event.sequence);
-    json_add_u64(out, "index", event.index);
-    json_add_string_or_null(out, "actor", event.actor);
+    if (event.type != EVENT_WEBHOOK_TEST) {
+        json_add_string(out, "directory", event.directory);
+        json_add_null(out, "customer_id");
+        json_add_u64(out, "sequence", event.sequence);
+        json_add_u64(out, "index", event.index);
+        json_add_string_or_null(out, "actor", event.actor);
+    }
     json_begin(out, "data", '{');
     add_data(out, &event);
     put_text(out, "}}");

@@ -320,6 +320,7 @@ static void on_changes(struct exchange *x, const struct call_changes *changes)
         x->feed.from_now = false;
         take(x, changes);
         return;
+    case CALL_FEED_OUTDATED: /* Only the sender gets this. */
     case CALL_FEED_NOT_YET:
         fail(x, "the feed starts when all members of the cluster run this version");
         return;

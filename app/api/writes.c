@@ -126,6 +126,7 @@ static void answer_write(struct exchange *x, const struct users_command *command
     case USERS_DIRECTORY:
     case USERS_DIRECTORY_EXISTS:
     case USERS_TOKEN:
+    case USERS_WEBHOOK_DONE:
     case USERS_SCIM_DONE:
         break; /* see is_answer_to */
     }
@@ -155,6 +156,7 @@ static bool is_answer_to(enum users_answer_kind done, enum users_answer_kind ans
     case USERS_DIRECTORY:
     case USERS_DIRECTORY_EXISTS:
     case USERS_TOKEN:
+    case USERS_WEBHOOK_DONE:
     case USERS_SCIM_DONE:
         return false; /* x->on_written answers those that it expects */
     }
@@ -227,7 +229,8 @@ bool writes_read_fields(struct exchange *x, struct users_command *command)
     const char *fault = preconditions_read(&x->request, x->tags, &x->conditions);
     if (users_command_traits(command->kind).global &&
         x->request.if_match.count + x->request.if_none_match.count > 0)
-        fault = "directories and tokens have no ETag: leave out `If-Match` and `If-None-Match`";
+        fault = "directories, tokens and webhooks have no ETag: leave out `If-Match` and "
+                "`If-None-Match`";
     command->keyed = x->request.idempotency_key != NULL;
     if (fault == NULL && command->keyed)
         fault = idempotency_read(&x->request, x->scope.at, &command->key);

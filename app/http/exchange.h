@@ -12,6 +12,7 @@
 #include "app/fastcgi/fastcgi.h"
 #include "app/api/feed.h"
 #include "app/api/listing.h"
+#include "app/api/webhooks.h"
 #include "app/node/node_client.h"
 #include "app/http/page.h"
 #include "app/http/preconditions.h"
@@ -66,6 +67,7 @@ struct exchange {
         struct listing listing;
         struct page page;
         struct feed feed;
+        struct webhooks_request webhooks;
         struct scim_reply *scim; /* app/scim/reply.h */
     };
 };

@@ -43,7 +43,7 @@ struct endpoint {
 /* Sets of types, as in a QUERY. */
 enum { USERS = 1u << ITEM_USER, GROUPS = 1u << ITEM_GROUP };
 
-/* A path may end in a placeholder: see is_item. No row may leave a column out, and none is written
+/* A path may have one placeholder: see is_item. No row may leave a column out, and none is written
  * by the columns' names, with which it could. */
 #define READING "consistency min_index"
 #define PAGING  READING " limit after count"
@@ -65,6 +65,13 @@ static const struct endpoint resources[] = {
      NULL},
     {"/tokens/{id}", FOR_MANAGERS, "GET,HEAD,DELETE", READING, tokens_get, NULL, NULL, NULL,
      tokens_delete},
+    {"/webhooks", FOR_MANAGERS, "GET,HEAD,POST", READING, webhooks_get, webhooks_post, NULL, NULL,
+     NULL},
+    {"/webhooks/{id}", FOR_MANAGERS, "GET,HEAD,PATCH,DELETE", READING, webhooks_get, NULL, NULL,
+     webhooks_patch, webhooks_delete},
+    {"/webhooks/{id}/seek", FOR_MANAGERS, "POST", "", NULL, webhooks_seek, NULL, NULL, NULL},
+    {"/webhooks/{id}/test", FOR_MANAGERS, "POST", "", NULL, webhooks_test, NULL, NULL, NULL},
+    {"/webhooks/{id}/rotate", FOR_MANAGERS, "POST", "", NULL, webhooks_rotate, NULL, NULL, NULL},
     {"/whoami", FOR_ROLES, "GET,HEAD", "", whoami_get, NULL, NULL, NULL, NULL},
     {"/livez", FOR_ALL, "GET,HEAD", "verbose", health_get_livez, NULL, NULL, NULL, NULL},
     {"/readyz", FOR_ALL, "GET,HEAD", "verbose exclude", health_get_readyz, NULL, NULL, NULL, NULL},
@@ -133,11 +140,11 @@ static uint64_t id_of(struct bytes text)
     return reader_done(&in) && id <= USER_ID_MAX ? id : 0;
 }
 
-/* Returns true if `item`, the end of the path, may stand for this placeholder. */
+/* Returns true if `item` may stand for the placeholder with which this text begins. */
 static bool is_item(const char *placeholder, struct bytes path, struct bytes item)
 {
     enum problem problem;
-    if (strcmp(placeholder, "{id}") == 0)
+    if (bytes_begin(bytes_of_text(placeholder), "{id}"))
         return id_of(item) != 0;
     if (strcmp(placeholder, "{directory}") == 0)
         return directory_name_valid(item);
@@ -233,6 +240,11 @@ static const struct endpoint *resource_at(struct bytes path, bool in_directory,
             continue;
         *ret_access = it->access;
         *ret_item = bytes_of(path.at + len, path.len - len);
+        struct bytes suffix = bytes_of_text(many ? strchr(it->path, '}') + 1 : "");
+        if (ret_item->len < suffix.len ||
+            !bytes_equal(bytes_from(path, path.len - suffix.len), suffix))
+            continue;
+        ret_item->len -= suffix.len;
         if (!many || is_item(it->path + len, path, *ret_item))
             return it;
     }

@@ -170,6 +170,10 @@ static struct users_answer carry_out(struct applying *entry)
         return ids_reserve(entry);
     case USERS_KEEP:
         return ids_keep(entry);
+    case USERS_WEBHOOK:
+        return webhooks_write(entry);
+    case USERS_DELIVERED:
+        return webhooks_save(entry);
     case USERS_ERASE:
         return users_erase(entry);
     case USERS_EXPIRE:

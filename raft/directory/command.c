@@ -199,6 +199,8 @@ uint64_t users_command_digest(const struct users_command *command)
     struct writer out = writer_of(at, sizeof(at));
     struct users_command anonymous = *command;
     anonymous.actor.len = 0;
+    if (command->kind == USERS_WEBHOOK)
+        anonymous.webhook.secret.len = 0;
     users_command_put(&out, &anonymous);
     assert(!out.bad);
     work_meter += writer_len(&out);
@@ -260,6 +262,19 @@ static bool is_token(const struct users_add_token *token)
            (!bound || directory_name_valid(token->directory));
 }
 
+static bool is_webhook(const struct users_webhook *webhook)
+{
+    bool has_secret = webhook->verb == WEBHOOK_CREATE || webhook->verb == WEBHOOK_ROTATE;
+    bool seeks = webhook->verb == WEBHOOK_SEEK;
+    return webhook->verb >= WEBHOOK_CREATE && webhook->verb <= WEBHOOK_SEEK &&
+           webhook->secret.len == (has_secret ? WEBHOOK_SECRET_BYTES : 0) &&
+           webhook_text_fits(webhook->url, WEBHOOK_URL_BYTES_MAX) &&
+           webhook->batch <= WEBHOOK_BATCH_MAX &&
+           ((webhook->sets & WEBHOOK_BATCH) == 0 || webhook->batch > 0) &&
+           (!seeks || webhook->sequence > 0) &&
+           ((webhook->directory.len == 0 && !seeks) || directory_name_valid(webhook->directory));
+}
+
 bool users_command_valid(const struct users_command *command)
 {
     const struct users_patch *patch = &command->patch;
@@ -283,6 +298,8 @@ bool users_command_valid(const struct users_command *command)
         return directory_name_valid(command->configure.name) &&
                command->configure.quota_bytes <= USER_ID_MAX &&
                command->configure.history_days <= DIRECTORY_HISTORY_DAYS_MAX;
+    case USERS_WEBHOOK:
+        return is_webhook(&command->webhook);
     case USERS_ERASE:
         return is_user(command->erase.id);
     case USERS_REMOVE_DIRECTORY:
@@ -298,6 +315,7 @@ bool users_command_valid(const struct users_command *command)
     case USERS_RESERVE:
     case USERS_KEEP:
     case USERS_EXPIRE:
+    case USERS_DELIVERED:
         return true;
     }
     UNREACHABLE();

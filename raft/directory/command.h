@@ -11,6 +11,7 @@
 #include "raft/directory/scim/resource.h"
 #include "raft/directory/scope.h"
 #include "raft/directory/user.h"
+#include "raft/directory/webhooks/webhook.h"
 
 /* Largest encoded command, and largest request: the command, its id and time. SCIM commands and
  * their stages are limited only by the size of a log entry. */
@@ -38,6 +39,10 @@
  * CONFIGURE creates a directory or changes it; `sets` has bits of enum configure_part. ERASE
  * deletes a user if it exists, and removes its attributes from all rows. EXPIRE removes rows of a
  * directory that are too old; the leader proposes it for directories that nobody writes to.
+ *
+ * WEBHOOK does an enum webhook_verb to an endpoint; `sets` has bits of enum webhook_part. `since`
+ * and `sequence` are a place among the events, and for a SEEK `sequence` is the next to be sent.
+ * DELIVERED has packed reports (put_webhook_report) of the sender.
  *
  * The columns after the tag are those of struct users_traits: the role, whether the command is
  * global, its first format, the reads that it concerns, its usual work, and the answer to success.
@@ -78,7 +83,11 @@
     M(USERS_ERASE, users_erase, erase, 18, \
         WRITE, false, 5, DIRECTORY,     10, DELETED) \
     M(USERS_EXPIRE, users_expire, expire, 19, \
-        ADMIN, false, 5, NOTHING,     1000, DELETED)
+        ADMIN, false, 5, NOTHING,     1000, DELETED) \
+    M(USERS_WEBHOOK, users_webhook, webhook, 20, \
+        ADMIN, true,  5, ALL,           10, DELETED) \
+    M(USERS_DELIVERED, users_delivered, delivered, 21, \
+        ADMIN, true,  5, NOTHING,     1000, DELETED)
 
 #define USERS_CREATE_FIELDS(F)  F(texts, texts)
 #define USERS_REPLACE_FIELDS(F) F(u64, id) F(texts, texts)
@@ -100,6 +109,10 @@
     F(bytes, name) F(u8, sets) F(u64, quota_bytes) F(u64, history_days)
 #define USERS_ERASE_FIELDS(F)   F(u64, id)
 #define USERS_EXPIRE_FIELDS(F)  F(u32, rounds)
+#define USERS_WEBHOOK_FIELDS(F) \
+    F(u8, verb) F(u64, id) F(u8, sets) F(bytes, url) F(u64, types) F(bytes, directory) \
+    F(u32, batch) F(u8, paused) F(u64, since) F(u64, sequence) F(bytes, secret)
+#define USERS_DELIVERED_FIELDS(F) F(bytes, reports)
 
 /* The highest id that can be reserved. The upper half is left for later creations and restores. */
 #define USERS_KEPT_ID_MAX (USER_ID_MAX / 2)
@@ -122,6 +135,9 @@
  *
  * A SCIM command gets SCIM_DONE, SCIM_REFUSED (an enum scim_refusal), NOT_FOUND, CONDITION_FAILED
  * or OVER_LIMIT. `skipped` counts the members that it did not add, because they do not exist.
+ *
+ * A WEBHOOK gets WEBHOOK_DONE with the new secret if there is one, or DELETED. OVER_LIMIT: there
+ * are too many endpoints, or a SEEK goes beyond the next event.
  */
 #define USERS_ANSWERS(M) \
     M(USERS_CREATED,          users_created,          created,           1) \
@@ -140,7 +156,8 @@
     M(USERS_DIRECTORY_EXISTS, users_directory_exists, directory_exists, 14) \
     M(USERS_TOKEN,            users_token,            token,            15) \
     M(USERS_SCIM_DONE,        users_scim_done,        scim_done,        16) \
-    M(USERS_SCIM_REFUSED,     users_scim_refused,     scim_refused,     17)
+    M(USERS_SCIM_REFUSED,     users_scim_refused,     scim_refused,     17) \
+    M(USERS_WEBHOOK_DONE,     users_webhook_done,     webhook_done,     18)
 
 #define USERS_CREATED_FIELDS(F)          F(u64, id) F(u64, etag)
 #define USERS_REJECTED_FIELDS(F)         F(u64, id)
@@ -159,6 +176,7 @@
 #define USERS_TOKEN_FIELDS(F)            F(token_info, info)
 #define USERS_SCIM_DONE_FIELDS(F)        F(u64, ref) F(u64, etag) F(u32, skipped)
 #define USERS_SCIM_REFUSED_FIELDS(F)     F(u8, refusal) F(u16, position) F(u64, other)
+#define USERS_WEBHOOK_DONE_FIELDS(F)     F(u64, id) F(bytes, secret)
 /* clang-format on */
 
 /* A last field that takes no bytes if it is false, so that released readers still decode it. */
@@ -273,7 +291,8 @@ NODISCARD int users_answer_decode(struct bytes bytes, struct users_answer *ret_a
 NODISCARD int users_request_decode(struct bytes bytes, struct users_request *ret_request);
 
 /* What tells one command from another under the same request id. Part of the replicated state.
- * The actor does not count, because a try before format 5 has none. */
+ * The actor does not count, because a try before format 5 has none. Nor does the secret of an
+ * endpoint, because each try brings its own. */
 uint64_t users_command_digest(const struct users_command *command);
 
 /* One line for people: "USERS_CREATE name="Alice"". */

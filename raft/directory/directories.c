@@ -129,6 +129,7 @@ struct users_answer directory_remove(struct applying *entry)
     if (!directory_find(view, name, &row.directory))
         return ANSWER(USERS_NOT_FOUND, not_found, 0);
     tokens_revoke_bound(view, name);
+    webhooks_forget_answers(view, name);
     (void)view_delete(view, &row);
     struct removal_row removal = {view->index, name, .time_ms = view->counters.time_ms};
     if (view->counters.format >= STATE_FORMAT_BOUNDS)

@@ -74,6 +74,8 @@ static bool is_answer(struct state *state, struct bytes encoded)
     return (answer.kind != USERS_PATCHED || user_texts_fit(&answer.patched.texts)) &&
            (answer.kind != USERS_DIRECTORY || directory_name_valid(answer.directory.info.name)) &&
            (answer.kind != USERS_TOKEN || is_token(token->name, token->role, token->directory)) &&
+           (answer.kind != USERS_WEBHOOK_DONE ||
+            answer.webhook_done.secret.len <= WEBHOOK_SECRET_BYTES) &&
            (answer.kind != USERS_DENIED ||
             (answer.denied.denial > DENIAL_NONE && answer.denied.denial <= DENIAL_ROLE)) &&
            took_entries(state, answer.index);
@@ -157,6 +159,14 @@ static bool add_event(struct state *state, const struct event_row *event)
            add_sequence(state, event->directory, event->sequence, event->version);
 }
 
+static bool is_endpoint(const struct webhook_row *row)
+{
+    return is_id(row->id) && row->url.len <= WEBHOOK_URL_BYTES_MAX && row->batch >= 1 &&
+           row->batch <= WEBHOOK_BATCH_MAX && row->paused <= WEBHOOK_BY_410 &&
+           row->secret.len == WEBHOOK_SECRET_BYTES && row->old_secret.len <= WEBHOOK_SECRET_BYTES &&
+           (row->directory.len == 0 || directory_name_valid(row->directory));
+}
+
 /* Sequence numbers that are at most `answers_max` apart never share a slot of the lookup. */
 static bool add_answer(struct state *state, const struct answer_row *answer)
 {
@@ -232,6 +242,11 @@ static bool add(struct state *state, const struct row *row)
     case TABLE_EXPIRED:
         return add_sequence(state, row->expired.directory, row->expired.sequence,
                             row->expired.version);
+    case TABLE_WEBHOOKS:
+        return is_endpoint(&row->webhook) &&
+               took_entries(state, larger(row->webhook.id, row->webhook.version));
+    case TABLE_POSITIONS:
+        return webhooks_lane_valid(row->position.name, row->position.text);
     case TABLE_STAGES:
         break;
     }

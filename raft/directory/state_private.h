@@ -109,6 +109,14 @@ uint64_t erasure_count(const struct state_view *view, uint64_t directory, uint64
 /* Removes the attributes from one such row. Returns false if there was none. */
 bool erasure_next(struct applying *entry, uint64_t id);
 
+/* --- webhooks/webhooks.c ---------------------------------------------------------------------- */
+
+struct users_answer webhooks_write(struct applying *entry);
+struct users_answer webhooks_save(struct applying *entry);
+bool webhooks_lane_valid(struct bytes name, struct bytes text);
+/* Removes what receivers have answered to a directory's events, since they may have quoted them. */
+void webhooks_forget_answers(struct state_view *view, struct bytes directory);
+
 /* --- ids.c ------------------------------------------------------------------------------------ */
 
 /* Returns the id for the user or group that the entry creates, or 0 if none is left. */

@@ -57,7 +57,9 @@
         LASTS(STATE_KEYS_MS, STATE_KEYS_MAX)) \
     T(TABLE_EVENTS,      event_row,      event,      18, "events", \
         LASTS(DIRECTORY_DAYS, ANY_ROWS)) \
-    T(TABLE_EXPIRED,     expired_row,    expired,    19, "expired",     STAYS)
+    T(TABLE_EXPIRED,     expired_row,    expired,    19, "expired",     STAYS) \
+    T(TABLE_WEBHOOKS,    webhook_row,    webhook,    20, "webhooks",    STAYS) \
+    T(TABLE_POSITIONS,   position_row,   position,   21, "positions",   STAYS)
 
 /*
  * The one row of this table has id 0. It is part of pinned versions only; the running state has it
@@ -75,11 +77,13 @@
  *   history      the entry with which format 5 and events began
  *   erased       the last entry that erased a user, or swept the last row of a directory
  *   unscrubbed   answers with a lower sequence number may still have texts of their own
+ *   webhooks, webhooks_changed   the last id of an endpoint, and the last entry that changed one
  */
 #define TABLE_COUNTERS_FIELDS(K, V) \
     K(number, id) V(number, format) V(number, time_ms) V(number, id_base) V(number, directories) \
     V(number, tokens) V(number, answers) V(number, removals_floor) V(number, fence) \
-    V(number, id_lead) V(number, history) V(number, erased) V(number, unscrubbed)
+    V(number, id_lead) V(number, history) V(number, erased) V(number, unscrubbed) \
+    V(number, webhooks) V(number, webhooks_changed)
 
 /*
  * A directory.
@@ -188,6 +192,22 @@
 
 /* The first sequence number of an entry whose events have begun to expire. */
 #define TABLE_EXPIRED_FIELDS(K, V) K(number, directory) K(number, version) V(number, sequence)
+
+/*
+ * An endpoint (webhooks/webhook.h). It gets the events of the entries after `since`. `id_base` is
+ * that of the counters when it was created or resumed. `tests` counts the test events asked for.
+ */
+#define TABLE_WEBHOOKS_FIELDS(K, V) \
+    K(number, id) V(number, version) V(number, created_ms) V(text, url) V(number, types) \
+    V(text, directory) V(number, batch) V(number, since) V(number, paused) V(number, id_base) \
+    V(hex, secret) V(hex, old_secret) V(number, old_ms) V(number, tests) V(number, test_ms) \
+    V(number, test_nonce)
+
+/* A lane. `sought` is the entry of its last seek. The fields from `failed` on are those of struct
+ * webhook_failure. */
+#define TABLE_POSITIONS_FIELDS(K, V) \
+    K(number, webhook) K(text, name) V(number, sequence) V(number, sought) V(number, failed) \
+    V(number, status) V(text, text) V(number, since_ms) V(number, next_ms)
 
 #define ROW_TYPE_number uint64_t
 #define ROW_TYPE_text   struct bytes

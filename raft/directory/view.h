@@ -78,8 +78,10 @@ enum view_index {
     INDEX_FLOORS,   /* the index up to which its tombstones may be missing, directory */
     INDEX_ALL_EVENTS, /* version, sequence, directory + 1, or 0 for a row of TABLE_REMOVALS */
     INDEX_LOSSES,     /* the same, of each EVENT_LOST */
-    INDEX_TRACES, /* directory, reference, table, second number of the row's key: of a resource's
-                     events, and of the other rows that have attributes of a user */
+    INDEX_TYPES,      /* directory, type, sequence: of events */
+    INDEX_REMOVALS, /* length of the name, the name, sequence, version: of directories' deletions */
+    INDEX_TRACES,   /* directory, reference, table, second number of the row's key: of a resource's
+                       events, and of the other rows that have attributes of a user */
 };
 
 /* Begins the key of an index with its first number. `buffer` backs the writer. */

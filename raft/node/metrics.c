@@ -1,5 +1,6 @@
 #include "raft/node/metrics.h"
 
+#include "raft/sys/clock.h"
 #include "raft/directory/query.h"
 
 #include <dirent.h>
@@ -282,6 +283,22 @@ static uint64_t count_garbage(const struct state_view *view)
     return count;
 }
 
+static void put_webhooks(struct writer *out, const struct workers_backlog *backlog)
+{
+    uint64_t now_ms = clock_wall_ms();
+    metric_gauge(out, "rollcall_webhooks", "Endpoints of webhooks.", backlog->endpoints);
+    metric_gauge(out, "rollcall_webhooks_paused", "Endpoints that are paused.", backlog->paused);
+    metric_gauge(out, "rollcall_webhook_waiting_events",
+                 "Events that are not delivered yet, over all endpoints.", backlog->waiting);
+    metric_gauge(out, "rollcall_webhook_failing_directories",
+                 "Directories whose last delivery failed, over all endpoints.", backlog->failing);
+    metric_gauge(out, "rollcall_webhook_oldest_waiting_seconds",
+                 "Age of the oldest event that is not delivered yet.",
+                 backlog->waiting > 0 && now_ms > backlog->oldest_ms
+                     ? (now_ms - backlog->oldest_ms) / 1000
+                     : 0);
+}
+
 static void put_state_and_queues(struct writer *out, const struct metrics_source *source,
                                  const struct replica_status *status)
 {
@@ -297,6 +314,7 @@ static void put_state_and_queues(struct writer *out, const struct metrics_source
     metric_counter(out, "rollcall_events_lost_total",
                    "Times that a reader at this node was told that it had lost events.",
                    source->calls.lost);
+    put_webhooks(out, &source->calls.backlog);
     metric_counter(out, "rollcall_denied_calls_total",
                    "Calls that this node denied for their token or directory.",
                    source->calls.denied);

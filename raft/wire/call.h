@@ -248,6 +248,7 @@ enum call_feed {
     CALL_FEED_GONE,          /* tombstones or events after that place are missing */
     CALL_FEED_OTHER_CLUSTER, /* the place is one of another cluster or directory */
     CALL_FEED_NOT_YET,       /* not all members can keep tombstones, or events */
+    CALL_FEED_OUTDATED,      /* to the sender: an endpoint has changed, or another node leads */
 };
 enum call_by {
     CALL_BY_ID = 0,
@@ -258,6 +259,7 @@ enum call_by {
     CALL_BY_DIRECTORIES = 4, /* after the name `after_text`; or only the one that `text` names */
     CALL_BY_TOKENS = 5,      /* after the id `after` */
     CALL_BY_DETAILS = 6,     /* as BY_DIRECTORIES, with the details of each */
+    CALL_BY_WEBHOOKS = 7,    /* see backlog_list; with a `limit`, only endpoint `after` + 1 */
 };
 
 CALLS(SCHEMA_FAMILY_STRUCT)

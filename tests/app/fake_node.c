@@ -211,6 +211,8 @@ static struct users_answer answer_to(struct fake_node *node, const struct call_w
     case USERS_CONFIGURE:
     case USERS_ERASE:
     case USERS_EXPIRE:
+    case USERS_WEBHOOK:
+    case USERS_DELIVERED:
         answer.kind = USERS_DELETED;
         return answer;
     }

@@ -2,7 +2,8 @@
 
 B     := build/bench
 PARTS := $(wildcard raft/base/*.c) raft/wire/call.c \
-         $(addprefix raft/directory/,command.c condition.c email.c fold.c key.c scope.c user.c scim/resource.c history/event.c)
+         $(addprefix raft/directory/,command.c condition.c email.c fold.c key.c scope.c user.c scim/resource.c history/event.c \
+           webhooks/webhook.c)
 HEADS := $(wildcard raft/base/*.h raft/directory/*.h raft/directory/*/*.h raft/wire/call.h \
            raft/wire/reason.h raft/wire/record.h raft/wal/disk.h tests/bench/*.h)
 

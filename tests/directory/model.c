@@ -234,8 +234,10 @@ static struct users_answer carry_out(struct model *m, struct model_directory *d,
     case USERS_SWEEP:
         scrub(m);
         return RESULT(USERS_DELETED, deleted, 0);
-    case USERS_RESERVE: /* No play has these two; ids_test.c tests them. */
+    case USERS_RESERVE: /* No play has these; they have unit tests of their own. */
     case USERS_KEEP:
+    case USERS_WEBHOOK:
+    case USERS_DELIVERED:
         break;
     }
     UNREACHABLE();

@@ -19,15 +19,21 @@
     T(EVENT_MEMBER_REMOVED,    10, "group.member_removed") \
     T(EVENT_DIRECTORY_DELETED, 11, "directory.deleted") \
     T(EVENT_DIRECTORY_LOADED,  12, "directory.loaded") \
-    T(EVENT_LOST,              13, "events.lost")
+    T(EVENT_LOST,              13, "events.lost") \
+    T(EVENT_WEBHOOK_TEST,      14, "webhook.test")
 #define EVENT_ENUM(TYPE, number, name) TYPE = (number),
 enum event_type { EVENT_TYPES(EVENT_ENUM) };
 
 /*
  * Which events a reader wants. `order` is an enum event_order. `types` has the bit 1 << type for
  * each, and `user` and `group` are references. 0 selects all. EVENT_LOST is never left out.
+ *
+ * Only the sender of webhooks has a `revision`: the index at which it has listed the endpoints.
+ * With `webhook`, it reads a lane of that endpoint (webhooks/backlog.h).
  */
-#define EVENT_CHOICE_FIELDS(F) F(number, order) F(number, types) F(number, user) F(number, group)
+#define EVENT_CHOICE_FIELDS(F) \
+    F(number, order) F(number, types) F(number, user) F(number, group) F(number, revision) \
+    F(number, webhook)
 
 /*
  * An event. `after` and `step` are the reader's place once it has this one. `nonce` and `sequence`
@@ -50,8 +56,13 @@ enum event_type { EVENT_TYPES(EVENT_ENUM) };
 SCHEMA_STRUCT(event_choice, EVENT_CHOICE_FIELDS)
 SCHEMA_STRUCT(event, EVENT_FIELDS)
 
-/* A call that is not for events has the order 0. EVENTS_END only finds the place after all. */
-enum event_order { EVENTS_ASCENDING = 1, EVENTS_DESCENDING, EVENTS_END };
+/* A call that is not for events has the order 0. */
+enum event_order {
+    EVENTS_ASCENDING = 1,
+    EVENTS_DESCENDING,
+    EVENTS_HEADS, /* over all directories: one event of each entry, without its resources */
+    EVENTS_END,   /* none: it only finds the place after all */
+};
 
 #define EVENT_BYTES_MAX (2u * RESOURCE_DOCUMENT_BYTES_MAX + 2048u) /* of one that is packed */
 #define EVENTS_PAGE_MAX 1000u

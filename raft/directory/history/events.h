@@ -28,6 +28,10 @@ void events_index(struct map *indexes, bool add, const struct row *row);
 /* Gives the EVENT_LOST of a directory, if any of its events have expired. */
 bool events_find_lost(const struct state_view *view, uint64_t directory, struct event_row *ret_row);
 
+/* Returns the sequence number that a directory had reached with entry `version`. */
+uint64_t events_sequence_at(const struct state_view *view, const struct directory_row *directory,
+                            uint64_t version);
+
 /*
  * A reader's place lies between two events. With a step, it follows the sequence number
  * `step.first`, which over all directories is one of entry `after` + 1. There `step.second` is 0,

@@ -135,8 +135,7 @@ static uint64_t first_expired(const struct state_view *view, uint64_t directory,
     return larger(row.expired.sequence, row.expired.version == version ? skipped + 1 : 0);
 }
 
-/* Returns the sequence number that a directory had reached with entry `version`. */
-static uint64_t sequence_at(const struct state_view *view, const struct directory_row *directory,
+uint64_t events_sequence_at(const struct state_view *view, const struct directory_row *directory,
                             uint64_t version)
 {
     struct row row = ROW(TABLE_EVENTS, event, .directory = directory->number);
@@ -172,7 +171,7 @@ static void settle_place(const struct state_view *view, struct events_reader *re
     struct event_row lost = {.sequence = 0};
     place->step = (struct feed_step){.kind = FEED_EVENT};
     if (reader->directory != NULL && place->after != 0)
-        place->step.first = sequence_at(view, reader->directory, place->after);
+        place->step.first = events_sequence_at(view, reader->directory, place->after);
     else if (reader->directory != NULL && events_find_lost(view, reader->directory->number, &lost))
         place->step.first = lost.sequence;
 }
@@ -247,6 +246,8 @@ static bool next_of_one(const struct state_view *view, const struct events_reade
 static bool is_wanted(const struct events_reader *reader, const struct event_row *row)
 {
     const struct event_choice *choice = &reader->choice;
+    if (choice->order == EVENTS_HEADS)
+        return true;
     if (row->type == EVENT_LOST)
         return choice->order == EVENTS_ASCENDING && row->expired > reader->begin;
     return (choice->types == 0 || (choice->types >> row->type & 1) != 0) &&
@@ -272,6 +273,8 @@ static struct feed_place place_beyond(const struct state_view *view,
 {
     bool backwards = reader->choice.order == EVENTS_DESCENDING;
     struct feed_place place = {row->version - 1, {FEED_EVENT, row->sequence - backwards, 0}};
+    if (reader->choice.order == EVENTS_HEADS)
+        return (struct feed_place){row->version, {FEED_EVENT, 0, 0}};
     if (reader->directory != NULL || backwards)
         return place;
     /* `step.second` names a whole entry, so it must not name one that the reader has finished. */
@@ -291,7 +294,7 @@ static bool pack(const struct state_view *view, struct events_reader *reader,
     struct writer trial = *out;
     if (row->type == EVENT_LOST)
         event.first = first_lost(view, reader, from, row->directory);
-    else if (row->ref != 0)
+    else if (row->ref != 0 && reader->choice.order != EVENTS_HEADS)
         describe(view, row, &event);
     put_event(&trial, event);
     if (trial.bad)

@@ -76,7 +76,10 @@ void workers_applied(struct workers *workers, const struct fsm_request *request)
 /* Since the process began. */
 struct workers_measures {
     uint64_t denied, limited;
-    uint64_t lost; /* how often a reader was told that events have expired */
+    uint64_t lost;           /* how often a reader was told that events have expired */
+    struct workers_backlog { /* of all endpoints of webhooks */
+        uint64_t endpoints, paused, failing, waiting, oldest_ms;
+    } backlog;
 };
 struct workers_measures workers_measures(const struct workers *workers);
 

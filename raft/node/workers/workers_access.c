@@ -95,7 +95,8 @@ static void deny(struct list *list, uint64_t index, enum denial denial, struct b
 static bool admit(struct list *list)
 {
     bool authorizes = list->ask.kind == CALL_AUTHORIZE;
-    if (list->need.global && list->ask.kind != CALL_FOLLOW)
+    if (list->need.global &&
+        (list->ask.kind != CALL_FOLLOW || list->ask.follow.events.revision != 0))
         return true;
     if (!list->lasts && !authorizes && !workers_load(list, LOAD_REQUESTS))
         return false;
@@ -132,6 +133,8 @@ static void serve(struct list *list, uint64_t index, const struct grant *grant)
         propose(replica, workers_list_client(connection, list->call), list->ask.write);
     } else if (list->ask.kind == CALL_FOLLOW) {
         workers_follow(list, &grant->directory);
+    } else if (list->ask.kind == CALL_LIST && list->ask.list.by == CALL_BY_WEBHOOKS) {
+        workers_send_webhooks(list);
     } else if (list->ask.kind == CALL_LIST) {
         workers_send_users(list, &grant->directory);
     } else if (list->ask.kind == CALL_QUERY) {
@@ -206,7 +209,7 @@ static bool describe(struct list *list, const struct call *call)
         if (ask->one && (ask->by != CALL_BY_ID || ask->limit != 1 || ask->count != 0 ||
                          ask->after >= USER_ID_MAX))
             return false;
-        return ask->by <= CALL_BY_DETAILS && ask->text.len <= USER_NAME_BYTES_MAX &&
+        return ask->by <= CALL_BY_WEBHOOKS && ask->text.len <= USER_NAME_BYTES_MAX &&
                ask->after_by < USER_TEXTS_COUNT && ask->after_text.len <= USER_NAME_BYTES_MAX;
     }
     if (call->kind == CALL_QUERY) {
@@ -226,6 +229,8 @@ static bool describe(struct list *list, const struct call *call)
         list->stale = ask->consistency == CALL_STALE;
         list->min_index = least > ask->min_index ? least : ask->min_index;
         list->need.global = ask->scim && scope_is_all(ask->scope);
+        if (ask->events.revision != 0) /* The directory of a lane may have been deleted. */
+            list->need = (struct need){TOKEN_ADMIN, true};
         list->lasts = ask->wait_ms > 0;
         list->until_ms = uv_now(list->connection->workers->options.loop) + ask->wait_ms;
         return ask->wait_ms <= WAIT_MS_MAX;

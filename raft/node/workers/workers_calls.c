@@ -110,6 +110,7 @@ static void on_metrics(struct worker_connection *connection, const struct call_m
     const struct workers_options *options = &connection->workers->options;
     uint8_t text[CALL_METRICS_BYTES_MAX];
     struct writer out = writer_of(text, sizeof(text));
+    workers_measure_backlog(connection->workers);
     options->put_metrics(options->context, &out);
     assert(!out.bad);
     struct call call = {

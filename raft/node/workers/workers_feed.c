@@ -7,6 +7,10 @@
 #include "raft/directory/history/events.h"
 #include "raft/directory/scim/changes.h"
 
+#define FEED_FACTOR  UINT64_C(0x9e3779b97f4a7c15)
+#define FEED_INVERSE UINT64_C(0xf1de83e19937733d)
+_Static_assert(FEED_FACTOR *FEED_INVERSE == 1, "the product wraps around");
+
 /*
  * Returns the number by which cursors name this feed, or 0 while the cluster's id is unknown. It is
  * cluster_id_short for the simple view of `default`, whose `created` is 0. No index reaches the two
@@ -17,8 +21,7 @@ static uint64_t feed_of(const struct list *list, const struct directory_row *dir
     const struct replica *replica = list->connection->workers->options.replica;
     uint64_t cluster = cluster_id_short(replica_identity(replica).cluster);
     uint64_t kind = (uint64_t)list->ask.follow.scim << 63 | (uint64_t)list->need.global << 62;
-    return cluster != 0 ? cluster ^ ((kind | directory->created) * UINT64_C(0x9e3779b97f4a7c15))
-                        : 0;
+    return cluster != 0 ? cluster ^ ((kind | directory->created) * FEED_FACTOR) : 0;
 }
 
 bool workers_is_foreign(const struct list *list, const struct directory_row *directory)
@@ -26,6 +29,14 @@ bool workers_is_foreign(const struct list *list, const struct directory_row *dir
     if (list->ask.kind != CALL_FOLLOW || list->ask.follow.cluster == 0)
         return false;
     uint64_t feed = feed_of(list, directory);
+    if (feed != 0 && list->ask.follow.events.order == EVENTS_END) {
+        /* A new endpoint takes a cursor of any feed of this cluster. */
+        struct replica *replica = list->connection->workers->options.replica;
+        uint64_t own =
+            list->ask.follow.cluster ^ cluster_id_short(replica_identity(replica).cluster);
+        uint64_t created = own * FEED_INVERSE << 2 >> 2;
+        return created > list->ask.follow.min_index + list->ask.follow.after;
+    }
     return feed != 0 && feed != list->ask.follow.cluster;
 }
 
@@ -69,7 +80,9 @@ static void read_events(const struct list *list, const struct state_view *view,
                                    .place = {ask->after, ask->step},
                                    .begin = ask->begin,
                                    .limit = ask->limit};
-    if (!events_next(view, &reader, out))
+    struct bytes lane = ask->scope.directory;
+    if (ask->events.webhook != 0 ? !backlog_read(view, lane, &reader, out)
+                                 : !events_next(view, &reader, out))
         changes->result = CALL_FEED_GONE;
     changes->next = reader.place.after;
     changes->step = reader.place.step;
@@ -84,6 +97,14 @@ static bool has_begun(const struct state_view *view, const struct call_follow *a
     if (ask->events.order != 0)
         return view->counters.format >= STATE_FORMAT_BOUNDS;
     return directory_find(view, (struct bytes){0}, &directory) && directory.floor != 0;
+}
+
+/* So no event that follows a pause, a rotation or a change of leader is sent as before it. */
+static bool is_outdated(struct replica *replica, const struct call_follow *ask)
+{
+    return ask->events.revision != 0 &&
+           (replica_view(replica)->counters.webhooks_changed > ask->events.revision ||
+            replica_status(replica).raft.role != RAFT_LEADER);
 }
 
 void workers_follow(struct list *list, const struct directory_row *directory)
@@ -117,6 +138,8 @@ void workers_follow(struct list *list, const struct directory_row *directory)
     };
     if (foreign)
         call.changes.result = CALL_FEED_OTHER_CLUSTER;
+    else if (is_outdated(options->replica, ask))
+        call.changes.result = CALL_FEED_OUTDATED;
     else if (!has_begun(view, ask))
         call.changes.result = CALL_FEED_NOT_YET;
     else if (ask->events.order != 0)

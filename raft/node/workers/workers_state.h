@@ -4,6 +4,7 @@
 
 #include "raft/directory/query.h"
 #include "raft/directory/scim/select.h"
+#include "raft/directory/webhooks/backlog.h"
 #include "raft/node/peers/channel.h"
 #include "raft/node/workers/workers.h"
 
@@ -54,6 +55,7 @@ struct list {
     uint64_t changed, total;
     uint32_t empty_chunks; /* of a QUERY; most of them are not sent */
     struct search search, counted;
+    struct backlog_walk walk;
     struct selection selection;             /* of a QUERY */
     uint8_t name[DIRECTORY_NAME_BYTES_MAX]; /* the last directory that was listed */
     uint8_t bytes[];
@@ -109,6 +111,8 @@ struct workers {
         uint64_t rank;      /* of the directory that the round has reached */
         bool has_tried;     /* That one has had an EXPIRE. */
     } upkeep;
+    struct backlog_walk walk; /* for the metrics; its id is 0 unless it is under way */
+    struct workers_backlog sums;
     struct workers_measures measures;
 };
 
@@ -182,6 +186,13 @@ void workers_send_users(struct list *list, const struct directory_row *directory
  * refused. */
 void workers_send_chunk(struct list *list, const struct state_view *view, struct bytes items,
                         bool last, bool scans);
+
+/* --- workers_webhooks.c */
+
+void workers_send_webhooks(struct list *list);
+/* The first begins to sum up the backlog, unless that is under way. The second goes on with it. */
+void workers_measure_backlog(struct workers *workers);
+void workers_sum_backlog(struct workers *workers);
 
 /* --- workers_query.c: the next chunk of a QUERY */
 

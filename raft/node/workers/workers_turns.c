@@ -152,12 +152,14 @@ void workers_turn(struct workers *workers)
     while (!TAILQ_EMPTY(&workers->turns) && work_meter < until &&
            workers->bytes < WORKERS_TURN_BYTES)
         serve_share(workers, TAILQ_FIRST(&workers->turns));
+    workers_sum_backlog(workers);
     bool sweeps = status.ready && status.raft.role == RAFT_LEADER && workers_upkeep(workers);
     bool again = workers->asked || !TAILQ_EMPTY(&workers->turns);
     if (uv_is_closing((uv_handle_t *)&workers->busy))
         return;
     /* A timer of 0 ms would fire before the loop polls, and the poll would then block. */
     (void)(again ? uv_idle_start(&workers->busy, on_busy) : uv_idle_stop(&workers->busy));
-    if (sweeps || !TAILQ_EMPTY(&workers->resting))
-        (void)uv_timer_start(&workers->wake, on_wake, sweeps ? WORKERS_UPKEEP_PAUSE_MS : 1, 0);
+    if (sweeps || workers->walk.id != 0 || !TAILQ_EMPTY(&workers->resting))
+        (void)uv_timer_start(&workers->wake, on_wake,
+                             TAILQ_EMPTY(&workers->resting) ? WORKERS_UPKEEP_PAUSE_MS : 1, 0);
 }

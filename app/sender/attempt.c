@@ -1,0 +1,252 @@
+#include "app/sender/attempt.h"
+
+#include "app/api/event_json.h"
+#include "app/http/digest.h"
+#include "app/http/timestamp.h"
+#include "raft/base/json.h"
+#include "raft/sys/clock.h"
+#include "raft/sys/log.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define BATCH_END "]}"
+
+struct attempt {
+    LIST_ENTRY(attempt) link;
+    struct node_client *node;
+    struct receiver *receiver;
+    struct lane *lane;
+    void (*on_done)(bool is_outdated);
+    struct node_call call;
+    struct post post;
+    struct attempt_outcome outcome;
+    uint32_t limit;
+    bool is_batch, is_full;
+    struct event first; /* Only its numbers are valid. */
+    uint64_t last;      /* the sequence number of the last event */
+    uint8_t *body;
+    size_t len;
+};
+
+static size_t bytes_of_all;
+
+static void release(struct attempt *a)
+{
+    node_client_cancel(a->node, &a->call);
+    post_cancel(&a->post);
+    LIST_REMOVE(a, link);
+    bytes_of_all -= a->len;
+    free(a->body);
+    free(a);
+}
+
+void attempt_cancel_all(struct receiver *receiver)
+{
+    for (struct attempt *a = LIST_FIRST(&receiver->attempts), *next; a != NULL; a = next) {
+        next = LIST_NEXT(a, link);
+        release(a);
+    }
+}
+
+static void finish(struct attempt *a, enum attempt_result result, bool is_outdated)
+{
+    void (*on_done)(bool) = a->on_done;
+    a->outcome.result = result;
+    schedule_finish(&a->receiver->schedule, a->lane, &a->outcome,
+                    (struct schedule_time){clock_ms(), clock_wall_ms()}, (uint32_t)random());
+    release(a);
+    on_done(is_outdated);
+}
+
+/* --- posting ---------------------------------------------------------------------------------- */
+
+/* The log has neither the URL nor the answer, which may hold secrets or a user's attributes. */
+static void on_posted(struct post *post)
+{
+    struct attempt *a = CONTAINER_OF(post, struct attempt, post);
+    struct attempt_outcome *outcome = &a->outcome;
+    bool is_delivered = post->status / 100 == 2;
+    outcome->status = post->status;
+    outcome->text = post->text;
+    outcome->retry_after_ms = post->retry_after_ms;
+    outcome->pauses = post->status == 410 && outcome->basis >= a->receiver->settings.version;
+    outcome->linger_ms = a->is_batch ? ATTEMPT_LINGER_MS : 0;
+    if (!is_delivered)
+        log_event("webhook_failed",
+                  "webhook=%" PRIu64 " directory=%s sequence=%" PRIu64 " status=%" PRIu32
+                  " text=\"%s\"",
+                  a->receiver->settings.id, a->lane->name, outcome->sequence, post->status,
+                  post->status == 0 ? post->error : "");
+    finish(a,
+           is_delivered         ? ATTEMPT_DELIVERED
+           : post->is_unreached ? ATTEMPT_UNREACHED
+                                : ATTEMPT_FAILED,
+           false);
+}
+
+/* A batch has the id of its first event and the sequence number of its last, so only the same
+ * events have the same id. */
+static void put_id(struct writer *out, const struct attempt *a)
+{
+    event_json_put_id(out, &a->first);
+    if (a->is_batch) {
+        put_u8(out, '_');
+        put_decimal(out, a->last);
+    }
+}
+
+static void put_signature(struct writer *out, struct bytes secret, struct bytes head,
+                          struct bytes body)
+{
+    uint8_t digest[DIGEST_BYTES];
+    digest_hmac(secret, head, body, digest);
+    put_text(out, " v1,");
+    digest_put_base64(out, digest);
+}
+
+static bool post_signed(struct attempt *a)
+{
+    const struct webhook_endpoint *settings = &a->receiver->settings;
+    char url[WEBHOOK_URL_BYTES_MAX + 1], id[96], timestamp[48], signature[128] = "";
+    uint8_t signed_bytes[96];
+    struct writer head = writer_of(signed_bytes, sizeof(signed_bytes));
+    struct writer signatures = writer_of(signature, sizeof(signature) - 1);
+    struct bytes body = bytes_of(a->body, a->len);
+    uint64_t now_ms = clock_wall_ms();
+    put_id(&head, a);
+    snprintf(id, sizeof(id), "webhook-id: %.*s", (int)writer_len(&head), signed_bytes);
+    snprintf(timestamp, sizeof(timestamp), "webhook-timestamp: %" PRIu64, now_ms / 1000);
+    put_u8(&head, '.');
+    put_decimal(&head, now_ms / 1000);
+    put_u8(&head, '.');
+    put_text(&signatures, "webhook-signature:");
+    put_signature(&signatures, settings->secret, writer_bytes(&head), body);
+    if (now_ms < settings->old_ms)
+        put_signature(&signatures, settings->old_secret, writer_bytes(&head), body);
+    assert(!head.bad && !signatures.bad);
+    snprintf(url, sizeof(url), "%.*s", (int)settings->url.len, settings->url.at);
+    a->post.on_done = on_posted;
+    return post_begin(&a->post, url, (const char *const[]){id, timestamp, signature, NULL}, body);
+}
+
+/* --- reading ---------------------------------------------------------------------------------- */
+
+static void append(struct attempt *a, struct bytes text)
+{
+    uint8_t *body = realloc(a->body, a->len + text.len);
+    if (body == NULL)
+        abort(); /* The next sender repeats what this one has not saved. */
+    memcpy(body + a->len, text.at, text.len);
+    a->body = body;
+    a->len += text.len;
+    bytes_of_all += text.len;
+}
+
+static void begin_body(struct attempt *a, const struct event *first)
+{
+    uint8_t text[96];
+    struct writer out = writer_of(text, sizeof(text));
+    a->first = *first;
+    a->outcome.sequence = first->sequence;
+    a->outcome.before = (first->type == EVENT_LOST ? first->first : first->sequence) - 1;
+    put_text(&out, "{\"type\":\"batch\"");
+    timestamp_add(&out, "timestamp", first->time_ms);
+    json_begin(&out, "data", '[');
+    if (a->is_batch)
+        append(a, writer_bytes(&out));
+}
+
+/* Adds the events of a chunk to the body, as many as fit. Returns false if one cannot be read. */
+static bool add_events(struct attempt *a, const struct call_changes *changes)
+{
+    static uint8_t text[1 + EVENT_JSON_BYTES_MAX];
+    _Static_assert(sizeof(text) < ATTEMPT_BODY_BYTES_MAX / 2, "any event fits an empty body");
+    for (struct reader in = reader_of(changes->changes); reader_left(&in) > 0; a->outcome.count++) {
+        struct writer out = writer_of(text, sizeof(text));
+        put_text(&out, a->outcome.count > 0 ? "," : "");
+        struct event event = event_json_put(&out, &in);
+        if (in.bad || out.bad)
+            return false;
+        if (a->len + writer_len(&out) + strlen(BATCH_END) > ATTEMPT_BODY_BYTES_MAX) {
+            a->is_full = a->outcome.more = true;
+            return true;
+        }
+        if (a->outcome.count == 0)
+            begin_body(a, &event);
+        append(a, writer_bytes(&out));
+        a->outcome.after = a->last = event.sequence;
+    }
+    a->outcome.after = changes->step.first;
+    a->outcome.more = changes->last == 0;
+    a->is_full = a->outcome.count == a->limit || bytes_of_all > ATTEMPTS_BYTES_MAX;
+    return true;
+}
+
+static bool ask(struct attempt *a);
+
+static void on_events(struct node_call *call, const struct node_answer *answer)
+{
+    struct attempt *a = CONTAINER_OF(call, struct attempt, call);
+    if (answer->kind != NODE_CHANGES || answer->changes->result != CALL_FEED_GOOD ||
+        !add_events(a, answer->changes)) {
+        finish(a, ATTEMPT_UNREAD, answer->kind == NODE_CHANGES);
+        return;
+    }
+    a->outcome.basis = answer->changes->index;
+    if (a->outcome.count == 0) {
+        finish(a, ATTEMPT_EMPTY, false);
+        return;
+    }
+    if (a->outcome.more && !a->is_full && ask(a))
+        return;
+    if (a->is_batch)
+        append(a, bytes_of_text(BATCH_END));
+    if (!post_signed(a))
+        finish(a, ATTEMPT_UNREAD, false);
+}
+
+/* Every chunk has the revision of the first, so none follows a seek or a change of the endpoint. */
+static bool ask(struct attempt *a)
+{
+    const struct attempt_outcome *at = &a->outcome;
+    struct call_follow *follow = &a->call.ask.follow;
+    follow->begin = at->basis;
+    follow->step = (struct feed_step){at->basis != 0 ? FEED_EVENT : 0, at->after, 0};
+    follow->limit = a->limit - at->count;
+    return node_client_ask(a->node, &a->call) == 0;
+}
+
+bool attempt_begin(struct node_client *node, struct receiver *receiver, struct lane *lane,
+                   void (*on_done)(bool is_outdated))
+{
+    const struct webhook_endpoint *settings = &receiver->settings;
+    struct attempt *a = malloc(sizeof(*a));
+    if (a == NULL)
+        abort();
+    *a = (struct attempt){
+        .node = node,
+        .receiver = receiver,
+        .lane = lane,
+        .on_done = on_done,
+        .call = {.elsewhere = true, .patient = true, .on_answer = on_events},
+        .outcome = {.result = ATTEMPT_UNREAD, .basis = lane->basis, .after = lane->position},
+        .limit = lane->count > 0 && lane->count < settings->batch ? lane->count : settings->batch,
+        .is_batch = settings->batch > 1};
+    a->call.ask = (struct call){.kind = CALL_FOLLOW,
+                                .follow = {.consistency = CALL_STALE,
+                                           .scim = true,
+                                           .scope = {.directory = bytes_of_text(lane->name)},
+                                           .events = {.order = EVENTS_ASCENDING,
+                                                      .revision = receiver->revision,
+                                                      .webhook = settings->id}}};
+    LIST_INSERT_HEAD(&receiver->attempts, a, link);
+    if (ask(a))
+        return true;
+    schedule_finish(&receiver->schedule, lane, &a->outcome, (struct schedule_time){clock_ms(), 0},
+                    0);
+    release(a);
+    return false;
+}

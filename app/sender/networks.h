@@ -1,0 +1,28 @@
+/*
+ * The addresses that the sender may connect to: public ones, and those in the operator's networks.
+ * An IPv4 address counts as its IPv4-mapped IPv6 form, so both spellings get the same verdict.
+ */
+#ifndef ROLLCALL_APP_SENDER_NETWORKS_H
+#define ROLLCALL_APP_SENDER_NETWORKS_H
+
+#include "raft/base/attr.h"
+
+#include <netinet/in.h>
+
+#define NETWORKS_MAX 64u
+
+struct networks {
+    size_t count;
+    struct network {
+        struct in6_addr address;
+        unsigned bits;
+    } at[NETWORKS_MAX];
+};
+
+/* Reads addresses, each with an optional /BITS, between commas or blanks. Returns false if the text
+ * is no such list. */
+NODISCARD bool networks_read(const char *text, struct networks *ret_networks);
+
+bool networks_allow(const struct networks *own, const struct sockaddr *address);
+
+#endif

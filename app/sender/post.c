@@ -1,0 +1,225 @@
+#include "app/sender/post.h"
+
+#include "app/sender/schedule.h"
+#include "raft/base/json.h"
+
+#include <curl/curl.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* OpenSSL reads an authority from this folder when it needs it. Parsing the whole bundle instead
+ * would hold up the loop at each new connection. */
+#define SYSTEM_AUTHORITIES "/etc/ssl/certs"
+
+_Static_assert(WEBHOOK_ANSWER_BYTES_MAX >= CURL_ERROR_SIZE, "libcurl's message fits");
+
+static struct {
+    uv_loop_t *loop;
+    const struct sender_options *options;
+    CURLM *multi;
+    uv_timer_t timer;
+} client;
+
+/* --- the end of a request --------------------------------------------------------------------- */
+
+void post_cancel(struct post *post)
+{
+    if (post->easy != NULL) {
+        (void)curl_multi_remove_handle(client.multi, post->easy);
+        curl_easy_cleanup(post->easy);
+    }
+    curl_slist_free_all(post->headers);
+    post->easy = NULL;
+    post->headers = NULL;
+}
+
+/* Replaces each byte that is not part of a UTF-8 character. */
+static struct bytes as_utf8(uint8_t *text, size_t len)
+{
+    for (size_t at = 0, size; at < len; at += size) {
+        size = text[at] < 0xc0 ? 1 : text[at] < 0xe0 ? 2 : text[at] < 0xf0 ? 3 : 4;
+        if (size > len - at || !json_utf8_valid(bytes_of(text + at, size))) {
+            text[at] = '?';
+            size = 1;
+        }
+    }
+    return bytes_of(text, len);
+}
+
+static void finish(CURL *easy, CURLcode code)
+{
+    char *owner = NULL;
+    long status = 0, sent = 0;
+    curl_off_t retry_after_s = 0;
+    (void)curl_easy_getinfo(easy, CURLINFO_PRIVATE, &owner);
+    (void)curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
+    (void)curl_easy_getinfo(easy, CURLINFO_REQUEST_SIZE, &sent);
+    (void)curl_easy_getinfo(easy, CURLINFO_RETRY_AFTER, &retry_after_s);
+    struct post *post = (struct post *)(void *)owner;
+    post->status = post->has_head && status >= 200 ? (uint32_t)status : 0;
+    post->is_unreached = post->status == 0 && sent == 0;
+    post->retry_after_ms =
+        retry_after_s > 0 && retry_after_s < INT32_MAX ? 1000 * (uint64_t)retry_after_s : 0;
+    if (!post->has_socket && post->refused[0] != '\0')
+        snprintf(post->error, sizeof(post->error),
+                 "%s is not a public address; to allow it, list it in ROLLCALL_WEBHOOK_NETWORKS",
+                 post->refused);
+    else if (post->received > POST_ANSWER_BYTES_MAX)
+        snprintf(post->error, sizeof(post->error), "the head of the answer exceeds 64 KiB");
+    else if (post->error[0] == '\0')
+        snprintf(post->error, sizeof(post->error), "%s",
+                 code != CURLE_OK ? curl_easy_strerror(code) : "the answer is incomplete");
+    post->text = post->status != 0 ? as_utf8(post->kept_bytes, writer_len(&post->kept))
+                                   : as_utf8((uint8_t *)post->error, strlen(post->error));
+    post_cancel(post);
+    post->on_done(post);
+}
+
+/* --- libcurl on libuv ------------------------------------------------------------------------- */
+
+static void act(curl_socket_t fd, int events)
+{
+    int count;
+    (void)curl_multi_socket_action(client.multi, fd, events, &count);
+    for (const CURLMsg *message; (message = curl_multi_info_read(client.multi, &count)) != NULL;)
+        if (message->msg == CURLMSG_DONE)
+            finish(message->easy_handle, message->data.result);
+}
+
+static void on_poll(uv_poll_t *poll, int status, int events)
+{
+    uv_os_fd_t fd;
+    if (uv_fileno((uv_handle_t *)poll, &fd) == 0)
+        act(fd, (status < 0 ? CURL_CSELECT_ERR | CURL_CSELECT_IN : 0) |
+                    ((events & UV_READABLE) != 0 ? CURL_CSELECT_IN : 0) |
+                    ((events & UV_WRITABLE) != 0 ? CURL_CSELECT_OUT : 0));
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    (void)timer;
+    act(CURL_SOCKET_TIMEOUT, 0);
+}
+
+static int set_timer(CURLM *multi, long ms, void *context)
+{
+    (void)multi;
+    (void)context;
+    return ms < 0 ? uv_timer_stop(&client.timer)
+                  : uv_timer_start(&client.timer, on_timer, (uint64_t)ms, 0);
+}
+
+static void free_handle(uv_handle_t *handle)
+{
+    free(handle);
+}
+
+/* An error here would end all requests, so a socket that cannot be watched just times out. */
+static int watch(CURL *easy, curl_socket_t fd, int what, void *context, void *assigned)
+{
+    uv_poll_t *poll = assigned;
+    (void)easy;
+    (void)context;
+    if (what == CURL_POLL_REMOVE) {
+        if (poll != NULL)
+            uv_close((uv_handle_t *)poll, free_handle);
+        return 0;
+    }
+    if (poll == NULL && ((poll = malloc(sizeof(*poll))) == NULL ||
+                         uv_poll_init_socket(client.loop, poll, fd) != 0)) {
+        free(poll);
+        return 0;
+    }
+    (void)curl_multi_assign(client.multi, fd, poll);
+    (void)uv_poll_start(poll,
+                        ((what & CURL_POLL_IN) != 0 ? UV_READABLE : 0) |
+                            ((what & CURL_POLL_OUT) != 0 ? UV_WRITABLE : 0),
+                        on_poll);
+    return 0;
+}
+
+bool post_open(uv_loop_t *loop, const struct sender_options *options)
+{
+    client.loop = loop;
+    client.options = options;
+    return curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK &&
+           uv_timer_init(loop, &client.timer) == 0 && (client.multi = curl_multi_init()) != NULL &&
+           curl_multi_setopt(client.multi, CURLMOPT_SOCKETFUNCTION, watch) == CURLM_OK &&
+           curl_multi_setopt(client.multi, CURLMOPT_TIMERFUNCTION, set_timer) == CURLM_OK &&
+           curl_multi_setopt(client.multi, CURLMOPT_MAXCONNECTS,
+                             (long)WEBHOOKS_MAX * SCHEDULE_BUSY_MAX) == CURLM_OK;
+}
+
+/* --- a request -------------------------------------------------------------------------------- */
+
+/* libcurl calls this for each address that it is about to connect to, after any lookup. */
+static curl_socket_t open_socket(void *context, curlsocktype purpose, struct curl_sockaddr *to)
+{
+    struct post *post = context;
+    (void)purpose;
+    if (client.options->proxy != NULL || networks_allow(&client.options->networks, &to->addr)) {
+        post->has_socket = true;
+        return socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
+    }
+    (void)getnameinfo(&to->addr, to->addrlen, post->refused, sizeof(post->refused), NULL, 0,
+                      NI_NUMERICHOST);
+    return CURL_SOCKET_BAD;
+}
+
+/* These two end the request by returning 0. */
+static size_t on_header(const char *line, size_t size, size_t len, void *context)
+{
+    struct post *post = context;
+    (void)size;
+    post->has_head = len <= 2 && (line[0] == '\r' || line[0] == '\n');
+    return (post->received += len) <= POST_ANSWER_BYTES_MAX ? len : 0;
+}
+
+static size_t on_body(const char *data, size_t size, size_t len, void *context)
+{
+    struct post *post = context;
+    size_t room = writer_room(&post->kept);
+    (void)size;
+    put_raw(&post->kept, bytes_of(data, len < room ? len : room));
+    return (post->received += len) <= POST_ANSWER_BYTES_MAX ? len : 0;
+}
+
+static bool add_header(struct post *post, const char *line)
+{
+    struct curl_slist *longer = curl_slist_append(post->headers, line);
+    post->headers = longer != NULL ? longer : post->headers;
+    return longer != NULL;
+}
+
+#define SET(option, value) (curl_easy_setopt(post->easy, CURLOPT_##option, value) == CURLE_OK)
+
+bool post_begin(struct post *post, const char *url, const char *const *headers, struct bytes body)
+{
+    const struct sender_options *options = client.options;
+    *post = (struct post){.on_done = post->on_done, .easy = curl_easy_init()};
+    post->kept = writer_of(post->kept_bytes, sizeof(post->kept_bytes));
+    bool good = post->easy != NULL && add_header(post, "Content-Type: application/json") &&
+                add_header(post, "Expect:");
+    for (; good && *headers != NULL; headers++)
+        good = add_header(post, *headers);
+#if LIBCURL_VERSION_NUM >= 0x075700
+    good = good && SET(QUICK_EXIT, 1L); /* A timeout does not wait for the thread of a lookup. */
+#endif
+    /* With both proxy options set, libcurl ignores the variables of the environment. */
+    good = good && SET(URL, url) && SET(PRIVATE, post) && SET(ERRORBUFFER, post->error) &&
+           SET(NOSIGNAL, 1L) && SET(TIMEOUT_MS, (long)POST_TIMEOUT_MS) &&
+           SET(HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) &&
+           SET(PROXY, options->proxy != NULL ? options->proxy : "") && SET(NOPROXY, "") &&
+           SET(SUPPRESS_CONNECT_HEADERS, 1L) && SET(CAPATH, SYSTEM_AUTHORITIES) &&
+           SET(CAINFO, options->ca) && SET(OPENSOCKETFUNCTION, open_socket) &&
+           SET(OPENSOCKETDATA, post) && SET(HEADERFUNCTION, on_header) && SET(HEADERDATA, post) &&
+           SET(WRITEFUNCTION, on_body) && SET(WRITEDATA, post) &&
+           SET(USERAGENT, "Rollcall/" ROLLCALL_VERSION) && SET(HTTPHEADER, post->headers) &&
+           SET(POSTFIELDSIZE, (long)body.len) && SET(POSTFIELDS, (const char *)body.at) &&
+           curl_multi_add_handle(client.multi, post->easy) == CURLM_OK;
+    if (!good)
+        post_cancel(post);
+    return good;
+}

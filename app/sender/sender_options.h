@@ -1,0 +1,20 @@
+/* The settings of rollcall-sender; `rollcall-sender --help` prints them all. */
+#ifndef ROLLCALL_APP_SENDER_OPTIONS_H
+#define ROLLCALL_APP_SENDER_OPTIONS_H
+
+#include "app/sender/networks.h"
+#include "raft/sys/settings.h"
+
+/* A text that is not set is NULL. */
+struct sender_options {
+    const char *node, *public_url, *networks_text, *ca, *proxy;
+    struct networks networks;
+};
+
+/* The table of settings, also used to check rollcall.conf. */
+extern const struct settings sender_options_settings;
+
+NODISCARD enum settings_result sender_options_read(int argc, char **argv,
+                                                   struct sender_options *ret_options);
+
+#endif

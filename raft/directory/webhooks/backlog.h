@@ -1,0 +1,49 @@
+/*
+ * What endpoints have yet to get. There is no queue: a lane's backlog is the history of its
+ * directory after its position. A lane without a row in TABLE_POSITIONS is where its directory was
+ * when the endpoint began. A directory's name keeps its lane over a deletion and a re-creation.
+ */
+#ifndef ROLLCALL_DIRECTORY_WEBHOOKS_BACKLOG_H
+#define ROLLCALL_DIRECTORY_WEBHOOKS_BACKLOG_H
+
+#include "raft/directory/history/events.h"
+#include "raft/directory/webhooks/webhook.h"
+
+/* A restore raises `id_base`, and so pauses every endpoint. */
+static inline enum webhook_pause backlog_pause(const struct state_view *view,
+                                               const struct webhook_row *endpoint)
+{
+    return endpoint->id_base != view->counters.id_base ? WEBHOOK_BY_RESTORE
+                                                       : (enum webhook_pause)endpoint->paused;
+}
+
+/* Returns true if a position that was read at index `basis` still counts for this lane. */
+static inline bool backlog_is_current(const struct state_view *view,
+                                      const struct position_row *lane, uint64_t basis)
+{
+    return basis >= lane->sought && basis >= view->counters.id_base && basis <= view->index;
+}
+
+/* Returns a lane's row, or the one that it would have. It borrows `name`. */
+struct position_row backlog_position(const struct state_view *view,
+                                     const struct webhook_row *endpoint, struct bytes name);
+
+/*
+ * Packs a lane's next events, as events_next does. `reader` has the endpoint's id in its choice. If
+ * its place has a step, that is the sender's own position, as read at index `begin`. Returns false
+ * if there is no such endpoint.
+ */
+NODISCARD bool backlog_read(const struct state_view *view, struct bytes name,
+                            struct events_reader *reader, struct writer *out);
+
+/* A walk over the endpoints from `id` on, and over their lanes. It begins with zeros otherwise. */
+struct backlog_walk {
+    uint64_t id;
+    uint64_t rank; /* of the next item of that endpoint; 0 is the endpoint itself */
+    bool one;      /* Only that endpoint is wanted. */
+};
+
+/* Packs the next items (webhook_item_put), for about EVENTS_WORK. Returns true at the end. */
+bool backlog_list(const struct state_view *view, struct backlog_walk *walk, struct writer *out);
+
+#endif

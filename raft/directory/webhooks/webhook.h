@@ -1,0 +1,95 @@
+/*
+ * Endpoints of webhooks, as nodes, workers and the sender exchange them.
+ *
+ * A lane is one directory, by its name, at one endpoint. Its position is the sequence number of the
+ * last event that was delivered or passed over. Test events have a lane of their own.
+ */
+#ifndef ROLLCALL_DIRECTORY_WEBHOOKS_WEBHOOK_H
+#define ROLLCALL_DIRECTORY_WEBHOOKS_WEBHOOK_H
+
+#include "raft/base/schema.h"
+
+#define WEBHOOK_FORMAT           5u /* of the cluster, with which endpoints begin */
+#define WEBHOOKS_MAX             100u
+#define WEBHOOK_URL_BYTES_MAX    1024u
+#define WEBHOOK_BATCH_MAX        1000u
+#define WEBHOOK_SECRET_BYTES     32u
+#define WEBHOOK_OLD_SECRET_MS    (UINT64_C(24) * 3600 * 1000)
+#define WEBHOOK_ANSWER_BYTES_MAX 256u
+#define WEBHOOK_TEST_LANE        "-" /* No directory has this name. */
+
+/* The numbers of these three are stored. */
+enum webhook_verb {
+    WEBHOOK_CREATE = 1,
+    WEBHOOK_CHANGE,
+    WEBHOOK_DELETE,
+    WEBHOOK_ROTATE,
+    WEBHOOK_TEST,
+    WEBHOOK_SEEK
+};
+enum webhook_part {
+    WEBHOOK_URL = 1,
+    WEBHOOK_TYPES = 2,
+    WEBHOOK_BATCH = 4,
+    WEBHOOK_PAUSED = 8,
+    WEBHOOK_SINCE = 16
+};
+enum webhook_pause { WEBHOOK_RUNS, WEBHOOK_BY_REQUEST, WEBHOOK_BY_410, WEBHOOK_BY_RESTORE };
+
+/* clang-format off */
+/*
+ * The last attempt of a lane, if it failed or was a test; otherwise `sequence` is 0. `status` is 0
+ * if no answer came, and `text` is then the error, and otherwise the beginning of the answer.
+ * `since_ms` is the time of the first failure of this event.
+ */
+#define WEBHOOK_FAILURE_FIELDS(F) \
+    F(u64, sequence) F(u32, status) F(bytes, text) F(u64, since_ms) F(u64, next_ms)
+#define SCHEMA_TYPE_webhook_failure struct webhook_failure
+
+/*
+ * The items of a list, each after its tag. An ENDPOINT is followed by those of its LANEs that have
+ * events waiting, or the result of a test. `types` is as in struct event_choice, `paused` an enum
+ * webhook_pause, and `version` the entry that last changed it. `old_secret` signs until `old_ms`.
+ */
+#define WEBHOOK_ITEMS(M) \
+    M(WEBHOOK_ENDPOINT, webhook_endpoint, endpoint, 1) \
+    M(WEBHOOK_LANE,     webhook_lane,     lane,     2)
+#define WEBHOOK_ENDPOINT_FIELDS(F) \
+    F(u64, id) F(u64, version) F(u64, created_ms) F(bytes, url) F(u64, types) F(bytes, directory) \
+    F(u32, batch) F(u8, paused) F(bytes, secret) F(bytes, old_secret) F(u64, old_ms)
+#define WEBHOOK_LANE_FIELDS(F) \
+    F(bytes, directory) F(u64, waiting) F(u64, oldest_ms) F(webhook_failure, failure)
+
+/* What the sender saves of a lane. `basis` is the index at which it last read the lane's position,
+ * so that a later seek wins. */
+#define WEBHOOK_REPORT_FIELDS(F) \
+    F(u64, webhook) F(bytes, directory) F(u64, basis) F(u64, position) F(webhook_failure, failure)
+/* clang-format on */
+
+SCHEMA_STRUCT(webhook_failure, WEBHOOK_FAILURE_FIELDS)
+SCHEMA_STRUCT(webhook_report, WEBHOOK_REPORT_FIELDS)
+WEBHOOK_ITEMS(SCHEMA_FAMILY_STRUCT)
+enum webhook_item_kind { WEBHOOK_ITEMS(SCHEMA_FAMILY_ENUM) };
+struct webhook_item {
+    enum webhook_item_kind kind;
+    union {
+        WEBHOOK_ITEMS(SCHEMA_FAMILY_ARM)
+    };
+};
+
+/* No packed item or report takes more. */
+#define WEBHOOK_ITEM_BYTES_MAX (WEBHOOK_URL_BYTES_MAX + 256u)
+
+void webhook_item_put(struct writer *out, const struct webhook_item *value);
+void webhook_item_get(struct reader *in, struct webhook_item *value);
+void put_webhook_failure(struct writer *out, struct webhook_failure failure);
+struct webhook_failure get_webhook_failure(struct reader *in);
+void print_webhook_failure(struct writer *out, const char *name, struct webhook_failure failure);
+void put_webhook_report(struct writer *out, struct webhook_report report);
+struct webhook_report get_webhook_report(struct reader *in);
+void print_webhook_report(struct writer *out, const char *name, struct webhook_report report);
+
+/* Returns true if the text is UTF-8 of at most `max` bytes. */
+bool webhook_text_fits(struct bytes text, size_t max);
+
+#endif

@@ -1,0 +1,64 @@
+/* The endpoints of webhooks with their backlogs: as the chunks of a LIST, and summed up for
+ * metrics. */
+#include "raft/node/workers/workers_state.h"
+
+/* So many chunks are summed up when the metrics are asked for; the rest, one in each turn. */
+#define CHUNKS_AT_ONCE 4u
+
+static uint8_t chunk[CALL_CHUNK_BYTES_MAX];
+
+void workers_send_webhooks(struct list *list)
+{
+    const struct call_list *ask = &list->ask.list;
+    const struct state_view *view =
+        list->pinned ? &list->view : replica_view(list->connection->workers->options.replica);
+    struct writer out = writer_of(chunk, sizeof(chunk));
+    if (view->counters.format < WEBHOOK_FORMAT) {
+        workers_refuse_list(list, CALL_FORMAT);
+        return;
+    }
+    if (!list->pinned)
+        list->walk = (struct backlog_walk){.id = ask->after + 1, .one = ask->limit != 0};
+    bool last = backlog_list(view, &list->walk, &out);
+    workers_send_chunk(list, view, writer_bytes(&out), last, false);
+}
+
+static void add_item(struct workers_backlog *sums, const struct webhook_item *item)
+{
+    const struct webhook_lane *lane = &item->lane;
+    if (item->kind == WEBHOOK_ENDPOINT) {
+        sums->endpoints++;
+        sums->paused += item->endpoint.paused != WEBHOOK_RUNS;
+    } else if (!bytes_equal(lane->directory, bytes_of_text(WEBHOOK_TEST_LANE))) {
+        if (sums->waiting == 0 || lane->oldest_ms < sums->oldest_ms)
+            sums->oldest_ms = lane->oldest_ms;
+        sums->waiting += lane->waiting;
+        sums->failing += lane->failure.sequence != 0;
+    }
+}
+
+void workers_sum_backlog(struct workers *workers)
+{
+    struct writer out = writer_of(chunk, sizeof(chunk));
+    if (workers->walk.id == 0)
+        return;
+    bool last = backlog_list(replica_view(workers->options.replica), &workers->walk, &out);
+    for (struct reader in = reader_of(writer_bytes(&out)); reader_left(&in) > 0;) {
+        struct webhook_item item;
+        webhook_item_get(&in, &item);
+        assert(!in.bad);
+        add_item(&workers->sums, &item);
+    }
+    if (!last)
+        return;
+    workers->measures.backlog = workers->sums;
+    workers->sums = (struct workers_backlog){0};
+    workers->walk = (struct backlog_walk){0};
+}
+
+void workers_measure_backlog(struct workers *workers)
+{
+    workers->walk.id += workers->walk.id == 0;
+    for (unsigned i = 0; i < CHUNKS_AT_ONCE; i++)
+        workers_sum_backlog(workers);
+}
