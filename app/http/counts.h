@@ -19,7 +19,7 @@
 #define COUNTS_CUT 0u
 
 /* Statuses that are counted separately; all others are counted together. */
-#define COUNTS_STATUSES 25u
+#define COUNTS_STATUSES 26u
 /* COUNTS_CUT, then 1xx to 5xx. */
 #define COUNTS_CLASSES 6u
 

@@ -11,6 +11,7 @@ static const char *reason_phrase(unsigned status)
     } rows[] = {
         {200, "OK"},
         {201, "Created"},
+        {202, "Accepted"},
         {204, "No Content"},
         {304, "Not Modified"},
         {400, "Bad Request"},

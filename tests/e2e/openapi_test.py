@@ -136,6 +136,8 @@ ROWS = [
 # The rows for users and the feed hold in any directory.
 ACME = "/directories/acme"
 OKTA = '{"name":"okta","role":"read","directory":"acme","expires":"2999-01-01T00:00:00.5Z"}'
+HOOK = '{"url":"http://127.0.0.1:%d/livez","paused":true}' % NODE
+SEEK = '{"directory":"acme","sequence":1}'
 TEXT = {"Content-Type": "text/plain"}
 ROWS += [
     ("createDirectory", "/directories", JSON, '{"name":"acme"}', 201),
@@ -158,6 +160,26 @@ ROWS += [
     ("createToken", "/tokens", JSON, LONG, 413),
     ("createToken", "/tokens", TEXT, OKTA, 415),
     ("optionsToken", "/tokens/0", {}, None, 404),
+
+    ("createWebhook", "/webhooks", JSON, HOOK, 201),
+    ("listWebhooks", "/webhooks", {}, None, 200),
+    ("getWebhook", "/webhooks/1", {}, None, 200),
+    ("headWebhook", "/webhooks/1", {}, None, 200),
+    ("patchWebhook", "/webhooks/1", MERGE, '{"types":["user.deleted"],"batch":9}', 200),
+    ("seekWebhook", "/webhooks/1/seek", JSON, SEEK, 204),
+    ("testWebhook", "/webhooks/1/test", {}, None, 202),
+    ("rotateWebhook", "/webhooks/1/rotate", {}, None, 200),
+    ("deleteWebhook", "/webhooks/1", {}, None, 204),
+    ("patchWebhook", "/webhooks/1", MERGE, "{}", 404),
+    ("seekWebhook", "/webhooks/1/seek", JSON, SEEK, 404),
+    *[("createWebhook", "/webhooks", JSON, HOOK, 201)] * 100,
+    ("createWebhook", "/webhooks", JSON, HOOK, 409),
+    *[(name, path, headers, body, status)
+      for name, path in (("createWebhook", "/webhooks"), ("patchWebhook", "/webhooks/2"),
+                         ("seekWebhook", "/webhooks/2/seek"))
+      for headers, body, status in ((JSON, LONG, 413), (TEXT, "{}", 415))],
+    *[("optionsWebhook" + verb.title(), f"/webhooks/0/{verb}".rstrip("/"), {}, None, 404)
+      for verb in ("", "seek", "test", "rotate")],
 
     *[row for there, suffix in (("", ""), (ACME, "InDirectory")) for row in (
         ("patchDirectory", there or "/directories/default", MERGE, '{"quota_bytes":1}', 200),
@@ -234,7 +256,7 @@ def ask_all(document, seen, headers, status_of, port=NODE, unix=None, query=""):
 def refused(status):
     """All that want a role are, by this status; or by 401 where only a token would help."""
     def status_of(operation, _):
-        if operation.path.startswith(("/directories", "/tokens")):
+        if operation.path.startswith(("/directories", "/tokens", "/webhooks")):
             return 401
         return status if operation.role else 204 if operation.method == "OPTIONS" else 200
     return status_of
