@@ -1,4 +1,4 @@
-// Modal dialogs. Every write is made in one, which shows its command, its refusal and a way to try again.
+// Modal dialogs. A write is made in one, which shows its command, its refusal and a way to try again.
 
 import {ask, curl, explain, mayRetry} from './api.js';
 import {button, curlFooter, fill, make, showCurl, toast} from './page.js';

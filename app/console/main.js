@@ -11,6 +11,7 @@ import {$, age, fill, heading, href, link, make} from './page.js';
 import {askForToken, hasScim, identify, isAdmin, seesCluster, who} from './session.js';
 import {tokensPage} from './tokens.js';
 import {userPage, usersPage} from './users.js';
+import {webhooksPage} from './webhooks.js';
 
 /** @typedef {(view: import('./page.js').View) => void} Page */
 
@@ -32,6 +33,7 @@ const ROUTES = /** @type {[string, Page, string, () => boolean][]} */ ([
   ['directories/*/groups/+', groupPage, 'Groups', hasScim],
   ['tokens', tokensPage, 'Tokens', isAdmin],
   ['directories/*/history', historyPage, 'History', always],
+  ['webhooks', webhooksPage, 'Webhooks', isAdmin],
   ['cluster', clusterPage, 'Cluster', seesCluster],
 ]);
 

@@ -17,7 +17,7 @@ export async function empty() {
   await titled(page, 'Users');
   const pages = {
     Users: 'There are no users yet.', Groups: 'There are no groups yet.', Directories: '1 in all', Tokens: 'console-session',
-    History: 'There are no events yet.', Cluster: 'leader',
+    History: 'There are no events yet.', Webhooks: 'There are no endpoints yet.', Cluster: 'leader',
   };
   for (const [name, text] of Object.entries(pages)) {
     await go(page, name);
@@ -27,7 +27,7 @@ export async function empty() {
   }
   await page.goBack();
   await page.reload();
-  await titled(page, 'History');
+  await titled(page, 'Webhooks');
 
   // The page's own token went with the reload.
   await go(page, 'Tokens');
@@ -163,6 +163,6 @@ export async function token() {
 
   await type(admin, false);
   await has(page, 'Serving, on one host alone.');
-  assert.equal((await menu(page)).length, 6);
+  assert.equal((await menu(page)).length, 7);
   assert.deepEqual(await page.evaluate(() => [document.cookie, localStorage.length, sessionStorage.length]), ['', 0, 0]);
 }

@@ -66,6 +66,11 @@ Test(console, pages_filters_and_limits_the_history, .timeout = 300)
     tell_of(1, "past");
 }
 
+Test(console, shows_why_webhooks_wait_and_gets_them_going_again, .timeout = 300)
+{
+    tell_of(1, "webhooks");
+}
+
 Test(console, pages_and_searches_20000_users_and_members, .timeout = 300)
 {
     tell_of(1, "many");
@@ -137,7 +142,7 @@ Test(console, is_files_that_nginx_serves, .timeout = 60)
         "sum=$((sum + $(sed -n 's/^Content-Length: //p' <<<\"$said\"))); "
         "grep \"^Content-Security-Policy: default-src 'self'\" <<<\"$said\" && "
         "head $url/console/$file -H \"If-None-Match: $tag\" | grep -x 'HTTP/1.1 304 .*' || exit; "
-        "done; echo $sum bytes; [ $sum -le 131072 ] || exit; done";
+        "done; echo $sum bytes; [ $sum -le 143360 ] || exit; done";
     struct stack stack = stack_start();
 
     operator_does(&stack, 0, " bytes", command);

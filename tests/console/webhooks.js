@@ -1,0 +1,124 @@
+// The story of the page Webhooks, with a receiver of its own on loopback.
+
+import assert from 'node:assert/strict';
+import {createHmac} from 'node:crypto';
+import {once} from 'node:events';
+import {createServer} from 'node:http';
+import {text} from 'node:stream/consumers';
+import {act, add, button, dialog, field, get, has, isAccessible, lacks, open, send} from './browser.js';
+
+const MARKUP = `<img src=x onerror=alert(1)><b>no</b> ${'long'.repeat(40)}`;
+
+// `refuse` returns the status for an event that is not accepted. A refused event is not tried again by itself.
+async function listen() {
+  const receiver = {accepted: [], refuse: () => 0};
+  const server = createServer(async (request, response) => {
+    const body = await text(request), event = JSON.parse(body), status = receiver.refuse(event);
+    if (status)
+      return response.writeHead(status, {'Retry-After': '300', 'Content-Type': 'text/html'}).end(MARKUP);
+    const {'webhook-id': id, 'webhook-timestamp': time, 'webhook-signature': signatures} = request.headers;
+    const isSignedBy = secret => signatures.split(' ').includes(
+      `v1,${createHmac('sha256', Buffer.from(secret.slice('whsec_'.length), 'base64')).update(`${id}.${time}.${body}`).digest('base64')}`);
+    receiver.accepted.push({...event, isSignedBy});
+    response.end('thanks');
+  }).listen(0, '127.0.0.1').unref();
+  server.on('connection', socket => socket.unref());
+  await once(server, 'listening');
+  return Object.assign(receiver, {url: `http://127.0.0.1:${server.address().port}/hook`});
+}
+
+async function copySecret(page) {
+  await button(page, 'Copy the secret').click();
+  const secret = await page.evaluate(() => navigator.clipboard.readText());
+  await button(page, 'Done').click();
+  await lacks(page, secret);
+  return secret;
+}
+
+export async function webhooks() {
+  const receiver = await listen(), page = await open({hash: 'webhooks'});
+  const card = page.getByRole('region', {name: 'Endpoint 1'});
+  const addUser = name => add({name, email: `${name}@example.org`});
+  // Waits until that many requests are accepted, and returns the last.
+  async function accepted(number) {
+    while (receiver.accepted.length < number)
+      await page.waitForTimeout(50);
+    return receiver.accepted[number - 1];
+  }
+
+  await act(page, 'Create endpoint', {URL: receiver.url, Directory: 'default', 'Most events in a request': 'many'}, 'Create the endpoint');
+  await has(dialog(page), 'batch: it must be');
+  await field(page, 'Most events in a request').fill('1');
+  await page.getByLabel('user.created').check();
+  await isAccessible(page, 'dialog-endpoint');
+  await button(page, 'Create the endpoint').click();
+  const secret = await copySecret(page);
+  await has(card, 'user.created of default');
+  await button(card, 'Test').click();
+  await has(card, 'Answered 200 thanks');
+  assert.ok((await accepted(1)).isSignedBy(secret));
+
+  // A refused event holds up the next one until it is skipped. The focus outlives the refreshing.
+  receiver.refuse = event => event.data.user?.name === 'ann' && 500;
+  await addUser('ann');
+  await addUser('bob');
+  await has(card, `Answered 500 ${MARKUP}`);
+  await has(card, /2 events, the oldest for \d+ \w+/);
+  await has(card, /Next try in \d minutes/);
+  assert.equal(await page.locator(':focus').textContent(), 'Test');
+  await send('POST', '/webhooks', {url: `${receiver.url}/${'long'.repeat(40)}`, paused: true, batch: 100});
+  await has(page, 'All events of all directories, up to 100 in a request');
+  await isAccessible(page, 'webhooks');
+  const [{sequence}] = (await get('/webhooks/1')).failing;
+  await act(page, `Skip event ${sequence} of default`, {}, 'Skip the event');
+  assert.equal((await accepted(2)).data.user.name, 'bob');
+  await has(card, 'Nothing');
+
+  // The replayed event is refused again, and accepted at a retry. A question that was open meanwhile skips nothing.
+  await button(card, 'Replay').click();
+  await field(page, 'Sequence').fill(`${sequence}`);
+  await button(page, 'Replay from there').click();
+  const other = await open({hash: 'webhooks'});
+  await button(other, `Skip event ${sequence} of default`).click();
+  receiver.refuse = () => 0;
+  await button(card, 'Retry now').click();
+  assert.deepEqual([await accepted(3), await accepted(4)].map(event => event.data.user.name), ['ann', 'bob']);
+  await lacks(other, '1 directory fails');
+  await button(other, 'Skip the event').click();
+  await has(dialog(other), 'This event no longer holds up delivery.');
+  await other.close();
+
+  await button(card, 'Pause').click();
+  await button(page, 'Pause delivery').click();
+  await has(card, 'An administrator paused it.');
+  await addUser('cy');
+  await has(card, '1 event, the oldest');
+  receiver.refuse = () => 410;
+  await button(card, 'Resume').click();
+  await button(page, 'Resume delivery').click();
+  await has(card, 'The receiver answered 410 Gone.');
+
+  // An edit leaves alone what somebody else changed meanwhile.
+  await button(card, 'Edit').click();
+  await send('PATCH', '/webhooks/1', {url: `${receiver.url}/new`});
+  await page.getByLabel('user.created').uncheck();
+  await field(page, 'Most events in a request').fill('10');
+  await button(page, 'Save').click();
+  await has(card, 'All events of default, up to 10 in a request');
+  await has(card, '/hook/new');
+
+  await button(card, 'Rotate').click();
+  await button(page, 'Create the new secret').click();
+  const next = await copySecret(page);
+  receiver.refuse = () => 0;
+  await button(card, 'Resume').click();
+  await button(page, 'Resume delivery').click();
+  const batch = await accepted(5);
+  assert.equal(batch.data[0].data.user.name, 'cy');
+  assert.ok(next !== secret && batch.isSignedBy(next) && batch.isSignedBy(secret));
+
+  await button(card, 'Delete').click();
+  await button(page, 'Delete the endpoint').click();
+  await card.waitFor({state: 'hidden'});
+  assert.deepEqual((await get('/webhooks')).map(({id}) => id), [2]);
+}
