@@ -82,7 +82,8 @@ DRIVER := $(filter-out raft/wal/disk_posix.c,$(WAL)) $(call src,raft/snapshots r
 NODE := $(sort $(SYS) $(WAL) $(DRIVER) $(filter-out $(PROCESS),$(call src,raft/node)))
 # It judges the settings of all programs, and reads and writes SCIM resources as the worker does.
 CTL  := $(filter-out raft/ctl/main.c,$(call src,raft/ctl)) app/options.c app/http/access.c app/http/digest.c \
-        $(addprefix app/scim/,attributes.c fault.c parse.c quirks.c render.c urn.c) $(wildcard app/scim/compile*.c) app/http/timestamp.c
+        $(addprefix app/scim/,attributes.c fault.c parse.c quirks.c render.c urn.c) $(wildcard app/scim/compile*.c) app/http/timestamp.c \
+        app/sender/networks.c app/sender/sender_options.c
 APP  := $(filter-out app/main.c app/sender/%,$(call src,app))
 # The parts of the sender that need neither a node nor libcurl, and all of it.
 SENDER_PURE := $(addprefix app/sender/,networks.c schedule.c sender_options.c)

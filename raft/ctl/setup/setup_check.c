@@ -1,10 +1,11 @@
 /*
  * setup --check: the file of a host's settings, judged by what reads them: the tables and rules of
- * rollcall-node and rollcall-app themselves, with the file as their environment.
+ * node, workers and sender themselves, with the file as their environment.
  */
 #include "raft/node/peers/address.h"
 #include "raft/ctl/setup/certificate.h"
 #include "raft/ctl/setup/setup.h"
+#include "raft/ctl/setup/setup_sender.h"
 
 #include "app/http/access.h"
 #include "app/options.h"
@@ -23,7 +24,7 @@
 #include <sys/timex.h>
 #include <unistd.h>
 
-_Static_assert(OPTIONS_WORKERS_MAX < WORKERS_MAX, "a node has room for rollcallctl, too");
+_Static_assert(OPTIONS_WORKERS_MAX + 1 < WORKERS_MAX, "a node has room for sender and rollcallctl");
 
 #define AT(member)      offsetof(struct edge, member)
 #define WORDS_BYTES_MAX 4000
@@ -52,13 +53,14 @@ const struct settings setup_edge_settings = {.program = "rollcallctl: nginx",
                                              .rows = ARRAY_LEN(rows)};
 
 static const struct settings *const readers[] = {&config_settings, &options_settings,
-                                                 &setup_edge_settings};
+                                                 &sender_options_settings, &setup_edge_settings};
 
 /* The settings of a host, as its parts read them. */
 struct all {
     struct config node;
     struct options app;
     struct edge edge;
+    const char *webhook_ca;
 };
 
 /* Where the parts of an installed host find one another: the units know. */
@@ -268,6 +270,9 @@ static bool judge_files(const struct all *all, const char *conf)
 {
     if (all->edge.https[0] != '\0' && !judge_https(conf))
         return false;
+    if (all->webhook_ca != NULL && !is_hidden(all->webhook_ca) &&
+        access(all->webhook_ca, R_OK) != 0)
+        return refuse("ROLLCALL_WEBHOOK_CA", strerror(errno));
     return (all->app.tokens == NULL || judge_tokens(all->app.tokens)) &&
            judge_certificates(&all->node);
 }
@@ -320,6 +325,7 @@ static bool judge(const struct conf *conf, const char *path, struct all *ret_all
     good = options_read(1, nobody, &ret_all->app) == SETTINGS_RUN && good;
     good = settings_read(&setup_edge_settings, 1, nobody, &ret_all->edge, NULL) == SETTINGS_RUN &&
            good;
+    good = good && setup_sender_read(&ret_all->webhook_ca);
     /* Without a supervisor nobody tells systemd that the workers are ready. */
     if (good && ret_all->app.workers == 0)
         return refuse("ROLLCALL_WORKERS", "it must be at least 1");

@@ -4,6 +4,7 @@
 #include "raft/ctl/setup/issue.h"
 #include "raft/ctl/setup/setup.h"
 #include "raft/ctl/setup/setup_address.h"
+#include "raft/ctl/setup/setup_sender.h"
 #include "raft/node/config.h"
 
 #include <stdio.h>
@@ -117,6 +118,7 @@ Test(setup, explains_every_setting_with_its_default)
     memcpy(text, conf.text, conf.len);
     expect_explained(&config_settings, text);
     expect_explained(&options_settings, text);
+    expect_explained(&sender_options_settings, text);
     expect_explained(&setup_edge_settings, text);
     write_text(text);
     cr_assert(eq(int, setup_check(path), CTL_DONE)); /* and holds as it is */
@@ -411,6 +413,8 @@ Test(setup, check_names_the_line_that_is_wrong)
         {"ROLLCALL_FRONTS=2001:db8:0::5\n", "'2001:db8:0::5' is not an address"},
         {"ROLLCALL_FRONT_OF=node_1:8080\n", "'node_1:8080' is not ADDR:PORT"},
         {"ROLLCALL_FRONT_OF=10.0.0.1\n", "'10.0.0.1' is not ADDR:PORT"},
+        {"ROLLCALL_WEBHOOK_NETWORKS=10.1.0.0/33\n", "ROLLCALL_WEBHOOK_NETWORKS: expected"},
+        {"ROLLCALL_WEBHOOK_CA=/nowhere/ca\n", "ROLLCALL_WEBHOOK_CA: No such file"},
         {"ROLLCALL_TOKENS=/nowhere/tokens\n", "/nowhere/tokens"},
         {"ROLLCALL_PEER_TLS=require\nROLLCALL_PEER_KEY=/nowhere/key\n", "--peer-"},
     };

@@ -1,0 +1,22 @@
+#include "raft/ctl/setup/setup_sender.h"
+
+#include "app/sender/sender_options.h"
+
+#include <stdio.h>
+
+bool setup_sender_read(const char **ret_ca)
+{
+    char name[] = "rollcallctl", *no_options[] = {name, NULL};
+    struct sender_options options = {.networks_text = ""};
+    if (settings_read(&sender_options_settings, 1, no_options, &options, NULL) != SETTINGS_RUN)
+        return false;
+    if (!networks_read(options.networks_text, &options.networks)) {
+        fprintf(stderr,
+                "rollcallctl: ROLLCALL_WEBHOOK_NETWORKS: expected at most %u addresses or "
+                "networks, such as 10.0.0.5 or 10.1.0.0/16\n",
+                NETWORKS_MAX);
+        return false;
+    }
+    *ret_ca = options.ca;
+    return true;
+}
