@@ -216,7 +216,8 @@ check-deb: deb
 test-installed: ## the package, in three booted Debians: installed, killed, replaced, upgraded, purged
 	@deploy/packages installed
 	@$(MAKE) deb
-	@tests/installed/run build/deb/rollcall_$(VERSION)_*.deb
+	@tests/upgrade/build --package
+	@tests/installed/run build/deb/rollcall_$(VERSION)_*.deb $$(find build/upgrade/package -name 'rollcall_*.deb' 2>/dev/null)
 
 .PHONY: test-portable
 test-portable: ## a fresh Debian 13 in build/portable, and the newest gcc of conda-forge; needs root
@@ -385,7 +386,7 @@ install: all ## into DESTDIR and PREFIX
 	  sed 's|/usr/local|$(PREFIX)|g' $$unit > $(UNITS)/$$unit || exit; done
 	$(B)/rollcallctl --help | $(MANUAL) -v section=1 > $(MAN)/man1/rollcallctl.1
 	$(MANUAL) -v section=5 deploy/rollcall.conf > $(MAN)/man5/rollcall.conf.5
-	for name in rollcall-node rollcall-app; do \
+	for name in rollcall-node rollcall-app rollcall-sender; do \
 	  $(B)/$$name --help | $(MANUAL) -v section=8 > $(MAN)/man8/$$name.8 || exit; done
 
 # Native packages are built in a tree that is called NAME-VERSION, whose debian/ is deploy/debian here.
