@@ -126,6 +126,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} writes wait"
           description: "A worker that waits for 256 answers refuses further requests with 503."
+      - alert: RollcallWebhooksLate
+        # Every node reports the same backlog, but one that is cut off keeps reporting an old one.
+        expr: min by (job) (rollcall_webhook_oldest_waiting_seconds) > 900
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.job }}: an event has waited {{ $value | humanizeDuration }} for delivery"
+          description: "A receiver fails, an endpoint is paused, or the leader's sender is down. GET /webhooks tells which."
 
       # --- what keeps data ---------------------------------------------------------------------
       - alert: RollcallRedisDown

@@ -221,3 +221,19 @@ tests:
               summary: "a: files still hold what was erased"
               description: "The log or the files of Redis were not renewed within ROLLCALL_ERASE_S."
       - {eval_time: 8m, alertname: RollcallErasureOverdue, exp_alerts: []}
+
+  - name: a late webhook is one ticket for the cluster, and a node that is cut off does not prolong it
+    interval: 1m
+    input_series:
+      - {series: 'rollcall_webhook_oldest_waiting_seconds{job="rollcall",instance="a"}', values: '0+60x22 0 0'}
+      - {series: 'rollcall_webhook_oldest_waiting_seconds{job="rollcall",instance="b"}', values: '0+60x24'}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: RollcallWebhooksLate, exp_alerts: []}
+      - eval_time: 22m
+        alertname: RollcallWebhooksLate
+        exp_alerts:
+          - exp_labels: {job: rollcall, severity: ticket}
+            exp_annotations:
+              summary: "rollcall: an event has waited 22m 0s for delivery"
+              description: "A receiver fails, an endpoint is paused, or the leader's sender is down. GET /webhooks tells which."
+      - {eval_time: 24m, alertname: RollcallWebhooksLate, exp_alerts: []}
