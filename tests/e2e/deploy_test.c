@@ -359,6 +359,22 @@ Test(deploy, what_is_well_runs_when_a_part_or_a_node_does_not_start, .timeout = 
     stack_stop(&stack);
 }
 
+Test(deploy, a_node_serves_without_its_sender_and_up_brings_that_back, .timeout = 60)
+{
+    struct stack stack = stack_start();
+
+    stack_kill(stack_pid(&stack, "sender.pid"));
+    operator_does(&stack, 1, "node 1: sender stopped", LOCAL "status --dir $D");
+    operator_does(&stack, 3, "all else runs, without webhooks",
+                  "ROLLCALL_WEBHOOK_NETWORKS=nowhere " LOCAL "up --dir $D");
+    operator_enrols(stack.port, 1, 1);
+    stack_up(&stack);
+    operator_does(&stack, 0, "node 1: sender running", LOCAL "status --dir $D");
+    stack_down(&stack);
+    operator_does(&stack, 0, "event=stopped", "tail -n 1 $N/log/sender.log");
+    stack_stop(&stack);
+}
+
 Test(deploy, what_files_and_the_environment_say_is_not_executed, .timeout = 60)
 {
     struct stack stack = stack_prepare();
