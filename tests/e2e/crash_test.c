@@ -86,8 +86,8 @@ Test(crash, a_killed_worker_is_started_again_and_no_request_fails, .timeout = 12
 
 Test(crash, whatever_part_is_killed_up_brings_it_back_and_leaves_the_rest_alone, .timeout = 240)
 {
-    static const char *parts[] = {"redis.pid", "raft.pid", "app-master.pid", "nginx.pid",
-                                  "../nginx.pid"};
+    static const char *parts[] = {"redis.pid", "raft.pid",   "app-master.pid",
+                                  "nginx.pid", "sender.pid", "../nginx.pid"};
     struct stack stack = stack_start();
     struct load *load = load_start(stack.port, 2, false);
 
@@ -111,8 +111,8 @@ Test(crash, whatever_part_is_killed_up_brings_it_back_and_leaves_the_rest_alone,
 
 Test(crash, a_power_cut_of_everything_loses_no_acknowledged_user, .timeout = 120)
 {
-    static const char *parts[] = {"raft.pid", "redis.pid", "app-master.pid", "nginx.pid",
-                                  "../nginx.pid"};
+    static const char *parts[] = {"raft.pid",  "redis.pid",  "app-master.pid",
+                                  "nginx.pid", "sender.pid", "../nginx.pid"};
     struct stack stack = stack_start();
     struct load *load = load_start(stack.port, 4, false);
 
