@@ -58,7 +58,7 @@ static void finish(CURL *easy, CURLcode code)
     (void)curl_easy_getinfo(easy, CURLINFO_REQUEST_SIZE, &sent);
     (void)curl_easy_getinfo(easy, CURLINFO_RETRY_AFTER, &retry_after_s);
     struct post *post = (struct post *)(void *)owner;
-    post->status = post->has_head && status >= 200 ? (uint32_t)status : 0;
+    post->status = post->has_head ? (uint32_t)status : 0;
     post->is_unreached = post->status == 0 && sent == 0;
     post->retry_after_ms =
         retry_after_s > 0 && retry_after_s < INT32_MAX ? 1000 * (uint64_t)retry_after_s : 0;
@@ -172,8 +172,11 @@ static curl_socket_t open_socket(void *context, curlsocktype purpose, struct cur
 static size_t on_header(const char *line, size_t size, size_t len, void *context)
 {
     struct post *post = context;
+    long status = 0;
     (void)size;
-    post->has_head = len <= 2 && (line[0] == '\r' || line[0] == '\n');
+    /* The head of a 1xx may precede the real one, and trailers may follow it. */
+    (void)curl_easy_getinfo(post->easy, CURLINFO_RESPONSE_CODE, &status);
+    post->has_head |= status >= 200 && len <= 2 && (line[0] == '\r' || line[0] == '\n');
     return (post->received += len) <= POST_ANSWER_BYTES_MAX ? len : 0;
 }
 
