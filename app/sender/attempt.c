@@ -72,7 +72,7 @@ static void on_posted(struct post *post)
     outcome->status = post->status;
     outcome->text = post->text;
     outcome->retry_after_ms = post->retry_after_ms;
-    outcome->pauses = post->status == 410 && outcome->basis >= a->receiver->settings.version;
+    outcome->is_outdated = outcome->basis < a->receiver->settings.version;
     outcome->linger_ms = a->is_batch ? ATTEMPT_LINGER_MS : 0;
     if (!is_delivered)
         log_event("webhook_failed",

@@ -180,15 +180,18 @@ static void mark_unsaved(struct schedule *s, struct lane *lane, uint64_t save_ms
 static void fail(struct schedule *s, struct lane *lane, const struct attempt_outcome *outcome,
                  struct schedule_time now, uint32_t random)
 {
-    note_endpoint_failure(s, lane, outcome, now.ms, random);
+    if (!outcome->is_outdated) {
+        note_endpoint_failure(s, lane, outcome, now.ms, random);
+        s->is_paused |= outcome->status == 410;
+    }
     note_failure(lane, outcome, now.wall_ms);
-    s->is_paused |= outcome->pauses;
     lane->position = outcome->before;
     lane->count = outcome->count;
     /* The endpoint's own pause holds back a lane that did not reach it. */
     bool is_unreached = outcome->result == ATTEMPT_UNREACHED;
     lane->failures += !is_unreached || lane->failures == 0;
-    uint64_t due_ms = now.ms + (is_unreached ? 0 : pause_ms(lane->failures, outcome, random));
+    bool rests = !is_unreached && !outcome->is_outdated;
+    uint64_t due_ms = now.ms + (rests ? pause_ms(lane->failures, outcome, random) : 0);
     lane->failure.next_ms =
         now.wall_ms + (s->probes > 0 && s->probe_ms > due_ms ? s->probe_ms : due_ms) - now.ms;
     rest(s, lane, due_ms);

@@ -12,7 +12,10 @@
  *     failed waits only the first pause, because the others' events may be what it refuses.
  *  4. A lane is saved after each attempt that sent something. One that only passed over events is
  *     saved after SCHEDULE_LAZY_MS. A lane with nothing to send or save takes no memory.
- *  5. A paused endpoint is sent tests only. A test has one attempt, and waits for no pause.
+ *  5. A paused endpoint is sent tests only, and 410 pauses it. A test has one attempt, and waits
+ *     for no pause.
+ *
+ * A change of the endpoint ends all pauses, and an attempt that began before it causes none.
  */
 #ifndef ROLLCALL_APP_SENDER_SCHEDULE_H
 #define ROLLCALL_APP_SENDER_SCHEDULE_H
@@ -86,7 +89,7 @@ struct attempt_outcome {
     uint32_t status;        /* 0: there was no answer */
     struct bytes text;      /* UTF-8 of at most WEBHOOK_ANSWER_BYTES_MAX */
     uint64_t retry_after_ms;
-    bool pauses; /* The status is 410, and the endpoint has not changed since the read. */
+    bool is_outdated; /* The endpoint has changed since the read. */
 };
 
 /* A time by both clocks. Pauses follow the first, and reports show the second. */
