@@ -149,14 +149,17 @@ static void save(struct state_view *view, const struct webhook_report *report)
     if (!webhooks_lane_valid(report->directory, failure->text) || !view_get(view, &endpoint))
         return;
     struct position_row old = backlog_position(view, &endpoint.webhook, report->directory);
-    if (!backlog_is_current(view, &old, report->basis) || report->position < old.sequence)
+    if (!backlog_is_current(view, &old, report->basis))
         return;
+    /* The sender has stopped already, so this holds even if its predecessor got further. */
     if (failure->status == 410 && failure->sequence > report->position &&
         report->basis >= endpoint.webhook.version && endpoint.webhook.paused == WEBHOOK_RUNS) {
         endpoint.webhook.paused = WEBHOOK_BY_410;
         view->counters.webhooks_changed = endpoint.webhook.version = view->index;
         view_put(view, &endpoint);
     }
+    if (report->position < old.sequence)
+        return;
     view_put(view,
              &ROW(TABLE_POSITIONS, position, report->webhook, report->directory, report->position,
                   old.sought, failure->sequence, failure->status, failure->text,
