@@ -87,6 +87,8 @@ static void add_lane(struct webhooks_request *r, const struct webhook_lane *lane
         json_end(out, '}');
         return;
     }
+    if (lane->waiting == 0)
+        return;
     if (r->waiting == 0 || lane->oldest_ms < r->oldest_ms)
         r->oldest_ms = lane->oldest_ms;
     r->waiting += lane->waiting;

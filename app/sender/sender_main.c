@@ -226,7 +226,7 @@ static void on_list(struct node_call *call, const struct node_answer *answer)
         if (item.kind == WEBHOOK_ENDPOINT)
             sender.listed = take_endpoint(bytes_of(start, (size_t)(in.at - start)),
                                           item.endpoint.id, chunk->index);
-        else if (sender.listed != NULL && item.lane.waiting > 0)
+        else if (sender.listed != NULL)
             schedule_wake(&sender.listed->schedule, item.lane.directory);
     }
     if (chunk->last == 0) {

@@ -25,9 +25,10 @@ struct position_row backlog_position(const struct state_view *view,
     return row.position;
 }
 
-/* Gives the first deletion of a directory with the lane's name that the endpoint is to get. */
-static bool find_deletion(const struct state_view *view, const struct webhook_row *endpoint,
-                          const struct position_row *lane, struct removal_row *ret_row)
+/* Counts the deletions of directories with the lane's name that the endpoint is to get, and gives
+ * the first. */
+static uint64_t find_deletions(const struct state_view *view, const struct webhook_row *endpoint,
+                               const struct position_row *lane, struct removal_row *ret_row)
 {
     uint8_t buffer[MAP_KEY_MAX];
     struct writer key = view_index_key(buffer, INDEX_REMOVALS, lane->name.len);
@@ -39,16 +40,16 @@ static bool find_deletion(const struct state_view *view, const struct webhook_ro
     struct map_cursor cursor;
     map_seek(&cursor, &view->indexes, range);
     for (struct map_row found;
-         wants(endpoint, EVENT_DIRECTORY_DELETED) && map_next(&cursor, &found);) {
+         wants(endpoint, EVENT_DIRECTORY_DELETED) && map_next(&cursor, &found); range.first++) {
         struct reader in = reader_of(bytes_from(found.key, prefix));
         (void)key_get_number(&in);
         struct row row = ROW(TABLE_REMOVALS, removal, .version = key_get_number(&in));
         if (row.removal.version > endpoint->since && view_get(view, &row)) {
             *ret_row = row.removal;
-            return true;
+            return range.end - range.first;
         }
     }
-    return false;
+    return 0;
 }
 
 bool backlog_read(const struct state_view *view, struct bytes name, struct events_reader *reader,
@@ -74,7 +75,7 @@ bool backlog_read(const struct state_view *view, struct bytes name, struct event
                                .nonce = endpoint->test_nonce,
                                .sequence = lane.sequence + 1,
                                .time_ms = endpoint->test_ms};
-    } else if (find_deletion(view, endpoint, &lane, &removal)) {
+    } else if (find_deletions(view, endpoint, &lane, &removal) > 0) {
         event = (struct event){.type = EVENT_DIRECTORY_DELETED,
                                .nonce = removal.nonce,
                                .sequence = removal.sequence,
@@ -120,8 +121,10 @@ static void count_type(const struct state_view *view, uint64_t directory, enum e
         count(lane, end - first, row.event.time_ms);
 }
 
-static struct webhook_lane describe_lane(const struct state_view *view,
-                                         const struct webhook_row *endpoint, struct bytes name)
+/* A lane is also listed if its events are all of other types. The sender must pass over them before
+ * they expire, or the receiver would be told of a loss. */
+static void put_lane(const struct state_view *view, const struct webhook_row *endpoint,
+                     struct bytes name, struct writer *out)
 {
     struct position_row row = backlog_position(view, endpoint, name);
     struct webhook_lane lane = {.directory = name};
@@ -132,13 +135,15 @@ static struct webhook_lane describe_lane(const struct state_view *view,
                                                 row.since_ms, row.next_ms};
     if (is_test(name) && endpoint->tests > row.sequence)
         count(&lane, endpoint->tests - row.sequence, endpoint->test_ms);
-    if (find_deletion(view, endpoint, &row, &removal))
-        count(&lane, 1, removal.wall_ms);
-    if (directory_find(view, name, &directory) && directory.last_event > row.sequence)
-        for (enum event_type type = EVENT_USER_CREATED; type <= EVENT_LOST; type++)
-            if (type == EVENT_LOST || wants(endpoint, type))
-                count_type(view, directory.number, type, row.sequence, &lane);
-    return lane;
+    uint64_t deletions = find_deletions(view, endpoint, &row, &removal);
+    if (deletions > 0)
+        count(&lane, deletions, removal.wall_ms);
+    bool is_behind = directory_find(view, name, &directory) && directory.last_event > row.sequence;
+    for (enum event_type type = EVENT_USER_CREATED; is_behind && type <= EVENT_LOST; type++)
+        if (type == EVENT_LOST || wants(endpoint, type))
+            count_type(view, directory.number, type, row.sequence, &lane);
+    if (is_behind || lane.waiting > 0 || (is_test(name) && lane.failure.sequence != 0))
+        webhook_item_put(out, &(struct webhook_item){WEBHOOK_LANE, .lane = lane});
 }
 
 /* Gives the name of a lane: that of tests, and then those of all directories that exist or did. */
@@ -183,9 +188,7 @@ bool backlog_list(const struct state_view *view, struct backlog_walk *walk, stru
                 e->secret, e->old_secret, e->old_ms};
             webhook_item_put(out, &item);
         } else if (find_lane(view, e, walk->rank - 2, &lanes, &name)) {
-            item = (struct webhook_item){WEBHOOK_LANE, .lane = describe_lane(view, e, name)};
-            if (item.lane.waiting > 0 || (is_test(name) && item.lane.failure.sequence != 0))
-                webhook_item_put(out, &item);
+            put_lane(view, e, name, out);
         } else if (walk->one) {
             return true;
         } else {

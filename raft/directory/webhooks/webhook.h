@@ -48,8 +48,9 @@ enum webhook_pause { WEBHOOK_RUNS, WEBHOOK_BY_REQUEST, WEBHOOK_BY_410, WEBHOOK_B
 
 /*
  * The items of a list, each after its tag. An ENDPOINT is followed by those of its LANEs that have
- * events waiting, or the result of a test. `types` is as in struct event_choice, `paused` an enum
- * webhook_pause, and `version` the entry that last changed it. `old_secret` signs until `old_ms`.
+ * events to send or to pass over, or the result of a test. `types` is as in struct event_choice,
+ * `paused` an enum webhook_pause, and `version` the entry that last changed it. `old_secret` signs
+ * until `old_ms`.
  */
 #define WEBHOOK_ITEMS(M) \
     M(WEBHOOK_ENDPOINT, webhook_endpoint, endpoint, 1) \
