@@ -1,0 +1,205 @@
+#!/usr/bin/python3 -B
+"""Receivers that misbehave, all at the same time. TLS, and limits.
+
+webhooks_test.c has made the certificates, and set proxy variables that lead nowhere.
+"""
+import itertools
+import re
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+from pathlib import Path
+
+from scim import Directory, events, same, wait_until
+from webhooks import STACK, Endpoint, Receiver, head, name_of, request, reserve_port, run
+
+CHUNKED = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
+
+
+def _fails(d, url):
+    """Returns how the first event fails. Both events must arrive at once at another URL."""
+    good = Receiver()
+    with Endpoint(url, d) as endpoint:
+        d.users(2)
+        failure = endpoint.failure()
+        same([failure["directory"], failure["sequence"]], [name_of(d), 1])
+        endpoint.patch(url=good.url)
+        endpoint.drain()
+        same(good.sequences(d), [1, 2])
+    return failure
+
+
+def _arrives(d, receiver):
+    with Endpoint(receiver.url, d) as endpoint:
+        d.users(2)
+        endpoint.drain()
+        same(receiver.sequences(d), [1, 2])
+
+
+def _drip(first, then, pause_s):
+    yield first
+    while True:
+        time.sleep(pause_s)
+        yield then
+
+
+def https_with_a_trusted_authority(d):
+    _arrives(d, Receiver(tls=STACK / "good"))
+
+
+def https_with_an_unknown_authority(d):
+    receiver = Receiver(tls=STACK / "unknown")
+    assert "certificate" in _fails(d, receiver.url)["error"] and not receiver.posts
+
+
+def https_with_the_certificate_of_another_host(d):
+    receiver = Receiver(tls=STACK / "other")
+    assert "subject name" in _fails(d, receiver.url)["error"] and not receiver.posts
+
+
+def an_address_that_is_not_listed(d):
+    receiver = Receiver(host="127.0.0.2")
+    for host in ("127.0.0.2", "[::ffff:127.0.0.2]", "2130706434"):
+        with Endpoint(receiver.url.replace("127.0.0.2", host), d) as endpoint:
+            assert "ROLLCALL_WEBHOOK_NETWORKS" in endpoint.test()["error"]
+    assert not receiver.posts
+
+
+def a_closed_port(d):
+    with reserve_port() as reserved:
+        assert "onnect" in _fails(d, f"http://127.0.0.1:{reserved.getsockname()[1]}")["error"]
+
+
+def a_redirect_is_not_followed(d):
+    target = Receiver()
+    receiver = Receiver(lambda _: head(307, "Location: " + target.url))
+    same([_fails(d, receiver.url)["status"], target.posts], [307, []])
+
+
+def a_head_that_never_ends_holds_up_no_other_endpoint(d):
+    receiver = Receiver(lambda _: _drip(b"HTTP/1.1 200 OK\r\n", b"a: b\r\n", 0.5))
+    good = Receiver()
+    with Endpoint(receiver.url, d) as endpoint, Endpoint(good.url, d):
+        d.users(2)
+        good.got(2)
+        same(endpoint.get()["failing"], [])
+        assert "timed out" in endpoint.failure()["error"]
+
+
+def a_flood_of_headers(d):
+    receiver = Receiver(lambda _: _drip(b"HTTP/1.1 200 OK\r\n", b"a: b\r\n" * 999, 0))
+    assert "64 KiB" in _fails(d, receiver.url)["error"]
+
+
+def a_flood_after_200_counts(d):
+    _arrives(d, Receiver(lambda _: _drip(CHUNKED, b"1000\r\n" + b"a" * 4096 + b"\r\n", 0)))
+
+
+def trailers_and_early_hints_are_good(d):
+    _arrives(d, Receiver(lambda _: [b"HTTP/1.1 103 Early Hints\r\n\r\n",
+                                    CHUNKED + b"1\r\na\r\n0\r\nServer-Timing: a\r\n\r\n"]))
+
+
+def of_an_answer_256_bytes_are_kept(d):
+    receiver = Receiver(lambda _: head(500, body=b'\xff\0"' + "é".encode() * 5000))
+    same(_fails(d, receiver.url)["answer"], '?\0"' + "é" * 126 + "?")
+
+
+def a_slow_receiver_gets_each_event_once(d):
+    _arrives(d, Receiver(lambda _: time.sleep(3) or head(200)))
+
+
+def retry_after_is_honoured_until_a_patch(d):
+    answers = iter((head(429, "Retry-After: 4"), head(503, "Retry-After: 3600"), head(200)))
+    receiver = Receiver(lambda _: next(answers))
+    with Endpoint(receiver.url, d) as endpoint:
+        d.user()
+        wait_until(lambda: endpoint.failure()["status"] == 503)
+        assert receiver.posts[1].time - receiver.posts[0].time > 3.9
+        endpoint.patch()
+        endpoint.drain()
+
+
+def a_patch_during_an_attempt_is_not_lost(d):
+    patched, good = threading.Event(), Receiver()
+    receiver = Receiver(lambda _: patched.wait() and head(503, "Retry-After: 3600"))
+    with Endpoint(receiver.url, d) as endpoint:
+        d.user()
+        receiver.got(1)
+        endpoint.patch(url=good.url)
+        endpoint.test()
+        patched.set()
+        endpoint.drain()
+
+
+def a_refused_event_holds_up_only_its_directory(d):
+    other, refused = Directory("beside-the-refused"), (name_of(d), 2)
+    receiver = Receiver(lambda e: head(422 if (e["directory"], e["sequence"]) == refused else 200))
+    with Endpoint(receiver.url, None) as endpoint:
+        d.users(3)
+        wait_until(lambda: receiver.sequences(d).count(2) > 1)
+        other.users(20)
+        wait_until(lambda: receiver.sequences(other) == list(range(1, 21)))
+        same([endpoint.failure()["sequence"], max(receiver.sequences(d))], [2, 2])
+        endpoint.seek(d, 3)
+        wait_until(lambda: 3 in receiver.sequences(d))
+
+
+def a_dead_endpoint_is_probed_by_one_request_at_a_time(d):
+    many = [Directory(f"dead-{number}") for number in range(24)]
+    receiver = Receiver(lambda _: time.sleep(0.3) or [])
+    with Endpoint(receiver.url, None, paused=True) as endpoint:
+        for one in many:
+            one.user()
+        endpoint.patch(paused=False)
+        wait_until(lambda: endpoint.get()["failing_directories"] >= 23)
+        posts = receiver.got(len(receiver.posts) + 3)[-3:]
+        assert all(b.time - a.time > 0.3 for a, b in itertools.pairwise(posts))
+        receiver.answer = lambda _: head(200)
+        endpoint.patch()
+        endpoint.drain()
+
+
+def alone_a_large_backlog_goes_in_batches_and_takes_no_memory(d):
+    def peak_kib():
+        return int(re.search(r"VmHWM:\s*(\d+)", (sender / "status").read_text())[1])
+
+    sender = Path("/proc", (STACK / "node-1/sender.pid").read_text().strip())
+    other, receiver, before_kib = Directory("beside-the-large"), Receiver(), peak_kib()
+    with Endpoint(receiver.url, None, batch=100, paused=True) as endpoint:
+        ann = d.user()
+        with ThreadPoolExecutor(8) as pool:
+            list(pool.map(lambda n: d.patch(ann, ("replace", "title", f"{n:30000}")), range(1000)))
+        other.group(*other.users(120))
+        same(endpoint.patch(paused=False)["paused"], False)
+        endpoint.drain()
+    assert sum(post.size for post in receiver.posts) > 56 << 20
+    assert 900_000 < max(post.size for post in receiver.posts) <= 1 << 20
+    batches = [post.json["data"] for post in receiver.posts]
+    same([len(batch) for batch in batches if batch[0]["directory"] == name_of(other)],
+         [100, 100, 41])
+    for one in d, other:
+        assert events(one.root)[0] == [event for batch in batches for event in batch
+                                       if batch[0]["directory"] == name_of(one)]
+    keeps_freed_memory = b"__asan_init" in (sender / "exe").read_bytes()
+    assert keeps_freed_memory or peak_kib() - before_kib < 16 << 10
+
+
+def alone_a_hundred_endpoints_get_their_events_and_then_write_nothing(d):
+    def delete(user):
+        return int(d.send(204, "DELETE", "/Users/" + user).headers["Raft-Index"])
+
+    receiver = Receiver()
+    with ExitStack() as stack:
+        for _ in range(100):
+            stack.enter_context(Endpoint(receiver.url, d, types=["user.created"]))
+        request("POST", "/webhooks", {"url": receiver.url}, 409)
+        ann, bob = d.users(2)
+        wait_until(lambda: not any(one["waiting"] for one in request("GET", "/webhooks")))
+        before = delete(ann)
+        time.sleep(2.5)  # Positions are saved once a second.
+        same([len(receiver.posts), delete(bob)], [200, before + 1])
+
+
+run(globals())

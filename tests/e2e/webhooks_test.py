@@ -1,0 +1,142 @@
+#!/usr/bin/python3 -B
+"""/webhooks with receivers that behave, and deploy/examples/receiver.py."""
+import http.client
+import os
+import sqlite3
+import subprocess
+
+from scim import events, same, wait_until
+from webhooks import (ROOT, STACK, Endpoint, Receiver, head, name_of, request, reserve_port, run)
+
+
+def events_arrive_as_at_events_over_one_connection(d):
+    receiver = Receiver()
+    d.user("before")
+    with Endpoint(receiver.url, d) as endpoint:
+        d.delete(d.group(*d.users(5)))
+        endpoint.drain()
+        same([post.json for post in receiver.posts], events(d.root)[0][1:])
+        assert all(post.headers["webhook-id"] == post.json["id"] for post in receiver.posts)
+        same(len({post.port for post in receiver.posts}), 1)
+        assert endpoint.secret.startswith("whsec_") and "secret" not in endpoint.get()
+
+
+def since_takes_every_cursor_also_inside_a_write(d):
+    d.group(*d.users(2))
+    cursors = [request("GET", f"{d.root}/events?limit={n}")["next"] for n in range(1, 6)]
+    copied = d.changes()[1]
+    d.user("last")
+    receivers = [Receiver() for _ in range(6)]
+    endpoints = [Endpoint(receiver.url, d, since=cursor)
+                 for receiver, cursor in zip(receivers, cursors + [copied])]
+    for first, receiver, endpoint in zip((2, 3, 4, 5, 6, 6), receivers, endpoints):
+        with endpoint:
+            endpoint.drain()
+            same(receiver.sequences(d), list(range(first, 7)))
+
+
+def types_choose_and_seek_replays(d):
+    receiver = Receiver()
+    with Endpoint(receiver.url, d, types=["user.deleted"]) as endpoint:
+        for user in d.users(2):
+            d.delete(user)
+        receiver.got(2)
+        endpoint.seek(d, 1)
+        posts = receiver.got(4)
+        same(receiver.sequences(d), [3, 4, 3, 4])
+        same(posts[2].headers["webhook-id"], posts[0].headers["webhook-id"])
+
+
+def a_pause_and_a_rotation_hold_for_the_very_next_event(d):
+    receiver = Receiver()
+    with Endpoint(receiver.url, d) as endpoint:
+        d.user("first")
+        receiver.got(1)
+        same(endpoint.patch(paused=True)["paused_by"], "request")
+        d.user("second")
+        same(endpoint.test()["status"], 200)
+        same([post.json["type"] for post in receiver.posts], ["user.created", "webhook.test"])
+        endpoint.patch(paused=False)
+        receiver.got(3)
+        request("POST", endpoint.path + "/rotate")
+        d.user("third")
+        same([len(post.headers["webhook-signature"].split()) for post in receiver.got(4)],
+             [1, 1, 1, 2])
+
+
+def a_410_pauses_until_a_patch(d):
+    receiver = Receiver(lambda _: head(410))
+    with Endpoint(receiver.url, d) as endpoint:
+        d.users(2)
+        wait_until(lambda: endpoint.get()["paused_by"] == "410")
+        receiver.answer = lambda _: head(200)
+        same(endpoint.get()["waiting"], 2)
+        endpoint.patch(paused=False)
+        endpoint.drain()
+        same(receiver.sequences(d), [1, 1, 2])
+
+
+def what_cannot_work_is_refused_with_the_reason(d):
+    url = Receiver().url
+    for member, value in (("url", "ftp://127.0.0.1/"), ("url", None), ("types", []),
+                          ("types", ["user.born"]), ("batch", 0), ("batch", 1001), ("since", "x"),
+                          ("directory", "none"), ("directory", ""), ("paused", 1)):
+        problem = request("POST", "/webhooks", {"url": url, member: value}, 422)
+        assert problem["detail"].startswith(member), problem
+    request("POST", "/webhooks", {"url": url, "directroy": name_of(d)}, 422)
+
+
+def the_example_acts_once_and_notices_gaps(d):
+    def rows(table):
+        return sqlite3.connect(STACK / "example.db").execute(f"SELECT * FROM {table}").fetchall()
+
+    def forges():
+        connection = http.client.HTTPConnection("127.0.0.1", port)
+        try:
+            connection.request("POST", "/", b"{}", {"webhook-signature": "v1,AAAA"})
+            return connection.getresponse().status
+        except ConnectionError:
+            return None
+
+    reserved, name = reserve_port(), name_of(d)
+    port = reserved.getsockname()[1]
+    endpoint = Endpoint(f"http://127.0.0.1:{port}/", d, paused=True)
+    example = subprocess.Popen(
+        [ROOT + "/deploy/examples/receiver.py", STACK / "example.db", str(port)],
+        env=os.environ | {"WEBHOOK_SECRET": endpoint.secret}, stderr=subprocess.DEVNULL)
+    try:
+        same(wait_until(forges), 401)
+        ann, bob = d.user("ann@acme.example"), d.user("bob")
+        d.patch(ann, ("replace", "active", False))
+        d.delete(bob)
+        endpoint.patch(paused=False)
+        same(endpoint.test()["status"], 204)
+        endpoint.drain()
+        same(rows("users"), [[name, ann, "ann@acme.example", 0]])
+        endpoint.patch(paused=True, batch=10, types=["user.created"])
+        request("POST", endpoint.path + "/rotate")
+        endpoint.seek(d, 1)
+        d.group(ann)
+        cy = d.user("cy")
+        endpoint.patch(paused=False)
+        endpoint.drain()
+        same(rows("users"), [[name, ann, "ann@acme.example", 0], [name, cy, None, 1]])
+        same(rows("gaps"), [[name, 5, 6]])
+
+        # A quota of 1 MiB keeps 1 MiB of history, and each update stores the old document.
+        endpoint.patch(paused=True, types=None)
+        request("PATCH", d.root, {"quota_bytes": 1 << 20})
+        for number in range(50):
+            d.patch(cy, ("replace", "title", f"{number:30000}"))
+        endpoint.patch(paused=False)
+        endpoint.drain()
+        same(rows("gaps")[1:], [[name, 8, events(d.root)[0][0]["sequence"] - 1]])
+        request("DELETE", f"{d.root}?confirm={name}", status=204)
+        wait_until(lambda: not rows("users"))
+        endpoint.drain()
+    finally:
+        example.kill()
+        example.wait()
+
+
+run(globals())
