@@ -72,7 +72,8 @@ obj = $(patsubst %.c,$(B)/obj/%.o,$(1))
 PURE := $(call src,$(addprefix raft/,base core map directory legacy wire))
 CALL := $(call src,raft/base) $(addprefix raft/directory/,command.c condition.c email.c fold.c scope.c user.c user_csv.c user_json.c) \
         raft/directory/key.c raft/directory/scim/program.c raft/directory/scim/resource.c raft/directory/scim/cut.c \
-        raft/directory/scim/document.c raft/directory/history/event.c raft/directory/webhooks/webhook.c \
+        raft/directory/scim/document.c raft/directory/history/event.c raft/directory/history/note.c \
+        raft/directory/webhooks/webhook.c \
         raft/wire/call.c
 SYS  := $(call src,raft/sys)
 PROCESS := raft/node/main.c $(wildcard raft/node/boot/boot*.c)

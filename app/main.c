@@ -217,6 +217,8 @@ static void serve(struct exchange *x)
     x->request.scim = route.scim;
     x->request.astray = route.astray && may_be_provider(&x->request);
     x->request.large = route.large;
+    x->request.oauth = route.oauth;
+    x->takes_link = route.takes_link;
     if (route.scim &&
         !x->request.probe) /* A provider with a wrong token shows in the metrics of its endpoint. */
         x->route = route.index;
@@ -369,6 +371,9 @@ static int worker_init(struct worker *worker, const struct options *options)
     error = error != 0 ? error
                        : watchers_open(&worker->loop, worker->service.node, worker->service.slot,
                                        &worker->service.watchers);
+    if (error == 0 &&
+        (worker->service.notes = notes_open(&worker->loop, worker->service.node)) == NULL)
+        error = -ENOMEM;
     error = error != 0 ? error : fastcgi_open(&worker->loop, LISTEN_FD, &events, &worker->fastcgi);
     return error != 0 ? error : watch_signals(worker);
 }

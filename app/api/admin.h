@@ -1,4 +1,4 @@
-/* What an administrator manages: /directories (directories.c) and /tokens (tokens.c). */
+/* What connects a customer: /directories, /tokens, /refusals and /oauth/token, each in its file. */
 #ifndef ROLLCALL_APP_ADMIN_H
 #define ROLLCALL_APP_ADMIN_H
 
@@ -14,5 +14,11 @@ void tokens_get_all(struct exchange *x);
 void tokens_post(struct exchange *x);
 void tokens_get(struct exchange *x);
 void tokens_delete(struct exchange *x);
+/* Writes a new secret to x->text, and gives the request an id of its own for it. */
+#define TOKENS_SECRET_BYTES (sizeof(TOKEN_PREFIX) - 1 + 64)
+void tokens_make_secret(struct exchange *x, uint8_t ret_hash[static TOKEN_HASH_BYTES]);
+
+void refusals_get(struct exchange *x);
+void oauth_post(struct exchange *x);
 
 #endif

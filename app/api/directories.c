@@ -24,6 +24,8 @@ static void put_json(struct writer *out, const struct exchange *x, struct direct
     put_text(&url, "/scim/v2");
     json_begin(out, NULL, '{');
     json_add_string(out, "name", info.name);
+    json_add_string_or_null(out, "display_name", info.display_name);
+    json_add_string_or_null(out, "customer_id", info.customer_id);
     json_add_string(out, "scim_url", writer_bytes(&url));
     json_add_u64(out, "users", info.users);
     json_add_u64(out, "groups", info.groups);
@@ -37,6 +39,8 @@ static void put_json(struct writer *out, const struct exchange *x, struct direct
     json_add_u64(out, "history_bytes", info.history_bytes);
     timestamp_add(out, "created", info.created_ms);
     timestamp_add(out, "modified", info.modified_ms);
+    timestamp_add_or_null(out, "last_request", info.request_ms);
+    timestamp_add_or_null(out, "last_refusal", info.refusal_ms);
     json_end(out, '}');
 }
 
@@ -65,6 +69,13 @@ void directories_get_all(struct exchange *x)
     if (found < 0 || (found > 0 && !directory_name_valid(writer_bytes(&after))))
         fault = "`after` must be the name of a directory, given once";
     x->call.ask.list.after_text = writer_bytes(&after);
+    struct writer customer =
+        writer_of(x->text + DIRECTORY_NAME_BYTES_MAX, DIRECTORY_TEXT_BYTES_MAX);
+    found = request_parameter(&x->request, "customer_id", &customer);
+    if (found < 0 || (found > 0 && writer_len(&customer) == 0))
+        fault = "`customer_id` must have 1 to 255 bytes, and be given once";
+    x->call.ask.list.text = writer_bytes(&customer);
+    x->call.ask.list.by = found > 0 ? CALL_BY_CUSTOMER : CALL_BY_DETAILS;
     listing_ask(x, fault);
 }
 
@@ -88,6 +99,12 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
         writes_answer_json(x, answer, writer_bytes(&out), writer_bytes(&path));
     } else if (answer->kind == USERS_DIRECTORY_EXISTS) {
         writes_answer_problem(x, answer, PROBLEM_CONFLICT, "name: this directory exists already");
+    } else if (answer->kind == USERS_CUSTOMER_TAKEN) {
+        put_text(&out, "customer_id: the directory ");
+        put_raw(&out, answer->customer_taken.directory);
+        put_text(&out, " has it already");
+        put_u8(&out, 0);
+        writes_answer_problem(x, answer, PROBLEM_CONFLICT, (const char *)body);
     } else if (answer->kind == USERS_NOT_FOUND) {
         writes_answer_problem(x, answer, PROBLEM_NOT_FOUND, NO_SUCH_DIRECTORY);
     } else {
@@ -96,9 +113,11 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
     return true;
 }
 
-enum { NAME, QUOTA, HISTORY, MEMBERS };
+enum { NAME, QUOTA, HISTORY, DISPLAY_NAME, CUSTOMER_ID, MEMBERS };
 static const struct body_form form = {
-    MEMBERS, {"name", "quota_bytes", "history_days"}, .closed = false};
+    MEMBERS,
+    {"name", "quota_bytes", "history_days", "display_name", "customer_id"},
+    .closed = false};
 
 /* Notes the member in `sets` unless it is missing. Null is 0. Returns false if it is out of range.
  */
@@ -113,8 +132,17 @@ static bool read_number(struct bytes value, uint64_t max, uint8_t part, uint8_t 
     return !body_has(value) || (reader_done(&in) && *number >= 1 && *number <= max);
 }
 
+static bool read_text(struct bytes value, struct writer *store, uint8_t part, uint8_t *sets,
+                      struct bytes *text)
+{
+    *sets |= value.len > 0 ? part : 0;
+    *text = body_string(value, store);
+    return !body_has(value) || (text->len > 0 && directory_text_valid(*text));
+}
+
 /* Returns NULL, or what is wrong. */
-static const char *read_settings(const struct bytes values[MEMBERS], struct users_configure *wanted)
+static const char *read_settings(const struct bytes values[MEMBERS], struct writer *store,
+                                 struct users_configure *wanted)
 {
     if (!read_number(values[QUOTA], USER_ID_MAX, CONFIGURE_QUOTA, &wanted->sets,
                      &wanted->quota_bytes))
@@ -122,6 +150,14 @@ static const char *read_settings(const struct bytes values[MEMBERS], struct user
     if (!read_number(values[HISTORY], DIRECTORY_HISTORY_DAYS_MAX, CONFIGURE_HISTORY, &wanted->sets,
                      &wanted->history_days))
         return "history_days: it must be an integer from 1 to 400, or null for 30";
+    if (!read_text(values[DISPLAY_NAME], store, CONFIGURE_DISPLAY_NAME, &wanted->sets,
+                   &wanted->display_name))
+        return "display_name: it must be a string of 1 to 255 bytes without control characters, or "
+               "null";
+    if (!read_text(values[CUSTOMER_ID], store, CONFIGURE_CUSTOMER_ID, &wanted->sets,
+                   &wanted->customer_id))
+        return "customer_id: it must be a string of 1 to 255 bytes without control characters, or "
+               "null";
     return NULL;
 }
 
@@ -151,13 +187,23 @@ void directories_post(struct exchange *x)
                                      .sets = CONFIGURE_CREATE | CONFIGURE_QUOTA,
                                      .quota_bytes = DIRECTORY_QUOTA_BYTES};
     const char *fault = directory_name_valid(wanted.name)
-                            ? read_settings(values, &wanted)
+                            ? read_settings(values, &store, &wanted)
                             : "name: it must be a string of 1 to 63 lower-case letters, digits and "
                               "hyphens that does not begin with a hyphen";
     if (fault != NULL)
         respond_problem(x, PROBLEM_INVALID_BODY, fault);
     else
         submit(x, &command, wanted);
+}
+
+static void on_empty_patch(struct node_call *call, const struct node_answer *answer)
+{
+    if (answer->kind == NODE_REFUSED)
+        respond_refusal(exchange_of(call), answer->refused);
+    else if (answer->kind == NODE_DENIED)
+        respond_denial(exchange_of(call), answer->denied->index, answer->denied->denial);
+    else
+        directories_get(exchange_of(call));
 }
 
 void directories_patch(struct exchange *x)
@@ -168,13 +214,13 @@ void directories_patch(struct exchange *x)
     struct writer store = writer_of(x->text, sizeof(x->text));
     if (!writes_read_object(x, &command, &form, values))
         return;
-    const char *fault = read_settings(values, &wanted);
+    const char *fault = read_settings(values, &store, &wanted);
     if (values[NAME].len > 0 && !bytes_equal(body_string(values[NAME], &store), x->request.item))
         fault = "name: it must be the same as in the path; a directory cannot be renamed";
     if (fault != NULL)
         respond_problem(x, PROBLEM_INVALID_BODY, fault);
-    else if (wanted.sets == 0) /* the patch changes nothing */
-        directories_get(x);
+    else if (wanted.sets == 0) /* The patch changes nothing, but a set-up link may only GET. */
+        exchange_authorize(x, false, on_empty_patch);
     else
         submit(x, &command, wanted);
 }

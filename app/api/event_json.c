@@ -168,7 +168,7 @@ struct event event_json_put(struct writer *out, struct reader *packed)
     timestamp_add(out, "timestamp", event.time_ms);
     if (event.type != EVENT_WEBHOOK_TEST) {
         json_add_string(out, "directory", event.directory);
-        json_add_null(out, "customer_id");
+        json_add_string_or_null(out, "customer_id", event.customer_id);
         json_add_u64(out, "sequence", event.sequence);
         json_add_u64(out, "index", event.index);
         json_add_string_or_null(out, "actor", event.actor);

@@ -3,6 +3,7 @@
 
 #include "app/http/digest.h"
 #include "app/http/idempotency.h"
+#include "app/http/public_url.h"
 #include "app/api/reading.h"
 #include "app/http/timestamp.h"
 #include "app/api/writes.h"
@@ -12,13 +13,12 @@
 
 #define PATH          "/tokens"
 #define NO_SUCH_TOKEN "there is no token with this id"
-#define RANDOM_BYTES  32u
-#define SECRET_BYTES  (sizeof(TOKEN_PREFIX) - 1 + 2 * (size_t)RANDOM_BYTES)
 
 /* `secret` is empty if it is not to be shown. */
-static void put_json(struct writer *out, struct token_info info, struct bytes secret)
+static void put_json(struct writer *out, const struct exchange *x, struct token_info info,
+                     struct bytes secret)
 {
-    enum token_role role = info.role <= TOKEN_ADMIN ? (enum token_role)info.role : TOKEN_NONE;
+    enum token_role role = info.role <= TOKEN_SETUP ? (enum token_role)info.role : TOKEN_NONE;
     json_begin(out, NULL, '{');
     json_add_u64(out, "id", info.id);
     json_add_string(out, "name", info.name);
@@ -28,8 +28,17 @@ static void put_json(struct writer *out, struct token_info info, struct bytes se
     timestamp_add(out, "created", info.created_ms);
     if (info.expires_ms != 0)
         timestamp_add(out, "expires", info.expires_ms);
+    timestamp_add_or_null(out, "last_used", info.used_ms);
     if (secret.len > 0)
         json_add_string(out, "token", secret);
+    if (secret.len > 0 && role == TOKEN_SETUP) { /* A browser sends no fragment to any server. */
+        uint8_t store[OPTIONS_URL_BYTES_MAX + TOKENS_SECRET_BYTES + 16];
+        struct writer url = writer_of(store, sizeof(store));
+        put_raw(&url, public_url().len > 0 ? public_url() : x->request.origin);
+        put_text(&url, "/setup/#");
+        put_raw(&url, secret);
+        json_add_string(out, "url", writer_bytes(&url));
+    }
     json_end(out, '}');
 }
 
@@ -37,8 +46,7 @@ static void put_json(struct writer *out, struct token_info info, struct bytes se
 
 static void put_item(struct writer *out, const struct exchange *x, struct reader *in)
 {
-    (void)x;
-    put_json(out, get_token_info(in), bytes_of(NULL, 0));
+    put_json(out, x, get_token_info(in), bytes_of(NULL, 0));
 }
 
 static void put_after(struct writer *out, const struct exchange *x, struct reader *in)
@@ -70,7 +78,7 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
     uint8_t body[LISTING_ITEM_BYTES_MAX], location[32];
     struct writer out = writer_of(body, sizeof(body)), path = writer_of(location, sizeof(location));
     if (answer->kind == USERS_TOKEN && x->request.method == METHOD_POST) {
-        put_json(&out, answer->token.info, bytes_of(x->text, SECRET_BYTES));
+        put_json(&out, x, answer->token.info, bytes_of(x->text, TOKENS_SECRET_BYTES));
         put_text(&path, PATH "/");
         put_decimal(&path, answer->token.info.id);
         writes_answer_json(x, answer, writer_bytes(&out), writer_bytes(&path));
@@ -98,24 +106,40 @@ static const char *read_token(const struct bytes values[MEMBERS], struct writer 
                               struct users_add_token *token)
 {
     char name[TOKEN_NAME_MAX + 1];
-    enum token_role role;
+    enum token_role role = TOKEN_SETUP;
     token->name = body_string(values[NAME], store);
     if (!token_name_read(token->name, name))
         return "name: it must be a string of 1 to 64 letters, digits, '-', '_', '.' and '@'";
-    if (!token_role_read(body_string(values[ROLE], store), &role))
-        return "role: it must be \"read\", \"write\" or \"admin\"";
+    struct bytes role_text = body_string(values[ROLE], store);
+    if (!token_role_read(role_text, &role) &&
+        !bytes_equal(role_text, bytes_of_text(token_role_text(TOKEN_SETUP))))
+        return "role: it must be \"read\", \"write\", \"admin\" or \"setup\"";
     token->role = (uint8_t)role;
     token->directory = body_string(values[DIRECTORY], store);
     if (body_has(values[DIRECTORY]) && !directory_name_valid(token->directory))
         return "directory: it must be the name of a directory, or null for all";
     if (token->directory.len > 0 && role == TOKEN_ADMIN)
         return "role: a token that is bound to a directory has the role \"read\" or \"write\"";
+    if (token->directory.len == 0 && role == TOKEN_SETUP)
+        return "directory: a set-up link must be bound to one";
     if (!body_has(values[EXPIRES]))
         return NULL;
     if (!timestamp_read(body_string(values[EXPIRES], store), &token->expires_ms))
         return "expires: it must be a time as in RFC 3339, such as \"2040-01-31T12:00:00Z\", or "
                "null";
     return token->expires_ms > clock_wall_ms() ? NULL : "expires: this time has passed";
+}
+
+void tokens_make_secret(struct exchange *x, uint8_t ret_hash[static TOKEN_HASH_BYTES])
+{
+    uint8_t random[32];
+    ssize_t got = getrandom(random, sizeof(random), 0);
+    assert(got == (ssize_t)sizeof(random)); /* getrandom(2) gives up to 256 bytes in one piece */
+    struct writer secret = writer_of(x->text, TOKENS_SECRET_BYTES);
+    put_text(&secret, TOKEN_PREFIX);
+    put_hex_bytes(&secret, bytes_of(random, sizeof(random)));
+    digest_sha256(writer_bytes(&secret), ret_hash);
+    x->request.id = idempotency_scoped(&x->request.id, ret_hash);
 }
 
 /*
@@ -127,7 +151,7 @@ void tokens_post(struct exchange *x)
 {
     struct users_command command = {.kind = USERS_ADD_TOKEN};
     struct bytes values[MEMBERS];
-    uint8_t texts[256], random[RANDOM_BYTES], hash[DIGEST_BYTES];
+    uint8_t texts[256], hash[DIGEST_BYTES];
     struct writer store = writer_of(texts, sizeof(texts));
     if (!writes_read_object(x, &command, &form, values))
         return;
@@ -143,15 +167,8 @@ void tokens_post(struct exchange *x)
     if (!command.keyed)
         command.key.id = idempotency_scoped(&x->request.id, x->scope.at);
     command.keyed = true;
-
-    ssize_t got = getrandom(random, sizeof(random), 0);
-    assert(got == (ssize_t)sizeof(random)); /* getrandom(2) gives up to 256 bytes in one piece */
-    struct writer secret = writer_of(x->text, SECRET_BYTES);
-    put_text(&secret, TOKEN_PREFIX);
-    put_hex_bytes(&secret, bytes_of(random, sizeof(random)));
-    digest_sha256(writer_bytes(&secret), hash);
+    tokens_make_secret(x, hash);
     command.add_token.hash = bytes_of(hash, sizeof(hash));
-    x->request.id = idempotency_scoped(&x->request.id, hash);
     writes_submit(x, &command, on_written);
 }
 

@@ -134,10 +134,11 @@ static bool is_scheme(struct bytes word, const char *scheme)
 }
 
 /*
- * Writes what follows the first colon in a base64 text (RFC 7617); false if there is nothing. Every
- * further spelling that it accepted would be one more key for $sender in deploy/nginx/guard.conf.
+ * Writes what follows the first colon in a base64 text (RFC 7617), and to `user` what precedes it;
+ * false if nothing follows. Every further spelling that it accepted would be one more key for
+ * $sender in deploy/nginx/guard.conf.
  */
-static bool put_password(struct writer *out, struct bytes text)
+static bool put_password(struct writer *out, struct writer *user, struct bytes text)
 {
     static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     unsigned bits = 0, count = 0;
@@ -154,8 +155,8 @@ static bool put_password(struct writer *out, struct bytes text)
             continue;
         count -= 8;
         uint8_t byte = (uint8_t)(bits >> count);
-        if (after_colon)
-            put_u8(out, byte);
+        if (after_colon || byte != ':')
+            put_u8(after_colon ? out : user, byte);
         after_colon |= byte == ':';
     }
     return text.len % 4 != 1 && !out->bad && writer_len(out) > 0;
@@ -169,7 +170,7 @@ static enum form form_of(struct bytes authorization, uint8_t store[static PASSWO
     struct writer password = writer_of(store, PASSWORD_BYTES_MAX);
     struct bytes first = token_word(&in), second = token_word(&in), third = token_word(&in);
     if (is_scheme(first, "basic")) {
-        bool good = third.len == 0 && put_password(&password, second);
+        bool good = third.len == 0 && put_password(&password, &(struct writer){0}, second);
         *ret_token = writer_bytes(&password);
         return good ? FORM_BASIC : FORM_BAD_BASIC;
     }
@@ -181,6 +182,13 @@ static enum form form_of(struct bytes authorization, uint8_t store[static PASSWO
     if (third.len == 0)
         return FORM_BEARER;
     return is_scheme(second, "bearer") && token_word(&in).len == 0 ? FORM_DOUBLED : FORM_OTHER;
+}
+
+bool access_read_basic(const struct request *request, struct writer *user, struct writer *password)
+{
+    struct reader in = reader_of(request->authorization);
+    return is_scheme(token_word(&in), "basic") && put_password(password, user, token_word(&in)) &&
+           !user->bad && token_word(&in).len == 0;
 }
 
 const char *access_describe(const struct request *request)

@@ -70,6 +70,10 @@ NODISCARD int access_load(struct access *access, struct access_fault *ret_fault)
 enum access_verdict access_judge(const struct access *access, enum token_role needed,
                                  const struct request *request, struct access_scope *ret_scope);
 
+/* Writes both halves of `Authorization: Basic`. Returns false if the request has no such header. */
+NODISCARD bool access_read_basic(const struct request *request, struct writer *user,
+                                 struct writer *password);
+
 /* Returns a clause for the 401 of a SCIM request, which says in what form its token came, or why
  * none was found. It repeats nothing of the header. */
 const char *access_describe(const struct request *request);

@@ -62,7 +62,7 @@ static void hold(struct exchange *x, unsigned status, struct bytes response)
 }
 
 /* A provider's administrator cannot see what it sends, so a 401 says how the token came. */
-static void make_scim_error(const struct exchange *x, struct response *response)
+static void make_scim_error(struct exchange *x, struct response *response)
 {
     char detail[512];
     const char *plain = response->detail;
@@ -70,6 +70,7 @@ static void make_scim_error(const struct exchange *x, struct response *response)
         snprintf(detail, sizeof(detail), "%s; %s", plain, access_describe(&x->request));
         response->detail = detail;
     }
+    notes_explain(&x->noted, response->status, response->scim_type, response->detail);
     response_make_scim_error(response, request_scim_media_type(&x->request));
     response->detail = plain;
 }
@@ -82,6 +83,8 @@ void respond(struct exchange *x, const struct response *response)
     answer.weak |= x->request.scim;
     if ((x->request.scim || x->request.astray) && answer.status >= 400)
         make_scim_error(x, &answer);
+    if (x->request.oauth && answer.status >= 400)
+        response_make_oauth_error(&answer);
     if (x->request.probe && answer.status / 100 == 4 && answer.status != 429)
         answer.status = 403; /* nginx' auth_request takes this as a refusal, and adds no header. */
     exchange_set_raft_headers(x, &answer);
@@ -168,13 +171,19 @@ void respond_denial(struct exchange *x, uint64_t index, uint8_t denial)
         snprintf(detail, sizeof(detail), "a token with the role %s is required", role);
         snprintf(challenge, sizeof(challenge),
                  CHALLENGE ", error=\"insufficient_scope\", scope=\"%s\"", role);
-        /* Every token may read, so a read is denied only because its token is bound. */
+        /* A read is denied only because its token is bound, or is a set-up link. */
         response = response_of_problem(
-            PROBLEM_FORBIDDEN,
-            x->role == TOKEN_READ ? "a token that is bound to no directory is required" : detail);
+            PROBLEM_FORBIDDEN, x->role == TOKEN_READ
+                                   ? "a token that is bound to no directory is required, or at a "
+                                     "directory's own paths one that is no set-up link"
+                                   : detail);
         response.www_authenticate = challenge;
     } else if (denial == DENIAL_DIRECTORY && (x->request.scim || x->request.astray)) {
         response.detail = NO_SUCH_DIRECTORY ", or the token is for another; " ROUTE_SCIM_ADVICE;
+    } else if (denial == DENIAL_TOKEN && x->scope.name[0] != '\0' && x->target.token.len > 0 &&
+               x->noted.token == 0) {
+        response.detail = "this token has expired";
+        response.body = response_of_problem(PROBLEM_UNAUTHORIZED, response.detail).body;
     } else if (denial == DENIAL_TOKEN && x->target.token.len == 0) { /* not of the token file */
         response.detail = "this token is unknown";
         response.body = response_of_problem(PROBLEM_UNAUTHORIZED, response.detail).body;
@@ -226,7 +235,9 @@ void exchange_authorize(struct exchange *x, bool fresh,
     x->unchecked = false; /* If this call is refused too, there is nothing else to answer. */
     x->call.ask = (struct call){
         .kind = CALL_AUTHORIZE,
-        .authorize = {.role = (uint8_t)x->role,
+        .authorize = {.role = (uint8_t)(!x->takes_link           ? x->role
+                                        : x->role == TOKEN_ADMIN ? TOKEN_SETUP
+                                                                 : TOKEN_NONE),
                       .global = x->role == TOKEN_ADMIN || scope_is_all(x->target),
                       .fresh = fresh,
                       .scope = x->target,
@@ -235,11 +246,16 @@ void exchange_authorize(struct exchange *x, bool fresh,
     exchange_ask(x, on_answer);
 }
 
-static void on_checked(struct node_call *call, struct bytes name)
+static void on_checked(struct node_call *call, const struct token_info *token)
 {
     struct exchange *x = exchange_of(call);
     x->unchecked = false;
-    (void)!token_name_read(name, x->scope.name);
+    (void)!token_name_read(token->name, x->scope.name);
+    x->noted.token = token->id;
+    struct writer directory = writer_of(x->noted.directory, sizeof(x->noted.directory));
+    put_raw(&directory,
+            directory_name_valid(token->directory) ? token->directory : bytes_of_text(""));
+    put_u8(&directory, 0);
 }
 
 struct exchange *exchange_of(struct node_call *call)
@@ -279,6 +295,8 @@ void exchange_began(struct exchange *x)
     assert(x->sender == NULL);
     x->began_ns = uv_hrtime();
     x->route = ROUTE_ELSEWHERE;
+    x->noted.token = x->noted.status = 0;
+    x->noted.directory[0] = x->noted.subject[0] = '\0';
     counts_begin(x->service->slot);
 }
 
@@ -306,6 +324,7 @@ void exchange_ended(struct exchange *x, unsigned status)
         .took_ns = uv_hrtime() - x->began_ns,
     };
     x->began_ns = 0;
+    notes_take(x->service->notes, x, status);
     counts_end(x->service->slot, &request);
 }
 

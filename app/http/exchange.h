@@ -14,6 +14,7 @@
 #include "app/api/listing.h"
 #include "app/api/webhooks.h"
 #include "app/node/node_client.h"
+#include "app/http/notes.h"
 #include "app/http/page.h"
 #include "app/http/preconditions.h"
 #include "app/http/request.h"
@@ -28,6 +29,7 @@ struct service {
     struct counts_slot *slot;    /* of this one */
     const struct access *access;
     struct watchers *watchers;
+    struct notes *notes;
     const char *(*route_template)(unsigned index); /* route.h */
     size_t staged_bytes;                           /* what the commands of staged.h take */
 };
@@ -58,6 +60,8 @@ struct exchange {
     struct access_scope scope;  /* whose request it is */
     struct scope target;        /* its directory and replicated token, for calls to the node */
     enum token_role role;       /* the role that it needs */
+    bool takes_link;            /* A set-up link may ask too. */
+    struct noted noted;
     struct preconditions conditions; /* borrowed from `tags` */
     uint8_t tags[PRECONDITIONS_BYTES];
     uint8_t command[USERS_COMMAND_BYTES_MAX]; /* what call.ask.write.command points to */

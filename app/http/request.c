@@ -306,6 +306,11 @@ bool request_is_json(const struct request *request)
     return equals_ignoring_case(subtype, "json") || ends_with_json(subtype);
 }
 
+bool request_is_form(const struct request *request)
+{
+    return equals_ignoring_case(application_subtype(request), "x-www-form-urlencoded");
+}
+
 bool request_is_merge_patch(const struct request *request)
 {
     struct bytes subtype = application_subtype(request);

@@ -36,7 +36,7 @@ struct request {
     /* These come from its route (route.h). */
     struct bytes prefix, item;
     uint64_t user_id;
-    bool guarded, scim, large;
+    bool guarded, scim, large, oauth;
     uint8_t types;
     bool astray; /* It may be from a provider with a wrong base URL, so it gets SCIM errors. */
     struct bytes content_type;  /* empty when there is none */
@@ -81,6 +81,7 @@ struct request_id request_random_id(void);
 bool request_is_json(const struct request *request);
 /* application/merge-patch+json (RFC 7396), or application/json, which most libraries send. */
 bool request_is_merge_patch(const struct request *request);
+bool request_is_form(const struct request *request);
 /* The body has a Content-Encoding (RFC 9110 §8.4); none is supported. */
 bool request_is_coded(const struct request *request);
 

@@ -170,3 +170,30 @@ void response_make_scim_error(struct response *response, const char *media_type)
     response->cache_control = "no-store";
     response->body = writer_bytes(&body);
 }
+
+void response_make_oauth_error(struct response *response)
+{
+    static uint8_t store[2 * PROBLEM_BODY_BYTES_MAX]; /* one loop, one answer at a time */
+    struct writer body = writer_of(store, sizeof(store));
+    unsigned status = response->status;
+    const char *code = response->scim_type != NULL      ? response->scim_type
+                       : status == 401                  ? "invalid_client"
+                       : status == 403                  ? "unauthorized_client"
+                       : status == 429 || status >= 500 ? "temporarily_unavailable"
+                                                        : "invalid_request";
+    const char *detail = status == 401   ? "client_id must be the id of a token that has not "
+                                           "expired, and client_secret its secret"
+                         : status == 403 ? "a set-up link is no client: create a token on its page"
+                                         : response->detail;
+    json_begin(&body, NULL, '{');
+    json_add_string(&body, "error", bytes_of_text(code));
+    json_add_string(&body, "error_description", bytes_of_text(detail));
+    json_end(&body, '}');
+    assert(!body.bad);
+    response->status = status == 403 ? 400 : status;
+    response->www_authenticate = status == 401 ? "Basic realm=\"rollcall\"" : NULL;
+    response->content_type = "application/json";
+    response->cache_control = "no-store";
+    response->scim_type = NULL;
+    response->body = writer_bytes(&body);
+}

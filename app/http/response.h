@@ -115,5 +115,8 @@ struct response response_of_problem(enum problem problem, const char *detail);
 
 /* Replaces the body of an error by that of RFC 7644 §3.12, which is valid until the next call. */
 void response_make_scim_error(struct response *response, const char *media_type);
+/* The same for RFC 6749 §5.2. `scim_type` is the error's code, unless that follows from the status.
+ */
+void response_make_oauth_error(struct response *response);
 
 #endif

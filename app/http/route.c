@@ -24,6 +24,7 @@ enum access_level {
     FOR_DIRECTORY, /* as FOR_ROLES, in each directory */
     FOR_ROLES,     /* reading takes the role read, all else write */
     FOR_ALL,       /* no token */
+    FOR_CLIENTS,   /* as FOR_ALL, also under any directory, by which a proxy can choose a cluster */
     FOR_SCIM,      /* as FOR_DIRECTORY, and never without a token (access.h) */
 };
 _Static_assert(FOR_MANAGERS == 0, "zero opens nothing");
@@ -57,8 +58,10 @@ static const struct endpoint resources[] = {
      NULL, NULL},
     {"/events", FOR_DIRECTORY, "GET,HEAD", READING " since limit wait order type user group",
      feed_get_events, NULL, NULL, NULL, NULL},
-    {"/directories", FOR_MANAGERS, "GET,HEAD,POST", PAGING, directories_get_all, directories_post,
-     NULL, NULL, NULL},
+    {"/refusals", FOR_DIRECTORY, "GET,HEAD", READING, refusals_get, NULL, NULL, NULL, NULL},
+    {"/oauth/token", FOR_CLIENTS, "POST", "", NULL, oauth_post, NULL, NULL, NULL},
+    {"/directories", FOR_MANAGERS, "GET,HEAD,POST", PAGING " customer_id", directories_get_all,
+     directories_post, NULL, NULL, NULL},
     {"/directories/{directory}", FOR_MANAGERS, "GET,HEAD,PATCH,DELETE", READING, directories_get,
      NULL, NULL, directories_patch, directories_delete},
     {"/tokens", FOR_MANAGERS, "GET,HEAD,POST", PAGING, tokens_get_all, tokens_post, NULL, NULL,
@@ -235,8 +238,8 @@ static const struct endpoint *resource_at(struct bytes path, bool in_directory,
     for (const struct endpoint *it = resources; it < resources + ARRAY_LEN(resources); it++) {
         size_t len = strcspn(it->path, "{");
         bool many = it->path[len] != '\0';
-        if ((in_directory && it->access != FOR_DIRECTORY) || path.len < len ||
-            (!many && path.len > len) || memcmp(path.at, it->path, len) != 0)
+        if ((in_directory && it->access != FOR_DIRECTORY && it->access != FOR_CLIENTS) ||
+            path.len < len || (!many && path.len > len) || memcmp(path.at, it->path, len) != 0)
             continue;
         *ret_access = it->access;
         *ret_item = bytes_of(path.at + len, path.len - len);
@@ -262,6 +265,7 @@ static enum token_role role_for(enum access_level access, bool reads)
     case FOR_ROLES:
         return reads ? TOKEN_READ : TOKEN_WRITE;
     case FOR_ALL:
+    case FOR_CLIENTS:
         return TOKEN_NONE;
     }
     UNREACHABLE();
@@ -296,7 +300,12 @@ struct route route_find(enum method method, struct bytes path)
     route.large = route.handler == endpoints_write && method != METHOD_DELETE &&
                   (route.types == GROUPS || method != METHOD_PATCH);
     route.prefix = prefix;
-    if (named && !bytes_equal(name, bytes_of_text(DIRECTORY_DEFAULT)))
+    route.oauth = access == FOR_CLIENTS;
+    route.takes_link = route.handler == directories_get || route.handler == refusals_get ||
+                       route.handler == whoami_get || route.handler == tokens_get_all ||
+                       route.handler == tokens_get || route.handler == tokens_post ||
+                       route.handler == tokens_delete;
+    if (named && !route.oauth && !bytes_equal(name, bytes_of_text(DIRECTORY_DEFAULT)))
         route.directory = name;
     route.guarded = prefix.len > 0 || access == FOR_MANAGERS;
     route.in_directory = named || access == FOR_DIRECTORY || access == FOR_SCIM;

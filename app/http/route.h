@@ -34,6 +34,8 @@ struct route {
     bool in_directory;      /* it shows or changes the contents of a directory */
     bool scim;              /* it is under /scim/v2, whatever the kind */
     bool astray;            /* it is not found and not under /scim/v2, but was meant for SCIM */
+    bool oauth;             /* its errors are those of OAuth */
+    bool takes_link;        /* a set-up link may ask too, for its own directory */
     bool large;             /* its handler takes a body of REQUEST_LARGE_BYTES_MAX */
     uint8_t types;          /* under /scim/v2, the bit 1 << item_type of each type that it serves */
     bool constant;  /* its handler shows nothing of the state, though it is in a directory */

@@ -70,3 +70,11 @@ void timestamp_add(struct writer *out, const char *name, uint64_t ms)
         snprintf(text + len - 1, sizeof(text) - len, ".%03uZ", (unsigned)(ms % 1000));
     json_add_string(out, name, bytes_of_text(text));
 }
+
+void timestamp_add_or_null(struct writer *out, const char *name, uint64_t ms)
+{
+    if (ms != 0)
+        timestamp_add(out, name, ms);
+    else
+        json_add_null(out, name);
+}

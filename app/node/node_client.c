@@ -334,7 +334,7 @@ static void on_granted(struct node_client *client, const struct call_granted *gr
     if (call == NULL)
         return;
     if (call->on_checked != NULL)
-        call->on_checked(call, granted->token.name);
+        call->on_checked(call, &granted->token);
     if (call->ask.kind == CALL_AUTHORIZE)
         end_call(client, call, (struct node_answer){.kind = NODE_GRANTED, .granted = granted});
 }
@@ -346,7 +346,8 @@ static void on_denied(struct node_client *client, const struct call_denied *deni
     if (call == NULL)
         return;
     if (call->on_checked != NULL)
-        call->on_checked(call, denied->name);
+        call->on_checked(
+            call, &(struct token_info){.name = denied->name, .directory = denied->directory});
     if (!is_read(&call->ask) && call->ask.kind != CALL_WRITE)
         node_link_drop(client->link, "its answer does not fit the call");
     else if (call->in_stream || call->in_doubt)

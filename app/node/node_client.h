@@ -91,8 +91,8 @@ struct node_call {
     bool patient;   /* it waits, however many others do */
     void (*on_answer)(struct node_call *call, const struct node_answer *answer);
     /* Unless it is NULL, this precedes on_answer once the node has granted or denied the call's
-     * scope. `name` is that of a valid token, or empty. */
-    void (*on_checked)(struct node_call *call, struct bytes name);
+     * scope. The token has a name if it is valid or has expired, and an id if it was granted. */
+    void (*on_checked)(struct node_call *call, const struct token_info *token);
 
     /* The client's. */
     enum node_call_state state;

@@ -11,6 +11,7 @@
 #include "raft/sys/log.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -159,6 +160,38 @@ static void explain(const struct exchange *x, const struct users_scim_refused *r
     }
 }
 
+static void note_skipped(struct exchange *x, uint32_t count)
+{
+    char detail[128];
+    snprintf(detail, sizeof(detail),
+             "members: %" PRIu32
+             " skipped, because the directory has no user or group with their ids",
+             count);
+    unsigned status = x->request.method == METHOD_POST ? 201 : x->call.ask.write.shows ? 200 : 204;
+    notes_explain(&x->noted, status, NULL, detail);
+}
+
+/* Keeps the name in a body or a document, in case the write fails. A user whose mapping lacks the
+ * userName is known by its displayName. */
+static void note_subject(struct exchange *x, struct bytes object)
+{
+    static uint8_t text[RESOURCE_DOCUMENT_BYTES_MAX];
+    struct reader in = reader_of(object);
+    struct json_member member;
+    for (bool is_object = json_open_object(&in); is_object && json_next_member(&in, &member);) {
+        struct writer store = writer_of(text, sizeof(text));
+        struct bytes key = bytes_of(member.key.at + 1, member.key.len - 2);
+        bool is_name = attribute_name_is(key, type_of(x) == ITEM_USER ? "userName" : "displayName");
+        struct bytes name = is_name || attribute_name_is(key, "displayName")
+                                ? body_string(member.value, &store)
+                                : bytes_of_text("");
+        if (name.len > 0)
+            notes_set_subject(&x->noted, name);
+        if (name.len > 0 && is_name)
+            return;
+    }
+}
+
 static bool on_written(struct exchange *x, const struct users_answer *answer)
 {
     struct scim_fault fault;
@@ -166,11 +199,13 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
         struct bytes directory =
             x->target.directory.len > 0 ? x->target.directory : bytes_of_text(DIRECTORY_DEFAULT);
         uint32_t skipped = answer->scim_done.skipped + x->scim->skipped;
-        if (skipped > 0)
+        if (skipped > 0) {
             log_event("members_skipped",
                       "directory=%.*s group=g%" PRIu64 " count=%" PRIu32 " index=%" PRIu64,
                       (int)directory.len, directory.at, ref_id(answer->scim_done.ref), skipped,
                       answer->index);
+            note_skipped(x, skipped);
+        }
         reply_after_write(x, answer);
         return true;
     }
@@ -212,6 +247,13 @@ static void compile(uv_work_t *work)
 /* `x` is NULL if the request has ended meanwhile. */
 static void submit(struct exchange *x, struct compiling *c)
 {
+    struct json_error error;
+    bool is_whole =
+        x != NULL && (c->command.scim.verb == SCIM_CREATE || c->command.scim.verb == SCIM_REPLACE);
+    if (is_whole && c->is_valid)
+        note_subject(x, c->command.scim.change);
+    else if (is_whole && c->body.len <= REQUEST_BODY_BYTES_MAX && json_check(c->body, &error) == 0)
+        note_subject(x, c->body);
     if (x != NULL && !c->is_valid) {
         reply_fault(x, &c->fault);
     } else if (x != NULL) {

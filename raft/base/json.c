@@ -390,6 +390,18 @@ void json_put_string(struct writer *out, struct bytes text)
     put_u8(out, '"');
 }
 
+bool json_utf8_fits(struct bytes text, size_t max)
+{
+    return text.len <= max && json_utf8_valid(text);
+}
+
+struct bytes json_utf8_cut(struct bytes text, size_t max)
+{
+    while (text.len > max && max > 0 && (text.at[max] & 0xc0) == 0x80)
+        max--;
+    return bytes_of(text.at, text.len < max ? text.len : max);
+}
+
 /* The last byte tells whether a value stands before: none ends in an opening bracket. */
 static void begin_value(struct writer *out, const char *name)
 {

@@ -3,12 +3,10 @@
 #include <string.h>
 
 static const char *const role_texts[] = {
-    [TOKEN_NONE] = "none",
-    [TOKEN_READ] = "read",
-    [TOKEN_WRITE] = "write",
-    [TOKEN_ADMIN] = "admin",
+    [TOKEN_NONE] = "none",   [TOKEN_READ] = "read",   [TOKEN_WRITE] = "write",
+    [TOKEN_ADMIN] = "admin", [TOKEN_SETUP] = "setup",
 };
-_Static_assert(ARRAY_LEN(role_texts) == TOKEN_ADMIN + 1, "each role has its name");
+_Static_assert(ARRAY_LEN(role_texts) == TOKEN_SETUP + 1, "each role has its name");
 
 const char *token_role_text(enum token_role role)
 {

@@ -14,12 +14,15 @@
 #define TOKEN_HASH_BYTES 32u
 #define TOKEN_NAME_MAX   64u
 
-/* Each may do all that those before it may. */
+/* Up to TOKEN_ADMIN, each may do all that those before it may. The numbers are stored. */
 enum token_role {
     TOKEN_NONE, /* no token's: what it may do needs none */
     TOKEN_READ,
     TOKEN_WRITE,
     TOKEN_ADMIN,
+    /* A set-up link, which is always replicated and bound. It may do only what needs this role or
+     * none. An administrator may do that too. */
+    TOKEN_SETUP,
 };
 
 struct token {
@@ -30,7 +33,7 @@ struct token {
 
 const char *token_role_text(enum token_role role);
 
-/* False when the text is none, and nothing is set. */
+/* False when the text is none, and nothing is set. A file has no role `setup`. */
 NODISCARD bool token_role_read(struct bytes text, enum token_role *ret_role);
 NODISCARD bool token_name_read(struct bytes text, char ret_name[TOKEN_NAME_MAX + 1]);
 

@@ -74,14 +74,6 @@ static struct bytes hold(struct state *state, uint64_t index, struct users_answe
     return writer_bytes(&out);
 }
 
-static enum denial authorize(const struct state_view *view, const struct users_command *command,
-                             struct grant *ret_grant)
-{
-    struct users_traits traits = users_command_traits(command->kind);
-    struct need need = {traits.role, traits.global};
-    return tokens_authorize(view, command->scope, need, 0, ret_grant);
-}
-
 bool state_answered(const struct state *state, const struct request_id *id,
                     const struct users_command *command, struct users_answer *ret_answer)
 {
@@ -92,7 +84,7 @@ bool state_answered(const struct state *state, const struct request_id *id,
     *ret_answer = replies_decode(row.answer);
     if (command == NULL)
         return true;
-    enum denial denial = authorize(&state->view, command, &grant);
+    enum denial denial = tokens_authorize_command(&state->view, command, &grant);
     if (denial != DENIAL_NONE) {
         *ret_answer = ANSWER(USERS_DENIED, denied, (uint8_t)denial);
     } else if (row.command != 0 && row.command != users_command_digest(command)) {
@@ -157,7 +149,11 @@ static struct users_answer carry_out(struct applying *entry)
     case USERS_ADD_TOKEN:
         return tokens_add(entry);
     case USERS_REVOKE_TOKEN:
-        return tokens_revoke(entry->view, command->revoke_token.id);
+        return tokens_revoke(entry);
+    case USERS_EXCHANGE:
+        return tokens_exchange(entry);
+    case USERS_NOTES:
+        return refusals_take_notes(entry);
     case USERS_SWEEP:
         return directory_sweep(entry);
     case USERS_SCIM:
@@ -228,17 +224,22 @@ static struct bytes apply_to_view(struct state *state, const struct users_reques
     view->counters.time_ms = larger(view->counters.time_ms, clock_ms);
 
     struct grant grant;
-    enum denial denial = authorize(view, command, &grant);
+    enum denial denial = tokens_authorize_command(view, command, &grant);
+    /* The keys of a link's requests count for its own directory. */
+    uint8_t home[DIRECTORY_NAME_BYTES_MAX];
+    struct writer name = writer_of(home, sizeof(home));
+    bool is_of_link = denial == DENIAL_NONE && grant.token.role == TOKEN_SETUP;
+    put_raw(&name, is_of_link ? grant.token.directory : bytes_of_text(""));
     if (denial != DENIAL_NONE || users_command_traits(command->kind).global)
-        (void)directory_find(view, (struct bytes){0}, &grant.directory);
+        (void)directory_find(view, writer_bytes(&name), &grant.directory);
     uint64_t wall_ms = larger(view->counters.time_ms, clock_ms + request->lag_ms);
     uint64_t time_ms = view->counters.format >= STATE_FORMAT_ROWS ? wall_ms : 0;
     char actor[TOKEN_NAME_MAX + 1] = "";
     (void)!token_name_read(grant.token.id != 0 ? grant.token.name : command->actor, actor);
     uint64_t nonce =
         siphash((struct siphash_key){view->index, clock_ms}, bytes_of_id(&request->id));
-    struct applying entry = {view,  command, time_ms, grant.directory, state, bytes_of_text(actor),
-                             nonce, 0};
+    struct applying entry = {
+        view, command, time_ms, grant.directory, state, bytes_of_text(actor), nonce, is_of_link, 0};
     if (state->work == NULL) {
         expire_others(state, entry.directory.number);
         retention_expire(state, &entry.directory, 1);

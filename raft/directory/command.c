@@ -258,7 +258,8 @@ static bool is_token(const struct users_add_token *token)
     char name[TOKEN_NAME_MAX + 1];
     bool bound = token->directory.len > 0;
     return token_name_read(token->name, name) && token->hash.len == TOKEN_HASH_BYTES &&
-           token->role >= TOKEN_READ && token->role <= (bound ? TOKEN_WRITE : TOKEN_ADMIN) &&
+           token->role >= TOKEN_READ && token->role <= TOKEN_SETUP &&
+           token->role != (bound ? TOKEN_ADMIN : TOKEN_SETUP) &&
            (!bound || directory_name_valid(token->directory));
 }
 
@@ -296,10 +297,14 @@ bool users_command_valid(const struct users_command *command)
                command->set_quota.quota_bytes <= USER_ID_MAX;
     case USERS_CONFIGURE:
         return directory_name_valid(command->configure.name) &&
+               directory_text_valid(command->configure.display_name) &&
+               directory_text_valid(command->configure.customer_id) &&
                command->configure.quota_bytes <= USER_ID_MAX &&
                command->configure.history_days <= DIRECTORY_HISTORY_DAYS_MAX;
     case USERS_WEBHOOK:
         return is_webhook(&command->webhook);
+    case USERS_EXCHANGE:
+        return command->exchange.hash.len == TOKEN_HASH_BYTES;
     case USERS_ERASE:
         return is_user(command->erase.id);
     case USERS_REMOVE_DIRECTORY:
@@ -316,6 +321,7 @@ bool users_command_valid(const struct users_command *command)
     case USERS_KEEP:
     case USERS_EXPIRE:
     case USERS_DELIVERED:
+    case USERS_NOTES:
         return true;
     }
     UNREACHABLE();
@@ -327,6 +333,6 @@ bool users_command_valid(const struct users_command *command)
 struct users_traits users_command_traits(enum users_command_kind kind)
 {
     static const struct users_traits traits[] = {USERS_COMMANDS(TRAITS_ROW)};
-    assert(kind < ARRAY_LEN(traits) && traits[kind].role != TOKEN_NONE);
+    assert(kind < ARRAY_LEN(traits) && traits[kind].format != 0);
     return traits[kind];
 }

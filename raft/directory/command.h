@@ -44,6 +44,9 @@
  * and `sequence` are a place among the events, and for a SEEK `sequence` is the next to be sent.
  * DELIVERED has packed reports (put_webhook_report) of the sender.
  *
+ * NOTES has packed notes (put_note) of a worker. EXCHANGE gives the scope's token, whose id must be
+ * `client`, an access token with this hash.
+ *
  * The columns after the tag are those of struct users_traits: the role, whether the command is
  * global, its first format, the reads that it concerns, its usual work, and the answer to success.
  */
@@ -63,9 +66,9 @@
     M(USERS_REMOVE_DIRECTORY, users_remove_directory, remove_directory, 8, \
         ADMIN, true,  4, ALL,          100, DELETED) \
     M(USERS_ADD_TOKEN, users_add_token, add_token, 9, \
-        ADMIN, true,  4, ALL,           10, TOKEN) \
+        SETUP, true,  4, ALL,           10, TOKEN) \
     M(USERS_REVOKE_TOKEN, users_revoke_token, revoke_token, 10, \
-        ADMIN, true,  4, ALL,           10, DELETED) \
+        SETUP, true,  4, ALL,           10, DELETED) \
     M(USERS_SWEEP, users_sweep, sweep, 11, \
         ADMIN, true,  4, NOTHING,     1000, DELETED) \
     M(USERS_SCIM, users_scim, scim, 12, \
@@ -87,7 +90,11 @@
     M(USERS_WEBHOOK, users_webhook, webhook, 20, \
         ADMIN, true,  5, ALL,           10, DELETED) \
     M(USERS_DELIVERED, users_delivered, delivered, 21, \
-        ADMIN, true,  5, NOTHING,     1000, DELETED)
+        ADMIN, true,  5, NOTHING,     1000, DELETED) \
+    M(USERS_NOTES, users_notes, notes, 22, \
+        ADMIN, true,  5, NOTHING,     1000, DELETED) \
+    M(USERS_EXCHANGE, users_exchange, exchange, 23, \
+        NONE,  true,  5, ALL,           10, TOKEN)
 
 #define USERS_CREATE_FIELDS(F)  F(texts, texts)
 #define USERS_REPLACE_FIELDS(F) F(u64, id) F(texts, texts)
@@ -106,13 +113,16 @@
 #define USERS_RESERVE_FIELDS(F) F(u64, ref)
 #define USERS_KEEP_FIELDS(F)    F(u64, id) F(bytes, create)
 #define USERS_CONFIGURE_FIELDS(F) \
-    F(bytes, name) F(u8, sets) F(u64, quota_bytes) F(u64, history_days)
+    F(bytes, name) F(u8, sets) F(u64, quota_bytes) F(u64, history_days) F(bytes, display_name) \
+    F(bytes, customer_id)
 #define USERS_ERASE_FIELDS(F)   F(u64, id)
 #define USERS_EXPIRE_FIELDS(F)  F(u32, rounds)
 #define USERS_WEBHOOK_FIELDS(F) \
     F(u8, verb) F(u64, id) F(u8, sets) F(bytes, url) F(u64, types) F(bytes, directory) \
     F(u32, batch) F(u8, paused) F(u64, since) F(u64, sequence) F(bytes, secret)
 #define USERS_DELIVERED_FIELDS(F) F(bytes, reports)
+#define USERS_NOTES_FIELDS(F)     F(bytes, notes)
+#define USERS_EXCHANGE_FIELDS(F)  F(u64, client) F(bytes, hash)
 
 /* The highest id that can be reserved. The upper half is left for later creations and restores. */
 #define USERS_KEPT_ID_MAX (USER_ID_MAX / 2)
@@ -157,7 +167,8 @@
     M(USERS_TOKEN,            users_token,            token,            15) \
     M(USERS_SCIM_DONE,        users_scim_done,        scim_done,        16) \
     M(USERS_SCIM_REFUSED,     users_scim_refused,     scim_refused,     17) \
-    M(USERS_WEBHOOK_DONE,     users_webhook_done,     webhook_done,     18)
+    M(USERS_WEBHOOK_DONE,     users_webhook_done,     webhook_done,     18) \
+    M(USERS_CUSTOMER_TAKEN,   users_customer_taken,   customer_taken,   19)
 
 #define USERS_CREATED_FIELDS(F)          F(u64, id) F(u64, etag)
 #define USERS_REJECTED_FIELDS(F)         F(u64, id)
@@ -177,13 +188,20 @@
 #define USERS_SCIM_DONE_FIELDS(F)        F(u64, ref) F(u64, etag) F(u32, skipped)
 #define USERS_SCIM_REFUSED_FIELDS(F)     F(u8, refusal) F(u16, position) F(u64, other)
 #define USERS_WEBHOOK_DONE_FIELDS(F)     F(u64, id) F(bytes, secret)
+#define USERS_CUSTOMER_TAKEN_FIELDS(F)   F(bytes, directory)
 /* clang-format on */
 
 /* A last field that takes no bytes if it is false, so that released readers still decode it. */
 #define SCHEMA_TYPE_mark bool
 
 /* The numbers are stored. */
-enum configure_part { CONFIGURE_CREATE = 1, CONFIGURE_QUOTA = 2, CONFIGURE_HISTORY = 4 };
+enum configure_part {
+    CONFIGURE_CREATE = 1,
+    CONFIGURE_QUOTA = 2,
+    CONFIGURE_HISTORY = 4,
+    CONFIGURE_DISPLAY_NAME = 8,
+    CONFIGURE_CUSTOMER_ID = 16
+};
 
 /* The last two create a user for an import. The numbers are stored. */
 enum scim_verb {

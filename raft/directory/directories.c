@@ -2,12 +2,28 @@
  * Directories. The keys of a directory's rows begin with its number, which is never given again.
  * So removing a directory only deletes its own row and its tokens, and the rest is swept later.
  */
+#include "raft/directory/key.h"
 #include "raft/directory/scim/links.h"
 #include "raft/directory/state_private.h"
 
 void directory_put(struct state_view *view, const struct directory_row *directory)
 {
     view_put(view, &(struct row){.table = TABLE_DIRECTORIES, .directory = *directory});
+}
+
+bool directory_find_customer(const struct state_view *view, struct bytes customer_id,
+                             struct directory_row *ret_directory)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer key = view_index_key(buffer, INDEX_CUSTOMERS, customer_id.len);
+    struct bytes number, name;
+    put_raw(&key, customer_id);
+    if (!map_get(&view->indexes, writer_bytes(&key), &number))
+        return false;
+    struct reader in = reader_of(number);
+    key = view_index_key(buffer, INDEX_DIRECTORIES, key_get_number(&in));
+    return map_get(&view->indexes, writer_bytes(&key), &name) &&
+           directory_find(view, name, ret_directory);
 }
 
 struct directory_info directory_describe(const struct state_view *view,
@@ -23,6 +39,11 @@ struct directory_info directory_describe(const struct state_view *view,
         .modified_ms = directory->modified_ms,
     };
     if (details) {
+        struct profile_row profile = directory_profile(view, directory->number);
+        info.display_name = profile.display_name;
+        info.customer_id = profile.customer_id;
+        info.request_ms = profile.request_ms;
+        info.refusal_ms = profile.refusal_ms;
         info.history_days = directory_history_days(directory);
         info.history_bytes = view_retained_bytes(view, directory->number, TABLE_EVENTS);
     }
@@ -94,6 +115,23 @@ static struct directory_row new_directory(struct applying *entry, struct bytes n
     };
 }
 
+/* Returns true if a text has changed. */
+static bool set_profile(struct state_view *view, uint64_t directory,
+                        const struct users_configure *wanted)
+{
+    struct profile_row old = directory_profile(view, directory);
+    struct row row = {.table = TABLE_PROFILES, .profile = old};
+    if ((wanted->sets & CONFIGURE_DISPLAY_NAME) != 0)
+        row.profile.display_name = wanted->display_name;
+    if ((wanted->sets & CONFIGURE_CUSTOMER_ID) != 0)
+        row.profile.customer_id = wanted->customer_id;
+    if (bytes_equal(old.display_name, row.profile.display_name) &&
+        bytes_equal(old.customer_id, row.profile.customer_id))
+        return false;
+    view_put(view, &row);
+    return true;
+}
+
 struct users_answer directory_configure(struct applying *entry, struct users_configure wanted)
 {
     struct state_view *view = entry->view;
@@ -105,6 +143,10 @@ struct users_answer directory_configure(struct applying *entry, struct users_con
         return ANSWER(USERS_DIRECTORY_EXISTS, directory_exists, directory->created_ms);
     if (!creates && !exists)
         return ANSWER(USERS_NOT_FOUND, not_found, 0);
+    struct directory_row holder;
+    if (directory_find_customer(view, wanted.customer_id, &holder) &&
+        !bytes_equal(holder.name, wanted.name))
+        return ANSWER(USERS_CUSTOMER_TAKEN, customer_taken, holder.name);
     if (creates)
         other = new_directory(entry, wanted.name);
     struct directory_row old = *directory;
@@ -112,7 +154,8 @@ struct users_answer directory_configure(struct applying *entry, struct users_con
         directory->quota_bytes = wanted.quota_bytes;
     if ((wanted.sets & CONFIGURE_HISTORY) != 0)
         directory->history_days = wanted.history_days;
-    if (old.quota_bytes != directory->quota_bytes || old.history_days != directory->history_days)
+    if (set_profile(view, directory->number, &wanted) ||
+        old.quota_bytes != directory->quota_bytes || old.history_days != directory->history_days)
         directory->modified_ms = entry->time_ms;
     directory_put(view, directory);
     /* An earlier rollcallctl cannot read details. It sends ADD_DIRECTORY, which sets none. */
@@ -139,11 +182,13 @@ struct users_answer directory_remove(struct applying *entry)
                                        events_next_sequence(entry, &row.directory),
                                        entry->time_ms,
                                        entry->nonce,
-                                       entry->actor};
+                                       entry->actor,
+                                       directory_profile(view, row.directory.number).customer_id};
+    view_put(view, &(struct row){.table = TABLE_REMOVALS, .removal = removal});
     view_put(view, &ROW(TABLE_REMOVED, removed, name, row.directory.last_id, view->index,
                         row.directory.last_group, removal.sequence));
     view_put(view, &ROW(TABLE_GARBAGE, garbage, row.directory.number));
-    view_put(view, &(struct row){.table = TABLE_REMOVALS, .removal = removal});
+    (void)view_delete(view, &ROW(TABLE_PROFILES, profile, .directory = row.directory.number));
     retention_expire_table(entry->state, &entry->directory, TABLE_REMOVALS, STATE_EXPIRE_AT_ONCE,
                            0);
     return ANSWER(USERS_DELETED, deleted, 0);

@@ -70,9 +70,11 @@ static int check(struct bytes bytes, uint32_t format)
         return -EBADMSG;
     if (command.kind == USERS_SCIM && !scim_command_valid(&command.scim))
         return -EBADMSG;
+    bool is_new = command.actor.len > 0 ||
+                  (command.kind == USERS_ADD_TOKEN && command.add_token.role == TOKEN_SETUP);
     /* A node that knows no cluster yet has the format 0. */
     uint64_t needed = larger(users_command_traits(command.kind).format,
-                             command.actor.len > 0           ? STATE_FORMAT_BOUNDS
+                             is_new                          ? STATE_FORMAT_BOUNDS
                              : scope_is_empty(command.scope) ? 1
                                                              : STATE_FORMAT_ROWS);
     return needed > larger(format, 1) ? -EPROTONOSUPPORT : 0;

@@ -60,8 +60,8 @@ static bool is_id(uint64_t id)
 static bool is_token(struct bytes name, uint64_t role, struct bytes directory)
 {
     char text[TOKEN_NAME_MAX + 1];
-    return token_name_read(name, text) && role >= TOKEN_READ && role <= TOKEN_ADMIN &&
-           (directory.len == 0 || directory_name_valid(directory));
+    return token_name_read(name, text) && role >= TOKEN_READ && role <= TOKEN_SETUP &&
+           ((directory.len == 0 && role != TOKEN_SETUP) || directory_name_valid(directory));
 }
 
 static bool is_answer(struct state *state, struct bytes encoded)
@@ -71,11 +71,16 @@ static bool is_answer(struct state *state, struct bytes encoded)
         answer.kind == USERS_ID_REUSED)
         return false;
     const struct token_info *token = &answer.token.info;
+    const struct directory_info *directory = &answer.directory.info;
     return (answer.kind != USERS_PATCHED || user_texts_fit(&answer.patched.texts)) &&
-           (answer.kind != USERS_DIRECTORY || directory_name_valid(answer.directory.info.name)) &&
+           (answer.kind != USERS_DIRECTORY || (directory_name_valid(directory->name) &&
+                                               directory_text_valid(directory->display_name) &&
+                                               directory_text_valid(directory->customer_id))) &&
            (answer.kind != USERS_TOKEN || is_token(token->name, token->role, token->directory)) &&
            (answer.kind != USERS_WEBHOOK_DONE ||
             answer.webhook_done.secret.len <= WEBHOOK_SECRET_BYTES) &&
+           (answer.kind != USERS_CUSTOMER_TAKEN ||
+            directory_name_valid(answer.customer_taken.directory)) &&
            (answer.kind != USERS_DENIED ||
             (answer.denied.denial > DENIAL_NONE && answer.denied.denial <= DENIAL_ROLE)) &&
            took_entries(state, answer.index);
@@ -141,14 +146,14 @@ static bool is_actor(struct bytes name)
     return name.len == 0 || is_token(name, TOKEN_READ, (struct bytes){0});
 }
 
-/* Counts a row of TABLE_EVENTS or TABLE_EXPIRED. */
+/* Counts a row that has a sequence number of an event, or 0. */
 static bool add_sequence(struct state *state, uint64_t directory, uint64_t sequence,
                          uint64_t version)
 {
     struct load_tally tally = tally_get(state, directory);
     tally.last_event = larger(tally.last_event, sequence);
     tally_put(state, directory, &tally);
-    return is_id(sequence) && version > 0 && took_entries(state, version);
+    return took_entries(state, version);
 }
 
 static bool add_event(struct state *state, const struct event_row *event)
@@ -156,7 +161,22 @@ static bool add_event(struct state *state, const struct event_row *event)
     return event_type_name(event->type) != NULL && is_actor(event->actor) &&
            (event->document.len == 0 || (document_valid(event->document) && event->group == 0)) &&
            (event->group == 0 || (ref_type(event->group) == ITEM_GROUP && event->ref != 0)) &&
+           is_id(event->sequence) && event->version > 0 &&
            add_sequence(state, event->directory, event->sequence, event->version);
+}
+
+/* These two give their directory a tally, so that it must exist. */
+static bool add_profile(struct state *state, const struct profile_row *profile)
+{
+    return directory_text_valid(profile->display_name) &&
+           directory_text_valid(profile->customer_id) &&
+           add_sequence(state, profile->directory, 0, profile->erased);
+}
+
+static bool add_refusal(struct state *state, const struct refusal_row *row)
+{
+    struct refusal refusal = refusals_of_row(row);
+    return refusal_fits(&refusal) && add_sequence(state, row->directory, 0, 0);
 }
 
 static bool is_endpoint(const struct webhook_row *row)
@@ -183,26 +203,42 @@ static bool add_answer(struct state *state, const struct answer_row *answer)
     return true;
 }
 
+static bool add_counters(struct state *state, const struct counters_row *counters)
+{
+    state->view.counters = *counters;
+    return counters->id == 0 && took_entries(state, counters->removals_floor) &&
+           took_entries(state, larger(counters->history, counters->erased)) &&
+           counters->unscrubbed <= counters->answers;
+}
+
+static bool add_removed(struct state *state, const struct removed_row *removed)
+{
+    return directory_name_valid(removed->name) && removed->last_event <= USER_ID_MAX &&
+           took_entries(state, removed->version) &&
+           gave_ids(state, removed->last_id, removed->last_group);
+}
+
+static bool add_removal(struct state *state, const struct removal_row *removal)
+{
+    return directory_name_valid(removal->name) && removal->version > 0 &&
+           is_actor(removal->actor) && directory_text_valid(removal->customer_id) &&
+           took_entries(state, removal->version);
+}
+
 /* Validates and counts a row whose key is new. */
 static bool add(struct state *state, const struct row *row)
 {
     switch (row->table) {
     case TABLE_COUNTERS:
-        state->view.counters = row->counters;
-        return row->counters.id == 0 && took_entries(state, row->counters.removals_floor) &&
-               took_entries(state, larger(row->counters.history, row->counters.erased)) &&
-               row->counters.unscrubbed <= row->counters.answers;
+        return add_counters(state, &row->counters);
     case TABLE_DIRECTORIES:
         return directory_name_valid(row->directory.name) &&
                row->directory.last_event <= USER_ID_MAX &&
                row->directory.history_days <= DIRECTORY_HISTORY_DAYS_MAX;
     case TABLE_REMOVED:
-        return directory_name_valid(row->removed.name) && row->removed.last_event <= USER_ID_MAX &&
-               took_entries(state, row->removed.version) &&
-               gave_ids(state, row->removed.last_id, row->removed.last_group);
+        return add_removed(state, &row->removed);
     case TABLE_REMOVALS:
-        return directory_name_valid(row->removal.name) && row->removal.version > 0 &&
-               is_actor(row->removal.actor) && took_entries(state, row->removal.version);
+        return add_removal(state, &row->removal);
     case TABLE_TOKENS:
         state->load.tokens = larger(state->load.tokens, row->token.id);
         return is_id(row->token.id) &&
@@ -240,13 +276,18 @@ static bool add(struct state *state, const struct row *row)
     case TABLE_EVENTS:
         return add_event(state, &row->event);
     case TABLE_EXPIRED:
-        return add_sequence(state, row->expired.directory, row->expired.sequence,
+        return is_id(row->expired.sequence) && row->expired.version > 0 &&
+               add_sequence(state, row->expired.directory, row->expired.sequence,
                             row->expired.version);
     case TABLE_WEBHOOKS:
         return is_endpoint(&row->webhook) &&
                took_entries(state, larger(row->webhook.id, row->webhook.version));
     case TABLE_POSITIONS:
         return webhooks_lane_valid(row->position.name, row->position.text);
+    case TABLE_PROFILES:
+        return add_profile(state, &row->profile);
+    case TABLE_REFUSALS:
+        return add_refusal(state, &row->refusal);
     case TABLE_STAGES:
         break;
     }

@@ -18,6 +18,11 @@ bool search_is_concerned(const struct state_view *view, struct bytes directory, 
 /* Finds a directory. The empty name is `default`. The row borrows `name`. */
 bool directory_find(const struct state_view *view, struct bytes name,
                     struct directory_row *ret_directory);
+/* Gives the directory with this customer_id. The row borrows from the view. */
+bool directory_find_customer(const struct state_view *view, struct bytes customer_id,
+                             struct directory_row *ret_directory);
+/* Returns the row of the directory with this number, or an empty one. */
+struct profile_row directory_profile(const struct state_view *view, uint64_t directory);
 struct directory_info directory_describe(const struct state_view *view,
                                          const struct directory_row *directory, bool details);
 /* Returns the number of directories, `default` included, and of users in all of them. Both take
@@ -44,7 +49,8 @@ struct need {
     bool global;
 };
 
-/* What a request may use. `token.id` is 0 if the scope has no token. */
+/* What a request may use. `token.id` is 0 if the scope has no token. A token that has expired has
+ * only its name and its directory. */
 struct grant {
     struct token_info token;
     struct directory_row directory; /* unless the need is global */
@@ -66,6 +72,19 @@ uint32_t directory_list(const struct state_view *view, struct bytes after, uint3
                         bool details, struct writer *out, bool *ret_last);
 uint32_t tokens_list(const struct state_view *view, uint64_t after, uint32_t limit,
                      struct writer *out, bool *ret_last);
+
+/* The same with the time of their last use. If `directory` is not empty, only its tokens with the
+ * role `write` are packed, as for a set-up link. If `out` is NULL, it only counts them. */
+uint32_t tokens_list_details(const struct state_view *view, struct bytes directory, uint64_t after,
+                             uint32_t limit, struct writer *out, bool *ret_last);
+/* Returns the number of tokens that were used, and expire after the first time, up to the second.
+ */
+uint64_t tokens_count_expiring(const struct state_view *view, uint64_t from_ms, uint64_t to_ms);
+
+/* Packs a directory's refusals (put_refusal), newest first, after the `*given` ones, which it
+ * raises. Returns true if none is left. */
+bool refusals_list(const struct state_view *view, uint64_t directory, uint64_t *given,
+                   struct writer *out);
 
 /* --- users (search.c). `directory` is the number of a directory. -------------------------------
  */

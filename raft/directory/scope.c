@@ -1,5 +1,7 @@
 #include "raft/directory/scope.h"
 
+#include "raft/base/json.h"
+
 bool directory_name_valid(struct bytes name)
 {
     for (size_t i = 0; i < name.len; i++) {
@@ -8,6 +10,14 @@ bool directory_name_valid(struct bytes name)
             return false;
     }
     return name.len > 0 && name.len <= DIRECTORY_NAME_BYTES_MAX;
+}
+
+bool directory_text_valid(struct bytes text)
+{
+    for (size_t i = 0; i < text.len; i++)
+        if (text.at[i] < ' ' || text.at[i] == 0x7f)
+            return false;
+    return text.len <= DIRECTORY_TEXT_BYTES_MAX && json_utf8_valid(text);
 }
 
 bool scope_is_empty(struct scope scope)
@@ -82,4 +92,33 @@ void print_directory_info(struct writer *out, const char *name, struct directory
     DIRECTORY_INFO_FIELDS(SCHEMA_PRINT)
 }
 
-SCHEMA_FIELD_CODEC(token_info, TOKEN_INFO_FIELDS)
+/* This bit of the role says that `used_ms` follows. */
+#define MARK_USED 0x80u
+
+void put_token_info(struct writer *out, struct token_info info)
+{
+    const struct token_info *value = &info;
+    info.role |= info.used_ms != 0 ? MARK_USED : 0;
+    TOKEN_INFO_FIELDS(SCHEMA_PUT)
+    if (info.used_ms != 0)
+        put_u64(out, info.used_ms);
+}
+
+struct token_info get_token_info(struct reader *in)
+{
+    struct token_info info = {.used_ms = 0}, *value = &info;
+    TOKEN_INFO_FIELDS(SCHEMA_GET)
+    if ((info.role & MARK_USED) != 0) {
+        info.role &= (uint8_t)~MARK_USED;
+        info.used_ms = get_u64(in);
+        in->bad |= info.used_ms == 0;
+    }
+    return info;
+}
+
+void print_token_info(struct writer *out, const char *name, struct token_info info)
+{
+    const struct token_info *value = &info;
+    (void)name;
+    TOKEN_INFO_FIELDS(SCHEMA_PRINT)
+}

@@ -11,11 +11,17 @@
 #define DIRECTORY_QUOTA_BYTES      (UINT64_C(1) << 30) /* unless it is set; 0 means none */
 #define DIRECTORY_HISTORY_DAYS     30u                 /* unless it is set */
 #define DIRECTORY_HISTORY_DAYS_MAX 400u
-#define DIRECTORY_TOKENS_MAX       1000u  /* that are bound to one directory */
+#define DIRECTORY_TOKENS_MAX       1000u /* that are bound to one directory */
+#define DIRECTORY_TEXT_BYTES_MAX   255u  /* of its display_name, and of its customer_id */
+#define TOKEN_SETUP_MS             (UINT64_C(7) * 24 * 3600 * 1000) /* unless it is set */
+#define TOKEN_ACCESS_MS            (UINT64_C(3600) * 1000) /* the life of an access token */
+#define TOKEN_ACCESS_MAX           16u    /* of one token; a further one ends the oldest */
 #define TOKEN_PREFIX               "rcd_" /* of the secret of a replicated token */
 
 /* Returns true if the name matches [a-z0-9][a-z0-9-]{0,62}. */
 bool directory_name_valid(struct bytes name);
+/* Returns true if the text is UTF-8 without control characters, and short enough. */
+bool directory_text_valid(struct bytes text);
 
 /*
  * Where a request goes, and who sends it. `directory` is empty for `default`. `token` is the
@@ -47,17 +53,21 @@ enum denial {
     F(bytes, name) F(u64, users) F(u64, groups) F(u64, bytes) F(u64, quota_bytes) \
     F(u64, created_ms) F(u64, modified_ms)
 /* Release 0.3.0 knows none of these. They take no bytes if `history_days` is 0. */
-#define DIRECTORY_DETAILS_FIELDS(F) F(u64, history_days) F(u64, history_bytes)
+#define DIRECTORY_DETAILS_FIELDS(F) \
+    F(u64, history_days) F(u64, history_bytes) F(bytes, display_name) F(bytes, customer_id) \
+    F(u64, request_ms) F(u64, refusal_ms)
 #define DIRECTORY_ALL_FIELDS(F)     DIRECTORY_INFO_FIELDS(F) DIRECTORY_DETAILS_FIELDS(F)
 /* `role` is an enum token_role. `directory` is empty if it is bound to none. */
 #define TOKEN_INFO_FIELDS(F) \
     F(u64, id) F(bytes, name) F(u8, role) F(bytes, directory) F(u64, created_ms) F(u64, expires_ms)
+/* Release 0.3.0 does not know the time of its last use, which takes no bytes if it is 0. */
+#define TOKEN_ALL_FIELDS(F) TOKEN_INFO_FIELDS(F) F(u64, used_ms)
 /* clang-format on */
 SCHEMA_STRUCT(directory_info, DIRECTORY_ALL_FIELDS)
-SCHEMA_STRUCT(token_info, TOKEN_INFO_FIELDS)
+SCHEMA_STRUCT(token_info, TOKEN_ALL_FIELDS)
 
 /* Both are fields of schemas, and items of packed lists. Neither takes more than this. */
-#define SCOPE_INFO_BYTES_MAX       192u
+#define SCOPE_INFO_BYTES_MAX       768u
 #define SCHEMA_TYPE_directory_info struct directory_info
 #define SCHEMA_TYPE_token_info     struct token_info
 void put_directory_info(struct writer *out, struct directory_info info);

@@ -33,6 +33,13 @@ bool directory_find(const struct state_view *view, struct bytes name,
     return true;
 }
 
+struct profile_row directory_profile(const struct state_view *view, uint64_t directory)
+{
+    struct row row = {.table = TABLE_PROFILES, .profile = {.directory = directory}};
+    (void)view_get(view, &row);
+    return row.profile;
+}
+
 bool search_is_concerned(const struct state_view *view, struct bytes directory, uint64_t ref,
                          struct bytes command)
 {

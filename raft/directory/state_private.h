@@ -39,11 +39,13 @@ struct applying {
     struct state_view *view;
     const struct users_command *command;
     uint64_t time_ms; /* for the times of rows: 0 before STATE_FORMAT_ROWS */
-    /* The command's directory; `default` if it is global. apply.c stores it if it has changed. */
+    /* The command's directory. For a global one it is that of a set-up link, or else `default`.
+     * apply.c stores it if it has changed. */
     struct directory_row directory;
     struct state *state;
     struct bytes actor; /* who sent it, for its events; it does not borrow from the view */
     uint64_t nonce;     /* of its events */
+    bool is_of_link;    /* Its token is a set-up link. */
     uint64_t kept_id;   /* that a KEEP gives to the new user or group, or 0 */
 };
 
@@ -82,10 +84,14 @@ struct users_answer directory_configure(struct applying *entry, struct users_con
 struct users_answer directory_remove(struct applying *entry);
 struct users_answer directory_sweep(struct applying *entry);
 
+/* Does what tokens_authorize does by the log's time, and also holds a set-up link to its limits. */
+enum denial tokens_authorize_command(const struct state_view *view,
+                                     const struct users_command *command, struct grant *ret_grant);
 struct users_answer tokens_add(struct applying *entry);
 /* Gives the secret of an ADD_TOKEN to the token with this id. */
 struct users_answer tokens_add_secret(struct applying *entry, uint64_t id);
-struct users_answer tokens_revoke(struct state_view *view, uint64_t id);
+struct users_answer tokens_exchange(struct applying *entry);
+struct users_answer tokens_revoke(struct applying *entry);
 void tokens_revoke_bound(struct state_view *view, struct bytes directory);
 
 /* --- history/ --------------------------------------------------------------------------------- */
@@ -103,6 +109,11 @@ uint64_t events_next_sequence(const struct applying *entry, const struct directo
 void events_add(struct applying *entry, struct event_row event);
 /* Makes a directory's oldest event its EVENT_LOST. */
 void events_expire(struct state_view *view, const struct event_row *oldest);
+
+struct users_answer refusals_take_notes(struct applying *entry);
+struct refusal refusals_of_row(const struct refusal_row *row);
+/* Deletes the refusals that name a user by its id, or by a name that it has in this document. */
+void refusals_erase(struct applying *entry, uint64_t id, struct bytes document);
 
 /* Returns the number of rows, beside its own, that have attributes of a user. */
 uint64_t erasure_count(const struct state_view *view, uint64_t directory, uint64_t id);

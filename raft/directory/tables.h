@@ -10,6 +10,7 @@
 #ifndef ROLLCALL_DIRECTORY_TABLES_H
 #define ROLLCALL_DIRECTORY_TABLES_H
 
+#include "raft/directory/history/note.h"
 #include "raft/directory/scim/resource.h"
 #include "raft/map/map.h"
 
@@ -59,7 +60,10 @@
         LASTS(DIRECTORY_DAYS, ANY_ROWS)) \
     T(TABLE_EXPIRED,     expired_row,    expired,    19, "expired",     STAYS) \
     T(TABLE_WEBHOOKS,    webhook_row,    webhook,    20, "webhooks",    STAYS) \
-    T(TABLE_POSITIONS,   position_row,   position,   21, "positions",   STAYS)
+    T(TABLE_POSITIONS,   position_row,   position,   21, "positions",   STAYS) \
+    T(TABLE_PROFILES,    profile_row,    profile,    22, "profiles",    STAYS) \
+    T(TABLE_REFUSALS,    refusal_row,    refusal,    23, "refusals", \
+        LASTS(STATE_TOMBSTONES_MS, NOTE_REFUSALS_MAX))
 
 /*
  * The one row of this table has id 0. It is part of pinned versions only; the running state has it
@@ -111,15 +115,16 @@
  * `sequence` on, the fields are those of its event. */
 #define TABLE_REMOVALS_FIELDS(K, V) \
     K(number, version) V(text, name) V(number, time_ms) V(number, sequence) V(number, wall_ms) \
-    V(number, nonce) V(text, actor)
+    V(number, nonce) V(text, actor) V(text, customer_id)
 
 /* `directory` is empty for a token that is bound to none. `expires_ms` 0 means never. */
 #define TABLE_TOKENS_FIELDS(K, V) \
     K(number, id) V(text, name) V(number, role) V(text, directory) V(number, created_ms) \
-    V(number, expires_ms)
+    V(number, expires_ms) V(number, used_ms)
 
-/* The SHA-256 of a secret. A token has several if the request that made it was retried. */
-#define TABLE_SECRETS_FIELDS(K, V) K(hex, hash) V(number, token)
+/* The SHA-256 of a secret. A token has several if the request that made it was retried. A secret
+ * that expires is an access token of OAuth. */
+#define TABLE_SECRETS_FIELDS(K, V) K(hex, hash) V(number, token) V(number, expires_ms)
 
 /* A deleted directory whose rows are still to be swept. */
 #define TABLE_GARBAGE_FIELDS(K, V) K(number, directory)
@@ -208,6 +213,18 @@
 #define TABLE_POSITIONS_FIELDS(K, V) \
     K(number, webhook) K(text, name) V(number, sequence) V(number, sought) V(number, failed) \
     V(number, status) V(text, text) V(number, since_ms) V(number, next_ms)
+
+/* What a directory has for people. The times are of its last SCIM request and of its last refusal,
+ * and `erased` is the entry of its last erasure. */
+#define TABLE_PROFILES_FIELDS(K, V) \
+    K(number, directory) V(text, display_name) V(text, customer_id) V(number, request_ms) \
+    V(number, refusal_ms) V(number, erased)
+
+/* A struct refusal, with its refusal_kind. */
+#define TABLE_REFUSALS_FIELDS(K, V) \
+    K(number, directory) K(number, time_us) K(number, kind) V(number, time_ms) V(number, count) \
+    V(number, status) V(number, ref) V(text, method) V(text, path) V(text, scim_type) \
+    V(text, detail) V(text, token) V(text, subject)
 
 #define ROW_TYPE_number uint64_t
 #define ROW_TYPE_text   struct bytes

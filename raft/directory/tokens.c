@@ -14,6 +14,11 @@ static struct token_info info_of(const struct token_row *token)
     };
 }
 
+static bool has_expired(uint64_t expires_ms, uint64_t now_ms)
+{
+    return expires_ms != 0 && expires_ms <= now_ms;
+}
+
 static bool find_token(const struct state_view *view, struct bytes hash, uint64_t now_ms,
                        struct token_info *ret_token)
 {
@@ -21,10 +26,14 @@ static bool find_token(const struct state_view *view, struct bytes hash, uint64_
     if (!view_get(view, &secret))
         return false;
     struct row row = ROW(TABLE_TOKENS, token, .id = secret.secret.token);
-    if (!view_get(view, &row) || (row.token.expires_ms != 0 && row.token.expires_ms <= now_ms))
+    if (!view_get(view, &row))
         return false;
-    *ret_token = info_of(&row.token);
-    return true;
+    bool is_valid = !has_expired(row.token.expires_ms, now_ms) &&
+                    !has_expired(secret.secret.expires_ms, now_ms);
+    *ret_token =
+        is_valid ? info_of(&row.token)
+                 : (struct token_info){.name = row.token.name, .directory = row.token.directory};
+    return is_valid;
 }
 
 enum denial tokens_authorize(const struct state_view *view, struct scope scope, struct need need,
@@ -35,14 +44,32 @@ enum denial tokens_authorize(const struct state_view *view, struct scope scope, 
     now_ms = larger(now_ms, view->counters.time_ms);
     if (scope.token.len > 0 && !find_token(view, scope.token, now_ms, token))
         return DENIAL_TOKEN;
-    bool is_bound = token->directory.len > 0;
+    bool is_bound = token->directory.len > 0, is_link = token->role == TOKEN_SETUP;
+    if (is_link && need.role != TOKEN_NONE && need.role != TOKEN_SETUP)
+        return DENIAL_ROLE;
     if (!need.global && (!directory_find(view, scope.directory, &ret_grant->directory) ||
                          (is_bound && !bytes_equal(token->directory, ret_grant->directory.name))))
         return DENIAL_DIRECTORY;
-    if (scope.token.len > 0 && need.role != TOKEN_NONE &&
-        (token->role < need.role || (is_bound && need.global)))
+    enum token_role least = need.role == TOKEN_SETUP ? TOKEN_ADMIN : need.role;
+    if (scope.token.len > 0 && least != TOKEN_NONE && !is_link &&
+        (token->role < least || (is_bound && need.global)))
         return DENIAL_ROLE;
     return DENIAL_NONE;
+}
+
+enum denial tokens_authorize_command(const struct state_view *view,
+                                     const struct users_command *command, struct grant *ret_grant)
+{
+    struct users_traits traits = users_command_traits(command->kind);
+    enum denial denial = tokens_authorize(view, command->scope,
+                                          (struct need){traits.role, traits.global}, 0, ret_grant);
+    if (denial != DENIAL_NONE || ret_grant->token.role != TOKEN_SETUP ||
+        command->kind == USERS_REVOKE_TOKEN)
+        return denial;
+    return command->kind == USERS_ADD_TOKEN && command->add_token.role == TOKEN_WRITE &&
+                   bytes_equal(command->add_token.directory, ret_grant->token.directory)
+               ? DENIAL_NONE
+               : DENIAL_ROLE;
 }
 
 static void put_info(struct writer *out, const struct state_view *view, const struct row *row)
@@ -55,6 +82,52 @@ uint32_t tokens_list(const struct state_view *view, uint64_t after, uint32_t lim
                      struct writer *out, bool *ret_last)
 {
     return view_list(view, &ROW(TABLE_TOKENS, token, .id = after), limit, put_info, out, ret_last);
+}
+
+static void put_details(struct writer *out, const struct state_view *view, const struct row *row)
+{
+    struct token_info info = info_of(&row->token);
+    (void)view;
+    info.used_ms = row->token.used_ms;
+    put_token_info(out, info);
+}
+
+uint32_t tokens_list_details(const struct state_view *view, struct bytes directory, uint64_t after,
+                             uint32_t limit, struct writer *out, bool *ret_last)
+{
+    if (directory.len == 0)
+        return view_list(view, &ROW(TABLE_TOKENS, token, .id = after), limit, put_details, out,
+                         ret_last);
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer key = view_index_key(buffer, INDEX_TOKENS, directory.len);
+    put_raw(&key, directory);
+    struct map_cursor cursor;
+    uint32_t count = 0;
+    map_seek(&cursor, &view->indexes, map_prefix(&view->indexes, writer_bytes(&key)));
+    *ret_last = false;
+    for (struct map_row found; map_next(&cursor, &found);) {
+        struct reader in = reader_of(bytes_from(found.key, writer_len(&key)));
+        struct row row = ROW(TABLE_TOKENS, token, .id = key_get_number(&in));
+        if (row.token.id <= after || !view_get(view, &row) || row.token.role != TOKEN_WRITE)
+            continue;
+        if (out != NULL &&
+            ((limit != 0 && count == limit) || writer_room(out) < SCOPE_INFO_BYTES_MAX))
+            return count;
+        if (out != NULL)
+            put_details(out, view, &row);
+        count++;
+    }
+    *ret_last = true;
+    return count;
+}
+
+uint64_t tokens_count_expiring(const struct state_view *view, uint64_t from_ms, uint64_t to_ms)
+{
+    uint8_t buffers[2][MAP_KEY_MAX];
+    struct writer from = view_index_key(buffers[0], INDEX_EXPIRIES, from_ms),
+                  to = view_index_key(buffers[1], INDEX_EXPIRIES, to_ms);
+    return map_prefix(&view->indexes, writer_bytes(&to)).end -
+           map_prefix(&view->indexes, writer_bytes(&from)).end;
 }
 
 /* --- commands --------------------------------------------------------------------------------- */
@@ -88,7 +161,7 @@ struct users_answer tokens_add_secret(struct applying *entry, uint64_t id)
 {
     struct state_view *view = entry->view;
     struct row token = ROW(TABLE_TOKENS, token, .id = id);
-    struct row secret = ROW(TABLE_SECRETS, secret, entry->command->add_token.hash, id);
+    struct row secret = ROW(TABLE_SECRETS, secret, entry->command->add_token.hash, .token = id);
     struct indexed secrets;
     if (!view_get(view, &token))
         return ANSWER(USERS_NOT_FOUND, not_found, id);
@@ -111,7 +184,9 @@ struct users_answer tokens_add(struct applying *entry)
     uint64_t id = view_next_id(view, view->counters.tokens);
     struct directory_row directory;
     struct indexed bound;
-    if (id == 0 || view_get(view, &ROW(TABLE_SECRETS, secret, .hash = add->hash)))
+    bool is_link = add->role == TOKEN_SETUP;
+    if (id == 0 || (is_link && view->counters.format < STATE_FORMAT_BOUNDS) ||
+        view_get(view, &ROW(TABLE_SECRETS, secret, .hash = add->hash)))
         return ANSWER(USERS_REJECTED, rejected, 0);
     if (!directory_find(view, add->directory, &directory))
         return ANSWER(USERS_NOT_FOUND, not_found, 0);
@@ -119,20 +194,61 @@ struct users_answer tokens_add(struct applying *entry)
         bound.count >= DIRECTORY_TOKENS_MAX)
         return ANSWER(USERS_OVER_LIMIT, over_limit, bound.count, DIRECTORY_TOKENS_MAX);
     view->counters.tokens = id;
-    view_put(view, &ROW(TABLE_TOKENS, token, id, add->name, add->role, add->directory,
-                        entry->time_ms, add->expires_ms));
+    view_put(view,
+             &ROW(TABLE_TOKENS, token, id, add->name, add->role, add->directory, entry->time_ms,
+                  .expires_ms = is_link && add->expires_ms == 0 ? entry->time_ms + TOKEN_SETUP_MS
+                                                                : add->expires_ms));
     return tokens_add_secret(entry, id);
 }
 
-struct users_answer tokens_revoke(struct state_view *view, uint64_t id)
+/* Deletes a token's secrets in this index, those that expire first, until `left` are left. */
+static void delete_secrets(struct state_view *view, enum view_index index, uint64_t id,
+                           uint64_t left)
 {
     struct indexed secrets;
-    if (!view_delete(view, &ROW(TABLE_TOKENS, token, .id = id)))
-        return ANSWER(USERS_NOT_FOUND, not_found, id);
-    while (find_indexed(view, INDEX_SECRETS, id, (struct bytes){0}, &secrets)) {
-        struct bytes hash = get_raw(&secrets.rest, TOKEN_HASH_BYTES);
-        (void)view_delete(view, &ROW(TABLE_SECRETS, secret, .hash = hash));
+    while (find_indexed(view, index, id, (struct bytes){0}, &secrets) && secrets.count > left) {
+        (void)get_raw(&secrets.rest, reader_left(&secrets.rest) - TOKEN_HASH_BYTES);
+        (void)view_delete(
+            view, &ROW(TABLE_SECRETS, secret, .hash = get_raw(&secrets.rest, TOKEN_HASH_BYTES)));
     }
+}
+
+/* An access token cannot get another, or it would never end. */
+struct users_answer tokens_exchange(struct applying *entry)
+{
+    struct state_view *view = entry->view;
+    const struct users_exchange *exchange = &entry->command->exchange;
+    struct row secret = ROW(TABLE_SECRETS, secret, .hash = entry->command->scope.token);
+    if (!view_get(view, &secret) || secret.secret.expires_ms != 0 ||
+        secret.secret.token != exchange->client)
+        return ANSWER(USERS_DENIED, denied, DENIAL_TOKEN);
+    if (view_get(view, &ROW(TABLE_SECRETS, secret, .hash = exchange->hash)))
+        return ANSWER(USERS_REJECTED, rejected, 0);
+    struct row token = ROW(TABLE_TOKENS, token, .id = secret.secret.token);
+    delete_secrets(view, INDEX_ACCESS, token.token.id, TOKEN_ACCESS_MAX - 1);
+    view_put(view, &ROW(TABLE_SECRETS, secret, exchange->hash, token.token.id,
+                        entry->time_ms + TOKEN_ACCESS_MS));
+    (void)view_get(view, &token);
+    return ANSWER(USERS_TOKEN, token, info_of(&token.token));
+}
+
+static void revoke(struct state_view *view, uint64_t id)
+{
+    (void)view_delete(view, &ROW(TABLE_TOKENS, token, .id = id));
+    delete_secrets(view, INDEX_SECRETS, id, 0);
+    delete_secrets(view, INDEX_ACCESS, id, 0);
+}
+
+/* For a set-up link, a token that it may not revoke does not exist. */
+struct users_answer tokens_revoke(struct applying *entry)
+{
+    uint64_t id = entry->command->revoke_token.id;
+    struct row row = ROW(TABLE_TOKENS, token, .id = id);
+    if (!view_get(entry->view, &row) ||
+        (entry->is_of_link && (row.token.role != TOKEN_WRITE ||
+                               !bytes_equal(row.token.directory, entry->directory.name))))
+        return ANSWER(USERS_NOT_FOUND, not_found, id);
+    revoke(entry->view, id);
     return ANSWER(USERS_DELETED, deleted, id);
 }
 
@@ -140,5 +256,5 @@ void tokens_revoke_bound(struct state_view *view, struct bytes directory)
 {
     struct indexed bound;
     while (find_indexed(view, INDEX_TOKENS, directory.len, directory, &bound))
-        (void)tokens_revoke(view, key_get_number(&bound.rest));
+        revoke(view, key_get_number(&bound.rest));
 }

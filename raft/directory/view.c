@@ -183,6 +183,20 @@ static void index_retained(struct map *indexes, bool add, const struct row *row)
     index_one(indexes, sum > 0, &key, &sum);
 }
 
+static void index_token(struct map *indexes, bool add, const struct token_row *token)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer key = view_index_key(buffer, INDEX_TOKENS, token->directory.len);
+    put_raw(&key, token->directory);
+    key_put_number(&key, token->id);
+    if (token->directory.len > 0)
+        index_one(indexes, add, &key, NULL);
+    key = view_index_key(buffer, INDEX_EXPIRIES, token->expires_ms);
+    key_put_number(&key, token->id);
+    if (token->expires_ms != 0 && token->used_ms != 0 && token->role != TOKEN_SETUP)
+        index_one(indexes, add, &key, NULL);
+}
+
 /* Adds or removes the index rows of a row. Those of its document are left out unless `values`. */
 static void index_row(struct map *indexes, bool add, const struct row *row, bool values)
 {
@@ -209,13 +223,17 @@ static void index_row(struct map *indexes, bool add, const struct row *row, bool
         key = view_index_key(buffer, INDEX_KEYS, row->keyed.directory);
         put_raw(&key, row->keyed.key);
         index_one(indexes, add, &key, &row->keyed.sequence);
-    } else if (row->table == TABLE_TOKENS && row->token.directory.len > 0) {
-        key = view_index_key(buffer, INDEX_TOKENS, row->token.directory.len);
-        put_raw(&key, row->token.directory);
-        key_put_number(&key, row->token.id);
-        index_one(indexes, add, &key, NULL);
+    } else if (row->table == TABLE_PROFILES && row->profile.customer_id.len > 0) {
+        key = view_index_key(buffer, INDEX_CUSTOMERS, row->profile.customer_id.len);
+        put_raw(&key, row->profile.customer_id);
+        index_one(indexes, add, &key, &row->profile.directory);
+    } else if (row->table == TABLE_TOKENS) {
+        index_token(indexes, add, &row->token);
     } else if (row->table == TABLE_SECRETS) {
-        key = view_index_key(buffer, INDEX_SECRETS, row->secret.token);
+        bool expires = row->secret.expires_ms != 0;
+        key = view_index_key(buffer, expires ? INDEX_ACCESS : INDEX_SECRETS, row->secret.token);
+        if (expires)
+            key_put_number(&key, row->secret.expires_ms);
         put_raw(&key, row->secret.hash);
         index_one(indexes, add, &key, NULL);
     }

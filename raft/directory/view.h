@@ -80,8 +80,12 @@ enum view_index {
     INDEX_LOSSES,     /* the same, of each EVENT_LOST */
     INDEX_TYPES,      /* directory, type, sequence: of events */
     INDEX_REMOVALS, /* length of the name, the name, sequence, version: of directories' deletions */
-    INDEX_TRACES,   /* directory, reference, table, second number of the row's key: of a resource's
-                       events, and of the other rows that have attributes of a user */
+    INDEX_REFUSALS, /* directory, kind, time */
+    INDEX_CUSTOMERS, /* length of the customer_id, the customer_id → directory */
+    INDEX_ACCESS,    /* token, expiry, the 32 bytes of the hash: of access tokens */
+    INDEX_EXPIRIES,  /* expiry, id: of tokens that were used, except set-up links */
+    INDEX_TRACES,    /* directory, reference, table, second number of the row's key: of a resource's
+                        events, and of the other rows that have attributes of a user */
 };
 
 /* Begins the key of an index with its first number. `buffer` backs the writer. */

@@ -307,6 +307,10 @@ static void put_state_and_queues(struct writer *out, const struct metrics_source
     metric_gauge(out, "rollcall_directories", "Directories, `default` among them.",
                  directory_count(view));
     metric_gauge(out, "rollcall_tokens", "Replicated tokens.", view_count(view, TABLE_TOKENS));
+    metric_gauge(out, "rollcall_tokens_expiring",
+                 "Tokens that were used, and expire within 14 days.",
+                 tokens_count_expiring(view, clock_wall_ms(),
+                                       clock_wall_ms() + UINT64_C(14) * 24 * 3600 * 1000));
     metric_gauge(out, "rollcall_unswept_rows", "Rows of deleted directories that are left.",
                  count_garbage(view));
     metric_gauge(out, "rollcall_events", "Events that are kept, in all directories.",

@@ -39,8 +39,9 @@
  *
  * CALL_VERSION_WORKER lets one call serve a request, without an AUTHORIZE before it:
  *
- *   - If a call has a scope and does not wait for changes, a GRANTED with the name of its token
- *     precedes its first answer, unless it was denied, or refused before it was authorized.
+ *   - If a call has a scope and does not wait for changes, a GRANTED with the id, name and
+ *     directory of its token precedes its first answer, unless it was denied, or refused before it
+ *     was authorized.
  *   - A WRITE is denied before it is proposed whenever an AUTHORIZE would be, and then gets DENIED.
  *   - After a WRITTEN with `more`, the call goes on as a QUERY of the resource that was written.
  *
@@ -205,8 +206,10 @@
     F(u64, call) F(u8, role) F(u8, global) F(u8, fresh) F(scope, scope) F(seat, seat)
 /* `token.id` is 0 if the scope has no token. */
 #define CALL_GRANTED_FIELDS(F) F(u64, call) F(u64, index) F(token_info, token)
-/* It also ends other calls with a scope. `denial`: enum denial. `name`: of a valid token. */
-#define CALL_DENIED_FIELDS(F)  F(u64, call) F(u64, index) F(u8, denial) F(bytes, name)
+/* It also ends other calls with a scope. `denial`: enum denial. `name`: of a token that is valid or
+ * has expired. In CALL_VERSION_WORKER, `directory` is the one that this token is bound to. */
+#define CALL_DENIED_FIELDS(F) \
+    F(u64, call) F(u64, index) F(u8, denial) F(bytes, name) F(actor, directory)
 /*
  * Finds SCIM resources in the order of their ids, users before groups, and is answered like a LIST:
  * with resource items (directory/scim/resource.h), and in the last chunk with the `total` of all
@@ -255,11 +258,13 @@ enum call_by {
     CALL_BY_NAME = 1,
     CALL_BY_EMAIL = 2,
     CALL_BY_BEGINNING = 3,
-    /* These list no users, and need the role admin. */
+    /* These list no users. Most need the role admin: see workers_access.c. */
     CALL_BY_DIRECTORIES = 4, /* after the name `after_text`; or only the one that `text` names */
     CALL_BY_TOKENS = 5,      /* after the id `after` */
     CALL_BY_DETAILS = 6,     /* as BY_DIRECTORIES, with the details of each */
     CALL_BY_WEBHOOKS = 7,    /* see backlog_list; with a `limit`, only endpoint `after` + 1 */
+    CALL_BY_CUSTOMER = 8,    /* as BY_DETAILS: the one whose customer_id is `text` */
+    CALL_BY_REFUSALS = 9,    /* of the scope's directory, for any role */
 };
 
 CALLS(SCHEMA_FAMILY_STRUCT)

@@ -200,9 +200,12 @@ static struct users_answer answer_to(struct fake_node *node, const struct call_w
         return answer;
     case USERS_ADD_TOKEN:
         answer.kind = USERS_TOKEN;
-        answer.token.info = (struct token_info){
-            1, command.add_token.name,      command.add_token.role, command.add_token.directory,
-            0, command.add_token.expires_ms};
+        answer.token.info = (struct token_info){1,
+                                                command.add_token.name,
+                                                command.add_token.role,
+                                                command.add_token.directory,
+                                                0,
+                                                .expires_ms = command.add_token.expires_ms};
         return answer;
     case USERS_SET_QUOTA:
     case USERS_REMOVE_DIRECTORY:
@@ -213,6 +216,8 @@ static struct users_answer answer_to(struct fake_node *node, const struct call_w
     case USERS_EXPIRE:
     case USERS_WEBHOOK:
     case USERS_DELIVERED:
+    case USERS_NOTES:
+    case USERS_EXCHANGE:
         answer.kind = USERS_DELETED;
         return answer;
     }

@@ -191,7 +191,8 @@ static void set_global_command(struct chance *chance, const struct model *m,
     } else if (dice < 30) {
         uint8_t sets = (uint8_t)chance_below(chance, 8);
         command->kind = USERS_CONFIGURE;
-        command->configure = (struct users_configure){name, sets, quota, chance_below(chance, 3)};
+        command->configure =
+            (struct users_configure){name, sets, quota, .history_days = chance_below(chance, 3)};
     } else if (dice < 35) {
         command->kind = USERS_SET_QUOTA;
         command->set_quota = (struct users_set_quota){name, quota};

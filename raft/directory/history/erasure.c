@@ -44,8 +44,14 @@ bool erasure_next(struct applying *entry, uint64_t id)
     uint64_t directory = entry->directory.number;
     struct map_range range = traces_of(view, directory, id);
     view->counters.erased = view->index;
-    if (range.first == range.end)
+    if (range.first == range.end) {
+        struct row profile = {.table = TABLE_PROFILES,
+                              .profile = directory_profile(view, directory)};
+        profile.profile.erased = view->index;
+        view_store(view, &profile);
+        refusals_erase(entry, id, (struct bytes){0});
         return false;
+    }
     uint64_t key[4]; /* directory, reference, table and number */
     view_index_numbers(view, range.first, key, ARRAY_LEN(key));
     /* The keys of all four tables begin with these two numbers. */
@@ -53,6 +59,10 @@ bool erasure_next(struct applying *entry, uint64_t id)
                       .tombstone = {directory, key[3], ITEM_USER, id, 0, {0}}};
     bool found = view_get(view, &row);
     assert(found);
+    if (row.table == TABLE_EVENTS) {
+        refusals_erase(entry, id, row.event.document);
+        (void)view_get(view, &row); /* That may have moved what the row borrowed. */
+    }
     if (row.table == TABLE_KEYS) {
         erase_key(entry, &row, id);
     } else if (row.table == TABLE_TEXTS) {

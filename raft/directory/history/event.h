@@ -51,7 +51,7 @@ enum event_type { EVENT_TYPES(EVENT_ENUM) };
     F(number, after) F(feed_step, step) F(number, type) F(number, nonce) F(number, sequence) \
     F(number, first) F(number, index) F(number, time_ms) F(bytes, directory) F(bytes, actor) \
     F(resource, subject) F(bytes, name) F(bytes, email) F(u8, inactive) F(number, group) \
-    F(bytes, other)
+    F(bytes, other) F(bytes, customer_id)
 /* clang-format on */
 SCHEMA_STRUCT(event_choice, EVENT_CHOICE_FIELDS)
 SCHEMA_STRUCT(event, EVENT_FIELDS)
@@ -64,7 +64,7 @@ enum event_order {
     EVENTS_END,   /* none: it only finds the place after all */
 };
 
-#define EVENT_BYTES_MAX (2u * RESOURCE_DOCUMENT_BYTES_MAX + 2048u) /* of one that is packed */
+#define EVENT_BYTES_MAX (2u * RESOURCE_DOCUMENT_BYTES_MAX + 2304u) /* of one that is packed */
 #define EVENTS_PAGE_MAX 1000u
 
 void put_event(struct writer *out, struct event event);

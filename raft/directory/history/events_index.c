@@ -59,6 +59,9 @@ void events_index(struct map *indexes, bool add, const struct row *row)
     else if (row->table == TABLE_TOMBSTONES && tombstone->type == ITEM_USER &&
              tombstone->external_id.len > 0)
         index_trace(indexes, add, row, tombstone->id, tombstone->version);
+    else if (row->table == TABLE_REFUSALS)
+        set(indexes, add, INDEX_REFUSALS,
+            NUMBERS(row->refusal.directory, row->refusal.kind, row->refusal.time_us));
     else if (row->table == TABLE_TEXTS)
         index_trace(indexes, add, row, row->text.id, row->text.version);
     else if (row->table == TABLE_KEYS && users_answer_decode(row->keyed.answer, &answer) == 0 &&

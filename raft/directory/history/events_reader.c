@@ -292,6 +292,10 @@ static bool pack(const struct state_view *view, struct events_reader *reader,
                  struct writer *out)
 {
     struct writer trial = *out;
+    struct row removal = ROW(TABLE_REMOVALS, removal, .version = row->version);
+    event.customer_id = row->type == EVENT_DIRECTORY_DELETED && view_get(view, &removal)
+                            ? removal.removal.customer_id
+                            : directory_profile(view, row->directory).customer_id;
     if (row->type == EVENT_LOST)
         event.first = first_lost(view, reader, from, row->directory);
     else if (row->ref != 0 && reader->choice.order != EVENTS_HEADS)

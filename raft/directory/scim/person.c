@@ -22,13 +22,7 @@ static void put_cut(struct writer *out, struct bytes string)
 {
     static uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX];
     struct writer texts = writer_of(buffer, sizeof(buffer));
-    struct bytes text = document_text(string, &texts);
-    if (text.len > writer_room(out)) {
-        text.len = writer_room(out);
-        while (text.len > 0 && (text.at[text.len] & 0xc0) == 0x80)
-            text.len--;
-    }
-    put_raw(out, text);
+    put_raw(out, json_utf8_cut(document_text(string, &texts), writer_room(out)));
 }
 
 static bool has_text(struct bytes string)

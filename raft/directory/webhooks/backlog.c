@@ -82,7 +82,8 @@ bool backlog_read(const struct state_view *view, struct bytes name, struct event
                                .index = removal.version,
                                .time_ms = removal.wall_ms,
                                .directory = name,
-                               .actor = removal.actor};
+                               .actor = removal.actor,
+                               .customer_id = removal.customer_id};
     } else if (directory_find(view, name, &directory)) {
         reader->directory = &directory;
         bool is_read = events_next(view, reader, out);

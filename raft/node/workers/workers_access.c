@@ -74,11 +74,15 @@ static void await_state(struct list *list, bool stale, uint64_t min_index)
 
 /* --- deciding --------------------------------------------------------------------------------- */
 
-static void deny(struct list *list, uint64_t index, enum denial denial, struct bytes name)
+static void deny(struct list *list, uint64_t index, enum denial denial,
+                 const struct token_info *token)
 {
     uint8_t encoded[USERS_ANSWER_BYTES_MAX];
     struct writer out = writer_of(encoded, sizeof(encoded));
-    struct call call = {.kind = CALL_DENIED, .denied = {list->call, index, (uint8_t)denial, name}};
+    struct call call = {.kind = CALL_DENIED,
+                        .denied = {list->call, index, (uint8_t)denial, .name = token->name}};
+    if (list->connection->version >= CALL_VERSION_WORKER)
+        call.denied.directory = token->directory;
     if (is_left_to_log(list)) {
         users_answer_put(&out, &(struct users_answer){.index = index,
                                                       .kind = USERS_DENIED,
@@ -87,7 +91,7 @@ static void deny(struct list *list, uint64_t index, enum denial denial, struct b
         call.written = (struct call_written){list->call, index, writer_bytes(&out), false};
     }
     list->connection->workers->measures.denied++;
-    workers_send(list->connection, &call, name.len + writer_len(&out));
+    workers_send(list->connection, &call, SCOPE_INFO_BYTES_MAX + writer_len(&out));
     workers_close_list(list);
 }
 
@@ -95,6 +99,9 @@ static void deny(struct list *list, uint64_t index, enum denial denial, struct b
 static bool admit(struct list *list)
 {
     bool authorizes = list->ask.kind == CALL_AUTHORIZE;
+    if (list->need.global && !authorizes && list->token_directory[0] != '\0') /* A customer asks. */
+        return workers_change_share(list, bytes_of_text(list->token_directory)) &&
+               workers_load(list, LOAD_REQUESTS);
     if (list->need.global &&
         (list->ask.kind != CALL_FOLLOW || list->ask.follow.events.revision != 0))
         return true;
@@ -121,6 +128,10 @@ static void note_grant(struct list *list, const struct grant *grant)
     list->owes_grant = list->connection->version >= CALL_VERSION_WORKER && !list->lasts &&
                        list->ask.kind != CALL_AUTHORIZE && !scope_is_empty(list->scope);
     (void)!token_name_read(grant->token.name, list->token_name);
+    struct writer directory = writer_of(list->token_directory, DIRECTORY_NAME_BYTES_MAX);
+    put_raw(&directory, grant->token.directory);
+    list->is_of_link = grant->token.role == TOKEN_SETUP;
+    list->token = grant->token.id;
 }
 
 static void serve(struct list *list, uint64_t index, const struct grant *grant)
@@ -135,6 +146,8 @@ static void serve(struct list *list, uint64_t index, const struct grant *grant)
         workers_follow(list, &grant->directory);
     } else if (list->ask.kind == CALL_LIST && list->ask.list.by == CALL_BY_WEBHOOKS) {
         workers_send_webhooks(list);
+    } else if (list->ask.kind == CALL_LIST && list->ask.list.by == CALL_BY_REFUSALS) {
+        workers_send_refusals(list, &grant->directory);
     } else if (list->ask.kind == CALL_LIST) {
         workers_send_users(list, &grant->directory);
     } else if (list->ask.kind == CALL_QUERY) {
@@ -176,7 +189,7 @@ void workers_advance(struct list *list)
     if (doubted && first && !list->fresh) { /* rule 1 */
         await_state(list, false, 0);
     } else if (denial != DENIAL_NONE && !(lenient && denial == DENIAL_DIRECTORY)) {
-        deny(list, view->index, denial, grant.token.name);
+        deny(list, view->index, denial, &grant.token);
     } else if (list->pinned && is_leaderless(list)) {
         workers_refuse_list(list, CALL_NO_LEADER);
     } else if (first && !foreign && !admit(list)) {
@@ -195,6 +208,16 @@ void workers_advance(struct list *list)
 
 /* --- new calls -------------------------------------------------------------------------------- */
 
+/* A set-up link may read its directory's row and tokens: workers_users.c shows it no others. */
+static struct need need_of_list(const struct call_list *ask)
+{
+    if (ask->by <= CALL_BY_BEGINNING || ask->by == CALL_BY_REFUSALS)
+        return (struct need){ask->by == CALL_BY_REFUSALS ? TOKEN_NONE : TOKEN_READ, false};
+    bool is_own = ask->by == CALL_BY_TOKENS ||
+                  (ask->by == CALL_BY_DETAILS && ask->text.len > 0 && ask->count == 0);
+    return (struct need){is_own ? TOKEN_SETUP : TOKEN_ADMIN, true};
+}
+
 /* Fills in what the call needs. Returns false for what no worker asks. */
 static bool describe(struct list *list, const struct call *call)
 {
@@ -202,14 +225,13 @@ static bool describe(struct list *list, const struct call *call)
         const struct call_list *ask = &call->list;
         list->call = ask->call;
         list->scope = ask->scope;
-        if (ask->by > CALL_BY_BEGINNING)
-            list->need = (struct need){TOKEN_ADMIN, true};
+        list->need = need_of_list(ask);
         list->stale = ask->consistency == CALL_STALE;
         list->min_index = ask->min_index;
         if (ask->one && (ask->by != CALL_BY_ID || ask->limit != 1 || ask->count != 0 ||
                          ask->after >= USER_ID_MAX))
             return false;
-        return ask->by <= CALL_BY_WEBHOOKS && ask->text.len <= USER_NAME_BYTES_MAX &&
+        return ask->by <= CALL_BY_REFUSALS && ask->text.len <= USER_NAME_BYTES_MAX &&
                ask->after_by < USER_TEXTS_COUNT && ask->after_text.len <= USER_NAME_BYTES_MAX;
     }
     if (call->kind == CALL_QUERY) {
@@ -241,7 +263,7 @@ static bool describe(struct list *list, const struct call *call)
         list->scope = ask->scope;
         list->need = (struct need){(enum token_role)ask->role, ask->global != 0};
         list->stale = ask->fresh == 0;
-        return ask->role <= TOKEN_ADMIN;
+        return ask->role <= TOKEN_SETUP;
     }
     list->call = call->kind == CALL_WRITE ? call->write.call : call->backup.call;
     return true;

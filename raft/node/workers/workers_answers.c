@@ -48,8 +48,10 @@ void workers_answer(struct list *list, const struct call *call, size_t variable_
 {
     if (list->owes_grant) {
         struct call grant = {.kind = CALL_GRANTED, .granted = {.call = list->call}};
-        grant.granted.token.name = bytes_of_text(list->token_name);
-        workers_send(list->connection, &grant, TOKEN_NAME_MAX);
+        grant.granted.token =
+            (struct token_info){list->token, bytes_of_text(list->token_name),
+                                .directory = bytes_of_text(list->token_directory)};
+        workers_send(list->connection, &grant, SCOPE_INFO_BYTES_MAX);
         list->owes_grant = false;
     }
     workers_send(list->connection, call, variable_bytes);

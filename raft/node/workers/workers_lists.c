@@ -34,6 +34,17 @@ void workers_release_share(struct share *share)
     free(share);
 }
 
+bool workers_change_share(struct list *list, struct bytes name)
+{
+    struct share *share = workers_share(list->connection->workers, name, true);
+    if (share == NULL)
+        return false;
+    share->lists++;
+    workers_release_share(list->share);
+    list->share = share;
+    return true;
+}
+
 bool workers_load(struct list *list, enum share_load load)
 {
     static const uint32_t most[LOAD_COUNT] = {[LOAD_REQUESTS] = WORKERS_REQUESTS_MAX,

@@ -47,11 +47,13 @@ struct list {
     uint64_t token;         /* the id of its replicated token, once it is granted */
     bool owes_grant;        /* a GRANTED with `token_name` is still to precede its first answer */
     char token_name[TOKEN_NAME_MAX + 1];
+    char token_directory[DIRECTORY_NAME_BYTES_MAX + 1]; /* that its token is bound to */
+    bool is_of_link; /* Its token is a set-up link, which sees only that directory. */
     uint64_t opened_ms;
     uint64_t until_ms; /* when a FOLLOW or a QUERY has waited long enough */
     bool pinned;       /* it has `view` */
     struct state_view view;
-    uint64_t after; /* the rank at which a BACKUP continues */
+    uint64_t after; /* the rank at which a BACKUP or a list of refusals continues */
     uint64_t changed, total;
     uint32_t empty_chunks; /* of a QUERY; most of them are not sent */
     struct search search, counted;
@@ -137,6 +139,8 @@ void workers_answer(struct list *list, const struct call *call, size_t variable_
 
 /* Returns the share of a directory. If there is none, it makes one or returns NULL. */
 struct share *workers_share(struct workers *workers, struct bytes name, bool make);
+/* Makes a running list count for another directory. Returns false if there is no memory. */
+NODISCARD bool workers_change_share(struct list *list, struct bytes name);
 /* Takes back one of `lists`, and frees the share with the last. */
 void workers_release_share(struct share *share);
 /* Returns a copy that owns its bytes, or NULL if there are too many lists, or no memory. */
@@ -181,6 +185,7 @@ void workers_upkeep_applied(struct workers *workers, const struct users_command 
 /* --- workers_users.c: the next chunk of a LIST */
 
 void workers_send_users(struct list *list, const struct directory_row *directory);
+void workers_send_refusals(struct list *list, const struct directory_row *directory);
 /* Sends a chunk that was read from `view`, and closes or pauses the list. If `scans`, a list that
  * goes on counts as a scan; beyond the limit the chunk is dropped, and the list waits or is
  * refused. */

@@ -25,9 +25,15 @@ static void begin(struct list *list, const struct state_view *view,
     if (ask->count == 0 || list->search.kind != SEARCH_ALL)
         return;
     ask->count = 0;
-    list->total = ask->by == CALL_BY_ID       ? search_count(view, directory->number)
-                  : ask->by == CALL_BY_TOKENS ? view_count(view, TABLE_TOKENS)
-                                              : directory_count(view);
+    bool last;
+    struct directory_row one;
+    list->total =
+        ask->by == CALL_BY_ID ? search_count(view, directory->number)
+        : list->is_of_link
+            ? tokens_list_details(view, bytes_of_text(list->token_directory), 0, 0, NULL, &last)
+        : ask->by == CALL_BY_CUSTOMER ? directory_find_customer(view, ask->text, &one)
+        : ask->by == CALL_BY_TOKENS   ? view_count(view, TABLE_TOKENS)
+                                      : directory_count(view);
 }
 
 /* Packs the next directories or tokens, and moves the list past them. */
@@ -37,13 +43,19 @@ static uint32_t next_infos(struct list *list, const struct state_view *view, str
     struct call_list *ask = &list->ask.list;
     struct directory_row one;
     uint32_t packed = 0;
-    bool details = ask->by == CALL_BY_DETAILS;
+    bool details = ask->by != CALL_BY_DIRECTORIES;
+    struct bytes own = bytes_of_text(list->is_of_link ? list->token_directory : "");
     *ret_last = true;
-    if (ask->by == CALL_BY_TOKENS)
+    if (ask->by == CALL_BY_TOKENS && list->connection->version < CALL_VERSION_WORKER &&
+        own.len == 0)
         packed = tokens_list(view, ask->after, ask->limit, out, ret_last);
+    else if (ask->by == CALL_BY_TOKENS)
+        packed = tokens_list_details(view, own, ask->after, ask->limit, out, ret_last);
     else if (ask->text.len == 0)
         packed = directory_list(view, ask->after_text, ask->limit, details, out, ret_last);
-    else if (directory_find(view, ask->text, &one))
+    else if ((ask->by == CALL_BY_CUSTOMER ? directory_find_customer
+                                          : directory_find)(view, ask->text, &one) &&
+             (own.len == 0 || bytes_equal(own, one.name)))
         put_directory_info(out, directory_describe(view, &one, details));
     struct reader in = reader_of(writer_bytes(out));
     for (uint32_t i = 0; i < packed; i++) {
@@ -80,6 +92,21 @@ void workers_send_users(struct list *list, const struct directory_row *directory
     if (ask->limit > 0 && (ask->limit -= packed) == 0)
         last = true;
     workers_send_chunk(list, view, writer_bytes(&out), last, scans);
+}
+
+void workers_send_refusals(struct list *list, const struct directory_row *directory)
+{
+    const struct state_view *view =
+        list->pinned ? &list->view : replica_view(list->connection->workers->options.replica);
+    static uint8_t chunk[CALL_CHUNK_BYTES_MAX];
+    struct writer out = writer_of(chunk, sizeof(chunk));
+    list->search.directory = directory->number;
+    if (view->counters.format < STATE_FORMAT_BOUNDS) {
+        workers_refuse_list(list, CALL_FORMAT);
+        return;
+    }
+    bool last = refusals_list(view, directory->number, &list->after, &out);
+    workers_send_chunk(list, view, writer_bytes(&out), last, false);
 }
 
 /* A QUERY waits until another scan ends, and then begins again. It holds no version meanwhile. */

@@ -1,0 +1,148 @@
+/* The notes of workers: the refusals of a directory, and the last use of directories and tokens. */
+#include "raft/directory/history/note.h"
+
+#include "raft/directory/key.h"
+#include "raft/directory/scim/change_index.h"
+#include "raft/directory/scim/document.h"
+#include "raft/directory/scim/person.h"
+#include "raft/directory/scim/values.h"
+#include "raft/directory/state_private.h"
+
+struct refusal refusals_of_row(const struct refusal_row *row)
+{
+    return (struct refusal){row->time_us, row->count,  (uint16_t)row->status, row->ref,
+                            row->method,  row->path,   row->scim_type,        row->detail,
+                            row->token,   row->subject};
+}
+
+bool refusals_list(const struct state_view *view, uint64_t directory, uint64_t *given,
+                   struct writer *out)
+{
+    struct row row = ROW(TABLE_REFUSALS, refusal, .directory = directory);
+    struct map_range range = view_range(view, &row, 1);
+    struct map_cursor cursor;
+    for (; *given < range.end - range.first && writer_room(out) >= NOTE_BYTES_MAX; ++*given)
+        if (view_first_row(view, (struct map_range){range.end - 1 - *given, range.end}, &cursor,
+                           &row))
+            put_refusal(out, refusals_of_row(&row.refusal));
+    return *given == range.end - range.first;
+}
+
+/* A PATCH or a DELETE has no name in its body, so its resource gives the subject. */
+static struct bytes subject_of(const struct state_view *view, uint64_t directory, uint64_t ref,
+                               uint8_t copy[NOTE_SUBJECT_BYTES_MAX])
+{
+    static uint8_t buffer[PERSON_PLAIN_BYTES_MAX + RESOURCE_DOCUMENT_BYTES_MAX];
+    struct writer scratch = writer_of(buffer, sizeof(buffer)),
+                  out = writer_of(copy, NOTE_SUBJECT_BYTES_MAX);
+    struct row row = row_of_ref(directory, ref);
+    if (!view_get(view, &row))
+        return (struct bytes){0};
+    struct bytes name =
+        ref_type(ref) == ITEM_USER
+            ? document_member(values_document(view, &row.user, &scratch), "userName")
+            : document_member(row.group.document, "displayName");
+    put_raw(&out, json_utf8_cut(document_text(name, &scratch), NOTE_SUBJECT_BYTES_MAX));
+    return writer_bytes(&out);
+}
+
+static void add_refusal(struct state *state, struct directory_row *directory, struct refusal r)
+{
+    struct state_view *view = &state->view;
+    uint8_t subject[NOTE_SUBJECT_BYTES_MAX], buffer[CHANGE_KEY_BYTES_MAX];
+    if (r.subject.len == 0)
+        r.subject = subject_of(view, directory->number, r.ref, subject);
+    uint64_t key[3] = {directory->number, refusal_kind(r)};
+    struct map_range same =
+        map_prefix(&view->indexes, change_index_key(buffer, INDEX_REFUSALS, key, 2));
+    if (same.first < same.end) {
+        view_index_numbers(view, same.first, key, ARRAY_LEN(key));
+        struct row old = ROW(TABLE_REFUSALS, refusal, key[0], key[2], .kind = key[1]);
+        r.count += view_get(view, &old) ? old.refusal.count : 0;
+        r.time_us = larger(r.time_us, key[2]);
+        (void)view_delete(view, &old);
+    }
+    view_add(view,
+             &ROW(TABLE_REFUSALS, refusal, key[0], r.time_us, key[1], r.time_us / 1000, r.count,
+                  r.status, r.ref, r.method, r.path, r.scim_type, r.detail, r.token, r.subject));
+    retention_expire_table(state, directory, TABLE_REFUSALS, 1, 0);
+}
+
+/* Returns false if the token is one that only reads, as an application's does. */
+static bool note_use(struct state_view *view, uint64_t id, uint64_t time_ms)
+{
+    struct row row = ROW(TABLE_TOKENS, token, .id = id);
+    if (!view_get(view, &row))
+        return true;
+    bool writes = row.token.role != TOKEN_READ;
+    if (row.token.used_ms < time_ms) {
+        row.token.used_ms = time_ms;
+        view_put(view, &row);
+    }
+    return writes;
+}
+
+/* A note may be a second old, so it may be of a predecessor, or name a user who is erased now. */
+static void take_note(struct applying *entry, struct note note)
+{
+    struct state_view *view = entry->view;
+    struct directory_row directory;
+    if (note.refusal.time_us / 1000 > entry->time_ms) /* The worker's clock is ahead. */
+        note.refusal.time_us = entry->time_ms * 1000 + 999;
+    uint64_t time_ms = note.refusal.time_us / 1000;
+    bool is_provider = note_use(view, note.token, time_ms);
+    if (note.directory.len == 0 || !directory_find(view, note.directory, &directory) ||
+        note.index < directory.created)
+        return;
+    struct row profile = {.table = TABLE_PROFILES,
+                          .profile = directory_profile(view, directory.number)};
+    bool is_kept = note.refusal.status != 0 && refusal_fits(&note.refusal);
+    if (note.index < profile.profile.erased)
+        note.refusal.subject.len = 0;
+    profile.profile.request_ms = larger(profile.profile.request_ms, is_provider ? time_ms : 0);
+    profile.profile.refusal_ms = larger(profile.profile.refusal_ms, is_kept ? time_ms : 0);
+    view_store(view, &profile);
+    if (is_kept)
+        add_refusal(entry->state, &directory, note.refusal);
+}
+
+struct users_answer refusals_take_notes(struct applying *entry)
+{
+    for (struct reader in = reader_of(entry->command->notes.notes);
+         !in.bad && reader_left(&in) > 0;) {
+        struct note note = get_note(&in);
+        if (!in.bad)
+            take_note(entry, note);
+    }
+    return ANSWER(USERS_DELETED, deleted, 0);
+}
+
+void refusals_erase(struct applying *entry, uint64_t id, struct bytes document)
+{
+    static uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX], texts[USER_TEXTS_BYTES_MAX];
+    uint8_t copy[NOTE_SUBJECT_BYTES_MAX];
+    struct state_view *view = entry->view;
+    struct writer scratch = writer_of(buffer, sizeof(buffer));
+    struct row row = ROW(TABLE_REFUSALS, refusal, .directory = entry->directory.number);
+    struct map_range range = view_range(view, &row, 1);
+    struct user_row user = {.document = document};
+    struct map_cursor cursor;
+    if (range.first == range.end)
+        return;
+    person_derive(&user, texts);
+    struct writer login = writer_of(copy, sizeof(copy)); /* The document moves with the rows. */
+    put_raw(&login, json_utf8_cut(document_text(document_member(document, "userName"), &scratch),
+                                  sizeof(copy)));
+    const struct bytes names[] = {writer_bytes(&login), user.name, user.email};
+    while (view_first_row(view, range, &cursor, &row)) {
+        bool is_named = row.refusal.ref == ref_of(ITEM_USER, id);
+        for (size_t i = 0; i < ARRAY_LEN(names); i++)
+            is_named |= names[i].len > 0 &&
+                        user_text_compare(row.refusal.subject,
+                                          json_utf8_cut(names[i], NOTE_SUBJECT_BYTES_MAX)) == 0;
+        if (is_named)
+            range.end -= view_delete(view, &row);
+        else
+            range.first++;
+    }
+}
