@@ -273,10 +273,10 @@ static struct feed_place place_beyond(const struct state_view *view,
 {
     bool backwards = reader->choice.order == EVENTS_DESCENDING;
     struct feed_place place = {row->version - 1, {FEED_EVENT, row->sequence - backwards, 0}};
-    if (reader->choice.order == EVENTS_HEADS)
-        return (struct feed_place){row->version, {FEED_EVENT, 0, 0}};
     if (reader->directory != NULL || backwards)
         return place;
+    if (reader->choice.order == EVENTS_HEADS)
+        return (struct feed_place){row->version, {FEED_EVENT, 0, 0}};
     /* `step.second` names a whole entry, so it must not name one that the reader has finished. */
     struct number_key key = {&view->indexes, INDEX_ALL_EVENTS, 2, {row->version, row->sequence}};
     if (!move(&key, 2, 1, false))
