@@ -172,6 +172,7 @@ struct users_answer directory_remove(struct applying *entry)
     if (!directory_find(view, name, &row.directory))
         return ANSWER(USERS_NOT_FOUND, not_found, 0);
     tokens_revoke_bound(view, name);
+    replies_begin_scrub(entry->state);
     webhooks_forget_answers(view, name);
     (void)view_delete(view, &row);
     struct removal_row removal = {view->index, name, .time_ms = view->counters.time_ms};

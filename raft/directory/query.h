@@ -29,8 +29,8 @@ struct directory_info directory_describe(const struct state_view *view,
  * O(log n), the second also for each removed directory that is still to be swept. */
 uint64_t directory_count(const struct state_view *view);
 uint64_t directory_count_users(const struct state_view *view);
-/* Returns true if a deleted directory or group has rows left, or answers of an earlier format have
- * texts. The leader then proposes SWEEP. */
+/* Returns true if a deleted directory or group has rows left, or after an erasure answers of an
+ * earlier format have texts. The leader then proposes SWEEP. */
 bool directory_has_garbage(const struct state_view *view);
 /* Returns true if the directory has rows that are too old at this time, or too large together. The
  * leader then proposes EXPIRE (retention.c). */

@@ -99,7 +99,15 @@ static bool has_own_texts(const struct state_view *view, const struct users_answ
     return answer->kind == USERS_PATCHED && view->counters.format >= STATE_FORMAT_BOUNDS;
 }
 
-/* No row tells the directory of such an answer, so an erasure could not find it. */
+/* No row tells the directory of such an answer, so an erasure removes the texts of all. */
+void replies_begin_scrub(struct state *state)
+{
+    struct counters_row *counters = &state->view.counters;
+    if (counters->format >= STATE_FORMAT_BOUNDS && counters->unscrubbed == 0 &&
+        state->answers_bytes > 0)
+        counters->unscrubbed = counters->answers;
+}
+
 void replies_scrub(struct state *state, uint32_t most)
 {
     struct counters_row *counters = &state->view.counters;
@@ -121,7 +129,7 @@ void replies_scrub(struct state *state, uint32_t most)
     if (counters->unscrubbed > state->answers_first)
         return;
     counters->unscrubbed = 0;
-    counters->erased = counters->erased != 0 ? state->view.index : 0;
+    counters->erased = state->view.index;
 }
 
 void replies_add_texts(const struct state_view *view, uint64_t directory,

@@ -48,7 +48,6 @@ void state_skip(struct state *state, uint64_t index, uint32_t format)
     if (view->counters.format >= STATE_FORMAT_BOUNDS && view->counters.fence == 0) {
         view->counters.fence = 1;
         view->counters.history = index;
-        view->counters.unscrubbed = state->answers_bytes > 0 ? view->counters.answers : 0;
     }
     if (format < STATE_FORMAT_TOMBSTONES)
         return;

@@ -207,7 +207,9 @@ bool replies_find(const struct state *state, struct bytes id, struct answer_row 
 void replies_count(struct state *state, const struct answer_row *row);
 void replies_remember(struct state *state, uint64_t directory, struct bytes id, uint64_t command,
                       struct bytes answer);
-/* Removes the texts from at most `most` answers that precede STATE_FORMAT_BOUNDS. */
+/* After the first, each call of the second removes the texts from at most `most` answers that
+ * precede STATE_FORMAT_BOUNDS. */
+void replies_begin_scrub(struct state *state);
 void replies_scrub(struct state *state, uint32_t most);
 /* Gives a remembered answer its texts. If they have expired, it shows the user as it is now. */
 void replies_add_texts(const struct state_view *view, uint64_t directory,

@@ -208,6 +208,7 @@ struct users_answer users_erase(struct applying *entry)
     if (!users_find(entry, id, &row, &answer) &&
         (answer.kind != USERS_NOT_FOUND || id > entry->directory.last_id))
         return answer;
+    replies_begin_scrub(entry->state);
     webhooks_forget_answers(entry->view, entry->directory.name);
     members_delete(entry, ref_of(ITEM_USER, id));
     return ANSWER(USERS_DELETED, deleted, id);

@@ -185,8 +185,22 @@ static struct users_answer erase(struct model *m, struct model_directory *d,
 static void scrub(struct model *m)
 {
     for (unsigned i = 0; i < 2 * STATE_SWEEP_ROWS_MAX && m->unscrubbed > m->by_request.first; i++)
-        if (m->by_request.at[--m->unscrubbed].answer.kind == USERS_PATCHED)
+        if (m->by_request.at[--m->unscrubbed].answer.kind == USERS_PATCHED &&
+            !m->by_request.at[m->unscrubbed].has_own_texts)
             drop_texts(&m->by_request.at[m->unscrubbed]);
+    if (m->unscrubbed <= m->by_request.first)
+        m->unscrubbed = 0;
+}
+
+static uint64_t text_bytes(const model_replies *table);
+
+/* An erasure, and the removal of a directory, begin the scrub. */
+static struct users_answer erasing(struct model *m, struct users_answer answer)
+{
+    if (answer.kind == USERS_DELETED && m->format >= STATE_FORMAT_BOUNDS && m->unscrubbed == 0 &&
+        text_bytes(&m->by_request) > 0)
+        m->unscrubbed = m->by_request.next;
+    return answer;
 }
 
 /* --- commands --------------------------------------------------------------------------------- */
@@ -220,13 +234,13 @@ static struct users_answer carry_out(struct model *m, struct model_directory *d,
     case USERS_CONFIGURE:
         return configure(m, command->configure, true);
     case USERS_REMOVE_DIRECTORY:
-        return remove_directory(m, command->remove_directory.name);
+        return erasing(m, remove_directory(m, command->remove_directory.name));
     case USERS_ADD_TOKEN:
         return add_token(m, &command->add_token);
     case USERS_REVOKE_TOKEN:
         return revoke_token(m, command->revoke_token.id);
     case USERS_ERASE:
-        return erase(m, d, *command);
+        return erasing(m, erase(m, d, *command));
     case USERS_EXPIRE:
         for (uint32_t i = 0; i < command->expire.rounds && i < STATE_EXPIRE_ROUNDS; i++)
             expire(m, d);
@@ -403,8 +417,6 @@ void model_skip(struct model *m, uint64_t index, uint32_t format)
 {
     assert(index > m->index);
     m->index = index;
-    if (m->format < STATE_FORMAT_BOUNDS && format >= STATE_FORMAT_BOUNDS)
-        m->unscrubbed = m->by_request.next;
     m->format = format > m->format ? format : m->format;
     if (format >= STATE_FORMAT_TOMBSTONES && m->directories.at[0].floor == 0)
         m->directories.at[0].floor = index;
