@@ -2,6 +2,7 @@
  * rollcall-app: the FastCGI worker. A loop over its FastCGI connections and one connection to the
  * node; a request that waits costs no thread. `serve` is a request's table of contents.
  */
+#include "app/api/brand.h"
 #include "app/http/access.h"
 #include "app/http/exchange.h"
 #include "app/fastcgi/acceptor.h"
@@ -422,6 +423,7 @@ int main(int argc, char **argv)
                         "spawn-fcgi (see --help)\n");
         return 2;
     }
+    brand_set(options.brand);
     public_url_set(options.public_url);
     access_init(&who_may, options.tokens, options.open_access);
     who_may.proxied = options.public_url != NULL;

@@ -1,5 +1,7 @@
 #include "app/options.h"
 
+#include "raft/base/json.h"
+
 #include <regex.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,6 +24,8 @@ static const struct setting rows[] = {
      "anybody may ask, at any address"},
     {"public-url", "URL", "ROLLCALL_PUBLIC_URL", NULL, SETTING_TEXT, AT(public_url), 1,
      OPTIONS_URL_BYTES_MAX, "the URL under which clients reach Rollcall through a proxy"},
+    {"brand", "NAME", "ROLLCALL_BRAND", NULL, SETTING_TEXT, AT(brand), 1, OPTIONS_BRAND_BYTES_MAX,
+     "the name of your product, which heads the set-up page"},
 };
 
 const struct settings options_settings = {
@@ -72,6 +76,11 @@ enum settings_result options_read(int argc, char **argv, struct options *ret_opt
                 "rollcall-app: --public-url (ROLLCALL_PUBLIC_URL) must be a URL such as "
                 "https://example.org/directory, without user, query or fragment, not \"%s\"\n",
                 options.public_url);
+        return SETTINGS_REFUSED;
+    }
+    if (result == SETTINGS_RUN && options.brand != NULL &&
+        !json_utf8_valid(bytes_of_text(options.brand))) {
+        fprintf(stderr, "rollcall-app: --brand (ROLLCALL_BRAND) must be UTF-8\n");
         return SETTINGS_REFUSED;
     }
     if (result == SETTINGS_RUN)

@@ -8,7 +8,8 @@
 
 #define OPTIONS_WORKERS_MAX 64u
 /* Maximum length of the public URL, and of an origin; deploy/parts.sh has the same. */
-#define OPTIONS_URL_BYTES_MAX 200u
+#define OPTIONS_URL_BYTES_MAX   200u
+#define OPTIONS_BRAND_BYTES_MAX 100u
 
 struct options {
     const char *node;       /* the node's unix socket */
@@ -16,6 +17,7 @@ struct options {
     const char *tokens;     /* the token file (access.h); NULL: none */
     bool open_access;       /* anybody may ask, from anywhere, without a token */
     const char *public_url; /* public_url.h; NULL: none */
+    const char *brand;      /* brand.h; NULL: none */
     uint32_t deadline_ms;
     uint32_t workers; /* 0: this process is the worker, without a supervisor */
 };

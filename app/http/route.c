@@ -1,6 +1,7 @@
 #include "app/http/route.h"
 
 #include "app/api/admin.h"
+#include "app/api/brand.h"
 #include "app/api/documents.h"
 #include "app/api/feed.h"
 #include "app/api/health.h"
@@ -76,6 +77,7 @@ static const struct endpoint resources[] = {
     {"/webhooks/{id}/test", FOR_MANAGERS, "POST", "", NULL, webhooks_test, NULL, NULL, NULL},
     {"/webhooks/{id}/rotate", FOR_MANAGERS, "POST", "", NULL, webhooks_rotate, NULL, NULL, NULL},
     {"/whoami", FOR_ROLES, "GET,HEAD", "", whoami_get, NULL, NULL, NULL, NULL},
+    {"/brand", FOR_ALL, "GET,HEAD", "", brand_get, NULL, NULL, NULL, NULL},
     {"/livez", FOR_ALL, "GET,HEAD", "verbose", health_get_livez, NULL, NULL, NULL, NULL},
     {"/readyz", FOR_ALL, "GET,HEAD", "verbose exclude", health_get_readyz, NULL, NULL, NULL, NULL},
     {"/cluster", FOR_ADMINS, "GET,HEAD", "", health_get_cluster, NULL, NULL, NULL, NULL},

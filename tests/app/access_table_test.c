@@ -47,6 +47,7 @@ static const struct row rows[] = {
     {"/changes", "rrwwwwrww", "hhxxxxoxx"},
     {"/events", "rrwwwwrww", "hhxxxxoxx"},
     {"/whoami", "rrwwwwrww", "hhxxxxoxx"},
+    {"/brand", "---------", "hhxxxxoxx"},
     {"/livez", "---------", "hhxxxxoxx"},
     {"/readyz", "---------", "hhxxxxoxx"},
     {"/cluster", "aaaaaaaaa", "hhxxxxoxx"},

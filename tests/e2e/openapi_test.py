@@ -123,6 +123,7 @@ ROWS = [
     ("getEvents", "/events?since=0123456789abcdef-7", {}, None, 410),
     ("headEvents", "/events?since=0123456789abcdef-7", {}, None, 410),
 
+    ("getBrand", "/brand", {}, None, 200),
     ("getLivez", "/livez", {}, None, 200),
     ("getReadyz", "/readyz?verbose", {}, None, 200),
     ("getReadyz", "/readyz?exclude=disk&exclude=leader", {}, None, 200),

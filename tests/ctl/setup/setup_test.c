@@ -407,6 +407,7 @@ Test(setup, check_names_the_line_that_is_wrong)
         {"ROLLCALL_ORIGINS=http://a.test:65536\n", "'http://a.test:65536' is not an origin"},
         {"ROLLCALL_PUBLIC_URL=a.test/users\n", "or fragment, not \"a.test/users\""},
         {"ROLLCALL_PUBLIC_URL=http://a.test/?b\n", "or fragment, not \"http://a.test/?b\""},
+        {"ROLLCALL_BRAND=Caf\xe9\n", "must be UTF-8"},
         {"ROLLCALL_WATCHERS=10.1\n", "'10.1' is not an address or"},
         {"ROLLCALL_FRONTS=front.example.org\n", "'front.example.org' is not an address"},
         {"ROLLCALL_FRONTS=2001:DB8::5\n", "'2001:DB8::5' is not an address"},
@@ -424,6 +425,7 @@ Test(setup, check_names_the_line_that_is_wrong)
     }
     write_text("ROLLCALL_NAMES=a.example.org b-2\nROLLCALL_WATCHERS=10.0.0.0/8 ::1 2001:db8::/32\n"
                "ROLLCALL_ORIGINS=https://A.test http://[::1]:443\n"
+               "ROLLCALL_BRAND=Café & Notes\n"
                "ROLLCALL_PUBLIC_URL=https://a.test:8443/People/v1/\n"
                "ROLLCALL_FRONTS=10.0.0.5 2001:db8::5\nROLLCALL_FRONT_OF=10.0.0.1:8080\n");
     cr_expect(eq(int, setup_check(path), CTL_DONE));

@@ -1,0 +1,13 @@
+/* GET /brand: the vendor's name (ROLLCALL_BRAND), which the set-up page shows even without a valid
+ * link. It is set once, before the workers start. */
+#ifndef ROLLCALL_APP_BRAND_H
+#define ROLLCALL_APP_BRAND_H
+
+#include "app/http/exchange.h"
+
+/* `name` is NULL or was accepted by options_read(), and must stay valid. */
+void brand_set(const char *name);
+
+void brand_get(struct exchange *x);
+
+#endif
