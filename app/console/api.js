@@ -69,6 +69,10 @@ export async function allowed() {
 
 // --- a request ---
 
+let aheadMs = 0;
+/** Returns the server's time, to about a second. The browser's clock may be wrong. */
+export const serverNow = () => Date.now() + aheadMs;
+
 /** @param {Options} options @returns {Record<string, string>} */
 const headersOf = ({headers, body}) => ({...body ? {'Content-Type': 'application/json'} : {}, ...headers});
 
@@ -81,6 +85,7 @@ async function send(path, options, bearer) {
       body: JSON.stringify(body), keepalive, cache: 'no-store', credentials: 'omit', signal: AbortSignal.timeout(timeout),
     });
     const {status, ok, headers} = response, text = await response.text();
+    aheadMs = Date.parse(headers.get('Date') ?? '') - Date.now() || 0;
     return {
       path, status, ok, headers, at: Date.now(),
       node: Number(headers.get('Raft-Node')), index: Number(headers.get('Raft-Index')),
@@ -140,8 +145,7 @@ const isScim = path => path.includes('/scim/v2/');
 const revoke = id => send(`/tokens/${id}`, {method: 'DELETE', keepalive: true}, '');
 
 async function createOwnToken() {
-  const {headers, body} = await send('/tokens?limit=1000', {}, '');
-  const now = Date.parse(headers.get('Date') ?? '') || Date.now();   // The browser's clock may be wrong.
+  const {body} = await send('/tokens?limit=1000', {}, ''), now = serverNow();
   for (const {id, name, expires} of Array.isArray(body) ? body : [])
     if (name === OWN_TOKEN && Date.parse(expires) < now)
       revoke(id);

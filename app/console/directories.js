@@ -1,52 +1,65 @@
 // The pages Directories, and one directory, where a provider is connected.
 
-import {ask, base, explain} from './api.js';
+import {ask, askAll, base, explain} from './api.js';
 import {labelled, writeDialog} from './dialog.js';
 import {keepLoaded} from './feed.js';
 import {eventList} from './history.js';
-import {failure, findInAll, list} from './list.js';
-import {button, copyable, count, counted, facts, fill, heading, href, link, make, say, size, toast, when} from './page.js';
+import {failure, hasWords, list} from './list.js';
+import {badge, button, copyable, count, counted, facts, fill, heading, href, link, make, say, size, toast, when} from './page.js';
+import {PROVIDERS, stepsOf} from './providers.js';
+import {attention, refusalList} from './refusals.js';
 import {hasScim, isAdmin} from './session.js';
 import {SHOWN_ONCE, tokenList} from './tokens.js';
 
-/** @typedef {import('./page.js').View} View */
+/**
+ * @typedef {import('./connection.js').Token} Token
+ * @typedef {import('./page.js').View} View
+ */
 
 const MIB = 1024 * 1024;
 const NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
 const NAME_RULE = 'A name has up to 63 lower-case letters, digits and hyphens, and no hyphen first.';
 
-/** docs/providers.md has the same steps, with their sources. */
-const STEPS = {
-  'Okta': [
-    'Create a SAML or SWA app integration. Under General, edit App Settings and set Provisioning to SCIM.',
-    'Under Provisioning, enter the SCIM URL as “SCIM connector base URL”, and userName as the unique identifier.',
-    'Choose Push New Users, Push Profile Updates and Push Groups.',
-    'Choose the authentication mode HTTP Header, and enter the token. Test the connection, and save.',
-    'Under To App, enable Create Users, Update User Attributes and Deactivate Users.',
-    'Assign people under Assignments, and choose other groups than these under Push Groups.',
-  ],
-  'Entra ID': [
-    'Under Enterprise applications, choose New application, and create your own.',
-    'Under Provisioning, choose New configuration. Enter the SCIM URL as Tenant URL, and the token as Secret Token.',
-    'Choose Test Connection, and then Create.',
-    'Assign people under Users and groups, and try one with Provision on-demand.',
-    'Choose Start provisioning. Entra ID then sends changes about every 40 minutes.',
-  ],
-};
+/** The token of a directory that was just created. Its page takes it, so it is shown once. @type {Token | undefined} */
+let fresh;
 
-/** The secret of a directory that was just created. Its page takes it, so it is shown once. */
-let secret = '';
+/** Returns the fields that describe the customer, and a function that reads them. @param {any} [info] */
+function customerFields(info) {
+  const name = make('input', {placeholder: 'Acme Inc.', value: info?.display_name}), id = make('input', {value: info?.customer_id});
+  return {
+    content: [make('div', {class: 'fields'}, labelled('Display name', name), labelled('Customer id', id)),
+      make('p', {class: 'quiet'}, 'Both are optional. The customer sees the display name. The id is your own key for the customer.')],
+    read: () => Object.entries({display_name: name.value.trim() || null, customer_id: id.value.trim() || null}),
+  };
+}
+
+/** Sends only the fields that were changed. @param {any} info @param {() => void} reload */
+function editCustomer(info, reload) {
+  const {content, read} = customerFields(info);
+  writeDialog({
+    title: [`Edit ${info.name}`], action: 'Save', content,
+    call() {
+      const changed = read().filter(([name, value]) => value !== info[name]);
+      return changed.length === 0 ? 'Nothing is changed.' : {path: `/directories/${info.name}`, method: 'PATCH', body: Object.fromEntries(changed)};
+    },
+    done() {
+      toast('Saved.');
+      reload();
+    },
+  });
+}
 
 function create() {
-  const name = make('input', {required: true, placeholder: 'acme', autocapitalize: 'none'});
+  const name = make('input', {required: true, placeholder: 'acme', autocapitalize: 'none'}), customer = customerFields();
   writeDialog({
     title: ['Create a directory'], action: 'Create the directory',
     content: [labelled('Name', name), make('p', {class: 'quiet'}, 'The name is part of its URLs, and cannot be changed. ' +
-      'A token for its provider is created with it.')],
-    call: () => NAME.test(name.value.trim()) ? {path: '/directories', method: 'POST', body: {name: name.value.trim()}} : NAME_RULE,
+      'A token for its provider is created with it.'), ...customer.content],
+    call: () => !NAME.test(name.value.trim()) ? NAME_RULE : {path: '/directories', method: 'POST',
+      body: {name: name.value.trim(), ...Object.fromEntries(customer.read().filter(([, value]) => value))}},
     async done({body}) {
       const answer = await ask('/tokens', {method: 'POST', body: {name: 'provider', role: 'write', directory: body.name}});
-      secret = answer.body?.token ?? '';
+      fresh = answer.ok ? answer.body : undefined;
       toast(`Created ${body.name}.`, !answer.ok && ` Its token is missing; create one below. ${explain(answer)}`);
       location.hash = href(body.name);
     },
@@ -105,14 +118,34 @@ function openByName() {
   return form;
 }
 
+/** Finds directories by their names, customer ids and reasons for attention. Those with a reason come first. @type {import('./list.js').Find} */
+async function findDirectories(text, skip, limit) {
+  const [answer, tokens] = await Promise.all([askAll('/directories'), askAll('/tokens')]);
+  if (!answer.ok || !tokens.ok)
+    return {answer: answer.ok ? tokens : answer, items: [], total: 0};
+  /** @type {Map<string, Token[]>} */
+  const bound = new Map();
+  for (const token of tokens.body)
+    bound.set(token.directory, [...bound.get(token.directory) ?? [], token]);
+  const items = /** @type {any[]} */ (answer.body).map(info => ({...info, reasons: attention(info, bound.get(info.name) ?? [])}))
+    .filter(info => hasWords([info.name, info.display_name, info.customer_id, ...info.reasons].join(' '), text))
+    .sort((a, b) => Math.sign(b.reasons.length) - Math.sign(a.reasons.length));
+  return {answer, items: items.slice(skip, skip + limit), total: items.length};
+}
+
+/** @param {any} info */
+const directoryCell = ({name, display_name, customer_id, reasons}) => make('div', {class: 'two'},
+  make('div', {class: 'wraps'}, link(href(name), display_name ?? name), ...reasons.map((/** @type {string} */ reason) => badge(reason))),
+  make('small', null, [display_name && name, customer_id].filter(Boolean).join(' · ')));
+
 /** @param {View} view */
 export function directoriesPage(view) {
   fill(view.root,
     heading('Directories', ['One for each customer'], isAdmin() && button('Create directory', create, {class: 'primary'})),
     !isAdmin() ? openByName() : list(view, {
-      name: 'Directories', search: 'Any part of a name', find: findInAll('/directories', ({name}) => name), empty: [],
+      name: 'Directories', search: 'Any part of a name, customer id or warning', find: findDirectories, empty: [], everyMs: 5000,
       columns: [
-        {title: 'Name', cell: ({name}) => link(href(name), name)},
+        {title: 'Name', cell: directoryCell},
         {title: 'Users', cell: ({name, users}) => link(href(name, 'users'), count(users)), kind: 'number'},
         {title: 'Groups', cell: ({name, groups}) => link(href(name, 'groups'), count(groups)), kind: 'number'},
         {title: 'Size', cell: ({bytes}) => size(bytes), kind: 'number wide'},
@@ -122,35 +155,39 @@ export function directoriesPage(view) {
     }).element);
 }
 
-/** @param {string} url @param {string} token */
+/** @param {string} url @param {Token} [token] */
 const connection = (url, token) => [
   make('h2', null, 'Connect a provider'), make('h3', null, 'SCIM URL'), copyable(url, 'the SCIM URL'),
   !url.startsWith('https:') && make('p', {class: 'quiet'}, 'Okta and Entra ID need a public HTTPS address: set ROLLCALL_PUBLIC_URL.'),
-  make('h3', null, 'Token'), token && copyable(token, 'the token'),
+  make('h3', null, 'Token'), token && copyable(token.token ?? '', 'the token'),
   make('p', {class: token ? 'marked' : 'quiet'}, token ? SHOWN_ONCE : 'A token is shown only when it is created. It needs the role write.'),
-  ...Object.entries(STEPS).map(([provider, steps]) => make('details', null, make('summary', null, `Steps for ${provider}`),
-    make('ol', null, ...steps.map(step => make('li', null, step))))),
+  ...PROVIDERS.map(provider => make('details', null, make('summary', null, `Steps for ${provider.name}`),
+    stepsOf(provider, url, token, () => make('p', {class: 'quiet'}, 'From a token with the role write.')))),
 ];
 
 /** @param {View} view */
 export function directoryPage(view) {
-  const {root, directory, signal} = view, token = secret;
-  secret = '';
+  const {root, directory, signal} = view, token = fresh;
+  fresh = undefined;
   const connect = make('section'), notice = make('div', {class: 'notice', role: 'alert'}), used = make('div');
   /** The directory as it was last read. @type {any} */
   let info;
   const users = link(href(directory, 'users'), 'Users'), groups = link(href(directory, 'groups'), 'Groups');
   const tokens = isAdmin() && tokenList(view, directory);
-  const body = make('div', {hidden: isAdmin()},
+  const refusals = make('section', null, make('h2', null, 'Refusals'), refusalList(view)), isSearch = view.query.has('q');
+  const body = make('div', {hidden: isAdmin()}, isSearch && refusals,
     make('div', {class: 'columns'}, connect, make('section', null, make('h2', null, 'Arriving'),
       make('p', {class: 'totals'}, users, hasScim() && groups), used,
       eventList(view, {most: 5, none: 'New users and groups appear here as they arrive.', isBrief: true}).element)),
+    !isSearch && refusals,
     tokens && make('section', null, make('div', {class: 'pager'}, make('h2', null, 'Tokens'), tokens.add), tokens.element));
   fill(root, heading(directory, [isAdmin() ? link('#/directories', 'Directories') : 'Directory'],
+    isAdmin() && button('Edit', () => info && editCustomer(info, reload)),
     isAdmin() && button('Limits', () => info && editLimits(info, reload)),
-    isAdmin() && directory !== 'default' && button('Delete', () => remove(directory), {class: 'warns'})), notice, body);
+    isAdmin() && directory !== 'default' && button('Delete', () => remove(directory), {class: 'warns'}),
+    tokens && tokens.addLink), notice, body);
   if (!isAdmin())
-    return void fill(connect, ...connection(`${base}/directories/${directory}/scim/v2`, ''));
+    return void fill(connect, ...connection(`${base}/directories/${directory}/scim/v2`));
 
   const reload = keepLoaded(signal, async () => {
     const answer = await ask(`/directories/${directory}`);
@@ -161,9 +198,12 @@ export function directoryPage(view) {
     info = answer.body;
     if (!connect.firstChild)
       fill(connect, ...connection(info.scim_url, token));
+    say(root.querySelectorAll('h1')[0], info.display_name ?? directory);
     say(users, counted(info.users, 'user'));
     say(groups, counted(info.groups, 'group'));
-    fill(used, facts([['Size', size(info.bytes) + (info.quota_bytes ? ` of ${size(info.quota_bytes)}` : '')],
+    fill(used, facts([['Name', info.display_name && directory], ['Customer id', info.customer_id],
+      ['Last request', when(info.last_request) || 'never'], ['Last refusal', when(info.last_refusal)],
+      ['Size', size(info.bytes) + (info.quota_bytes ? ` of ${size(info.quota_bytes)}` : '')],
       ['History', `${size(info.history_bytes)}, kept for ${counted(info.history_days, 'day')}`]]));
-  });
+  }, 5000);
 }

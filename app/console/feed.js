@@ -1,6 +1,6 @@
 // Tells the page that is open when its directory has changed. The change feed does that in a cluster of any format.
 
-import {allowed, ask, pathOf, sleep} from './api.js';
+import {allowed, ask, held, pathOf, sleep} from './api.js';
 
 export const ALL = '-';         // stands for all directories
 const WAIT_S = 4, TOGETHER_MS = 250;
@@ -36,8 +36,9 @@ export async function follow(directory) {
  * Runs `load` now and after changes, never twice at once, until the page is left. A slow load is repeated less often.
  * Returns a function that runs it as soon as possible.
  * @param {AbortSignal} signal @param {() => Promise<unknown>} load
+ * @param {number} [everyMs] also repeats it at this interval, for what the feed does not tell.
  */
-export function keepLoaded(signal, load) {
+export function keepLoaded(signal, load, everyMs) {
   let isRunning = false, isWanted = false, restUntil = 0, timer = 0;
   async function run() {
     isWanted = true;
@@ -48,12 +49,17 @@ export function keepLoaded(signal, load) {
       restUntil = Date.now() + 4 * Math.min(Date.now() - began, 1000);
     }
   }
-  feed.events.addEventListener('change', () => {
+  function runSoon() {
     timer ||= window.setTimeout(() => {
       timer = 0;
       run();
     }, Math.max(0, restUntil - Date.now()));
-  }, {signal});
+  }
+  feed.events.addEventListener('change', runSoon, {signal});
+  if (everyMs) {
+    const interval = setInterval(() => held() || runSoon(), everyMs);
+    signal.addEventListener('abort', () => clearInterval(interval));
+  }
   run();
   return run;
 }

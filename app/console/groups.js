@@ -7,6 +7,7 @@ import {exportDialog} from './export.js';
 import {keepLoaded} from './feed.js';
 import {list} from './list.js';
 import {button, count, fill, heading, href, link, make, named, toast} from './page.js';
+import {searchRefusals} from './refusals.js';
 import {resourcePage} from './resource.js';
 import {findResources, nameOf, resourcePath} from './resources.js';
 import {mayWrite} from './session.js';
@@ -39,6 +40,7 @@ export function groupsPage(view) {
       mayWrite() && button('Add group', () => edit(directory, 'Groups'), {class: 'primary'})),
     list(view, {
       name: 'Groups', search: 'Any part of a name', find: findResources(directory, 'Groups'), empty: ['There are no groups yet.'],
+      notFound: searchRefusals(directory),
       columns: [
         {title: 'Name', cell: group => link(href(directory, 'groups', group.id), group.displayName)},
         {title: 'External id', cell: group => group.externalId, kind: 'wide'},

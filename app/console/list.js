@@ -25,6 +25,9 @@ export function keepInUrl(signal, parameters) {
     history.replaceState(null, '', `${location.hash.split('?')[0]}${query.size > 0 ? '?' : ''}${query}`);
 }
 
+/** Returns true if each word of a search is somewhere in the text. @param {string} text @param {string} search */
+export const hasWords = (text, search) => search.toLowerCase().split(/\s+/).every(word => text.toLowerCase().includes(word));
+
 /**
  * Searches in the browser, for lists that the API cannot search.
  * @param {string} path @param {(item: any) => string} textOf @param {(item: any) => boolean} [keeps] @returns {Find}
@@ -33,7 +36,7 @@ export const findInAll = (path, textOf, keeps = () => true) => async (text, skip
   const answer = await askAll(path);
   /** @type {any[]} */
   const all = answer.ok ? answer.body : [];
-  const items = all.filter(item => keeps(item) && textOf(item).toLowerCase().includes(text.toLowerCase()));
+  const items = all.filter(item => keeps(item) && hasWords(textOf(item), text));
   return {answer, items: items.slice(skip, skip + limit), total: items.length};
 };
 
@@ -59,10 +62,10 @@ function showRows(body, columns, items) {
 
 /**
  * @param {import('./page.js').View} view
- * @param {{name: string, search?: string, columns: Column[], find: Find, empty: Child[]}} options
- *   `search` is the label of the search field, if there is one.
+ * @param {{name: string, search?: string, columns: Column[], find: Find, empty: Child[], notFound?: (text: string) => Child[],
+ *   everyMs?: number}} options `search` is the label of the search field, if there is one. `everyMs` is that of keepLoaded.
  */
-export function list({query, signal}, {name, search, columns, find, empty}) {
+export function list({query, signal}, {name, search, columns, find, empty, notFound = () => ['Nothing is found.'], everyMs}) {
   let page = Math.max(1, Math.floor(Number(query.get('page'))) || 1), pages = 1, typing = 0;
   const input = make('input', {type: 'search', 'aria-label': search, placeholder: search, maxlength: 64, value: query.get('q')});
   const rows = make('tbody'), note = make('span', {role: 'status'}, 'Loading …'), none = make('p', {class: 'empty', hidden: true});
@@ -96,7 +99,8 @@ export function list({query, signal}, {name, search, columns, find, empty}) {
     showRows(rows, columns, items);
     showCurl(footer, curl(answer.path));
     [table.hidden, none.hidden, pager.hidden] = [total === 0, total > 0, pages === 1];
-    fill(none, ...text ? ['Nothing is found.'] : empty);
+    if (none.dataset.text !== text)
+      fill(none, ...text ? notFound(text) : empty).dataset.text = text;
     buttons.forEach((step, i) => { step.ariaDisabled = `${page === (i < 2 ? 1 : pages)}`; });
     say(note, total === 0 ? '' : (pages > 1 ? `${count(skip + 1)} to ${count(skip + items.length)} of ` : '') +
       `${count(total)} ${text ? 'found' : 'in all'}`);
@@ -106,7 +110,7 @@ export function list({query, signal}, {name, search, columns, find, empty}) {
     clearTimeout(typing);
     typing = window.setTimeout(go, TYPING_MS, 1);
   };
-  const reload = keepLoaded(signal, load);
+  const reload = keepLoaded(signal, load, everyMs);
   const element = make('div', null, search && make('div', {role: 'search'}, input), notice, table, none,
     make('div', {class: 'pager'}, note, pager), footer);
   return {element, reload};

@@ -5,6 +5,7 @@ import {edit, patch} from './editor.js';
 import {exportDialog} from './export.js';
 import {list} from './list.js';
 import {badge, button, fill, heading, href, link, make, named, toast} from './page.js';
+import {searchRefusals} from './refusals.js';
 import {resourcePage} from './resource.js';
 import {emailOf, ENTERPRISE, findResources, nameOf, resourcePath} from './resources.js';
 import {hasScim, isAdmin, mayWrite} from './session.js';
@@ -31,7 +32,7 @@ export function usersPage(view) {
     heading('Users', [link(href(directory), directory)], button('Export', () => exportDialog(directory)),
       mayWrite() && button('Add user', () => edit(directory, 'Users'), {class: 'primary'})),
     list(view, {
-      name: 'Users', search: userSearch(), find: findResources(directory, 'Users'),
+      name: 'Users', search: userSearch(), find: findResources(directory, 'Users'), notFound: searchRefusals(directory),
       empty: ['There are no users yet. ', isAdmin() && link(href(directory), 'Connect a provider')],
       columns: [
         {title: 'Name', cell: user => userCell(directory, user)},

@@ -2,15 +2,10 @@
 
 import assert from 'node:assert/strict';
 import {
-  act, at, button, dialog, field, get, go, has, isAccessible, lacks, link, menu, open, provider, rows, send, titled,
+  act, at, button, copy, dialog, field, get, go, has, isAccessible, lacks, link, menu, open, provider, rows, send, titled,
 } from './browser.js';
 
 const statusWith = async (token, url) => (await fetch(`${url}/Users`, {headers: {Authorization: `Bearer ${token}`}})).status;
-
-async function copy(page, what) {
-  await button(page, `Copy ${what}`).last().click();
-  return page.evaluate(() => navigator.clipboard.readText());
-}
 
 export async function empty() {
   const page = await open();

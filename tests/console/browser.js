@@ -42,7 +42,7 @@ export const replace = (path, value) => ({Operations: [{op: 'replace', path, val
 
 // A browser of its own for this page, at the address that people type. Whatever goes wrong in it, and whatever it
 // asks of another server, fails the story. A deaf one gets nothing from the feed.
-export async function open({isDeaf = false, base = at, hash = ''} = {}) {
+async function newPage(base, isDeaf) {
   const context = await browser.newContext({viewport: {width: 1280, height: 900}, permissions: ['clipboard-read']});
   const page = await context.newPage();
   if (isDeaf)
@@ -53,6 +53,22 @@ export async function open({isDeaf = false, base = at, hash = ''} = {}) {
   page.on('request', request => request.url().replace(/^blob:/, '').startsWith(base) || fail(`asks ${request.url()}`));
   page.on('console', message => message.type() === 'error' && !/^Failed to load resource/.test(message.text())
     && fail(message.text()));
+  return page;
+}
+
+// Opens a set-up link. Its page must send no Referer, have its secret in no URL, and need nothing under /console/.
+export async function openLink(url) {
+  const page = await newPage(url.split('/setup')[0]);
+  page.on('request', request => {
+    assert.ok(!request.headers().referer);
+    assert.doesNotMatch(request.url().split('#')[0], /rcd_|\/console\//);
+  });
+  await page.goto(url);
+  return page;
+}
+
+export async function open({isDeaf = false, base = at, hash = ''} = {}) {
+  const page = await newPage(base, isDeaf);
   await page.goto(`${base}/${hash && `#/${hash}`}`);
   assert.ok(page.url().startsWith(`${base}/console/`));
   return page;
@@ -83,6 +99,11 @@ export async function act(page, opener, fields, closer) {
   for (const [name, text] of Object.entries(fields))
     await field(dialog(page), name).fill(text);
   await button(dialog(page), closer).click();
+}
+
+export async function copy(page, what) {
+  await button(page, `Copy ${what}`).last().click();
+  return page.evaluate(() => navigator.clipboard.readText());
 }
 
 export const picture = (page, name) => page.screenshot({path: `${pictures}${name}.png`, fullPage: !name.includes('dialog')});

@@ -4,7 +4,9 @@ import assert from 'node:assert/strict';
 import {spawn} from 'node:child_process';
 import {once} from 'node:events';
 import {writeFileSync} from 'node:fs';
-import {act, add, at, button, dialog, field, get, go, has, lacks, link, menu, open, rows, search, shell, titled, visit} from './browser.js';
+import {
+  act, add, at, button, dialog, field, get, go, has, lacks, link, menu, open, openLink, rows, search, send, shell, titled, visit,
+} from './browser.js';
 
 const port = Number(process.env.P) + 50, proxy = `http://127.0.0.1:${port}`;
 const UP = '"$ROOT/deploy/local" up --nodes 1 --dir $D --port $P 2>&1';
@@ -88,6 +90,12 @@ const stop = pidFile => shell(`p=$(cat $N/${pidFile}); kill $p; while grep -qs .
 export const subPath = () => behindProxy('', async () => {
   await useConsole(`${proxy}/people`, true);
 
+  const {token} = await send('POST', '/tokens', {name: 'link', role: 'setup', directory: 'default'});
+  const setup = await openLink(`${proxy}/people/setup#${token}`);
+  await setup.getByLabel('authentik').check();
+  await has(setup, 'Backchannel providers');
+  await setup.close();
+
   const page = await visit(`${proxy}/page`);
   await page.evaluate(() => {
     Object.assign(window, {source: new EventSource('/people/changes?since=now'), names: [], ends: 0});
@@ -133,10 +141,16 @@ export const publicUrl = () => behindProxy('proxy_set_header Host $host;', async
   assert.deepEqual(document.servers, [{url: base}]);
   assert.ok('/problems/{type}' in document.paths && JSON.stringify(document).includes(`"${base}/problems/not-found"`));
 
-  const token = shell('"$ROLLCALL_BIN/rollcallctl" token page --role write 2>/dev/null').trim().split('\n');
+  const token = shell('"$ROLLCALL_BIN/rollcallctl" token page --role admin 2>/dev/null').trim().split('\n');
   writeFileSync(`${process.env.D}/tokens`, `${token.at(-1)}\n`);
   shell(UP);
   const headers = {Authorization: `Bearer ${token[0]}`, 'Content-Type': 'application/json'};
+  await send('POST', '/directories', {name: 'acme'}, token[0]);
+  const setup = await openLink((await send('POST', '/tokens', {name: 'link', role: 'setup', directory: 'acme'}, token[0])).url);
+  await setup.getByLabel('Other').check();
+  await has(setup, `${base}/directories/acme/scim/v2`);
+  await setup.close();
+
   const page = await visit(`${origin}/page`);
   const added = await fetchIn(page, `${base}/users`,
     {method: 'POST', headers: {...headers, 'Idempotency-Key': '"one"'}, body: '{"name":"Bob"}'});

@@ -6,10 +6,11 @@
 
 import * as administration from './administration.js';
 import {run} from './browser.js';
+import * as connection from './connection.js';
 import * as faults from './faults.js';
 import * as history from './history.js';
 import * as people from './people.js';
 import * as proxy from './proxy.js';
 import * as webhooks from './webhooks.js';
 
-await run({...administration, ...faults, ...history, ...people, ...proxy, ...webhooks}[process.argv[2]]);
+await run({...administration, ...connection, ...faults, ...history, ...people, ...proxy, ...webhooks}[process.argv[2]]);

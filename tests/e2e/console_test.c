@@ -109,6 +109,23 @@ Test(console, asks_for_a_token_and_offers_only_what_it_may_do, .timeout = 300)
     tell(&stack, "token");
 }
 
+Test(console, leads_a_customer_from_a_link_to_a_connection_and_explains_failures, .timeout = 300)
+{
+    struct stack stack = prepare(1);
+    char admin[160];
+
+    operator_draws(&stack, "admin", "admin", admin);
+    setenv("TOKENS", strrchr(admin, ' ') + 1, 1);
+    setenv("ROLLCALL_BRAND", "Café \"Notes\"", 1);
+    stack_up(&stack);
+    tell(&stack, "setupLink");
+}
+
+Test(console, shows_who_needs_attention_and_why_ann_is_missing, .timeout = 300)
+{
+    tell_of(1, "annIsMissing");
+}
+
 Test(console, says_what_nginx_refuses, .timeout = 180)
 {
     tell_of(1, "limits");
@@ -137,12 +154,13 @@ Test(console, is_files_that_nginx_serves, .timeout = 60)
         "head $url/ | grep -x 'HTTP/1.1 404 Not Found' && "
         "head -X POST $url/ -H \"$html\" | grep -x 'Content-Type: application/problem+json' && "
         "head $url/console/nowhere | grep -x 'Content-Type: application/problem+json' || exit; "
-        "for file in '' console.css icon.svg $(cd \"$ROOT/app/console\" && echo *.js); do "
-        "said=$(head $url/console/$file); tag=$(sed -n 's/^ETag: //p' <<<\"$said\"); "
+        "head $url/setup | grep -x 'Location: setup/' || exit; "
+        "for file in console/ setup/ $(cd \"$ROOT/app\" && echo console/*.{css,js,svg}) "
+        "setup/setup.js; do said=$(head $url/$file); tag=$(sed -n 's/^ETag: //p' <<<\"$said\"); "
         "sum=$((sum + $(sed -n 's/^Content-Length: //p' <<<\"$said\"))); "
         "grep \"^Content-Security-Policy: default-src 'self'\" <<<\"$said\" && "
-        "head $url/console/$file -H \"If-None-Match: $tag\" | grep -x 'HTTP/1.1 304 .*' || exit; "
-        "done; echo $sum bytes; [ $sum -le 143360 ] || exit; done";
+        "head $url/$file -H \"If-None-Match: $tag\" | grep -x 'HTTP/1.1 304 .*' || exit; "
+        "done; echo $sum bytes; [ $sum -le 204800 ] || exit; done";
     struct stack stack = stack_start();
 
     operator_does(&stack, 0, " bytes", command);

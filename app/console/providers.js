@@ -1,0 +1,72 @@
+// The steps that connect each provider, for the console and the set-up page. docs/providers.md has their sources.
+
+import {copyable, make} from './page.js';
+
+/**
+ * @typedef {'url' | 'entraUrl' | 'tokenUrl' | 'id' | 'secret'} Value
+ * @typedef {object} Step
+ * @property {string} text has the provider's own words between asterisks.
+ * @property {Record<string, Value>} [fields] has the value for each field of the provider's form.
+ * @property {Step} [instead] is another way to do this step.
+ * @typedef {{id: string, name: string, steps: Step[]}} Provider `id` names the tokens that are created for it.
+ */
+
+/** @type {Step} */
+const OAUTH = {
+  text: 'Choose the authentication method *OAuth2 client credentials grant*, and enter these instead of the token:',
+  fields: {'Token endpoint': 'tokenUrl', 'Client ID': 'id', 'Client secret': 'secret'},
+};
+
+/** @type {Provider[]} */
+export const PROVIDERS = [
+  {id: 'okta', name: 'Okta', steps: [
+    {text: 'Create a SAML or SWA app integration. Under *General*, edit *App Settings* and set *Provisioning* to *SCIM*.'},
+    {text: 'Under *Provisioning*, edit the connection. Enter *userName* as the unique identifier, and this URL:',
+      fields: {'SCIM connector base URL': 'url'}},
+    {text: 'Choose *Push New Users*, *Push Profile Updates* and *Push Groups*.'},
+    {text: 'Choose the authentication mode *HTTP Header*, and enter the token. Test the connection, and save.',
+      fields: {Authorization: 'secret'}},
+    {text: 'Under *To App*, enable *Create Users*, *Update User Attributes* and *Deactivate Users*.'},
+    {text: 'Assign people under *Assignments*. Then choose groups under *Push Groups*; use other groups than those that you assigned.'},
+  ]},
+  {id: 'entra-id', name: 'Entra ID', steps: [
+    {text: 'Under *Enterprise applications*, choose *New application*, and then *Create your own application*.'},
+    {text: 'Under *Provisioning*, choose *New configuration*, and enter these:',
+      fields: {'Tenant URL': 'entraUrl', 'Secret Token': 'secret'}, instead: OAUTH},
+    {text: 'Choose *Test Connection*, and then *Create*.'},
+    {text: 'Assign people under *Users and groups*, and try one with *Provision on-demand*.'},
+    {text: 'Choose *Start provisioning*. Entra ID then sends changes about every 40 minutes.'},
+  ]},
+  {id: 'authentik', name: 'authentik', steps: [
+    {text: 'Under *Applications* > *Providers*, choose *New Provider* and the type *SCIM*.'},
+    {text: 'Keep the authentication mode *Static token*, and enter these:', fields: {URL: 'url', Token: 'secret'}},
+    {text: 'Under *Applications* > *Applications*, edit your application, and add the provider to its *Backchannel providers*.'},
+  ]},
+  {id: 'scim', name: 'another provider', steps: [
+    {text: 'In your provider, add an application that is provisioned by *SCIM 2.0*.'},
+    {text: 'Enter these:', fields: {'Base URL': 'url', 'Bearer token': 'secret'}, instead: OAUTH},
+    {text: 'Map *userName* to a value that each person has and nobody shares, such as the email address.'},
+    {text: 'Assign people and groups, and start provisioning.'},
+  ]},
+];
+
+/**
+ * Returns a provider's steps, with buttons that copy the values.
+ * @param {Provider} provider @param {string} url is the SCIM URL.
+ * @param {{id: number, token?: string} | undefined} token is one that was just created.
+ * @param {() => HTMLElement} missing returns what stands in the place of a token's values while there is none.
+ */
+export function stepsOf({steps}, url, token, missing) {
+  const values = {
+    url, entraUrl: `${url}?aadOptscim062020`, tokenUrl: url.replace(/scim\/v2$/, 'oauth/token'),
+    id: token && `${token.id}`, secret: token?.token,
+  };
+  /** @param {Step} step @returns {import('./page.js').Child[]} */
+  const parts = ({text, fields = {}, instead}) => [
+    make('p', null, ...text.split('*').map((part, i) => i % 2 ? make('b', null, part) : part)),
+    ...Object.entries(fields).map(([label, name]) => make('div', {class: 'value', 'data-value': name},
+      make('span', null, label), values[name] ? copyable(values[name], label) : missing())),
+    instead && make('details', null, make('summary', null, 'Use OAuth instead'), ...parts(instead)),
+  ];
+  return make('ol', {class: 'steps'}, ...steps.map(step => make('li', null, ...parts(step))));
+}

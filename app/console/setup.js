@@ -1,0 +1,259 @@
+// The set-up page, on which a customer's administrator connects a provider. The URL's fragment is its token.
+
+import {allowed, ask, askAll, hold, mayRetry, serverNow, sleep, useToken} from './api.js';
+import {expiresSoon, hasExpired, inPlainWords, msOf, RECENT_MS, tokenInUse} from './connection.js';
+import {openDialog} from './dialog.js';
+import {$, badge, button, count, counted, fill, make, say, toast, when} from './page.js';
+import {PROVIDERS, stepsOf} from './providers.js';
+
+/**
+ * @typedef {import('./api.js').Answer} Answer
+ * @typedef {import('./connection.js').Refusal} Refusal
+ * @typedef {import('./connection.js').Token} Token
+ */
+
+const POLL_MS = 2000, FAILURES_SHOWN = 4;
+
+/** What was read last. @type {{info: any, tokens: Token[], refusals: Refusal[]}} */
+const state = {info: null, tokens: [], refusals: []};
+/** @type {string | null | undefined} */
+let brand;
+/** @type {import('./providers.js').Provider | undefined} */
+let provider;
+/** The token that was created on this page, with its secret. @type {Token | undefined} */
+let fresh;
+let directory = '', showsAll = false, isOver = false, isWriting = false, loads = 0, creationKey = '';
+
+const vendor = () => brand ?? 'whoever sent you the link';
+/** @param {string} [time] */
+const textOfTime = time => (when(time) || null)?.textContent;
+
+/** Rebuilds an element only if its data changed, so that focus and selection survive. @param {string} id @param {unknown} data @param {() => Node[]} build */
+function update(id, data, build) {
+  const key = JSON.stringify(data);
+  if ($(id).dataset.key !== key)
+    fill($(id), ...build()).dataset.key = key;
+}
+
+// --- whether it works ---
+
+/**
+ * A token's last use is exact only to minutes, and a refused request is a use too. So a failure is over when a user or
+ * group has changed since, or, if it was the token's, when a token was accepted since.
+ * @param {Refusal} refusal
+ */
+const isPast = ({time, status}) => msOf(state.info.modified) > msOf(time) || msOf(time) < serverNow() - RECENT_MS ||
+  status === 401 && state.tokens.some(token => !hasExpired(token, serverNow()) && msOf(token.last_used) >= msOf(time));
+
+/** Returns the class, the headline and the remark of the status. @returns {string[]} */
+function status() {
+  const {info, tokens, refusals} = state, now = serverNow();
+  const valid = tokens.filter(token => !hasExpired(token, now)), used = tokenInUse(valid), failure = refusals.find(it => it.status >= 400);
+  const totals = `${counted(info.users, 'user')}, ${counted(info.groups, 'group')}`;
+  if (valid.length === 0 && tokens.length > 0)
+    return ['bad', 'Your token has expired', 'No changes arrive. Create a new token, and enter it in your provider.'];
+  if (valid.length === 0 && info.last_request)
+    return ['bad', 'Not connected', 'There is no token, so no changes arrive. Create one, and enter it in your provider.'];
+  if (failure && !isPast(failure))
+    return failure.status === 401 ? ['bad', 'Your provider uses an expired token', 'No changes arrive. Enter a valid token in your provider.']
+      : ['warn', 'Connected, but the last change failed', `So far: ${totals}. The reason is below.`];
+  if (!used?.last_used)
+    return ['waiting', 'Waiting for your provider', info.last_request ? 'It has not used a valid token yet. Enter one there, and test the connection.'
+      : 'Follow the steps. This page shows by itself when the first request arrives.'];
+  if (expiresSoon(used, now))
+    return ['warn', `Connected: ${totals}`, `Your token expires on ${textOfTime(used.expires)}. Rotate it before then.`];
+  return ['good', `Connected: ${totals}`, info.users + info.groups > 0 ? `The last change was on ${textOfTime(info.modified)}.`
+    : 'Your provider has used its token. Now assign people to the application. If its test failed, check the URL.'];
+}
+
+/** @param {Refusal} refusal */
+function failureItem(refusal) {
+  const {what, advice, isTechnical} = inPlainWords(refusal);
+  return make('li', null, make('b', null, what), isTechnical && make('p', null, `Reason: ${refusal.detail.replaceAll('`', '')}.`),
+    make('p', null, advice), make('small', null, when(refusal.time), refusal.count > 1 && `, ${count(refusal.count)} times`));
+}
+
+function showFailures() {
+  // Requests that differ only in what the customer does not see, such as all with one expired token, are one failure.
+  /** @type {Map<string, Refusal>} */
+  const merged = new Map();
+  for (const refusal of state.refusals) {
+    const words = inPlainWords(refusal), key = words.what + (words.isTechnical ? refusal.detail : ''), newer = merged.get(key);
+    merged.set(key, newer ? {...newer, count: newer.count + refusal.count} : refusal);
+  }
+  const all = [...merged.values()], shown = showsAll ? all : all.slice(0, FAILURES_SHOWN);
+  $('failures').hidden = all.length === 0;
+  say($('failures-title'), all.every(isPast) ? 'Earlier failures' : 'Last failures');
+  update('failure-list', shown, () => shown.map(failureItem));
+  $('more').hidden = all.length <= FAILURES_SHOWN;
+  say($('more'), showsAll ? 'Show fewer' : `Show all ${all.length}`);
+}
+
+// --- tokens ---
+
+/** Sends one write at a time, and says why it failed. @param {string} path @param {import('./api.js').Options} options */
+async function write(path, options) {
+  if (isWriting)
+    return null;
+  isWriting = true;
+  const answer = await ask(path, options);
+  isWriting = false;
+  if (!answer.ok && answer.status !== 404 && !endsOn(answer))
+    toast(answer.status === 409 ? 'There are too many tokens. Revoke one first.' : 'That did not work. Please try again.');
+  return answer;
+}
+
+/** @param {string} name */
+async function createToken(name) {
+  creationKey ||= crypto.getRandomValues(new Uint32Array(4)).join('-');   // It stays until the outcome is known.
+  const answer = await write('/tokens', {method: 'POST', body: {name, role: 'write', directory}, headers: {'Idempotency-Key': `"${creationKey}"`}});
+  if (answer && !mayRetry(answer))
+    creationKey = '';
+  if (!answer?.ok)
+    return;
+  fresh = answer.body;
+  choose(provider ?? PROVIDERS[PROVIDERS.length - 1]);
+  const copies = [...$('steps').querySelectorAll('[data-value=secret] button')];
+  /** @type {HTMLElement | undefined} */ (copies.findLast(copy => !copy.closest('details:not([open])')))?.focus();
+  await load();
+}
+
+/** @param {Token} token */
+function revoke({id, name}) {
+  async function confirm() {
+    dialog.close();
+    const answer = await write(`/tokens/${id}`, {method: 'DELETE'});
+    if (!answer?.ok && answer?.status !== 404)
+      return;
+    toast('The token is revoked.');
+    if (fresh?.id === id) {
+      fresh = undefined;
+      showSteps();
+    }
+    await load();
+  }
+  const dialog = openDialog([`Revoke the token “${name}”?`],
+    make('p', null, 'If your provider still uses it, no more changes arrive. Users and groups stay. This cannot be undone.'),
+    make('div', {class: 'actions'}, button('Cancel', () => dialog.close()),
+      button('Revoke the token', event => event.detail < 2 && confirm(), {class: 'danger'})));
+}
+
+/** @param {Token} token */
+function tokenItem(token) {
+  const {id, name, created, expires, last_used} = token, isExpired = hasExpired(token, serverNow());
+  const act = (/** @type {string} */ verb, /** @type {() => unknown} */ action) =>
+    button(verb, event => event.detail < 2 && action(), {class: 'small', 'aria-label': `${verb} token ${id}, ${name}`});
+  return make('li', null,
+    make('div', null, make('b', null, name), isExpired ? badge('expired') : id === fresh?.id && badge('new'),
+      make('small', null, 'Created ', when(created), ' · ', ...last_used ? ['last used ', when(last_used)] : ['not used yet'],
+        expires && ` · ${isExpired ? 'expired' : 'expires'} `, when(expires))),
+    make('span', {class: 'actions'}, act('Rotate', () => createToken(name)), act('Revoke', () => revoke(token))));
+}
+
+// --- the steps ---
+
+function showSteps() {
+  if (!provider)
+    return;
+  const {id, name} = provider, wasOpen = $('steps').querySelector('details')?.open ?? false;
+  fill($('steps'), make('h2', null, `Steps for ${name}`), stepsOf(provider, state.info.scim_url, fresh,
+    () => button('Create a token', () => createToken(id), {class: 'primary'}))).hidden = false;
+  $('steps').querySelector('details')?.toggleAttribute('open', wasOpen);
+  for (const value of fresh ? $('steps').querySelectorAll('[data-value=secret]') : [])
+    value.append(make('p', {class: 'marked'}, 'Copy it now. It cannot be shown again after you leave this page.'));
+}
+
+/** @param {import('./providers.js').Provider | undefined} chosen */
+function choose(chosen) {
+  provider = chosen;
+  for (const input of $('providers').querySelectorAll('input'))
+    input.checked = input.value === chosen?.id;
+  showSteps();
+}
+
+// --- the page ---
+
+/** Replaces the page by the reason, if the link is no longer good. @param {Answer} answer */
+function endsOn({status, body}) {
+  if (status === 401 || status === 403)
+    end(/has expired/.test(body?.detail) ? 'This link has expired' : 'This link does not work');
+  return isOver;
+}
+
+/** @param {string} title */
+function end(title) {
+  isOver = true;
+  document.querySelector('dialog')?.close();
+  $('page').remove();
+  say($('trouble'), '');
+  say($('title'), document.title = title);
+  say($('lead'), `${/expired/.test(title) ? '' : 'It may be incomplete, or may have been withdrawn. '}` +
+    `Please ask ${vendor()} for a new one. The link is only for setting up: a working connection does not depend on it.`);
+}
+
+function show() {
+  const {info, tokens} = state, [kind, headline, remark] = status(), customer = info.display_name ?? info.name;
+  document.title = ['Connect your identity provider', customer, brand].filter(Boolean).join(' · ');
+  say($('customer'), customer);
+  say($('lead'), `Your provider then keeps your users and groups up to date${brand ? ` in ${brand}` : ''}. ` +
+    'Keep this link to yourself: whoever has it can change the connection.');
+  $('status').className = `card ${kind}`;
+  say($('headline'), headline);
+  say($('remark'), remark);
+  showFailures();
+  $('tokens').hidden = tokens.length === 0;
+  update('token-list', [tokens, tokens.map(token => hasExpired(token, serverNow()))], () => tokens.toReversed().map(tokenItem));
+  if ($('page').hidden)
+    choose(PROVIDERS.find(({id}) => id === tokens.at(-1)?.name));
+  $('page').hidden = false;
+}
+
+/** Reads the brand and the link's directory, once. Returns an answer that failed. */
+async function identify() {
+  if (brand === undefined) {
+    const answer = await ask('/brand');
+    if (mayRetry(answer))
+      return answer;
+    brand = answer.body?.name ?? null;
+    say($('vendor'), brand ?? '');
+  }
+  if (directory)
+    return null;
+  const answer = await ask('/whoami');
+  if (!answer.ok)
+    return answer;
+  directory = answer.body.directory;
+  return answer.body.role === 'setup' ? null : {...answer, status: 403};
+}
+
+async function load() {
+  const own = ++loads, failed = await identify(), path = `/directories/${directory}`;
+  const answers = failed ? [] : await Promise.all([ask(path), askAll('/tokens'), ask(`${path}/refusals`)]);
+  const bad = failed ?? answers.find(({ok}) => !ok);
+  if (own !== loads || isOver || bad && endsOn(bad))
+    return;
+  say($('trouble'), bad ? `${brand ?? 'The service'} cannot be reached at the moment. This page keeps trying.` : '');
+  if (bad)
+    return;
+  [state.info, state.tokens, state.refusals] = answers.map(({body}) => body);
+  show();
+}
+
+async function start() {
+  useToken(/^#([\w-]*)/.exec(location.hash)?.[1] ?? '');   // A mail program may take punctuation for a part of the link.
+  while (!isOver) {
+    await load();
+    await sleep(POLL_MS);
+    await allowed();
+  }
+}
+
+fill($('providers'), ...PROVIDERS.map(it => make('label', null,
+  make('input', {type: 'radio', name: 'provider', value: it.id, onchange: () => choose(it)}), it.id === 'scim' ? 'Other' : it.name)));
+$('more').onclick = () => {
+  showsAll = !showsAll;
+  showFailures();
+};
+document.onvisibilitychange = () => hold('hidden', document.hidden);
+addEventListener('hashchange', () => location.reload());
+start();

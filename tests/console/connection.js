@@ -1,0 +1,160 @@
+// Stories of a customer's connection: the set-up page, and a support engineer in the console.
+
+import assert from 'node:assert/strict';
+import {
+  act, at, button, copy, dialog, field, get, go, has, isAccessible, lacks, link, open, openLink, provider, rows, search, send, shell, titled,
+} from './browser.js';
+
+const status = page => page.locator('#status');
+const inSeconds = seconds => new Date(Date.now() + seconds * 1000);
+
+// Sends a request that must be refused.
+async function refused(expected, url, body, token) {
+  const answer = await fetch(url, {
+    method: 'POST', headers: {'Content-Type': 'application/scim+json', Authorization: `Bearer ${token}`}, body: JSON.stringify(body)});
+  assert.equal(answer.status, expected, await answer.text());
+}
+
+// Creates a token that is used once and then expires. A slow machine gets a longer life at the next try.
+async function expiredToken(directory, url, admin, seconds = 2) {
+  const {token} = await send('POST', '/tokens', {name: 'old', role: 'write', directory, expires: inSeconds(seconds)}, admin).catch(() => ({}));
+  const works = async () => (await fetch(`${url}/Users`, {headers: {Authorization: `Bearer ${token}`}})).ok;
+  if (!token || !await works())
+    return seconds < 60 ? expiredToken(directory, url, admin, seconds * 4) : assert.fail('no token could be used');
+  while (await works())
+    await new Promise(done => setTimeout(done, 100));
+  return token;
+}
+
+async function isForCustomers(page, name) {
+  await isAccessible(page, name);
+  assert.doesNotMatch(`${await page.title()} ${await page.locator('body').innerText()}`, /rollcall|cluster|\bnode|worker|raft|undefined|null/i);
+}
+
+// TOKENS has an `admin` token, and ROLLCALL_BRAND is set.
+export async function setupLink() {
+  const admin = process.env.TOKENS;
+  await send('POST', '/directories', {name: 'acme', display_name: 'Acme <Mills> & Co'}, admin);
+  const newLink = more => send('POST', '/tokens', {name: 'link', role: 'setup', directory: 'acme', ...more}, admin);
+  const made = await newLink(), short = await newLink({expires: inSeconds(15)});
+  const page = await openLink(made.url.replace('/setup/', '/setup'));
+  await has(page.getByRole('banner'), 'Café "Notes"');
+  await has(page.getByRole('banner'), 'Acme <Mills> & Co');
+  await has(status(page), 'Waiting for your provider');
+  await isForCustomers(page, 'setup-fresh');
+
+  await page.getByLabel('Okta').check();
+  await button(page, 'Create a token').click();
+  const url = await copy(page, 'SCIM connector base URL'), token = await copy(page, 'Authorization');
+  await has(page, 'not used yet');
+  await isForCustomers(page, 'setup-okta');
+  await send('POST', `${url}/Users`, {userName: 'bob@acme.example'}, token);
+  await send('POST', `${url}/Groups`, {displayName: 'Sales', members: [{value: '1'}, {value: '99'}]}, token);
+  await has(status(page), 'Connected: 1 user, 1 group');
+  await has(page, /The group “.Sales.” lacks some of its members/);
+
+  await refused(400, `${url}/Users`, {displayName: 'Ann Lee'}, token);
+  await refused(400, `${url}/Users`, {userName: 'cy@acme.example', active: 'perhaps'}, token);
+  await has(status(page), 'the last change failed');
+  await has(page, /Ann Lee.” could not be added: userName is missing/);
+  await has(page, /cy@acme.example.” could not be added: an attribute is mapped wrongly/);
+  await has(page, 'active must be true or false');
+  await isForCustomers(page, 'setup-mapping');
+  await send('POST', `${url}/Users`, {userName: 'ann@acme.example', displayName: 'Ann Lee'}, token);
+  await has(status(page), 'Connected: 2 users, 1 group');
+
+  await page.getByRole('button', {name: /^Revoke token \d+, okta/}).click();
+  await isForCustomers(page, 'dialog-setup-revoke');
+  await button(page, 'Revoke the token').click();
+  await has(status(page), 'Not connected');
+  await lacks(page, token);
+  await refused(401, `${url}/Users`, {userName: 'dee'}, token);
+
+  const old = await expiredToken('acme', url, admin);
+  await has(status(page), 'Your token has expired');
+  await has(page, 'The token “old” has expired');
+  await isForCustomers(page, 'setup-expired-token');
+  await page.getByLabel('Entra ID').check();
+  await page.getByRole('button', {name: /^Rotate token \d+, old/}).click();
+  await has(status(page), 'Your provider uses an expired token');
+  await page.getByText('Use OAuth instead').click();
+  const body = new URLSearchParams({
+    grant_type: 'client_credentials', client_id: await copy(page, 'Client ID'), client_secret: await copy(page, 'Client secret')});
+  const {access_token} = await (await fetch(await copy(page, 'Token endpoint'), {method: 'POST', body})).json();
+  assert.equal(await copy(page, 'Tenant URL'), `${url}?aadOptscim062020`);
+  await send('GET', `${url}/Users`, undefined, access_token);
+  await has(status(page), 'Connected: 2 users, 1 group');
+  await isForCustomers(page, 'setup-entra');
+
+  await page.route('**/refusals', route => route.abort());
+  await has(page, 'cannot be reached at the moment');
+  await page.unroute('**/refusals');
+  await lacks(page, 'cannot be reached');
+  await send('DELETE', `/tokens/${made.id}`, undefined, admin);
+  await titled(page, 'This link does not work');
+  await lacks(page, body.get('client_secret'));
+
+  await page.goto(short.url);
+  await titled(page, 'This link has expired');
+  await has(page, 'Please ask Café "Notes" for a new one.');
+  await isForCustomers(page, 'setup-expired-link');
+  for (const secret of ['', admin])
+    await titled(await openLink(`${at}/setup/#${secret}`), 'This link does not work');
+  const logs = shell('find $D -name "*.log" -exec cat {} +');
+  assert.ok(logs.includes('"path":"/brand"') && ![made.token, short.token, token, old].some(secret => logs.includes(secret)));
+}
+
+export async function annIsMissing() {
+  const page = await open({hash: 'directories'}), row = name => rows(page).getByRole('row').filter({hasText: name});
+  await act(page, 'Create directory', {Name: 'acme', 'Display name': 'Acme Mills', 'Customer id': 'org_17'}, 'Create the directory');
+  await titled(page, 'Acme Mills');
+  const url = await copy(page, 'the SCIM URL'), token = await copy(page, 'the token');
+  await act(page, 'Create set-up link', {}, 'Create the link');
+  await has(await openLink(await copy(page, 'the link')), 'Acme Mills');
+  await page.bringToFront();
+  await button(page, 'Done').click();
+
+  await send('POST', '/directories', {name: 'idle', customer_id: 'org_18'});
+  await send('POST', '/directories', {name: 'calm'});
+  await (await provider('calm'))('GET', '/Users');
+  await send('POST', '/directories', {name: 'late'});
+  const late = await send('POST', '/tokens', {name: 'idp', role: 'write', directory: 'late', expires: inSeconds(86400)});
+  await send('GET', '/directories/late/scim/v2/Users', undefined, late.token);
+  await act(page, 'Edit', {'Customer id': 'org_18'}, 'Save');
+  await has(dialog(page), 'the directory idle has it already');
+  await field(page, 'Customer id').fill('org_19');
+  await page.keyboard.press('Enter');
+  await has(page.locator('dl'), 'org_19');
+  assert.equal((await get('/directories/acme')).display_name, 'Acme Mills');
+
+  await send('POST', `${url}/Users`, {userName: 'a.lee@acme.example', displayName: 'Adam Lee', active: false}, token);
+  await refused(409, `${url}/Users`, {userName: 'A.Lee@acme.example', displayName: 'Ann Lee'}, token);
+  await refused(400, `${url}/Users`, {displayName: 'Ann Berg'}, token);
+  await refused(400, `${url}/Users`, {userName: 'bob@acme.example', active: 'perhaps'}, token);
+  await has(page, '3 in all');
+  await lacks(row('write in acme').getByRole('cell').nth(2), 'never');
+  await isAccessible(page, 'refusals');
+
+  await go(page, 'Directories');
+  await has(row('Acme Mills'), 'refused recently');
+  await has(row('idle'), 'never connected');
+  await has(row('late'), 'token expires soon');
+  await row('calm').locator('.badge').waitFor({state: 'hidden'});
+  await isAccessible(page, 'attention');
+  await search(page, 'org_19');
+  await has(page, '1 found');
+  await link(rows(page), '1').click();
+
+  await titled(page, 'Users');
+  await search(page, 'Ann Berg');
+  await link(page, 'Search the refusals').click();
+  await has(page, /Ann Berg.” could not be added: userName is missing/);
+  await has(page, '1 found');
+  await has(page, 'write in acme');
+  await search(page, 'Zoe');
+  await has(page, 'The provider may not have sent it');
+  await search(page, 'lee');
+  await has(page, /A.Lee@acme.example.” could not be added: the name is taken/);
+  await link(page, 'Open user 1').click();
+  await titled(page, 'Adam Lee');
+}
