@@ -23,13 +23,14 @@ struct ctl_arguments {
     };
     char **paths; /* of a command that takes FILE... */
     size_t path_count;
-    const char *dir;                /* of a log, or of certificates */
-    const char *socket;             /* of a node, where workers call */
-    struct redis_server redis;      /* the node's; `at` NULL: none */
-    const char *cluster;            /* name of the new cluster */
-    const char *encoding, *columns; /* import; NULL: found out from the file */
-    const char *role;               /* of a token */
-    const char *directory;          /* that import and export use */
+    const char *dir;                        /* of a log, or of certificates */
+    const char *socket;                     /* of a node, where workers call */
+    struct redis_server redis;              /* the node's; `at` NULL: none */
+    const char *cluster;                    /* name of the new cluster */
+    const char *encoding, *columns;         /* import; NULL: found out from the file */
+    const char *role;                       /* of a token */
+    const char *directory;                  /* that import and export use */
+    const char *display_name, *customer_id; /* NULL leaves them as they are. */
     bool accept_loss;
     bool without_log; /* recover: the snapshot alone */
     bool learner;     /* member add: it stays one */
@@ -42,7 +43,7 @@ struct ctl_arguments {
     bool dry_run;  /* import: the lines are looked at */
     bool undo;     /* drain */
     bool renew;    /* tls init: a new authority beside the old one */
-    uint32_t days; /* tls: how long a certificate is valid; 0: as usual */
+    uint32_t days; /* how long a certificate or a link is valid; 0: as usual */
     /* setup; texts are NULL where nothing was said */
     const char *config, *hosts, *join, *id, *http, *certificate, *key;
     bool check;
@@ -83,6 +84,8 @@ NODISCARD enum ctl_exit ctl_export(const struct ctl_arguments *arguments);
 NODISCARD enum ctl_exit ctl_import(const struct ctl_arguments *arguments);
 /* directory …: directories, and the replicated tokens that are bound to them. */
 NODISCARD enum ctl_exit ctl_directory_add(const struct ctl_arguments *arguments);
+NODISCARD enum ctl_exit ctl_directory_set(const struct ctl_arguments *arguments);
+NODISCARD enum ctl_exit ctl_directory_link(const struct ctl_arguments *arguments);
 NODISCARD enum ctl_exit ctl_directory_list(const struct ctl_arguments *arguments);
 NODISCARD enum ctl_exit ctl_directory_remove(const struct ctl_arguments *arguments);
 NODISCARD enum ctl_exit ctl_directory_token(const struct ctl_arguments *arguments);

@@ -1,4 +1,4 @@
-/* directory add, list, remove, token and revoke: directories and their replicated tokens. */
+/* The commands for directories, their replicated tokens and their set-up links. */
 #include "raft/ctl/ctl.h"
 
 #include "raft/base/json.h"
@@ -6,6 +6,8 @@
 #include "raft/ctl/setup/conf.h"
 #include "raft/ctl/import/pipeline.h"
 #include "raft/ctl/setup/issue.h"
+#include "raft/directory/state.h"
+#include "raft/sys/clock.h"
 #include "raft/sys/log.h"
 
 #include <inttypes.h>
@@ -28,10 +30,24 @@ static const char *refusal_of(const struct users_command *command, enum users_an
 {
     if (kind == USERS_DIRECTORY_EXISTS)
         return "this directory exists; `directory token NAME` makes another token for it";
+    if (kind == USERS_CUSTOMER_TAKEN)
+        return "another directory has this customer id; see `directory list`";
     if (kind == USERS_OVER_LIMIT)
         return "the directory has too many tokens: revoke some";
     return command->kind == USERS_REVOKE_TOKEN ? "there is no such token; see `directory list`"
                                                : "there is no such directory; see `directory list`";
+}
+
+/* Connects, and finds out whether the cluster's format has links and the texts of directories. */
+static int open_node(struct caller *caller, const char *socket, bool *ret_has_profiles)
+{
+    struct call call = {.kind = CALL_STATUS, .status = {.call = 1}};
+    int result = caller_open(caller, socket);
+    if (result == 0)
+        result = caller_ask(caller, call, CALL_STATUS_RESPONSE, &call);
+    if (result == 0)
+        *ret_has_profiles = call.status_response.format >= STATE_FORMAT_BOUNDS;
+    return result;
 }
 
 /* Sends the command until it is answered. It happens once. `*ret_id` is that of a new token. */
@@ -40,13 +56,18 @@ static enum ctl_exit execute(const struct ctl_arguments *arguments, struct users
 {
     struct caller caller;
     struct users_answer answer;
+    bool has_profiles = false;
     command.keyed = command.kind == USERS_ADD_TOKEN;
     if (!users_command_valid(&command))
         return ctl_report(CTL_USAGE,
                           "NAME has 1 to 63 lower case letters, digits and '-', and begins with no "
                           "'-'; `default` cannot be removed; --role is read or write");
-    int result = caller_open(&caller, arguments->socket); /* A wrong socket fails at once. */
+    int result = open_node(&caller, arguments->socket, &has_profiles); /* This fails at once. */
     const char *why = result != 0 ? caller_text(&caller, result) : NULL;
+    if (why == NULL && !has_profiles &&
+        (command.kind == USERS_CONFIGURE ||
+         (command.kind == USERS_ADD_TOKEN && command.add_token.role == TOKEN_SETUP)))
+        why = "this needs cluster format 5: wait for a leader, or finish the upgrade; see `status`";
     caller_close(&caller);
     struct pipeline *pipeline = pipeline_new(arguments->socket);
     if (why == NULL && (pipeline == NULL || getrandom(&command.key, sizeof(command.key), 0) < 0))
@@ -99,7 +120,7 @@ static bool has_token_file(const struct ctl_arguments *arguments)
     return file != NULL ? fclose(file) == 0 : setting(arguments, "ROLLCALL_TOKENS", value);
 }
 
-static void put_scim_url(struct writer *out, const struct ctl_arguments *arguments)
+static void put_base_url(struct writer *out, const struct ctl_arguments *arguments)
 {
     char base[CONF_VALUE_MAX] = "", line[256];
     if (!setting(arguments, "ROLLCALL_PUBLIC_URL", base)) {
@@ -117,32 +138,28 @@ static void put_scim_url(struct writer *out, const struct ctl_arguments *argumen
                                    "ROLLCALL_PUBLIC_URL to the one that providers reach\"");
     }
     put_raw(out, bytes_of(base, strlen(base) - (base[strlen(base) - 1] == '/')));
-    put_text(out, "/directories/");
-    put_text(out, arguments->word[0]);
-    put_text(out, "/scim/v2");
 }
 
 /* --- the commands ----------------------------------------------------------------------------- */
 
-enum ctl_exit ctl_directory_token(const struct ctl_arguments *arguments)
+/* Creates a token or a link, and prints it. */
+static enum ctl_exit issue(const struct ctl_arguments *arguments, enum token_role role)
 {
     char secret[TOKEN_SECRET_BYTES], url[2 * CONF_VALUE_MAX];
     uint8_t hash[TOKEN_HASH_BYTES];
-    enum token_role role = TOKEN_WRITE;
-    uint64_t id = 0;
-    if (arguments->role != NULL && !token_role_read(bytes_of_text(arguments->role), &role))
-        role = TOKEN_NONE;
+    uint64_t id = 0, life_ms = arguments->days * UINT64_C(24) * 3600 * 1000;
     if (!issue_secret(TOKEN_PREFIX, secret, hash))
         return CTL_FAILED;
     struct bytes name = bytes_of_text(arguments->word[0]);
-    struct users_command command = {
-        .kind = USERS_ADD_TOKEN,
-        .add_token = {name, (uint8_t)role, name, 0, bytes_of(hash, sizeof(hash))}};
+    struct users_command command = {.kind = USERS_ADD_TOKEN,
+                                    .add_token = {name, (uint8_t)role, name,
+                                                  life_ms != 0 ? clock_wall_ms() + life_ms : 0,
+                                                  bytes_of(hash, sizeof(hash))}};
     enum ctl_exit code = execute(arguments, command, &id);
     if (code != CTL_DONE)
         return code;
     struct writer out = writer_of(url, sizeof(url));
-    put_scim_url(&out, arguments);
+    put_base_url(&out, arguments);
     log_event("token_added", "directory=%s id=%" PRIu64 " role=%s text=\"it is shown only now\"",
               arguments->word[0], id, token_role_text(role));
     if (!has_token_file(arguments))
@@ -150,17 +167,61 @@ enum ctl_exit ctl_directory_token(const struct ctl_arguments *arguments)
                   "text=\"no token file was found, so whoever connects from this host can read and "
                   "change every directory: put the second line of `rollcallctl token admin --role "
                   "admin` into a file, and name that file in ROLLCALL_TOKENS\"");
-    printf("SCIM URL: %.*s\nToken:    %s\n", SHOWN(writer_bytes(&out)), secret);
+    if (role == TOKEN_SETUP)
+        printf("%.*s/setup/#%s\n", SHOWN(writer_bytes(&out)), secret);
+    else
+        printf("SCIM URL: %.*s/directories/%s/scim/v2\nToken:    %s\n", SHOWN(writer_bytes(&out)),
+               arguments->word[0], secret);
     return CTL_DONE;
 }
 
+enum ctl_exit ctl_directory_token(const struct ctl_arguments *arguments)
+{
+    enum token_role role = TOKEN_WRITE;
+    if (arguments->role != NULL && !token_role_read(bytes_of_text(arguments->role), &role))
+        role = TOKEN_NONE;
+    return issue(arguments, role);
+}
+
+enum ctl_exit ctl_directory_link(const struct ctl_arguments *arguments)
+{
+    return issue(arguments, TOKEN_SETUP);
+}
+
+/* Sets the texts that were given, and what `sets` names. */
+static enum ctl_exit configure(const struct ctl_arguments *arguments, uint8_t sets)
+{
+    const char *shown = arguments->display_name, *customer = arguments->customer_id;
+    struct users_configure wanted = {
+        .name = bytes_of_text(arguments->word[0]),
+        .sets = (uint8_t)(sets | (shown != NULL ? CONFIGURE_DISPLAY_NAME : 0) |
+                          (customer != NULL ? CONFIGURE_CUSTOMER_ID : 0)),
+        .quota_bytes = DIRECTORY_QUOTA_BYTES,
+        .display_name = bytes_of_text(shown != NULL ? shown : ""),
+        .customer_id = bytes_of_text(customer != NULL ? customer : "")};
+    if (wanted.sets == 0)
+        return ctl_report(CTL_USAGE, "--display-name or --customer-id is missing; see --help");
+    if (!directory_text_valid(wanted.display_name) || !directory_text_valid(wanted.customer_id))
+        return ctl_report(CTL_USAGE, "TEXT must be UTF-8 without control characters");
+    return execute(arguments, (struct users_command){.kind = USERS_CONFIGURE, .configure = wanted},
+                   NULL);
+}
+
+/* Without texts it sends the command that every format has. */
 enum ctl_exit ctl_directory_add(const struct ctl_arguments *arguments)
 {
     struct users_command command = {
         .kind = USERS_ADD_DIRECTORY,
         .add_directory = {bytes_of_text(arguments->word[0]), DIRECTORY_QUOTA_BYTES}};
-    enum ctl_exit code = execute(arguments, command, NULL);
+    enum ctl_exit code = arguments->display_name == NULL && arguments->customer_id == NULL
+                             ? execute(arguments, command, NULL)
+                             : configure(arguments, CONFIGURE_CREATE | CONFIGURE_QUOTA);
     return code == CTL_DONE ? ctl_directory_token(arguments) : code;
+}
+
+enum ctl_exit ctl_directory_set(const struct ctl_arguments *arguments)
+{
+    return configure(arguments, 0);
 }
 
 enum ctl_exit ctl_directory_remove(const struct ctl_arguments *arguments)
@@ -186,13 +247,31 @@ enum ctl_exit ctl_directory_revoke(const struct ctl_arguments *arguments)
     return ctl_report(CTL_USAGE, "ID is the number of a token; see `directory list`");
 }
 
+/* Prints a text as a JSON string, unless it is empty. It has no C0 controls, but may have C1. */
+static void print_text(const char *key, struct bytes text)
+{
+    if (text.len == 0)
+        return;
+    printf(" %s=\"", key);
+    for (size_t i = 0; i < text.len; i++) {
+        if (text.at[i] == 0xc2 && i + 1 < text.len && text.at[i + 1] < 0xa0)
+            printf("\\u%04x", text.at[++i]);
+        else
+            printf(text.at[i] == '"' || text.at[i] == '\\' ? "\\%c" : "%c", text.at[i]);
+    }
+    putchar('"');
+}
+
 static int print_directory(void *context, struct reader *in)
 {
     struct directory_info info = get_directory_info(in);
     (void)context;
     printf("directory=%.*s users=%" PRIu64 " groups=%" PRIu64 " bytes=%" PRIu64
-           " quota_bytes=%" PRIu64 "\n",
+           " quota_bytes=%" PRIu64,
            SHOWN(info.name), info.users, info.groups, info.bytes, info.quota_bytes);
+    print_text("display_name", info.display_name);
+    print_text("customer_id", info.customer_id);
+    putchar('\n');
     return 0;
 }
 
@@ -209,10 +288,11 @@ static int print_token(void *context, struct reader *in)
 enum ctl_exit ctl_directory_list(const struct ctl_arguments *arguments)
 {
     struct caller caller;
-    int result = caller_open(&caller, arguments->socket);
+    bool has_profiles = false;
+    int result = open_node(&caller, arguments->socket, &has_profiles);
+    struct call_list list = {.by = has_profiles ? CALL_BY_DETAILS : CALL_BY_DIRECTORIES};
     if (result == 0)
-        result = caller_list(&caller, (struct call_list){.by = CALL_BY_DIRECTORIES},
-                             print_directory, NULL);
+        result = caller_list(&caller, list, print_directory, NULL);
     if (result == 0)
         result = caller_list(&caller, (struct call_list){.by = CALL_BY_TOKENS}, print_token, NULL);
     caller_close(&caller);

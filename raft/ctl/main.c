@@ -39,6 +39,8 @@ enum option_row {
     ENCODING,
     COLUMNS,
     DIRECTORY,
+    DISPLAY_NAME,
+    CUSTOMER_ID,
     CONFIG,
     CHECK,
     HOSTS,
@@ -79,7 +81,7 @@ static const struct setting options[] = {
     [RENEW] = {"renew", NULL, NULL, NULL, SETTING_YES_NO, AT(renew), 0, 0,
                "create a new authority, and trust the old one, too"},
     [DAYS] = {"days", "N", NULL, NULL, SETTING_U32, AT(days), 1, 36500,
-              "how long a certificate is valid; default 365, for an authority 3650"},
+              "how long it is valid; by default a certificate 365, an authority 3650, a link 7"},
     [CSV] = {"csv", NULL, NULL, NULL, SETTING_YES_NO, AT(csv), 0, 0,
              "export writes CSV instead of NDJSON (one JSON object per line)"},
     [SCIM] = {"scim", NULL, NULL, NULL, SETTING_YES_NO, AT(scim), 0, 0,
@@ -98,6 +100,10 @@ static const struct setting options[] = {
                  "blocked or id"},
     [DIRECTORY] = {"directory", "NAME", NULL, DIRECTORY_DEFAULT, SETTING_NAME, AT(directory), 1,
                    DIRECTORY_NAME_BYTES_MAX, "the directory that import and export use"},
+    [DISPLAY_NAME] = {"display-name", "TEXT", NULL, NULL, SETTING_TEXT, AT(display_name), 0,
+                      DIRECTORY_TEXT_BYTES_MAX, "the name that the customer sees; empty for none"},
+    [CUSTOMER_ID] = {"customer-id", "TEXT", NULL, NULL, SETTING_TEXT, AT(customer_id), 0,
+                     DIRECTORY_TEXT_BYTES_MAX, "your own key for the customer; empty for none"},
     [CONFIG] = {"config", "FILE", NULL, "/etc/rollcall/rollcall.conf", SETTING_TEXT, AT(config), 1,
                 4000, "the file that setup writes and checks; tokens and tls/ are beside it"},
     [CHECK] = {"check", NULL, NULL, NULL, SETTING_YES_NO, AT(check), 0, 0,
@@ -128,9 +134,13 @@ static const char *const command_help[] = {
     "                                       that needs a new certificate\n",
     "  status [--socket PATH] [--json]      the state of a running node, and a line for\n"
     "                                       each member of its cluster\n",
-    "  directory add NAME                   creates a directory with a token, and prints\n"
+    "  directory add NAME [--display-name TEXT] [--customer-id TEXT]\n"
+    "                                       creates a directory with a token, and prints\n"
     "                                       the two lines to paste into a provider\n",
     "  directory token NAME [--role ROLE]   prints them with another token, for rotation\n",
+    "  directory link NAME [--days N]       prints a set-up link for the customer\n",
+    "  directory set NAME [--display-name TEXT] [--customer-id TEXT]\n"
+    "                                       changes these texts of a directory\n",
     "  directory list                       a line for each directory and each token\n",
     "  directory revoke ID                  revokes a token\n",
     "  directory remove NAME                deletes a directory with all that it holds\n",
@@ -209,6 +219,7 @@ static const struct settings settings = {
 
 #define BIT(row)   (UINT64_C(1) << (row))
 #define OF_MEMBERS (BIT(SOCKET) | BIT(NO_WAIT) | BIT(JSON))
+#define OF_PROFILE (BIT(SOCKET) | BIT(DISPLAY_NAME) | BIT(CUSTOMER_ID))
 #define OF_IMPORT                                                                         \
     (BIT(SOCKET) | BIT(DRY_RUN) | BIT(JSON) | BIT(EXACT) | BIT(ENCODING) | BIT(COLUMNS) | \
      BIT(DIRECTORY))
@@ -243,7 +254,9 @@ static const struct command {
     {{"wal", "dump"}, "DIR", 0, 0, ctl_wal_dump},
     {{"wal", "migrate"}, "OLD NEW", 0, 0, ctl_wal_migrate},
     {{"status"}, "", 0, BIT(SOCKET) | BIT(JSON), ctl_status},
-    {{"directory", "add"}, "NAME", 0, BIT(SOCKET) | BIT(CONFIG), ctl_directory_add},
+    {{"directory", "add"}, "NAME", 0, OF_PROFILE | BIT(CONFIG), ctl_directory_add},
+    {{"directory", "set"}, "NAME", 0, OF_PROFILE, ctl_directory_set},
+    {{"directory", "link"}, "NAME", 0, BIT(SOCKET) | BIT(CONFIG) | BIT(DAYS), ctl_directory_link},
     {{"directory", "token"}, "NAME", 0, BIT(SOCKET) | BIT(CONFIG) | BIT(ROLE), ctl_directory_token},
     {{"directory", "list"}, "", 0, BIT(SOCKET), ctl_directory_list},
     {{"directory", "revoke"}, "ID", 0, BIT(SOCKET), ctl_directory_revoke},

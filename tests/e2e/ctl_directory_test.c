@@ -9,6 +9,33 @@
     "users_by() { curl -s -H \"Authorization: Bearer $(sed -n 's/^Token: *//p' $1)\" " \
     "\"$(sed -n 's|^SCIM URL: \\(.*\\)/scim/v2$|\\1|p' $1)/users\"; }; "
 
+Test(ctl_directory, has_texts_and_a_link, .timeout = 120)
+{
+    struct stack stack = stack_start();
+    operator_does(&stack, 0, "Token:    rcd_",
+                  CTL "directory add acme --display-name 'Acmé' --customer-id c-1" AT_NODE);
+    operator_does(&stack, 1, "has this customer id",
+                  CTL "directory add other --customer-id c-1" AT_NODE);
+    operator_does(&stack, 0,
+                  "quota_bytes=1073741824 display_name=\"Acmé\" customer_id=\"c-1\"\n"
+                  "directory=default users=0 groups=0 bytes=0 quota_bytes=0\n",
+                  CTL "directory list" AT_NODE);
+    operator_does(&stack, 2, "is missing", CTL "directory set acme" AT_NODE);
+    operator_does(&stack, 2, "control", CTL "directory set acme --display-name $'\\e[2J'" AT_NODE);
+    operator_does(&stack, 1, "no such directory", CTL "directory set no --customer-id 2" AT_NODE);
+    operator_does(&stack, 0, "quota_bytes=1073741824 display_name=\"\\\"\\u009b2J\"\n",
+                  CTL "directory set acme --display-name $'\"\\xc2\\x9b2J' --customer-id ''" AT_NODE
+                      "&& " CTL "directory list" AT_NODE);
+    operator_does(
+        &stack, 0, "\"role\":\"setup\",\"directory\":\"acme\"",
+        "url=$(" CTL "directory link acme --days 2" AT_NODE ") && "
+        "curl -s -H \"Authorization: Bearer ${url#http://*/setup/#}\" localhost:$P/whoami");
+    operator_does(&stack, 0, "days=2",
+                  "end=$(" CTL "directory list" AT_NODE "| sed -n 's/.*role=setup.*_ms=//p') && "
+                  "echo days=$(((end / 1000 - $(date +%s) + 43200) / 86400))");
+    stack_stop(&stack);
+}
+
 Test(ctl_directory, is_added_filled_rotated_and_removed, .timeout = 120)
 {
     struct stack stack = stack_start();
