@@ -225,11 +225,12 @@ static struct bytes apply_to_view(struct state *state, const struct users_reques
 
     struct grant grant;
     enum denial denial = tokens_authorize_command(view, command, &grant);
-    /* The keys of a link's requests count for its own directory. */
+    /* The answers and keys of a link, and of an OAuth client, count for the token's directory. */
     uint8_t home[DIRECTORY_NAME_BYTES_MAX];
     struct writer name = writer_of(home, sizeof(home));
-    bool is_of_link = denial == DENIAL_NONE && grant.token.role == TOKEN_SETUP;
-    put_raw(&name, is_of_link ? grant.token.directory : bytes_of_text(""));
+    bool is_of_link = grant.token.role == TOKEN_SETUP;
+    if (is_of_link || command->kind == USERS_EXCHANGE)
+        put_raw(&name, grant.token.directory);
     if (denial != DENIAL_NONE || users_command_traits(command->kind).global)
         (void)directory_find(view, writer_bytes(&name), &grant.directory);
     uint64_t wall_ms = larger(view->counters.time_ms, clock_ms + request->lag_ms);
