@@ -1,6 +1,7 @@
 #include "app/http/notes.h"
 
 #include "app/http/route.h"
+#include "app/scim/fault.h"
 #include "raft/base/siphash.h"
 
 #include <ctype.h>
@@ -160,7 +161,9 @@ void notes_explain(struct noted *noted, unsigned status, const char *scim_type, 
     noted->status = status;
     copy_text(noted->scim_type, sizeof(noted->scim_type),
               bytes_of_text(scim_type != NULL ? scim_type : ""));
-    copy_text(noted->detail, sizeof(noted->detail), bytes_of_text(detail));
+    const char *quote = strstr(detail, SCIM_FAULT_QUOTE);
+    copy_text(noted->detail, sizeof(noted->detail),
+              bytes_of(detail, quote != NULL ? (size_t)(quote - detail) : strlen(detail)));
 }
 
 void notes_set_subject(struct noted *noted, struct bytes name)

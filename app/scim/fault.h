@@ -4,6 +4,9 @@
 
 #include "raft/base/attr.h"
 
+/* In a detail this precedes a quotation that may hold values, which refusals do not record. */
+#define SCIM_FAULT_QUOTE ", but found `"
+
 struct scim_fault {
     unsigned status;
     const char *type; /* the scimType, or NULL */
