@@ -11,6 +11,7 @@ import os
 import re
 import subprocess
 import sys
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 from openapi import METHODS, Answer, Document, Operation, expect, finish, send, send_bytes
@@ -124,6 +125,8 @@ ROWS = [
     ("headEvents", "/events?since=0123456789abcdef-7", {}, None, 410),
 
     ("getBrand", "/brand", {}, None, 200),
+    ("getRefusals", "/refusals", {}, None, 200),
+
     ("getLivez", "/livez", {}, None, 200),
     ("getReadyz", "/readyz?verbose", {}, None, 200),
     ("getReadyz", "/readyz?exclude=disk&exclude=leader", {}, None, 200),
@@ -143,7 +146,10 @@ TEXT = {"Content-Type": "text/plain"}
 ROWS += [
     ("createDirectory", "/directories", JSON, '{"name":"acme"}', 201),
     *[(name + "InDirectory", ACME + path, *rest) for name, path, *rest in ROWS
-      if path.startswith(("/users", "/changes", "/events"))],
+      if path.startswith(("/users", "/changes", "/events", "/refusals"))],
+    ("patchDirectory", ACME, MERGE, '{"display_name":"Acme","customer_id":"c-1"}', 200),
+    ("patchDirectory", "/directories/default", MERGE, '{"customer_id":"c-1"}', 409),
+    ("listDirectories", "/directories?customer_id=c-1", {}, None, 200),
     ("createDirectory", "/directories", JSON, '{"name":"acme"}', 409),
     ("createDirectory", "/directories", JSON, LONG, 413),
     ("createDirectory", "/directories", TEXT, "{}", 415),
@@ -257,6 +263,8 @@ def ask_all(document, seen, headers, status_of, port=NODE, unix=None, query=""):
 def refused(status):
     """All that want a role are, by this status; or by 401 where only a token would help."""
     def status_of(operation, _):
+        if operation.path.endswith("/oauth/token"):
+            return 204 if operation.method == "OPTIONS" else 400
         if operation.path.startswith(("/directories", "/tokens", "/webhooks")):
             return 401
         return status if operation.role else 204 if operation.method == "OPTIONS" else 200
@@ -267,7 +275,7 @@ def bound_elsewhere(operation: Operation, answer: Answer) -> int:
     """The status for a token that is bound to another directory than `default`."""
     if operation.role == "admin" or "/-/" in operation.path:
         return 403
-    return 404 if re.search("/users|/changes|/events", operation.path) else answer.status
+    return 404 if re.search("/users|/changes|/events|/refusals", operation.path) else answer.status
 
 
 def ask_with_a_bound_token(document: Document, seen: set[tuple[str, str]]) -> None:
@@ -279,6 +287,22 @@ def ask_with_a_bound_token(document: Document, seen: set[tuple[str, str]]) -> No
     with ThreadPoolExecutor(16) as pool:
         pool.map(lambda _: send(NODE, "POST", "/tokens", JSON, body), range(999))
     ask_rows(document, [("createToken", "/tokens", JSON, body, 409)], seen)
+
+
+def ask_as_a_customer(document: Document, seen: set[tuple[str, str]]) -> None:
+    """Uses a set-up link, and as an OAuth client a token, which also causes a refusal."""
+    link, token = (document.call(NODE, "createToken", {}, {
+        "name": role, "role": role, "directory": "default"}).json for role in ("setup", "write"))
+    form = {"Content-Type": "application/x-www-form-urlencoded"}
+    grant = f"grant_type=client_credentials&client_id={token['id']}&client_secret="
+    ask_rows(document, [("createAccessToken" + suffix, there + "/oauth/token", form, body, status)
+                        for there, suffix in (("", ""), (ACME, "InDirectory"))
+                        for body, status in ((grant + token["token"], 200), (grant, 401))], seen)
+    send(NODE, "POST", "/scim/v2/Users", {"Authorization": "Bearer " + token["token"]} | JSON, "{}")
+    while not document.call(NODE, "getRefusals").json:
+        time.sleep(0.05)
+    ask_all(document, seen, {"Authorization": "Bearer " + link["token"]},
+            lambda _, answer: answer.status)
 
 
 def opened_by(role):
@@ -327,6 +351,7 @@ def contract(guarded, *tokens):
             unix=os.environ["N"] + "/front.sock")
     ask_all(document, seen, {}, lambda _, answer: answer.status)
     ask_with_a_bound_token(document, seen)
+    ask_as_a_customer(document, seen)
     ask_all(document, seen, {"Authorization": "Bearer rc_0"}, refused(401), int(guarded))
     for role, token in zip(("read", "write", "admin"), tokens, strict=True):
         ask_all(document, seen, dict([token.split(": ")]), opened_by(role), int(guarded))
