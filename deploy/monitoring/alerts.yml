@@ -204,6 +204,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the new token file is invalid"
           description: "The old tokens stay valid, including those that were to be revoked."
+      - alert: RollcallTokensExpire
+        expr: min by (job) (rollcall_tokens_expiring) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.job }}: {{ $value }} tokens in use expire within 14 days"
+          description: "Their providers and applications will get 401. Rotate them, and revoke the old ones."
       - alert: RollcallManyUnauthorized
         expr: sum by (job) (increase(rollcall_http_requests_total{status="401"}[5m])) > 100
         labels: {severity: ticket}

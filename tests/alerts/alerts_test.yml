@@ -193,6 +193,22 @@ tests:
               description: "Somebody uses a revoked token, or tries to guess one."
       - {eval_time: 30m, alertname: RollcallManyUnauthorized, exp_alerts: []}
 
+  - name: tokens that expire are one ticket for the cluster, and a node that is cut off does not prolong it
+    interval: 1m
+    input_series:
+      - {series: 'rollcall_tokens_expiring{job="rollcall",instance="a"}', values: '0 2x6 0'}
+      - {series: 'rollcall_tokens_expiring{job="rollcall",instance="b"}', values: '0 2x7'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: RollcallTokensExpire, exp_alerts: []}
+      - eval_time: 7m
+        alertname: RollcallTokensExpire
+        exp_alerts:
+          - exp_labels: {job: rollcall, severity: ticket}
+            exp_annotations:
+              summary: "rollcall: 2 tokens in use expire within 14 days"
+              description: "Their providers and applications will get 401. Rotate them, and revoke the old ones."
+      - {eval_time: 8m, alertname: RollcallTokensExpire, exp_alerts: []}
+
   - name: a new certificate that was refused is a ticket until it is mended
     interval: 30s
     input_series:
