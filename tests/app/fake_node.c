@@ -418,6 +418,14 @@ static void on_call(struct run *run, struct link *link, const struct call *call)
         put(link, &(struct call){.kind = CALL_WELCOME, .welcome = {.version = version, .node = 7}});
         return;
     }
+    /* A worker sends its notes by the clock, so they follow no script and are not recorded. */
+    struct users_command command;
+    if (call->kind == CALL_WRITE && users_command_decode(call->write.command, &command) == 0 &&
+        command.kind == USERS_NOTES) {
+        put_written(run, link, &call->write,
+                    (struct users_answer){.index = 1, .kind = USERS_DELETED});
+        return;
+    }
     record->frames++;
     record->lists += call->kind == CALL_LIST;
     record->mores += call->kind == CALL_MORE;

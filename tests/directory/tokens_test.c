@@ -170,3 +170,73 @@ Test(tokens, a_directory_has_so_many_and_they_are_listed_by_id)
     must(after == DIRECTORY_TOKENS_MAX + 1);
     script_end(&s);
 }
+
+/* Token 1 is a link of `acme`, and the script's token. */
+static struct script with_a_link(void)
+{
+    struct script s = script_begin(64, STATE_FORMAT_BOUNDS);
+    add_directory(&s, "acme");
+    add_directory(&s, "acme2");
+    must(issue(&s, 1, TOKEN_SETUP, "acme").token.info.expires_ms == s.time_ms + TOKEN_SETUP_MS);
+    s.token = 1;
+    return s;
+}
+
+Test(tokens, a_link_creates_only_write_tokens_of_its_directory)
+{
+    struct script s = with_a_link();
+    const char *homes[] = {"", "default", "acme", "acme2", "nowhere"};
+    for (uint8_t role = TOKEN_READ; role <= (uint8_t)TOKEN_SETUP; role++)
+        for (size_t i = 0; i < ARRAY_LEN(homes); i++)
+            must(is_denied(issue(&s, 2, (enum token_role)role, homes[i]), DENIAL_ROLE) ==
+                 (role != TOKEN_WRITE || i != 2));
+    must(rows_in(&s, TABLE_TOKENS) == 2 && ask(&s, 2, TOKEN_WRITE, "acme") == DENIAL_NONE);
+    script_end(&s);
+}
+
+Test(tokens, a_link_revokes_only_write_tokens_of_its_directory)
+{
+    struct script s = with_a_link();
+    s.token = 0;
+    issue(&s, 2, TOKEN_READ, "acme");
+    issue(&s, 3, TOKEN_WRITE, "acme2");
+    issue(&s, 4, TOKEN_WRITE, "");
+    issue(&s, 5, TOKEN_WRITE, "acme");
+    s.token = 1;
+    for (uint64_t id = 1; id <= 5; id++)
+        must(RUN(&s, USERS_REVOKE_TOKEN, revoke_token, id).kind ==
+             (id == 5 ? USERS_DELETED : USERS_NOT_FOUND));
+    must(rows_in(&s, TABLE_TOKENS) == 4);
+    script_end(&s);
+}
+
+#define KIND_OF(kind, ...) kind,
+
+Test(tokens, a_link_is_denied_every_other_command)
+{
+    static const enum users_command_kind kinds[] = {USERS_COMMANDS(KIND_OF)};
+    struct script s = with_a_link();
+    s.directory = "acme";
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
+        must(is_denied(run(&s, (struct users_command){.kind = kinds[i]}), DENIAL_ROLE) ==
+             (kinds[i] != USERS_REVOKE_TOKEN));
+    script_end(&s);
+}
+
+Test(tokens, an_access_token_lasts_an_hour_and_gets_no_other)
+{
+    struct script s = with_a_link();
+    issue(&s, 2, TOKEN_WRITE, "acme");
+    s.token = 2;
+    must(is_denied(RUN(&s, USERS_EXCHANGE, exchange, 1, hash_of(3)), DENIAL_TOKEN));
+    must(RUN(&s, USERS_EXCHANGE, exchange, 2, hash_of(3)).kind == USERS_TOKEN);
+    s.token = 3;
+    must(is_denied(RUN(&s, USERS_EXCHANGE, exchange, 2, hash_of(4)), DENIAL_TOKEN));
+    s.directory = "acme";
+    s.time_ms += TOKEN_ACCESS_MS - 1;
+    must(is_created(add_user(&s, "Alice", ""), 1));
+    s.time_ms++;
+    must(is_denied(add_user(&s, "Bob", ""), DENIAL_TOKEN));
+    must(ask(&s, 2, TOKEN_WRITE, "acme") == DENIAL_NONE);
+    script_end(&s);
+}

@@ -1,0 +1,291 @@
+#!/usr/bin/python3 -B
+"""A customer's connection: who may do what, set-up links, refusals, last use and OAuth."""
+import base64
+import itertools
+import json
+import re
+import threading
+import time
+from datetime import datetime, timedelta, timezone
+from typing import Any
+from urllib.parse import quote, urlencode
+from urllib.request import urlopen
+
+from scim import (FRONT, NODES, Answer, Directory, Object, events, patch_body, request, run, same,
+                  wait_until)
+
+NODE = FRONT + 1
+WORKERS = 2  # of each node
+SECRET = "caraway-and-fennel"
+FORM = {"Content-Type": "application/x-www-form-urlencoded"}
+METHODS = ("GET", "HEAD", "OPTIONS", "POST", "PUT", "PATCH", "DELETE")
+SCIM_PATHS = ("", "/.search", "/Users", "/Users/.search", "/Users/9", "/Groups", "/Groups/.search",
+              "/Groups/g9", "/ServiceProviderConfig", "/ResourceTypes", "/ResourceTypes/User",
+              "/Schemas", "/Schemas/x", "/Bulk")
+
+
+def _name(d: Directory) -> str:
+    return d.root.split("/")[-1]
+
+
+def _issue(role: str, d: Directory | None, **members: Any) -> Object:
+    answer = request("POST", "/tokens", {"name": role, "role": role,
+                                         "directory": d and _name(d)} | members)
+    same(answer.status, 201)
+    return answer.json
+
+
+def _bearer(secret: str) -> Object:
+    return {"Authorization": "Bearer " + secret}
+
+
+def _in(**time_left: float) -> str:
+    return (datetime.now(timezone.utc) + timedelta(**time_left)).isoformat()
+
+
+def _refusals(d: Directory, subject: str, port: int = FRONT) -> list[Object]:
+    """Returns the refusals once one has this subject."""
+    def listed() -> list[Object]:
+        found = request("GET", d.root + "/refusals", port=port).json
+        return found if any(one["subject"] == subject for one in found) else []
+    return wait_until(listed)
+
+
+def _refuse(d: Directory, name: str, port: int = NODE) -> None:
+    """One connection reaches any worker, so refusals may be recorded in another order."""
+    d.send(400, "POST", "/Users", {"userName": name, "active": "?"}, port=port)
+
+
+# --- who may do what ----------------------------------------------------------------------------
+
+def _may(role: str, home: str | None, method: str, path: str) -> bool:
+    """The rules of docs/security.md and docs/directories.md. `home` is the token's directory."""
+    reads = method in METHODS[:3] or (method == "POST" and path.endswith("/.search"))
+    if role == "admin" or re.match("/livez|/readyz|/problems|.*/oauth/token", path):
+        return True
+    if role == "setup":
+        return {"/tokens": method in ("GET", "HEAD", "POST"),
+                "/tokens/9999": method in ("GET", "HEAD", "DELETE")}.get(
+            path, method in ("GET", "HEAD") and path in ("/whoami", home, f"{home}/refusals"))
+    if re.match("/tokens|/webhooks|/cluster|/metrics|/directories(/[^/]*)?$", path):
+        return False
+    if path in ("/whoami", "/openapi.json"):  # Other methods get 405, or 403.
+        return reads or role == "write" or home is not None
+    return (reads or role == "write") and (home is None or path.startswith(home + "/"))
+
+
+def every_role_reaches_only_its_routes(d: Directory) -> None:
+    """The routes are those of /openapi.json and of SCIM. Each gets a valid and an invalid body."""
+    other = Directory("other")
+    templates = [*request("GET", "/openapi.json").json["paths"], *(
+        at + "/scim/v2" + path for at in ("", "/directories/{directory}") for path in SCIM_PATHS)]
+    paths = {template.replace("/directories/{directory}", root).replace("{id}", "9999")
+             .replace("{type}", "forbidden") for template in templates
+             for root in (d.root, other.root)}
+    bodies = {"/tokens": {"name": "t", "role": "write", "directory": _name(d)},
+              "/webhooks": {"url": f"http://127.0.0.1:{NODE}/livez", "paused": True}}
+    valid = {"name": "made", "userName": "made", "displayName": "made"}
+    wrong = []
+    for role, home in (("read", None), ("write", None), ("admin", None),
+                       ("read", d), ("write", d), ("setup", d)):
+        bearer = _bearer(_issue(role, home)["token"])
+        for path, method in itertools.product(sorted(paths), METHODS):
+            may = _may(role, home and home.root, method, path)
+            query = "?view=scim" if path.endswith("/changes") else ""
+            for body in (bodies.get(path, valid), []) if method[0] == "P" else (None,):
+                answer = request(method, path + query, body, bearer, NODE)
+                # The answer to HEAD has no body, which tells one 404 from another.
+                whole = answer if (method, answer.status) != ("HEAD", 404) else request(
+                    "GET", path + query, None, bearer, NODE)
+                denied = answer.status == 403 or (
+                    answer.status == 404 and "no such directory" in whole.json["detail"])
+                if denied == may or answer.status == 401 or answer.status > 501:
+                    wrong.append((role, bool(home), method, path, answer.status))
+    assert len(paths) > 70 and not wrong, wrong
+
+
+def a_link_manages_only_the_write_tokens_of_its_directory(d: Directory) -> None:
+    rival = Directory("rival")
+    link = _issue("setup", d)
+    assert link["url"].endswith("/setup/#" + link["token"])
+    life = datetime.fromisoformat(link["expires"]) - datetime.fromisoformat(link["created"])
+    assert life == timedelta(days=7), life
+
+    def ask(method: str, path: str, body: Any = None, **headers: str) -> Answer:
+        return request(method, path, body, _bearer(link["token"]) | headers)
+
+    for role, home in (("read", d), ("setup", d), ("write", rival), ("write", None),
+                       ("admin", None)):
+        theirs = f"/tokens/{_issue(role, home)['id']}"
+        body = {"name": "x", "role": role, "directory": home and _name(home)}
+        same([ask("POST", "/tokens", body).status, ask("GET", theirs).status,
+              ask("DELETE", theirs).status, request("GET", theirs).status], [403, 404, 404, 200])
+    same(ask("DELETE", f"{d.root}?confirm={_name(d)}").status, 403)
+    same(ask("GET", "/directories?customer_id=x").status, 403)
+
+    # The key of somebody else's request gives the link no secret of that token.
+    key, body = {"Idempotency-Key": "k"}, {"name": "x", "role": "write", "directory": _name(d)}
+    first = request("POST", "/tokens", body, key).json
+    made = ask("POST", "/tokens", body, **key).json
+    assert made["id"] != first["id"]
+    listed = ask("GET", "/tokens?count=true")
+    same([[one["name"] for one in listed.json], listed.headers["Rollcall-Total"]],
+         [["idp", "x", "x"], "3"])
+    same(ask("DELETE", f"/tokens/{made['id']}").status, 204)
+    d.send(401, "GET", "/Users", headers=_bearer(made["token"]))
+
+
+def a_customer_id_is_unique_and_comes_with_events(d: Directory) -> None:
+    texts = {"display_name": "Bäckerei", "customer_id": "c 1"}
+    same(request("PATCH", d.root, texts).status, 200)
+    same(request("POST", "/directories", {"name": "second", "customer_id": "c 1"}).status, 409)
+    same(request("PATCH", d.root, {"display_name": "a\nb"}).status, 422)
+    (found,) = request("GET", "/directories?customer_id=c%201").json
+    same(found | texts | {"name": _name(d)}, found)
+    d.user()
+    same(events(d.root)[0][-1]["customer_id"], "c 1")
+    same(request("PATCH", d.root, {"customer_id": None}).json["display_name"], "Bäckerei")
+    same(request("GET", "/directories?customer_id=c%201").json, [])
+
+
+# --- refusals and last use ----------------------------------------------------------------------
+
+def refusals_are_counted_and_listed_at_every_node_newest_first(d: Directory) -> None:
+    ann = d.user("ann")
+    for node in NODES:
+        d.send(409, "POST", "/Users", {"userName": "Ann"}, port=FRONT + node)
+    wait_until(lambda: _refusals(d, "Ann")[0]["count"] == 3)
+    d.send(400, "PATCH", f"/Users/{ann}", patch_body(("replace", "active", "?")))
+    _refusals(d, "ann")
+    d.group(ann, "999")
+    for node in NODES:
+        skipped, patch, taken = _refusals(d, "bakers", FRONT + node)
+        same(taken | {"time": 0, "detail": 0}, {
+            "time": 0, "count": 3, "method": "POST", "path": d.root + "/scim/v2/Users",
+            "status": 409, "scimType": "uniqueness", "detail": 0, "token": "idp", "subject": "Ann"})
+        same([patch["path"], skipped["status"]], [f"{d.root}/scim/v2/Users/{ann}", 201])
+        assert skipped["detail"].startswith("members: 1 skipped")
+    same(request("GET", d.root).json["last_refusal"], skipped["time"])
+
+
+def the_last_200_are_kept(d: Directory) -> None:
+    _refuse(d, "first")
+    _refusals(d, "first")
+    names = [f"n{number}" for number in range(200)]
+    for name in names:
+        _refuse(d, name)
+    wait_until(lambda: {one["subject"] for one in _refusals(d, "n0")} == set(names))
+
+
+def a_use_and_an_expiry_are_recorded(d: Directory) -> None:
+    def last_used(token: Object) -> str | None:
+        return request("GET", f"/tokens/{token['id']}").json["last_used"]
+
+    def expiring() -> str:
+        return re.findall("^rollcall_tokens_expiring (.*)", _metrics(), re.M)[0]
+
+    reader, soon = _issue("read", d), _issue("write", d, expires=_in(days=13))
+    same([last_used(reader), expiring()], [None, "0"])
+    d.send(200, "GET", "/Users", headers=_bearer(reader["token"]))
+    wait_until(lambda: last_used(reader))
+    same(request("GET", d.root).json["last_request"], None)
+    d.send(200, "GET", "/Users", headers=_bearer(soon["token"]))
+    wait_until(lambda: last_used(soon) and expiring() == "1")
+    same(request("GET", d.root).json["last_request"], last_used(soon))
+
+    brief = _bearer(_issue("write", d, name="brief", expires=_in(seconds=3))["token"])
+    wait_until(lambda: request("GET", d.root + "/scim/v2/Users", None, brief).status == 401)
+    (refusal,) = wait_until(lambda: request("GET", d.root + "/refusals").json)
+    same([refusal["status"], refusal["token"]], [401, "brief"])
+    assert refusal["detail"].startswith("this token has expired")
+
+
+def misses_strangers_and_secrets_stay_out(d: Directory) -> None:
+    ann = d.user("ann")
+    d.send(404, "GET", "/Users/99", port=NODE)
+    d.send(401, "POST", "/Users", {"userName": "x"}, _bearer("rcd_" + "0" * 64), NODE)
+    refused = [("POST", "/Users", {"userName": "bob", "password": SECRET, "active": SECRET}),
+               ("POST", "/Users", b'{"password":"%s" %s}' % (SECRET.encode(), SECRET.encode())),
+               ("PATCH", f"/Users/{ann}", patch_body(("add", f"emails[type is {SECRET}]", 1))),
+               ("PATCH", f"/Users/{ann}", patch_body((SECRET, "title", SECRET))),
+               ("GET", "/Users?filter=" + quote(f'password is "{SECRET}"'), None),
+               ("DELETE", f"/Users/{SECRET}?token={SECRET}", None)]
+    for method, path, body in refused:
+        d.send(404 if method == "DELETE" else 400, method, path, body, port=NODE)
+    wait_until(lambda: len(_refusals(d, "bob")) >= len(refused))
+    found = _refusals(d, "bob")
+    same(sorted(one["method"] for one in found), sorted(one[0] for one in refused))
+    assert SECRET[:7] not in json.dumps(found), found
+
+
+def _metrics() -> str:
+    with urlopen(f"http://127.0.0.1:{NODE}/metrics") as response:
+        return response.read().decode()
+
+
+def a_flood_takes_an_entry_a_second_and_lets_others_through(d: Directory) -> None:
+    def index() -> int:
+        return int(request("GET", d.root).headers["Raft-Index"])
+
+    def flood() -> None:
+        while not done.is_set():
+            _refuse(d, f"{next(sent)} {'x' * 200}")
+
+    quiet, done, sent = Directory("quiet"), threading.Event(), itertools.count()
+    thread = threading.Thread(target=flood, daemon=True)
+    began, first = time.monotonic(), index()
+    thread.start()
+    try:
+        wait_until(lambda: len(request("GET", d.root + "/refusals").json) == 200)
+        _refuse(quiet, "ann")
+        _refusals(quiet, "ann")
+        assert thread.is_alive()
+        entries = index() - first
+    finally:
+        done.set()
+    # Earlier tests may have left one batch at each worker.
+    assert entries <= WORKERS * (time.monotonic() - began + 1 + len(NODES)), entries
+
+
+# --- client credentials -------------------------------------------------------------------------
+
+def _grant(token: Object, headers: Object | None = None, **form: Any) -> Answer:
+    fields = {"grant_type": "client_credentials", "client_id": token["id"],
+              "client_secret": token["token"]} | form
+    return request("POST", "/oauth/token", urlencode(fields).encode(), FORM | (headers or {}))
+
+
+def oauth_has_its_own_errors(d: Directory) -> None:
+    token = _issue("write", d)
+    basic = "Basic " + base64.b64encode(f"{token['id']}:{token['token']}".encode()).decode()
+    for answer, status, error in (
+            (_grant(token, client_secret="rcd_" + "0" * 64), 401, "invalid_client"),
+            (_grant(token, client_id=token["id"] - 1), 401, "invalid_client"),
+            (_grant(token, client_id="x"), 401, "invalid_client"),
+            (_grant(token, grant_type="password"), 400, "unsupported_grant_type"),
+            (_grant(token, {"Content-Type": "application/json"}), 400, "invalid_request"),
+            (_grant(token, {"Authorization": basic}), 400, "invalid_request"),
+            (_grant(_issue("setup", d)), 400, "unauthorized_client")):
+        same([answer.status, answer.json["error"], sorted(answer.json)],
+             [status, error, ["error", "error_description"]])
+        same(answer.headers["WWW-Authenticate"], 'Basic realm="rollcall"' if status == 401 else None)
+
+
+def access_tokens_are_few_and_end_with_their_token(d: Directory) -> None:
+    def statuses() -> list[int]:
+        return [request("GET", d.root + "/users", None, _bearer(one)).status for one in secrets]
+
+    token = _issue("read", d)
+    first = _grant(token)
+    same([first.json["expires_in"], first.headers["Cache-Control"]], [3600, "no-store"])
+    secrets = [first.json["access_token"]]
+    d.send(403, "POST", "/Users", {"userName": "ann"}, _bearer(secrets[0]))
+    same(_grant(token, client_secret=secrets[0]).status, 401)
+    secrets += [_grant(token).json["access_token"] for _ in range(16)]
+    same(statuses(), [401] + [200] * 16)
+    request("DELETE", f"/tokens/{token['id']}")
+    same(statuses(), [401] * 17)
+    assert _grant(_issue("read", d, expires=_in(minutes=30))).json["expires_in"] <= 1800
+
+
+run(globals())
