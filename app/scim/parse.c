@@ -87,10 +87,9 @@ static bool expected(const struct scim_parser *p, const char *what)
     if (rest.len == 0)
         return scim_refuse(p->fault, type, "%s, position %zu: expected %s, but the %s ends", noun,
                            position, what, noun);
+    int quoted = rest.len < QUOTED_BYTES_MAX ? (int)rest.len : QUOTED_BYTES_MAX;
     return scim_refuse(p->fault, type, "%s, position %zu: expected %s" SCIM_FAULT_QUOTE "%.*s`",
-                       noun, position, what,
-                       rest.len < QUOTED_BYTES_MAX ? (int)rest.len : QUOTED_BYTES_MAX,
-                       (const char *)rest.at);
+                       noun, position, what, quoted, (const char *)rest.at);
 }
 
 static bool expected_at(struct scim_parser *p, size_t at, const char *what)

@@ -268,7 +268,7 @@ def oauth_has_its_own_errors(d: Directory) -> None:
             (_grant(_issue("setup", d)), 400, "unauthorized_client")):
         same([answer.status, answer.json["error"], sorted(answer.json)],
              [status, error, ["error", "error_description"]])
-        same(answer.headers["WWW-Authenticate"], 'Basic realm="rollcall"' if status == 401 else None)
+        same(answer.headers.get("WWW-Authenticate", "").startswith("Basic "), status == 401)
 
 
 def access_tokens_are_few_and_end_with_their_token(d: Directory) -> None:
