@@ -61,7 +61,7 @@ def _refuse(d: Directory, name: str, port: int = NODE) -> None:
 def _may(role: str, home: str | None, method: str, path: str) -> bool:
     """The rules of docs/security.md and docs/directories.md. `home` is the token's directory."""
     reads = method in METHODS[:3] or (method == "POST" and path.endswith("/.search"))
-    if role == "admin" or re.match("/livez|/readyz|/problems|.*/oauth/token", path):
+    if role == "admin" or re.match("/livez|/readyz|/brand|/problems|.*/oauth/token", path):
         return True
     if role == "setup":
         return {"/tokens": method in ("GET", "HEAD", "POST"),
