@@ -54,6 +54,8 @@ function status() {
     return ['bad', 'Your token has expired', 'No changes arrive. Create a new token, and enter it in your provider.'];
   if (valid.length === 0 && info.last_request)
     return ['bad', 'Not connected', 'There is no token, so no changes arrive. Create one, and enter it in your provider.'];
+  if (failure && !isPast(failure) && /base URL/.test(failure.detail))
+    return ['bad', 'Check the URL in your provider', 'When it is right, this notice ends with the next user or group that arrives.'];
   if (failure && !isPast(failure))
     return failure.status === 401 ? ['bad', 'Your provider uses an expired token', 'No changes arrive. Enter a valid token in your provider.']
       : ['warn', 'Connected, but the last change failed', `So far: ${totals}. The reason is below.`];

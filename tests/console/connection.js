@@ -48,6 +48,9 @@ export async function setupLink() {
   const url = await copy(page, 'SCIM connector base URL'), token = await copy(page, 'Authorization');
   await has(page, 'not used yet');
   await isForCustomers(page, 'setup-okta');
+  await refused(404, `${url}/Users/Users`, {userName: 'bob@acme.example'}, token);
+  await has(status(page), 'Check the URL in your provider');
+  await has(page, 'Your provider uses a wrong URL');
   await send('POST', `${url}/Users`, {userName: 'bob@acme.example'}, token);
   await send('POST', `${url}/Groups`, {displayName: 'Sales', members: [{value: '1'}, {value: '99'}]}, token);
   await has(status(page), 'Connected: 1 user, 1 group');
