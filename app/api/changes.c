@@ -70,27 +70,29 @@ static void put_head(struct writer *out, uint64_t index, uint64_t id)
 }
 
 /* Writes {"index":12,"id":7,"user":{…}} or {"index":13,"id":7,"deleted":true}. */
-static uint64_t put_simple(struct writer *out, struct reader *packed)
+static struct feed_place put_simple(struct writer *out, struct reader *packed)
 {
     if (tombstone_is_next(packed)) {
         struct tombstone tombstone = tombstone_get(packed);
         put_head(out, tombstone.index, tombstone.id);
         put_text(out, ",\"deleted\":true}");
-        return tombstone.index;
+        return (struct feed_place){.after = tombstone.index};
     }
     struct user user = user_get(packed);
     if (packed->bad)
-        return 0;
+        return (struct feed_place){0};
     put_head(out, user.index, user.id);
     put_text(out, ",\"user\":");
     user_json_put(out, &user);
     put_text(out, "}");
-    return user.index;
+    return user.is_tied ? (struct feed_place){user.index - 1, {FEED_USER, ITEM_USER, user.id}}
+                        : (struct feed_place){.after = user.index};
 }
 
 static void put_resource(struct writer *out, const struct feed_item *item)
 {
-    const struct resource resource = {feed_step_ref(item->step), item->index, item->created_ms,
+    const struct resource resource = {feed_step_ref(item->step),
+                                      item->etag != 0 ? item->etag : item->index, item->created_ms,
                                       item->modified_ms, item->text};
     put_text(out, ",\"resource\":");
     event_json_put_resource(out, &resource, item->directory);
@@ -129,7 +131,7 @@ static struct feed_place put_scim(struct writer *out, struct reader *packed)
 struct feed_place change_put(struct writer *out, struct reader *packed, enum feed_view view)
 {
     if (view == VIEW_SIMPLE)
-        return (struct feed_place){.after = put_simple(out, packed)};
+        return put_simple(out, packed);
     if (view == VIEW_SCIM)
         return put_scim(out, packed);
     struct event event = event_json_put(out, packed);

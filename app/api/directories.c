@@ -37,6 +37,7 @@ static void put_json(struct writer *out, const struct exchange *x, struct direct
     json_add_u64(out, "history_days",
                  info.history_days != 0 ? info.history_days : DIRECTORY_HISTORY_DAYS);
     json_add_u64(out, "history_bytes", info.history_bytes);
+    json_add_bool(out, "frozen", info.frozen != 0);
     timestamp_add(out, "created", info.created_ms);
     timestamp_add(out, "modified", info.modified_ms);
     timestamp_add_or_null(out, "last_request", info.request_ms);
@@ -113,10 +114,10 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
     return true;
 }
 
-enum { NAME, QUOTA, HISTORY, DISPLAY_NAME, CUSTOMER_ID, MEMBERS };
+enum { NAME, QUOTA, HISTORY, DISPLAY_NAME, CUSTOMER_ID, FROZEN, MEMBERS };
 static const struct body_form form = {
     MEMBERS,
-    {"name", "quota_bytes", "history_days", "display_name", "customer_id"},
+    {"name", "quota_bytes", "history_days", "display_name", "customer_id", "frozen"},
     .closed = false};
 
 /* Notes the member in `sets` unless it is missing. Null is 0. Returns false if it is out of range.
@@ -158,6 +159,11 @@ static const char *read_settings(const struct bytes values[MEMBERS], struct writ
                    &wanted->customer_id))
         return "customer_id: it must be a string of 1 to 255 bytes without control characters, or "
                "null";
+    wanted->sets |= values[FROZEN].len > 0 ? CONFIGURE_FROZEN : 0;
+    wanted->frozen = bytes_equal(values[FROZEN], bytes_of_text("true"));
+    if (body_has(values[FROZEN]) && !wanted->frozen &&
+        !bytes_equal(values[FROZEN], bytes_of_text("false")))
+        return "frozen: it must be true or false";
     return NULL;
 }
 
@@ -235,7 +241,8 @@ void directories_delete(struct exchange *x)
     else if (request_parameter(&x->request, "confirm", &confirm) <= 0 ||
              !bytes_equal(writer_bytes(&confirm), name))
         respond_problem(x, PROBLEM_INVALID_PARAMETER,
-                        "this deletes all users, groups and tokens of the directory: add "
+                        "this deletes all users, groups and tokens of the directory, and only a "
+                        "backup brings them back: add "
                         "`?confirm=` and its name");
     else if (writes_read_fields(x, &command))
         writes_submit(x, &command, on_written);

@@ -128,6 +128,7 @@ static void answer_write(struct exchange *x, const struct users_command *command
     case USERS_TOKEN:
     case USERS_WEBHOOK_DONE:
     case USERS_CUSTOMER_TAKEN:
+    case USERS_FROZEN:
     case USERS_SCIM_DONE:
         break; /* see is_answer_to */
     }
@@ -159,6 +160,7 @@ static bool is_answer_to(enum users_answer_kind done, enum users_answer_kind ans
     case USERS_TOKEN:
     case USERS_WEBHOOK_DONE:
     case USERS_CUSTOMER_TAKEN:
+    case USERS_FROZEN:
     case USERS_SCIM_DONE:
         return false; /* x->on_written answers those that it expects */
     }

@@ -197,7 +197,8 @@ void respond_refusal(struct exchange *x, struct node_refusal refusal)
 {
     char detail[256];
     snprintf(detail, sizeof(detail), "%s; nothing was executed, try again", refusal.why);
-    bool limited = refusal.reason == CALL_LIMIT || (refusal.reason == CALL_BUSY && x->request.scim);
+    bool limited = refusal.reason == CALL_LIMIT || refusal.reason == CALL_FROZEN ||
+                   (refusal.reason == CALL_BUSY && x->request.scim);
     respond_problem(x, limited ? PROBLEM_TOO_MANY_REQUESTS : PROBLEM_UNAVAILABLE, detail);
 }
 

@@ -4,7 +4,8 @@
  *   1. The log's time advances, and some old rows expire (retention.c).
  *   2. A request that is not authorized gets DENIED, even if another answer is remembered for it.
  *   3. A request whose id is remembered gets its first answer, or ID_REUSED.
- *   4. So does one whose Idempotency-Key is less than a day old; or it gets KEY_REUSED.
+ *   4. A frozen directory's request gets FROZEN. Otherwise one whose Idempotency-Key is less than a
+ *      day old gets its first answer, or KEY_REUSED.
  *   5. The command is carried out (users.c, directories.c, tokens.c).
  *
  * The answer to a new id is remembered. That includes DENIED, so that a duplicate of the entry
@@ -90,7 +91,7 @@ bool state_answered(const struct state *state, const struct request_id *id,
     } else if (row.command != 0 && row.command != users_command_digest(command)) {
         *ret_answer = ANSWER(USERS_ID_REUSED, id_reused, ret_answer->index);
     } else {
-        replies_add_texts(&state->view, grant.directory.number, ret_answer);
+        replies_add_texts(&state->view, &grant.directory, ret_answer);
         return true;
     }
     ret_answer->index = state->view.index;
@@ -154,6 +155,10 @@ static struct users_answer carry_out(struct applying *entry)
         return tokens_exchange(entry);
     case USERS_NOTES:
         return refusals_take_notes(entry);
+    case USERS_LOAD:
+        return transfer_load(entry);
+    case USERS_LOAD_ROWS:
+        return transfer_take_rows(entry);
     case USERS_SWEEP:
         return directory_sweep(entry);
     case USERS_SCIM:
@@ -181,9 +186,22 @@ static struct users_answer carry_out(struct applying *entry)
     UNREACHABLE();
 }
 
+/* Commands answer with versions, and clients see ETags. */
+static void add_etag_base(struct users_answer *answer, uint64_t base)
+{
+    uint64_t *etag = answer->kind == USERS_CREATED            ? &answer->created.etag
+                     : answer->kind == USERS_REPLACED         ? &answer->replaced.etag
+                     : answer->kind == USERS_PATCHED          ? &answer->patched.etag
+                     : answer->kind == USERS_CONDITION_FAILED ? &answer->condition_failed.etag
+                     : answer->kind == USERS_SCIM_DONE        ? &answer->scim_done.etag
+                                                              : NULL;
+    if (etag != NULL && *etag != 0)
+        *etag += base;
+}
+
 /* Returns the encoded answer to a request with a new id, or nothing if it is unfinished. */
 static struct bytes answer_new(struct state *state, struct applying *entry, enum denial denial,
-                               uint64_t budget)
+                               bool is_frozen, uint64_t budget)
 {
     const struct users_command *command = entry->command;
     uint64_t index = state->view.index;
@@ -194,6 +212,8 @@ static struct bytes answer_new(struct state *state, struct applying *entry, enum
     if ((traits.global && !users_command_valid(command)) ||
         (traits.format >= STATE_FORMAT_BOUNDS && traits.format > state->view.counters.format))
         return hold(state, index, ANSWER(USERS_REJECTED, rejected, 0));
+    if (is_frozen && command->kind != USERS_EXPIRE)
+        return hold(state, index, ANSWER(USERS_FROZEN, frozen, 0));
     if (command->keyed && replay(entry, &answer)) {
         struct bytes held = hold(state, index, answer);
         if (command->kind == USERS_FINISH)
@@ -204,6 +224,7 @@ static struct bytes answer_new(struct state *state, struct applying *entry, enum
         answer = carry_out(entry);
     if (!members_continue(entry, budget, &answer))
         return (struct bytes){0};
+    add_etag_base(&answer, entry->directory.etag_base);
     struct bytes held = hold(state, index, answer);
     /* A client that is told to try again must be able to use the same key. */
     bool lacks_parts =
@@ -225,13 +246,15 @@ static struct bytes apply_to_view(struct state *state, const struct users_reques
 
     struct grant grant;
     enum denial denial = tokens_authorize_command(view, command, &grant);
+    bool is_global = users_command_traits(command->kind).global;
+    bool is_frozen = directory_is_frozen(view, is_global, &grant);
     /* The answers and keys of a link, and of an OAuth client, count for the token's directory. */
     uint8_t home[DIRECTORY_NAME_BYTES_MAX];
     struct writer name = writer_of(home, sizeof(home));
     bool is_of_link = grant.token.role == TOKEN_SETUP;
     if (is_of_link || command->kind == USERS_EXCHANGE)
         put_raw(&name, grant.token.directory);
-    if (denial != DENIAL_NONE || users_command_traits(command->kind).global)
+    if (denial != DENIAL_NONE || is_global)
         (void)directory_find(view, writer_bytes(&name), &grant.directory);
     uint64_t wall_ms = larger(view->counters.time_ms, clock_ms + request->lag_ms);
     uint64_t time_ms = view->counters.format >= STATE_FORMAT_ROWS ? wall_ms : 0;
@@ -251,7 +274,7 @@ static struct bytes apply_to_view(struct state *state, const struct users_reques
     if (state_answered(state, &request->id, command, &answer)) {
         held = hold(state, answer.index, answer);
     } else {
-        held = answer_new(state, &entry, denial, budget);
+        held = answer_new(state, &entry, denial, is_frozen, budget);
         uint64_t digest = migrated ? 0 : users_command_digest(command);
         if (held.len > 0)
             replies_remember(state, entry.directory.number, bytes_of_id(&request->id), digest,

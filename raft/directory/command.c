@@ -276,6 +276,15 @@ static bool is_webhook(const struct users_webhook *webhook)
            ((webhook->directory.len == 0 && !seeks) || directory_name_valid(webhook->directory));
 }
 
+static bool is_load(const struct users_load *load)
+{
+    const struct directory_info *info = &load->info;
+    return directory_name_valid(info->name) && directory_text_valid(info->display_name) &&
+           directory_text_valid(info->customer_id) && info->quota_bytes <= USER_ID_MAX &&
+           info->history_days <= DIRECTORY_HISTORY_DAYS_MAX &&
+           (load->last_id | load->last_group | load->last_event) <= USER_ID_MAX;
+}
+
 bool users_command_valid(const struct users_command *command)
 {
     const struct users_patch *patch = &command->patch;
@@ -303,6 +312,8 @@ bool users_command_valid(const struct users_command *command)
                command->configure.history_days <= DIRECTORY_HISTORY_DAYS_MAX;
     case USERS_WEBHOOK:
         return is_webhook(&command->webhook);
+    case USERS_LOAD:
+        return is_load(&command->load);
     case USERS_EXCHANGE:
         return command->exchange.hash.len == TOKEN_HASH_BYTES;
     case USERS_ERASE:
@@ -322,6 +333,7 @@ bool users_command_valid(const struct users_command *command)
     case USERS_EXPIRE:
     case USERS_DELIVERED:
     case USERS_NOTES:
+    case USERS_LOAD_ROWS:
         return true;
     }
     UNREACHABLE();

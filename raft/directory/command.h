@@ -47,6 +47,10 @@
  * NOTES has packed notes (put_note) of a worker. EXCHANGE gives the scope's token, whose id must be
  * `client`, an access token with this hash.
  *
+ * LOAD begins or finishes the load of one directory (transfer.c); the first SCIM_DONE has the
+ * number `load` as its `ref`. The other fields are those of the directory in the backup, and
+ * `digest` is the sum of map_row_hash over all rows that LOAD_ROWS have packed (map/fsm.h).
+ *
  * The columns after the tag are those of struct users_traits: the role, whether the command is
  * global, its first format, the reads that it concerns, its usual work, and the answer to success.
  */
@@ -94,7 +98,11 @@
     M(USERS_NOTES, users_notes, notes, 22, \
         ADMIN, true,  5, NOTHING,     1000, DELETED) \
     M(USERS_EXCHANGE, users_exchange, exchange, 23, \
-        NONE,  true,  5, ALL,           10, TOKEN)
+        NONE,  true,  5, ALL,           10, TOKEN) \
+    M(USERS_LOAD, users_load, load, 24, \
+        ADMIN, true,  5, ALL,         1000, SCIM_DONE) \
+    M(USERS_LOAD_ROWS, users_load_rows, load_rows, 25, \
+        ADMIN, true,  5, NOTHING,      200, SCIM_DONE)
 
 #define USERS_CREATE_FIELDS(F)  F(texts, texts)
 #define USERS_REPLACE_FIELDS(F) F(u64, id) F(texts, texts)
@@ -114,7 +122,7 @@
 #define USERS_KEEP_FIELDS(F)    F(u64, id) F(bytes, create)
 #define USERS_CONFIGURE_FIELDS(F) \
     F(bytes, name) F(u8, sets) F(u64, quota_bytes) F(u64, history_days) F(bytes, display_name) \
-    F(bytes, customer_id)
+    F(bytes, customer_id) F(u8, frozen)
 #define USERS_ERASE_FIELDS(F)   F(u64, id)
 #define USERS_EXPIRE_FIELDS(F)  F(u32, rounds)
 #define USERS_WEBHOOK_FIELDS(F) \
@@ -123,6 +131,11 @@
 #define USERS_DELIVERED_FIELDS(F) F(bytes, reports)
 #define USERS_NOTES_FIELDS(F)     F(bytes, notes)
 #define USERS_EXCHANGE_FIELDS(F)  F(u64, client) F(bytes, hash)
+#define USERS_LOAD_FIELDS(F) \
+    F(u8, finishes) F(u64, load) F(u64, digest) F(u64, last_id) F(u64, last_group) \
+    F(u64, last_event) F(directory_info, info)
+#define USERS_LOAD_ROWS_FIELDS(F) F(u64, load) F(bytes, rows)
+#define USERS_LOAD_ROWS_MAX       48u
 
 /* The highest id that can be reserved. The upper half is left for later creations and restores. */
 #define USERS_KEPT_ID_MAX (USER_ID_MAX / 2)
@@ -148,6 +161,8 @@
  *
  * A WEBHOOK gets WEBHOOK_DONE with the new secret if there is one, or DELETED. OVER_LIMIT: there
  * are too many endpoints, or a SEEK goes beyond the next event.
+ *
+ * FROZEN: the directory takes no writes now.
  */
 #define USERS_ANSWERS(M) \
     M(USERS_CREATED,          users_created,          created,           1) \
@@ -168,7 +183,8 @@
     M(USERS_SCIM_DONE,        users_scim_done,        scim_done,        16) \
     M(USERS_SCIM_REFUSED,     users_scim_refused,     scim_refused,     17) \
     M(USERS_WEBHOOK_DONE,     users_webhook_done,     webhook_done,     18) \
-    M(USERS_CUSTOMER_TAKEN,   users_customer_taken,   customer_taken,   19)
+    M(USERS_CUSTOMER_TAKEN,   users_customer_taken,   customer_taken,   19) \
+    M(USERS_FROZEN,           users_frozen,           frozen,           20)
 
 #define USERS_CREATED_FIELDS(F)          F(u64, id) F(u64, etag)
 #define USERS_REJECTED_FIELDS(F)         F(u64, id)
@@ -189,6 +205,7 @@
 #define USERS_SCIM_REFUSED_FIELDS(F)     F(u8, refusal) F(u16, position) F(u64, other)
 #define USERS_WEBHOOK_DONE_FIELDS(F)     F(u64, id) F(bytes, secret)
 #define USERS_CUSTOMER_TAKEN_FIELDS(F)   F(bytes, directory)
+#define USERS_FROZEN_FIELDS(F)           F(u64, id)
 /* clang-format on */
 
 /* A last field that takes no bytes if it is false, so that released readers still decode it. */
@@ -200,7 +217,8 @@ enum configure_part {
     CONFIGURE_QUOTA = 2,
     CONFIGURE_HISTORY = 4,
     CONFIGURE_DISPLAY_NAME = 8,
-    CONFIGURE_CUSTOMER_ID = 16
+    CONFIGURE_CUSTOMER_ID = 16,
+    CONFIGURE_FROZEN = 32
 };
 
 /* The last two create a user for an import. The numbers are stored. */

@@ -54,6 +54,10 @@ struct fsm_cost cost_of(const struct state_view *view, const struct users_comman
 {
     struct users_traits traits = users_command_traits(command->kind);
     struct directory_row directory;
+    if (command->kind == USERS_LOAD_ROWS) {
+        uint64_t work = traits.work_us * WORK_US + BYTE_WORK * command->load_rows.rows.len;
+        return (struct fsm_cost){command->load_rows.load + 1, .work = work, .work_max = work};
+    }
     if (traits.global || !directory_find(view, command->scope.directory, &directory))
         return (struct fsm_cost){0};
     uint64_t ref = subject_of(command), work = traits.work_us * WORK_US;

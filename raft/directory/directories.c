@@ -26,6 +26,15 @@ bool directory_find_customer(const struct state_view *view, struct bytes custome
            directory_find(view, name, ret_directory);
 }
 
+bool directory_is_frozen(const struct state_view *view, bool global, const struct grant *grant)
+{
+    struct directory_row own;
+    if (!global)
+        return grant->directory.frozen != 0;
+    return grant->token.directory.len > 0 && directory_find(view, grant->token.directory, &own) &&
+           own.frozen != 0;
+}
+
 struct directory_info directory_describe(const struct state_view *view,
                                          const struct directory_row *directory, bool details)
 {
@@ -44,6 +53,7 @@ struct directory_info directory_describe(const struct state_view *view,
         info.customer_id = profile.customer_id;
         info.request_ms = profile.request_ms;
         info.refusal_ms = profile.refusal_ms;
+        info.frozen = directory->frozen != 0;
         info.history_days = directory_history_days(directory);
         info.history_bytes = view_retained_bytes(view, directory->number, TABLE_EVENTS);
     }
@@ -72,8 +82,8 @@ uint64_t directory_count_users(const struct state_view *view)
 
 bool directory_has_garbage(const struct state_view *view)
 {
-    return view_count(view, TABLE_GARBAGE) > 0 || view_count(view, TABLE_DEAD_GROUPS) > 0 ||
-           view->counters.unscrubbed > 0;
+    return view_count(view, TABLE_GARBAGE) > view_count(view, TABLE_LOADS) ||
+           view_count(view, TABLE_DEAD_GROUPS) > 0 || view->counters.unscrubbed > 0;
 }
 
 static void put_info(struct writer *out, const struct state_view *view, const struct row *row)
@@ -95,15 +105,15 @@ uint32_t directory_list(const struct state_view *view, struct bytes after, uint3
 
 /* --- commands --------------------------------------------------------------------------------- */
 
-static struct directory_row new_directory(struct applying *entry, struct bytes name)
+struct directory_row directory_successor(const struct applying *entry, struct bytes name,
+                                         uint64_t number)
 {
-    struct state_view *view = entry->view;
+    const struct state_view *view = entry->view;
     struct row predecessor = ROW(TABLE_REMOVED, removed, .name = name);
-    if (view_get(view, &predecessor))
-        (void)view_delete(view, &predecessor);
+    (void)view_get(view, &predecessor);
     return (struct directory_row){
         .name = name,
-        .number = ++view->counters.directories,
+        .number = number,
         .created = view->index,
         .created_ms = entry->time_ms,
         .modified_ms = entry->time_ms,
@@ -147,13 +157,17 @@ struct users_answer directory_configure(struct applying *entry, struct users_con
     if (directory_find_customer(view, wanted.customer_id, &holder) &&
         !bytes_equal(holder.name, wanted.name))
         return ANSWER(USERS_CUSTOMER_TAKEN, customer_taken, holder.name);
-    if (creates)
-        other = new_directory(entry, wanted.name);
+    if (creates) {
+        other = directory_successor(entry, wanted.name, ++view->counters.directories);
+        (void)view_delete(view, &ROW(TABLE_REMOVED, removed, .name = wanted.name));
+    }
     struct directory_row old = *directory;
     if ((wanted.sets & CONFIGURE_QUOTA) != 0)
         directory->quota_bytes = wanted.quota_bytes;
     if ((wanted.sets & CONFIGURE_HISTORY) != 0)
         directory->history_days = wanted.history_days;
+    if ((wanted.sets & CONFIGURE_FROZEN) != 0)
+        directory->frozen = wanted.frozen != 0;
     if (set_profile(view, directory->number, &wanted) ||
         old.quota_bytes != directory->quota_bytes || old.history_days != directory->history_days)
         directory->modified_ms = entry->time_ms;
@@ -232,7 +246,16 @@ struct users_answer directory_sweep(struct applying *entry)
     struct map_cursor cursor;
     struct row row;
     left -= stages_sweep(view, left);
-    while (left > 0 && view_first_row(view, all_of(view, TABLE_GARBAGE), &cursor, &row)) {
+    transfer_expire(view);
+    for (uint64_t loads = 0; left > 0;) {
+        struct map_range range = all_of(view, TABLE_GARBAGE);
+        range.first += loads;
+        if (!view_first_row(view, range, &cursor, &row))
+            break;
+        if (view_get(view, &ROW(TABLE_LOADS, load, .directory = row.garbage.directory))) {
+            loads++;
+            continue;
+        }
         left -= sweep(view, row.garbage, left);
         if (left > 0 && view->counters.format >= STATE_FORMAT_BOUNDS)
             view->counters.erased = view->index;

@@ -4,12 +4,14 @@
 #include "raft/directory/key.h"
 
 static void seek(struct map_cursor *cursor, const struct state_view *view, enum view_index index,
-                 uint64_t directory, uint64_t after)
+                 uint64_t directory, uint64_t after, uint64_t id)
 {
     uint8_t buffer[MAP_KEY_MAX];
     struct writer key = view_index_key(buffer, index, directory);
     struct map_range range = map_prefix(&view->indexes, writer_bytes(&key));
-    key_put_number(&key, after);
+    key_put_number(&key, after + 1);
+    key_put_number(&key, ITEM_USER);
+    key_put_number(&key, id);
     range.first = map_prefix(&view->indexes, writer_bytes(&key)).end;
     map_seek(cursor, &view->indexes, range);
 }
@@ -49,14 +51,14 @@ static struct tombstone next_tombstone(struct map_cursor *cursor, const struct s
 bool feed_next(const struct state_view *view, const struct directory_row *directory,
                struct feed_position *position, uint32_t limit, struct writer *out, bool *ret_last)
 {
-    uint64_t after = position->after;
+    uint64_t after = position->after, id = position->id;
     uint64_t begin = after == 0 && position->begin == 0 ? view->index : position->begin;
     uint64_t known = after > begin ? after : begin;
     if (directory->floor == 0 || known < directory->floor)
         return false;
     struct map_cursor changes, tombstones;
-    seek(&changes, view, INDEX_CHANGES, directory->number, after);
-    seek(&tombstones, view, INDEX_DELETED_USERS, directory->number, known);
+    seek(&changes, view, INDEX_CHANGES, directory->number, after, id);
+    seek(&tombstones, view, INDEX_DELETED_USERS, directory->number, known, 0);
     struct user user = next_user(&changes, view);
     struct tombstone tombstone = next_tombstone(&tombstones, view);
     for (uint32_t count = 0; user.id + tombstone.id != 0 && (limit == 0 || count < limit);
@@ -64,18 +66,23 @@ bool feed_next(const struct state_view *view, const struct directory_row *direct
         bool deleted = user.id == 0 || (tombstone.id != 0 && tombstone.index < user.index);
         if (writer_room(out) < (deleted ? TOMBSTONE_PACKED_BYTES : user_packed_bytes(&user)))
             break;
-        after = deleted ? tombstone.index : user.index;
         if (deleted) {
+            after = tombstone.index;
+            id = 0;
             tombstone_put(out, &tombstone);
             tombstone = next_tombstone(&tombstones, view);
         } else {
-            user_put(out, &user);
+            struct user sent = user;
             user = next_user(&changes, view);
+            sent.is_tied = user.index == sent.index;
+            after = sent.index - sent.is_tied;
+            id = sent.is_tied ? sent.id : 0;
+            user_put(out, &sent);
         }
     }
     *ret_last = user.id == 0 && tombstone.id == 0;
     if (*ret_last && after < view->index)
         after = view->index;
-    *position = (struct feed_position){after, begin};
+    *position = (struct feed_position){after, begin, id};
     return true;
 }

@@ -87,11 +87,22 @@ static bool is_answer(struct state *state, struct bytes encoded)
 }
 
 /* Emails are not validated, because an earlier release stored some that are refused today. */
+bool load_is_user(const struct user_row *user)
+{
+    return is_id(user->id) && user->version != 0 && person_valid(user) &&
+           user_name_valid(user->name) && user->email.len <= USER_EMAIL_BYTES_MAX &&
+           json_utf8_valid(user->email);
+}
+
+bool load_is_guest(const struct guest_row *guest)
+{
+    return is_id(guest->client) && guest->hash.len == TOKEN_HASH_BYTES &&
+           is_token(guest->name, guest->role, bytes_of_text(DIRECTORY_DEFAULT));
+}
+
 static bool add_user(struct state *state, const struct user_row *user)
 {
-    if (!is_id(user->id) || user->version == 0 || !person_valid(user) ||
-        !user_name_valid(user->name) || user->email.len > USER_EMAIL_BYTES_MAX ||
-        !json_utf8_valid(user->email))
+    if (!load_is_user(user))
         return false;
     struct load_tally tally = tally_get(state, user->directory);
     tally.bytes += change_user_bytes(user);
@@ -288,6 +299,11 @@ static bool add(struct state *state, const struct row *row)
         return add_profile(state, &row->profile);
     case TABLE_REFUSALS:
         return add_refusal(state, &row->refusal);
+    case TABLE_LOADS:
+        return row->load.version > 0 &&
+               add_sequence(state, row->load.directory, 0, row->load.version);
+    case TABLE_GUESTS:
+        return load_is_guest(&row->guest) && add_sequence(state, row->guest.directory, 0, 0);
     case TABLE_STAGES:
         break;
     }
@@ -342,6 +358,8 @@ static bool settle(struct state *state, const struct directory_row *old,
            (tally->keys == 0 || now.keys_first <= tally->keys_first) &&
            (state->view.counters.format >= STATE_FORMAT_BOUNDS ||
             now.keys - now.keys_first <= state_limit(state, STATE_KEYS_MAX)) &&
+           !view_get(&state->view, &ROW(TABLE_LOADS, load, .directory = now.number)) &&
+           now.loaded <= now.created && now.etag_base < ENTRIES_MAX &&
            took_entries(state, larger(now.departures_floor, now.keys)) &&
            took_entries(state, larger(now.created, larger(now.changed, now.floor)));
 }

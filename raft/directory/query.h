@@ -56,6 +56,10 @@ struct grant {
     struct directory_row directory; /* unless the need is global */
 };
 
+/* Returns true if a write with this grant belongs to a frozen directory. A global one belongs to
+ * that of its token. */
+bool directory_is_frozen(const struct state_view *view, bool global, const struct grant *grant);
+
 /*
  * Decides a request in this version. A scope without a token was accepted by the worker, so only
  * its directory is looked up. A token expires by the later of `now_ms` and the log's time.
@@ -108,7 +112,8 @@ struct search {
     struct bytes sought;
     /* The search continues after this user; 0: it begins. */
     uint64_t id;
-    struct bytes text; /* SEARCH_PREFIX: the text by which that user was found */
+    struct bytes text;  /* SEARCH_PREFIX: the text by which that user was found */
+    uint64_t etag_base; /* It is added to the index of each packed user. */
 };
 
 /*
@@ -134,6 +139,7 @@ uint32_t search_next(const struct state_view *view, struct search *search, uint3
  */
 struct feed_position {
     uint64_t after, begin;
+    uint64_t id; /* Loaded users share one index: it also has those of `after` + 1 up to this id. */
 };
 
 /*

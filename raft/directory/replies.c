@@ -132,19 +132,20 @@ void replies_scrub(struct state *state, uint32_t most)
     counters->erased = state->view.index;
 }
 
-void replies_add_texts(const struct state_view *view, uint64_t directory,
+void replies_add_texts(const struct state_view *view, const struct directory_row *directory,
                        struct users_answer *answer)
 {
     struct users_patched *patched = &answer->patched;
-    struct row row = ROW(TABLE_TEXTS, text, directory, .version = answer->index);
+    struct row row = ROW(TABLE_TEXTS, text, directory->number, .version = answer->index);
     struct user now;
     if (!has_own_texts(view, answer) || patched->texts.name.len + patched->texts.email.len > 0)
         return;
     if (view_get(view, &row) &&
         view->counters.time_ms - row.text.time_ms < table_retention(TABLE_TEXTS).age_ms)
         patched->texts = (struct user_texts){row.text.name, row.text.email};
-    else if (search_get(view, directory, patched->id, &now))
-        *patched = (struct users_patched){now.id, now.index, now.texts, now.inactive};
+    else if (search_get(view, directory->number, patched->id, &now))
+        *patched = (struct users_patched){now.id, now.index + directory->etag_base, now.texts,
+                                          now.inactive};
     else
         *answer = (struct users_answer){answer->index, .kind = USERS_NOT_FOUND,
                                         .not_found = {patched->id}};

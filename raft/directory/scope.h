@@ -55,7 +55,7 @@ enum denial {
 /* Release 0.3.0 knows none of these. They take no bytes if `history_days` is 0. */
 #define DIRECTORY_DETAILS_FIELDS(F) \
     F(u64, history_days) F(u64, history_bytes) F(bytes, display_name) F(bytes, customer_id) \
-    F(u64, request_ms) F(u64, refusal_ms)
+    F(u64, request_ms) F(u64, refusal_ms) F(u8, frozen)
 #define DIRECTORY_ALL_FIELDS(F)     DIRECTORY_INFO_FIELDS(F) DIRECTORY_DETAILS_FIELDS(F)
 /* `role` is an enum token_role. `directory` is empty if it is bound to none. */
 #define TOKEN_INFO_FIELDS(F) \

@@ -194,6 +194,7 @@ uint32_t search_next(const struct state_view *view, struct search *search, uint3
         if (is_match(search, next)) {
             if (out != NULL && writer_room(out) < user_packed_bytes(&next->user))
                 break;
+            next->user.index += search->etag_base;
             if (out != NULL)
                 user_put(out, &next->user);
             found++;

@@ -80,6 +80,9 @@ bool users_check_quota(const struct applying *entry, const struct user_row *user
                        uint64_t old_bytes, struct users_answer *ret_answer);
 
 void directory_put(struct state_view *view, const struct directory_row *directory);
+/* Returns the row for a new directory, which continues the ids of a removed one of its name. */
+struct directory_row directory_successor(const struct applying *entry, struct bytes name,
+                                         uint64_t number);
 struct users_answer directory_configure(struct applying *entry, struct users_configure wanted);
 struct users_answer directory_remove(struct applying *entry);
 struct users_answer directory_sweep(struct applying *entry);
@@ -127,6 +130,15 @@ struct users_answer webhooks_save(struct applying *entry);
 bool webhooks_lane_valid(struct bytes name, struct bytes text);
 /* Removes what receivers have answered to a directory's events, since they may have quoted them. */
 void webhooks_forget_answers(struct state_view *view, struct bytes directory);
+
+/* --- transfer.c, and the checks of load.c that it shares -------------------------------------- */
+
+struct users_answer transfer_load(struct applying *entry);
+struct users_answer transfer_take_rows(struct applying *entry);
+/* Ends the loads that have got no rows for STATE_STAGE_MS. */
+void transfer_expire(struct state_view *view);
+bool load_is_user(const struct user_row *user);
+bool load_is_guest(const struct guest_row *guest);
 
 /* --- ids.c ------------------------------------------------------------------------------------ */
 
@@ -212,7 +224,7 @@ void replies_remember(struct state *state, uint64_t directory, struct bytes id, 
 void replies_begin_scrub(struct state *state);
 void replies_scrub(struct state *state, uint32_t most);
 /* Gives a remembered answer its texts. If they have expired, it shows the user as it is now. */
-void replies_add_texts(const struct state_view *view, uint64_t directory,
+void replies_add_texts(const struct state_view *view, const struct directory_row *directory,
                        struct users_answer *answer);
 
 bool replies_find_key(const struct state_view *view, uint64_t directory, struct bytes key,

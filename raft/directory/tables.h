@@ -63,7 +63,9 @@
     T(TABLE_POSITIONS,   position_row,   position,   21, "positions",   STAYS) \
     T(TABLE_PROFILES,    profile_row,    profile,    22, "profiles",    STAYS) \
     T(TABLE_REFUSALS,    refusal_row,    refusal,    23, "refusals", \
-        LASTS(STATE_TOMBSTONES_MS, NOTE_REFUSALS_MAX))
+        LASTS(STATE_TOMBSTONES_MS, NOTE_REFUSALS_MAX)) \
+    T(TABLE_LOADS,       load_row,       load,       24, "loads",       STAYS) \
+    T(TABLE_GUESTS,      guest_row,      guest,      25, "guests",      STAYS)
 
 /*
  * The one row of this table has id 0. It is part of pinned versions only; the running state has it
@@ -99,13 +101,16 @@
  *   keys_first, keys   its rows in TABLE_KEYS have sequence numbers from the first and below the
  *                second, with gaps; `keys_bytes` is the sum of the texts in their answers
  *   last_event   a sequence number; `history_days` is 0 unless it was set
+ *   loaded       if it was loaded (transfer.c): the version that all its rows got
+ *   etag_base    an ETag is a version plus this number, which is 0 unless it was loaded
  */
 #define TABLE_DIRECTORIES_FIELDS(K, V) \
     K(text, name) V(number, number) V(number, created) V(number, created_ms) \
     V(number, modified_ms) V(number, quota_bytes) V(number, bytes) V(number, last_id) \
     V(number, changed) V(number, floor) V(number, keys) V(number, keys_bytes) \
     V(number, keys_first) V(number, last_group) V(number, departures_floor) \
-    V(number, last_event) V(number, history_days)
+    V(number, last_event) V(number, history_days) V(number, frozen) V(number, loaded) \
+    V(number, etag_base)
 
 /* A directory that entry `version` removed. A successor continues its ids, and deletes this row. */
 #define TABLE_REMOVED_FIELDS(K, V) K(text, name) V(number, last_id) V(number, version) \
@@ -117,16 +122,17 @@
     K(number, version) V(text, name) V(number, time_ms) V(number, sequence) V(number, wall_ms) \
     V(number, nonce) V(text, actor) V(text, customer_id)
 
-/* `directory` is empty for a token that is bound to none. `expires_ms` 0 means never. */
+/* `directory` is empty for a token that is bound to none. `expires_ms` 0 means never. If it was
+ * loaded, `client` is the id that it had in the cluster that made it. */
 #define TABLE_TOKENS_FIELDS(K, V) \
     K(number, id) V(text, name) V(number, role) V(text, directory) V(number, created_ms) \
-    V(number, expires_ms) V(number, used_ms)
+    V(number, expires_ms) V(number, used_ms) V(number, client)
 
 /* The SHA-256 of a secret. A token has several if the request that made it was retried. A secret
  * that expires is an access token of OAuth. */
 #define TABLE_SECRETS_FIELDS(K, V) K(hex, hash) V(number, token) V(number, expires_ms)
 
-/* A deleted directory whose rows are still to be swept. */
+/* A deleted directory whose rows are still to be swept, or one that is being loaded. */
 #define TABLE_GARBAGE_FIELDS(K, V) K(number, directory)
 
 /*
@@ -225,6 +231,15 @@
     K(number, directory) K(number, time_us) K(number, kind) V(number, time_ms) V(number, count) \
     V(number, status) V(number, ref) V(text, method) V(text, path) V(text, scim_type) \
     V(text, detail) V(text, token) V(text, subject)
+
+/* A load that entry `version` began (transfer.c). `digest` and `bytes` are sums over its rows. */
+#define TABLE_LOADS_FIELDS(K, V) \
+    K(number, directory) V(number, version) V(number, time_ms) V(number, digest) V(number, bytes)
+
+/* A secret, with its token, that waits for the end of a load. `secret_ms` is its own expiry. */
+#define TABLE_GUESTS_FIELDS(K, V) \
+    K(number, directory) K(number, client) K(hex, hash) V(text, name) V(number, role) \
+    V(number, created_ms) V(number, expires_ms) V(number, used_ms) V(number, secret_ms)
 
 #define ROW_TYPE_number uint64_t
 #define ROW_TYPE_text   struct bytes

@@ -219,12 +219,14 @@ struct users_answer tokens_exchange(struct applying *entry)
     struct state_view *view = entry->view;
     const struct users_exchange *exchange = &entry->command->exchange;
     struct row secret = ROW(TABLE_SECRETS, secret, .hash = entry->command->scope.token);
-    if (!view_get(view, &secret) || secret.secret.expires_ms != 0 ||
-        secret.secret.token != exchange->client)
+    if (!view_get(view, &secret) || secret.secret.expires_ms != 0)
+        return ANSWER(USERS_DENIED, denied, DENIAL_TOKEN);
+    struct row token = ROW(TABLE_TOKENS, token, .id = secret.secret.token);
+    if (!view_get(view, &token) || exchange->client == 0 ||
+        (exchange->client != token.token.id && exchange->client != token.token.client))
         return ANSWER(USERS_DENIED, denied, DENIAL_TOKEN);
     if (view_get(view, &ROW(TABLE_SECRETS, secret, .hash = exchange->hash)))
         return ANSWER(USERS_REJECTED, rejected, 0);
-    struct row token = ROW(TABLE_TOKENS, token, .id = secret.secret.token);
     delete_secrets(view, INDEX_ACCESS, token.token.id, TOKEN_ACCESS_MAX - 1);
     view_put(view, &ROW(TABLE_SECRETS, secret, exchange->hash, token.token.id,
                         entry->time_ms + TOKEN_ACCESS_MS));

@@ -70,7 +70,8 @@ size_t user_packed_bytes(const struct user *user)
 
 void user_put(struct writer *out, const struct user *user)
 {
-    put_u64(out, user->id | (uint64_t)user->inactive << KIND_SHIFT);
+    put_u64(out, user->id | ((uint64_t)user->inactive | (uint64_t)user->is_tied << 1)
+                                << KIND_SHIFT);
     put_u64(out, user->index);
     put_texts(out, user->texts);
 }
@@ -78,10 +79,11 @@ void user_put(struct writer *out, const struct user *user)
 struct user user_get(struct reader *in)
 {
     uint64_t id = get_u64(in), kind = id >> KIND_SHIFT;
-    struct user user = {.id = id ^ kind << KIND_SHIFT, .inactive = kind == 1};
+    struct user user = {
+        .id = id ^ kind << KIND_SHIFT, .inactive = (kind & 1) != 0, .is_tied = (kind & 2) != 0};
     user.index = get_u64(in);
     user.texts = get_texts(in);
-    if (kind > 1 || !user_texts_fit(&user.texts))
+    if (kind > 3 || !user_texts_fit(&user.texts))
         in->bad = true;
     return user;
 }

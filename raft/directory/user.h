@@ -52,6 +52,7 @@ struct user {
         };
     };
     bool inactive; /* SCIM has disabled it */
+    bool is_tied;  /* in a feed: the next user has the same index */
 };
 
 /* Returns true for UTF-8 of at most USER_NAME_BYTES_MAX, which may be empty. */
@@ -72,8 +73,8 @@ void put_texts(struct writer *out, struct user_texts texts);
 struct user_texts get_texts(struct reader *in);
 void print_texts(struct writer *out, const char *name, struct user_texts texts);
 
-/* A user in a packed list: id, index, texts. The top byte of the id is 1 if the user is inactive,
- * and otherwise 0. */
+/* A user in a packed list: id, index, texts. The top byte of the id has the bit 1 if the user is
+ * inactive, and 2 if it is tied. */
 #define USER_PACKED_BYTES_MAX (16u + USER_TEXTS_PUT_BYTES_MAX)
 size_t user_packed_bytes(const struct user *user);
 void user_put(struct writer *out, const struct user *user);

@@ -46,7 +46,8 @@ static bool refuse(struct users_answer *ret_answer, struct users_answer answer)
 static bool check_conditions(const struct applying *entry, uint64_t id, uint64_t etag,
                              struct users_answer *ret_answer)
 {
-    return conditions_hold(&entry->command->if_match, &entry->command->if_none_match, etag) ||
+    return conditions_hold(&entry->command->if_match, &entry->command->if_none_match,
+                           etag + entry->directory.etag_base) ||
            refuse(ret_answer, ANSWER(USERS_CONDITION_FAILED, condition_failed, id, etag));
 }
 

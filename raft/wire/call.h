@@ -179,7 +179,7 @@
  * 0 takes no bytes.
  *
  * With `scim`, the changes are those of scim_changes_next, the place may have a `step`, and the
- * scope may name DIRECTORY_ALL. Both fields take no bytes in the simple view.
+ * scope may name DIRECTORY_ALL. In the simple view, only a place among loaded users has a step.
  *
  * With `scim` and the order of `events`, the changes are those of events_next.
  */

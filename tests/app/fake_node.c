@@ -218,6 +218,8 @@ static struct users_answer answer_to(struct fake_node *node, const struct call_w
     case USERS_DELIVERED:
     case USERS_NOTES:
     case USERS_EXCHANGE:
+    case USERS_LOAD:
+    case USERS_LOAD_ROWS:
         answer.kind = USERS_DELETED;
         return answer;
     }
@@ -377,7 +379,7 @@ static void put_verdict(struct run *run, struct link *link, uint64_t call)
     struct bytes name = bytes_of_text("okta");
     if (run->script->denial != DENIAL_NONE)
         put(link,
-            &(struct call){.kind = CALL_DENIED, .denied = {call, 1, run->script->denial, name}});
+            &(struct call){.kind = CALL_DENIED, .denied = {call, 1, run->script->denial, .name = name}});
     else
         put(link,
             &(struct call){.kind = CALL_GRANTED, .granted = {call, 1, {.id = 1, .name = name}}});

@@ -111,7 +111,7 @@ static struct users_answer add_token(struct model *m, const struct users_add_tok
     struct model_secret secret = {
         .hash = add->hash,
         .token = {m->last_token, add->name, add->role, add->directory, time_of_rows(m),
-                  add->expires_ms},
+                  .expires_ms = add->expires_ms},
     };
     APPEND(m->secrets, secret);
     return RESULT(USERS_TOKEN, token, secret.token);
@@ -254,6 +254,8 @@ static struct users_answer carry_out(struct model *m, struct model_directory *d,
     case USERS_DELIVERED:
     case USERS_NOTES:
     case USERS_EXCHANGE:
+    case USERS_LOAD:
+    case USERS_LOAD_ROWS:
         break;
     }
     UNREACHABLE();

@@ -199,10 +199,10 @@ static uint64_t read_change(const struct model_directory *d, struct reader *in)
 static void expect_feed(struct play *p, const struct state_view *view,
                         const struct model_directory *d, const struct directory_row *row)
 {
-    struct feed_position position = {chance_below(&p->chance, view->index + 1), 0};
+    struct feed_position position = {.after = chance_below(&p->chance, view->index + 1)};
     position.begin = chance_below(&p->chance, 2) * chance_below(&p->chance, view->index + 1);
     if (chance_below(&p->chance, 4) == 0)
-        position = (struct feed_position){0, 0};
+        position = (struct feed_position){0};
     struct feed_position expected = position;
     if (position.after == 0 && position.begin == 0)
         expected.begin = view->index;

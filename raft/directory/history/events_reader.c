@@ -292,6 +292,7 @@ static bool pack(const struct state_view *view, struct events_reader *reader,
                  struct writer *out)
 {
     struct writer trial = *out;
+    struct directory_row owner;
     struct row removal = ROW(TABLE_REMOVALS, removal, .version = row->version);
     event.customer_id = row->type == EVENT_DIRECTORY_DELETED && view_get(view, &removal)
                             ? removal.removal.customer_id
@@ -300,6 +301,8 @@ static bool pack(const struct state_view *view, struct events_reader *reader,
         event.first = first_lost(view, reader, from, row->directory);
     else if (row->ref != 0 && reader->choice.order != EVENTS_HEADS)
         describe(view, row, &event);
+    if (event.subject.version != 0 && directory_find(view, event.directory, &owner))
+        event.subject.version += owner.etag_base;
     put_event(&trial, event);
     if (trial.bad)
         return false;

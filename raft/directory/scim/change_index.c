@@ -44,6 +44,18 @@ static uint64_t floor_of(const struct directory_row *directory)
     return floor > directory->departures_floor ? floor : directory->departures_floor;
 }
 
+/* The first mark precedes the rows of a load. The second follows all steps of the entry that
+ * finished it, or is left out if `finished` is 0. */
+static void set_load(struct map *indexes, bool add, uint64_t directory, uint64_t version,
+                     uint64_t finished)
+{
+    const struct bytes none = bytes_of_text("");
+    set(indexes, add, none, INDEX_ALL_CHANGES, NUMBERS(version, 0, 0, 1, directory));
+    if (finished != 0)
+        set(indexes, add, none, INDEX_ALL_CHANGES,
+            NUMBERS(finished, FEED_LOAD, version, 0, directory));
+}
+
 void change_index(struct map *indexes, bool add, const struct row *row)
 {
     if (row->table == TABLE_USERS) {
@@ -63,8 +75,12 @@ void change_index(struct map *indexes, bool add, const struct row *row)
                    (struct feed_step){FEED_TOMBSTONE, row->tombstone.type, row->tombstone.id});
     } else if (row->table == TABLE_REMOVALS) {
         set_change(indexes, add, 0, row->removal.version, (struct feed_step){FEED_REMOVAL, 0, 0});
+    } else if (row->table == TABLE_LOADS) {
+        set_load(indexes, add, row->load.directory, row->load.version, 0);
     } else if (row->table == TABLE_DIRECTORIES) {
         const struct directory_row *directory = &row->directory;
+        if (directory->loaded != 0)
+            set_load(indexes, add, directory->number, directory->loaded, directory->created);
         set(indexes, add, directory->name, INDEX_DIRECTORIES, NUMBERS(directory->number));
         set(indexes, add, bytes_of_text(""), INDEX_FLOORS,
             NUMBERS(floor_of(directory), directory->number));

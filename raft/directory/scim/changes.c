@@ -15,6 +15,7 @@ struct change_source {
     bool over_all;
     uint64_t directory, version; /* `version` is NO_VERSION at the end. */
     struct feed_step step;
+    uint64_t finished; /* not 0: it reads the rows of the load that this entry finished */
 };
 
 static void advance(struct change_source *source)
@@ -47,6 +48,33 @@ static void seek(struct change_source *source, const struct map *map, uint8_t in
     advance(source);
 }
 
+/* Over all directories, the rows of a load come with the entry that finished it, because a reader
+ * may have passed their version before that. This moves the source past the marks of loads. */
+static void follow_loads(const struct state_view *view, struct feed_place place,
+                         struct change_source *source)
+{
+    const struct map *map = &view->indexes;
+    while (source->over_all) {
+        uint64_t version = source->version, finished = source->finished;
+        if (finished != 0 && version != NO_VERSION) {
+            source->version = finished;
+            return;
+        }
+        if (finished != 0 || (version != NO_VERSION && source->step.kind == 0)) {
+            source->finished = 0;
+            seek(source, map, INDEX_ALL_CHANGES, NUMBERS(finished != 0 ? finished : version), 0);
+        } else if (version != NO_VERSION && source->step.kind == FEED_LOAD) {
+            bool resumes = place.after + 1 == version && place.step.kind != 0;
+            struct feed_step step = resumes ? place.step : (struct feed_step){0, 0, 1};
+            source->finished = version;
+            seek(source, map, INDEX_ALL_CHANGES,
+                 NUMBERS(source->step.first, step.kind, step.first, step.second), 1);
+        } else {
+            return;
+        }
+    }
+}
+
 /* Returns the number of sources, which are in the order of their kinds. */
 static size_t open_sources(const struct state_view *view, const struct scim_changes *feed,
                            struct change_source *sources)
@@ -60,7 +88,9 @@ static size_t open_sources(const struct state_view *view, const struct scim_chan
     if (feed->directory == NULL) {
         const uint64_t key[] = {after + 1, step.kind, step.first, step.second};
         sources->over_all = true;
+        sources->finished = 0;
         seek(sources, &view->indexes, INDEX_ALL_CHANGES, key, ARRAY_LEN(key), 0);
+        follow_loads(view, feed->place, sources);
         return 1;
     }
     for (uint64_t kind = FEED_USER; kind <= FEED_TOMBSTONE; kind++, sources++) {
@@ -122,8 +152,11 @@ static bool describe(const struct state_view *view, uint64_t directory, struct w
     if (feed_step_is_member(step))
         return links_group_exists(view, directory, step.first);
     struct resource resource;
-    if (!select_get(view, directory, feed_step_ref(step), scratch, &resource))
+    struct directory_row owner;
+    if (!select_get(view, directory, feed_step_ref(step), scratch, &resource) ||
+        !directory_find(view, item->directory, &owner))
         return false;
+    item->etag = owner.etag_base != 0 ? resource.version + owner.etag_base : 0;
     item->created_ms = resource.created_ms;
     item->modified_ms = resource.modified_ms;
     item->text = resource.document;
@@ -149,6 +182,7 @@ bool scim_changes_next(const struct state_view *view, struct scim_changes *feed,
         if (is_sent && (left == 0 || writer_room(out) < FEED_ITEM_HEAD_BYTES_MAX + item.text.len))
             break;
         advance(next);
+        follow_loads(view, feed->place, next);
         next = earliest(sources, count);
         item.ends_entry = next->version != item.index;
         feed->place = feed_place_after(&item);

@@ -60,7 +60,27 @@ void resource_item_get(struct reader *in, struct resource_item *value)
 #define get_number   key_get_number
 #define print_number print_u64
 SCHEMA_FIELD_CODEC(feed_step, FEED_STEP_FIELDS)
-SCHEMA_FIELD_CODEC(feed_item, FEED_ITEM_FIELDS)
+
+/* This bit of `ends_entry` says that `etag` follows. */
+#define MARK_ETAG 2u
+
+void put_feed_item(struct writer *out, struct feed_item item)
+{
+    const struct feed_item *value = &item;
+    item.ends_entry |= item.etag != 0 ? MARK_ETAG : 0;
+    FEED_ITEM_FIELDS(SCHEMA_PUT)
+    if (item.etag != 0)
+        put_number(out, item.etag);
+}
+
+struct feed_item get_feed_item(struct reader *in)
+{
+    struct feed_item item, *value = &item;
+    FEED_ITEM_FIELDS(SCHEMA_GET)
+    item.etag = (item.ends_entry & MARK_ETAG) != 0 ? get_number(in) : 0;
+    item.ends_entry &= (uint8_t)~MARK_ETAG;
+    return item;
+}
 
 bool feed_step_is_member(struct feed_step step)
 {

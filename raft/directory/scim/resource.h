@@ -91,6 +91,7 @@ enum feed_kind {
     FEED_TOMBSTONE, /* enum item_type, id */
     FEED_REMOVAL,   /* 0, 0: of a directory */
     FEED_EVENT,     /* a place among the events: see history/events.h */
+    FEED_LOAD,      /* only in INDEX_ALL_CHANGES: the version of the loaded rows, 0 */
 };
 
 /*
@@ -104,10 +105,12 @@ enum feed_kind {
 #define FEED_ITEM_FIELDS(F) \
     F(number, index) F(feed_step, step) F(u8, ends_entry) F(number, created_ms) \
     F(number, modified_ms) F(bytes, directory) F(bytes, text)
+/* `etag` is that of the resource if it is not `index`, and otherwise 0. Then it takes no bytes. */
+#define FEED_ITEM_ALL_FIELDS(F) FEED_ITEM_FIELDS(F) F(number, etag)
 /* clang-format on */
 SCHEMA_STRUCT(feed_step, FEED_STEP_FIELDS)
-SCHEMA_STRUCT(feed_item, FEED_ITEM_FIELDS)
-#define FEED_ITEM_HEAD_BYTES_MAX 128u /* without its text */
+SCHEMA_STRUCT(feed_item, FEED_ITEM_ALL_FIELDS)
+#define FEED_ITEM_HEAD_BYTES_MAX 144u /* without its text */
 #define FEED_ITEM_BYTES_MAX      (FEED_ITEM_HEAD_BYTES_MAX + RESOURCE_DOCUMENT_BYTES_MAX)
 
 void put_feed_step(struct writer *out, struct feed_step step);
@@ -115,7 +118,6 @@ struct feed_step get_feed_step(struct reader *in);
 void print_feed_step(struct writer *out, const char *name, struct feed_step step);
 void put_feed_item(struct writer *out, struct feed_item item);
 struct feed_item get_feed_item(struct reader *in);
-void print_feed_item(struct writer *out, const char *name, struct feed_item item);
 
 bool feed_step_is_member(struct feed_step step);
 /* Returns the reference of the user, the group or the member that the step names. */

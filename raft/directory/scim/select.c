@@ -204,6 +204,7 @@ static void examine(struct slice *slice, const struct row *row)
     uint8_t plain[PERSON_PLAIN_BYTES_MAX];
     struct writer scratch = writer_of(plain, sizeof(plain));
     struct resource resource = resource_of(slice->view, row, &scratch);
+    resource.version += s->etag_base;
     struct filter_subject subject = {resource, is_linked, slice};
     struct bytes filter = s->filters[s->type];
     work_meter += ROW_WORK;

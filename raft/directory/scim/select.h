@@ -20,6 +20,7 @@ struct selection {
     uint64_t ref, after, skip; /* `skip` and `limit` count down. */
     uint32_t limit;
     struct bytes filters[2]; /* by enum item_type; each is empty or valid */
+    uint64_t etag_base;      /* of the directory */
 
     /* These begin as 0. */
     uint64_t total;     /* the matches so far */

@@ -61,6 +61,16 @@ static void propose(struct replica *replica, struct replica_client client, struc
     replica_write(replica, client, &write.request, write.command);
 }
 
+/* A write that a frozen directory would refuse needs no entry, unless it was answered before. */
+static bool is_frozen(const struct state_view *view, const struct list *list,
+                      const struct grant *grant)
+{
+    struct fsm *fsm = replica_fsm(list->connection->workers->options.replica);
+    struct users_answer answer;
+    return list->ask.kind == CALL_WRITE && directory_is_frozen(view, list->need.global, grant) &&
+           !state_answered(state_of(fsm), &list->ask.write.request, NULL, &answer);
+}
+
 static void await_state(struct list *list, bool stale, uint64_t min_index)
 {
     struct workers *workers = list->connection->workers;
@@ -183,13 +193,16 @@ void workers_advance(struct list *list)
     bool doubted = denial != DENIAL_NONE || (foreign && grant.directory.number != 0);
     doubted =
         doubted || (writes && is_leaderless(list)); /* A replay is answered from this state. */
-    doubted = doubted || awaits_format(replica, &list->ask);
+    bool frozen = denial == DENIAL_NONE && is_frozen(view, list, &grant);
+    doubted = doubted || frozen || awaits_format(replica, &list->ask);
     if (first && denial == DENIAL_NONE)
         note_grant(list, &grant);
     if (doubted && first && !list->fresh) { /* rule 1 */
         await_state(list, false, 0);
     } else if (denial != DENIAL_NONE && !(lenient && denial == DENIAL_DIRECTORY)) {
         deny(list, view->index, denial, &grant.token);
+    } else if (frozen) {
+        workers_refuse_list(list, CALL_FROZEN);
     } else if (list->pinned && is_leaderless(list)) {
         workers_refuse_list(list, CALL_NO_LEADER);
     } else if (first && !foreign && !admit(list)) {

@@ -223,6 +223,9 @@ void workers_written(struct workers *workers, struct replica_client client, uint
         .kind = CALL_WRITTEN,
         .written = {.call = client.call, .index = index, .answer = answer},
     };
+    struct users_answer decoded;
+    if (users_answer_decode(answer, &decoded) == 0 && decoded.kind == USERS_FROZEN)
+        call = (struct call){.kind = CALL_REFUSED, .refused = {client.call, CALL_FROZEN}};
     finish(workers, client, &call, answer.len);
 }
 

@@ -46,11 +46,13 @@ static void read_simple(const struct list *list, const struct state_view *view,
                         struct call_changes *changes)
 {
     const struct call_follow *ask = &list->ask.follow;
-    struct feed_position position = {ask->after, ask->begin};
+    struct feed_position position = {ask->after, ask->begin, ask->step.second};
     bool last = false;
     if (!feed_next(view, directory, &position, ask->limit, out, &last))
         changes->result = CALL_FEED_GONE;
     changes->next = position.after;
+    if (position.id != 0)
+        changes->step = (struct feed_step){FEED_USER, ITEM_USER, position.id};
     changes->last = last;
 }
 

@@ -10,6 +10,7 @@ static void begin(struct list *list, const struct directory_row *directory)
     list->search.directory = directory->number;
     list->changed = directory->changed;
     list->selection = (struct selection){.directory = directory->number,
+                                         .etag_base = directory->etag_base,
                                          .types = ask->types,
                                          .links = ask->links,
                                          .ref = ask->ref,

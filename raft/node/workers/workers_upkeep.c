@@ -12,7 +12,7 @@
 #include <sys/random.h>
 
 #define SWEEP_ROWS 512u
-/* While there are parts of staged commands, a SWEEP at this interval advances the log's time. */
+/* While there are staged parts or loads, a SWEEP at this interval advances the log's time. */
 #define STAGES_PAUSE_MS 10000u
 /* The pause between two rounds, and the directories that one turn looks at. */
 #define ROUND_PAUSE_MS   30000u
@@ -77,7 +77,7 @@ bool workers_upkeep(struct workers *workers)
     const struct state_view *view = replica_view(workers->options.replica);
     struct upkeep *upkeep = &workers->upkeep;
     uint64_t now_ms = uv_now(workers->options.loop);
-    if (view_count(view, TABLE_STAGES) == 0)
+    if (view_count(view, TABLE_STAGES) + view_count(view, TABLE_LOADS) == 0)
         upkeep->stages_ms = now_ms;
     bool sweeps = directory_has_garbage(view) || now_ms - upkeep->stages_ms >= STAGES_PAUSE_MS;
     bool expires = view->counters.format >= STATE_FORMAT_BOUNDS && now_ms >= upkeep->round_ms;

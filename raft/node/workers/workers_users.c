@@ -14,12 +14,13 @@ static void begin(struct list *list, const struct state_view *view,
                                              [CALL_BY_EMAIL] = SEARCH_EMAIL,
                                              [CALL_BY_BEGINNING] = SEARCH_PREFIX};
     struct call_list *ask = &list->ask.list;
-    list->changed = list->need.global ? view->index : directory->changed;
+    list->changed = list->need.global ? view->index : directory->changed + directory->etag_base;
     list->search = list->counted = (struct search){
         .kind = list->need.global ? SEARCH_ALL : kinds[ask->by],
         .directory = directory->number,
         .sought = ask->text,
         .text = ask->after_text,
+        .etag_base = directory->etag_base,
     };
     list->search.id = ask->after;
     if (ask->count == 0 || list->search.kind != SEARCH_ALL)

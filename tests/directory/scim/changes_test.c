@@ -238,7 +238,8 @@ Test(scim_changes, hidden_rows_are_passed_in_bounded_calls_and_groups_stay_out_o
     struct writer out = writer_of(page, sizeof(page));
     struct directory_row directory = directory_of(&script, "");
     bool last;
-    must(feed_next(script.view, &directory, &(struct feed_position){start, 0}, 0, &out, &last));
+    must(feed_next(script.view, &directory, &(struct feed_position){.after = start}, 0, &out,
+                   &last));
     must(last && writer_len(&out) == 0);
     script_end(&script);
 }
