@@ -43,7 +43,87 @@ static int take_pieces(struct caller *caller, struct backup_writer *writer)
     return result == 0 ? backup_finish(writer) : result;
 }
 
-static int copy_state(struct caller *caller, struct target *target,
+/* --- one directory: a state without the others, and without history ----------------------------
+ */
+
+struct excerpt {
+    struct state *state;
+    struct bytes name;
+    uint64_t index, number; /* `number` is UINT64_MAX until the directory's row has come. */
+};
+
+/* Returns true if the excerpt has this row, which it may change. Rows come in the order of their
+ * tables. */
+static bool belongs(struct excerpt *excerpt, struct row *row)
+{
+    if (row->table == TABLE_COUNTERS) {
+        row->counters.answers = row->counters.unscrubbed = 0;
+        return true;
+    }
+    if (row->table == TABLE_DIRECTORIES && bytes_equal(row->directory.name, excerpt->name)) {
+        excerpt->number = row->directory.number;
+        row->directory.floor = excerpt->index;
+        row->directory.keys_first = row->directory.keys;
+        return true;
+    }
+    if (row->table == TABLE_TOKENS)
+        return bytes_equal(row->token.directory, excerpt->name);
+    if (row->table == TABLE_SECRETS)
+        return view_get(state_view(excerpt->state),
+                        &(struct row){.table = TABLE_TOKENS, .token = {.id = row->secret.token}});
+    return (row->table == TABLE_USERS || row->table == TABLE_GROUPS ||
+            row->table == TABLE_MEMBERS || row->table == TABLE_DEAD_GROUPS ||
+            row->table == TABLE_PROFILES) &&
+           row->garbage.directory == excerpt->number;
+}
+
+static int take_excerpt(struct caller *caller, struct excerpt *excerpt)
+{
+    struct call more = {.kind = CALL_MORE, .more = {.call = CALL}}, call = {.piece = {.last = 0}};
+    int result = 0;
+    while (result == 0 && call.piece.last == 0) {
+        result = caller_ask(caller, more, CALL_PIECE, &call);
+        for (struct reader in = reader_of(call.piece.rows); result == 0 && reader_left(&in) > 0;) {
+            struct map_row stored;
+            struct row row;
+            stored.key = get_bytes(&in);
+            stored.value = get_bytes(&in);
+            result = in.bad ? -EBADMSG : row_decode(stored, &row);
+            if (result == 0 && belongs(excerpt, &row))
+                result = state_load(excerpt->state, &row);
+        }
+    }
+    if (result != 0 || excerpt->number != UINT64_MAX)
+        return result == 0 ? state_load_end(excerpt->state, excerpt->index) : result;
+    caller->why = "there is no such directory; see `directory list`";
+    return -ENOENT;
+}
+
+static int copy_directory(struct caller *caller, struct backup_writer *writer, const char *name,
+                          struct call_version_response *version)
+{
+    uint8_t texts[BACKUP_HEAD_BYTES_MAX];
+    struct writer out = writer_of(texts, sizeof(texts));
+    struct backup_head head = head_of(version);
+    put_raw(&out, head.cluster); /* The next call ends the life of both slices. */
+    head.cluster = writer_bytes(&out);
+    put_raw(&out, head.members);
+    head.members = bytes_from(writer_bytes(&out), head.cluster.len);
+    struct excerpt excerpt = {state_new(STATE_ANSWERS_MAX), bytes_of_text(name), head.index,
+                              UINT64_MAX};
+    int result = take_excerpt(caller, &excerpt);
+    if (result == 0)
+        result = backup_save(writer, state_fsm(excerpt.state, NULL), &head);
+    version->users = directory_count_users(state_view(excerpt.state));
+    version->answers = 0;
+    state_free(excerpt.state);
+    return result;
+}
+
+/* --- backup ----------------------------------------------------------------------------------- */
+
+/* `directory` is NULL for all. */
+static int copy_state(struct caller *caller, struct target *target, const char *directory,
                       struct call_version_response *ret_version)
 {
     struct backup_writer writer = {.write = target_write, .context = target};
@@ -52,6 +132,8 @@ static int copy_state(struct caller *caller, struct target *target,
     if (result != 0)
         return result;
     *ret_version = call.version_response; /* its bytes are valid until the next call */
+    if (directory != NULL)
+        return copy_directory(caller, &writer, directory, ret_version);
     struct backup_head head = head_of(&call.version_response);
     result = backup_begin(&writer, &head);
     return result == 0 ? take_pieces(caller, &writer) : result;
@@ -62,11 +144,12 @@ enum ctl_exit ctl_backup(const struct ctl_arguments *arguments)
     struct caller caller;
     struct target target = {.bytes = 0};
     struct call_version_response version = {0};
+    const char *directory = arguments->has_directory ? arguments->directory : NULL;
     int result = caller_open(&caller, arguments->socket);
     if (result == 0)
         result = target_open(&target, arguments->path);
     if (result == 0)
-        result = target_finish(&target, copy_state(&caller, &target, &version));
+        result = target_finish(&target, copy_state(&caller, &target, directory, &version));
     caller_close(&caller);
     bool partial = strcmp(arguments->path, "-") == 0 && target.bytes > 0;
     if (result == 0)

@@ -31,6 +31,7 @@ struct ctl_arguments {
     const char *role;                       /* of a token */
     const char *directory;                  /* that import and export use */
     const char *display_name, *customer_id; /* NULL leaves them as they are. */
+    bool has_directory;                     /* --directory was given */
     bool accept_loss;
     bool without_log; /* recover: the snapshot alone */
     bool learner;     /* member add: it stays one */
@@ -53,6 +54,9 @@ struct ctl_arguments {
 enum ctl_exit ctl_report(enum ctl_exit code, const char *format, ...) PRINTF_LIKE(2, 3);
 /* Returns the id of a node that the text names, or 0. */
 uint32_t ctl_node_id(const char *text);
+
+/* Returns why no command can be sent to this node now, or NULL. It fails at once. */
+const char *ctl_why_not(const char *socket, bool needs_format_5);
 
 /* backup FILE: all that was acknowledged, from a node that runs, into a file. */
 NODISCARD enum ctl_exit ctl_backup(const struct ctl_arguments *arguments);
@@ -86,6 +90,9 @@ NODISCARD enum ctl_exit ctl_import(const struct ctl_arguments *arguments);
 NODISCARD enum ctl_exit ctl_directory_add(const struct ctl_arguments *arguments);
 NODISCARD enum ctl_exit ctl_directory_set(const struct ctl_arguments *arguments);
 NODISCARD enum ctl_exit ctl_directory_link(const struct ctl_arguments *arguments);
+NODISCARD enum ctl_exit ctl_directory_freeze(const struct ctl_arguments *arguments);
+NODISCARD enum ctl_exit ctl_directory_thaw(const struct ctl_arguments *arguments);
+NODISCARD enum ctl_exit ctl_directory_load(const struct ctl_arguments *arguments);
 NODISCARD enum ctl_exit ctl_directory_list(const struct ctl_arguments *arguments);
 NODISCARD enum ctl_exit ctl_directory_remove(const struct ctl_arguments *arguments);
 NODISCARD enum ctl_exit ctl_directory_token(const struct ctl_arguments *arguments);

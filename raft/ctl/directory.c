@@ -50,25 +50,31 @@ static int open_node(struct caller *caller, const char *socket, bool *ret_has_pr
     return result;
 }
 
+const char *ctl_why_not(const char *socket, bool needs_format_5)
+{
+    static struct caller caller;
+    bool has_profiles = false;
+    int result = open_node(&caller, socket, &has_profiles);
+    caller_close(&caller);
+    if (result != 0)
+        return caller_text(&caller, result);
+    return needs_format_5 && !has_profiles ? "this needs cluster format 5: wait for a leader, or "
+                                             "finish the upgrade; see `status`"
+                                           : NULL;
+}
+
 /* Sends the command until it is answered. It happens once. `*ret_id` is that of a new token. */
 static enum ctl_exit execute(const struct ctl_arguments *arguments, struct users_command command,
                              uint64_t *ret_id)
 {
-    struct caller caller;
     struct users_answer answer;
-    bool has_profiles = false;
     command.keyed = command.kind == USERS_ADD_TOKEN;
     if (!users_command_valid(&command))
         return ctl_report(CTL_USAGE,
                           "NAME has 1 to 63 lower case letters, digits and '-', and begins with no "
                           "'-'; `default` cannot be removed; --role is read or write");
-    int result = open_node(&caller, arguments->socket, &has_profiles); /* This fails at once. */
-    const char *why = result != 0 ? caller_text(&caller, result) : NULL;
-    if (why == NULL && !has_profiles &&
-        (command.kind == USERS_CONFIGURE ||
-         (command.kind == USERS_ADD_TOKEN && command.add_token.role == TOKEN_SETUP)))
-        why = "this needs cluster format 5: wait for a leader, or finish the upgrade; see `status`";
-    caller_close(&caller);
+    bool is_link = command.kind == USERS_ADD_TOKEN && command.add_token.role == TOKEN_SETUP;
+    const char *why = ctl_why_not(arguments->socket, is_link || command.kind == USERS_CONFIGURE);
     struct pipeline *pipeline = pipeline_new(arguments->socket);
     if (why == NULL && (pipeline == NULL || getrandom(&command.key, sizeof(command.key), 0) < 0))
         why = "there is no memory, or no random number";
@@ -224,11 +230,31 @@ enum ctl_exit ctl_directory_set(const struct ctl_arguments *arguments)
     return configure(arguments, 0);
 }
 
+static enum ctl_exit set_frozen(const struct ctl_arguments *arguments, bool frozen)
+{
+    struct users_configure wanted = {bytes_of_text(arguments->word[0]), CONFIGURE_FROZEN,
+                                     .frozen = frozen};
+    return execute(arguments, (struct users_command){.kind = USERS_CONFIGURE, .configure = wanted},
+                   NULL);
+}
+
+enum ctl_exit ctl_directory_freeze(const struct ctl_arguments *arguments)
+{
+    return set_frozen(arguments, true);
+}
+
+enum ctl_exit ctl_directory_thaw(const struct ctl_arguments *arguments)
+{
+    return set_frozen(arguments, false);
+}
+
 enum ctl_exit ctl_directory_remove(const struct ctl_arguments *arguments)
 {
     char typed[DIRECTORY_NAME_BYTES_MAX + 2];
     if (isatty(STDIN_FILENO)) {
-        fputs("This deletes all its users, groups and tokens. Type its name again: ", stderr);
+        fputs("This deletes all its users, groups and tokens. Only a backup brings them back.\n"
+              "Type its name again: ",
+              stderr);
         if (scanf("%64s", typed) != 1 || strcmp(typed, arguments->word[0]) != 0)
             return fail(arguments, "the names differ, so nothing was removed");
     }
@@ -271,7 +297,7 @@ static int print_directory(void *context, struct reader *in)
            SHOWN(info.name), info.users, info.groups, info.bytes, info.quota_bytes);
     print_text("display_name", info.display_name);
     print_text("customer_id", info.customer_id);
-    putchar('\n');
+    puts(info.frozen != 0 ? " frozen=yes" : "");
     return 0;
 }
 

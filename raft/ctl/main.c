@@ -99,7 +99,8 @@ static const struct setting options[] = {
                  "title, department, phone, mobile, externalId, employeeNumber, groups, active, "
                  "blocked or id"},
     [DIRECTORY] = {"directory", "NAME", NULL, DIRECTORY_DEFAULT, SETTING_NAME, AT(directory), 1,
-                   DIRECTORY_NAME_BYTES_MAX, "the directory that import and export use"},
+                   DIRECTORY_NAME_BYTES_MAX,
+                   "the directory that import and export use, or the only one that backup saves"},
     [DISPLAY_NAME] = {"display-name", "TEXT", NULL, NULL, SETTING_TEXT, AT(display_name), 0,
                       DIRECTORY_TEXT_BYTES_MAX, "the name that the customer sees; empty for none"},
     [CUSTOMER_ID] = {"customer-id", "TEXT", NULL, NULL, SETTING_TEXT, AT(customer_id), 0,
@@ -141,6 +142,9 @@ static const char *const command_help[] = {
     "  directory link NAME [--days N]       prints a set-up link for the customer\n",
     "  directory set NAME [--display-name TEXT] [--customer-id TEXT]\n"
     "                                       changes these texts of a directory\n",
+    "  directory freeze|thaw NAME           a frozen directory answers writes with 429\n",
+    "  directory load NAME FILE             takes this directory from a backup, with its\n"
+    "                                       ids and tokens; - is standard input\n",
     "  directory list                       a line for each directory and each token\n",
     "  directory revoke ID                  revokes a token\n",
     "  directory remove NAME                deletes a directory with all that it holds\n",
@@ -154,7 +158,7 @@ static const char *const command_help[] = {
     "  drain [--undo]                       before stopping this host: its node gives up\n"
     "                                       leadership and is not ready; exit code 0: you\n"
     "                                       may stop it. If refused, it changes nothing\n",
-    "  backup FILE [--socket PATH]          saves all acknowledged writes, from a running\n"
+    "  backup FILE [--directory NAME]       saves all acknowledged writes, from a running\n"
     "                                       node with a leader; an older FILE is replaced\n"
     "                                       when the new one is complete; - is standard\n"
     "                                       output\n",
@@ -235,7 +239,7 @@ static const struct command {
 } commands[] = {
     {{"setup", "host"}, "ID ADDR", 0, BIT(CONFIG), ctl_setup_host},
     {{"setup"}, "", 0, OF_SETUP, ctl_setup},
-    {{"backup"}, "FILE", 0, BIT(SOCKET), ctl_backup},
+    {{"backup"}, "FILE", 0, BIT(SOCKET) | BIT(DIRECTORY), ctl_backup},
     {{"export"},
      "FILE",
      0,
@@ -258,6 +262,9 @@ static const struct command {
     {{"directory", "set"}, "NAME", 0, OF_PROFILE, ctl_directory_set},
     {{"directory", "link"}, "NAME", 0, BIT(SOCKET) | BIT(CONFIG) | BIT(DAYS), ctl_directory_link},
     {{"directory", "token"}, "NAME", 0, BIT(SOCKET) | BIT(CONFIG) | BIT(ROLE), ctl_directory_token},
+    {{"directory", "freeze"}, "NAME", 0, BIT(SOCKET), ctl_directory_freeze},
+    {{"directory", "thaw"}, "NAME", 0, BIT(SOCKET), ctl_directory_thaw},
+    {{"directory", "load"}, "NAME FILE", 0, BIT(SOCKET), ctl_directory_load},
     {{"directory", "list"}, "", 0, BIT(SOCKET), ctl_directory_list},
     {{"directory", "revoke"}, "ID", 0, BIT(SOCKET), ctl_directory_revoke},
     {{"directory", "remove"}, "NAME", 0, BIT(SOCKET), ctl_directory_remove},
@@ -376,5 +383,6 @@ int main(int argc, char **argv)
     enum settings_result result = settings_read(&settings, argc, argv, &arguments, &given);
     if (result != SETTINGS_RUN)
         return (int)result;
+    arguments.has_directory = (given & BIT(DIRECTORY)) != 0;
     return (int)run(argc - optind, argv + optind, &arguments, given);
 }

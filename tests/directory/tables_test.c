@@ -52,7 +52,7 @@ Test(tables, every_type_of_field_comes_back_from_bytes_and_from_text)
     struct row rows[] = {
         {.table = TABLE_COUNTERS},
         {.table = TABLE_GARBAGE},
-        {.table = TABLE_SECRETS, .secret = {RAW("\0\377\"\\"), UINT64_MAX}},
+        {.table = TABLE_SECRETS, .secret = {RAW("\0\377\"\\"), .token = UINT64_MAX}},
         {.table = TABLE_DIRECTORIES, .directory = {.name = RAW("acme"), .keys_first = 9}},
         {.table = TABLE_USERS,
          .user = {.id = 1, .name = RAW("\0\"\n\303\266"), .document = RAW("{\"a\":[\"}\",1]}")}},

@@ -1,0 +1,241 @@
+/* directory load NAME FILE: sends one directory of a backup to a running cluster (transfer.c). */
+#include "raft/ctl/ctl.h"
+
+#include "raft/ctl/caller.h"
+#include "raft/ctl/import/pipeline.h"
+#include "raft/directory/fsm.h"
+#include "raft/directory/query.h"
+#include "raft/directory/scim/links.h"
+#include "raft/legacy/legacy.h"
+#include "raft/node/backup.h"
+#include "raft/sys/clock.h"
+#include "raft/sys/log.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/random.h>
+#include <unistd.h>
+
+/* An entry is sent once it has so many bytes, and so many entries are under way. */
+#define ENTRY_BYTES 4096u
+#define ENTRIES_MAX 16u
+#define BAR         "##############################"
+
+struct loader {
+    const struct state_view *view; /* of the file */
+    struct directory_row directory;
+    struct users_load load;
+    struct pipeline *pipeline;
+    const char *why; /* Once it has failed, nothing more is sent. */
+    unsigned open, packed;
+    uint64_t sent, total, shown_ms;
+    struct writer rows;
+};
+
+/* --- entries ---------------------------------------------------------------------------------- */
+
+static const char *refusal_of(enum users_answer_kind kind)
+{
+    if (kind == USERS_DIRECTORY_EXISTS)
+        return "a directory with this name exists; `directory remove NAME` deletes it";
+    if (kind == USERS_CUSTOMER_TAKEN)
+        return "another directory has this one's customer id; see `directory list`";
+    return kind == USERS_NOT_FOUND
+               ? "the load has expired, because it stood still for a minute; repeat the command"
+               : "the cluster has rejected the rows, or this directory has no ids left";
+}
+
+static void show_progress(struct loader *l)
+{
+    const char *trouble = pipeline_trouble(l->pipeline);
+    int width = sizeof(BAR) - 1, done = (int)(l->sent * (uint64_t)width / (l->total + 1));
+    if (clock_ms() - l->shown_ms < 200 || !isatty(STDERR_FILENO))
+        return;
+    l->shown_ms = clock_ms();
+    fprintf(stderr, "\r[%-*.*s] %" PRIu64 " of %" PRIu64 " rows%s%s\033[K", width, done, BAR,
+            l->sent, l->total, trouble != NULL ? ", waiting: " : "",
+            trouble != NULL ? trouble : "");
+}
+
+/* Waits until at most `most` entries are under way. */
+static void await(struct loader *l, unsigned most)
+{
+    for (struct users_answer answer; l->why == NULL && l->open > most; show_progress(l)) {
+        if (!pipeline_take(l->pipeline, &answer)) {
+            l->why = pipeline_turn(l->pipeline) != 0 ? pipeline_failure(l->pipeline) : NULL;
+            continue;
+        }
+        l->open--;
+        if (answer.kind != USERS_SCIM_DONE)
+            l->why = refusal_of(answer.kind);
+        else if (answer.scim_done.ref != 0)
+            l->load.load = answer.scim_done.ref;
+    }
+}
+
+static void submit(struct loader *l, struct users_command command)
+{
+    struct request_id id;
+    await(l, ENTRIES_MAX - 1);
+    if (l->why == NULL && getrandom(&id, sizeof(id), 0) != (ssize_t)sizeof(id))
+        l->why = "there is no random number";
+    if (l->why != NULL)
+        return;
+    pipeline_add(l->pipeline, &id, &command);
+    l->open++;
+}
+
+static void step(struct loader *l, bool finishes)
+{
+    await(l, 0);
+    l->load.finishes = l->why == NULL && finishes;
+    submit(l, (struct users_command){.kind = USERS_LOAD, .load = l->load});
+    await(l, 0);
+}
+
+static void flush(struct loader *l)
+{
+    if (l->packed > 0)
+        submit(l, (struct users_command){.kind = USERS_LOAD_ROWS,
+                                         .load_rows = {l->load.load, writer_bytes(&l->rows)}});
+    l->rows.at = l->rows.start;
+    l->packed = 0;
+}
+
+/* --- rows ------------------------------------------------------------------------------------- */
+
+static void pack(struct loader *l, const struct row *row)
+{
+    static uint8_t buffer[MAP_KEY_MAX + MAP_VALUE_MAX];
+    struct writer out = writer_of(buffer, sizeof(buffer));
+    row_key_put(&out, row, ROW_WHOLE_KEY);
+    struct bytes key = writer_bytes(&out);
+    row_value_put(&out, row);
+    struct bytes value = bytes_from(writer_bytes(&out), key.len);
+    if (l->packed == USERS_LOAD_ROWS_MAX || writer_len(&l->rows) + writer_len(&out) > ENTRY_BYTES)
+        flush(l);
+    put_bytes(&l->rows, key);
+    put_bytes(&l->rows, value);
+    l->load.digest += map_row_hash(key, value);
+    l->packed++;
+}
+
+static struct map_range rows_of(const struct loader *l, enum table table)
+{
+    return view_range(l->view, &(struct row){.table = table, .garbage = {l->directory.number}}, 1);
+}
+
+/* Entries may overtake each other, so all of one table are answered before the next begins. */
+static void send_table(struct loader *l, enum table table)
+{
+    struct map_cursor cursor;
+    map_seek(&cursor, &l->view->rows, rows_of(l, table));
+    for (struct row row; l->why == NULL && view_next(&cursor, &row); l->sent++)
+        if (table != TABLE_MEMBERS ||
+            links_group_exists(l->view, l->directory.number, row.member.group))
+            pack(l, &row);
+    flush(l);
+    await(l, 0);
+}
+
+/* Each secret takes an entry, because no token's id may exceed the log's index. */
+static void send_tokens(struct loader *l)
+{
+    struct map_cursor cursor;
+    map_seek(&cursor, &l->view->rows,
+             view_range(l->view, &(struct row){.table = TABLE_SECRETS}, 0));
+    for (struct row secret; view_next(&cursor, &secret);) {
+        struct row row = {.table = TABLE_TOKENS, .token = {.id = secret.secret.token}};
+        const struct token_row *token = &row.token;
+        if (!view_get(l->view, &row) || !bytes_equal(token->directory, l->directory.name))
+            continue;
+        pack(l, &(struct row){.table = TABLE_GUESTS,
+                              .guest = {0, token->client != 0 ? token->client : token->id,
+                                        secret.secret.hash, token->name, token->role,
+                                        token->created_ms, token->expires_ms, token->used_ms,
+                                        secret.secret.expires_ms}});
+        flush(l);
+    }
+}
+
+/* --- the command ------------------------------------------------------------------------------ */
+
+static void send_directory(struct loader *l, const char *socket)
+{
+    static uint8_t rows[PIPELINE_CHANGE_BYTES_MAX + USERS_COMMAND_BYTES_MAX - 32];
+    static const enum table tables[] = {TABLE_USERS, TABLE_GROUPS, TABLE_MEMBERS};
+    uint64_t base = l->view->counters.id_base;
+    const struct directory_row *d = &l->directory;
+    l->rows = writer_of(rows, sizeof(rows));
+    l->load = (struct users_load){.last_id = d->last_id > base ? d->last_id : base,
+                                  .last_group = d->last_group > base ? d->last_group : base,
+                                  .last_event = d->last_event > base ? d->last_event : base,
+                                  .info = directory_describe(l->view, d, true)};
+    for (size_t i = 0; i < ARRAY_LEN(tables); i++)
+        l->total += rows_of(l, tables[i]).end - rows_of(l, tables[i]).first;
+    l->pipeline = pipeline_new(socket);
+    l->why = l->pipeline == NULL ? "there is no memory" : NULL;
+    step(l, false);
+    for (size_t i = 0; i < ARRAY_LEN(tables); i++)
+        send_table(l, tables[i]);
+    send_tokens(l);
+    step(l, true);
+    if (l->shown_ms != 0)
+        fputs("\r\033[K", stderr);
+    pipeline_free(l->pipeline);
+}
+
+static int list_token(void *context, struct reader *in)
+{
+    const struct loader *l = context;
+    struct token_info token = get_token_info(in);
+    if (bytes_equal(token.directory, l->directory.name))
+        log_event("load_token", "id=%" PRIu64 " name=%.*s role=%s", token.id, (int)token.name.len,
+                  (const char *)token.name.at, token_role_text((enum token_role)token.role));
+    return 0;
+}
+
+static void report(struct loader *l, const struct ctl_arguments *arguments)
+{
+    struct caller caller;
+    if (caller_open(&caller, arguments->socket) != 0 ||
+        caller_list(&caller, (struct call_list){.by = CALL_BY_TOKENS}, list_token, l) != 0)
+        log_event("load_token", "text=\"the tokens could not be listed; see `directory list`\"");
+    caller_close(&caller);
+    log_event("load_done",
+              "directory=%s users=%" PRIu64 " groups=%" PRIu64
+              " text=\"it is as it was at the backup: later deactivations, deletions and "
+              "revocations are undone. Have the provider send all users again, and revoke tokens "
+              "that should not work with `directory revoke ID`\"",
+              arguments->word[0], l->load.info.users, l->load.info.groups);
+}
+
+enum ctl_exit ctl_directory_load(const struct ctl_arguments *arguments)
+{
+    struct fsm *fsm = state_fsm(state_new(STATE_ANSWERS_MAX), &legacy_ops);
+    struct loader l = {.view = state_view(state_of(fsm))};
+    struct backup_reader reader;
+    struct bytes name = bytes_of_text(arguments->word[0]);
+    int result = 0;
+    l.why = ctl_why_not(arguments->socket, true);
+    if (l.why == NULL) {
+        result = backup_load_file(&reader, AT_FDCWD, arguments->word[1], fsm);
+        l.why = result != 0 ? reader.text : NULL;
+    }
+    if (l.why == NULL && (name.len == 0 || !directory_find(l.view, name, &l.directory)))
+        l.why = "the file has no directory with this name; a load cannot rename one";
+    if (l.why == NULL)
+        send_directory(&l, arguments->socket);
+    if (l.why == NULL)
+        report(&l, arguments);
+    else
+        log_event("load_failed", "directory=%s file=%s text=\"%s; %s\"", arguments->word[0],
+                  arguments->word[1], l.why,
+                  l.load.finishes != 0 && l.open > 0
+                      ? "`directory list` shows whether it was loaded"
+                      : "nothing was loaded");
+    fsm_destroy(fsm);
+    return l.why == NULL ? CTL_DONE : result == -EBADMSG ? CTL_DAMAGED : CTL_FAILED;
+}
