@@ -383,8 +383,8 @@ static void get(struct exchange *x, const char *fault)
         respond_problem(x, PROBLEM_INVALID_PARAMETER, fault);
         return;
     }
-    if (x->feed.view ==
-        VIEW_SIMPLE) /* A step belongs to the other view, and an older node cannot read it. */
+    /* Other steps belong to the other view, and an older node cannot read them. */
+    if (x->feed.view == VIEW_SIMPLE && x->feed.cursor.step.kind != FEED_USER)
         x->feed.cursor.step = (struct feed_step){0};
     bool stays = (x->feed.is_stream || x->feed.wait_s > 0) && x->request.method != METHOD_HEAD;
     if (stays && x->target.directory.len > 0)
