@@ -60,7 +60,8 @@ export function inPlainWords({method, path, status, scimType, detail, token, sub
         ? 'Another group has this name. Rename one of the two in your provider.'
         : 'Another user has this user name, perhaps a deactivated one. Rename one of the two in your provider, and send it again.'};
   if (status === 429 || status >= 502)
-    return {what: `${failed}: the service was busy`, advice: 'If your provider does not try again by itself, retry its failed tasks.'};
+    return {what: `${failed}: ${/is frozen/.test(detail) ? 'changes were paused for maintenance' : 'the service was busy'}`,
+      advice: 'If your provider does not try again by itself, retry its failed tasks.'};
   if (status === 413 || /exceed/.test(detail))
     return {what: `${failed}: it is too large`, advice: 'Map fewer or shorter attributes, and leave out photos.'};
   if (status === 400 && attribute && /required|blank/.test(detail))

@@ -71,12 +71,28 @@ function remove(directory) {
   const name = make('input', {autocapitalize: 'none'});
   writeDialog({
     title: [`Delete the directory ${directory}?`], action: 'Delete the directory', danger: true,
-    content: [make('p', null, 'All its users, groups and tokens are deleted for good.'), labelled('Type its name to confirm', name)],
+    content: [make('p', null, 'All its users, groups and tokens are deleted. Only a backup brings them back.'),
+      labelled('Type its name to confirm', name)],
     call: () => name.value.trim() === directory ? {path: `/directories/${directory}?confirm=${directory}`, method: 'DELETE'}
       : 'The name does not match.',
     done() {
       toast(`Deleted ${directory}.`);
       location.hash = '#/directories';
+    },
+  });
+}
+
+/** Freezes a directory, or thaws a frozen one. @param {any} info @param {() => void} reload */
+function toggleFrozen({name, frozen}, reload) {
+  const verb = frozen ? 'Thaw' : 'Freeze';
+  writeDialog({
+    title: [`${verb} the directory ${name}?`], action: `${verb} the directory`, danger: !frozen,
+    content: [make('p', null, frozen ? 'It takes writes again. If it has moved to another cluster, what is written here does not arrive there.'
+      : 'It can still be read, but refuses every write, also deactivations. Its provider is told to try again later.')],
+    call: () => ({path: `/directories/${name}`, method: 'PATCH', body: {frozen: !frozen}}),
+    done() {
+      toast(`${frozen ? 'Thawed' : 'Froze'} ${name}.`);
+      reload();
     },
   });
 }
@@ -175,7 +191,9 @@ export function directoryPage(view) {
   const users = link(href(directory, 'users'), 'Users'), groups = link(href(directory, 'groups'), 'Groups');
   const tokens = isAdmin() && tokenList(view, directory);
   const refusals = make('section', null, make('h2', null, 'Refusals'), refusalList(view)), isSearch = view.query.has('q');
-  const body = make('div', {hidden: isAdmin()}, isSearch && refusals,
+  const frozen = make('p', {class: 'marked', hidden: true}, 'This directory is frozen: it refuses every write until it is thawed.');
+  const freeze = button('Freeze', () => info && toggleFrozen(info, reload));
+  const body = make('div', {hidden: isAdmin()}, frozen, isSearch && refusals,
     make('div', {class: 'columns'}, connect, make('section', null, make('h2', null, 'Arriving'),
       make('p', {class: 'totals'}, users, hasScim() && groups), used,
       eventList(view, {most: 5, none: 'New users and groups appear here as they arrive.', isBrief: true}).element)),
@@ -183,7 +201,7 @@ export function directoryPage(view) {
     tokens && make('section', null, make('div', {class: 'pager'}, make('h2', null, 'Tokens'), tokens.add), tokens.element));
   fill(root, heading(directory, [isAdmin() ? link('#/directories', 'Directories') : 'Directory'],
     isAdmin() && button('Edit', () => info && editCustomer(info, reload)),
-    isAdmin() && button('Limits', () => info && editLimits(info, reload)),
+    isAdmin() && button('Limits', () => info && editLimits(info, reload)), isAdmin() && freeze,
     isAdmin() && directory !== 'default' && button('Delete', () => remove(directory), {class: 'warns'}),
     tokens && tokens.addLink), notice, body);
   if (!isAdmin())
@@ -199,6 +217,8 @@ export function directoryPage(view) {
     if (!connect.firstChild)
       fill(connect, ...connection(info.scim_url, token));
     say(root.querySelectorAll('h1')[0], info.display_name ?? directory);
+    frozen.hidden = !info.frozen;
+    say(freeze, info.frozen ? 'Thaw' : 'Freeze');
     say(users, counted(info.users, 'user'));
     say(groups, counted(info.groups, 'group'));
     fill(used, facts([['Name', info.display_name && directory], ['Customer id', info.customer_id],

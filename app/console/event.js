@@ -47,7 +47,7 @@ function partyLink(directory, party, open) {
 function sentence({type, directory, data: {user, member, group}}, open) {
   const subject = user ?? member ?? group, verb = TYPES[type]?.[1] ?? type.split('.')[1];
   if (!subject)
-    return [`The directory was ${verb}`];
+    return [`The directory was ${verb}`, type === 'directory.loaded' && ' from a backup'];
   const object = group && group !== subject ? [' ', partyLink(directory, group, open)] : [];
   return subject.id === open ? [verb[0].toUpperCase() + verb.slice(1), ...object]
     : [isGroup(subject) && 'The group ', partyLink(directory, subject, open), ` was ${verb}`, ...object];

@@ -50,6 +50,8 @@ function status() {
   const {info, tokens, refusals} = state, now = serverNow();
   const valid = tokens.filter(token => !hasExpired(token, now)), used = tokenInUse(valid), failure = refusals.find(it => it.status >= 400);
   const totals = `${counted(info.users, 'user')}, ${counted(info.groups, 'group')}`;
+  if (info.frozen)
+    return ['warn', 'Paused for maintenance', 'For now, users, groups and tokens cannot be changed. Your provider is told to try again later.'];
   if (valid.length === 0 && tokens.length > 0)
     return ['bad', 'Your token has expired', 'No changes arrive. Create a new token, and enter it in your provider.'];
   if (valid.length === 0 && info.last_request)
@@ -101,7 +103,8 @@ async function write(path, options) {
   const answer = await ask(path, options);
   isWriting = false;
   if (!answer.ok && answer.status !== 404 && !endsOn(answer))
-    toast(answer.status === 409 ? 'There are too many tokens. Revoke one first.' : 'That did not work. Please try again.');
+    toast(answer.status === 409 ? 'There are too many tokens. Revoke one first.'
+      : /is frozen/.test(answer.body?.detail) ? 'Changes are paused for maintenance. Please try again later.' : 'That did not work. Please try again.');
   return answer;
 }
 

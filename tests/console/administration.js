@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import {
-  act, at, button, copy, dialog, field, get, go, has, isAccessible, lacks, link, menu, open, provider, rows, send, titled,
+  act, at, button, copy, dialog, field, get, go, has, isAccessible, lacks, link, menu, open, provider, rows, send, shell, titled,
 } from './browser.js';
 
 const statusWith = async (token, url) => (await fetch(`${url}/Users`, {headers: {Authorization: `Bearer ${token}`}})).status;
@@ -87,12 +87,32 @@ export async function connect() {
 
   await go(page, 'Directories');
   await link(page, 'acme').click();
+  await has(page, '1 user');
+  await act(page, 'Freeze', {}, 'Freeze the directory');
+  await has(page, 'This directory is frozen');
+  await isAccessible(page, 'frozen');
+  await link(page, '1 user').click();
+  await act(page, 'Add user', {'User name': 'bob'}, 'Save');
+  await has(dialog(page), 'Not done: this directory is frozen.');
+  await button(dialog(page), 'Cancel').click();
+  await go(page, 'Directories');
+  await has(rows(page), 'frozen');
+  await link(page, 'acme').click();
+  await act(page, 'Thaw', {}, 'Thaw the directory');
+  await lacks(page, 'This directory is frozen');
+  assert.equal((await get('/directories/acme')).frozen, false);
+
+  shell('"$ROLLCALL_BIN/rollcallctl" backup $D/acme.backup --directory acme --socket $D/node-1/raft.sock');
   await act(page, 'Delete', {}, 'Delete the directory');
+  await has(dialog(page), 'Only a backup brings them back.');
   await has(dialog(page), 'The name does not match.');
   await field(page, 'Type its name to confirm').fill('acme');
   await page.keyboard.press('Enter');
   await has(page, '1 in all');
   assert.deepEqual((await get('/directories')).map(({name}) => name), ['default']);
+  shell('"$ROLLCALL_BIN/rollcallctl" directory load acme $D/acme.backup --socket $D/node-1/raft.sock');
+  await link(page, 'acme').click();
+  await has(page, 'The directory was loaded from a backup by rollcallctl');
 }
 
 // TOKENS has a `read` and an `admin` token of the token file.

@@ -66,6 +66,16 @@ export async function setupLink() {
   await send('POST', `${url}/Users`, {userName: 'ann@acme.example', displayName: 'Ann Lee'}, token);
   await has(status(page), 'Connected: 2 users, 1 group');
 
+  await send('PATCH', '/directories/acme', {frozen: true}, admin);
+  await refused(429, `${url}/Users`, {userName: 'eve@acme.example'}, token);
+  await has(status(page), 'Paused for maintenance');
+  await has(page, 'could not be added: changes were paused for maintenance');
+  await page.getByRole('button', {name: /^Rotate token \d+, okta/}).click();
+  await has(page, 'Changes are paused for maintenance. Please try again later.');
+  await send('PATCH', '/directories/acme', {frozen: false}, admin);
+  await send('PUT', `${url}/Groups/g1`, {displayName: 'Sales team'}, token);
+  await has(status(page), 'Connected: 2 users, 1 group');
+
   await page.getByRole('button', {name: /^Revoke token \d+, okta/}).click();
   await isForCustomers(page, 'dialog-setup-revoke');
   await button(page, 'Revoke the token').click();
