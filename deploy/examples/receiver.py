@@ -33,7 +33,7 @@ def act(kind: str, directory: str, sequence: int, data: dict[str, Any]) -> None:
     first = seen[0] + 1 if seen else data.get("first", sequence)
     if kind == "directory.deleted":
         db.execute("DELETE FROM users WHERE directory = ?", (directory,))
-    elif first <= (last := sequence if kind == "events.lost" else sequence - 1):
+    elif first <= (last := sequence - (kind not in ("events.lost", "directory.loaded"))):
         db.execute("INSERT INTO gaps VALUES (?, ?, ?)", (directory, first, last))
     if kind == "user.deleted":
         db.execute("DELETE FROM users WHERE directory = ? AND id = ?",

@@ -131,9 +131,17 @@ def the_example_acts_once_and_notices_gaps(d):
         endpoint.patch(paused=False)
         endpoint.drain()
         same(rows("gaps")[1:], [[name, 8, events(d.root)[0][0]["sequence"] - 1]])
+        ctl = [os.environ["ROLLCALL_BIN"] + "/rollcallctl", f"--socket={STACK}/node-1/raft.sock"]
+        backup = subprocess.check_output([*ctl, "backup", "-", "--directory", name])
         request("DELETE", f"{d.root}?confirm={name}", status=204)
         wait_until(lambda: not rows("users"))
         endpoint.drain()
+
+        # A load has no events for its users, so it is a gap although no number is skipped.
+        subprocess.run([*ctl, "directory", "load", name, "-"], input=backup, check=True)
+        endpoint.drain()
+        loaded = events(d.root)[0][0]["sequence"]
+        same(rows("gaps")[2:], [[name, loaded, loaded]])
     finally:
         example.kill()
         example.wait()
