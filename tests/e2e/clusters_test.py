@@ -6,30 +6,16 @@ The first cluster has three nodes. The same nginx has the example of docs/proxie
 import os
 import re
 import signal
-import subprocess
 import sys
 from pathlib import Path
 
+from clusters import PROXY, proxy
 from scim import FRONT, patch_body, refs, request, same, wait_until
 
-PROXY, PORTS = FRONT + 50, {"alder-mills": FRONT, "brightwater": int(sys.argv[1])}
-folder = Path(os.environ["D"], "proxy")
-example = Path(os.environ["ROOT"], "deploy/examples/clusters.conf").read_text()
-example = re.sub(r"10\.0\.1\.(\d):8080", lambda host: f"127.0.0.1:{FRONT + int(host[1])}", example)
-example = re.sub(r"10\.0\.2\.\d:8080", f"127.0.0.1:{PORTS['brightwater']}", example)
+PORTS = {"alder-mills": FRONT, "brightwater": int(sys.argv[1])}
 manual = Path(os.environ["ROOT"], "docs/proxies.md").read_text()
 sub_path = re.findall(r"location /directory/ {.*?}", manual, re.S)[0].replace("8080", str(FRONT))
-example = example.replace("location / {", sub_path + " location / {")
-temporary = " ".join(f"{kind}_temp_path {kind};"
-                     for kind in ("client_body", "fastcgi", "proxy", "scgi", "uwsgi"))
-folder.mkdir()
-(folder / "nginx.conf").write_text(
-    f"daemon off; master_process off; pid nginx.pid; events {{}} http {{ access_log off; "
-    f"{temporary}\n{example.replace('listen 8080', f'listen 127.0.0.1:{PROXY}')}}}")
-nginx = subprocess.Popen(["nginx", "-p", folder, "-c", "nginx.conf", "-e", "error.log"],
-                         env={"PATH": os.environ["PATH"] + ":/usr/sbin"})
-try:
-    wait_until((folder / "nginx.pid").exists)
+with proxy(PORTS["brightwater"], sub_path):
     bearers = {}
     for name, port in PORTS.items():
         same(request("POST", "/directories", {"name": name}, port=port).status, 201)
@@ -74,6 +60,3 @@ try:
             same(request("PATCH", f"{scim}/Groups/g1", body, bearer, PROXY).status, 204)
     large = b'{"displayName":"large"}'.ljust(2000000)
     same(request("POST", f"{scim}/Groups", large, bearer, PROXY).status, 201)
-finally:
-    nginx.terminate()
-    nginx.wait()
