@@ -89,7 +89,7 @@ export async function connect() {
   await link(page, 'acme').click();
   await has(page, '1 user');
   await act(page, 'Freeze', {}, 'Freeze the directory');
-  await has(page, 'This directory is frozen');
+  await has(page, 'until it is thawed');
   await isAccessible(page, 'frozen');
   await link(page, '1 user').click();
   await act(page, 'Add user', {'User name': 'bob'}, 'Save');
@@ -99,7 +99,7 @@ export async function connect() {
   await has(rows(page), 'frozen');
   await link(page, 'acme').click();
   await act(page, 'Thaw', {}, 'Thaw the directory');
-  await lacks(page, 'This directory is frozen');
+  await lacks(page, 'until it is thawed');
   assert.equal((await get('/directories/acme')).frozen, false);
 
   shell('"$ROLLCALL_BIN/rollcallctl" backup $D/acme.backup --directory acme --socket $D/node-1/raft.sock');
