@@ -81,7 +81,7 @@ part_release() {
     release_rows 'GET /users/{id}' item 0.9
     release_rows 'POST /users' post 0.9
     release_rows 'SCIM filter on userName' filter 1.15
-    release_rows 'SCIM create' create 1.15
+    release_rows 'SCIM create' create 1.0
     for side in tree released; do
         release_choose $side
         check_three_users
