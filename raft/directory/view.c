@@ -286,8 +286,11 @@ bool view_delete(struct state_view *view, const struct row *row)
     uint8_t buffer[MAP_KEY_MAX];
     struct row old = *row;
     /* An answer is evicted for almost every entry, and has no index. */
-    if (row->table != TABLE_ANSWERS && view_get(view, &old))
+    if (row->table != TABLE_ANSWERS) {
+        if (!view_get(view, &old))
+            return false;
         index_row(&view->indexes, false, &old, true);
+    }
     return map_delete(&view->rows, key_of(buffer, row, ROW_WHOLE_KEY));
 }
 

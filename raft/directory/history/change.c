@@ -39,7 +39,7 @@ static void change_membership(struct applying *entry, struct member_row link, bo
     struct row departure = ROW(TABLE_DEPARTURES, departure, link.directory, link.group, link.member,
                                view->index, view->counters.time_ms);
     if (begins) {
-        view_put(view, &row);
+        view_add(view, &row);
         (void)view_delete(view, &departure);
         return;
     }
@@ -47,7 +47,7 @@ static void change_membership(struct applying *entry, struct member_row link, bo
     assert(found);
     if (view_get(view, &ROW(TABLE_DEAD_GROUPS, dead_group, link.directory, link.group)))
         return;
-    view_put(view, &departure);
+    view_add(view, &departure);
     retention_expire_table(entry->state, &entry->directory, TABLE_DEPARTURES, 1, ROW_BYTES);
 }
 
