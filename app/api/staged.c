@@ -5,11 +5,14 @@
 
 #include <stdlib.h>
 
+#define WAITS_MAX 16u
+
 struct staged {
     struct cut cut;
     struct call_write last;
     uint32_t number; /* of the entry that is under way */
     bool in_doubt;   /* the last entry may have been executed */
+    unsigned waits;  /* how often its repetition was refused */
     void (*on_answer)(struct node_call *, const struct node_answer *);
     uint8_t entry[CUT_ENTRY_BYTES_MAX];
     uint8_t command[];
@@ -57,7 +60,13 @@ static void on_entry(struct node_call *call, const struct node_answer *answer)
     staged->in_doubt |= is_last && answer->kind == NODE_UNKNOWN;
     staged->number += result.kind == USERS_SCIM_DONE;
 
-    if (result.kind == USERS_SCIM_DONE || (answer->kind == NODE_UNKNOWN && !x->request.elsewhere))
+    /* The last entry may take longer to apply than the node's deadline, and its repetition then
+     * waits behind it for the directory's share. Another node would be no faster. */
+    bool repeats = answer->kind == NODE_UNKNOWN
+                       ? is_last || !x->request.elsewhere
+                       : staged->in_doubt && answer->kind == NODE_REFUSED &&
+                             answer->refused.reason == CALL_LIMIT && staged->waits++ < WAITS_MAX;
+    if (result.kind == USERS_SCIM_DONE || repeats)
         send_entry(x);
     else if (answer->kind == NODE_REFUSED)
         give_up(x, answer->refused);
@@ -84,7 +93,7 @@ void staged_submit(struct exchange *x, const struct users_command *command, stru
     staged->cut = (struct cut){writer_bytes(&out), last.request, CUT_PART_BYTES};
     staged->last = last;
     assert(!out.bad);
-    staged->number = 0;
+    staged->number = staged->waits = 0;
     staged->in_doubt = false;
     staged->on_answer = on_answer;
     x->staged_bytes = size;

@@ -217,8 +217,10 @@ Test(command, an_unknown_tag_is_refused)
         at[9] = (uint8_t)tag;
         bool two = tag == USERS_CREATED || tag == USERS_REPLACED || tag == USERS_CONDITION_FAILED ||
                    tag == USERS_OVER_LIMIT;
-        bool none = tag == 0 || (tag > USERS_ID_REUSED && tag != USERS_DIRECTORY_EXISTS) || two ||
-                    tag == USERS_PATCHED;
+        bool none =
+            tag == 0 ||
+            (tag > USERS_ID_REUSED && tag != USERS_DIRECTORY_EXISTS && tag != USERS_FROZEN) ||
+            two || tag == USERS_PATCHED;
         cr_assert(eq(int, users_answer_decode(bytes_of(at, 26), &answer), two ? 0 : -EBADMSG));
         cr_assert(eq(int, users_answer_decode(bytes_of(at, 18), &answer), none ? -EBADMSG : 0));
         cr_assert(eq(int, users_answer_decode(bytes_of(at, 34), &answer),
