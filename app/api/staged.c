@@ -5,14 +5,14 @@
 
 #include <stdlib.h>
 
-#define WAITS_MAX 16u
+#define WAITS_MAX 4u
 
 struct staged {
     struct cut cut;
     struct call_write last;
     uint32_t number; /* of the entry that is under way */
     bool in_doubt;   /* the last entry may have been executed */
-    unsigned waits;  /* how often its repetition was refused */
+    unsigned waits;  /* how often it was repeated for that reason */
     void (*on_answer)(struct node_call *, const struct node_answer *);
     uint8_t entry[CUT_ENTRY_BYTES_MAX];
     uint8_t command[];
@@ -62,10 +62,10 @@ static void on_entry(struct node_call *call, const struct node_answer *answer)
 
     /* The last entry may take longer to apply than the node's deadline, and its repetition then
      * waits behind it for the directory's share. Another node would be no faster. */
-    bool repeats = answer->kind == NODE_UNKNOWN
-                       ? is_last || !x->request.elsewhere
-                       : staged->in_doubt && answer->kind == NODE_REFUSED &&
-                             answer->refused.reason == CALL_LIMIT && staged->waits++ < WAITS_MAX;
+    bool is_unknown = answer->kind == NODE_UNKNOWN;
+    bool is_limited = answer->kind == NODE_REFUSED && answer->refused.reason == CALL_LIMIT;
+    bool repeats = (is_unknown && !x->request.elsewhere) ||
+                   ((is_unknown || is_limited) && staged->in_doubt && staged->waits++ < WAITS_MAX);
     if (result.kind == USERS_SCIM_DONE || repeats)
         send_entry(x);
     else if (answer->kind == NODE_REFUSED)

@@ -238,6 +238,19 @@ static uint32_t sweep(struct state_view *view, struct garbage_row garbage, uint3
     return count < most ? count : most;
 }
 
+/* Ends the loads (transfer.c) that have got no rows for STATE_STAGE_MS. */
+static void expire_loads(struct state_view *view)
+{
+    struct map_range range = all_of(view, TABLE_LOADS);
+    struct map_cursor cursor;
+    for (struct row row; view_first_row(view, range, &cursor, &row);) {
+        if (view->counters.time_ms - row.load.time_ms < STATE_STAGE_MS)
+            range.first++;
+        else
+            range.end -= view_delete(view, &row);
+    }
+}
+
 struct users_answer directory_sweep(struct applying *entry)
 {
     struct state_view *view = entry->view;
@@ -246,7 +259,7 @@ struct users_answer directory_sweep(struct applying *entry)
     struct map_cursor cursor;
     struct row row;
     left -= stages_sweep(view, left);
-    transfer_expire(view);
+    expire_loads(view);
     for (uint64_t loads = 0; left > 0;) {
         struct map_range range = all_of(view, TABLE_GARBAGE);
         range.first += loads;

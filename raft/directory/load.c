@@ -222,6 +222,13 @@ static bool add_counters(struct state *state, const struct counters_row *counter
            counters->unscrubbed <= counters->answers;
 }
 
+static bool is_directory(const struct directory_row *directory)
+{
+    return directory_name_valid(directory->name) && directory->last_event <= USER_ID_MAX &&
+           directory->history_days <= DIRECTORY_HISTORY_DAYS_MAX &&
+           directory->loaded <= directory->created && directory->etag_base < ENTRIES_MAX;
+}
+
 static bool add_removed(struct state *state, const struct removed_row *removed)
 {
     return directory_name_valid(removed->name) && removed->last_event <= USER_ID_MAX &&
@@ -243,9 +250,7 @@ static bool add(struct state *state, const struct row *row)
     case TABLE_COUNTERS:
         return add_counters(state, &row->counters);
     case TABLE_DIRECTORIES:
-        return directory_name_valid(row->directory.name) &&
-               row->directory.last_event <= USER_ID_MAX &&
-               row->directory.history_days <= DIRECTORY_HISTORY_DAYS_MAX;
+        return is_directory(&row->directory);
     case TABLE_REMOVED:
         return add_removed(state, &row->removed);
     case TABLE_REMOVALS:
@@ -359,7 +364,6 @@ static bool settle(struct state *state, const struct directory_row *old,
            (state->view.counters.format >= STATE_FORMAT_BOUNDS ||
             now.keys - now.keys_first <= state_limit(state, STATE_KEYS_MAX)) &&
            !view_get(&state->view, &ROW(TABLE_LOADS, load, .directory = now.number)) &&
-           now.loaded <= now.created && now.etag_base < ENTRIES_MAX &&
            took_entries(state, larger(now.departures_floor, now.keys)) &&
            took_entries(state, larger(now.created, larger(now.changed, now.floor)));
 }

@@ -135,8 +135,6 @@ void webhooks_forget_answers(struct state_view *view, struct bytes directory);
 
 struct users_answer transfer_load(struct applying *entry);
 struct users_answer transfer_take_rows(struct applying *entry);
-/* Ends the loads that have got no rows for STATE_STAGE_MS. */
-void transfer_expire(struct state_view *view);
 bool load_is_user(const struct user_row *user);
 bool load_is_guest(const struct guest_row *guest);
 

@@ -23,19 +23,6 @@ static struct users_answer give_up(struct state_view *view, uint64_t load, struc
     return why;
 }
 
-void transfer_expire(struct state_view *view)
-{
-    struct row row = {.table = TABLE_LOADS};
-    struct map_range range = view_range(view, &row, 0);
-    struct map_cursor cursor;
-    while (view_first_row(view, range, &cursor, &row)) {
-        if (view->counters.time_ms - row.load.time_ms < STATE_STAGE_MS)
-            range.first++;
-        else
-            range.end -= view_delete(view, &row);
-    }
-}
-
 /* --- rows ------------------------------------------------------------------------------------- */
 
 /* Gives a row the load's number and version. Returns false if the load cannot have it. */

@@ -378,8 +378,8 @@ static void put_verdict(struct run *run, struct link *link, uint64_t call)
 {
     struct bytes name = bytes_of_text("okta");
     if (run->script->denial != DENIAL_NONE)
-        put(link,
-            &(struct call){.kind = CALL_DENIED, .denied = {call, 1, run->script->denial, .name = name}});
+        put(link, &(struct call){.kind = CALL_DENIED,
+                                 .denied = {call, 1, run->script->denial, .name = name}});
     else
         put(link,
             &(struct call){.kind = CALL_GRANTED, .granted = {call, 1, {.id = 1, .name = name}}});

@@ -238,7 +238,8 @@ static void set_frozen(bool frozen)
 
 Test(transfer, a_frozen_directory_takes_no_write_and_keeps_no_key)
 {
-    struct users_add_token token = {.role = TOKEN_WRITE, .directory = T("acme"), .hash = hash_of(1)};
+    struct users_add_token token = {
+        .role = TOKEN_WRITE, .directory = T("acme"), .hash = hash_of(1)};
     uint64_t client = add_token(&s, token).token.info.id;
     set_frozen(true);
     s.token = 1;
