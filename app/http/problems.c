@@ -102,7 +102,7 @@ _Static_assert(HTML_BYTES_MAX + RESPONSE_HEAD_BYTES_MAX < FASTCGI_WRITE_BYTES_MA
       "request.") \
     W(PROBLEM_TOO_MANY_REQUESTS, NOTHING, \
       "This client sends more requests than one client may, or its directory has too many " \
-      "requests, streams or long lists under way.", \
+      "requests, streams or long lists under way, or is frozen.", \
       "Wait as long as <code>Retry-After</code> says, then repeat the request, and send " \
       "fewer per second.") \
     W(PROBLEM_UNAVAILABLE, NOTHING, \

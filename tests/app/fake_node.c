@@ -167,9 +167,8 @@ static struct users_answer answer_to(struct fake_node *node, const struct call_w
     uint64_t id;
     switch (command.kind) {
     case USERS_SCIM:
-        answer.kind = USERS_NOT_FOUND;
-        answer.not_found.id = command.scim.id;
-        return answer;
+        return (struct users_answer){answer.index, .kind = USERS_NOT_FOUND,
+                                     .not_found = {command.scim.id}};
     case USERS_STAGE:
     case USERS_FINISH:
     case USERS_RESERVE:
@@ -177,9 +176,8 @@ static struct users_answer answer_to(struct fake_node *node, const struct call_w
         break;
     case USERS_CREATE:
         id = execute(node, write, command.create.texts.name);
-        answer = (struct users_answer){
+        return (struct users_answer){
             .kind = USERS_CREATED, .index = id + 1, .created = {.id = id, .etag = id + 1}};
-        return answer;
     case USERS_REPLACE:
         answer.kind = USERS_REPLACED;
         answer.replaced = (struct users_replaced){command.replace.id, answer.index, false};
