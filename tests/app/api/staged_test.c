@@ -113,7 +113,7 @@ Test(staged, a_finish_in_doubt_is_sent_again_and_is_never_a_503)
     script.unknown = true;
     fake_node_play(&stage->node, script);
     expect(send_bytes(put_of(1u << 20, "REQUEST_ELSEWHERE=1")), 0);
-    cr_assert(ge(u64, fake_node_record(&stage->node).writes, 2 + 4), "it was repeated first");
+    cr_assert(fake_node_record(&stage->node).writes >= 2 + 4, "it was repeated first");
     int fd = send_bytes(put_of(1u << 20, NULL));
     WAIT_UNTIL(fake_node_record(&stage->node).writes >= 3 + 4 + 8, 5000);
     script.refuse = CALL_NO_LEADER;
