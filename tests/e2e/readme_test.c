@@ -4,25 +4,45 @@
 #include <criterion/criterion.h>
 #include <stdlib.h>
 
-/* Writes the commands under a heading into $D/requests, with this stack's ports and folder.
- * "curl … # 201 text" must answer 201 and contain the text. */
-#define REQUESTS(page, heading)                                                          \
-    "awk '/^## /{ on = $0 == \"## " heading "\" } on && sub(/^    /, \"\")' $ROOT/" page \
-    " | sed -E \"/^make /d; s|^(curl .*[^ ]) +# (.*)|expect '\\2' \\1|; "                \
-    "s|build/state|$D|; s|^deploy/local up|& --dir $D|; s|^deploy/|$ROOT/&|; "           \
-    "s/localhost:8080/localhost:$P/; s/localhost:8082/localhost:$((P + 2))/\" >$D/requests; "
+/* Writes the commands under the matching headings into $D/requests, with this stack's ports and
+ * folder. "curl … # 201 text" must answer 201 and contain the text. "python3 … # text" must sooner
+ * or later print the text. */
+#define REQUESTS(page, heading)                                                    \
+    "awk '/^## /{ on = /^## " heading "$/ } on && sub(/^    /, \"\")' $ROOT/" page \
+    " | sed -E \"s|^(curl .*[^ ]) +# (.*)|expect '\\2' \\1|; "                     \
+    "s|^(python3 .*[^ ]) +# (.*)|await '\\2' \\1|; s/\\b9000\\b/$((P + 50))/; "    \
+    "s|build/state|$D|; s|^deploy/local up|& --dir $D|; s|deploy/|$ROOT/&|; "      \
+    "s/localhost:8080/localhost:$P/g; s/localhost:8082/localhost:$((P + 2))/\" >$D/requests; "
 
 #define EXPECT                                                                       \
     "expect() { wants=$1; shift; said=$(\"$@\"); echo \"$said\"; "                   \
     "[[ $said == \"HTTP/1.1 ${wants%% *} \"* && $said == *\"${wants#* }\"* ]] || { " \
     "echo \"does not answer '$wants': $*\"; exit 1; }; }; "
 
+#define AWAIT                                                                                \
+    "await() { wants=$1; shift; until said=$(\"$@\" 2>&1) && [[ $said == \"$wants\" ]]; do " \
+    "((SECONDS < 240)) || { echo \"does not print '$wants' but '$said': $*\"; exit 1; }; "   \
+    "sleep 0.2; done; }; "
+
+/* A receiver that outlived a failed command would keep the shell's output open. */
+#define END_JOBS "trap 'kill $(jobs -pr) 2>/dev/null || true; wait' EXIT; "
+
 Test(readme, its_examples_work_when_typed_in_order, .timeout = 60)
 {
     struct stack stack = stack_start_nodes(3);
 
-    operator_does(&stack, 0, "\"name\":\"Bob\"",
-                  REQUESTS("README.md", "Run, try, test") EXPECT "set -e; . $D/requests");
+    operator_does(&stack, 0, "\"name\":\"Alice\"",
+                  REQUESTS("README.md", "A tour") EXPECT AWAIT END_JOBS "set -e; . $D/requests");
+    operator_does(&stack, 0, NULL, "grep -q '^await ' $D/requests");
+    stack_stop(&stack);
+}
+
+Test(readme, the_steps_of_an_integration_have_the_answers_that_they_say, .timeout = 60)
+{
+    struct stack stack = stack_start();
+
+    operator_does(&stack, 0, "user.deactivated",
+                  REQUESTS("docs/integrate.md", ".*") EXPECT "set -e; . $D/requests");
     stack_stop(&stack);
 }
 
