@@ -152,10 +152,9 @@ static void send_tokens(struct loader *l)
         if (!view_get(l->view, &row) || !bytes_equal(token->directory, l->directory.name))
             continue;
         pack(l, &(struct row){.table = TABLE_GUESTS,
-                              .guest = {0, token->client != 0 ? token->client : token->id,
-                                        secret.secret.hash, token->name, token->role,
+                              .guest = {0, token->id, secret.secret.hash, token->name, token->role,
                                         token->created_ms, token->expires_ms, token->used_ms,
-                                        secret.secret.expires_ms}});
+                                        secret.secret.expires_ms, token->client}});
         flush(l);
     }
 }

@@ -96,7 +96,7 @@ bool load_is_user(const struct user_row *user)
 
 bool load_is_guest(const struct guest_row *guest)
 {
-    return is_id(guest->client) && guest->hash.len == TOKEN_HASH_BYTES &&
+    return is_id(guest->id) && guest->hash.len == TOKEN_HASH_BYTES &&
            is_token(guest->name, guest->role, bytes_of_text(DIRECTORY_DEFAULT));
 }
 

@@ -238,8 +238,9 @@
 
 /* A secret, with its token, that waits for the end of a load. `secret_ms` is its own expiry. */
 #define TABLE_GUESTS_FIELDS(K, V) \
-    K(number, directory) K(number, client) K(hex, hash) V(text, name) V(number, role) \
-    V(number, created_ms) V(number, expires_ms) V(number, used_ms) V(number, secret_ms)
+    K(number, directory) K(number, id) K(hex, hash) V(text, name) V(number, role) \
+    V(number, created_ms) V(number, expires_ms) V(number, used_ms) V(number, secret_ms) \
+    V(number, client)
 
 #define ROW_TYPE_number uint64_t
 #define ROW_TYPE_text   struct bytes

@@ -124,13 +124,13 @@ static void admit_tokens(struct state_view *view, const struct directory_row *di
         (void)view_delete(view, &row);
         if (view_get(view, &ROW(TABLE_SECRETS, secret, .hash = guest.hash)))
             continue;
-        if (guest.client != last) {
+        if (guest.id != last) {
             view->counters.tokens = view_next_id(view, view->counters.tokens);
             view_put(view, &ROW(TABLE_TOKENS, token, view->counters.tokens, bytes_of_text(name),
                                 guest.role, directory->name, guest.created_ms, guest.expires_ms,
-                                guest.used_ms, guest.client));
+                                guest.used_ms, guest.client != 0 ? guest.client : guest.id));
         }
-        last = guest.client;
+        last = guest.id;
         view_put(view,
                  &ROW(TABLE_SECRETS, secret, guest.hash, view->counters.tokens, guest.secret_ms));
     }

@@ -55,10 +55,10 @@ static struct row member_row(uint64_t id)
     return (struct row){TABLE_MEMBERS, .member = {7, 2, ref_of(ITEM_USER, id), 1000}};
 }
 
-static struct row guest_row(uint64_t client, uint8_t secret)
+static struct row guest_row(uint64_t id, uint8_t secret)
 {
     return (struct row){TABLE_GUESTS,
-                        .guest = {0, client, hash_of(secret), T("okta"), .role = TOKEN_WRITE}};
+                        .guest = {0, id, hash_of(secret), T("okta"), .role = TOKEN_WRITE}};
 }
 
 /* Sends the users 1, 2 and 3, the group 2 with the member 3, and the token 40. */
@@ -113,6 +113,21 @@ Test(transfer, a_directory_appears_at_once_with_its_token)
     must(add_user(&s, "Bob", "").created.id > UINT64_C(1) << 36);
     must(RUN(&s, USERS_EXCHANGE, exchange, 40, hash_of(9)).kind == USERS_TOKEN);
     must(is_denied(RUN(&s, USERS_EXCHANGE, exchange, 41, hash_of(10)), DENIAL_TOKEN));
+}
+
+Test(transfer, two_tokens_with_one_client_id_keep_their_roles)
+{
+    struct row reader = guest_row(3, 9);
+    reader.guest.role = TOKEN_READ;
+    reader.guest.client = 40;
+    send_all();
+    must(send_row(reader) == USERS_SCIM_DONE && finish_load() == USERS_SCIM_DONE);
+    s.directory = "moved";
+    s.token = 9;
+    must(is_denied(add_user(&s, "Bob", ""), DENIAL_ROLE));
+    must(RUN(&s, USERS_EXCHANGE, exchange, 40, hash_of(10)).kind == USERS_TOKEN);
+    s.token = 8;
+    must(add_user(&s, "Bob", "").kind == USERS_CREATED);
 }
 
 Test(transfer, a_missing_row_fails_the_digest_and_leaves_nothing)
