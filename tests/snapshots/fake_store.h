@@ -24,8 +24,8 @@
 #include "raft/snapshots/store.h"
 #include "tests/snapshots/fake_db.h"
 
-#define FAKE_COMMANDS 64
-#define FAKE_WATCHED  64
+#define FAKE_COMMANDS 128
+#define FAKE_WATCHED  128
 
 /* The lines of INFO about rewrites of the append-only file. */
 #define FAKE_REWRITE(in_progress, scheduled, status)                                \

@@ -103,6 +103,47 @@ static void save_groups(struct snapshots_rig *rig, uint64_t saved[FSM_TABLES_MAX
     save_and_count(rig, false, saved);
 }
 
+/* Leaves events, an endpoint with a lane, a refusal and an unfinished load in the store. */
+static void save_history(struct snapshots_rig *rig, uint64_t saved[FSM_TABLES_MAX])
+{
+    static const uint8_t secret[WEBHOOK_SECRET_BYTES + TOKEN_HASH_BYTES];
+    const struct bytes name = bytes_of_text("default");
+    uint8_t packed[NOTE_BYTES_MAX];
+    (void)write_scim(rig, SCIM_CREATE, 0, "{\"userName\":\"bob\"}", (struct member_change){0});
+    struct users_webhook hook = {WEBHOOK_CREATE, .sets = WEBHOOK_URL,
+                                 .url = bytes_of_text("https://example.org/"),
+                                 .secret = bytes_of(secret, WEBHOOK_SECRET_BYTES)};
+    hook.id =
+        run(rig, (struct users_command){.kind = USERS_WEBHOOK, .webhook = hook}).webhook_done.id;
+    hook = (struct users_webhook){WEBHOOK_SEEK, hook.id, .directory = name, .sequence = 1};
+    (void)run(rig, (struct users_command){.kind = USERS_WEBHOOK, .webhook = hook});
+
+    struct users_request late = {request_id_of(++rig->index),
+                                 state_view(rig->users)->counters.time_ms + 2 * STATE_TOMBSTONES_MS,
+                                 .command = {.kind = USERS_EXPIRE, .expire = {1}}};
+    (void)state_apply(rig->users, rig->index, &late);
+    struct writer out = writer_of(packed, sizeof(packed));
+    put_note(&out, (struct note){.directory = name,
+                                 .index = rig->index,
+                                 .refusal = {late.time_ms * 1000, 1, .status = 400}});
+    (void)run(rig, (struct users_command){.kind = USERS_NOTES, .notes = {writer_bytes(&out)}});
+
+    struct users_load load = {.info = {.name = bytes_of_text("moved")}};
+    load.load = run(rig, (struct users_command){.kind = USERS_LOAD, .load = load}).scim_done.ref;
+    struct row guest = {TABLE_GUESTS, .guest = {0, 1, bytes_of(secret, TOKEN_HASH_BYTES), name,
+                                                .role = TOKEN_READ}};
+    uint8_t halves[2][128];
+    struct writer key = writer_of(halves[0], 128), value = writer_of(halves[1], 128);
+    row_key_put(&key, &guest, ROW_WHOLE_KEY);
+    row_value_put(&value, &guest);
+    out = writer_of(packed, sizeof(packed));
+    put_bytes(&out, writer_bytes(&key));
+    put_bytes(&out, writer_bytes(&value));
+    (void)run(rig, (struct users_command){.kind = USERS_LOAD_ROWS,
+                                          .load_rows = {load.load, writer_bytes(&out)}});
+    save_and_count(rig, false, saved);
+}
+
 /* Random commands in several directories add, change and remove rows of every table. */
 Test(snapshots, hold_the_rows_of_every_table)
 {
@@ -124,6 +165,7 @@ Test(snapshots, hold_the_rows_of_every_table)
         save_and_count(rig, save == 0, saved);
     }
     save_groups(rig, saved);
+    save_history(rig, saved);
     for (unsigned table = 1; table <= table_count(); table++)
         cr_assert(saved[table] > 0, "no snapshot had a row in %s", table_name(table));
     model_done(&model);
