@@ -50,6 +50,9 @@ static bool may_change(const struct reach *reach, const struct row *row, enum ma
     if (row->table == TABLE_DIRECTORIES)
         return ledger_name_of(row->directory.name) == reach->name ||
                (row->directory.number == 0 && reach->global && reach->command->keyed);
+    if (row->table == TABLE_PROFILES)
+        return row->profile.directory < reach->ledger->directories &&
+               reach->ledger->directory[row->profile.directory].name == reach->name;
     if (!table_is_per_directory(row->table))
         return reach->global;
     uint64_t number = row->garbage.directory; /* It is the first field of all these tables. */
