@@ -45,8 +45,10 @@ static struct {
     uint8_t command[SAVE_BYTES + USERS_COMMAND_BYTES_MAX];
 } sender;
 
+// NOLINTBEGIN(bugprone-macro-parentheses): the argument is a name that it declares.
 #define FOR_RECEIVERS(r) \
     for (struct receiver *r = LIST_FIRST(&sender.receivers); r != NULL; r = LIST_NEXT(r, link))
+// NOLINTEND(bugprone-macro-parentheses)
 
 static void list_receivers(void);
 static void serve(void);

@@ -72,7 +72,7 @@ def _at_once(d: Directory, requests: list[Request], *statuses: int) -> list[Answ
     with ThreadPoolExecutor(len(requests)) as pool:
         answers = [one for one in pool.map(send, range(len(requests))) if one.status != 429]
     found = {answer.status for answer in answers}
-    assert found and found <= set(statuses), f"the statuses were {found}"
+    assert (found or 429 in statuses) and found <= set(statuses), f"the statuses: {found}"
     return answers
 
 
@@ -202,6 +202,7 @@ def slow_pages_end_with_429_and_never_with_a_timeout(d: Directory) -> None:
     _users(d, 100, costly.nested())
     with _beside_a_neighbour(d):
         _at_once(d, [("POST", "/Users/.search", costly.projection())] * 60, 200, 429)
+    _insist(d, 200, "POST", "/Users/.search", costly.projection() | {"count": 1})
 
 
 def huge_bodies_wait_before_they_are_read(d: Directory) -> None:

@@ -4,12 +4,13 @@ import os
 import signal
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
+from http.client import IncompleteRead
 from pathlib import Path
 from threading import Barrier
 from typing import Any, Callable, Iterable
 
-from scim import (FRONT, NODES, PATIENCE_S, Directory, Object, path_of, refs, request, run, same,
-                  wait_until)
+from scim import (FRONT, NODES, PATIENCE_S, Directory, Object, connections, path_of, refs,
+                  request, run, same, wait_until)
 
 USERS, GROUPS = 1000, 50
 
@@ -42,9 +43,15 @@ def _while_the_leader_dies(work: Callable[[Any], Any], items: Iterable[Any],
 
 
 def _by_index(d: Directory, endpoint: str, total: int, count: int) -> dict[str, Object]:
-    pages = _while_the_leader_dies(
-        lambda start: d.read(f"{endpoint}?count={count}&startIndex={start}"),
-        range(1, total + 1, count), threads=2)
+    def read(start: int) -> Object:
+        path = f"{endpoint}?count={count}&startIndex={start}"
+        try:
+            return d.read(path)
+        except IncompleteRead:  # The node died while it was sending this page.
+            vars(connections).pop(str(FRONT)).close()
+            return d.read(path)
+
+    pages = _while_the_leader_dies(read, range(1, total + 1, count), threads=2)
     same([page["totalResults"] for page in pages], [total] * len(pages))
     return {one["id"]: one for page in pages for one in page["Resources"]}
 
