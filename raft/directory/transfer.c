@@ -32,8 +32,10 @@ static bool adopt(const struct state_view *view, struct load_row *load, struct r
     if (row->table == TABLE_USERS) {
         row->user.directory = load->directory;
         row->user.version = load->version;
-        load->bytes += load_is_user(&row->user) ? change_user_bytes(&row->user) : 0;
-        return load_is_user(&row->user);
+        if (!load_is_user(&row->user))
+            return false;
+        load->bytes += change_user_bytes(&row->user);
+        return true;
     }
     if (row->table == TABLE_GROUPS) {
         row->group.directory = load->directory;
