@@ -269,7 +269,7 @@ static bool is_webhook(const struct users_webhook *webhook)
     bool seeks = webhook->verb == WEBHOOK_SEEK;
     return webhook->verb >= WEBHOOK_CREATE && webhook->verb <= WEBHOOK_SEEK &&
            webhook->secret.len == (has_secret ? WEBHOOK_SECRET_BYTES : 0) &&
-           webhook_text_fits(webhook->url, WEBHOOK_URL_BYTES_MAX) &&
+           json_utf8_fits(webhook->url, WEBHOOK_URL_BYTES_MAX) &&
            webhook->batch <= WEBHOOK_BATCH_MAX &&
            ((webhook->sets & WEBHOOK_BATCH) == 0 || webhook->batch > 0) &&
            (!seeks || webhook->sequence > 0) &&

@@ -1,7 +1,5 @@
 #include "raft/directory/webhooks/webhook.h"
 
-#include "raft/base/json.h"
-
 SCHEMA_FIELD_CODEC(webhook_failure, WEBHOOK_FAILURE_FIELDS)
 SCHEMA_FIELD_CODEC(webhook_report, WEBHOOK_REPORT_FIELDS)
 WEBHOOK_ITEMS(SCHEMA_FAMILY_CODEC)
@@ -22,9 +20,4 @@ void webhook_item_get(struct reader *in, struct webhook_item *value)
     default:
         in->bad = true;
     }
-}
-
-bool webhook_text_fits(struct bytes text, size_t max)
-{
-    return text.len <= max && json_utf8_valid(text);
 }

@@ -90,7 +90,4 @@ void put_webhook_report(struct writer *out, struct webhook_report report);
 struct webhook_report get_webhook_report(struct reader *in);
 void print_webhook_report(struct writer *out, const char *name, struct webhook_report report);
 
-/* Returns true if the text is UTF-8 of at most `max` bytes. */
-bool webhook_text_fits(struct bytes text, size_t max);
-
 #endif

@@ -1,4 +1,5 @@
 /* The commands on endpoints of webhooks, and on the positions of their lanes. */
+#include "raft/base/json.h"
 #include "raft/directory/webhooks/backlog.h"
 
 #include "raft/directory/scim/change_index.h"
@@ -138,7 +139,7 @@ struct users_answer webhooks_write(struct applying *entry)
 bool webhooks_lane_valid(struct bytes name, struct bytes text)
 {
     return (directory_name_valid(name) || bytes_equal(name, bytes_of_text(WEBHOOK_TEST_LANE))) &&
-           webhook_text_fits(text, WEBHOOK_ANSWER_BYTES_MAX);
+           json_utf8_fits(text, WEBHOOK_ANSWER_BYTES_MAX);
 }
 
 /* A position never goes back, so a report of a sender that has been replaced does no harm. */
