@@ -167,7 +167,7 @@ nginx_command() { # option…
 # Writes them for this folder and address. A tls.conf that stands in the folder switches TLS on; names are
 # the address's own, the public URL's and ROLLCALL_NAMES, beside this machine ROLLCALL_WATCHERS may ask how it is, and
 # ROLLCALL_FRONTS are believed about requests. Each file is replaced whole: nginx may still be reading it for
-# the last reload.
+# the last reload. The container sets DEPLOY_ANY_NAME, which admits every host name.
 write_edge() { # address:port, further sed script, another template than nginx.conf
     local tls='' names='' name watchers='' watcher fronts='' front own=${1%:*} limits='' files new
     files=$(ulimit -Hn) # more than this nginx may not have, and would say so at each start
@@ -199,6 +199,7 @@ write_edge() { # address:port, further sed script, another template than nginx.c
         cp -- "$here"/nginx/{listen,workers,fastcgi,retries,errors,problems,headers,log,guard,watchers,console,large}.conf "$new" &&
         sed -i "s|/var/lib/rollcall|$dir|g; s|127\.0\.0\.1:8080|$1|; $tls
                 $limits
+                ${DEPLOY_ANY_NAME:+/^map .host .foreign_host /,/default/s|default 1|default 0|}
                 s|^    localhost 0;|&$names|
                 s|^    \"unix:\" 1;|&$fronts|
                 s|^allow ::1;|&$watchers|
@@ -206,6 +207,15 @@ write_edge() { # address:port, further sed script, another template than nginx.c
                 ${2-}" "$new"/{nginx,listen,workers,guard,watchers}.conf &&
         sed -i "s|alias .*|alias \"$(sed 's/[\\&|]/\\&/g' <<<"${here%/*}")/app/console/\";|" "$new/console.conf" &&
         mv -f -- "$new"/*.conf "$dir" && rmdir -- "$new" || { rm -rf -- "$new"; return 1; }
+}
+
+# Writes the tls.conf for ROLLCALL_HTTPS, or removes it. The key is in the file of the certificate, where
+# `rollcallctl setup` puts it.
+write_tls() { # address:port, or nothing
+    [ -n "$1" ] || { rm -f -- "$dir/tls.conf"; return; }
+    check_address ROLLCALL_HTTPS "$1"
+    sed "s|^listen [^ ]*|listen $1|; s|/key\.pem|/certificate.pem|" "$here/nginx/tls.conf" >"$dir/tls.conf.new" &&
+        mv -f -- "$dir/tls.conf.new" "$dir/tls.conf"
 }
 
 # --- small logs --------------------------------------------------------------------------------------
@@ -405,7 +415,7 @@ stop_part() { # part
     if runs "$1"; then
         kill -"${STOP_SIGNAL[$1]}" "$pid" 2>/dev/null
         # nginx would wait for those who wait for changes.
-        [ "${STOP_SIGNAL[$1]}" != QUIT ] || wait_for_end "is_part $1 $pid" 10 || kill -TERM "$pid" 2>/dev/null
+        [ "${STOP_SIGNAL[$1]}" != QUIT ] || wait_for_end "is_part $1 $pid" $((DOWN_SECONDS / 2)) || kill -TERM "$pid" 2>/dev/null
         if ! wait_for_end "is_part $1 $pid" "$DOWN_SECONDS"; then
             say "$1 (pid $pid) did not stop within $DOWN_SECONDS s: killing it"
             find_orphans "$1" "$pid"
@@ -424,11 +434,11 @@ stop_part() { # part
 
 pause() { ! read -r -t 0.02 -u 7; }
 
-# Waits until the command holds; gives up when the part dies first, or after UP_SECONDS.
+# Waits until the command holds; gives up when a process of `started` dies first, or after UP_SECONDS.
 wait_until() { # command, part
-    local end=$((SECONDS + UP_SECONDS))
+    local end=$((SECONDS + UP_SECONDS)) process
     while ! $1; do
-        [ -z "$started" ] || lives "$started" || return 1
+        for process in $started; do lives "$process" || return 1; done
         if [ $SECONDS -ge $end ]; then
             say "$2: no answer within $UP_SECONDS s ($1)"
             return 1
