@@ -220,6 +220,11 @@ test-installed: ## the package, in three booted Debians: installed, killed, repl
 	@tests/upgrade/build --package
 	@tests/installed/run build/deb/rollcall_$(VERSION)_*.deb $$(find build/upgrade/package -name 'rollcall_*.deb' 2>/dev/null)
 
+.PHONY: test-container
+test-container: ## the image under podman: one node and three, killed, replaced, restored; needs root
+	@deploy/packages container || true
+	@tests/container/run
+
 .PHONY: test-portable
 test-portable: ## a fresh Debian 13 in build/portable, and the newest gcc of conda-forge; needs root
 	@tests/portable/run
@@ -364,7 +369,7 @@ MAN   := $(DESTDIR)$(PREFIX)/share/man
 UNITS := $(abspath $(DESTDIR)$(PREFIX)/lib/systemd/system)
 MANUAL = deploy/manual -v version=$(VERSION)
 
-.PHONY: install deb clean help
+.PHONY: install deb image clean help
 install: all ## into DESTDIR and PREFIX
 	install -D -m 755 -t $(DESTDIR)$(PREFIX)/bin $(PROGRAMS)
 	install -D -m 755 -t $(SHARE)/deploy deploy/local deploy/node deploy/edge deploy/pause deploy/rotate \
@@ -400,6 +405,13 @@ deb: ## a package for this release of Debian, in build/deb
 	@cd $(DEB) && env -u MAKEFLAGS -u MAKELEVEL dpkg-buildpackage -b -us -uc -jauto > ../build.log 2>&1 || \
 	  { tail -n 40 ../build.log; exit 1; }
 	@rm -rf $(DEB) && ls build/deb/*.deb
+
+# A client may be installed without an engine. podman keeps the health check only in Docker's format.
+ENGINE ?= $(shell for engine in docker podman; do $$engine info >/dev/null 2>&1 && echo $$engine && break; done)
+IMAGE  ?= rollcall
+image: ## a container image, with Docker or podman: ENGINE=, IMAGE=, BASE=
+	BUILDAH_FORMAT=docker $(or $(ENGINE),$(error neither `docker info` nor `podman info` succeeds: install or start one)) \
+	  build -f deploy/container/Dockerfile -t $(IMAGE) $(if $(BASE),--build-arg BASE=$(BASE)) .
 
 clean: ## remove what was built, and no users
 	rm -rf $(wildcard build/release* build/debug* build/asan* build/fuzz* build/bench* build/check* build/deb build/lint build/mutants build/schema build/upgrade)

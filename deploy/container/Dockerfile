@@ -1,0 +1,33 @@
+# All parts of one host. `make image` builds this from the top of the tree; docs/container.md says how to run it.
+ARG BASE=docker.io/library/debian:12-slim
+
+FROM $BASE AS build
+WORKDIR /src
+COPY deploy/packages deploy/
+RUN apt-get update && apt-get install -y --no-install-recommends make && deploy/packages build
+COPY . .
+# The names of the libraries' packages differ between releases of Debian, so dpkg is asked for them.
+RUN make install DESTDIR=/out CFLAGS=-g0 && \
+    install -D -t /out/usr/local/share/rollcall/deploy/container deploy/container/entry && \
+    objdump -p /out/usr/local/bin/* | awk '$1 == "NEEDED" { print "*/" $2 }' | sort -u | \
+        xargs dpkg -S | cut -d: -f1 | sort -u >/out/libraries && \
+    cp deploy/packages /out
+
+FROM $BASE
+COPY --from=build /out/packages /out/libraries /tmp/
+# A new volume takes the mode of its mount point, so any user can create its private folder there.
+RUN apt-get update && /tmp/packages run && xargs apt-get install -y --no-install-recommends </tmp/libraries && \
+    apt-get clean && rm -rf /tmp/* /var/lib/apt/lists/* && \
+    groupadd --gid 10001 rollcall && useradd --uid 10001 --gid rollcall --home-dir /data rollcall && \
+    install -d -m 1777 /data /nodes/1 /nodes/2 /nodes/3 /nodes/4 /nodes/5
+COPY --from=build /out/usr/local /usr/local
+
+ENV ROLLCALL_SOCKET=/data/node/raft.sock
+USER 10001:10001
+VOLUME /data
+WORKDIR /data
+EXPOSE 8080
+HEALTHCHECK --interval=10s --timeout=6s --start-period=60s \
+    CMD ["/usr/local/share/rollcall/deploy/container/entry", "health"]
+ENTRYPOINT ["/usr/local/share/rollcall/deploy/container/entry"]
+CMD ["serve"]
