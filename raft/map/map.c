@@ -132,11 +132,9 @@ static struct map_page *split_child(struct map_page *branch, uint32_t at, bool a
     return map_page_add_link(branch, at + 1, map_page_key(right, 0, key), link_to(right));
 }
 
-/* Joins child `at` with a neighbour if it has too few rows, and splits them anew if need be. */
+/* Joins child `at`, which has too few rows, with a neighbour, and splits them anew if need be. */
 static struct map_page *join_child(struct map_page *branch, uint32_t at)
 {
-    if (map_page_link(branch, at).page->count >= MAP_PAGE_ROWS_MIN)
-        return branch;
     if (at + 1 == branch->count)
         at--;
     struct map_page *left = map_page_link(branch, at).page;
@@ -166,7 +164,9 @@ static struct map_page *change(struct map_page *page, const struct map_path *pat
     link.page = change(link.page, path, row);
     link.rows = link.rows + (row != NULL) - path->found;
     map_page_set_link(page, at, link);
-    return row != NULL ? split_child(page, at, path->appends) : join_child(page, at);
+    if (link.page->count > MAP_PAGE_ROWS_MAX)
+        return split_child(page, at, path->appends);
+    return row == NULL && link.page->count < MAP_PAGE_ROWS_MIN ? join_child(page, at) : page;
 }
 
 /* Takes the row that `path` found out of the count and the digest. */

@@ -18,6 +18,7 @@
 #define GROWTH_SLOTS 8u
 
 _Static_assert(MAP_KEY_MAX <= SLOT_SUFFIX, "a slot holds the length of any suffix");
+_Static_assert(MAP_KEY_MAX < 1u << 12 && MAP_LEVELS_MAX <= 1u << 4, "the header's fields fit");
 _Static_assert(2 * MAP_PAGE_ROWS_MAX <= UINT8_MAX, "a joined page can count its rows");
 _Static_assert(2 * MAP_PAGE_ROWS_MAX * (MAP_KEY_MAX + MAP_INLINE_MAX) < 1u << (32 - SLOT_END_SHIFT),
                "a slot holds any offset in a joined page");
@@ -49,7 +50,7 @@ static uint8_t *data(const struct map_page *page)
 /* The offset of a row in data(); for `at` == count, the length of the data. */
 static size_t start(const struct map_page *page, uint32_t at)
 {
-    return at == 0 ? page->prefix_len : page->slot[at - 1] >> SLOT_END_SHIFT;
+    return at == 0 ? (uint32_t)page->prefix_len : page->slot[at - 1] >> SLOT_END_SHIFT;
 }
 
 static struct bytes suffix(const struct map_page *page, uint32_t at)
@@ -133,21 +134,21 @@ bool map_page_find(const struct map_page *page, struct bytes key, uint32_t *ret_
         return false;
     }
     key = skip(key, page->prefix_len);
-    /* The last row is tried first, which ends the search for ascending keys. */
-    uint32_t low = 0, high = page->count;
-    for (uint32_t at = high - 1; low < high; at = (low + high) / 2) {
+    /* Most keys are beside the one that was last sought here, so the first two probes go there. */
+    uint32_t low = 0, high = page->count, at = page->hint < high ? page->hint : high - 1;
+    for (bool is_first = true; low < high; is_first = false) {
         order = map_key_compare(key, suffix(page, at));
-        if (order == 0) {
-            *ret_at = at;
-            return true;
-        }
-        if (order < 0)
+        if (order == 0)
+            low = high = at;
+        else if (order < 0)
             high = at;
         else
             low = at + 1;
+        at = !is_first ? (low + high) / 2 : order < 0 ? high - 1 : low;
     }
     *ret_at = low;
-    return false;
+    ((struct map_page *)page)->hint = (uint8_t)low; /* Only one thread has this page (map.h). */
+    return order == 0 && page->count > 0;
 }
 
 struct bytes map_page_key(const struct map_page *page, uint32_t at, uint8_t buffer[MAP_KEY_MAX])
@@ -243,7 +244,7 @@ struct map_page *map_page_new(uint32_t level)
 {
     assert(level < MAP_LEVELS_MAX);
     struct map_page *page = resize(NULL, capacity(0, 0));
-    *page = (struct map_page){.refs = 1, .level = (uint8_t)level};
+    *page = (struct map_page){.refs = 1, .level = level & 0xfu};
     return page;
 }
 
@@ -266,7 +267,7 @@ static struct map_page *build(const struct map_run *runs, size_t run_count, size
     }
     struct map_page *page = resize(NULL, capacity(count, data_len));
     *page = (struct map_page){.refs = 1,
-                              .prefix_len = (uint16_t)prefix_len,
+                              .prefix_len = prefix_len & 0xfffu,
                               .count = (uint8_t)count,
                               .level = runs->page->level};
 

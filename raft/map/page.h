@@ -24,9 +24,9 @@
 
 struct map_page {
     uint32_t refs;
-    uint16_t prefix_len;
+    unsigned prefix_len : 12, level : 4; /* A leaf has level 0. */
     uint8_t count;
-    uint8_t level; /* 0 for a leaf */
+    uint8_t hint; /* where the last search ended; any value is valid */
     uint32_t slot[];
 };
 
