@@ -71,18 +71,14 @@ static bool is_too_old(const struct directory_row *directory, const struct row *
     return now_ms >= time_ms && now_ms - time_ms >= age_ms;
 }
 
-static bool lasts_in_directory(enum table table)
-{
-    return table_retention(table).rows > 0 && table_is_per_directory(table);
-}
-
 bool retention_is_due(const struct state_view *view, const struct directory_row *directory,
                       uint64_t now_ms)
 {
     struct map_cursor cursor;
     struct row oldest;
-    for (enum table table = TABLE_COUNTERS; table_name(table) != NULL; table++)
-        if (lasts_in_directory(table) &&
+    uint64_t tables = view_retained_tables(view, directory->number);
+    for (enum table table = TABLE_COUNTERS; tables >> table != 0; table++)
+        if ((tables >> table & 1) != 0 &&
             find_oldest(view, table, directory->number, &cursor, &oldest) > 0 &&
             (is_too_old(directory, &oldest, now_ms) ||
              view_retained_bytes(view, directory->number, table) > bytes_max(view, directory)))
@@ -121,11 +117,12 @@ void retention_expire_table(struct state *state, struct directory_row *directory
 void retention_expire(struct state *state, struct directory_row *directory, unsigned rounds)
 {
     bool pages = state->view.counters.format < STATE_FORMAT_BOUNDS;
-    for (enum table table = TABLE_COUNTERS; table_name(table) != NULL; table++) {
+    uint64_t tables = view_retained_tables(&state->view, directory->number);
+    for (enum table table = TABLE_COUNTERS; tables >> table != 0; table++) {
         uint64_t bytes = table == TABLE_EVENTS || table == TABLE_DEPARTURES ? 0 : EXPIRE_BYTES;
-        if (table == TABLE_KEYS && pages)
-            replies_expire_keys(&state->view, directory);
-        else if (lasts_in_directory(table))
+        if ((tables >> table & 1) != 0 && !(table == TABLE_KEYS && pages))
             retention_expire_table(state, directory, table, rounds * STATE_EXPIRE_AT_ONCE, bytes);
     }
+    if (pages)
+        replies_expire_keys(&state->view, directory);
 }

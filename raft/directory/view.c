@@ -173,6 +173,18 @@ uint64_t view_retained_bytes(const struct state_view *view, uint64_t directory, 
     return retained_at(&view->indexes, &key);
 }
 
+uint64_t view_retained_tables(const struct state_view *view, uint64_t directory)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer prefix = view_index_key(buffer, INDEX_RETAINED, directory);
+    struct map_cursor cursor;
+    uint64_t tables = 0;
+    map_seek(&cursor, &view->indexes, map_prefix(&view->indexes, writer_bytes(&prefix)));
+    for (struct map_row row; map_next(&cursor, &row);)
+        tables |= UINT64_C(1) << row.key.at[row.key.len - 1];
+    return tables;
+}
+
 /* The rows of a directory's tables begin with its number, as a struct garbage_row does. */
 static void index_retained(struct map *indexes, bool add, const struct row *row)
 {

@@ -98,6 +98,9 @@ void view_index_numbers(const struct state_view *view, uint64_t rank, uint64_t *
 /* Returns the sum of row_retained_bytes over a directory's rows in a table that LASTS. */
 uint64_t view_retained_bytes(const struct state_view *view, uint64_t directory, enum table table);
 
+/* Returns the tables for which that sum is not 0, each as the bit 1 << table. */
+uint64_t view_retained_tables(const struct state_view *view, uint64_t directory);
+
 /* Asserts that the indexes are exactly those of the rows. It walks over everything. */
 void view_check(const struct state_view *view, uint32_t versions);
 
