@@ -422,8 +422,7 @@ stop_part() { # part
             kill -KILL "$pid" "${left[@]}" 2>/dev/null
         fi
         wait_for_end "is_part $1 $pid" 5 || { say "$1 (pid $pid) cannot be stopped"; return 1; }
-    elif [ -n "$pid" ] && lives "$pid" && is_program "$1" "$pid"; then
-        read_command_line "$pid"
+    elif [ -n "$pid" ] && is_program "$1" "$pid" && read_command_line "$pid" && [ -n "$line" ]; then
         say "$1 (pid $pid) of $dir/${PID_FILE[$1]} was not started from this folder and is left alone: $line"
         return 1
     fi
