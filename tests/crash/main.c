@@ -232,7 +232,7 @@ static bool is_wanted(const struct scenario *scenario, char **names, int count)
 
 static bool is_quick(const struct scenario *scenario)
 {
-    static const char *const names[] = {"append", "segment-change", "truncate", "compact", "votes"};
+    static const char *const names[] = {"truncate", "votes"};
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         if (strcmp(names[i], scenario->name) == 0)
             return true;

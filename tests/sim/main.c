@@ -9,7 +9,7 @@
  *     sim --heard FILE …                                writes a seed of tests/fuzz/driver_fuzz.c
  *     sim scenario [--story] FILE…                      what these files tell
  *     sim test FILE…                                    a fixed set of seeds, and the scenarios
- *     sim test --quick FILE…                            a tenth of those seeds, and the scenarios
+ *     sim test --quick FILE…                            one in 50 of those seeds, and the scenarios
  *     sim test --long                                   the other seeds
  *
  * Runs happen in a child, so that a run that dies (an assertion is a broken rule too) ends neither
@@ -37,7 +37,7 @@
 #define LIES_RUNS   150u
 #define MEMBER_RUNS 150u
 #define TWICE_RUNS  10u
-#define QUICK_SHARE 10u
+#define QUICK_SHARE 50u
 #define STORY_TAIL  120u
 /* Then another child goes on, with a memory that is not in pieces. */
 #define RUNS_A_CHILD 500u
@@ -368,7 +368,7 @@ static int test_main(int argc, char **argv)
     double before = seconds_now();
     for (size_t i = 0; i < ARRAY_LEN(ranges); i++) {
         struct options range = ranges[i];
-        uint64_t quick_runs = range.runs / QUICK_SHARE;
+        uint64_t quick_runs = (range.runs + QUICK_SHARE - 1) / QUICK_SHARE;
         if (only_quick)
             range.runs = quick_runs;
         if (only_long) {
@@ -379,9 +379,9 @@ static int test_main(int argc, char **argv)
         fprintf(stderr, "[DONE] seeds %" PRIu64 " to %" PRIu64 "%s\n", range.seed,
                 range.seed + range.runs - 1, range.twice ? " --twice" : mode_of(&range));
     }
-    for (size_t i = 0; i < ARRAY_LEN(kept_seeds) && !only_long; i++)
+    for (size_t i = 0; i < ARRAY_LEN(kept_seeds) && !only_quick; i++)
         run_all(&(struct options){.seed = kept_seeds[i], .runs = 1});
-    for (size_t i = 0; i < ARRAY_LEN(kept_member_seeds) && !only_long; i++)
+    for (size_t i = 0; i < ARRAY_LEN(kept_member_seeds) && !only_quick; i++)
         run_all(&(struct options){.seed = kept_member_seeds[i], .runs = 1, .members = true});
     print_counts(seconds_now() - before);
     if (!only_long)
