@@ -87,8 +87,11 @@ scim_read_requests() {
         scim_request filter.small GET few "$name$((SRANDOM % SCIM_FEW + 1))@example.org%22"
         scim_request filter.large GET default "$name$((SRANDOM % million + 1))@example.org%22"
     done
+    # Pages do not take turns, because the node paces them while another directory reads.
     for ((i = 0; i < SCIM_REPEATS; i++)); do
         scim_request page.small GET few "Users?count=100&startIndex=$((SCIM_FEW - 99))"
+    done
+    for ((i = 0; i < SCIM_REPEATS; i++)); do
         scim_request page.large GET default "Users?count=100&startIndex=$((million - 99))"
     done
 }
