@@ -1,7 +1,7 @@
 /* The commands on endpoints of webhooks, and on the positions of their lanes. */
-#include "raft/base/json.h"
 #include "raft/directory/webhooks/backlog.h"
 
+#include "raft/base/json.h"
 #include "raft/directory/scim/change_index.h"
 #include "raft/directory/state_private.h"
 
