@@ -13,7 +13,7 @@ struct map_path {
     uint32_t at[MAP_LEVELS_MAX];
     uint32_t levels;
     bool found;
-    bool appends; /* the key is behind all others */
+    bool appends; /* the key is behind all others; only map_put sets this */
 };
 
 struct map map_pin(const struct map *map)
@@ -38,25 +38,60 @@ uint64_t map_row_hash(struct bytes key, struct bytes value)
 
 /* --- Searches --- */
 
-/* Only the levels that the map has are set in `path`, because clearing all would take long. */
+/*
+ * Keys with the same first byte form a table, and most searches end beside the last one in their
+ * table. A finger has the slots of that search, by level. Any numbers give a correct result, so
+ * fingers need no care when a map changes, and all maps share them.
+ */
+static uint8_t *finger_of(const struct map *map, struct bytes key)
+{
+    static _Thread_local uint8_t fingers[2][32][MAP_LEVELS_MAX];
+    return fingers[map->unhashed][key.len > 0 ? key.at[0] % ARRAY_LEN(fingers[0]) : 0];
+}
+
+/*
+ * Follows the finger to a leaf without a comparison, climbs to the lowest page that has keys on
+ * both sides of `key`, and descends from there. Only the levels that the map has are set in `path`.
+ */
 static void search(const struct map *map, struct bytes key, struct map_path *path)
 {
     const struct map_page *page = map->root;
-    path->levels = page != NULL ? page->level + 1u : 0;
     work_meter += 150;
-    path->at[0] = 0;
-    path->found = false;
-    path->appends = true;
-    for (uint32_t level = path->levels, at; level-- > 0;) {
-        path->found = map_page_find(page, key, &at);
-        path->appends = path->appends && at + path->found == page->count;
+    path->levels = path->at[0] = 0;
+    path->found = path->appends = false;
+    if (page == NULL)
+        return;
+    uint8_t *finger = finger_of(map, key);
+    uint32_t top = page->level, level = top, at;
+    for (; level > 0; level--) {
         path->page[level] = page;
-        /* The first key of a branch is a lower bound, so `at` is 0 only if that is the key. */
-        path->at[level] = path->found || level == 0 ? at : at - 1;
-        if (level > 0)
-            page = map_page_link(page, path->at[level]).page;
+        path->at[level] = finger[level] < page->count ? finger[level] : page->count - 1u;
+        page = map_page_link(page, path->at[level]).page;
     }
-    path->appends = path->appends && !path->found;
+    bool found;
+    while (!(found = map_page_find(page, key, &at)) && (at == 0 || at == page->count) &&
+           level < top)
+        page = path->page[++level];
+    for (;;) {
+        /* The first key of a branch is a lower bound, so `at` is 0 only if that is the key. */
+        path->page[level] = page;
+        path->at[level] = finger[level] = (uint8_t)(found || level == 0 ? at : at - 1);
+        if (level == 0)
+            break;
+        page = map_page_link(page, path->at[level--]).page;
+        found = map_page_find(page, key, &at);
+    }
+    path->levels = top + 1;
+    path->found = found;
+}
+
+/* Returns the lowest level of the path with a row from its slot on, or `levels` if none has one. */
+static uint32_t level_of_next(const struct map_path *path)
+{
+    uint32_t level = 0;
+    while (level < path->levels && path->at[level] + (level > 0) == path->page[level]->count)
+        level++;
+    return level;
 }
 
 bool map_get(const struct map *map, struct bytes key, struct bytes *ret_value)
@@ -66,6 +101,25 @@ bool map_get(const struct map *map, struct bytes key, struct bytes *ret_value)
     if (path.found)
         *ret_value = map_page_value(path.page[0], path.at[0]);
     return path.found;
+}
+
+bool map_find_from(const struct map *map, struct bytes key, size_t shared,
+                   uint8_t buffer[MAP_KEY_MAX], struct map_row *ret_row)
+{
+    struct map_path path;
+    search(map, key, &path);
+    uint32_t level = level_of_next(&path);
+    if (level == path.levels)
+        return false;
+    const struct map_page *page = path.page[level];
+    uint32_t at = path.at[level] + (level > 0);
+    for (; page->level > 0; at = 0)
+        page = map_page_link(page, at).page;
+    struct bytes next = map_page_key(page, at, buffer);
+    if (next.len < shared || !bytes_equal(bytes_of(next.at, shared), bytes_of(key.at, shared)))
+        return false;
+    *ret_row = (struct map_row){next, map_page_value(page, at)};
+    return true;
 }
 
 static uint64_t rank_of(const struct map_path *path)
@@ -192,6 +246,7 @@ bool map_put(struct map *map, struct bytes key, struct bytes value)
 
     struct map_path path;
     search(map, key, &path);
+    path.appends = level_of_next(&path) == path.levels;
     if (path.found)
         uncount(map, &path, key);
     work_meter += 150;

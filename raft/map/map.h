@@ -96,6 +96,13 @@ struct map_row {
     struct bytes value;
 };
 
+/*
+ * Gives the first row whose key is at least `key`, if it begins with the first `shared` bytes of
+ * `key`. The row's key is put into `buffer`. This needs no rank, and so is faster than a cursor.
+ */
+bool map_find_from(const struct map *map, struct bytes key, size_t shared,
+                   uint8_t buffer[MAP_KEY_MAX], struct map_row *ret_row);
+
 /* The members are private. */
 struct map_cursor {
     struct map map;

@@ -1,5 +1,6 @@
 #include "raft/map/page.h"
 
+#include <endian.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -58,7 +59,7 @@ static struct bytes suffix(const struct map_page *page, uint32_t at)
     return (struct bytes){data(page) + start(page, at), page->slot[at] & SLOT_SUFFIX};
 }
 
-static struct bytes payload(const struct map_page *page, uint32_t at)
+static inline struct bytes payload(const struct map_page *page, uint32_t at)
 {
     size_t from = start(page, at) + (page->slot[at] & SLOT_SUFFIX);
     return (struct bytes){data(page) + from, start(page, at + 1) - from};
@@ -105,10 +106,16 @@ static struct bytes skip(struct bytes bytes, size_t len)
     return len == 0 ? bytes : (struct bytes){bytes.at + len, bytes.len - len};
 }
 
-static size_t common_len(struct bytes a, struct bytes b)
+static inline size_t common_len(struct bytes a, struct bytes b)
 {
-    size_t len = 0;
-    while (len < a.len && len < b.len && a.at[len] == b.at[len])
+    size_t len = 0, most = a.len < b.len ? a.len : b.len;
+    for (uint32_t x, y; len + sizeof(x) <= most; len += sizeof(x)) {
+        memcpy(&x, a.at + len, sizeof(x));
+        memcpy(&y, b.at + len, sizeof(y));
+        if (x != y)
+            return len + (size_t)__builtin_ctz(le32toh(x ^ y)) / 8;
+    }
+    while (len < most && a.at[len] == b.at[len])
         len++;
     return len;
 }
@@ -118,10 +125,9 @@ static size_t common_len(struct bytes a, struct bytes b)
 /* Suffixes differ within their first bytes, so this is faster than a call of memcmp. */
 inline int map_key_compare(struct bytes a, struct bytes b)
 {
-    size_t len = a.len < b.len ? a.len : b.len;
-    for (size_t i = 0; i < len; i++)
-        if (a.at[i] != b.at[i])
-            return a.at[i] - b.at[i];
+    size_t len = common_len(a, b);
+    if (len < a.len && len < b.len)
+        return a.at[len] - b.at[len];
     return (a.len > b.len) - (a.len < b.len);
 }
 
@@ -179,7 +185,7 @@ uint32_t map_page_value_refs(const struct map_page *leaf, uint32_t at)
     return shared != NULL ? shared->refs : 1;
 }
 
-struct map_link map_page_link(const struct map_page *branch, uint32_t at)
+inline struct map_link map_page_link(const struct map_page *branch, uint32_t at)
 {
     struct map_link link;
     memcpy(&link, link_bytes(branch, at), sizeof(link));
@@ -274,11 +280,17 @@ static struct map_page *build(const struct map_run *runs, size_t run_count, size
     uint8_t *out = append(data(page), (struct bytes){first, prefix_len});
     uint32_t *slot = page->slot;
     for (const struct map_run *run = runs; run <= last; run++) {
+        struct bytes old = {data(run->page), run->page->prefix_len};
+        size_t lost = prefix_len > old.len ? prefix_len - old.len : 0;
+        struct bytes gained = skip(old, prefix_len - lost);
         for (uint32_t at = run->from; at < run->to; at++) {
-            struct bytes rest = skip(map_page_key(run->page, at, key), prefix_len);
-            out = append(append(out, rest), payload(run->page, at));
+            /* The row gains the end of the old prefix, or loses the beginning of its suffix. */
+            const uint8_t *row = data(run->page) + start(run->page, at) + lost;
+            out = append(append(out, gained),
+                         bytes_of(row, (size_t)(data(run->page) + start(run->page, at + 1) - row)));
             *slot++ = (uint32_t)(out - data(page)) << SLOT_END_SHIFT |
-                      (run->page->slot[at] & SLOT_SHARED) | (uint32_t)rest.len;
+                      (run->page->slot[at] & SLOT_SHARED) |
+                      (uint32_t)(suffix(run->page, at).len + gained.len - lost);
             hold_row(run->page, at);
         }
     }
@@ -375,7 +387,7 @@ struct map_page *map_page_remove(struct map_page *page, uint32_t at)
     return page;
 }
 
-void map_page_set_link(struct map_page *branch, uint32_t at, struct map_link link)
+inline void map_page_set_link(struct map_page *branch, uint32_t at, struct map_link link)
 {
     assert(branch->refs == 1);
     memcpy(link_bytes(branch, at), &link, sizeof(link));

@@ -121,6 +121,13 @@ static void check_prefix(const struct version *version, uint32_t from)
 
     struct map_cursor cursor;
     struct map_row row;
+    uint32_t next = from;
+    while (next < run.keys && version->value[next] == ABSENT)
+        next++;
+    must(map_find_from(&version->map, prefix, 0, cursor.key, &row) == (next < run.keys));
+    must(next == run.keys || is_row(row, version, next));
+    must(map_find_from(&version->map, prefix, prefix.len, cursor.key, &row) == (rank < range.end));
+
     map_seek(&cursor, &version->map, range);
     for (uint32_t k = from; k < run.keys && run.key[k].len >= prefix.len &&
                             memcmp(run.key[k].at, prefix.at, prefix.len) == 0;
