@@ -6,7 +6,10 @@
  * make up EXPIRE_BYTES. That is more than it can add, so a backlog shrinks. Departures and events
  * make room for themselves (history/change.c), so they need only the former.
  */
+#include <string.h>
+
 #include "raft/directory/history/events.h"
+#include "raft/directory/key.h"
 #include "raft/directory/state_private.h"
 
 #define EXPIRE_BYTES MAP_VALUE_MAX
@@ -21,28 +24,40 @@ static uint64_t bytes_max(const struct state_view *view, const struct directory_
                : larger(directory->quota_bytes / STATE_RETAINED_PART, STATE_RETAINED_BYTES_MIN);
 }
 
-/* Returns the number of a directory's rows in the table, and gives the oldest if there are any. */
-static uint64_t find_oldest(const struct state_view *view, enum table table, uint64_t directory,
-                            struct map_cursor *cursor, struct row *ret_row)
+/* Gives the oldest of a directory's rows in the table, if it has any. */
+static bool find_oldest(const struct state_view *view, enum table table, uint64_t directory,
+                        struct row *row)
 {
-    struct map_range range;
+    memset(row, 0, sizeof(*row));
+    row->table = table;
+    row->garbage.directory = table_is_per_directory(table) ? directory : 0;
     if (table != TABLE_DEPARTURES) { /* The keys of the others rise with their times. */
-        struct row like = {.table = table, .garbage = {directory}};
-        range = view_range(view, &like, table_is_per_directory(table));
-        bool found = view_first_row(view, range, cursor, ret_row);
-        if (found && table == TABLE_EVENTS && ret_row->event.type == EVENT_LOST)
-            found = view_next(cursor, ret_row);
-        return found ? range.end - range.first : 0;
+        bool found = view_find_from(view, row, table_is_per_directory(table));
+        if (!found || table != TABLE_EVENTS || row->event.type != EVENT_LOST)
+            return found;
+        row->event.sequence++;
+        return view_find_from(view, row, 1);
     }
-    uint8_t buffer[MAP_KEY_MAX];
+    uint8_t buffer[MAP_KEY_MAX], key[MAP_KEY_MAX];
     struct writer prefix = view_index_key(buffer, INDEX_DEPARTURES, directory);
-    range = map_prefix(&view->indexes, writer_bytes(&prefix));
-    if (range.first == range.end)
-        return 0;
-    uint64_t parts[4]; /* directory, version, group and member */
-    view_index_numbers(view, range.first, parts, ARRAY_LEN(parts));
-    *ret_row = ROW(TABLE_DEPARTURES, departure, directory, parts[2], .member = parts[3]);
-    return view_get(view, ret_row) ? range.end - range.first : 0;
+    struct map_row first;
+    if (!map_find_from(&view->indexes, writer_bytes(&prefix), writer_len(&prefix), key, &first))
+        return false;
+    struct reader in = reader_of(bytes_from(first.key, writer_len(&prefix)));
+    row->departure.version = key_get_number(&in);
+    row->departure.group = key_get_number(&in);
+    row->departure.member = key_get_number(&in);
+    return view_get(view, row);
+}
+
+/* Each row counts for at least ROW_BYTES of `held`, so the rows seldom need to be counted. */
+static bool has_too_many(const struct state *state, const struct row *oldest, uint64_t held)
+{
+    uint64_t rows = table_retention(oldest->table).rows;
+    if (rows == ANY_ROWS || (held > 0 && held / ROW_BYTES <= state_limit(state, rows)))
+        return false;
+    struct map_range all = view_range(&state->view, oldest, table_is_per_directory(oldest->table));
+    return all.end - all.first > state_limit(state, rows);
 }
 
 /* Notes up to where rows may be missing, so that their readers can tell. */
@@ -74,12 +89,10 @@ static bool is_too_old(const struct directory_row *directory, const struct row *
 bool retention_is_due(const struct state_view *view, const struct directory_row *directory,
                       uint64_t now_ms)
 {
-    struct map_cursor cursor;
     struct row oldest;
     uint64_t tables = view_retained_tables(view, directory->number);
     for (enum table table = TABLE_COUNTERS; tables >> table != 0; table++)
-        if ((tables >> table & 1) != 0 &&
-            find_oldest(view, table, directory->number, &cursor, &oldest) > 0 &&
+        if ((tables >> table & 1) != 0 && find_oldest(view, table, directory->number, &oldest) &&
             (is_too_old(directory, &oldest, now_ms) ||
              view_retained_bytes(view, directory->number, table) > bytes_max(view, directory)))
             return true;
@@ -90,19 +103,17 @@ void retention_expire_table(struct state *state, struct directory_row *directory
                             unsigned rows, uint64_t bytes)
 {
     struct state_view *view = &state->view;
-    struct retention retention = table_retention(table);
     uint64_t held = view_retained_bytes(view, directory->number, table), freed = 0;
-    uint64_t most = retention.rows == ANY_ROWS ? ANY_ROWS : state_limit(state, retention.rows);
-    if ((held == 0 && table_is_per_directory(table)) ||
-        (rows == 0 && held <= bytes_max(view, directory)))
+    if (held == 0 && table_is_per_directory(table))
         return;
-    struct map_cursor cursor;
     struct row oldest;
-    for (uint64_t done = 0, count;
-         (count = find_oldest(view, table, directory->number, &cursor, &oldest)) > 0; done++) {
+    for (uint64_t done = 0;; done++) {
         bool is_over = held > bytes_max(view, directory);
-        bool is_due = count > most || is_too_old(directory, &oldest, view->counters.time_ms);
-        if (!((is_due || is_over) && done < rows) && !(is_over && freed < bytes))
+        if ((done >= rows && !(is_over && freed < bytes)) ||
+            !find_oldest(view, table, directory->number, &oldest))
+            return;
+        if (!is_over && !has_too_many(state, &oldest, held) &&
+            !is_too_old(directory, &oldest, view->counters.time_ms))
             return;
         freed += row_retained_bytes(&oldest);
         raise_floor(view, directory, &oldest);

@@ -85,6 +85,18 @@ bool view_first_row(const struct state_view *view, struct map_range range,
     return view_next(cursor, ret_row);
 }
 
+bool view_find_from(const struct state_view *view, struct row *row, unsigned fields)
+{
+    static uint8_t found[MAP_KEY_MAX];
+    uint8_t buffer[MAP_KEY_MAX];
+    struct map_row stored;
+    size_t shared = key_of(buffer, row, fields).len;
+    if (!map_find_from(&view->rows, key_of(buffer, row, ROW_WHOLE_KEY), shared, found, &stored))
+        return false;
+    *row = row_of(stored);
+    return true;
+}
+
 uint32_t view_list(const struct state_view *view, const struct row *after, uint32_t limit,
                    void (*put)(struct writer *, const struct state_view *, const struct row *),
                    struct writer *out, bool *ret_last)
@@ -126,6 +138,19 @@ void view_index_numbers(const struct state_view *view, uint64_t rank, uint64_t *
         ret_numbers[i] = key_get_number(&in);
 }
 
+uint64_t view_index_next(const struct state_view *view, struct writer key, uint64_t after)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct map_row next;
+    size_t shared = writer_len(&key);
+    key_put_number(&key, after + 1);
+    if (after == UINT64_MAX ||
+        !map_find_from(&view->indexes, writer_bytes(&key), shared, buffer, &next))
+        return 0;
+    struct reader in = reader_of(bytes_from(next.key, shared));
+    return key_get_number(&in);
+}
+
 /* Adds the index row that `key` has, or removes it. Its value is `number`, unless that is NULL. */
 static void index_one(struct map *indexes, bool add, const struct writer *key,
                       const uint64_t *number)
@@ -153,7 +178,7 @@ static void index_text(struct map *indexes, bool add, enum view_index index,
 static struct writer retained_key(uint8_t buffer[MAP_KEY_MAX], uint64_t directory, enum table table)
 {
     struct writer key = view_index_key(buffer, INDEX_RETAINED, directory);
-    put_u8(&key, (uint8_t)table);
+    key_put_number(&key, table);
     return key;
 }
 
@@ -177,11 +202,9 @@ uint64_t view_retained_tables(const struct state_view *view, uint64_t directory)
 {
     uint8_t buffer[MAP_KEY_MAX];
     struct writer prefix = view_index_key(buffer, INDEX_RETAINED, directory);
-    struct map_cursor cursor;
     uint64_t tables = 0;
-    map_seek(&cursor, &view->indexes, map_prefix(&view->indexes, writer_bytes(&prefix)));
-    for (struct map_row row; map_next(&cursor, &row);)
-        tables |= UINT64_C(1) << row.key.at[row.key.len - 1];
+    for (uint64_t table = 0; (table = view_index_next(view, prefix, table)) != 0;)
+        tables |= UINT64_C(1) << table;
     return tables;
 }
 

@@ -38,6 +38,9 @@ uint64_t view_next_id(const struct state_view *view, uint64_t last);
 /* Gives the row of the first rank in this range, which borrows from `cursor`. */
 bool view_first_row(const struct state_view *view, struct map_range range,
                     struct map_cursor *cursor, struct row *ret_row);
+/* Moves `row` to the first one from its key on that shares the table and the first `fields` key
+ * fields, or returns false. Bytes in its key are valid until the next call. */
+bool view_find_from(const struct state_view *view, struct row *row, unsigned fields);
 /* Packs the rows of a table that follow `after`, as directory_list and tokens_list do. */
 uint32_t view_list(const struct state_view *view, const struct row *after, uint32_t limit,
                    void (*put)(struct writer *, const struct state_view *, const struct row *),
@@ -90,6 +93,9 @@ enum view_index {
 
 /* Begins the key of an index with its first number. `buffer` backs the writer. */
 struct writer view_index_key(uint8_t buffer[MAP_KEY_MAX], enum view_index index, uint64_t first);
+
+/* Returns the lowest number above `after` with which a key of `indexes` continues `key`, or 0. */
+uint64_t view_index_next(const struct state_view *view, struct writer key, uint64_t after);
 
 /* Reads the numbers with which the key of this rank in `indexes` begins. */
 void view_index_numbers(const struct state_view *view, uint64_t rank, uint64_t *ret_numbers,

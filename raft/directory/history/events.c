@@ -23,9 +23,7 @@ void events_add(struct applying *entry, struct event_row event)
 bool events_find_lost(const struct state_view *view, uint64_t directory, struct event_row *ret_row)
 {
     struct row row = ROW(TABLE_EVENTS, event, .directory = directory);
-    struct map_cursor cursor;
-    if (!view_first_row(view, view_range(view, &row, 1), &cursor, &row) ||
-        row.event.type != EVENT_LOST)
+    if (!view_find_from(view, &row, 1) || row.event.type != EVENT_LOST)
         return false;
     *ret_row = row.event;
     return true;

@@ -23,15 +23,16 @@ struct number_key {
  */
 static bool move(struct number_key *key, size_t given, size_t shared, bool backwards)
 {
-    uint8_t buffer[CHANGE_KEY_BYTES_MAX];
+    uint8_t buffer[CHANGE_KEY_BYTES_MAX + 1], found[MAP_KEY_MAX];
     struct map_cursor cursor;
     struct map_row row;
-    uint64_t rank =
-        map_prefix(key->map, change_index_key(buffer, key->index, key->numbers, given)).end;
-    if (backwards && rank-- == 0)
-        return false;
-    map_seek(&cursor, key->map, (struct map_range){rank, rank + 1});
-    if (!map_next(&cursor, &row))
+    struct bytes from = change_index_key(buffer, key->index, key->numbers, given);
+    if (backwards) {
+        uint64_t end = map_prefix(key->map, from).end;
+        map_seek(&cursor, key->map, (struct map_range){end - 1, end});
+    }
+    buffer[from.len++] = UINT8_MAX; /* No number begins with this byte. */
+    if (!(backwards ? map_next(&cursor, &row) : map_find_from(key->map, from, 0, found, &row)))
         return false;
     struct bytes prefix = change_index_key(buffer, key->index, key->numbers, shared);
     struct reader in = reader_of(row.key);

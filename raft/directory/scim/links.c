@@ -28,16 +28,12 @@ uint64_t links_count_members(const struct state_view *view, uint64_t directory, 
     return range.end - range.first;
 }
 
-struct map_range links_ranks(const struct state_view *view, uint64_t directory, uint64_t member,
-                             uint64_t after_id)
+struct map_range links_ranks(const struct state_view *view, uint64_t directory, uint64_t member)
 {
     uint8_t buffer[MAP_KEY_MAX];
     struct writer key = view_index_key(buffer, INDEX_MEMBERSHIPS, directory);
     key_put_number(&key, member);
-    struct map_range range = map_prefix(&view->indexes, writer_bytes(&key));
-    key_put_number(&key, after_id);
-    range.first = map_rank_after(&view->indexes, writer_bytes(&key));
-    return range;
+    return map_prefix(&view->indexes, writer_bytes(&key));
 }
 
 uint64_t links_group_at(const struct state_view *view, uint64_t rank)
@@ -50,24 +46,22 @@ uint64_t links_group_at(const struct state_view *view, uint64_t rank)
 uint64_t links_members_next(const struct state_view *view, uint64_t directory, uint64_t group,
                             uint64_t after)
 {
-    struct row row =
-        ROW(TABLE_MEMBERS, member, .directory = directory, .group = ref_id(group), .member = after);
-    struct map_cursor cursor;
+    struct row row = ROW(TABLE_MEMBERS, member, directory, ref_id(group), .member = after + 1);
     bool found = ref_type(group) == ITEM_GROUP &&
                  links_group_exists(view, directory, ref_id(group)) &&
-                 view_first_row(view, view_range_after(view, &row, 2), &cursor, &row);
+                 view_find_from(view, &row, 2);
     return found ? row.member.member : 0;
 }
 
 uint64_t links_groups_next(const struct state_view *view, uint64_t directory, uint64_t member,
                            uint64_t after)
 {
-    struct map_range range = links_ranks(view, directory, member, ref_id(after));
-    for (; range.first < range.end; range.first++) {
-        uint64_t id = links_group_at(view, range.first);
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer key = view_index_key(buffer, INDEX_MEMBERSHIPS, directory);
+    key_put_number(&key, member);
+    for (uint64_t id = ref_id(after); (id = view_index_next(view, key, id)) != 0;)
         if (links_group_exists(view, directory, id))
             return ref_of(ITEM_GROUP, id);
-    }
     return 0;
 }
 

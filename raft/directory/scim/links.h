@@ -24,12 +24,11 @@ bool links_has(const struct state_view *view, uint64_t directory, uint64_t resou
 
 /*
  * These include the rows of deleted groups. The first counts the members of a group. The second
- * gives the ranks in INDEX_MEMBERSHIPS of a member's groups above `after_id`, and the third the id
+ * gives the ranks in INDEX_MEMBERSHIPS of a member's groups, and the third the id
  * of the group at such a rank.
  */
 uint64_t links_count_members(const struct state_view *view, uint64_t directory, uint64_t id);
-struct map_range links_ranks(const struct state_view *view, uint64_t directory, uint64_t member,
-                             uint64_t after_id);
+struct map_range links_ranks(const struct state_view *view, uint64_t directory, uint64_t member);
 uint64_t links_group_at(const struct state_view *view, uint64_t rank);
 
 #endif

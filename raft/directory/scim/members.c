@@ -200,8 +200,7 @@ void members_delete(struct applying *entry, uint64_t ref)
 static enum members_step empty_next(struct applying *entry, uint64_t group)
 {
     struct row row = ROW(TABLE_MEMBERS, member, entry->directory.number, .group = group);
-    struct map_cursor cursor;
-    if (!view_first_row(entry->view, view_range(entry->view, &row, 2), &cursor, &row))
+    if (!view_find_from(entry->view, &row, 2))
         return STEP_LEAVE;
     change_apply(entry, &row, NULL);
     return STEP_EMPTY;
@@ -211,7 +210,7 @@ static enum members_step leave_next(struct applying *entry, uint64_t member)
 {
     struct state_view *view = entry->view;
     uint64_t directory = entry->directory.number;
-    struct map_range ranks = links_ranks(view, directory, member, 0);
+    struct map_range ranks = links_ranks(view, directory, member);
     bool is_last = ranks.first == ranks.end;
     uint64_t ref = is_last ? member : ref_of(ITEM_GROUP, links_group_at(view, ranks.first));
     struct row link = membership(entry, ref_id(ref), member), row = row_of_ref(directory, ref);
@@ -247,7 +246,7 @@ uint64_t members_cost(const struct state_view *view, const struct users_command 
     uint64_t ref = command->kind == USERS_SCIM
                        ? ref_of((enum item_type)(scim->type & 1), scim->id)
                        : ref_of(ITEM_USER, erases ? command->erase.id : command->delete.id);
-    struct map_range ranks = links_ranks(view, directory.number, ref, 0);
+    struct map_range ranks = links_ranks(view, directory.number, ref);
     uint64_t own = erases                  ? erasure_count(view, directory.number, ref_id(ref))
                    : is_emptied(view, ref) ? links_count_members(view, directory.number, scim->id)
                                            : 0;

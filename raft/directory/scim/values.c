@@ -8,16 +8,8 @@
 /* Returns the lowest id above `after` that follows this key in the indexes, or VALUES_NONE. */
 static uint64_t next_id(const struct state_view *view, struct writer key, uint64_t after)
 {
-    struct bytes prefix = writer_bytes(&key);
-    struct map_cursor cursor;
-    struct map_row next;
-    key_put_number(&key, after);
-    uint64_t rank = map_rank_after(&view->indexes, writer_bytes(&key));
-    map_seek(&cursor, &view->indexes, (struct map_range){rank, rank + 1});
-    if (!map_next(&cursor, &next))
-        return VALUES_NONE;
-    struct reader in = reader_of(next.key);
-    return bytes_equal(get_raw(&in, prefix.len), prefix) ? key_get_number(&in) : VALUES_NONE;
+    uint64_t id = view_index_next(view, key, after);
+    return id != 0 ? id : VALUES_NONE;
 }
 
 /* Folded emails are too short to be cut, so the ids after this key have exactly this email. */
