@@ -107,6 +107,11 @@ static const char *detail_of_nothing(const struct route *route)
            "of the API at /openapi.json, and the console at /console/";
 }
 
+static void load_body(struct exchange *x)
+{
+    fastcgi_load_body(x->connection);
+}
+
 /* Answers a request whose sender may ask. */
 static void dispatch(struct exchange *x, struct route route)
 {
@@ -122,11 +127,11 @@ static void dispatch(struct exchange *x, struct route route)
     switch (route.kind) {
     case ROUTE_HANDLER:
         if (route.large && fastcgi_body_is_unread(x->connection))
-            fastcgi_load_body(x->connection);
+            pacing_run(x, load_body);
         else if (x->request.too_big && !reads_body(x->request.method))
             respond_too_big(x);
         else if (reads_body(x->request.method) || exchange_knows_query(x, route.parameters))
-            route.handler(x);
+            pacing_run(x, route.handler);
         return;
     case ROUTE_OPTIONS:
         if (exchange_knows_query(x, route.parameters))
@@ -183,12 +188,15 @@ static void authorize(struct exchange *x, struct route route)
     bool asks =
         route.kind == ROUTE_HANDLER && !route.constant && (route.in_directory || route.guarded);
     bool loads = route.large && fastcgi_body_is_unread(x->connection);
-    if (asks && !loads && !x->request.probe) {
+    if (asks && !loads && !x->request.probe && !pacing_needs_check(x)) {
         x->unchecked = true;
         dispatch(x, route);
         return;
     }
-    x->request.body = bytes_of_text(""); /* It ends with this call, and no such handler reads it. */
+    if (!asks) /* The body ends with this call, and no such handler reads it. */
+        x->request.body = bytes_of_text("");
+    if (!pacing_keep_body(x))
+        return;
     if (loads && needs_seat(&x->request))
         x->seat = node_client_seat(x->service->node);
     exchange_authorize(x, !asks, on_authorized);
@@ -363,6 +371,7 @@ static int worker_init(struct worker *worker, const struct options *options)
     };
     int error = uv_loop_init(&worker->loop);
     error = error != 0 ? error : uv_timer_init(&worker->loop, &worker->overtime);
+    error = error != 0 ? error : pacing_init(&worker->service.pacing, &worker->loop);
     worker->beat.data = worker;
     error = error != 0 ? error : uv_timer_init(&worker->loop, &worker->beat);
     error = error != 0 ? error : uv_timer_start(&worker->beat, on_beat, 0, BEAT_MS);

@@ -306,6 +306,9 @@ void exchange_ended(struct exchange *x, unsigned status)
     if (x->service->compiling == x)
         x->service->compiling = NULL;
     x->unchecked = false;
+    pacing_leave(&x->service->pacing, &x->paced);
+    free(x->paced.body);
+    x->paced.body = NULL;
     free(x->held);
     x->held = NULL;
     free(x->long_command);

@@ -15,6 +15,7 @@
 #include "app/api/webhooks.h"
 #include "app/node/node_client.h"
 #include "app/http/notes.h"
+#include "app/http/pacing.h"
 #include "app/http/page.h"
 #include "app/http/preconditions.h"
 #include "app/http/request.h"
@@ -32,6 +33,7 @@ struct service {
     struct notes *notes;
     const char *(*route_template)(unsigned index); /* route.h */
     size_t staged_bytes;                           /* what the commands of staged.h take */
+    struct pacing pacing;
 };
 
 /* A body on its way to the client. */
@@ -62,6 +64,7 @@ struct exchange {
     enum token_role role;       /* the role that it needs */
     bool takes_link;            /* A set-up link may ask too. */
     struct noted noted;
+    struct paced paced;
     struct preconditions conditions; /* borrowed from `tags` */
     uint8_t tags[PRECONDITIONS_BYTES];
     uint8_t command[USERS_COMMAND_BYTES_MAX]; /* what call.ask.write.command points to */

@@ -8,6 +8,7 @@
 #include "app/scim/compile.h"
 #include "app/scim/discovery.h"
 #include "app/scim/parameters.h"
+#include "raft/sys/clock.h"
 #include "raft/sys/log.h"
 
 #include <inttypes.h>
@@ -236,12 +237,21 @@ struct compiling {
     uv_work_t work;
     struct service *service;
     struct fastcgi *lender;
+    struct pacing_account *account;
+    uint64_t spent_ns;
 };
 
-static void compile(uv_work_t *work)
+static void compile(struct compiling *c)
+{
+    c->is_valid = scim_compile(c->body, &c->command.scim, &c->compiled, &c->fault);
+}
+
+static void compile_on_thread(uv_work_t *work)
 {
     struct compiling *c = CONTAINER_OF(work, struct compiling, work);
-    c->is_valid = scim_compile(c->body, &c->command.scim, &c->compiled, &c->fault);
+    uint64_t began_ns = clock_thread_ns();
+    compile(c);
+    c->spent_ns = clock_thread_ns() - began_ns;
 }
 
 /* `x` is NULL if the request has ended meanwhile. */
@@ -267,6 +277,7 @@ static void on_compiled(uv_work_t *work, int status)
 {
     struct compiling *c = CONTAINER_OF(work, struct compiling, work);
     assert(status == 0); /* It is never cancelled. */
+    pacing_charge(c->account, c->spent_ns);
     submit(c->service->compiling, c);
     c->service->compiling = NULL;
     fastcgi_return_body(c->lender);
@@ -277,9 +288,10 @@ static void compile_aside(struct exchange *x, const struct compiling *write)
     static struct compiling aside; /* A worker has one large body at a time. */
     aside = *write;
     aside.service = x->service;
+    aside.account = pacing_account_of(x);
     aside.lender = fastcgi_borrow_body(x->connection);
     x->service->compiling = x;
-    int error = uv_queue_work(x->service->loop, &aside.work, compile, on_compiled);
+    int error = uv_queue_work(x->service->loop, &aside.work, compile_on_thread, on_compiled);
     assert(error == 0);
 }
 
@@ -316,7 +328,7 @@ void endpoints_write(struct exchange *x)
         return;
     }
     if (write.is_valid && verb != SCIM_DELETE)
-        compile(&write.work);
+        compile(&write);
     submit(x, &write);
 }
 

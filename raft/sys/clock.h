@@ -8,6 +8,9 @@
 uint64_t clock_ns(void);
 uint64_t clock_ms(void);
 
+/* Returns the processor time that this thread has used. It takes a system call. */
+uint64_t clock_thread_ns(void);
+
 /* Since 1970, UTC; an operator may set it, in either direction. */
 uint64_t clock_wall_ms(void);
 

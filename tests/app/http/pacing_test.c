@@ -1,0 +1,93 @@
+/* A real worker that one directory floods with bodies that are slow to read. */
+#include "app/http/pacing.h"
+#include "tests/app/stage.h"
+
+#include <criterion/criterion.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { FLOOD = 3 * PACING_WAITING_MAX };
+
+static struct stage *stage;
+static int flood[FLOOD];
+
+/* Returns a PATCH of 60 KB whose last operation is invalid. */
+static struct fcgi_ask costly(const char *uri)
+{
+    static uint8_t body[62000];
+    struct writer out = writer_of(body, sizeof(body));
+    put_text(&out, "{\"Operations\":[");
+    while (writer_room(&out) > 100)
+        put_text(&out, "{\"op\":\"add\",\"value\":{\"emails\":[\"a\",\"b\",\"c\",\"d\"]}},");
+    put_text(&out, "{\"op\":\"shuffle\"}]}");
+    return (struct fcgi_ask){
+        .method = "PATCH", .uri = uri, .body = writer_bytes(&out), .authorization = "Bearer rcd_1"};
+}
+
+static void begin_flood(uint8_t denial)
+{
+    struct fcgi_ask ask = costly("/directories/bad/scim/v2/Users/1");
+    stage = stage_start((struct stage_options){0});
+    fake_node_play(&stage->node, (struct fake_script){.denial = denial});
+    for (unsigned i = 0; i < FLOOD; i++)
+        fcgi_send(flood[i] = fcgi_connect(stage), &ask);
+}
+
+/* Returns how many requests of the flood got 429. All others must get `status`. */
+static unsigned end_flood(int status)
+{
+    unsigned limited = 0;
+    for (unsigned i = 0; i < FLOOD; i++) {
+        struct reply *reply = fcgi_receive(flood[i], 5000);
+        cr_assert(reply->status == status || reply->status == 429, "%s", reply->head);
+        cr_assert(reply->status != 400 || strstr(reply->body, "`op` must be"), "%s", reply->body);
+        cr_assert(reply->status != 429 || *reply_header(reply, "Retry-After") != '\0');
+        limited += reply->status == 429;
+        free(reply);
+        close(flood[i]);
+    }
+    return limited;
+}
+
+static int status_of(struct fcgi_ask ask)
+{
+    struct reply *reply = fcgi_ask(stage, &ask);
+    int status = reply->status;
+    free(reply);
+    return status;
+}
+
+static void end(void)
+{
+    stage_stop(stage);
+}
+
+TestSuite(pacing, .fini = end, .timeout = 120);
+
+Test(pacing, refuses_a_flood_but_no_short_request_and_no_other_directory)
+{
+    begin_flood(DENIAL_NONE);
+    cr_assert_eq(status_of(costly("/directories/good/scim/v2/Users/1")), 400);
+    struct fcgi_ask brief = costly("/directories/bad/scim/v2/Users/1");
+    brief.body.len = PACING_LONG_BYTES;
+    cr_assert_eq(status_of(brief), 400);
+    cr_assert_gt(end_flood(400), 0);
+}
+
+Test(pacing, charges_no_directory_for_requests_with_a_wrong_token)
+{
+    begin_flood(DENIAL_TOKEN);
+    cr_assert_eq(end_flood(401), 0);
+    fake_node_play(&stage->node, (struct fake_script){0});
+    cr_assert_eq(status_of(costly("/directories/bad/scim/v2/Users/1")), 400);
+}
+
+Test(pacing, forgets_the_requests_whose_clients_hang_up)
+{
+    begin_flood(DENIAL_NONE);
+    WAIT_UNTIL(fake_node_record(&stage->node).authorizes >= FLOOD, 5000);
+    for (unsigned i = 0; i < FLOOD; i++)
+        close(flood[i]);
+    WAIT_UNTIL(status_of(costly("/directories/bad/scim/v2/Users/1")) == 400, 5000);
+}
