@@ -264,7 +264,7 @@ void worker_send(struct worker *worker, struct call call)
 void worker_command(struct worker *worker, uint64_t call, uint64_t request,
                     struct users_command command)
 {
-    uint8_t encoded[USERS_COMMAND_BYTES_MAX];
+    uint8_t encoded[USERS_ENTRY_BYTES_MAX];
     struct writer out = writer_of(encoded, sizeof(encoded));
     users_command_put(&out, &command);
     worker_send(worker, (struct call){.kind = CALL_WRITE,

@@ -42,8 +42,8 @@ void workers_send_resources(struct list *list, const struct directory_row *direc
 /*
  * The replica calls this between two entries, so the current version is the one that the write
  * made. It is read at once, within the entries' budget of work, because a pin makes the next entry
- * copy pages of the map. Beyond the bytes of a turn it is pinned, and the list waits like any
- * other.
+ * copy pages of the map. Beyond the bytes of a turn, or if its directory is due for a rest, it is
+ * pinned, and the list waits like any other.
  */
 void workers_show_written(struct list *list, struct call_written written)
 {
@@ -66,7 +66,7 @@ void workers_show_written(struct list *list, struct call_written written)
                                .ref = answer.scim_done.ref,
                                .limit = 1};
     list->ask = (struct call){.kind = CALL_QUERY, .query = query};
-    if (workers->bytes < WORKERS_TURN_BYTES) {
+    if (workers->bytes < WORKERS_TURN_BYTES && list->share->rendering < WORKERS_LONG_WORK) {
         workers_send_resources(list, &directory);
         return;
     }

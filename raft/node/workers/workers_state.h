@@ -11,8 +11,9 @@
 #include <sys/queue.h>
 #include <sys/un.h>
 
-#define WORKERS_IN_BYTES 262144u
-#define WORKERS_BUCKETS  2048u
+#define WORKERS_IN_BYTES  262144u
+#define WORKERS_BUCKETS   2048u
+#define WORKERS_LONG_WORK (2 * WORK_MS) /* A directory rests after this: workers_turns.c. */
 
 enum list_state {
     LIST_RUNS,     /* it is being worked on now */
@@ -71,7 +72,8 @@ struct share {
     TAILQ_HEAD(, list) queued, waiting;
     uint32_t lists, load[LOAD_COUNT]; /* `lists` includes 1 while it is served or rests. */
     uint64_t rests_until_ms; /* 0, or until when it is not served, because a step took long */
-    size_t name_len;         /* 0 for `default` */
+    uint64_t rendering; /* the work that its answers have given the workers since its last rest */
+    size_t name_len;    /* 0 for `default` */
     uint8_t name[DIRECTORY_NAME_BYTES_MAX];
 };
 
@@ -100,9 +102,9 @@ struct workers {
     bool asked;               /* one of them has given the replica work for another turn */
     uv_idle_t busy;           /* keeps the loop turning while there is work */
     uv_timer_t wake;          /* makes it turn for the next SWEEP, or the end of a rest */
-    uint64_t served;          /* the hash of the name of the share that was served last */
+    uint64_t served;          /* the hash of the name of the directory that read or wrote last */
     uint64_t served_ms;       /* when that was */
-    uint64_t shared_until_ms; /* Until then, a directory other than that one counts as reading. */
+    uint64_t shared_until_ms; /* Until then, a directory other than that one counts as active. */
     bool ready;               /* the replica was, at the end of the last turn */
     uint64_t ready_ms;        /* when it last was */
     uint64_t scan_ms;         /* when the FOLLOWs that wait are next checked for their time */

@@ -12,17 +12,25 @@
 /* The work of one step of a list, beside what it reads. */
 #define STEP_WORK 300u
 /*
- * After a long step, a directory rests REST_TIMES as long, so that the others keep most of the
- * time. A step is long beyond LONG_WORK, which one resource can take, because it stalls the whole
- * node. Within OTHERS_MS of another directory's read, so is a step that sends LONG_BYTES of
- * resources, because the workers that render them take no turns; each of its bytes then counts as
- * RENDER_WORK. A call that has not begun after WORKERS_WAIT_MS of rests is refused.
+ * A directory rests, so that the others keep most of the time. A step beyond WORKERS_LONG_WORK,
+ * which one resource can take, stalls the whole node, and is followed by a rest of STALL_TIMES its
+ * work. Workers render answers without taking turns. So within OTHERS_MS of another directory's
+ * read or write, each WORKERS_LONG_WORK of `rendering` is followed by a rest of RENDER_TIMES that
+ * work. A call that has not begun after WORKERS_WAIT_MS of rests is refused.
  */
-#define REST_TIMES  31u
-#define LONG_WORK   (2 * WORK_MS)
-#define LONG_BYTES  (16u << 10)
-#define RENDER_WORK 8u
-#define OTHERS_MS   100u
+#define STALL_TIMES  64u
+#define RENDER_TIMES 16u
+#define OTHERS_MS    1000u
+
+static void note_active(struct workers *workers, struct bytes directory)
+{
+    uint64_t name = siphash((struct siphash_key){0},
+                            directory.len > 0 ? directory : bytes_of_text(DIRECTORY_DEFAULT));
+    if (name != workers->served)
+        workers->shared_until_ms = workers->served_ms + OTHERS_MS;
+    workers->served = name;
+    workers->served_ms = uv_now(workers->options.loop);
+}
 
 /* --- FOLLOWs that wait ------------------------------------------------------------------------ */
 
@@ -51,6 +59,8 @@ void workers_applied(struct workers *workers, const struct fsm_request *request)
     workers_upkeep_applied(workers, &command);
     if (users_command_traits(command.kind).concerns == CONCERNS_NOTHING)
         return;
+    if (!users_command_traits(command.kind).global)
+        note_active(workers, command.scope.directory);
     if (command.kind == USERS_REVOKE_TOKEN)
         rouse_all(workers, 0, command.revoke_token.id);
     bool removes = command.kind == USERS_REMOVE_DIRECTORY;
@@ -101,35 +111,31 @@ void workers_end_rests(struct workers *workers, uint64_t now_ms)
 /* Many small reads of a directory get as much of the budget as one step of another's scan. */
 static void serve_share(struct workers *workers, struct share *share)
 {
-    uint64_t before = work_meter, step = 0, sent = 0, now_ms = uv_now(workers->options.loop);
-    uint64_t name = siphash((struct siphash_key){0}, bytes_of(share->name, share->name_len));
-    if (name != workers->served)
-        workers->shared_until_ms = workers->served_ms + OTHERS_MS;
-    workers->served = name;
-    workers->served_ms = now_ms;
-    bool is_shared = now_ms < workers->shared_until_ms;
+    uint64_t before = work_meter, step = 0;
+    if (!TAILQ_FIRST(&share->queued)->need.global)
+        note_active(workers, bytes_of(share->name, share->name_len));
     share->lists++; /* It would otherwise end with its last list. */
     while (!TAILQ_EMPTY(&share->queued) && work_meter - before < WORKERS_TURN_WORK &&
-           (sent < LONG_BYTES || !is_shared) && workers->bytes < WORKERS_TURN_BYTES) {
+           share->rendering < WORKERS_LONG_WORK && workers->bytes < WORKERS_TURN_BYTES) {
         struct list *list = TAILQ_FIRST(&share->queued);
         work_meter += STEP_WORK;
-        uint64_t begun = work_meter, bytes = workers->bytes;
-        bool renders = list->ask.kind == CALL_QUERY;
+        uint64_t begun = work_meter;
         workers_move(list, LIST_RUNS);
         workers_advance(list);
         step = work_meter - begun;
-        sent = renders ? workers->bytes - bytes : 0;
     }
-    if (step < LONG_WORK && (sent < LONG_BYTES || !is_shared)) {
+    if (step < WORKERS_LONG_WORK && share->rendering < WORKERS_LONG_WORK) {
         workers_release_share(share);
         return;
     }
-    step += is_shared ? RENDER_WORK * sent : 0;
+    uint64_t rest =
+        RENDER_TIMES * share->rendering + (step < WORKERS_LONG_WORK ? 0 : STALL_TIMES * step);
+    share->rendering = 0;
     if (!TAILQ_EMPTY(&share->queued))
         TAILQ_REMOVE(&workers->turns, share, turn);
     TAILQ_INSERT_TAIL(&workers->resting, share, turn);
     /* The loop's clock still has the time before the step. */
-    share->rests_until_ms = now_ms + (1 + REST_TIMES) * step / WORK_MS;
+    share->rests_until_ms = uv_now(workers->options.loop) + rest / WORK_MS;
 }
 
 void workers_turn(struct workers *workers)

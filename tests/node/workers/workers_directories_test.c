@@ -355,6 +355,22 @@ Test(workers_directories, take_turns_at_the_budget)
         must(worker_expect(&worker, CALL_USERS).users.call == i);
 }
 
+/* Two such users fill a chunk, and take a worker long to render. */
+static void fill_with_many_values(void)
+{
+    static uint8_t text[30000];
+    for (uint64_t i = 0; i < 2; i++) {
+        struct writer out = writer_of(text, sizeof(text));
+        put_text(&out, i == 0 ? "{\"userName\":\"a\",\"x\":[[" : "{\"userName\":\"b\",\"x\":[[");
+        while (writer_room(&out) > 10)
+            put_text(&out, "1,");
+        put_text(&out, "1]]}");
+        struct users_scim create = {SCIM_CREATE, ITEM_USER, .change = writer_bytes(&out)};
+        must(run((struct users_command){.scope = OPEN, .kind = USERS_SCIM, .scim = create}).kind ==
+             USERS_SCIM_DONE);
+    }
+}
+
 static void query_page(uint64_t call)
 {
     struct call_query ask = {
@@ -364,7 +380,7 @@ static void query_page(uint64_t call)
 
 Test(workers_directories, rest_after_a_long_step_only_while_another_reads)
 {
-    fill(OPEN, 70);
+    fill_with_many_values();
     for (uint64_t call = 0; call < 2; call++) {
         rig->workers->served_ms = call == 0 ? 0 : UINT64_MAX / 2;
         rig->workers->served = 0; /* This is no directory's. */
@@ -376,9 +392,18 @@ Test(workers_directories, rest_after_a_long_step_only_while_another_reads)
     cr_assert(eq(u64, worker_expect(&worker, CALL_USERS).users.call, 2));
 }
 
-Test(workers_directories, refuse_a_read_that_has_waited_for_a_long_rest)
+Test(workers_directories, do_not_rest_after_an_ordinary_page)
 {
     fill(OPEN, 70);
+    rig->workers->shared_until_ms = UINT64_MAX;
+    query_page(1);
+    must(TAILQ_EMPTY(&rig->workers->resting));
+    (void)worker_expect(&worker, CALL_USERS);
+}
+
+Test(workers_directories, refuse_a_read_that_has_waited_for_a_long_rest)
+{
+    fill_with_many_values();
     rig->workers->served_ms = UINT64_MAX / 2;
     rig->workers->served = 0;
     query_page(1);
