@@ -5,7 +5,7 @@
 
 struct share_charge {
     TAILQ_ENTRY(share_charge) link;
-    uint64_t index, work;
+    uint64_t index, work, admitted_ms;
     struct fsm_cost cost;
 };
 
@@ -54,11 +54,13 @@ uint64_t shares_expect(const struct shares *shares, const struct fsm_cost *cost)
 
 bool shares_admit(const struct shares *shares, const struct fsm_cost *cost, uint64_t now_ms)
 {
+    if (shares->large > 0) /* rule 2 */
+        return false;
     struct share_account account = account_of(shares, cost->share);
     uint64_t work = shares_expect(shares, cost);
     if (account.paid_ns > (now_ms + SHARE_BURST_MS) * WORK_MS) /* rule 3 */
         return work <= SHARE_LIGHT_WORK && account.expected == 0;
-    return work > SHARE_WORK ? shares->large == 0 : account.expected < SHARE_WORK;
+    return work > SHARE_WORK || account.expected < SHARE_WORK;
 }
 
 uint64_t shares_debt(const struct shares *shares, uint64_t share)
@@ -66,15 +68,16 @@ uint64_t shares_debt(const struct shares *shares, uint64_t share)
     return account_of(shares, share).paid_ns;
 }
 
-bool shares_charge(struct shares *shares, const struct fsm_cost *cost, uint64_t index)
+bool shares_charge(struct shares *shares, const struct fsm_cost *cost, uint64_t index,
+                   uint64_t now_ms)
 {
     if (cost->share == 0)
         return true;
     struct share_charge *charge = malloc(sizeof(*charge));
     if (charge == NULL)
         return false;
-    *charge =
-        (struct share_charge){.index = index, .work = shares_expect(shares, cost), .cost = *cost};
+    *charge = (struct share_charge){
+        .index = index, .work = shares_expect(shares, cost), .admitted_ms = now_ms, .cost = *cost};
     TAILQ_INSERT_TAIL(&shares->charges, charge, link);
     struct share_account account = account_of(shares, cost->share);
     account.expected += charge->work;
@@ -122,7 +125,11 @@ void shares_settle(struct shares *shares, uint64_t index, struct share_spent spe
         shares->others_ms = shares->last_ms;
     shares->last_share = first->cost.share;
     shares->last_ms = now_ms;
-    if (spent.longest > SHARE_STALL_WORK && now_ms < shares->others_ms + SHARE_OTHERS_MS)
+    bool is_shared = first->admitted_ms < shares->others_ms + SHARE_OTHERS_MS;
+    uint64_t held_ns = (now_ms - first->admitted_ms) * WORK_MS;
+    if (is_shared && spent.work > SHARE_WORK && held_ns > spent.work)
+        spent.work = held_ns; /* rule 5 */
+    if (is_shared && spent.longest > SHARE_STALL_WORK)
         spent.work += (SHARE_STALL_TIMES - 1) * spent.longest; /* rule 4 */
     release(shares, first, spent.work, now_ms);
 }

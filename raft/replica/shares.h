@@ -5,13 +5,18 @@
  *
  *  1. A share admits a write while its entries that are not applied yet are expected to take less
  *     than SHARE_WORK.
- *  2. A write that is expected to take more is large. One large entry at a time is not applied yet,
- *     over all shares. Among large writes that wait, the share with the least debt goes first.
+ *  2. A write that is expected to take more is large. Until a large entry is applied, no write of
+ *     any share is admitted: in the log it would wait as long, would hold up the reads that it
+ *     concerns, and could not be refused any more. Among large writes that wait, the share with the
+ *     least debt goes first.
  *  3. An entry that took more than SHARE_LIGHT_WORK adds SHARE_PART times its work to the debt of
  *     its share, which time pays off. The first SHARE_BURST_MS are free, and at most
  *     SHARE_DEBT_MS are owed. A share in debt admits only light writes, one at a time.
  *  4. A step of more than SHARE_STALL_WORK cannot be sliced, and stalls all reads. Within
  *     SHARE_OTHERS_MS of a read or of another share's write, it counts SHARE_STALL_TIMES.
+ *  5. Within the same time, an entry that took more than SHARE_WORK counts with all the time since
+ * its admission. On a slow or busy host, it would otherwise pay off its debt while it holds the
+ * log.
  *
  * So a share's costly entries take one SHARE_PART of the time, and a write waits for one large
  * entry at most. None of this is replicated: a new leader begins without debts.
@@ -29,9 +34,10 @@
 #define SHARE_BURST_MS    2000u
 #define SHARE_DEBT_MS     1500u
 #define SHARE_STALL_WORK  WORK_MS
-#define SHARE_STALL_TIMES 8u
+#define SHARE_STALL_TIMES 16u
 #define SHARE_OTHERS_MS   1000u
-/* A write that is not admitted in this time is refused. It is longer than any debt. */
+/* A write that is not admitted in this time is refused, unless it is not large and waits for a
+ * large entry. It is longer than any debt. */
 #define SHARE_WAIT_MS 2000u
 
 /* Subjects are counted by their hash. Two with one hash only make an estimate too high. */
@@ -58,7 +64,8 @@ bool shares_admit(const struct shares *shares, const struct fsm_cost *cost, uint
 uint64_t shares_debt(const struct shares *shares, uint64_t share);
 
 /* Counts an admitted write as entry `index`. Returns false if there is no memory. */
-NODISCARD bool shares_charge(struct shares *shares, const struct fsm_cost *cost, uint64_t index);
+NODISCARD bool shares_charge(struct shares *shares, const struct fsm_cost *cost, uint64_t index,
+                             uint64_t now_ms);
 /* Forgets the entries from `index` on, which did not go into the log, or may be replaced. */
 void shares_cancel(struct shares *shares, uint64_t index);
 /* What an entry took in all, and in its longest step. */

@@ -12,6 +12,8 @@
 #define GATHER_MS 5u
 /* How long the leader holds a forwarded write at most, and never for two election timeouts. */
 #define FORWARDED_HOLD_MS 500u
+/* How long a write waits for a large entry. The rest of its time is for its own commit. */
+#define BUSY_WAIT_MS (REPLICA_WAIT_MS - 100u)
 
 int writes_init(struct writes *writes, uint64_t random)
 {
@@ -261,6 +263,14 @@ int writes_forwarded(struct writes *writes, const struct driver *driver, raft_no
     return 0;
 }
 
+/* Returns true if a write that is held back for this reason is to be refused now, because its next
+ * chance of a refusal is `next_ms` away. */
+static bool is_overdue(uint8_t reason, uint64_t waited_ms, uint64_t next_ms)
+{
+    return reason == CALL_LIMIT ? waited_ms >= SHARE_WAIT_MS
+                                : reason == CALL_BUSY && waited_ms + next_ms >= BUSY_WAIT_MS;
+}
+
 void writes_forward_refused(struct writes *writes, const struct driver *driver, raft_node_id from,
                             const struct peer_forward_refused *refused)
 {
@@ -273,7 +283,8 @@ void writes_forward_refused(struct writes *writes, const struct driver *driver, 
         if (call_reason_text(refused->reason) != NULL)
             pending->reason = (enum call_reason)refused->reason;
         bool is_limited = refused->reason == CALL_LIMIT;
-        if (is_limited && driver_now_ms(driver) - pending->born_ms >= SHARE_WAIT_MS) {
+        if (is_overdue(refused->reason, driver_now_ms(driver) - pending->born_ms,
+                       FORWARDED_HOLD_MS)) {
             if (pending->in_doubt == 0) /* Otherwise the leader still holds another sending. */
                 give_up(writes, driver, pending);
             return;
@@ -319,12 +330,14 @@ static void end_if_overdue(struct writes *writes, const struct driver *driver,
                            struct pending *pending, uint64_t now_ms)
 {
     uint64_t waited_ms = now_ms - pending->born_ms;
-    if (pending->from.n == 0 && waited_ms >= SHARE_WAIT_MS && pending->in_doubt == 0) {
-        pending->reason = CALL_LIMIT;
+    bool is_large = shares_expect(&writes->shares, &pending->cost) > SHARE_WORK;
+    uint8_t reason = writes->shares.large > 0 && !is_large ? CALL_BUSY : CALL_LIMIT;
+    if (pending->from.n == 0 && is_overdue(reason, waited_ms, 0) && pending->in_doubt == 0) {
+        pending->reason = (enum call_reason)reason;
         give_up(writes, driver, pending);
     } else if (pending->from.n != 0 && (waited_ms >= FORWARDED_HOLD_MS ||
                                         waited_ms >= 2 * (uint64_t)driver->options.election_ms)) {
-        refuse_forwarded(driver, pending->from, &pending->id, CALL_LIMIT);
+        refuse_forwarded(driver, pending->from, &pending->id, reason);
         end(writes, pending);
     }
 }
@@ -336,8 +349,8 @@ static bool gather(struct writes *writes, const struct driver *driver, struct pe
     size_t bytes = wal_entry_bytes(pending->len);
     if (writes->proposed == RAFT_APPEND_ENTRIES_MAX || bytes > *room ||
         !driver_make_room(driver, 1, pending->len) ||
-        !shares_charge(&writes->shares, &pending->cost,
-                       writes->proposed_first.n + writes->proposed))
+        !shares_charge(&writes->shares, &pending->cost, writes->proposed_first.n + writes->proposed,
+                       driver_now_ms(driver)))
         return false;
     *room -= bytes;
     (void)entries_push(driver->entries, RAFT_COMMAND, bytes_of(pending->request, pending->len));

@@ -20,6 +20,7 @@ struct counter_pair {
     uint64_t total, other;
 };
 
+bool counter_is_slow;
 uint64_t counter_work, counter_expected, counter_erased;
 static const struct bytes totals_key = {(const uint8_t *)"\1t", 2};
 
@@ -141,6 +142,8 @@ static int apply(struct fsm *fsm, uint64_t index, const struct fsm_request *requ
     uint8_t key[17];
     if (!can_read(request->command))
         return -EBADMSG;
+    if (counter_is_slow)
+        return -EAGAIN;
     skip(fsm, index, 0);
     if (answered(fsm, request, answer) != FSM_UNANSWERED)
         return 0;

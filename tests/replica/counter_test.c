@@ -35,7 +35,7 @@ static struct counter_node {
 
 static uint64_t clock_ms = 1000, answer;
 static enum call_reason refusal;
-static uint32_t raised;
+static uint32_t raised, unknowns_left;
 
 static uint64_t on_clock(void *context)
 {
@@ -55,6 +55,12 @@ static void on_refused(void *context, struct replica_client client, enum call_re
 {
     (void)context, (void)client;
     refusal = reason;
+}
+
+static void on_unknown(void *context, struct replica_client client)
+{
+    (void)context, (void)client;
+    cr_assert(unknowns_left-- > 0, "the outcome of a write is unknown");
 }
 
 static void on_save(void *context, struct fsm_version take_version, raft_term term,
@@ -126,6 +132,7 @@ static void open_replica(struct counter_node *node)
                                                .wall_ms = on_clock,
                                                .written = on_written,
                                                .refused = on_refused,
+                                               .unknown = on_unknown,
                                                .save = on_save,
                                                .ready = on_ready,
                                                .log_event = on_log_event,
@@ -316,12 +323,58 @@ Test(replica_counter, refuses_at_any_node_the_writes_that_their_share_does_not_a
                       &(struct request_id){{amount + 1, 1}}, bytes_of((const uint8_t[8]){2}, 8));
         run(50);
         cr_assert(answer != 0 && refusal == 0, "another share's write does not wait");
-        run(REPLICA_WAIT_MS - 500); /* An unknown outcome would call a hook that is NULL. */
+        run(REPLICA_WAIT_MS - 500);
         cr_assert(refusal == CALL_LIMIT && replica_status(nodes[at].replica).waiting == 0);
         run(10000);
         uint64_t added = counter_total(replica_fsm(nodes[at].replica)) - total - 2;
         cr_assert(added == 2u * (amount - 10u) + 2, "the first two happen, and no refused one");
     }
+}
+
+/* An odd amount is a write of the share with the expected work. */
+static void write_and_run(const struct counter_node *node, uint8_t amount, uint32_t ms)
+{
+    static uint8_t serial;
+    replica_write(node->replica, (struct replica_client){0}, &(struct request_id){{++serial, 2}},
+                  bytes_of((const uint8_t[8]){amount}, 8));
+    run(ms);
+}
+
+Test(replica_counter, keeps_writes_out_of_the_log_until_a_large_entry_is_applied)
+{
+    counter_expected = 2 * SHARE_WORK;
+    for (uint32_t at = 0; at < NODES; at++) {
+        const struct counter_node *node = &nodes[at];
+        uint64_t total = counter_total(replica_fsm(node->replica));
+        counter_is_slow = true;
+        refusal = 0;
+        unknowns_left = 1; /* Only the large write may be in doubt. */
+        write_and_run(node, 1, 100);
+        uint64_t last = replica_status(node->replica).raft.last.n;
+        write_and_run(node, 10, 3000);
+        cr_assert(refusal == 0);
+        write_and_run(node, 100, 2500);
+        cr_assert(eq(u64, replica_status(node->replica).raft.last.n, last));
+        cr_assert(refusal == CALL_BUSY);
+        counter_is_slow = false;
+        run(1000);
+        cr_assert(eq(u64, counter_total(replica_fsm(node->replica)), total + 101));
+    }
+}
+
+Test(replica_counter, charges_a_large_entry_for_the_time_that_it_held_the_log)
+{
+    uint64_t total = counter_total(replica_fsm(nodes[0].replica));
+    counter_work = counter_expected = SHARE_WORK + 1;
+    counter_is_slow = true;
+    for (uint32_t i = 0; i < NODES; i++)
+        nodes[i].replica->writes.shares.others_ms = clock_ms;
+    write_and_run(&nodes[0], 1, 2000);
+    counter_is_slow = false;
+    write_and_run(&nodes[0], 3, SHARE_DEBT_MS - 200);
+    cr_assert(eq(u64, answer, total + 1));
+    run(600);
+    cr_assert(eq(u64, answer, total + 4));
 }
 
 Test(replica_counter, saves_a_snapshot_after_costly_entries)

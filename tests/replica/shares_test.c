@@ -200,7 +200,8 @@ Test(replica_shares, a_hostile_directory_gets_a_small_part_of_the_time_in_short_
 {
     struct chance chance = {1};
     uint64_t begun_ns = now_ns(), begun_work = work_meter, asked_ns = now_ns(), longest_wait = 0;
-    while (now_ns() - begun_ns < 6000 * WORK_MS) {
+    ask(0, "bad", costly_patch(1, 500)); /* The costliest entry must be among the admitted ones. */
+    while (now_ns() - begun_ns < 20000 * WORK_MS) {
         for (uint64_t client = 0; client < CLIENTS; client++)
             if (!node.waits[client])
                 ask(client, "bad", hostile_command(&chance));
