@@ -4,8 +4,9 @@
 #include <errno.h>
 #include <inttypes.h>
 
-/* No further batch is encoded while so many commands are under way. */
-#define WINDOW 4u
+/* No further batch is encoded while so many commands are under way. Two keep Redis busy, and more
+ * would only make the turns of the loop longer. */
+#define WINDOW 2u
 
 /*
  * The steps of map_diff in a batch. Outside a transaction, Redis syncs its file whenever the 16 KiB
