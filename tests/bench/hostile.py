@@ -24,7 +24,8 @@ import costly  # noqa: E402
 KIND, MEMBERS, URLS = sys.argv[1], int(sys.argv[2]), sys.argv[3:]
 BASE = f"/directories/{KIND}/scim/v2"
 PAUSE_S = 0.1  # after a 429, so that this program leaves the processors to the nodes
-USER, GROUP, SEARCH = "/Users/{}?attributes=id", "/Groups/{}", "/Users/.search"
+USER, ECHO = BASE + "/Users/{}?attributes=id", BASE + "/Users/{}?attributes=x.a"
+GROUP, SEARCH, EVENTS = BASE + "/Groups/{}", BASE + "/Users/.search", f"/directories/{KIND}/events"
 
 
 def replacing(values: Iterable[costly.Object]) -> list[costly.Object]:
@@ -40,11 +41,14 @@ resource, path, expected, requests = {
     "pages": lambda: (costly.nested(), SEARCH, 200, [costly.projection()]),
     "emails": lambda: ({}, USER, 200, replacing(map(costly.emails, "ab"))),
     "folding": lambda: ({}, USER, 200, replacing(map(costly.slow_text, "ab"))),
+    "invalid": lambda: ({}, USER, 400, [costly.invalid_patch()]),
+    "echoes": lambda: (costly.nested(), ECHO, 200, replacing({"title": text} for text in "ab")),
+    "events": lambda: (costly.nested(), EVENTS, 200, [None]),
     "members": lambda: ({}, GROUP, 204, [
         *replacing([{"members": costly.members(MEMBERS)}]), costly.remove_members()]),
     "bodies": lambda: ({}, GROUP, 204, [costly.many_names()]),
 }[KIND]()
-method = "POST" if path == SEARCH else "PATCH"
+method = {SEARCH: "POST", EVENTS: "GET"}.get(path, "PATCH")
 connections = 8 if path == GROUP else 64  # at each node: the limits for large and small bodies
 
 
@@ -86,7 +90,7 @@ def repeat(number: int) -> Counter[int]:
     for body in itertools.cycle(bodies):
         while not stopped.is_set():
             try:
-                status = send(connection, method, BASE + path.format(ids[number]), body, token)[0]
+                status = send(connection, method, path.format(ids[number]), body, token)[0]
             except ConnectionError:  # nginx may refuse a large body before it has read it.
                 connection.close()
                 status = 429
@@ -100,7 +104,7 @@ def repeat(number: int) -> Counter[int]:
 
 
 token, ids = prepare()
-bodies, stopped = list(map(encoded, requests)), Event()
+bodies, stopped = [encoded(one) if one else None for one in requests], Event()
 with ThreadPoolExecutor(len(ids)) as pool:
     counts = pool.map(repeat, range(len(ids)))
     print("ready", flush=True)

@@ -1,7 +1,7 @@
 # What a quiet directory feels while another one does its worst; sourced by run.
 # shellcheck shell=bash disable=SC2154,SC2034
 
-NEIGHBOUR_HOSTILE='patches refused searches scans pages emails folding members bodies' # see hostile.py
+NEIGHBOUR_HOSTILE='patches refused searches scans pages emails folding invalid echoes events members bodies' # see hostile.py
 
 # neighbour_load KEY CONNECTIONS REQUEST EXPECTED
 neighbour_load() {

@@ -48,6 +48,11 @@ def emails(stem: str) -> Object:
     return {"emails": [{"value": f"{stem}{number}"} for number in range(1500)]}
 
 
+def invalid_patch() -> Object:
+    """Takes the worker long to read, and is refused at its end, so it never reaches the log."""
+    return patch(*({"op": "add", "value": emails(stem)} for stem in "ab"), {"op": "shuffle"})
+
+
 def slow_text(stem: str) -> Object:
     return {"emails": [{"value": f"{stem}{number}" + SLOW_TO_FOLD * 80} for number in range(120)]}
 
