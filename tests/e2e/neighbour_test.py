@@ -194,6 +194,7 @@ def costly_searches_cause_no_election(d: Directory) -> None:
         for body in (costly.long_search("x pr"), costly.long_search()):
             for answer in _at_once(d, [("POST", "/Users/.search", body)] * len(NODES), 200, 400):
                 assert answer.status == 200 or answer.json["scimType"] == "tooMany"
+    same(_insist(d, 400, "POST", "/Users/.search", costly.long_search())["scimType"], "tooMany")
     d.bearer = writer
     d.finds('userName eq "nobody"')
 

@@ -45,6 +45,15 @@ Test(scim, loses_no_request_or_member_of_a_provider_when_leaders_die, .timeout =
     stack_stop(&stack);
 }
 
+Test(scim, shows_a_write_whole_or_visibly_cut, .timeout = 300)
+{
+    setenv("ROLLCALL_ELECTION_MS", "2000", 1);
+    struct stack stack = stack_start_nodes(3);
+
+    operator_does(&stack, 0, "3 passed", TESTS "answers_test.py");
+    stack_stop(&stack);
+}
+
 /* No busy machine is silent for two seconds, but these requests would stall a node for longer. */
 Test(scim, lets_no_directory_hurt_the_cluster_or_its_neighbour, .timeout = 600)
 {
