@@ -362,6 +362,24 @@ Test(replica_counter, keeps_writes_out_of_the_log_until_a_large_entry_is_applied
     }
 }
 
+Test(replica_counter, refuses_no_copy_of_a_forwarded_write_that_is_in_the_log)
+{
+    struct replica *follower =
+        nodes[replica_status(nodes[0].replica).raft.role == RAFT_LEADER].replica;
+    uint64_t total = counter_total(replica_fsm(follower));
+    counter_expected = 2 * SHARE_WORK;
+    counter_is_slow = true;
+    for (uint32_t copy = 0; copy < 2; copy++)
+        replica_write(follower, (struct replica_client){0}, &(struct request_id){{1, 3}},
+                      bytes_of((const uint8_t[8]){1}, 8));
+    run(700); /* The leader has stopped holding the second copy. */
+    const struct pending *first = TAILQ_FIRST(&follower->writes.sent);
+    cr_assert(first->reason != CALL_LIMIT && TAILQ_NEXT(first, link)->reason != CALL_LIMIT);
+    counter_is_slow = false;
+    run(500);
+    cr_assert(refusal == 0 && answer == total + 1 && replica_status(follower).waiting == 0);
+}
+
 Test(replica_counter, charges_a_large_entry_for_the_time_that_it_held_the_log)
 {
     uint64_t total = counter_total(replica_fsm(nodes[0].replica));
