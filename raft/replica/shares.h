@@ -15,8 +15,7 @@
  *  4. A step of more than SHARE_STALL_WORK cannot be sliced, and stalls all reads. Within
  *     SHARE_OTHERS_MS of a read or of another share's write, it counts SHARE_STALL_TIMES.
  *  5. Within the same time, an entry that took more than SHARE_WORK counts with all the time since
- * its admission. On a slow or busy host, it would otherwise pay off its debt while it holds the
- * log.
+ *     its admission. On a slow or busy host, it would otherwise pay off its debt meanwhile.
  *
  * So a share's costly entries take one SHARE_PART of the time, and a write waits for one large
  * entry at most. None of this is replicated: a new leader begins without debts.
