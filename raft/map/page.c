@@ -123,7 +123,7 @@ static inline size_t common_len(struct bytes a, struct bytes b)
 /* --- Reading --- */
 
 /* Suffixes differ within their first bytes, so this is faster than a call of memcmp. */
-inline int map_key_compare(struct bytes a, struct bytes b)
+static inline int compare(struct bytes a, struct bytes b)
 {
     size_t len = common_len(a, b);
     if (len < a.len && len < b.len)
@@ -131,10 +131,15 @@ inline int map_key_compare(struct bytes a, struct bytes b)
     return (a.len > b.len) - (a.len < b.len);
 }
 
+int map_key_compare(struct bytes a, struct bytes b)
+{
+    return compare(a, b);
+}
+
 bool map_page_find(const struct map_page *page, struct bytes key, uint32_t *ret_at)
 {
     struct bytes head = {key.at, key.len < page->prefix_len ? key.len : page->prefix_len};
-    int order = map_key_compare(head, (struct bytes){data(page), page->prefix_len});
+    int order = compare(head, (struct bytes){data(page), page->prefix_len});
     if (order != 0) {
         *ret_at = order < 0 ? 0 : page->count;
         return false;
@@ -143,7 +148,7 @@ bool map_page_find(const struct map_page *page, struct bytes key, uint32_t *ret_
     /* Most keys are beside the one that was last sought here, so the first two probes go there. */
     uint32_t low = 0, high = page->count, at = page->hint < high ? page->hint : high - 1;
     for (bool is_first = true; low < high; is_first = false) {
-        order = map_key_compare(key, suffix(page, at));
+        order = compare(key, suffix(page, at));
         if (order == 0)
             low = high = at;
         else if (order < 0)
@@ -185,7 +190,7 @@ uint32_t map_page_value_refs(const struct map_page *leaf, uint32_t at)
     return shared != NULL ? shared->refs : 1;
 }
 
-inline struct map_link map_page_link(const struct map_page *branch, uint32_t at)
+struct map_link map_page_link(const struct map_page *branch, uint32_t at)
 {
     struct map_link link;
     memcpy(&link, link_bytes(branch, at), sizeof(link));
@@ -387,7 +392,7 @@ struct map_page *map_page_remove(struct map_page *page, uint32_t at)
     return page;
 }
 
-inline void map_page_set_link(struct map_page *branch, uint32_t at, struct map_link link)
+void map_page_set_link(struct map_page *branch, uint32_t at, struct map_link link)
 {
     assert(branch->refs == 1);
     memcpy(link_bytes(branch, at), &link, sizeof(link));
