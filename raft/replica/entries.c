@@ -1,5 +1,7 @@
 #include "raft/replica/entries.h"
 
+#include "raft/map/fsm.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -108,4 +110,18 @@ void entries_drop_from(struct entries *entries, raft_index index)
         entries->count--;
         entries->end = slot(entries, (raft_index){entries->first.n + entries->count})->at;
     }
+}
+
+bool entries_have_request(const struct entries *entries, uint64_t after,
+                          const struct request_id *id)
+{
+    uint64_t end = entries->first.n + entries->count;
+    enum raft_entry_kind kind;
+    struct bytes payload;
+    struct fsm_request request;
+    for (uint64_t i = end - 1; i > after && end - i <= ENTRIES_SEARCHED_MAX; i--)
+        if (entries_get(entries, (raft_index){i}, &kind, &payload) && kind == RAFT_COMMAND &&
+            fsm_request_decode(payload, &request) == 0 && request_id_equal(&request.id, id))
+            return true;
+    return false;
 }

@@ -42,4 +42,9 @@ bool entries_get(const struct entries *entries, raft_index index, enum raft_entr
 void entries_drop_to(struct entries *entries, raft_index index);
 void entries_drop_from(struct entries *entries, raft_index index);
 
+/* Returns true if an entry above `after` has this request id. Only the newest are searched. */
+#define ENTRIES_SEARCHED_MAX 1024u
+bool entries_have_request(const struct entries *entries, uint64_t after,
+                          const struct request_id *id);
+
 #endif

@@ -12,8 +12,6 @@
 #define GATHER_MS 5u
 /* How long the leader holds a forwarded write at most, and never for two election timeouts. */
 #define FORWARDED_HOLD_MS 500u
-/* So many entries are searched for a copy of a forwarded write, before it is refused. */
-#define LOGGED_SEARCH_MAX 1024u
 /* How long a write waits for a large entry. The rest of its time is for its own commit. */
 #define BUSY_WAIT_MS (REPLICA_WAIT_MS - 100u)
 
@@ -222,27 +220,12 @@ void writes_ask(struct writes *writes, const struct driver *driver, struct repli
 
 /* --- forwarded to here ------------------------------------------------------------------------ */
 
-/* Returns true if one of the newest entries that are not applied has this request id. */
-static bool is_logged(const struct driver *driver, const struct request_id *id)
-{
-    uint64_t end = driver->entries->first.n + driver->entries->count;
-    enum raft_entry_kind kind;
-    struct bytes payload;
-    struct fsm_request request;
-    for (uint64_t i = end - 1; i > driver->applied && end - i <= LOGGED_SEARCH_MAX; i--)
-        if (entries_get(driver->entries, (raft_index){i}, &kind, &payload) &&
-            kind == RAFT_COMMAND && fsm_request_decode(payload, &request) == 0 &&
-            request_id_equal(&request.id, id))
-            return true;
-    return false;
-}
-
 /* A refusal names only the request id, so the sender may take it for another copy of that request.
  * Therefore none is sent while a copy is in the log. */
 static void refuse_forwarded(const struct driver *driver, raft_node_id from,
                              const struct request_id *id, uint8_t reason)
 {
-    if (is_logged(driver, id))
+    if (entries_have_request(driver->entries, driver->applied, id))
         return;
     struct peer_control control = {
         .kind = PEER_FORWARD_REFUSED,
