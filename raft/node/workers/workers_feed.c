@@ -82,7 +82,7 @@ static void read_events(const struct list *list, const struct state_view *view,
                                    .place = {ask->after, ask->step},
                                    .begin = ask->begin,
                                    .limit = ask->limit};
-    struct bytes lane = ask->scope.directory;
+    struct bytes lane = list->scope.directory;
     if (ask->events.webhook != 0 ? !backlog_read(view, lane, &reader, out)
                                  : !events_next(view, &reader, out))
         changes->result = CALL_FEED_GONE;
