@@ -16,10 +16,9 @@
 
 struct attempt {
     LIST_ENTRY(attempt) link;
-    struct node_client *node;
+    struct attempts *all;
     struct receiver *receiver;
     struct lane *lane;
-    void (*on_done)(bool is_outdated);
     struct node_call call;
     struct post post;
     struct attempt_outcome outcome;
@@ -31,14 +30,12 @@ struct attempt {
     size_t len;
 };
 
-static size_t bytes_of_all;
-
 static void release(struct attempt *a)
 {
-    node_client_cancel(a->node, &a->call);
+    node_client_cancel(a->all->host->node, &a->call);
     post_cancel(&a->post);
     LIST_REMOVE(a, link);
-    bytes_of_all -= a->len;
+    a->all->bytes -= a->len;
     free(a->body);
     free(a);
 }
@@ -53,12 +50,13 @@ void attempt_cancel_all(struct receiver *receiver)
 
 static void finish(struct attempt *a, enum attempt_result result, bool is_outdated)
 {
-    void (*on_done)(bool) = a->on_done;
+    struct attempts *all = a->all;
     a->outcome.result = result;
     schedule_finish(&a->receiver->schedule, a->lane, &a->outcome,
-                    (struct schedule_time){clock_ms(), clock_wall_ms()}, (uint32_t)random());
+                    (struct schedule_time){clock_ms(), clock_wall_ms()},
+                    (uint32_t)all->host->random(all->host->context));
     release(a);
-    on_done(is_outdated);
+    all->on_done(all, is_outdated);
 }
 
 /* --- posting ---------------------------------------------------------------------------------- */
@@ -142,7 +140,7 @@ static void append(struct attempt *a, struct bytes text)
     memcpy(body + a->len, text.at, text.len);
     a->body = body;
     a->len += text.len;
-    bytes_of_all += text.len;
+    a->all->bytes += text.len;
 }
 
 static void begin_body(struct attempt *a, const struct event *first)
@@ -181,7 +179,7 @@ static bool add_events(struct attempt *a, const struct call_changes *changes)
     }
     a->outcome.after = changes->step.first;
     a->outcome.more = changes->last == 0;
-    a->is_full = a->outcome.count == a->limit || bytes_of_all > ATTEMPTS_BYTES_MAX;
+    a->is_full = a->outcome.count == a->limit || a->all->bytes > ATTEMPTS_BYTES_MAX;
     return true;
 }
 
@@ -216,21 +214,19 @@ static bool ask(struct attempt *a)
     follow->begin = at->basis;
     follow->step = (struct feed_step){at->basis != 0 ? FEED_EVENT : 0, at->after, 0};
     follow->limit = a->limit - at->count;
-    return node_client_ask(a->node, &a->call) == 0;
+    return node_client_ask(a->all->host->node, &a->call) == 0;
 }
 
-bool attempt_begin(struct node_client *node, struct receiver *receiver, struct lane *lane,
-                   void (*on_done)(bool is_outdated))
+bool attempt_begin(struct attempts *all, struct receiver *receiver, struct lane *lane)
 {
     const struct webhook_endpoint *settings = &receiver->settings;
     struct attempt *a = malloc(sizeof(*a));
     if (a == NULL)
         abort();
     *a = (struct attempt){
-        .node = node,
+        .all = all,
         .receiver = receiver,
         .lane = lane,
-        .on_done = on_done,
         .call = {.elsewhere = true, .patient = true, .on_answer = on_events},
         .outcome = {.result = ATTEMPT_UNREAD, .basis = lane->basis, .after = lane->position},
         .limit = lane->count > 0 && lane->count < settings->batch ? lane->count : settings->batch,

@@ -6,7 +6,7 @@
 #ifndef ROLLCALL_APP_SENDER_ATTEMPT_H
 #define ROLLCALL_APP_SENDER_ATTEMPT_H
 
-#include "app/node/node_client.h"
+#include "app/sender/sender.h"
 #include "app/sender/post.h"
 #include "app/sender/schedule.h"
 
@@ -18,6 +18,14 @@
 
 struct attempt;
 
+/* What the attempts of one sender share. */
+struct attempts {
+    const struct sender_host *host;
+    /* It follows schedule_finish. `is_outdated` says that the endpoints must be listed again. */
+    void (*on_done)(struct attempts *all, bool is_outdated);
+    size_t bytes; /* of their bodies */
+};
+
 /* An endpoint as the sender has it. */
 struct receiver {
     LIST_ENTRY(receiver) link;
@@ -28,10 +36,8 @@ struct receiver {
     struct schedule schedule;
 };
 
-/* `on_done` is called after schedule_finish, and never from within. `is_outdated` says that the
- * endpoints must be listed again. Returns false, after schedule_finish, if it could not begin. */
-NODISCARD bool attempt_begin(struct node_client *node, struct receiver *receiver, struct lane *lane,
-                             void (*on_done)(bool is_outdated));
+/* `on_done` never comes from within. Returns false, after schedule_finish, if it cannot begin. */
+NODISCARD bool attempt_begin(struct attempts *all, struct receiver *receiver, struct lane *lane);
 /* Ends all attempts of a receiver whose schedule is about to end. */
 void attempt_cancel_all(struct receiver *receiver);
 

@@ -1,0 +1,330 @@
+#include "app/sender/sender.h"
+
+#include "app/sender/attempt.h"
+#include "raft/sys/clock.h"
+#include "raft/sys/log.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define TICK_MS    200u
+#define SAVE_MS    1000u
+#define SAVE_BYTES (16u << 10)
+#define WAIT_MS    2000u /* for new events, which is less than the deadline of a call */
+/* After sender_stop, attempts have so long to end, and the last save as long again. */
+#define STOP_MS 1000u
+
+struct sender {
+    struct sender_host host;
+    struct attempts attempts;
+    struct node_call status, list, heads, save;
+    LIST_HEAD(, receiver) receivers;
+    struct receiver *listed; /* whose lanes the list has reached */
+    bool leads;
+    uint64_t revision; /* the index of the last whole list; 0: a list is needed */
+    uint64_t empty_at; /* the index of the last list, if that had no endpoint */
+    uint64_t tick_ms;  /* when the next tick is due */
+    uint64_t save_ms;  /* when the next save may begin */
+    uint64_t stop_ms;  /* when sender_stop was called, or 0 */
+    uint8_t command[SAVE_BYTES + USERS_COMMAND_BYTES_MAX];
+};
+
+// NOLINTBEGIN(bugprone-macro-parentheses): the argument is a name that it declares.
+#define FOR_RECEIVERS(r) \
+    for (struct receiver *r = LIST_FIRST(&s->receivers); r != NULL; r = LIST_NEXT(r, link))
+// NOLINTEND(bugprone-macro-parentheses)
+
+static void list_receivers(struct sender *s);
+static void serve(struct sender *s);
+
+/* Returns false if the call is still open, or cannot be opened. */
+static bool ask(struct sender *s, struct node_call *call, struct call asked,
+                void (*on_answer)(struct node_call *, const struct node_answer *))
+{
+    if (call->state != NODE_CALL_CLOSED)
+        return false;
+    *call = (struct node_call){
+        .ask = asked, .elsewhere = true, .patient = true, .on_answer = on_answer};
+    return node_client_ask(s->host.node, call) == 0;
+}
+
+/* --- attempts --------------------------------------------------------------------------------- */
+
+static void on_attempt_done(struct attempts *attempts, bool is_outdated)
+{
+    struct sender *s = CONTAINER_OF(attempts, struct sender, attempts);
+    if (is_outdated)
+        list_receivers(s);
+    serve(s);
+}
+
+/* Begins the attempts that are due, and sets the timer. */
+static void serve(struct sender *s)
+{
+    uint64_t now_ms = clock_ms(), due_ms = s->tick_ms;
+    FOR_RECEIVERS(r)
+    {
+        if (s->revision == 0 || s->stop_ms != 0)
+            break;
+        struct lane *lane;
+        while ((lane = schedule_next(&r->schedule, now_ms)) != NULL &&
+               attempt_begin(&s->attempts, r, lane))
+            continue;
+        uint64_t own_ms = schedule_due_ms(&r->schedule, now_ms);
+        due_ms = own_ms < due_ms ? own_ms : due_ms;
+    }
+    s->host.wake(s->host.context, due_ms > now_ms ? due_ms - now_ms : 1);
+}
+
+/* --- saving ----------------------------------------------------------------------------------- */
+
+static bool save(struct sender *s, uint64_t due_ms);
+
+static void on_saved(struct node_call *call, const struct node_answer *answer)
+{
+    struct sender *s = CONTAINER_OF(call, struct sender, save);
+    FOR_RECEIVERS(r)
+    schedule_saved(&r->schedule, answer->kind == NODE_WRITTEN);
+    if (answer->kind == NODE_WRITTEN && s->save_ms == 0)
+        (void)save(s, clock_ms());
+}
+
+/* Saves the lanes that are due by this time. Returns false if there are none. */
+static bool save(struct sender *s, uint64_t due_ms)
+{
+    uint8_t reports[SAVE_BYTES];
+    struct writer packed = writer_of(reports, sizeof(reports)),
+                  out = writer_of(s->command, sizeof(s->command));
+    struct call_write write = {.call = 0};
+    struct receiver *unfinished = NULL;
+    if (s->save.state != NODE_CALL_CLOSED)
+        return true;
+    FOR_RECEIVERS(r)
+    if (unfinished == NULL && !schedule_save(&r->schedule, due_ms, &packed))
+        unfinished = r;
+    if (writer_len(&packed) == 0)
+        return false;
+    s->save_ms = unfinished != NULL ? 0 : clock_ms() + SAVE_MS;
+    users_command_put(&out, &(struct users_command){.kind = USERS_DELIVERED,
+                                                    .delivered = {writer_bytes(&packed)}});
+    write.command = writer_bytes(&out);
+    uint64_t id[2];
+    id[0] = s->host.random(s->host.context);
+    id[1] = s->host.random(s->host.context);
+    _Static_assert(sizeof(id) == sizeof(write.request), "the whole id is random");
+    memcpy(&write.request, id, sizeof(id));
+    if (!ask(s, &s->save, (struct call){.kind = CALL_WRITE, .write = write}, on_saved))
+        FOR_RECEIVERS(r)
+    schedule_saved(&r->schedule, false);
+    return true;
+}
+
+/* --- new events ------------------------------------------------------------------------------- */
+
+static void follow(struct sender *s, uint64_t after);
+
+static void on_heads(struct node_call *call, const struct node_answer *answer)
+{
+    struct sender *s = CONTAINER_OF(call, struct sender, heads);
+    if (answer->kind != NODE_CHANGES || answer->changes->result != CALL_FEED_GOOD) {
+        list_receivers(s);
+        return;
+    }
+    for (struct reader in = reader_of(answer->changes->changes); !in.bad && reader_left(&in) > 0;) {
+        struct bytes name = get_event(&in).directory;
+        FOR_RECEIVERS(r)
+        if (!r->schedule.is_paused &&
+            (r->settings.directory.len == 0 || bytes_equal(r->settings.directory, name)))
+            schedule_wake(&r->schedule, name);
+    }
+    serve(s);
+    follow(s, answer->changes->next);
+}
+
+static void follow(struct sender *s, uint64_t after)
+{
+    struct call_follow heads = {.after = after,
+                                .wait_ms = WAIT_MS,
+                                .scim = true,
+                                .step = {FEED_EVENT, 0, 0},
+                                .events = {.order = EVENTS_HEADS, .revision = s->revision},
+                                .scope = {.directory = bytes_of_text(DIRECTORY_ALL)}};
+    if (!ask(s, &s->heads, (struct call){.kind = CALL_FOLLOW, .follow = heads}, on_heads))
+        s->revision = 0;
+}
+
+/* --- the endpoints ---------------------------------------------------------------------------- */
+
+/* Forgets those that the list at this index did not have. */
+static void forget_receivers(struct sender *s, uint64_t revision)
+{
+    for (struct receiver *r = LIST_FIRST(&s->receivers), *next; r != NULL; r = next) {
+        next = LIST_NEXT(r, link);
+        if (r->revision == revision)
+            continue;
+        attempt_cancel_all(r);
+        schedule_done(&r->schedule);
+        LIST_REMOVE(r, link);
+        free(r);
+    }
+    s->listed = NULL;
+}
+
+static struct receiver *take_endpoint(struct sender *s, struct bytes packed, uint64_t id,
+                                      uint64_t revision)
+{
+    struct receiver *r = LIST_FIRST(&s->receivers);
+    while (r != NULL && r->settings.id != id)
+        r = LIST_NEXT(r, link);
+    if (r == NULL) {
+        if ((r = calloc(1, sizeof(*r))) == NULL)
+            abort();
+        schedule_init(&r->schedule, id);
+        LIST_INSERT_HEAD(&s->receivers, r, link);
+    }
+    struct webhook_item item;
+    assert(packed.len <= sizeof(r->packed));
+    struct reader in = reader_of(bytes_of(memcpy(r->packed, packed.at, packed.len), packed.len));
+    webhook_item_get(&in, &item);
+    if (item.endpoint.version != r->settings.version) {
+        r->schedule.is_paused = item.endpoint.paused != WEBHOOK_RUNS;
+        schedule_retry(&r->schedule);
+    }
+    r->settings = item.endpoint;
+    r->revision = revision;
+    return r;
+}
+
+static void on_list(struct node_call *call, const struct node_answer *answer)
+{
+    struct sender *s = CONTAINER_OF(call, struct sender, list);
+    if (answer->kind != NODE_USERS)
+        return; /* The next tick asks again. */
+    const struct call_users *chunk = answer->users;
+    for (struct reader in = reader_of(chunk->users); reader_left(&in) > 0;) {
+        const uint8_t *start = in.at;
+        struct webhook_item item;
+        webhook_item_get(&in, &item);
+        if (in.bad) {
+            node_client_cancel(s->host.node, call);
+            node_client_distrust(s->host.node, "its endpoints cannot be read");
+            return;
+        }
+        if (item.kind == WEBHOOK_ENDPOINT)
+            s->listed = take_endpoint(s, bytes_of(start, (size_t)(in.at - start)), item.endpoint.id,
+                                      chunk->index);
+        else if (s->listed != NULL)
+            schedule_wake(&s->listed->schedule, item.lane.directory);
+    }
+    if (chunk->last == 0) {
+        node_client_more(s->host.node, call);
+        return;
+    }
+    forget_receivers(s, chunk->index);
+    s->empty_at = LIST_EMPTY(&s->receivers) ? chunk->index : 0;
+    if (s->empty_at != 0)
+        return; /* Without endpoints, writes need not wake the sender. */
+    s->revision = chunk->index;
+    serve(s);
+    follow(s, chunk->index);
+}
+
+static void stop_following(struct sender *s)
+{
+    s->revision = 0;
+    node_client_cancel(s->host.node, &s->heads);
+}
+
+/* The list waits for the role, because a node that has ceased to lead also says OUTDATED. */
+static void on_status(struct node_call *call, const struct node_answer *answer)
+{
+    struct sender *s = CONTAINER_OF(call, struct sender, status);
+    bool leads =
+        answer != NULL && answer->kind == NODE_STATUS && answer->status->role == CALL_LEADER;
+    if (leads != s->leads)
+        log_event(leads ? "sending" : "standing_by", "node=%" PRIu64,
+                  node_client_node(s->host.node));
+    if (!leads && s->leads) {
+        stop_following(s);
+        node_client_cancel(s->host.node, &s->list);
+        (void)save(s, UINT64_MAX);
+        forget_receivers(s, 0);
+    }
+    s->leads = leads;
+    struct call_list list = {.consistency = CALL_LINEARIZABLE, .by = CALL_BY_WEBHOOKS};
+    if (leads && s->revision == 0 && answer->status->format >= WEBHOOK_FORMAT &&
+        answer->status->applied != s->empty_at)
+        (void)ask(s, &s->list, (struct call){.kind = CALL_LIST, .list = list}, on_list);
+}
+
+static void ask_status(struct sender *s)
+{
+    if (s->status.state == NODE_CALL_CLOSED &&
+        !ask(s, &s->status, (struct call){.kind = CALL_STATUS}, on_status))
+        on_status(&s->status, NULL);
+}
+
+static void list_receivers(struct sender *s)
+{
+    stop_following(s);
+    if (node_client_connected(s->host.node))
+        ask_status(s);
+}
+
+/* --- the life cycle --------------------------------------------------------------------------- */
+
+struct sender *sender_new(struct sender_host host)
+{
+    struct sender *s = calloc(1, sizeof(*s));
+    if (s == NULL)
+        abort();
+    s->host = host;
+    s->attempts = (struct attempts){.host = &s->host, .on_done = on_attempt_done};
+    s->tick_ms = clock_ms() + TICK_MS / 4;
+    serve(s);
+    return s;
+}
+
+void sender_free(struct sender *s)
+{
+    forget_receivers(s, 0);
+    node_client_cancel(s->host.node, &s->status);
+    node_client_cancel(s->host.node, &s->list);
+    node_client_cancel(s->host.node, &s->heads);
+    node_client_cancel(s->host.node, &s->save);
+    free(s);
+}
+
+/* Saves all lanes. Returns true if there is nothing more to wait for. */
+static bool wind_down(struct sender *s, uint64_t now_ms)
+{
+    uint32_t busy = 0;
+    FOR_RECEIVERS(r)
+    busy += r->schedule.busy;
+    return now_ms >= s->stop_ms + UINT64_C(2) * STOP_MS ||
+           (!save(s, UINT64_MAX) && (busy == 0 || now_ms >= s->stop_ms + STOP_MS));
+}
+
+bool sender_run(struct sender *s)
+{
+    uint64_t now_ms = clock_ms();
+    if (s->stop_ms != 0) {
+        if (wind_down(s, now_ms))
+            return false;
+        s->tick_ms = now_ms + TICK_MS / 20;
+    } else if (now_ms >= s->tick_ms) {
+        s->tick_ms = now_ms + TICK_MS;
+        ask_status(s);
+        if (now_ms >= s->save_ms)
+            (void)save(s, now_ms);
+    }
+    serve(s);
+    return true;
+}
+
+void sender_stop(struct sender *s)
+{
+    s->tick_ms = s->stop_ms = clock_ms();
+    serve(s);
+}
