@@ -196,23 +196,40 @@ static bool add_header(struct post *post, const char *line)
     return longer != NULL;
 }
 
+/* libcurl leaves out a header without a value, unless it is written as "Name;". */
+static bool add_own_header(struct post *post, const char *line)
+{
+    size_t colon = strcspn(line, ":");
+    if (line[colon] == '\0' || line[colon + 1 + strspn(line + colon + 1, " \t")] != '\0')
+        return add_header(post, line);
+    char *empty = strndup(line, colon + 1);
+    if (empty == NULL)
+        return false;
+    empty[colon] = ';';
+    bool good = add_header(post, empty);
+    free(empty);
+    return good;
+}
+
 #define SET(option, value) (curl_easy_setopt(post->easy, CURLOPT_##option, value) == CURLE_OK)
 
 bool post_begin(struct post *post, const char *url, const char *const *headers, struct bytes body)
 {
     const struct sender_options *options = client.options;
-    *post = (struct post){.on_done = post->on_done, .easy = curl_easy_init()};
+    *post = (struct post){
+        .on_done = post->on_done, .is_fresh = post->is_fresh, .easy = curl_easy_init()};
     post->kept = writer_of(post->kept_bytes, sizeof(post->kept_bytes));
     bool good = post->easy != NULL && add_header(post, "Content-Type: application/json") &&
                 add_header(post, "Expect:");
     for (; good && *headers != NULL; headers++)
-        good = add_header(post, *headers);
+        good = add_own_header(post, *headers);
 #if LIBCURL_VERSION_NUM >= 0x075700
     good = good && SET(QUICK_EXIT, 1L); /* A timeout does not wait for the thread of a lookup. */
 #endif
     /* With both proxy options set, libcurl ignores the variables of the environment. */
     good = good && SET(URL, url) && SET(PRIVATE, post) && SET(ERRORBUFFER, post->error) &&
-           SET(NOSIGNAL, 1L) && SET(TIMEOUT_MS, (long)POST_TIMEOUT_MS) &&
+           SET(FRESH_CONNECT, (long)post->is_fresh) && SET(NOSIGNAL, 1L) &&
+           SET(TIMEOUT_MS, (long)POST_TIMEOUT_MS) &&
            SET(HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) &&
            SET(PROXY, options->proxy != NULL ? options->proxy : "") && SET(NOPROXY, "") &&
            SET(SUPPRESS_CONNECT_HEADERS, 1L) && SET(CAPATH, SYSTEM_AUTHORITIES) &&

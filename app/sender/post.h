@@ -17,6 +17,7 @@
 struct post {
     /* The caller's. */
     void (*on_done)(struct post *post);
+    bool is_fresh; /* The request takes a new connection, not a kept one. */
 
     /* These are set when on_done is called. */
     uint32_t status;   /* 0: no answer came */
@@ -37,8 +38,9 @@ struct post {
 /* Call once. `options` is borrowed for good. */
 NODISCARD bool post_open(uv_loop_t *loop, const struct sender_options *options);
 
-/* Sends JSON with these further header lines, up to a NULL. The body is borrowed until on_done,
- * which never comes from within. Returns false if there is no memory. */
+/* Sends JSON with these further header lines, up to a NULL. Each is "Name: value", and the value
+ * may be empty. The body is borrowed until on_done, which never comes from within. Returns false if
+ * there is no memory. */
 NODISCARD bool post_begin(struct post *post, const char *url, const char *const *headers,
                           struct bytes body);
 /* Ends a request without its on_done. It does nothing if none is under way. */
