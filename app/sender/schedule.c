@@ -161,8 +161,8 @@ static void note_failure(struct lane *lane, const struct attempt_outcome *outcom
     put_raw(&text, outcome->text);
     uint64_t since_ms =
         lane->failure.sequence == outcome->sequence ? lane->failure.since_ms : wall_ms;
-    lane->failure = (struct webhook_failure){outcome->sequence, outcome->status,
-                                             writer_bytes(&text), since_ms, 0};
+    lane->failure = (struct webhook_failure){
+        outcome->sequence, outcome->status, writer_bytes(&text), since_ms, 0, .through = 0};
 }
 
 /* A lane that changes while it is being saved goes to the end, so that all get their turn. */

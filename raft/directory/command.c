@@ -270,6 +270,8 @@ static bool is_webhook(const struct users_webhook *webhook)
     return webhook->verb >= WEBHOOK_CREATE && webhook->verb <= WEBHOOK_SEEK &&
            webhook->secret.len == (has_secret ? WEBHOOK_SECRET_BYTES : 0) &&
            json_utf8_fits(webhook->url, WEBHOOK_URL_BYTES_MAX) &&
+           webhook_headers_valid(webhook->headers) &&
+           (webhook->headers.len == 0 || (webhook->sets & WEBHOOK_HEADERS) != 0) &&
            webhook->batch <= WEBHOOK_BATCH_MAX &&
            ((webhook->sets & WEBHOOK_BATCH) == 0 || webhook->batch > 0) &&
            (!seeks || webhook->sequence > 0) &&

@@ -14,7 +14,7 @@
 #include "raft/directory/webhooks/webhook.h"
 
 /* Largest encoded command, and largest request: the command, its id and time. SCIM commands and
- * their stages are limited only by the size of a log entry. */
+ * their stages are limited only by the size of a log entry. An endpoint's headers come on top. */
 #define USERS_ENTRY_BYTES_MAX (64u << 10)
 #define USERS_COMMAND_BYTES_MAX \
     (USER_TEXTS_PUT_BYTES_MAX + 2 * CONDITION_BYTES_MAX + SCOPE_BYTES_MAX + TOKEN_NAME_MAX + 92u)
@@ -127,7 +127,8 @@
 #define USERS_EXPIRE_FIELDS(F)  F(u32, rounds)
 #define USERS_WEBHOOK_FIELDS(F) \
     F(u8, verb) F(u64, id) F(u8, sets) F(bytes, url) F(u64, types) F(bytes, directory) \
-    F(u32, batch) F(u8, paused) F(u64, since) F(u64, sequence) F(bytes, secret)
+    F(u32, batch) F(u8, paused) F(u64, since) F(u64, sequence) F(bytes, secret) \
+    F(webhook_headers, headers)
 #define USERS_DELIVERED_FIELDS(F) F(bytes, reports)
 #define USERS_NOTES_FIELDS(F)     F(bytes, notes)
 #define USERS_EXCHANGE_FIELDS(F)  F(u64, client) F(bytes, hash)

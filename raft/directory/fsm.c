@@ -63,6 +63,19 @@ static bool can_read(struct bytes bytes)
     return users_command_decode(bytes, &command) == 0;
 }
 
+/* Returns the format that a command needs for fields that are newer than its kind. */
+static uint32_t format_of_fields(const struct users_command *command)
+{
+    if ((command->kind == USERS_WEBHOOK && (command->webhook.sets & WEBHOOK_HEADERS) != 0) ||
+        (command->kind == USERS_DELIVERED &&
+         webhook_reports_have_details(command->delivered.reports)))
+        return WEBHOOK_FORMAT_LANES;
+    if (command->actor.len > 0 ||
+        (command->kind == USERS_ADD_TOKEN && command->add_token.role == TOKEN_SETUP))
+        return STATE_FORMAT_BOUNDS;
+    return scope_is_empty(command->scope) ? 1 : STATE_FORMAT_ROWS;
+}
+
 static int check(struct bytes bytes, uint32_t format)
 {
     struct users_command command;
@@ -70,13 +83,8 @@ static int check(struct bytes bytes, uint32_t format)
         return -EBADMSG;
     if (command.kind == USERS_SCIM && !scim_command_valid(&command.scim))
         return -EBADMSG;
-    bool is_new = command.actor.len > 0 ||
-                  (command.kind == USERS_ADD_TOKEN && command.add_token.role == TOKEN_SETUP);
+    uint64_t needed = larger(users_command_traits(command.kind).format, format_of_fields(&command));
     /* A node that knows no cluster yet has the format 0. */
-    uint64_t needed = larger(users_command_traits(command.kind).format,
-                             is_new                          ? STATE_FORMAT_BOUNDS
-                             : scope_is_empty(command.scope) ? 1
-                                                             : STATE_FORMAT_ROWS);
     return needed > larger(format, 1) ? -EPROTONOSUPPORT : 0;
 }
 

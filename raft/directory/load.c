@@ -176,6 +176,18 @@ static bool add_event(struct state *state, const struct event_row *event)
            add_sequence(state, event->directory, event->sequence, event->version);
 }
 
+static bool add_expired(struct state *state, const struct expired_row *row)
+{
+    return is_id(row->sequence) && row->version > 0 &&
+           add_sequence(state, row->directory, row->sequence, row->version);
+}
+
+static bool add_lost_type(struct state *state, const struct lost_type_row *row)
+{
+    return event_type_name(row->type) != NULL &&
+           add_sequence(state, row->directory, row->sequence, row->version);
+}
+
 /* These two give their directory a tally, so that it must exist. */
 static bool add_profile(struct state *state, const struct profile_row *profile)
 {
@@ -195,6 +207,7 @@ static bool is_endpoint(const struct webhook_row *row)
     return is_id(row->id) && row->url.len <= WEBHOOK_URL_BYTES_MAX && row->batch >= 1 &&
            row->batch <= WEBHOOK_BATCH_MAX && row->paused <= WEBHOOK_BY_410 &&
            row->secret.len == WEBHOOK_SECRET_BYTES && row->old_secret.len <= WEBHOOK_SECRET_BYTES &&
+           webhook_headers_valid(row->headers) &&
            (row->directory.len == 0 || directory_name_valid(row->directory));
 }
 
@@ -292,9 +305,9 @@ static bool add(struct state *state, const struct row *row)
     case TABLE_EVENTS:
         return add_event(state, &row->event);
     case TABLE_EXPIRED:
-        return is_id(row->expired.sequence) && row->expired.version > 0 &&
-               add_sequence(state, row->expired.directory, row->expired.sequence,
-                            row->expired.version);
+        return add_expired(state, &row->expired);
+    case TABLE_LOST_TYPES:
+        return add_lost_type(state, &row->lost_type);
     case TABLE_WEBHOOKS:
         return is_endpoint(&row->webhook) &&
                took_entries(state, larger(row->webhook.id, row->webhook.version));

@@ -65,7 +65,8 @@
     T(TABLE_REFUSALS,    refusal_row,    refusal,    23, "refusals", \
         LASTS(STATE_TOMBSTONES_MS, NOTE_REFUSALS_MAX)) \
     T(TABLE_LOADS,       load_row,       load,       24, "loads",       STAYS) \
-    T(TABLE_GUESTS,      guest_row,      guest,      25, "guests",      STAYS)
+    T(TABLE_GUESTS,      guest_row,      guest,      25, "guests",      STAYS) \
+    T(TABLE_LOST_TYPES,  lost_type_row,  lost_type,  26, "lost_types",  STAYS)
 
 /*
  * The one row of this table has id 0. It is part of pinned versions only; the running state has it
@@ -204,6 +205,11 @@
 /* The first sequence number of an entry whose events have begun to expire. */
 #define TABLE_EXPIRED_FIELDS(K, V) K(number, directory) K(number, version) V(number, sequence)
 
+/* From format 6, the last event of a type that has expired. The type EVENT_LOST stands for those
+ * that expired before that format, whose types are unknown. */
+#define TABLE_LOST_TYPES_FIELDS(K, V) \
+    K(number, directory) K(number, type) V(number, sequence) V(number, version)
+
 /*
  * An endpoint (webhooks/webhook.h). It gets the events of the entries after `since`. `id_base` is
  * that of the counters when it was created or resumed. `tests` counts the test events asked for.
@@ -212,13 +218,13 @@
     K(number, id) V(number, version) V(number, created_ms) V(text, url) V(number, types) \
     V(text, directory) V(number, batch) V(number, since) V(number, paused) V(number, id_base) \
     V(hex, secret) V(hex, old_secret) V(number, old_ms) V(number, tests) V(number, test_ms) \
-    V(number, test_nonce)
+    V(number, test_nonce) V(text, headers)
 
 /* A lane. `sought` is the entry of its last seek. The fields from `failed` on are those of struct
  * webhook_failure. */
 #define TABLE_POSITIONS_FIELDS(K, V) \
     K(number, webhook) K(text, name) V(number, sequence) V(number, sought) V(number, failed) \
-    V(number, status) V(text, text) V(number, since_ms) V(number, next_ms)
+    V(number, status) V(text, text) V(number, since_ms) V(number, next_ms) V(number, through)
 
 /* What a directory has for people. The times are of its last SCIM request and of its last refusal,
  * and `erased` is the entry of its last erasure. */

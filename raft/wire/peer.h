@@ -86,9 +86,10 @@
  *   4  the state is rows (map/fsm.h), and has directories and tokens
  *   5  what a directory leaves behind is bounded in bytes (directory/tables.h); elements have an
  *      identity (directory/scim/elements.c), groups may share a name, and import keeps ids
+ *   6  endpoints have headers, and no lane is beyond its directory (directory/webhooks/backlog.h)
  */
 #define PEER_FORMAT_LEAST   1u
-#define PEER_FORMAT         5u
+#define PEER_FORMAT         6u
 #define PEER_FORMAT_ROWS    4u
 #define PEER_FORMAT_MEMBERS 2u
 /* clang-format off */

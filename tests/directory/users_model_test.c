@@ -321,7 +321,7 @@ static void skip(struct play *p)
     uint32_t format = 0;
     if (chance_below(&p->chance, 8) == 0)
         format = p->model.format == 0 ? STATE_FORMAT_TOMBSTONES
-                                      : p->model.format + (p->model.format < STATE_FORMAT_BOUNDS);
+                                      : p->model.format + (p->model.format < WEBHOOK_FORMAT_LANES);
     model_skip(&p->model, p->model.index + 1 + chance_below(&p->chance, 5), format);
     state_skip(p->state, p->model.index, format);
     if (p->twin != NULL)

@@ -132,8 +132,9 @@ static void put_lane(const struct state_view *view, const struct webhook_row *en
     struct directory_row directory;
     struct removal_row removal;
     if (row.failed > row.sequence || is_test(name))
-        lane.failure = (struct webhook_failure){row.failed, (uint32_t)row.status, row.text,
-                                                row.since_ms, row.next_ms};
+        lane.failure =
+            (struct webhook_failure){row.failed,   (uint32_t)row.status, row.text,
+                                     row.since_ms, row.next_ms,          .through = row.through};
     if (is_test(name) && endpoint->tests > row.sequence)
         count(&lane, endpoint->tests - row.sequence, endpoint->test_ms);
     uint64_t deletions = find_deletions(view, endpoint, &row, &removal);
@@ -186,7 +187,7 @@ bool backlog_list(const struct state_view *view, struct backlog_walk *walk, stru
             item.endpoint = (struct webhook_endpoint){
                 e->id,     e->version,    e->created_ms,      e->url,
                 e->types,  e->directory,  (uint32_t)e->batch, (uint8_t)backlog_pause(view, e),
-                e->secret, e->old_secret, e->old_ms};
+                e->secret, e->old_secret, e->old_ms,          e->headers};
             webhook_item_put(out, &item);
         } else if (find_lane(view, e, walk->rank - 2, &lanes, &name)) {
             put_lane(view, e, name, out);

@@ -66,6 +66,8 @@ static void change(const struct state_view *view, const struct users_webhook *wa
         endpoint->types = wanted->types;
     if ((wanted->sets & WEBHOOK_BATCH) != 0)
         endpoint->batch = wanted->batch;
+    if ((wanted->sets & WEBHOOK_HEADERS) != 0)
+        endpoint->headers = wanted->headers;
     if ((wanted->sets & WEBHOOK_PAUSED) != 0) {
         endpoint->paused = wanted->paused != 0 ? WEBHOOK_BY_REQUEST : WEBHOOK_RUNS;
         endpoint->id_base = view->counters.id_base;
@@ -165,7 +167,7 @@ static void save(struct state_view *view, const struct webhook_report *report)
              &ROW(TABLE_POSITIONS, position, report->webhook, report->directory, report->position,
                   old.sought, failure->sequence, failure->status, failure->text,
                   old.failed == failure->sequence ? old.since_ms : failure->since_ms,
-                  failure->next_ms));
+                  failure->next_ms, failure->through));
 }
 
 struct users_answer webhooks_save(struct applying *entry)
