@@ -66,10 +66,10 @@ const char *webhooks_url_fault(struct bytes url)
 /* --- bodies ----------------------------------------------------------------------------------- */
 
 /* The forms are closed, because a misspelt `directory` would send every customer's events. */
-enum { URL, TYPES, BATCH, PAUSED, DIRECTORY, SINCE, MEMBERS };
-#define MEMBER_NAMES                                            \
-    {                                                           \
-        "url", "types", "batch", "paused", "directory", "since" \
+enum { URL, TYPES, BATCH, PAUSED, HEADERS, DIRECTORY, SINCE, MEMBERS };
+#define MEMBER_NAMES                                                       \
+    {                                                                      \
+        "url", "types", "batch", "paused", "headers", "directory", "since" \
     }
 
 static bool read_number(struct bytes value, uint64_t max, uint64_t *ret_number)
@@ -91,6 +91,51 @@ static bool read_types(struct bytes value, uint64_t *types)
     return *types != 0 && (*types & 1) == 0;
 }
 
+bool webhooks_read_headers(struct bytes value, struct writer *out, struct body_fault *ret_fault)
+{
+    static uint8_t texts[USERS_ENTRY_BYTES_MAX];
+    struct reader in = reader_of(value);
+    struct json_member member;
+    if (!body_has(value))
+        return true;
+    if (!json_open_object(&in)) {
+        *ret_fault =
+            (struct body_fault){.what = "headers: it must be an object such as "
+                                        "{\"Authorization\":\"Bearer abc\"}, or null for none"};
+        return false;
+    }
+    for (unsigned number = 1; json_next_member(&in, &member); number++) {
+        struct writer store = writer_of(texts, sizeof(texts));
+        struct webhook_header header = {.name = body_string(member.key, &store)};
+        header.value = body_string(member.value, &store);
+        const char *why = webhook_header_fault(writer_bytes(out), header);
+        if (why != NULL) {
+            *ret_fault = (struct body_fault){.malformed = false};
+            snprintf(ret_fault->what, sizeof(ret_fault->what), "headers: header %u: %s", number,
+                     why);
+            return false;
+        }
+        put_raw(out, header.name);
+        put_text(out, ": ");
+        put_raw(out, header.value);
+        put_u8(out, '\n');
+    }
+    return true;
+}
+
+/* Returns false if the request has been answered. */
+static bool take_headers(struct exchange *x, struct bytes value)
+{
+    struct writer out = writer_of(x->webhooks.headers, sizeof(x->webhooks.headers));
+    struct body_fault fault;
+    if (!webhooks_read_headers(value, &out, &fault)) {
+        respond_problem(x, PROBLEM_INVALID_BODY, fault.what);
+        return false;
+    }
+    x->webhooks.command.webhook.headers = writer_bytes(&out);
+    return true;
+}
+
 /* Reads the members that a PATCH can set too. Returns NULL, or what is wrong. */
 static const char *read_settings(const struct bytes *values, struct writer *store,
                                  struct users_webhook *wanted)
@@ -98,7 +143,8 @@ static const char *read_settings(const struct bytes *values, struct writer *stor
     static const uint8_t parts[] = {[URL] = WEBHOOK_URL,
                                     [TYPES] = WEBHOOK_TYPES,
                                     [BATCH] = WEBHOOK_BATCH,
-                                    [PAUSED] = WEBHOOK_PAUSED};
+                                    [PAUSED] = WEBHOOK_PAUSED,
+                                    [HEADERS] = WEBHOOK_HEADERS};
     uint64_t batch = 1;
     for (size_t i = 0; i < ARRAY_LEN(parts); i++)
         wanted->sets |= values[i].len > 0 ? parts[i] : 0;
@@ -222,7 +268,7 @@ void webhooks_post(struct exchange *x)
     struct users_command *command = begin(x, WEBHOOK_CREATE);
     struct bytes values[MEMBERS];
     struct writer store = writer_of(x->text, sizeof(x->text));
-    if (!writes_read_object(x, command, &form, values))
+    if (!writes_read_object(x, command, &form, values) || !take_headers(x, values[HEADERS]))
         return;
     const char *fault = read_settings(values, &store, &command->webhook);
     command->webhook.directory = body_string(values[DIRECTORY], &store);
@@ -246,7 +292,7 @@ void webhooks_patch(struct exchange *x)
     struct users_command *command = begin(x, WEBHOOK_CHANGE);
     struct bytes values[MEMBERS];
     struct writer store = writer_of(x->text, sizeof(x->text));
-    if (writes_read_object(x, command, &form, values))
+    if (writes_read_object(x, command, &form, values) && take_headers(x, values[HEADERS]))
         submit(x, read_settings(values, &store, &command->webhook));
 }
 

@@ -2,6 +2,7 @@
 #ifndef ROLLCALL_APP_WEBHOOKS_H
 #define ROLLCALL_APP_WEBHOOKS_H
 
+#include "app/http/body.h"
 #include "raft/directory/command.h"
 
 #define WEBHOOKS_PATH   "/webhooks"
@@ -16,7 +17,8 @@ struct webhooks_request {
     struct users_command command; /* while its cursor is checked; it borrows from x->text */
     struct users_answer written;  /* of a write whose endpoint is being read; else its index is 0 */
     uint8_t secret[WEBHOOK_SECRET_BYTES];
-    struct writer text; /* It owns its memory, and grows. */
+    uint8_t headers[WEBHOOK_HEADERS_BYTES_MAX]; /* of `command` */
+    struct writer text;                         /* It owns its memory, and grows. */
     /* These are of the endpoint that is being written to `text`, if there is one. */
     bool is_open;
     uint64_t waiting, oldest_ms, failing;
@@ -35,5 +37,8 @@ void webhooks_show_written(struct exchange *x, const struct users_answer *answer
 
 /* Returns NULL, or why no request can be sent to this URL. */
 const char *webhooks_url_fault(struct bytes url);
+/* Writes the JSON value of `headers` as lines to `out`, which is empty and has room for
+ * WEBHOOK_HEADERS_BYTES_MAX. Returns false if it is refused. The fault quotes nothing of it. */
+bool webhooks_read_headers(struct bytes value, struct writer *out, struct body_fault *ret_fault);
 
 #endif

@@ -1,6 +1,7 @@
 /* Endpoints as JSON. The node sends each with its lanes, which are summed up here. */
 #include "app/api/webhooks.h"
 
+#include "app/api/event_json.h"
 #include "app/api/reading.h"
 #include "app/http/digest.h"
 #include "app/http/timestamp.h"
@@ -58,6 +59,11 @@ static void open_endpoint(struct webhooks_request *r, const struct webhook_endpo
     }
     json_add_string_or_null(out, "directory", endpoint->directory);
     json_add_u64(out, "batch", endpoint->batch);
+    json_begin(out, "headers", '[');
+    struct bytes headers = endpoint->headers;
+    for (struct webhook_header header; webhook_header_next(&headers, &header);)
+        json_add_string(out, NULL, header.name);
+    json_end(out, ']');
     json_add_bool(out, "paused", endpoint->paused != WEBHOOK_RUNS);
     json_add_string_or_null(out, "paused_by",
                             bytes_of_text(causes[endpoint->paused % ARRAY_LEN(causes)]));
@@ -71,6 +77,18 @@ static void add_outcome(struct writer *out, const struct webhook_failure *failur
     if (failure->status != 0)
         json_add_u64(out, "status", failure->status);
     json_add_string(out, failure->status != 0 ? "answer" : "error", failure->text);
+}
+
+static void add_details(struct writer *out, const struct webhook_failure *failure)
+{
+    if (failure->through > failure->sequence)
+        json_add_u64(out, "through", failure->through);
+    if (event_type_name(failure->type) != NULL)
+        json_add_string(out, "type", bytes_of_text(event_type_name(failure->type)));
+    if (failure->subject != 0)
+        event_json_add_ref(out, "subject", failure->subject);
+    if (failure->group != 0)
+        event_json_add_ref(out, "group", failure->group);
 }
 
 /* The lane of tests comes first. */
@@ -99,6 +117,7 @@ static void add_lane(struct webhooks_request *r, const struct webhook_lane *lane
     json_begin(out, NULL, '{');
     json_add_string(out, "directory", lane->directory);
     json_add_u64(out, "sequence", failure->sequence);
+    add_details(out, failure);
     add_outcome(out, failure);
     timestamp_add(out, "since", failure->since_ms);
     timestamp_add(out, "next_try", failure->next_ms);
