@@ -59,15 +59,26 @@ bool networks_read(const char *text, struct networks *ret_networks)
     return true;
 }
 
-/* A network of IPv6 that is wider than the mapped addresses does not open those. */
+/* Returns true within the well-known prefix of RFC 6052, 64:ff9b::/96. */
+static bool is_nat64(const struct in6_addr *address)
+{
+    static const uint8_t prefix[MAPPED_BITS / 8] = {0, 0x64, 0xff, 0x9b};
+    return memcmp(address->s6_addr, prefix, sizeof(prefix)) == 0;
+}
+
+/* A network of IPv6 that is wider than the mapped addresses does not open those. An address of
+ * NAT64 is opened only by a part of its prefix. */
 static bool contains(const struct networks *networks, const struct in6_addr *address)
 {
+    unsigned least = is_nat64(address)               ? MAPPED_BITS + 1
+                     : IN6_IS_ADDR_V4MAPPED(address) ? MAPPED_BITS
+                                                     : 0;
     for (const struct network *it = networks->at; it < networks->at + networks->count; it++) {
         unsigned same = 0;
         while (same < it->bits && ((address->s6_addr[same / 8] ^ it->address.s6_addr[same / 8]) &
                                    0x80 >> same % 8) == 0)
             same++;
-        if (same == it->bits && (it->bits >= MAPPED_BITS || !IN6_IS_ADDR_V4MAPPED(address)))
+        if (same == it->bits && it->bits >= least)
             return true;
     }
     return false;
@@ -83,6 +94,8 @@ bool networks_allow(const struct networks *own, const struct sockaddr *address)
         six = ((const struct sockaddr_in6 *)(const void *)address)->sin6_addr;
     else
         return false;
+    if (is_nat64(&six) && !contains(own, &six))
+        six = mapped((struct in_addr){six.s6_addr32[3]});
     return contains(own, &six) ||
            (networks_read(unicast, &all) && networks_read(special, &refused) &&
             contains(&all, &six) && !contains(&refused, &six));

@@ -59,6 +59,16 @@ Test(networks, forms_of_ipv6_that_carry_an_address_of_ipv4_are_refused)
            "2001:0:a00:1::");
 }
 
+Test(networks, an_address_of_nat64_counts_as_the_address_in_it)
+{
+    expect("", true, "64:ff9b::11.0.0.1");
+    expect("", false, "64:ff9b::1:11.0.0.1 64:ff9b:1::11.0.0.1");
+    expect("64:ff9b::/96", true, "64:ff9b::11.0.0.1");
+    expect("64:ff9b::/96 ::/0", false, "64:ff9b::10.0.0.1 64:ff9b::127.0.0.1");
+    expect("10.0.0.1 64:ff9b::10.1.0.0/112", true, "64:ff9b::10.0.0.1 64:ff9b::10.1.2.3");
+    expect("10.0.0.1 64:ff9b::10.1.0.0/112", false, "64:ff9b::10.0.0.2 10.1.2.3");
+}
+
 Test(networks, the_operator_opens_exactly_what_is_listed)
 {
     const char *own = " 127.0.0.1,10.1.2.3/23, fd00:1::/33 ::ffff:192.168.0.0/120,";
