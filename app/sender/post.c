@@ -13,6 +13,8 @@
  * would hold up the loop at each new connection. */
 #define SYSTEM_AUTHORITIES "/etc/ssl/certs"
 
+#define IDLE_MAX_S         118u /* libcurl's default */
+
 _Static_assert(WEBHOOK_ANSWER_BYTES_MAX >= CURL_ERROR_SIZE, "libcurl's message fits");
 
 static struct {
@@ -20,6 +22,7 @@ static struct {
     const struct sender_options *options;
     CURLM *multi;
     uv_timer_t timer;
+    uint64_t dead_ms; /* when a kept connection last gave no answer, or 0 */
 } client;
 
 /* --- the end of a request --------------------------------------------------------------------- */
@@ -60,6 +63,8 @@ static void finish(CURL *easy, CURLcode code)
     struct post *post = (struct post *)(void *)owner;
     post->status = post->has_head ? (uint32_t)status : 0;
     post->is_unreached = post->status == 0 && sent == 0;
+    if (post->status == 0 && sent > 0 && !post->has_socket)
+        client.dead_ms = uv_now(client.loop);
     post->retry_after_ms =
         retry_after_s > 0 && retry_after_s < INT32_MAX ? 1000 * (uint64_t)retry_after_s : 0;
     if (!post->has_socket && post->refused[0] != '\0')
@@ -211,6 +216,15 @@ static bool add_own_header(struct post *post, const char *line)
     return good;
 }
 
+/* Returns how long a connection may have been idle to be used again. A balancer or NAT that has
+ * lost one connection has probably lost all, and each would cost a timeout. So those that have been
+ * idle since then are closed. */
+static long idle_max_s(void)
+{
+    uint64_t since_s = (uv_now(client.loop) - client.dead_ms) / 1000;
+    return (long)(client.dead_ms == 0 || since_s >= IDLE_MAX_S ? IDLE_MAX_S : since_s + 1);
+}
+
 #define SET(option, value) (curl_easy_setopt(post->easy, CURLOPT_##option, value) == CURLE_OK)
 
 bool post_begin(struct post *post, const char *url, const char *const *headers, struct bytes body)
@@ -228,8 +242,8 @@ bool post_begin(struct post *post, const char *url, const char *const *headers, 
 #endif
     /* With both proxy options set, libcurl ignores the variables of the environment. */
     good = good && SET(URL, url) && SET(PRIVATE, post) && SET(ERRORBUFFER, post->error) &&
-           SET(FRESH_CONNECT, (long)post->is_fresh) && SET(NOSIGNAL, 1L) &&
-           SET(TIMEOUT_MS, (long)POST_TIMEOUT_MS) &&
+           SET(FRESH_CONNECT, (long)post->is_fresh) && SET(MAXAGE_CONN, idle_max_s()) &&
+           SET(NOSIGNAL, 1L) && SET(TIMEOUT_MS, (long)POST_TIMEOUT_MS) &&
            SET(HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) &&
            SET(PROXY, options->proxy != NULL ? options->proxy : "") && SET(NOPROXY, "") &&
            SET(SUPPRESS_CONNECT_HEADERS, 1L) && SET(CAPATH, SYSTEM_AUTHORITIES) &&
