@@ -3,11 +3,14 @@
 #include "app/sender/schedule.h"
 #include "raft/base/json.h"
 
+#include <ctype.h>
 #include <curl/curl.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
+#include <time.h>
 
 /* OpenSSL reads an authority from this folder when it needs it. Parsing the whole bundle instead
  * would hold up the loop at each new connection. */
@@ -55,18 +58,14 @@ static void finish(CURL *easy, CURLcode code)
 {
     char *owner = NULL;
     long status = 0, sent = 0;
-    curl_off_t retry_after_s = 0;
     (void)curl_easy_getinfo(easy, CURLINFO_PRIVATE, &owner);
     (void)curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
     (void)curl_easy_getinfo(easy, CURLINFO_REQUEST_SIZE, &sent);
-    (void)curl_easy_getinfo(easy, CURLINFO_RETRY_AFTER, &retry_after_s);
     struct post *post = (struct post *)(void *)owner;
     post->status = post->has_head ? (uint32_t)status : 0;
     post->is_unreached = post->status == 0 && sent == 0;
     if (post->status == 0 && sent > 0 && !post->has_socket)
         client.dead_ms = uv_now(client.loop);
-    post->retry_after_ms =
-        retry_after_s > 0 && retry_after_s < INT32_MAX ? 1000 * (uint64_t)retry_after_s : 0;
     if (!post->has_socket && post->refused[0] != '\0')
         snprintf(post->error, sizeof(post->error),
                  "%s is not a public address; to allow it, list it in ROLLCALL_WEBHOOK_NETWORKS",
@@ -173,6 +172,42 @@ static curl_socket_t open_socket(void *context, curlsocktype purpose, struct cur
     return CURL_SOCKET_BAD;
 }
 
+static void keep(struct post *post, const char *text, size_t len)
+{
+    size_t room = writer_room(&post->kept);
+    put_raw(&post->kept, bytes_of(text, len < room ? len : room));
+}
+
+/* Reads seconds or a date. Newer versions of libcurl would cut the value to six hours. */
+static uint64_t read_retry_after_ms(const char *value)
+{
+    char *end;
+    long long seconds = strtoll(value, &end, 10);
+    time_t date = *end != '\0' ? curl_getdate(value, NULL) : -1;
+    if (date != -1)
+        seconds = date - time(NULL);
+    return seconds <= 0 ? 0 : 1000 * (uint64_t)(seconds < INT32_MAX ? seconds : INT32_MAX);
+}
+
+static void read_header(struct post *post, long status, const char *line, size_t len)
+{
+    char name[2 * WEBHOOK_ANSWER_BYTES_MAX], *value = name;
+    while (len > 0 && isspace((unsigned char)line[len - 1]))
+        len--;
+    snprintf(name, sizeof(name), "%.*s", (int)len, line);
+    (void)strsep(&value, ":");
+    if (value == NULL)
+        return;
+    value += strspn(value, " \t");
+    if (strcasecmp(name, "Retry-After") == 0)
+        post->retry_after_ms = read_retry_after_ms(value);
+    if (strcasecmp(name, "Location") == 0 && status / 100 == 3) {
+        keep(post, "Location: ", strlen("Location: "));
+        keep(post, value, strlen(value));
+        keep(post, "\n", 1);
+    }
+}
+
 /* These two end the request by returning 0. */
 static size_t on_header(const char *line, size_t size, size_t len, void *context)
 {
@@ -182,15 +217,16 @@ static size_t on_header(const char *line, size_t size, size_t len, void *context
     /* The head of a 1xx may precede the real one, and trailers may follow it. */
     (void)curl_easy_getinfo(post->easy, CURLINFO_RESPONSE_CODE, &status);
     post->has_head |= status >= 200 && len <= 2 && (line[0] == '\r' || line[0] == '\n');
+    if (status >= 200 && !post->has_head)
+        read_header(post, status, line, len);
     return (post->received += len) <= POST_ANSWER_BYTES_MAX ? len : 0;
 }
 
 static size_t on_body(const char *data, size_t size, size_t len, void *context)
 {
     struct post *post = context;
-    size_t room = writer_room(&post->kept);
     (void)size;
-    put_raw(&post->kept, bytes_of(data, len < room ? len : room));
+    keep(post, data, len);
     return (post->received += len) <= POST_ANSWER_BYTES_MAX ? len : 0;
 }
 

@@ -23,7 +23,7 @@ struct post {
     uint32_t status;   /* 0: no answer came */
     bool is_unreached; /* Not even a connection was made. */
     uint64_t retry_after_ms;
-    struct bytes text; /* the error, or the beginning of the answer, as UTF-8 */
+    struct bytes text; /* the error, or a redirect's Location and the body's beginning, as UTF-8 */
 
     /* The module's. */
     void *easy;
