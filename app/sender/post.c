@@ -70,6 +70,10 @@ static void finish(CURL *easy, CURLcode code)
         snprintf(post->error, sizeof(post->error),
                  "%s is not a public address; to allow it, list it in ROLLCALL_WEBHOOK_NETWORKS",
                  post->refused);
+    else if (client.options->proxy != NULL && !post->has_socket && sent == 0)
+        /* libcurl's own message may quote the proxy's URL with its password. */
+        snprintf(post->error, sizeof(post->error), "no connection to ROLLCALL_WEBHOOK_PROXY: %s",
+                 curl_easy_strerror(code));
     else if (post->received > POST_ANSWER_BYTES_MAX)
         snprintf(post->error, sizeof(post->error), "the head of the answer exceeds 64 KiB");
     else if (post->error[0] == '\0')

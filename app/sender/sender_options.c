@@ -2,12 +2,16 @@
 
 #include "app/options.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
-#define AT(member) offsetof(struct sender_options, member)
+#define PROXY_BYTES_MAX 1000u
+#define AT(member)      offsetof(struct sender_options, member)
 
 static const struct setting rows[] = {
     {"node", "PATH", "ROLLCALL_NODE", "/run/rollcall/raft.sock", SETTING_TEXT, AT(node), 1,
@@ -16,7 +20,8 @@ static const struct setting rows[] = {
      4000, "addresses and networks that are not public, but may receive webhooks"},
     {"ca", "FILE", "ROLLCALL_WEBHOOK_CA", NULL, SETTING_TEXT, AT(ca), 1, 4000,
      "certificates in PEM of authorities to trust beside the system's"},
-    {"proxy", "URL", "ROLLCALL_WEBHOOK_PROXY", NULL, SETTING_TEXT, AT(proxy), 1, 1000,
+    /* The length is checked below, because a refusal by this table would quote the password. */
+    {"proxy", "URL", "ROLLCALL_WEBHOOK_PROXY", NULL, SETTING_TEXT, AT(proxy), 1, INT32_MAX,
      "an HTTP proxy for all webhooks, which then must guard the addresses itself"},
     {"public-url", "URL", "ROLLCALL_PUBLIC_URL", NULL, SETTING_TEXT, AT(public_url), 1,
      OPTIONS_URL_BYTES_MAX, "the URL under which clients reach Rollcall, for `meta.location`"},
@@ -37,6 +42,49 @@ static enum settings_result refuse(const char *setting, const char *wanted, cons
     return SETTINGS_REFUSED;
 }
 
+/* Returns what follows the optional scheme, or NULL if libcurl has no such kind of proxy. */
+static const char *skip_scheme(const char *url)
+{
+    static const char *const schemes[] = {
+        "http:", "https:", "socks:", "socks4:", "socks4a:", "socks5:", "socks5h:"};
+    size_t len = strcspn(url, ":"), slashes = url[len] == ':' ? strspn(url + len + 1, "/") : 0;
+    for (size_t i = 0; i < ARRAY_LEN(schemes); i++)
+        if (slashes >= 1 && slashes <= 3 && strncasecmp(url, schemes[i], len + 1) == 0)
+            return url + len + 1 + slashes;
+    return slashes == 0 ? url : NULL;
+}
+
+static bool is_host_and_port(const char *host, const char *end)
+{
+    const char *at = host + strcspn(host, *host == '[' ? "]" : ":/?#@[]{}<>\\\"'$!^*=;,");
+    if (at == host || (*host == '[' && *at++ != ']'))
+        return false;
+    return at == end || (*at == ':' && at + 1 + strspn(at + 1, "0123456789") == end &&
+                         strtoul(at + 1, NULL, 10) <= UINT16_MAX);
+}
+
+const char *sender_options_proxy_fault(const char *url)
+{
+    if (url == NULL)
+        return NULL;
+    if (strlen(url) > PROXY_BYTES_MAX)
+        return "expected at most 1000 bytes";
+    for (const char *at = url; *at != '\0'; at++)
+        if (*at == ' ' || iscntrl((unsigned char)*at))
+            return "expected no blank or control character; write a blank in a password as %20";
+    const char *rest = skip_scheme(url);
+    if (rest != NULL) {
+        const char *end = rest + strcspn(rest, "/?#"), *sign = strchr(rest, '@');
+        /* An @ beyond the host ends a password that is not encoded, unless it is in the path of a
+         * unix socket. */
+        if (strncmp(rest, "localhost/", strlen("localhost/")) == 0 ||
+            is_host_and_port(sign != NULL ? sign + 1 : rest, end))
+            return NULL;
+    }
+    return "expected a URL such as http://USER:PASSWORD@HOST:3128; in USER and PASSWORD, write "
+           "# / ? @ as %23 %2F %3F %40";
+}
+
 enum settings_result sender_options_read(int argc, char **argv, struct sender_options *ret_options)
 {
     struct sender_options options = {.networks_text = ""};
@@ -50,6 +98,11 @@ enum settings_result sender_options_read(int argc, char **argv, struct sender_op
                       options.networks_text);
     if (options.ca != NULL && access(options.ca, R_OK) != 0)
         return refuse("--ca (ROLLCALL_WEBHOOK_CA) cannot be read:", strerror(errno), options.ca);
+    const char *fault = sender_options_proxy_fault(options.proxy);
+    if (fault != NULL) {
+        fprintf(stderr, "rollcall-sender: --proxy (ROLLCALL_WEBHOOK_PROXY): %s\n", fault);
+        return SETTINGS_REFUSED;
+    }
     if (options.public_url != NULL && options_url_path(options.public_url) == NULL)
         return refuse("--public-url (ROLLCALL_PUBLIC_URL)",
                       "must be a URL such as https://example.org/directory", options.public_url);

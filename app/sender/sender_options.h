@@ -14,6 +14,10 @@ struct sender_options {
 /* The table of settings, also used to check rollcall.conf. */
 extern const struct settings sender_options_settings;
 
+/* Returns what is wrong with a proxy's URL, or NULL if it is good or NULL. The text does not quote
+ * the URL, which may hold a password. */
+const char *sender_options_proxy_fault(const char *url);
+
 NODISCARD enum settings_result sender_options_read(int argc, char **argv,
                                                    struct sender_options *ret_options);
 

@@ -17,6 +17,11 @@ bool setup_sender_read(const char **ret_ca)
                 NETWORKS_MAX);
         return false;
     }
+    const char *fault = sender_options_proxy_fault(options.proxy);
+    if (fault != NULL) {
+        fprintf(stderr, "rollcallctl: ROLLCALL_WEBHOOK_PROXY: %s\n", fault);
+        return false;
+    }
     *ret_ca = options.ca;
     return true;
 }

@@ -416,6 +416,7 @@ Test(setup, check_names_the_line_that_is_wrong)
         {"ROLLCALL_FRONT_OF=10.0.0.1\n", "'10.0.0.1' is not ADDR:PORT"},
         {"ROLLCALL_WEBHOOK_NETWORKS=10.1.0.0/33\n", "ROLLCALL_WEBHOOK_NETWORKS: expected"},
         {"ROLLCALL_WEBHOOK_CA=/nowhere/ca\n", "ROLLCALL_WEBHOOK_CA: No such file"},
+        {"ROLLCALL_WEBHOOK_PROXY=http://a:walnut#42@b.test\n", "WEBHOOK_PROXY: expected a URL"},
         {"ROLLCALL_TOKENS=/nowhere/tokens\n", "/nowhere/tokens"},
         {"ROLLCALL_PEER_TLS=require\nROLLCALL_PEER_KEY=/nowhere/key\n", "--peer-"},
     };
@@ -436,4 +437,5 @@ Test(setup, check_names_the_line_that_is_wrong)
     for (size_t i = 0; i < ARRAY_LEN(bad); i++)
         cr_expect(strstr(said, bad[i].said) != NULL, "%s does not say: %s", bad[i].text,
                   bad[i].said);
+    cr_expect(strstr(said, "walnut") == NULL);
 }
