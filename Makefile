@@ -84,7 +84,7 @@ NODE := $(sort $(SYS) $(WAL) $(DRIVER) $(filter-out $(PROCESS),$(call src,raft/n
 # It judges the settings of all programs, and reads and writes SCIM resources as the worker does.
 CTL  := $(filter-out raft/ctl/main.c,$(call src,raft/ctl)) app/options.c app/http/access.c app/http/digest.c \
         $(addprefix app/scim/,attributes.c fault.c parse.c quirks.c render.c urn.c) $(wildcard app/scim/compile*.c) app/http/timestamp.c \
-        app/sender/networks.c app/sender/sender_options.c
+        app/sender/authorities.c app/sender/networks.c app/sender/sender_options.c
 APP  := $(filter-out app/main.c app/sender/%,$(call src,app))
 # The parts of the sender that need neither a node nor libcurl, and all of it.
 SENDER_PURE := $(addprefix app/sender/,networks.c schedule.c sender_options.c)
@@ -120,7 +120,7 @@ $(B)/rollcall-app: $(call obj,app/main.c $(CALL) $(SYS) $(APP))
 	$(LINK) $(APP_LIBS)
 
 $(B)/rollcall-sender: $(call obj,$(SENDER) $(CALL) $(SYS))
-	$(LINK) $(call libs,libuv libcurl libcrypto libutf8proc)
+	$(LINK) $(call libs,libuv libcurl openssl libutf8proc)
 
 $(B)/test-unit: $(call obj,tests/runner.c $(UNIT_TESTS) $(PURE) $(NODE) $(sort $(CTL) $(APP) $(SENDER_PURE)))
 	$(LINK) $(NODE_LIBS) $(APP_LIBS) $(call libs,criterion)

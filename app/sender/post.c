@@ -1,21 +1,22 @@
 #include "app/sender/post.h"
 
+#include "app/sender/authorities.h"
 #include "app/sender/schedule.h"
 #include "raft/base/json.h"
 
 #include <ctype.h>
 #include <curl/curl.h>
 #include <netdb.h>
+#include <openssl/ssl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <time.h>
+#include <unistd.h>
 
-/* OpenSSL reads an authority from this folder when it needs it. Parsing the whole bundle instead
- * would hold up the loop at each new connection. */
 #define SYSTEM_AUTHORITIES "/etc/ssl/certs"
-
+#define SYSTEM_BUNDLE      SYSTEM_AUTHORITIES "/ca-certificates.crt"
 #define IDLE_MAX_S         118u /* libcurl's default */
 
 _Static_assert(WEBHOOK_ANSWER_BYTES_MAX >= CURL_ERROR_SIZE, "libcurl's message fits");
@@ -23,6 +24,7 @@ _Static_assert(WEBHOOK_ANSWER_BYTES_MAX >= CURL_ERROR_SIZE, "libcurl's message f
 static struct {
     uv_loop_t *loop;
     const struct sender_options *options;
+    struct authorities authorities;
     CURLM *multi;
     uv_timer_t timer;
     uint64_t dead_ms; /* when a kept connection last gave no answer, or 0 */
@@ -152,6 +154,11 @@ bool post_open(uv_loop_t *loop, const struct sender_options *options)
 {
     client.loop = loop;
     client.options = options;
+    const char *bundle = curl_version_info(CURLVERSION_NOW)->cainfo;
+    if (bundle == NULL || access(SYSTEM_BUNDLE, F_OK) == 0)
+        bundle = SYSTEM_BUNDLE;
+    client.authorities =
+        (struct authorities){.folder = SYSTEM_AUTHORITIES, .bundle = bundle, .own = options->ca};
     return curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK &&
            uv_timer_init(loop, &client.timer) == 0 && (client.multi = curl_multi_init()) != NULL &&
            curl_multi_setopt(client.multi, CURLMOPT_SOCKETFUNCTION, watch) == CURLM_OK &&
@@ -267,6 +274,24 @@ static long idle_max_s(void)
 
 #define SET(option, value) (curl_easy_setopt(post->easy, CURLOPT_##option, value) == CURLE_OK)
 
+/* libcurl calls this for each new TLS connection, to a receiver or to the proxy. */
+static CURLcode on_tls(CURL *easy, void *tls, void *context)
+{
+    X509_STORE *store = authorities_store(&client.authorities);
+    (void)easy;
+    (void)context;
+    return store != NULL && SSL_CTX_set1_verify_cert_store(tls, store) == 1 ? CURLE_OK
+                                                                            : CURLE_OUT_OF_MEMORY;
+}
+
+/* A libcurl that is built with GnuTLS has no such callback, and reads the authorities itself. */
+static bool set_authorities(struct post *post)
+{
+    const char *file = SET(SSL_CTX_FUNCTION, on_tls) ? NULL : client.options->ca;
+    return SET(CAINFO, file) && SET(CAPATH, SYSTEM_AUTHORITIES) && SET(PROXY_CAINFO, file) &&
+           SET(PROXY_CAPATH, SYSTEM_AUTHORITIES);
+}
+
 bool post_begin(struct post *post, const char *url, const char *const *headers, struct bytes body)
 {
     const struct sender_options *options = client.options;
@@ -286,12 +311,12 @@ bool post_begin(struct post *post, const char *url, const char *const *headers, 
            SET(NOSIGNAL, 1L) && SET(TIMEOUT_MS, (long)POST_TIMEOUT_MS) &&
            SET(HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) &&
            SET(PROXY, options->proxy != NULL ? options->proxy : "") && SET(NOPROXY, "") &&
-           SET(SUPPRESS_CONNECT_HEADERS, 1L) && SET(CAPATH, SYSTEM_AUTHORITIES) &&
-           SET(CAINFO, options->ca) && SET(OPENSOCKETFUNCTION, open_socket) &&
-           SET(OPENSOCKETDATA, post) && SET(HEADERFUNCTION, on_header) && SET(HEADERDATA, post) &&
-           SET(WRITEFUNCTION, on_body) && SET(WRITEDATA, post) &&
-           SET(USERAGENT, "Rollcall/" ROLLCALL_VERSION) && SET(HTTPHEADER, post->headers) &&
-           SET(POSTFIELDSIZE, (long)body.len) && SET(POSTFIELDS, (const char *)body.at) &&
+           SET(SUPPRESS_CONNECT_HEADERS, 1L) && set_authorities(post) &&
+           SET(OPENSOCKETFUNCTION, open_socket) && SET(OPENSOCKETDATA, post) &&
+           SET(HEADERFUNCTION, on_header) && SET(HEADERDATA, post) && SET(WRITEFUNCTION, on_body) &&
+           SET(WRITEDATA, post) && SET(USERAGENT, "Rollcall/" ROLLCALL_VERSION) &&
+           SET(HTTPHEADER, post->headers) && SET(POSTFIELDSIZE, (long)body.len) &&
+           SET(POSTFIELDS, (const char *)body.at) &&
            curl_multi_add_handle(client.multi, post->easy) == CURLM_OK;
     if (!good)
         post_cancel(post);

@@ -9,6 +9,7 @@
 
 #include "app/http/access.h"
 #include "app/options.h"
+#include "app/sender/authorities.h"
 #include "raft/node/config.h"
 #include "raft/node/peers/peers.h"
 #include "raft/node/peers/tls.h"
@@ -270,9 +271,10 @@ static bool judge_files(const struct all *all, const char *conf)
 {
     if (all->edge.https[0] != '\0' && !judge_https(conf))
         return false;
-    if (all->webhook_ca != NULL && !is_hidden(all->webhook_ca) &&
-        access(all->webhook_ca, R_OK) != 0)
-        return refuse("ROLLCALL_WEBHOOK_CA", strerror(errno));
+    const char *ca = all->webhook_ca;
+    const char *fault = ca != NULL && !is_hidden(ca) ? authorities_fault(ca) : NULL;
+    if (fault != NULL)
+        return refuse("ROLLCALL_WEBHOOK_CA", fault);
     return (all->app.tokens == NULL || judge_tokens(all->app.tokens)) &&
            judge_certificates(&all->node);
 }

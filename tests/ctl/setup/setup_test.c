@@ -417,6 +417,8 @@ Test(setup, check_names_the_line_that_is_wrong)
         {"ROLLCALL_WEBHOOK_NETWORKS=10.1.0.0/33\n", "ROLLCALL_WEBHOOK_NETWORKS: expected"},
         {"ROLLCALL_WEBHOOK_CA=/nowhere/ca\n", "ROLLCALL_WEBHOOK_CA: No such file"},
         {"ROLLCALL_WEBHOOK_PROXY=http://a:walnut#42@b.test\n", "WEBHOOK_PROXY: expected a URL"},
+        {"ROLLCALL_WEBHOOK_CA=/\n", "certificates in PEM"},
+        {"ROLLCALL_WEBHOOK_CA=/dev/null\n", "certificates in PEM"},
         {"ROLLCALL_TOKENS=/nowhere/tokens\n", "/nowhere/tokens"},
         {"ROLLCALL_PEER_TLS=require\nROLLCALL_PEER_KEY=/nowhere/key\n", "--peer-"},
     };

@@ -1,0 +1,67 @@
+#include "app/sender/authorities.h"
+
+#include "raft/sys/log.h"
+
+#include <errno.h>
+#include <openssl/err.h>
+#include <stdbool.h>
+#include <string.h>
+#include <unistd.h>
+
+/* Returns what is wrong with the file, or NULL. */
+static const char *load(X509_STORE *store, const char *path)
+{
+    if (access(path, R_OK) != 0)
+        return strerror(errno);
+    bool good = X509_STORE_load_file(store, path) == 1;
+    ERR_clear_error();
+    return good ? NULL
+                : "expected a file of certificates in PEM; `openssl x509 -inform DER` converts DER";
+}
+
+const char *authorities_fault(const char *path)
+{
+    X509_STORE *store = X509_STORE_new();
+    const char *fault = store != NULL ? load(store, path) : strerror(ENOMEM);
+    X509_STORE_free(store);
+    return fault;
+}
+
+static void add_file(X509_STORE *store, const char *path)
+{
+    const char *fault = path != NULL ? load(store, path) : NULL;
+    if (fault != NULL)
+        log_event("authorities_unusable", "path=%s text=\"%s\"", path, fault);
+}
+
+/* Updates `seen`, and returns true if it was out of date. */
+static bool has_changed(const char *path, struct stat *seen)
+{
+    struct stat old = *seen;
+    if (path == NULL || stat(path, seen) != 0)
+        *seen = (struct stat){0};
+    return seen->st_ino != old.st_ino || seen->st_size != old.st_size ||
+           seen->st_ctim.tv_sec != old.st_ctim.tv_sec ||
+           seen->st_ctim.tv_nsec != old.st_ctim.tv_nsec;
+}
+
+X509_STORE *authorities_store(struct authorities *authorities)
+{
+    const char *const paths[] = {authorities->folder, authorities->bundle, authorities->own};
+    bool is_stale = authorities->store == NULL;
+    for (size_t i = 0; i < ARRAY_LEN(paths); i++)
+        is_stale |= has_changed(paths[i], &authorities->seen[i]);
+    if (!is_stale)
+        return authorities->store;
+    X509_STORE_free(authorities->store);
+    X509_STORE *store = authorities->store = X509_STORE_new();
+    if (store == NULL)
+        return NULL;
+    /* As in libcurl, a listed certificate is trusted even if it is no root. */
+    (void)X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
+    if (authorities->folder != NULL)
+        (void)X509_STORE_load_path(store, authorities->folder);
+    add_file(store, authorities->bundle);
+    add_file(store, authorities->own);
+    return store;
+}
