@@ -1,0 +1,145 @@
+#!/usr/bin/python3 -B
+"""The sender's connections, what it reads in an answer's head, and whom it trusts.
+
+post_test.c has made the certificates and stopped the stack's sender.
+"""
+import base64
+import itertools
+import os
+import shutil
+import ssl
+import subprocess
+import threading
+import time
+from contextlib import contextmanager
+from datetime import datetime
+from email.utils import formatdate
+
+from scim import Directory, same
+from webhooks import STACK, Endpoint, Receiver, head, run
+
+SENDER = [os.environ["SENDER"], "--node", STACK / "node-1/raft.sock", "--networks", "127.0.0.1"]
+
+
+@contextmanager
+def _sender(*options, within=()):
+    with open(STACK / "node-1/log/sender.log", "a") as log:
+        with subprocess.Popen([*within, *SENDER, *options], stderr=log) as process:
+            try:
+                yield
+            finally:
+                process.terminate()
+
+
+def _test(d, url):
+    with Endpoint(url, d) as endpoint:
+        return endpoint.test()
+
+
+def _is_trusted(d, name):
+    result = _test(d, Receiver(tls=STACK / name).url)
+    assert result.get("status") == 200 or "certificate" in result["error"], result
+    return result.get("status") == 200
+
+
+def alone_dead_connections_cost_one_timeout(d):
+    def answer(_):
+        if not dead:
+            together.wait()
+        elif receiver.posts[-1].port in dead:
+            threading.Event().wait()
+        return head(200)
+
+    dead, together, receiver = set(), threading.Barrier(4), Receiver(answer)
+    many = [Directory(f"kept-{number}") for number in range(4)]
+    with _sender(), Endpoint(receiver.url, None) as endpoint:
+        for one in many:
+            one.user()
+        endpoint.drain()
+        dead.update(post.port for post in receiver.posts)
+        d.users(10)
+        for count in range(6, 16):
+            assert receiver.got(count)[count - 1].port not in dead
+        assert receiver.posts[4].port in dead
+        assert any(a.port == b.port for a, b in itertools.pairwise(receiver.posts[5:]))
+
+
+def alone_a_redirect_shows_its_location(d):
+    cases = ((301, "location:\t/hook/ ", "Location: /hook/\nmoved"),
+             (308, "Location: /" + "a" * 999, "Location: /" + "a" * 245),
+             (302, "Content-Location: /a", "moved"), (201, "Location: /a", "moved"))
+    with _sender():
+        for status, line, shown in cases:
+            same(_test(d, Receiver(lambda _: head(status, line, body=b"moved")).url)["answer"],
+                 shown)
+        with Endpoint(Receiver(lambda _: head(307, "Location: /b")).url, d) as endpoint:
+            d.user()
+            same(endpoint.failure()["answer"], "Location: /b\n")
+
+
+def alone_retry_after_holds_up_to_a_day(d):
+    cases = {"72000": 20, formatdate(time.time() + 36000, usegmt=True): 10, "9" * 30: 24,
+             "20200101": 24, "3600.5": 1, "-3600": 0, "soon": 0, formatdate(1, usegmt=True): 0}
+    endpoints = [Endpoint(Receiver(lambda _, v=value: head(429, "retry-after: " + v)).url, d)
+                 for value in cases]
+    d.user()
+    with _sender():
+        tries = [datetime.fromisoformat(one.failure()["next_try"]) for one in endpoints]
+    for one in endpoints:
+        one.__exit__()
+    same([round((at.timestamp() - time.time()) / 3600) for at in tries], list(cases.values()))
+
+
+def alone_a_bundle_counts_beside_links_and_the_setting(d):
+    if subprocess.run(["unshare", "-rm", "true"]).returncode != 0:
+        return print("skipped: there are no mount namespaces")
+    folder, own = STACK / "certs", STACK / "own.pem"
+    folder.mkdir()
+    shutil.copy(STACK / "a-ca.pem", folder)
+    subprocess.run(["openssl", "rehash", folder], check=True)
+    shutil.copy(STACK / "b-ca.pem", folder / "ca-certificates.crt")
+    shutil.copy(STACK / "c-ca.pem", own)
+    within = ["unshare", "-m" if os.getuid() == 0 else "-rm", "sh", "-c",
+              'mount --bind "$0" /etc/ssl/certs && exec "$@"', folder]
+    with _sender("--ca", own, within=within):
+        same([_is_trusted(d, name) for name in "abcd"], [True, True, True, False])
+        shutil.copy(STACK / "d.pem", own)  # A certificate that is no root counts too.
+        (folder / "a-ca.pem").unlink()
+        same([_is_trusted(d, name) for name in "abcd"], [False, True, False, True])
+
+
+def alone_a_proxy_with_tls_is_trusted_by_the_setting(d):
+    proxy, target = Receiver(tls=STACK / "a"), Receiver()
+    url = f"https://relay:walnut%2342@127.0.0.1:{proxy.server_port}"
+    with _sender("--proxy", url):
+        assert "certificate" in _test(d, target.url)["error"]
+    with _sender("--proxy", url, "--ca", STACK / "a-ca.pem"):
+        same(_test(d, target.url).get("status"), 200)
+    assert base64.b64decode(proxy.posts[0].headers["Proxy-Authorization"][6:]) == b"relay:walnut#42"
+    assert not target.posts
+
+
+def alone_the_password_of_a_proxy_is_never_shown(d):
+    receiver = Receiver()
+    for password in "walnut#42", "walnut" * 200:
+        url = f"http://relay:{password}@127.0.0.1:{receiver.server_port}"
+        ended = subprocess.run([*SENDER, "--proxy", url], capture_output=True, timeout=10)
+        assert ended.returncode == 2 and b"PROXY" in ended.stderr and b"walnut" not in ended.stderr
+    with _sender("--proxy", "http://relay:walnut@a%0ab"):  # Only libcurl refuses this host.
+        error = _test(d, receiver.url)["error"]
+        assert "ROLLCALL_WEBHOOK_PROXY" in error and "walnut" not in error, error
+
+
+def alone_the_check_of_the_settings_takes_only_pem(_):
+    pem = (STACK / "a-ca.pem").read_text()
+    for text, is_good in ((f"# ours\n{pem}{pem}".encode(), True), (b"", False),
+                          (ssl.PEM_cert_to_DER_cert(pem), False), (pem[:200].encode(), False),
+                          ((STACK / "a.key").read_bytes(), False)):
+        (STACK / "checked").write_bytes(text)
+        (STACK / "conf").write_text(f"ROLLCALL_WEBHOOK_CA={STACK}/checked\n")
+        ended = subprocess.run([os.path.dirname(SENDER[0]) + "/rollcallctl", "setup", "--check",
+                                "--config", STACK / "conf"], capture_output=True)
+        same([ended.returncode == 0, b"in PEM" not in ended.stderr], [is_good, is_good])
+
+
+run(globals())
