@@ -433,7 +433,7 @@ Test(setup, check_names_the_line_that_is_wrong)
                "ROLLCALL_FRONTS=10.0.0.5 2001:db8::5\nROLLCALL_FRONT_OF=10.0.0.1:8080\n");
     cr_expect(eq(int, setup_check(path), CTL_DONE));
     fflush(stderr);
-    static char said[16384];
+    static char said[65536];
     FILE *output = cr_get_redirected_stderr();
     said[fread(said, 1, sizeof(said) - 1, output)] = '\0';
     for (size_t i = 0; i < ARRAY_LEN(bad); i++)
