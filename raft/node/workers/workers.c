@@ -39,7 +39,7 @@ static void end_connection(struct worker_connection *connection, const char *why
     if (why != NULL)
         log_event("worker_dropped", "connection=%" PRIu32 " text=\"%s\"", connection->place, why);
     connection->closing = true;
-    workers_close_lists(connection);
+    workers_close_calls(connection);
     channel_close(&connection->channel);
 }
 
@@ -56,11 +56,10 @@ static bool take_frames(struct worker_connection *connection)
 {
     while (!connection->closing && !has_too_much_unsent(connection)) {
         struct frame frame;
-        struct call call;
         int result = frames_next(&connection->channel.in, &frame);
         if (result == 0)
             return frames_left(&connection->channel.in) < CALL_BYTES_MAX;
-        if (result < 0 || call_decode(frame, &call) != 0 || !workers_on_call(connection, &call))
+        if (result < 0 || !workers_receive(connection, frame))
             return false;
     }
     return true;
@@ -250,7 +249,7 @@ bool workers_idle(const struct workers *workers)
     for (uint32_t i = 0; i < WORKERS_MAX && workers->connection[i] != NULL; i++) {
         const struct worker_connection *connection = workers->connection[i];
         if (connection->open &&
-            (channel_unsent(&connection->channel) > 0 || connection->lists[false] > 0))
+            (channel_unsent(&connection->channel) > 0 || connection->calls[false] > 0))
             return false;
     }
     return true;

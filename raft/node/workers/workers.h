@@ -3,7 +3,7 @@
  * each connection. Calls become replica_write and replica_read; what the hooks of the replica bring
  * back becomes frames, gathered and sent once a turn.
  *
- * Bounded: WORKERS_MAX connections, WORKERS_LISTS_MAX open lists on each, and a worker that does
+ * Bounded: WORKERS_MAX connections, WORKERS_CALLS_MAX open calls on each, and a worker that does
  * not read its answers is not read from. A worker that breaks the protocol loses its connection.
  */
 #ifndef ROLLCALL_NODE_WORKERS_H
@@ -17,7 +17,7 @@
 /* As many as rollcall-app has workers at most, and some for rollcallctl. */
 #define WORKERS_MAX 80u
 /* More than a worker has requests, so that only the limits of a directory refuse those. */
-#define WORKERS_LISTS_MAX 5120u
+#define WORKERS_CALLS_MAX 5120u
 /* A connection may also have so many seats and FOLLOWs that wait: two for each of its watchers. */
 #define WORKERS_WAITS_MAX 40000u
 
@@ -87,7 +87,7 @@ struct workers_measures workers_measures(const struct workers *workers);
 void workers_flush(struct workers *workers);
 /* Workers, and rollcallctl, that are connected. */
 uint32_t workers_connected(const struct workers *workers);
-/* Nothing waits to be sent, and no list is being read. */
+/* Nothing waits to be sent, and no call is being read. */
 bool workers_idle(const struct workers *workers);
 
 /* Takes no more connections, and removes the socket's file. */

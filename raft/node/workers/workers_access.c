@@ -17,19 +17,22 @@
 #include "raft/directory/scim/document.h"
 #include "raft/sys/clock.h"
 
+#include <stdlib.h>
+#include <string.h>
+
 #define WAIT_MS_MAX 60000u
 
 /* Rule 2. */
-static bool is_left_to_log(const struct list *list)
+static bool is_left_to_log(const struct open_call *open)
 {
-    return list->ask.kind == CALL_WRITE && list->connection->version < CALL_VERSION_WORKER;
+    return open->kind == OPEN_WRITE && open->connection->version < CALL_VERSION_WORKER;
 }
 
 /* Rule 3. */
-static bool is_leaderless(const struct list *list)
+static bool is_leaderless(const struct open_call *open)
 {
-    const struct workers *workers = list->connection->workers;
-    return list->scope.token.len > 0 && !workers->ready &&
+    const struct workers *workers = open->connection->workers;
+    return open->scope.token.len > 0 && !workers->ready &&
            uv_now(workers->options.loop) >= workers->ready_ms + WORKERS_LEADERLESS_MS;
 }
 
@@ -39,9 +42,9 @@ static uint32_t applied_format(struct replica *replica)
 }
 
 /* Rule 4. */
-static bool awaits_format(struct replica *replica, const struct call *call)
+static bool awaits_format(struct replica *replica, const struct open_call *open)
 {
-    return call->kind == CALL_WRITE && call->write.actor.len > 0 &&
+    return open->kind == OPEN_WRITE && open->write.actor.len > 0 &&
            applied_format(replica) < STATE_FORMAT_BOUNDS &&
            replica_known_members(replica, NULL)->format >= STATE_FORMAT_BOUNDS;
 }
@@ -62,160 +65,167 @@ static void propose(struct replica *replica, struct replica_client client, struc
 }
 
 /* A write that a frozen directory would refuse needs no entry, unless it was answered before. */
-static bool is_frozen(const struct state_view *view, const struct list *list,
+static bool is_frozen(const struct state_view *view, const struct open_call *open,
                       const struct grant *grant)
 {
-    struct fsm *fsm = replica_fsm(list->connection->workers->options.replica);
+    struct fsm *fsm = replica_fsm(open->connection->workers->options.replica);
     struct users_answer answer;
-    return list->ask.kind == CALL_WRITE && directory_is_frozen(view, list->need.global, grant) &&
-           !state_answered(state_of(fsm), &list->ask.write.request, NULL, &answer);
+    return open->kind == OPEN_WRITE && directory_is_frozen(view, open->need.global, grant) &&
+           !state_answered(state_of(fsm), &open->write.request, NULL, &answer);
 }
 
-static void await_state(struct list *list, bool stale, uint64_t min_index)
+static void await_state(struct open_call *open, bool stale, uint64_t min_index)
 {
-    struct workers *workers = list->connection->workers;
-    stale = stale && !is_leaderless(list);
-    list->fresh = list->fresh || !stale;
-    list->state = LIST_READS;
+    struct workers *workers = open->connection->workers;
+    stale = stale && !is_leaderless(open);
+    open->fresh = open->fresh || !stale;
+    open->state = OPEN_READS;
     workers->asked = true;
-    replica_read(workers->options.replica, workers_list_client(list->connection, list->call), stale,
-                 min_index);
+    replica_read(workers->options.replica, workers_call_client(open->connection, open->number),
+                 stale, min_index);
 }
 
 /* --- deciding --------------------------------------------------------------------------------- */
 
-static void deny(struct list *list, uint64_t index, enum denial denial,
+static void deny(struct open_call *open, uint64_t index, enum denial denial,
                  const struct token_info *token)
 {
     uint8_t encoded[USERS_ANSWER_BYTES_MAX];
     struct writer out = writer_of(encoded, sizeof(encoded));
     struct call call = {.kind = CALL_DENIED,
-                        .denied = {list->call, index, (uint8_t)denial, .name = token->name}};
-    if (list->connection->version >= CALL_VERSION_WORKER)
+                        .denied = {open->number, index, (uint8_t)denial, .name = token->name}};
+    if (open->connection->version >= CALL_VERSION_WORKER)
         call.denied.directory = token->directory;
-    if (is_left_to_log(list)) {
+    if (is_left_to_log(open)) {
         users_answer_put(&out, &(struct users_answer){.index = index,
                                                       .kind = USERS_DENIED,
                                                       .denied = {(uint8_t)denial}});
         call.kind = CALL_WRITTEN;
-        call.written = (struct call_written){list->call, index, writer_bytes(&out), false};
+        call.written = (struct call_written){open->number, index, writer_bytes(&out), false};
     }
-    list->connection->workers->measures.denied++;
-    workers_send(list->connection, &call, SCOPE_INFO_BYTES_MAX + writer_len(&out));
-    workers_close_list(list);
+    open->connection->workers->measures.denied++;
+    workers_send(open->connection, &call, SCOPE_INFO_BYTES_MAX + writer_len(&out));
+    workers_close_call(open);
 }
 
 /* Counts a call that is granted for the first time. Returns false if a limit is reached. */
-static bool admit(struct list *list)
+static bool admit(struct open_call *open)
 {
-    bool authorizes = list->ask.kind == CALL_AUTHORIZE;
-    if (list->need.global && !authorizes && list->token_directory[0] != '\0') /* A customer asks. */
-        return workers_change_share(list, bytes_of_text(list->token_directory)) &&
-               workers_load(list, LOAD_REQUESTS);
-    if (list->need.global &&
-        (list->ask.kind != CALL_FOLLOW || list->ask.follow.events.revision != 0))
+    bool authorizes = open->kind == OPEN_AUTHORIZE;
+    if (open->need.global && !authorizes && open->token_directory[0] != '\0') /* A customer asks. */
+        return workers_change_share(open, bytes_of_text(open->token_directory)) &&
+               workers_load(open, LOAD_REQUESTS);
+    if (open->need.global && (open->kind != OPEN_FOLLOW || open->follow.events.revision != 0))
         return true;
-    if (!list->lasts && !authorizes && !workers_load(list, LOAD_REQUESTS))
+    if (!open->lasts && !authorizes && !workers_load(open, LOAD_REQUESTS))
         return false;
-    uint64_t number = list->ask.kind == CALL_FOLLOW ? list->ask.follow.seat : 0;
-    number = authorizes ? list->ask.authorize.seat : number;
-    if (number == 0 || workers_find_list(list->connection, number) != NULL)
+    uint64_t number = open->kind == OPEN_FOLLOW ? open->follow.seat : 0;
+    number = authorizes ? open->authorize.seat : number;
+    if (number == 0 || workers_find_call(open->connection, number) != NULL)
         return true;
-    struct list *seat = workers_new_list(&(struct list){.connection = list->connection,
-                                                        .call = number,
-                                                        .scope = list->scope,
-                                                        .state = LIST_SEAT,
-                                                        .lasts = true});
-    if (seat != NULL && workers_load(seat, authorizes ? LOAD_LARGE : LOAD_STREAMS))
+    struct open_call *seat = malloc(sizeof(*seat));
+    if (seat == NULL)
+        return false;
+    *seat =
+        (struct open_call){open->connection, .number = number, .lasts = true, .kind = OPEN_SEAT};
+    if (!workers_add_call(seat, open->scope.directory))
+        return false;
+    if (workers_load(seat, authorizes ? LOAD_LARGE : LOAD_STREAMS))
         return true;
-    if (seat != NULL)
-        workers_close_list(seat);
+    workers_close_call(seat);
     return false;
 }
 
-static void note_grant(struct list *list, const struct grant *grant)
+static void note_grant(struct open_call *open, const struct grant *grant)
 {
-    list->owes_grant = list->connection->version >= CALL_VERSION_WORKER && !list->lasts &&
-                       list->ask.kind != CALL_AUTHORIZE && !scope_is_empty(list->scope);
-    (void)!token_name_read(grant->token.name, list->token_name);
-    struct writer directory = writer_of(list->token_directory, DIRECTORY_NAME_BYTES_MAX);
+    open->owes_grant = open->connection->version >= CALL_VERSION_WORKER && !open->lasts &&
+                       open->kind != OPEN_AUTHORIZE && !scope_is_empty(open->scope);
+    (void)!token_name_read(grant->token.name, open->token_name);
+    struct writer directory = writer_of(open->token_directory, DIRECTORY_NAME_BYTES_MAX);
     put_raw(&directory, grant->token.directory);
-    list->is_of_link = grant->token.role == TOKEN_SETUP;
-    list->token = grant->token.id;
+    open->is_of_link = grant->token.role == TOKEN_SETUP;
+    open->token = grant->token.id;
 }
 
-static void serve(struct list *list, uint64_t index, const struct grant *grant)
+static void serve(struct open_call *open, uint64_t index, const struct grant *grant)
 {
-    struct worker_connection *connection = list->connection;
+    struct worker_connection *connection = open->connection;
     struct replica *replica = connection->workers->options.replica;
-    if (list->ask.kind == CALL_WRITE) {
-        list->state = LIST_PROPOSED;
+    open->directory = grant->directory.number;
+    switch (open->kind) {
+    case OPEN_WRITE:
+        open->state = OPEN_PROPOSED;
         connection->workers->asked = true;
-        propose(replica, workers_list_client(connection, list->call), list->ask.write);
-    } else if (list->ask.kind == CALL_FOLLOW) {
-        workers_follow(list, &grant->directory);
-    } else if (list->ask.kind == CALL_LIST && list->ask.list.by == CALL_BY_WEBHOOKS) {
-        workers_send_webhooks(list);
-    } else if (list->ask.kind == CALL_LIST && list->ask.list.by == CALL_BY_REFUSALS) {
-        workers_send_refusals(list, &grant->directory);
-    } else if (list->ask.kind == CALL_LIST) {
-        workers_send_users(list, &grant->directory);
-    } else if (list->ask.kind == CALL_QUERY) {
-        workers_send_resources(list, &grant->directory);
-    } else if (list->ask.kind == CALL_AUTHORIZE) {
-        struct call call = {.kind = CALL_GRANTED, .granted = {list->call, index, grant->token}};
-        workers_send(connection, &call, SCOPE_INFO_BYTES_MAX);
-        workers_close_list(list);
-    } else if (list->pinned) {
-        list->state = LIST_PAUSED;
-        workers_send_piece(connection, list);
-    } else {
-        list->state = LIST_PAUSED;
-        list->pinned = true;
-        struct fsm_version version = replica_fsm(replica)->ops->pin(replica_fsm(replica));
-        list->view = (struct state_view){.index = version.index, .rows = version.rows};
-        workers_send_version(connection, list);
+        propose(replica, workers_call_client(connection, open->number), open->write);
+        return;
+    case OPEN_LIST:
+        workers_send_users(open, &grant->directory);
+        return;
+    case OPEN_REFUSALS:
+        workers_send_refusals(open, &grant->directory);
+        return;
+    case OPEN_WEBHOOKS:
+        workers_send_webhooks(open);
+        return;
+    case OPEN_QUERY:
+        workers_send_resources(open, &grant->directory);
+        return;
+    case OPEN_FOLLOW:
+        workers_follow(open, &grant->directory);
+        return;
+    case OPEN_AUTHORIZE:
+        workers_send(connection,
+                     &(struct call){CALL_GRANTED, .granted = {open->number, index, grant->token}},
+                     SCOPE_INFO_BYTES_MAX);
+        workers_close_call(open);
+        return;
+    case OPEN_BACKUP:
+        workers_send_backup(open);
+        return;
+    case OPEN_SEAT:
+        break;
     }
+    UNREACHABLE();
 }
 
-void workers_advance(struct list *list)
+void workers_advance(struct open_call *open)
 {
-    struct replica *replica = list->connection->workers->options.replica;
+    struct replica *replica = open->connection->workers->options.replica;
     const struct state_view *view = replica_view(replica);
-    bool writes = list->ask.kind == CALL_WRITE, first = !list->granted;
-    bool lenient = is_left_to_log(list);
-    uint64_t now_ms = list->scope.token.len > 0 && !lenient ? clock_wall_ms() : 0;
+    bool writes = open->kind == OPEN_WRITE, first = !open->granted;
+    bool lenient = is_left_to_log(open);
+    uint64_t now_ms = open->scope.token.len > 0 && !lenient ? clock_wall_ms() : 0;
     struct grant grant = {.token = {.id = 0}};
-    enum denial denial = tokens_authorize(view, list->scope, list->need, now_ms, &grant);
-    if (denial == DENIAL_NONE && list->pinned && grant.directory.number != list->search.directory)
+    enum denial denial = tokens_authorize(view, open->scope, open->need, now_ms, &grant);
+    if (denial == DENIAL_NONE && open->pinned && grant.directory.number != open->directory)
         denial = DENIAL_DIRECTORY; /* It is a successor of the directory that is being listed. */
-    bool foreign = denial == DENIAL_NONE && workers_is_foreign(list, &grant.directory);
+    bool foreign = denial == DENIAL_NONE && workers_is_foreign(open, &grant.directory);
     bool doubted = denial != DENIAL_NONE || (foreign && grant.directory.number != 0);
     doubted =
-        doubted || (writes && is_leaderless(list)); /* A replay is answered from this state. */
-    bool frozen = denial == DENIAL_NONE && is_frozen(view, list, &grant);
-    doubted = doubted || frozen || awaits_format(replica, &list->ask);
+        doubted || (writes && is_leaderless(open)); /* A replay is answered from this state. */
+    bool frozen = denial == DENIAL_NONE && is_frozen(view, open, &grant);
+    doubted = doubted || frozen || awaits_format(replica, open);
     if (first && denial == DENIAL_NONE)
-        note_grant(list, &grant);
-    if (doubted && first && !list->fresh) { /* rule 1 */
-        await_state(list, false, 0);
+        note_grant(open, &grant);
+    if (doubted && first && !open->fresh) { /* rule 1 */
+        await_state(open, false, 0);
     } else if (denial != DENIAL_NONE && !(lenient && denial == DENIAL_DIRECTORY)) {
-        deny(list, view->index, denial, &grant.token);
+        deny(open, view->index, denial, &grant.token);
     } else if (frozen) {
-        workers_refuse_list(list, CALL_FROZEN);
-    } else if (list->pinned && is_leaderless(list)) {
-        workers_refuse_list(list, CALL_NO_LEADER);
-    } else if (first && !foreign && !admit(list)) {
-        workers_refuse_list(list, CALL_LIMIT);
+        workers_refuse_call(open, CALL_FROZEN);
+    } else if (open->pinned && is_leaderless(open)) {
+        workers_refuse_call(open, CALL_NO_LEADER);
+    } else if (first && !foreign && !admit(open)) {
+        workers_refuse_call(open, CALL_LIMIT);
     } else {
-        list->granted = true;
-        list->token = grant.token.id;
+        open->granted = true;
+        open->token = grant.token.id;
         if (!first || foreign || writes)
-            serve(list, view->index, &grant);
-        else if (list->lasts)
-            workers_move(list, LIST_QUEUED);
+            serve(open, view->index, &grant);
+        else if (open->lasts)
+            workers_move(open, OPEN_QUEUED);
         else
-            await_state(list, list->stale || list->fresh, list->min_index);
+            await_state(open, open->stale || open->fresh, open->min_index);
     }
 }
 
@@ -231,83 +241,135 @@ static struct need need_of_list(const struct call_list *ask)
     return (struct need){is_own ? TOKEN_SETUP : TOKEN_ADMIN, true};
 }
 
-/* Fills in what the call needs. Returns false for what no worker asks. */
-static bool describe(struct list *list, const struct call *call)
+/* These fill in what a call needs. They return false for what no worker asks. */
+static bool describe_list(struct open_call *open, const struct call_list *ask)
 {
-    if (call->kind == CALL_LIST) {
-        const struct call_list *ask = &call->list;
-        list->call = ask->call;
-        list->scope = ask->scope;
-        list->need = need_of_list(ask);
-        list->stale = ask->consistency == CALL_STALE;
-        list->min_index = ask->min_index;
-        if (ask->one && (ask->by != CALL_BY_ID || ask->limit != 1 || ask->count != 0 ||
-                         ask->after >= USER_ID_MAX))
-            return false;
-        return ask->by <= CALL_BY_REFUSALS && ask->text.len <= USER_NAME_BYTES_MAX &&
-               ask->after_by < USER_TEXTS_COUNT && ask->after_text.len <= USER_NAME_BYTES_MAX;
+    *open = (struct open_call){.number = ask->call,
+                               .scope = ask->scope,
+                               .need = need_of_list(ask),
+                               .stale = ask->consistency == CALL_STALE,
+                               .min_index = ask->min_index};
+    /* Nothing denies or limits a LIST without a scope, so it is looked at only once. */
+    open->granted = scope_is_empty(ask->scope);
+    if (ask->by == CALL_BY_WEBHOOKS) {
+        open->kind = OPEN_WEBHOOKS;
+        open->webhooks = (struct backlog_walk){.id = ask->after + 1, .one = ask->limit != 0};
+    } else if (ask->by == CALL_BY_REFUSALS) {
+        open->kind = OPEN_REFUSALS;
+        open->refusals.rank = 0;
+    } else {
+        open->kind = OPEN_LIST;
+        open->list = (struct open_list){.ask = *ask};
     }
-    if (call->kind == CALL_QUERY) {
-        const struct call_query *ask = &call->query;
-        list->call = ask->call;
-        list->scope = ask->scope;
-        list->stale = ask->consistency == CALL_STALE;
-        list->min_index = ask->min_index;
-        return (ask->user_filter.len == 0 || filter_valid(ask->user_filter)) &&
-               (ask->group_filter.len == 0 || filter_valid(ask->group_filter));
+    if (ask->one &&
+        (ask->by != CALL_BY_ID || ask->limit != 1 || ask->count != 0 || ask->after >= USER_ID_MAX))
+        return false;
+    return ask->by <= CALL_BY_REFUSALS && ask->text.len <= USER_NAME_BYTES_MAX &&
+           ask->after_by < USER_TEXTS_COUNT && ask->after_text.len <= USER_NAME_BYTES_MAX;
+}
+
+static bool describe_query(struct open_call *open, const struct call_query *ask)
+{
+    *open = (struct open_call){.number = ask->call,
+                               .scope = ask->scope,
+                               .need = {TOKEN_READ, false},
+                               .stale = ask->consistency == CALL_STALE,
+                               .min_index = ask->min_index,
+                               .kind = OPEN_QUERY,
+                               .query = {.ask = *ask}};
+    return (ask->user_filter.len == 0 || filter_valid(ask->user_filter)) &&
+           (ask->group_filter.len == 0 || filter_valid(ask->group_filter));
+}
+
+static bool describe_follow(struct open_call *open, const struct call_follow *ask)
+{
+    uint64_t least = ask->after > ask->begin ? ask->after : ask->begin;
+    *open = (struct open_call){.number = ask->call,
+                               .lasts = ask->wait_ms > 0,
+                               .until_ms = clock_ms() + ask->wait_ms,
+                               .scope = ask->scope,
+                               .need = {TOKEN_READ, ask->scim && scope_is_all(ask->scope)},
+                               .stale = ask->consistency == CALL_STALE,
+                               .min_index = least > ask->min_index ? least : ask->min_index,
+                               .kind = OPEN_FOLLOW,
+                               .follow = *ask};
+    if (ask->events.revision != 0) /* The directory of a lane may have been deleted. */
+        open->need = (struct need){TOKEN_ADMIN, true};
+    return ask->wait_ms <= WAIT_MS_MAX;
+}
+
+static bool describe_authorize(struct open_call *open, const struct call_authorize *ask)
+{
+    *open = (struct open_call){.number = ask->call,
+                               .scope = ask->scope,
+                               .need = {(enum token_role)ask->role, ask->global != 0},
+                               .stale = ask->fresh == 0,
+                               .kind = OPEN_AUTHORIZE,
+                               .authorize = *ask};
+    return ask->role <= TOKEN_SETUP;
+}
+
+static bool describe_write(struct open_call *open, const struct call_write *ask)
+{
+    struct users_command command;
+    *open = (struct open_call){.number = ask->call, .kind = OPEN_WRITE, .write = *ask};
+    if (users_command_decode(ask->command, &command) != 0) {
+        open->write.shows = false; /* The replica refuses it. */
+        return true;
     }
-    if (call->kind == CALL_FOLLOW) {
-        const struct call_follow *ask = &call->follow;
-        uint64_t least = ask->after > ask->begin ? ask->after : ask->begin;
-        list->call = ask->call;
-        list->scope = ask->scope;
-        list->stale = ask->consistency == CALL_STALE;
-        list->min_index = least > ask->min_index ? least : ask->min_index;
-        list->need.global = ask->scim && scope_is_all(ask->scope);
-        if (ask->events.revision != 0) /* The directory of a lane may have been deleted. */
-            list->need = (struct need){TOKEN_ADMIN, true};
-        list->lasts = ask->wait_ms > 0;
-        list->until_ms = uv_now(list->connection->workers->options.loop) + ask->wait_ms;
-        return ask->wait_ms <= WAIT_MS_MAX;
-    }
-    if (call->kind == CALL_AUTHORIZE) {
-        const struct call_authorize *ask = &call->authorize;
-        list->call = ask->call;
-        list->scope = ask->scope;
-        list->need = (struct need){(enum token_role)ask->role, ask->global != 0};
-        list->stale = ask->fresh == 0;
-        return ask->role <= TOKEN_SETUP;
-    }
-    list->call = call->kind == CALL_WRITE ? call->write.call : call->backup.call;
+    struct users_traits traits = users_command_traits(command.kind);
+    open->scope = command.scope;
+    open->need = (struct need){traits.role, traits.global};
     return true;
 }
 
-bool workers_open_list(struct worker_connection *connection, const struct call *call)
+static bool describe(struct open_call *open, struct frame frame)
 {
-    struct users_command command;
+    struct call call;
+    frame.payload.at = memcpy(open->frame, frame.payload.at, frame.payload.len);
+    if (call_decode(frame, &call) != 0)
+        UNREACHABLE();
+    if (call.kind == CALL_WRITE)
+        return describe_write(open, &call.write);
+    if (call.kind == CALL_LIST)
+        return describe_list(open, &call.list);
+    if (call.kind == CALL_QUERY)
+        return describe_query(open, &call.query);
+    if (call.kind == CALL_FOLLOW)
+        return describe_follow(open, &call.follow);
+    if (call.kind == CALL_AUTHORIZE)
+        return describe_authorize(open, &call.authorize);
+    *open = (struct open_call){.number = call.backup.call,
+                               .need = {TOKEN_READ, false},
+                               .kind = OPEN_BACKUP,
+                               .backup = {0}};
+    return true;
+}
+
+_Static_assert(offsetof(struct open_call, frame) == sizeof(struct open_call),
+               "an assignment leaves the frame alone");
+
+bool workers_open_call(struct worker_connection *connection, struct frame frame)
+{
     struct replica *replica = connection->workers->options.replica;
-    if (call->kind == CALL_WRITE &&
-        (users_command_decode(call->write.command, &command) != 0 ||
-         (scope_is_empty(command.scope) && !call->write.shows && !awaits_format(replica, call)))) {
-        propose(replica, workers_client(connection, call->write.call), call->write);
-        return true;
-    }
-    struct list asked = {.connection = connection, .ask = *call, .need = {TOKEN_READ, false}};
-    if (call->kind == CALL_WRITE) {
-        struct users_traits traits = users_command_traits(command.kind);
-        asked.scope = command.scope;
-        asked.need = (struct need){traits.role, traits.global};
-    }
-    if (!describe(&asked, call) || workers_find_list(connection, asked.call) != NULL)
+    struct open_call *open = malloc(sizeof(*open) + frame.payload.len);
+    if (open == NULL || !describe(open, frame) ||
+        workers_find_call(connection, open->number) != NULL) {
+        free(open);
         return false;
-    /* Nothing denies or limits a LIST without a scope, so it is looked at only once. */
-    asked.granted = call->kind == CALL_LIST && scope_is_empty(asked.scope);
-    struct list *list = workers_new_list(&asked);
-    if (list == NULL)
-        workers_refuse(connection, asked.call, CALL_BUSY);
-    else if (list->granted)
-        await_state(list, list->stale, list->min_index);
-    else
-        workers_advance(list);
+    }
+    uint64_t number = open->number;
+    open->connection = connection;
+    if (open->kind == OPEN_WRITE && scope_is_empty(open->scope) && !open->write.shows &&
+        !awaits_format(replica, open)) {
+        propose(replica, workers_client(connection, number), open->write);
+        free(open);
+    } else if (!workers_add_call(open, open->scope.directory)) {
+        workers_refuse(connection, number, CALL_BUSY);
+    } else if (open->granted) {
+        await_state(open, open->stale, open->min_index);
+    } else {
+        workers_advance(open);
+    }
     return true;
 }

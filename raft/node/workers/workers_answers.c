@@ -57,20 +57,20 @@ static uint64_t render_work(struct bytes items)
     return work > RENDER_FREE_WORK ? work - RENDER_FREE_WORK : 0;
 }
 
-void workers_answer(struct list *list, const struct call *call, size_t variable_bytes)
+void workers_answer(struct open_call *open, const struct call *call, size_t variable_bytes)
 {
-    const struct workers *workers = list->connection->workers;
-    if ((call->kind == CALL_USERS || call->kind == CALL_CHANGES) && !list->need.global &&
+    const struct workers *workers = open->connection->workers;
+    if ((call->kind == CALL_USERS || call->kind == CALL_CHANGES) && !open->need.global &&
         uv_now(workers->options.loop) < workers->shared_until_ms)
-        list->share->rendering +=
+        open->share->rendering +=
             render_work(call->kind == CALL_USERS ? call->users.users : call->changes.changes);
-    if (list->owes_grant) {
-        struct call grant = {.kind = CALL_GRANTED, .granted = {.call = list->call}};
+    if (open->owes_grant) {
+        struct call grant = {.kind = CALL_GRANTED, .granted = {.call = open->number}};
         grant.granted.token =
-            (struct token_info){list->token, bytes_of_text(list->token_name),
-                                .directory = bytes_of_text(list->token_directory)};
-        workers_send(list->connection, &grant, SCOPE_INFO_BYTES_MAX);
-        list->owes_grant = false;
+            (struct token_info){open->token, bytes_of_text(open->token_name),
+                                .directory = bytes_of_text(open->token_directory)};
+        workers_send(open->connection, &grant, SCOPE_INFO_BYTES_MAX);
+        open->owes_grant = false;
     }
-    workers_send(list->connection, call, variable_bytes);
+    workers_send(open->connection, call, variable_bytes);
 }

@@ -6,17 +6,17 @@
 
 #include <string.h>
 
-void workers_send_version(struct worker_connection *connection, struct list *list)
+static void send_version(struct worker_connection *connection, struct open_call *open)
 {
     const struct workers_options *options = &connection->workers->options;
-    const struct state_view *view = &list->view;
+    const struct state_view *view = &open->view;
     uint8_t at[MEMBERS_BYTES_MAX];
     struct writer members = writer_of(at, sizeof(at));
     members_put(&members, replica_members_at(options->replica, (raft_index){view->index}));
     struct call call = {
         .kind = CALL_VERSION_RESPONSE,
         .version_response =
-            {.call = list->call,
+            {.call = open->number,
              .cluster = bytes_of_text(options->cluster),
              .node = options->node,
              .index = view->index,
@@ -30,15 +30,29 @@ void workers_send_version(struct worker_connection *connection, struct list *lis
     workers_send(connection, &call, strlen(options->cluster) + writer_len(&members));
 }
 
-void workers_send_piece(struct worker_connection *connection, struct list *list)
+static void send_piece(struct worker_connection *connection, struct open_call *open)
 {
     uint8_t chunk[BACKUP_CHUNK_BYTES];
     struct writer out = writer_of(chunk, sizeof(chunk));
-    list->after = fsm_pack(&list->view.rows, list->after, &out);
-    bool last = list->after == list->view.rows.count;
+    open->backup.rank = fsm_pack(&open->view.rows, open->backup.rank, &out);
+    bool last = open->backup.rank == open->view.rows.count;
     struct call call = {.kind = CALL_PIECE,
-                        .piece = {.call = list->call, .last = last, .rows = writer_bytes(&out)}};
+                        .piece = {.call = open->number, .last = last, .rows = writer_bytes(&out)}};
     workers_send(connection, &call, writer_len(&out));
     if (last)
-        workers_close_list(list);
+        workers_close_call(open);
+}
+
+void workers_send_backup(struct open_call *open)
+{
+    struct fsm *fsm = replica_fsm(open->connection->workers->options.replica);
+    open->state = OPEN_PAUSED;
+    if (open->pinned) {
+        send_piece(open->connection, open);
+        return;
+    }
+    struct fsm_version version = fsm->ops->pin(fsm);
+    open->pinned = true;
+    open->view = (struct state_view){.index = version.index, .rows = version.rows};
+    send_version(open->connection, open);
 }

@@ -131,10 +131,11 @@ static bool on_change(struct worker_connection *connection, const struct call_ch
     return true;
 }
 
-bool workers_on_call(struct worker_connection *connection, const struct call *call)
+bool workers_receive(struct worker_connection *connection, struct frame frame)
 {
-    struct list *list;
-    if (connection->version == 0 && call->kind != CALL_HELLO)
+    struct open_call *open;
+    struct call decoded, *call = &decoded;
+    if (call_decode(frame, call) != 0 || (connection->version == 0 && call->kind != CALL_HELLO))
         return false;
     switch (call->kind) {
     case CALL_HELLO:
@@ -156,17 +157,17 @@ bool workers_on_call(struct worker_connection *connection, const struct call *ca
     case CALL_FOLLOW:
     case CALL_AUTHORIZE:
     case CALL_BACKUP:
-        return workers_open_list(connection, call);
+        return workers_open_call(connection, frame);
     case CALL_OLD_BACKUP:
         log_event("backup_refused", "text=\"an older rollcallctl asked for a backup: use that of "
                                     "version " ROLLCALL_VERSION "\"");
         workers_refuse(connection, call->old_backup.call, CALL_INVALID);
         return true;
     case CALL_MORE:
-        list = workers_find_list(connection, call->more.call);
-        if (list == NULL || list->state != LIST_PAUSED)
+        open = workers_find_call(connection, call->more.call);
+        if (open == NULL || open->state != OPEN_PAUSED)
             return false;
-        workers_move(list, LIST_QUEUED);
+        workers_move(open, OPEN_QUEUED);
         return true;
     case CALL_DROP:
         workers_drop(connection, call->drop.call);
@@ -205,14 +206,14 @@ static void finish(struct workers *workers, struct replica_client client, const 
     struct worker_connection *connection = workers_connection(workers, client);
     if (connection == NULL)
         return;
-    struct list *list = workers_waiting_list(connection, client);
-    if (list == NULL) {
+    struct open_call *open = workers_waiting_call(connection, client);
+    if (open == NULL) {
         workers_send(connection, call, variable_bytes);
-    } else if (call->kind == CALL_WRITTEN && list->ask.write.shows) {
-        workers_show_written(list, call->written);
+    } else if (call->kind == CALL_WRITTEN && open->write.shows) {
+        workers_show_written(open, call->written);
     } else {
-        workers_answer(list, call, variable_bytes);
-        workers_close_list(list);
+        workers_answer(open, call, variable_bytes);
+        workers_close_call(open);
     }
 }
 
@@ -252,22 +253,23 @@ void workers_readable(struct workers *workers, struct replica_client client)
 {
     struct worker_connection *connection = workers_connection(workers, client);
     if (connection != NULL)
-        workers_move(workers_waiting_list(connection, client), LIST_QUEUED);
+        workers_move(workers_waiting_call(connection, client), OPEN_QUEUED);
 }
 
 /* Only reads of users and groups may overtake an entry. A feed's cursor needs all before it. */
 bool workers_concerns(struct workers *workers, struct replica_client client, struct bytes command)
 {
     struct worker_connection *connection = workers_connection(workers, client);
-    const struct list *list = connection != NULL ? workers_waiting_list(connection, client) : NULL;
-    if (list == NULL || list->need.global ||
-        (list->ask.kind != CALL_LIST && list->ask.kind != CALL_QUERY))
+    const struct open_call *open =
+        connection != NULL ? workers_waiting_call(connection, client) : NULL;
+    if (open == NULL || open->need.global ||
+        (open->kind != OPEN_LIST && open->kind != OPEN_QUERY && open->kind != OPEN_REFUSALS))
         return true;
     uint64_t ref = 0;
-    if (list->ask.kind == CALL_QUERY)
-        ref = list->ask.query.ref;
-    else if (list->ask.list.one)
-        ref = ref_of(ITEM_USER, list->ask.list.after + 1);
-    return search_is_concerned(replica_view(workers->options.replica), list->scope.directory, ref,
+    if (open->kind == OPEN_QUERY)
+        ref = open->query.ask.ref;
+    else if (open->kind == OPEN_LIST && open->list.ask.one)
+        ref = ref_of(ITEM_USER, open->list.ask.after + 1);
+    return search_is_concerned(replica_view(workers->options.replica), open->scope.directory, ref,
                                command);
 }

@@ -16,36 +16,35 @@ _Static_assert(FEED_FACTOR *FEED_INVERSE == 1, "the product wraps around");
  * cluster_id_short for the simple view of `default`, whose `created` is 0. No index reaches the two
  * highest bits, and the factor is odd, so no two feeds of a cluster have the same number.
  */
-static uint64_t feed_of(const struct list *list, const struct directory_row *directory)
+static uint64_t feed_of(const struct open_call *open, const struct directory_row *directory)
 {
-    const struct replica *replica = list->connection->workers->options.replica;
+    const struct replica *replica = open->connection->workers->options.replica;
     uint64_t cluster = cluster_id_short(replica_identity(replica).cluster);
-    uint64_t kind = (uint64_t)list->ask.follow.scim << 63 | (uint64_t)list->need.global << 62;
+    uint64_t kind = (uint64_t)open->follow.scim << 63 | (uint64_t)open->need.global << 62;
     return cluster != 0 ? cluster ^ ((kind | directory->created) * FEED_FACTOR) : 0;
 }
 
-bool workers_is_foreign(const struct list *list, const struct directory_row *directory)
+bool workers_is_foreign(const struct open_call *open, const struct directory_row *directory)
 {
-    if (list->ask.kind != CALL_FOLLOW || list->ask.follow.cluster == 0)
+    if (open->kind != OPEN_FOLLOW || open->follow.cluster == 0)
         return false;
-    uint64_t feed = feed_of(list, directory);
-    if (feed != 0 && list->ask.follow.events.order == EVENTS_END) {
+    uint64_t feed = feed_of(open, directory);
+    if (feed != 0 && open->follow.events.order == EVENTS_END) {
         /* A new endpoint takes a cursor of any feed of this cluster. */
-        struct replica *replica = list->connection->workers->options.replica;
-        uint64_t own =
-            list->ask.follow.cluster ^ cluster_id_short(replica_identity(replica).cluster);
+        struct replica *replica = open->connection->workers->options.replica;
+        uint64_t own = open->follow.cluster ^ cluster_id_short(replica_identity(replica).cluster);
         uint64_t created = own * FEED_INVERSE << 2 >> 2;
-        return created > list->ask.follow.min_index + list->ask.follow.after;
+        return created > open->follow.min_index + open->follow.after;
     }
-    return feed != 0 && feed != list->ask.follow.cluster;
+    return feed != 0 && feed != open->follow.cluster;
 }
 
 /* These read a page, and set the result and the next place in `changes`. */
-static void read_simple(const struct list *list, const struct state_view *view,
+static void read_simple(const struct open_call *open, const struct state_view *view,
                         const struct directory_row *directory, struct writer *out,
                         struct call_changes *changes)
 {
-    const struct call_follow *ask = &list->ask.follow;
+    const struct call_follow *ask = &open->follow;
     struct feed_position position = {ask->after, ask->begin, ask->step.second};
     bool last = false;
     if (!feed_next(view, directory, &position, ask->limit, out, &last))
@@ -56,12 +55,12 @@ static void read_simple(const struct list *list, const struct state_view *view,
     changes->last = last;
 }
 
-static void read_scim(const struct list *list, const struct state_view *view,
+static void read_scim(const struct open_call *open, const struct state_view *view,
                       const struct directory_row *directory, struct writer *out,
                       struct call_changes *changes)
 {
-    const struct call_follow *ask = &list->ask.follow;
-    struct scim_changes feed = {.directory = list->need.global ? NULL : directory,
+    const struct call_follow *ask = &open->follow;
+    struct scim_changes feed = {.directory = open->need.global ? NULL : directory,
                                 .place = {ask->after, ask->step},
                                 .begin = ask->begin,
                                 .limit = ask->limit};
@@ -72,24 +71,24 @@ static void read_scim(const struct list *list, const struct state_view *view,
     changes->last = feed.last;
 }
 
-static void read_events(const struct list *list, const struct state_view *view,
+static void read_events(const struct open_call *open, const struct state_view *view,
                         const struct directory_row *directory, struct writer *out,
                         struct call_changes *changes)
 {
-    const struct call_follow *ask = &list->ask.follow;
-    struct events_reader reader = {.directory = list->need.global ? NULL : directory,
+    const struct call_follow *ask = &open->follow;
+    struct events_reader reader = {.directory = open->need.global ? NULL : directory,
                                    .choice = ask->events,
                                    .place = {ask->after, ask->step},
                                    .begin = ask->begin,
                                    .limit = ask->limit};
-    struct bytes lane = list->scope.directory;
+    struct bytes lane = open->scope.directory;
     if (ask->events.webhook != 0 ? !backlog_read(view, lane, &reader, out)
                                  : !events_next(view, &reader, out))
         changes->result = CALL_FEED_GONE;
     changes->next = reader.place.after;
     changes->step = reader.place.step;
     changes->last = reader.last;
-    list->connection->workers->measures.lost += reader.lost;
+    open->connection->workers->measures.lost += reader.lost;
 }
 
 /* Tombstones begin with a format of the cluster, before any directory but `default` exists. */
@@ -109,20 +108,20 @@ static bool is_outdated(struct replica *replica, const struct call_follow *ask)
             replica_status(replica).raft.role != RAFT_LEADER);
 }
 
-void workers_follow(struct list *list, const struct directory_row *directory)
+void workers_follow(struct open_call *open, const struct directory_row *directory)
 {
-    const struct workers_options *options = &list->connection->workers->options;
-    const struct call_follow *ask = &list->ask.follow;
-    bool foreign = workers_is_foreign(list, directory);
-    bool over = !list->lasts || uv_now(options->loop) >= list->until_ms;
-    if (list->lasts && !foreign) {
+    const struct workers_options *options = &open->connection->workers->options;
+    const struct call_follow *ask = &open->follow;
+    bool foreign = workers_is_foreign(open, directory);
+    bool over = !open->lasts || uv_now(options->loop) >= open->until_ms;
+    if (open->lasts && !foreign) {
         bool ready = replica_status(options->replica).ready; /* else the state may be an old one */
         if (!over && (!ready || (!ask->scim && directory->changed <= ask->after))) {
-            workers_move(list, LIST_WAITS);
+            workers_move(open, OPEN_WAITS);
             return;
         }
         if (!ready) {
-            workers_refuse_list(list, CALL_NO_LEADER);
+            workers_refuse_call(open, CALL_NO_LEADER);
             return;
         }
     }
@@ -132,9 +131,9 @@ void workers_follow(struct list *list, const struct directory_row *directory)
         writer_of(chunk, ask->events.order != 0 ? sizeof(chunk) : CALL_CHUNK_BYTES_MAX);
     struct call call = {
         .kind = CALL_CHANGES,
-        .changes = {.call = list->call,
+        .changes = {.call = open->number,
                     .result = CALL_FEED_GOOD,
-                    .cluster = feed_of(list, directory),
+                    .cluster = feed_of(open, directory),
                     .index = view->index,
                     .next = ask->after},
     };
@@ -145,14 +144,14 @@ void workers_follow(struct list *list, const struct directory_row *directory)
     else if (!has_begun(view, ask))
         call.changes.result = CALL_FEED_NOT_YET;
     else if (ask->events.order != 0)
-        read_events(list, view, directory, &out, &call.changes);
+        read_events(open, view, directory, &out, &call.changes);
     else
-        (ask->scim ? read_scim : read_simple)(list, view, directory, &out, &call.changes);
+        (ask->scim ? read_scim : read_simple)(open, view, directory, &out, &call.changes);
     if (ask->scim && !over && call.changes.last != 0 && writer_len(&out) == 0) {
-        workers_move(list, LIST_WAITS);
+        workers_move(open, OPEN_WAITS);
         return;
     }
     call.changes.changes = writer_bytes(&out);
-    workers_answer(list, &call, writer_len(&out));
-    workers_close_list(list);
+    workers_answer(open, &call, writer_len(&out));
+    workers_close_call(open);
 }

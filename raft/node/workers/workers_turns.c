@@ -1,5 +1,5 @@
 /*
- * How directories share the node. Each has its own limits and its own queue of lists. At the end of
+ * How directories share the node. Each has its own limits and its own queue of calls. At the end of
  * a turn, they are served in rotation until the budget is spent. A FOLLOW that waits is
  * queued when an entry concerns its directory or its token, so other writes cost it nothing.
  */
@@ -9,7 +9,7 @@
 
 /* How often the FOLLOWs that wait are checked for their time. */
 #define SCAN_MS 100u
-/* The work of one step of a list, beside what it reads. */
+/* The work of one step of a call, beside what it reads. */
 #define STEP_WORK 300u
 /*
  * A directory rests, so that the others keep most of the time. A step beyond WORKERS_LONG_WORK,
@@ -37,10 +37,10 @@ static void note_active(struct workers *workers, struct bytes directory)
 /* Queues those whose time has come by `now_ms`, and those with this token, unless it is 0. */
 static void rouse(struct share *share, uint64_t now_ms, uint64_t token)
 {
-    for (struct list *list = TAILQ_FIRST(&share->waiting), *next; list != NULL; list = next) {
-        next = TAILQ_NEXT(list, queue);
-        if (list->until_ms <= now_ms || (token != 0 && list->token == token))
-            workers_move(list, LIST_QUEUED);
+    for (struct open_call *open = TAILQ_FIRST(&share->waiting), *next; open != NULL; open = next) {
+        next = TAILQ_NEXT(open, queue);
+        if (open->until_ms <= now_ms || (token != 0 && open->token == token))
+            workers_move(open, OPEN_QUEUED);
     }
 }
 
@@ -86,10 +86,10 @@ static void on_busy(uv_idle_t *idle)
 
 static void refuse_overdue(struct share *share, uint64_t now_ms)
 {
-    for (struct list *list = TAILQ_FIRST(&share->queued), *next; list != NULL; list = next) {
-        next = TAILQ_NEXT(list, queue);
-        if (!list->pinned && !list->lasts && now_ms - list->opened_ms >= WORKERS_WAIT_MS)
-            workers_refuse_list(list, CALL_LIMIT);
+    for (struct open_call *open = TAILQ_FIRST(&share->queued), *next; open != NULL; open = next) {
+        next = TAILQ_NEXT(open, queue);
+        if (!open->pinned && !open->lasts && now_ms - open->opened_ms >= WORKERS_WAIT_MS)
+            workers_refuse_call(open, CALL_LIMIT);
     }
 }
 
@@ -114,14 +114,14 @@ static void serve_share(struct workers *workers, struct share *share)
     uint64_t before = work_meter, step = 0;
     if (!TAILQ_FIRST(&share->queued)->need.global)
         note_active(workers, bytes_of(share->name, share->name_len));
-    share->lists++; /* It would otherwise end with its last list. */
+    share->calls++; /* It would otherwise end with its last call. */
     while (!TAILQ_EMPTY(&share->queued) && work_meter - before < WORKERS_TURN_WORK &&
            share->rendering < WORKERS_LONG_WORK && workers->bytes < WORKERS_TURN_BYTES) {
-        struct list *list = TAILQ_FIRST(&share->queued);
+        struct open_call *open = TAILQ_FIRST(&share->queued);
         work_meter += STEP_WORK;
         uint64_t begun = work_meter;
-        workers_move(list, LIST_RUNS);
-        workers_advance(list);
+        workers_move(open, OPEN_RUNS);
+        workers_advance(open);
         step = work_meter - begun;
     }
     if (step < WORKERS_LONG_WORK && share->rendering < WORKERS_LONG_WORK) {

@@ -7,20 +7,16 @@
 
 static uint8_t chunk[CALL_CHUNK_BYTES_MAX];
 
-void workers_send_webhooks(struct list *list)
+void workers_send_webhooks(struct open_call *open)
 {
-    const struct call_list *ask = &list->ask.list;
-    const struct state_view *view =
-        list->pinned ? &list->view : replica_view(list->connection->workers->options.replica);
+    const struct state_view *view = workers_view(open);
     struct writer out = writer_of(chunk, sizeof(chunk));
     if (view->counters.format < WEBHOOK_FORMAT) {
-        workers_refuse_list(list, CALL_FORMAT);
+        workers_refuse_call(open, CALL_FORMAT);
         return;
     }
-    if (!list->pinned)
-        list->walk = (struct backlog_walk){.id = ask->after + 1, .one = ask->limit != 0};
-    bool last = backlog_list(view, &list->walk, &out);
-    workers_send_chunk(list, view, writer_bytes(&out), last, false);
+    bool last = backlog_list(view, &open->webhooks, &out);
+    workers_send_chunk(open, (struct call_users){.last = last, .users = writer_bytes(&out)}, false);
 }
 
 static void add_item(struct workers_backlog *sums, const struct webhook_item *item)

@@ -487,7 +487,7 @@ Test(workers_directories, only_a_read_that_names_one_existing_user_overtakes_a_c
         call.status.call = i; /* Every kind begins with its number. */
         worker_send(&worker, call);
         expect_silence();
-        struct replica_client client = workers_list_client(rig->workers->connection[0], i);
+        struct replica_client client = workers_call_client(rig->workers->connection[0], i);
         cr_expect(workers_concerns(rig->workers, client, writer_bytes(&create)) ==
                           rows[i].by_creation &&
                       workers_concerns(rig->workers, client, writer_bytes(&delete)) ==

@@ -269,7 +269,7 @@ Test(workers, may_have_so_many_lists_open_and_no_more, .timeout = 60)
     struct workers_rig *rig = workers_rig_new();
     struct worker worker = worker_greeted(rig);
     fill(&worker, 80);
-    for (uint64_t i = 0; i < WORKERS_LISTS_MAX; i++) {
+    for (uint64_t i = 0; i < WORKERS_CALLS_MAX; i++) {
         worker_send(&worker, list_call(i, true, 0, 0));
         must(!worker_expect(&worker, CALL_USERS).users.last);
     }
@@ -312,12 +312,12 @@ Test(workers, that_drop_lists_which_wait_have_their_places_at_once, .timeout = 6
     sync_with(&other);
     rig->hold = true; /* nobody waits for too long */
     for (int round = 0; round < 2; round++) {
-        for (uint64_t i = 0; i < WORKERS_LISTS_MAX; i++)
+        for (uint64_t i = 0; i < WORKERS_CALLS_MAX; i++)
             worker_send(&worker, round > 0 ? list_call(i, false, 0, 0) : list_at(i, next));
         worker_send(&worker, list_at(9000, next));
         struct call call = worker_expect(&worker, CALL_REFUSED);
         cr_assert(eq(u64, call.refused.call, 9000), "all places are taken");
-        for (uint64_t i = 0; i < WORKERS_LISTS_MAX; i++)
+        for (uint64_t i = 0; i < WORKERS_CALLS_MAX; i++)
             worker_send(&worker, (struct call){.kind = CALL_DROP, .drop = {.call = i}});
         sync_with(&worker);
         cr_assert(eq(u32, waiting_reads(rig), 1), "the other's");
