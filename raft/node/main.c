@@ -219,7 +219,7 @@ static void on_check(uv_check_t *check)
         replica_turn(node->replica);
         if (node->peers != NULL)
             peers_resume(node->peers);
-        workers_flush(node->workers);
+        workers_socket_flush(&node->socket);
         say_leader(node);
     }
     if (node->phase == NODE_STOPPING)
@@ -428,7 +428,6 @@ static int start_rest(struct node *node)
     if (result != 0)
         return result;
     struct workers_options workers = {
-        .loop = &node->loop,
         .replica = node->replica,
         .node = node->config.id,
         .cluster = node->config.cluster,
@@ -438,8 +437,12 @@ static int start_rest(struct node *node)
         .put_metrics = put_metrics,
         .context = node,
     };
-    node->workers = workers_new(&workers);
-    return report_errno(node->workers != NULL ? boot_open(node) : -ENOMEM);
+    if (getrandom(&workers.random, sizeof(workers.random), 0) < 0)
+        return report_errno(-errno);
+    if ((node->workers = workers_new(&workers)) == NULL)
+        return report_errno(-ENOMEM);
+    workers_socket_open(&node->socket, &node->loop, node->workers);
+    return report_errno(boot_open(node));
 }
 
 static int start(struct node *node)

@@ -10,7 +10,7 @@
 #include "raft/node/peers/peers.h"
 #include "raft/node/redis.h"
 #include "raft/node/runner_threads.h"
-#include "raft/node/workers/workers.h"
+#include "raft/node/workers/workers_socket.h"
 #include "raft/node/replica_users.h"
 #include "raft/snapshots/snapshots.h"
 #include "raft/sys/signals.h"
@@ -54,6 +54,7 @@ struct node {
     struct snapshots *snapshots;
     struct replica *replica;
     struct workers *workers;
+    struct workers_socket socket;
     struct peers_security security;
     raft_term leader_term; /* the last whose leader was logged */
     bool tls_refused;      /* what the last reload found was no good */

@@ -29,7 +29,7 @@ void node_stop(struct node *node, int status)
     node->exit_code = status;
     node->stop_ms = clock_ms();
     if (node->workers != NULL)
-        workers_stop_listening(node->workers);
+        workers_socket_stop(&node->socket);
     if (node->replica != NULL)
         replica_stop(node->replica);
 }
@@ -37,7 +37,7 @@ void node_stop(struct node *node, int status)
 static void close_handles(struct node *node)
 {
     if (node->workers != NULL)
-        workers_close(node->workers);
+        workers_socket_close(&node->socket);
     peers_close(node->peers);
     join_stop(node->join);
     if (node->redis != NULL)
@@ -56,9 +56,9 @@ void node_stop_when_idle(struct node *node)
 {
     bool started = node->replica != NULL && replica_fsm(node->replica) != NULL;
     uint64_t waited_ms = clock_ms() - node->stop_ms;
-    bool busy =
-        runner_threads_busy(&node->runner) || (started && replica_busy(node->replica)) ||
-        (node->workers != NULL && !workers_idle(node->workers) && waited_ms < STOP_READERS_MS);
+    bool busy = runner_threads_busy(&node->runner) || (started && replica_busy(node->replica)) ||
+                (node->workers != NULL && !workers_socket_idle(&node->socket) &&
+                 waited_ms < STOP_READERS_MS);
     if (busy && waited_ms < STOP_WAIT_MS)
         return;
     if (!uv_is_closing((uv_handle_t *)&node->check))

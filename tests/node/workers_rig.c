@@ -57,7 +57,7 @@ static void on_ready(void *context)
 {
     struct workers_rig *rig = context;
     rig->ready = true;
-    must(workers_listen(rig->workers, rig->path) == 0);
+    must(workers_socket_listen(&rig->socket, rig->path) == 0);
 }
 
 static void on_failed(void *context, const char *what, int error)
@@ -111,7 +111,7 @@ static void on_check(uv_check_t *check)
     struct workers_rig *rig = check->data;
     if (!rig->hold)
         replica_turn(rig->replica);
-    workers_flush(rig->workers);
+    workers_socket_flush(&rig->socket);
 }
 
 static void on_tick(uv_timer_t *timer)
@@ -162,7 +162,7 @@ struct workers_rig *workers_rig_new(void)
     must(disk_posix_open(&rig->disk, rig->directory) == 0);
     open_replica(rig);
     struct workers_options options = {
-        .loop = &rig->loop,
+        .random = request_id_of(UINT64_MAX),
         .replica = rig->replica,
         .node = 1,
         .cluster = "test",
@@ -174,6 +174,7 @@ struct workers_rig *workers_rig_new(void)
     };
     rig->workers = workers_new(&options);
     must(rig->workers != NULL);
+    workers_socket_open(&rig->socket, &rig->loop, rig->workers);
     for (uint64_t from = now_ms(NULL); !rig->ready; workers_rig_turn(rig))
         must(now_ms(NULL) - from < patience_ms());
     return rig;
@@ -201,7 +202,7 @@ void workers_rig_free(struct workers_rig *rig)
     replica_stop(rig->replica);
     while (replica_busy(rig->replica) || runner_threads_busy(&rig->runner))
         workers_rig_turn(rig);
-    workers_close(rig->workers);
+    workers_socket_close(&rig->socket);
     runner_threads_close(&rig->runner);
     uv_close((uv_handle_t *)&rig->check, NULL);
     uv_close((uv_handle_t *)&rig->tick, NULL);

@@ -7,7 +7,7 @@
 #define ROLLCALL_TESTS_WORKERS_RIG_H
 
 #include "raft/node/runner_threads.h"
-#include "raft/node/workers/workers.h"
+#include "raft/node/workers/workers_socket.h"
 #include "raft/sys/frames.h"
 #include "raft/wal/disk_posix.h"
 #include "tests/directory/support.h"
@@ -21,6 +21,7 @@ struct workers_rig {
     struct runner_threads runner;
     struct replica *replica;
     struct workers *workers;
+    struct workers_socket socket;
     bool ready;
     bool hold; /* the loop turns, and the replica does not */
 };

@@ -122,7 +122,7 @@ static void start_replica(struct node *node)
         boot_refuse_address(node, result);
         return;
     }
-    result = workers_listen(node->workers, node->config.socket);
+    result = workers_socket_listen(&node->socket, node->config.socket);
     if (result != 0) {
         refuse_address(node, "the workers' socket", node->config.socket, result);
         return;

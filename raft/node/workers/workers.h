@@ -1,18 +1,15 @@
 /*
- * The socket where workers call: wire/call.h over a unix stream socket, any number of calls open on
- * each connection. Calls become replica_write and replica_read; what the hooks of the replica bring
- * back becomes frames, gathered and sent once a turn.
+ * The calls of workers (wire/call.h), any number of them open on each connection. Calls become
+ * replica_write and replica_read, and what the hooks of the replica bring back becomes answers.
  *
- * Bounded: WORKERS_MAX connections, WORKERS_CALLS_MAX open calls on each, and a worker that does
- * not read its answers is not read from. A worker that breaks the protocol loses its connection.
+ * This part knows no sockets and no event loop, so the simulator runs it too. workers_socket.h
+ * carries its frames in a real node.
  */
 #ifndef ROLLCALL_NODE_WORKERS_H
 #define ROLLCALL_NODE_WORKERS_H
 
 #include "raft/node/replica_users.h"
 #include "raft/wire/call.h"
-
-#include <uv.h>
 
 /* As many as rollcall-app has workers at most, and some for rollcallctl. */
 #define WORKERS_MAX 80u
@@ -38,11 +35,12 @@
 #define WORKERS_LEADERLESS_MS 10000u
 
 struct workers;
+struct worker_connection;
 
 struct workers_options {
-    uv_loop_t *loop;
     struct replica *replica;
     uint64_t node;
+    struct request_id random; /* The ids of the node's own entries count up from this. */
     const char *cluster;
     const char *address; /* of this node, for /cluster; may be empty */
     /* Whether a connection to a node stands; of this one, whether others can call it. */
@@ -57,8 +55,16 @@ struct workers_options {
 /* NULL: no memory. */
 struct workers *workers_new(const struct workers_options *options);
 
-/* Binds and listens; a stale socket file of a dead process is replaced. −errno. */
-NODISCARD int workers_listen(struct workers *workers, const char *path);
+/* Takes one answer, whose frame has at most `bytes_max`. It must not call back. */
+typedef void workers_sink(void *context, const struct call *call, size_t bytes_max);
+/* Returns NULL if there are WORKERS_MAX connections, or there is no memory. */
+struct worker_connection *workers_connect(struct workers *workers, workers_sink *sink,
+                                          void *context);
+/* Takes a call; the frame is borrowed. Returns false if the connection must end, because the worker
+ * broke the protocol or there is no memory. */
+NODISCARD bool workers_receive(struct worker_connection *connection, struct frame frame);
+/* Ends a connection with its open calls. It must not be called from a hook of the replica. */
+void workers_disconnect(struct worker_connection *connection);
 
 /* The replica's hooks for clients that came from here. */
 void workers_written(struct workers *workers, struct replica_client client, uint64_t index,
@@ -83,17 +89,15 @@ struct workers_measures {
 };
 struct workers_measures workers_measures(const struct workers *workers);
 
-/* Runs the queries that are due, and sends what was gathered: once, at the end of each turn. */
-void workers_flush(struct workers *workers);
+/* Runs the queries that are due: once, at the end of each turn. Returns after how many milliseconds
+ * it needs another turn, or UINT64_MAX. */
+uint64_t workers_turn(struct workers *workers);
 /* Workers, and rollcallctl, that are connected. */
 uint32_t workers_connected(const struct workers *workers);
-/* Nothing waits to be sent, and no call is being read. */
+/* Returns true if no call is open, apart from those that wait for changes. */
 bool workers_idle(const struct workers *workers);
 
-/* Takes no more connections, and removes the socket's file. */
-void workers_stop_listening(struct workers *workers);
-/* Closes all; workers_free after the loop has ended. */
-void workers_close(struct workers *workers);
+/* All connections must have ended. */
 void workers_free(struct workers *workers);
 
 #endif

@@ -15,7 +15,6 @@
 #include "raft/node/workers/workers_state.h"
 
 #include "raft/directory/scim/document.h"
-#include "raft/sys/clock.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -33,7 +32,7 @@ static bool is_leaderless(const struct open_call *open)
 {
     const struct workers *workers = open->connection->workers;
     return open->scope.token.len > 0 && !workers->ready &&
-           uv_now(workers->options.loop) >= workers->ready_ms + WORKERS_LEADERLESS_MS;
+           clock_ms() >= workers->ready_ms + WORKERS_LEADERLESS_MS;
 }
 
 static uint32_t applied_format(struct replica *replica)

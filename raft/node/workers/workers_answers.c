@@ -15,7 +15,7 @@ struct worker_connection *workers_connection(struct workers *workers, struct rep
 {
     struct worker_connection *connection =
         workers->connection[client.connection & (CLIENT_IS_READ - 1)];
-    if (connection == NULL || !connection->open || connection->closing ||
+    if (connection == NULL || connection->sink == NULL ||
         connection->generation != client.connection >> 32)
         return NULL;
     return connection;
@@ -24,17 +24,9 @@ struct worker_connection *workers_connection(struct workers *workers, struct rep
 void workers_send(struct worker_connection *connection, const struct call *call,
                   size_t variable_bytes)
 {
-    struct writer out;
-    if (connection->closing || connection->broken)
-        return;
-    if (channel_writer(&connection->channel, CALL_FRAME_BYTES_MAX(variable_bytes), &out) != 0) {
-        connection->broken = true;
-        return;
-    }
-    call_put(&out, call);
     connection->workers->bytes += variable_bytes;
     work_meter += 4 * variable_bytes;
-    channel_put(&connection->channel, &out);
+    connection->sink(connection->context, call, CALL_FRAME_BYTES_MAX(variable_bytes));
 }
 
 void workers_refuse(struct worker_connection *connection, uint64_t call, enum call_reason reason)
@@ -61,7 +53,7 @@ void workers_answer(struct open_call *open, const struct call *call, size_t vari
 {
     const struct workers *workers = open->connection->workers;
     if ((call->kind == CALL_USERS || call->kind == CALL_CHANGES) && !open->need.global &&
-        uv_now(workers->options.loop) < workers->shared_until_ms)
+        clock_ms() < workers->shared_until_ms)
         open->share->rendering +=
             render_work(call->kind == CALL_USERS ? call->users.users : call->changes.changes);
     if (open->owes_grant) {

@@ -113,7 +113,7 @@ void workers_follow(struct open_call *open, const struct directory_row *director
     const struct workers_options *options = &open->connection->workers->options;
     const struct call_follow *ask = &open->follow;
     bool foreign = workers_is_foreign(open, directory);
-    bool over = !open->lasts || uv_now(options->loop) >= open->until_ms;
+    bool over = !open->lasts || clock_ms() >= open->until_ms;
     if (open->lasts && !foreign) {
         bool ready = replica_status(options->replica).ready; /* else the state may be an old one */
         if (!over && (!ready || (!ask->scim && directory->changed <= ask->after))) {

@@ -101,7 +101,7 @@ bool workers_add_call(struct open_call *take_open, struct bytes directory)
         free(open);
         return false;
     }
-    open->opened_ms = uv_now(connection->workers->options.loop);
+    open->opened_ms = clock_ms();
     open->share->calls++;
     LIST_INSERT_HEAD(&connection->by_call[open->number % WORKERS_BUCKETS], open, by_call);
     connection->calls[open->lasts]++;
@@ -136,16 +136,6 @@ void workers_close_call(struct open_call *open)
     free(open);
 }
 
-void workers_close_calls(struct worker_connection *connection)
-{
-    for (uint32_t i = 0; i < WORKERS_BUCKETS; i++)
-        for (struct open_call *open = LIST_FIRST(&connection->by_call[i]), *next; open;
-             open = next) {
-            next = LIST_NEXT(open, by_call);
-            workers_close_call(open);
-        }
-}
-
 void workers_refuse_call(struct open_call *open, enum call_reason reason)
 {
     open->connection->workers->measures.limited += reason == CALL_LIMIT;
@@ -161,12 +151,6 @@ struct replica_client workers_call_client(const struct worker_connection *connec
     struct replica_client client = workers_client(connection, call);
     client.connection |= CLIENT_IS_READ;
     return client;
-}
-
-void workers_forget_reads(const struct worker_connection *connection)
-{
-    replica_forget_reads(connection->workers->options.replica,
-                         workers_call_client(connection, 0).connection);
 }
 
 struct open_call *workers_waiting_call(struct worker_connection *connection,

@@ -5,13 +5,11 @@
 #include "raft/directory/query.h"
 #include "raft/directory/scim/select.h"
 #include "raft/directory/webhooks/backlog.h"
-#include "raft/node/peers/channel.h"
 #include "raft/node/workers/workers.h"
+#include "raft/sys/clock.h"
 
 #include <sys/queue.h>
-#include <sys/un.h>
 
-#define WORKERS_IN_BYTES  262144u
 #define WORKERS_BUCKETS   2048u
 #define WORKERS_LONG_WORK (2 * WORK_MS) /* A directory rests after this: workers_turns.c. */
 
@@ -117,26 +115,19 @@ struct worker_connection {
     uint32_t place;
     uint32_t generation; /* of this place: a client of an earlier one is nobody */
     uint32_t version;    /* of its HELLO; 0 before that */
-    bool open, closing;
-    bool broken; /* there was no memory for an answer: it ends with the turn */
-    struct channel channel;
+    workers_sink *sink;  /* NULL: the place is free */
+    void *context;
     uint32_t calls[2]; /* how many are open, by `lasts` */
     LIST_HEAD(, open_call) by_call[WORKERS_BUCKETS];
-    uint8_t in[WORKERS_IN_BYTES];
 };
 
 struct workers {
     struct workers_options options;
-    uv_pipe_t listener;
-    bool listening;
-    char path[sizeof(((struct sockaddr_un *)0)->sun_path)];
     struct worker_connection *connection[WORKERS_MAX];
     LIST_HEAD(, share) by_name[WORKERS_BUCKETS];
     TAILQ_HEAD(, share) turns, resting;
     uint64_t bytes;           /* what the queries of this turn have sent */
     bool asked;               /* one of them has given the replica work for another turn */
-    uv_idle_t busy;           /* keeps the loop turning while there is work */
-    uv_timer_t wake;          /* makes it turn for the next SWEEP, or the end of a rest */
     uint64_t served;          /* the hash of the name of the directory that read or wrote last */
     uint64_t served_ms;       /* when that was */
     uint64_t shared_until_ms; /* Until then, a directory other than that one counts as active. */
@@ -198,9 +189,6 @@ struct open_call *workers_waiting_call(struct worker_connection *connection,
 void workers_drop(struct worker_connection *connection, uint64_t call);
 void workers_refuse_call(struct open_call *open, enum call_reason reason);
 void workers_close_call(struct open_call *open);
-void workers_close_calls(struct worker_connection *connection);
-/* The connection is gone, with those of its calls that still waited: not from within a hook. */
-void workers_forget_reads(const struct worker_connection *connection);
 
 /* --- workers_access.c */
 
@@ -211,7 +199,6 @@ void workers_advance(struct open_call *open);
 
 /* --- workers_turns.c: the steps that the budget allows */
 
-void workers_turn(struct workers *workers);
 /* Lets the shares be served again whose rest is over at `now_ms`. */
 void workers_end_rests(struct workers *workers, uint64_t now_ms);
 
@@ -255,10 +242,5 @@ void workers_send_backup(struct open_call *open);
 bool workers_is_foreign(const struct open_call *open, const struct directory_row *directory);
 /* Answers a FOLLOW from the current version, or lets it wait. */
 void workers_follow(struct open_call *open, const struct directory_row *directory);
-
-/* --- workers_calls.c */
-
-/* False when the worker broke the protocol: a call that only the node sends, or one out of turn. */
-NODISCARD bool workers_receive(struct worker_connection *connection, struct frame frame);
 
 #endif

@@ -29,7 +29,7 @@ static void note_active(struct workers *workers, struct bytes directory)
     if (name != workers->served)
         workers->shared_until_ms = workers->served_ms + OTHERS_MS;
     workers->served = name;
-    workers->served_ms = uv_now(workers->options.loop);
+    workers->served_ms = clock_ms();
 }
 
 /* --- FOLLOWs that wait ------------------------------------------------------------------------ */
@@ -74,16 +74,6 @@ void workers_applied(struct workers *workers, const struct fsm_request *request)
 
 /* --- the turn --------------------------------------------------------------------------------- */
 
-static void on_wake(uv_timer_t *timer)
-{
-    (void)timer;
-}
-
-static void on_busy(uv_idle_t *idle)
-{
-    (void)idle;
-}
-
 static void refuse_overdue(struct share *share, uint64_t now_ms)
 {
     for (struct open_call *open = TAILQ_FIRST(&share->queued), *next; open != NULL; open = next) {
@@ -99,7 +89,7 @@ void workers_end_rests(struct workers *workers, uint64_t now_ms)
         next = TAILQ_NEXT(share, turn);
         if (share->rests_until_ms > now_ms)
             continue;
-        refuse_overdue(share, uv_now(workers->options.loop));
+        refuse_overdue(share, clock_ms());
         share->rests_until_ms = 0;
         TAILQ_REMOVE(&workers->resting, share, turn);
         if (!TAILQ_EMPTY(&share->queued))
@@ -134,15 +124,14 @@ static void serve_share(struct workers *workers, struct share *share)
     if (!TAILQ_EMPTY(&share->queued))
         TAILQ_REMOVE(&workers->turns, share, turn);
     TAILQ_INSERT_TAIL(&workers->resting, share, turn);
-    /* The loop's clock still has the time before the step. */
-    share->rests_until_ms = uv_now(workers->options.loop) + rest / WORK_MS;
+    share->rests_until_ms = clock_ms() + rest / WORK_MS;
 }
 
-void workers_turn(struct workers *workers)
+uint64_t workers_turn(struct workers *workers)
 {
     struct replica *replica = workers->options.replica;
     struct replica_status status = replica_status(replica);
-    uint64_t now_ms = uv_now(workers->options.loop);
+    uint64_t now_ms = clock_ms();
     bool recovered = status.ready && !workers->ready;
     workers->ready = status.ready;
     if (status.ready)
@@ -160,12 +149,9 @@ void workers_turn(struct workers *workers)
         serve_share(workers, TAILQ_FIRST(&workers->turns));
     workers_sum_backlog(workers);
     bool sweeps = status.ready && status.raft.role == RAFT_LEADER && workers_upkeep(workers);
-    bool again = workers->asked || !TAILQ_EMPTY(&workers->turns);
-    if (uv_is_closing((uv_handle_t *)&workers->busy))
-        return;
-    /* A timer of 0 ms would fire before the loop polls, and the poll would then block. */
-    (void)(again ? uv_idle_start(&workers->busy, on_busy) : uv_idle_stop(&workers->busy));
-    if (sweeps || workers->walk.id != 0 || !TAILQ_EMPTY(&workers->resting))
-        (void)uv_timer_start(&workers->wake, on_wake,
-                             TAILQ_EMPTY(&workers->resting) ? WORKERS_UPKEEP_PAUSE_MS : 1, 0);
+    if (workers->asked || !TAILQ_EMPTY(&workers->turns))
+        return 0;
+    if (!TAILQ_EMPTY(&workers->resting))
+        return 1;
+    return sweeps || workers->walk.id != 0 ? WORKERS_UPKEEP_PAUSE_MS : UINT64_MAX;
 }

@@ -7,10 +7,6 @@
  */
 #include "raft/node/workers/workers_state.h"
 
-#include "raft/sys/clock.h"
-
-#include <sys/random.h>
-
 #define SWEEP_ROWS 512u
 /* While there are staged parts or loads, a SWEEP at this interval advances the log's time. */
 #define STAGES_PAUSE_MS 10000u
@@ -21,21 +17,21 @@
 /* The next entry is due a pause after this one is applied, or when the replica has given it up. */
 static void propose(struct workers *workers, uint64_t now_ms, struct users_command command)
 {
-    struct request_id id;
+    struct request_id *id = &workers->options.random;
     uint8_t encoded[USERS_COMMAND_BYTES_MAX];
     struct writer out = writer_of(encoded, sizeof(encoded));
-    if (getrandom(&id, sizeof(id), 0) != (ssize_t)sizeof(id))
-        return;
+    for (size_t i = 0; i < sizeof(id->at) && ++id->at[i] == 0; i++)
+        continue;
     users_command_put(&out, &command);
     workers->upkeep.next_ms = now_ms + REPLICA_WAIT_MS;
     workers->asked = true;
     /* No connection has the generation 0, so the result goes to nobody. */
-    replica_write(workers->options.replica, (struct replica_client){0}, &id, writer_bytes(&out));
+    replica_write(workers->options.replica, (struct replica_client){0}, id, writer_bytes(&out));
 }
 
 void workers_upkeep_applied(struct workers *workers, const struct users_command *command)
 {
-    uint64_t now_ms = uv_now(workers->options.loop);
+    uint64_t now_ms = clock_ms();
     if (command->kind == USERS_SWEEP)
         workers->upkeep.stages_ms = now_ms;
     if (command->kind == USERS_SWEEP || command->kind == USERS_EXPIRE)
@@ -76,7 +72,7 @@ bool workers_upkeep(struct workers *workers)
 {
     const struct state_view *view = replica_view(workers->options.replica);
     struct upkeep *upkeep = &workers->upkeep;
-    uint64_t now_ms = uv_now(workers->options.loop);
+    uint64_t now_ms = clock_ms();
     if (view_count(view, TABLE_STAGES) + view_count(view, TABLE_LOADS) == 0)
         upkeep->stages_ms = now_ms;
     bool sweeps = directory_has_garbage(view) || now_ms - upkeep->stages_ms >= STAGES_PAUSE_MS;

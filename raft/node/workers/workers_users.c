@@ -115,7 +115,7 @@ void workers_send_refusals(struct open_call *open, const struct directory_row *d
 /* A QUERY waits until another scan ends, and then begins again. It holds no version meanwhile. */
 static void wait_or_refuse(struct open_call *open)
 {
-    uint64_t now_ms = uv_now(open->connection->workers->options.loop);
+    uint64_t now_ms = clock_ms();
     open->until_ms = open->opened_ms + WORKERS_WAIT_MS;
     if (open->kind == OPEN_QUERY && now_ms < open->until_ms)
         workers_move(open, OPEN_WAITS);
@@ -135,7 +135,7 @@ void workers_send_chunk(struct open_call *open, struct call_users chunk, bool sc
      */
     bool is_silent = open->kind == OPEN_QUERY && !last && chunk.users.len == 0 &&
                      ++open->query.empty_chunks % SILENT_CHUNKS != 0 &&
-                     uv_now(open->connection->workers->options.loop) < open->opened_ms + SILENT_MS;
+                     clock_ms() < open->opened_ms + SILENT_MS;
     chunk.call = open->number;
     chunk.index = view->index;
     if (!is_silent)

@@ -66,12 +66,12 @@ Test(workers_backup, may_be_dropped_or_left, .timeout = 60)
     (void)worker_expect(&worker, CALL_VERSION_RESPONSE);
     worker_send(&worker, (struct call){.kind = CALL_MORE, .more = {.call = 7}});
     (void)worker_expect(&worker, CALL_PIECE);
-    must(!workers_idle(rig->workers));
+    must(!workers_socket_idle(&rig->socket));
     worker_send(&worker, (struct call){.kind = CALL_DROP, .drop = {.call = 7}});
     worker_send(&other, (struct call){.kind = CALL_BACKUP, .backup = {.call = 8}});
     (void)worker_expect(&other, CALL_VERSION_RESPONSE);
     worker_close(&other);
-    while (!workers_idle(rig->workers))
+    while (!workers_socket_idle(&rig->socket))
         workers_rig_turn(rig);
     worker_close(&worker);
     workers_rig_free(rig);

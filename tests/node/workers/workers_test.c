@@ -436,7 +436,7 @@ Test(workers, are_refused_when_the_node_stops_and_leave_no_socket_behind)
     struct workers_rig *rig = workers_rig_new();
     struct worker worker = worker_greeted(rig);
     replica_stop(rig->replica);
-    workers_stop_listening(rig->workers);
+    workers_socket_stop(&rig->socket);
     worker_write(&worker, 1, 1, "Alice");
     struct call call = worker_expect(&worker, CALL_REFUSED);
     cr_assert(eq(u8, call.refused.reason, CALL_STOPPING));
@@ -450,9 +450,9 @@ Test(workers, are_refused_when_the_node_stops_and_leave_no_socket_behind)
 Test(workers, find_a_node_that_replaced_a_stale_socket_but_never_a_living_one)
 {
     struct workers_rig *rig = workers_rig_new();
-    struct workers_options options = {.loop = &rig->loop, .replica = rig->replica};
-    struct workers *second = workers_new(&options);
-    cr_assert(eq(int, workers_listen(second, rig->path), -EADDRINUSE));
+    struct workers_socket second;
+    workers_socket_open(&second, &rig->loop, rig->workers);
+    cr_assert(eq(int, workers_socket_listen(&second, rig->path), -EADDRINUSE));
     char stale[128], too_long[200];
     snprintf(stale, sizeof(stale), "%s/stale.sock", rig->directory);
     struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -462,23 +462,22 @@ Test(workers, find_a_node_that_replaced_a_stale_socket_but_never_a_living_one)
     close(fd); /* its file stays */
     memset(too_long, 'x', sizeof(too_long) - 1);
     too_long[sizeof(too_long) - 1] = '\0';
-    cr_assert(eq(int, workers_listen(second, too_long), -ENAMETOOLONG));
-    cr_assert(eq(int, workers_listen(second, stale), 0));
+    cr_assert(eq(int, workers_socket_listen(&second, too_long), -ENAMETOOLONG));
+    cr_assert(eq(int, workers_socket_listen(&second, stale), 0));
 
     /* What is no socket is somebody else's, a link to a socket too. */
     char other[160];
     snprintf(other, sizeof(other), "%s/file", rig->directory);
     FILE *file = fopen(other, "w");
     must(file != NULL && fclose(file) == 0);
-    cr_assert(eq(int, workers_listen(second, other), -ENOTSOCK));
+    cr_assert(eq(int, workers_socket_listen(&second, other), -ENOTSOCK));
     cr_assert(eq(int, unlink(other), 0));
     must(symlink(stale, other) == 0);
-    cr_assert(eq(int, workers_listen(second, other), -ENOTSOCK));
+    cr_assert(eq(int, workers_socket_listen(&second, other), -ENOTSOCK));
     cr_assert(eq(int, unlink(other), 0));
-    workers_close(second);
+    workers_socket_close(&second);
     for (int i = 0; i < 5; i++)
         workers_rig_turn(rig);
-    workers_free(second);
     workers_rig_free(rig);
 }
 

@@ -181,7 +181,7 @@ Test(workers_writes, a_write_that_fails_or_is_dropped_shows_nothing)
     expect_name();
     cr_assert(not(worker_expect(&worker, CALL_WRITTEN).written.more));
     expect_silence();
-    cr_assert(workers_idle(rig->workers));
+    cr_assert(workers_socket_idle(&rig->socket));
 }
 
 Test(workers_writes, a_write_without_an_authorize_is_denied_before_it_is_proposed)

@@ -1,0 +1,35 @@
+/*
+ * The unix socket where workers call. It carries frames to workers.h, and sends the answers once a
+ * turn. A worker that does not read its answers is not read from, and one that breaks the protocol
+ * loses its connection.
+ */
+#ifndef ROLLCALL_NODE_WORKERS_SOCKET_H
+#define ROLLCALL_NODE_WORKERS_SOCKET_H
+
+#include "raft/node/workers/workers.h"
+
+#include <sys/queue.h>
+#include <uv.h>
+
+struct workers_socket {
+    struct workers *workers;
+    uv_pipe_t listener;
+    bool listening;
+    uv_idle_t busy;  /* keeps the loop turning while there is work */
+    uv_timer_t wake; /* makes it turn when work is due */
+    LIST_HEAD(, worker_stream) streams;
+};
+
+void workers_socket_open(struct workers_socket *server, uv_loop_t *loop, struct workers *workers);
+/* Binds and listens; a stale socket file of a dead process is replaced. −errno. */
+NODISCARD int workers_socket_listen(struct workers_socket *server, const char *path);
+/* Runs workers_turn, and sends what was gathered. */
+void workers_socket_flush(struct workers_socket *server);
+/* Returns true if workers_idle does, and nothing waits to be sent. */
+bool workers_socket_idle(const struct workers_socket *server);
+/* Takes no more connections, and removes the socket's file. */
+void workers_socket_stop(struct workers_socket *server);
+/* Ends all connections. The struct must stay until the loop has ended. */
+void workers_socket_close(struct workers_socket *server);
+
+#endif
