@@ -52,7 +52,7 @@ static bool awaits_format(struct replica *replica, const struct open_call *open)
 static void propose(struct replica *replica, struct replica_client client, struct call_write write)
 {
     static uint8_t encoded[USERS_ENTRY_BYTES_MAX];
-    struct writer out = writer_of(encoded, sizeof(encoded));
+    LENT struct writer out = writer_of(encoded, sizeof(encoded));
     struct users_command command;
     if (write.actor.len > 0 && applied_format(replica) >= STATE_FORMAT_BOUNDS &&
         users_command_decode(write.command, &command) == 0) {

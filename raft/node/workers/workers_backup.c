@@ -33,7 +33,7 @@ static void send_version(struct worker_connection *connection, struct open_call 
 static void send_piece(struct worker_connection *connection, struct open_call *open)
 {
     uint8_t chunk[BACKUP_CHUNK_BYTES];
-    struct writer out = writer_of(chunk, sizeof(chunk));
+    LENT struct writer out = writer_of(chunk, sizeof(chunk));
     open->backup.rank = fsm_pack(&open->view.rows, open->backup.rank, &out);
     bool last = open->backup.rank == open->view.rows.count;
     struct call call = {.kind = CALL_PIECE,

@@ -85,6 +85,12 @@ static void read_events(const struct open_call *open, const struct state_view *v
     if (ask->events.webhook != 0 ? !backlog_read(view, lane, &reader, out)
                                  : !events_next(view, &reader, out))
         changes->result = CALL_FEED_GONE;
+    /* No answer is better than one that sends a customer's events to another's endpoint. */
+    for (struct reader in = reader_of(writer_bytes(out));
+         ask->events.webhook != 0 && reader_left(&in) > 0;) {
+        struct event event = get_event(&in);
+        assert(event.type == EVENT_WEBHOOK_TEST || bytes_equal(event.directory, lane));
+    }
     changes->next = reader.place.after;
     changes->step = reader.place.step;
     changes->last = reader.last;
@@ -127,7 +133,7 @@ void workers_follow(struct open_call *open, const struct directory_row *director
     }
     const struct state_view *view = replica_view(options->replica);
     static uint8_t chunk[CALL_EVENTS_BYTES_MAX];
-    struct writer out =
+    LENT struct writer out =
         writer_of(chunk, ask->events.order != 0 ? sizeof(chunk) : CALL_CHUNK_BYTES_MAX);
     struct call call = {
         .kind = CALL_CHANGES,

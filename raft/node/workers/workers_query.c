@@ -26,7 +26,7 @@ void workers_send_resources(struct open_call *open, const struct directory_row *
     if (!open->pinned)
         begin(open, directory);
     static uint8_t chunk[CALL_CHUNK_BYTES_MAX];
-    struct writer out = writer_of(chunk, sizeof(chunk));
+    LENT struct writer out = writer_of(chunk, sizeof(chunk));
     bool last = select_next(view, &open->query.selection, &out);
     if (open->query.selection.is_too_costly) {
         workers_refuse_call(open, CALL_TOO_COSTLY);

@@ -2,6 +2,7 @@
 #ifndef ROLLCALL_NODE_WORKERS_STATE_H
 #define ROLLCALL_NODE_WORKERS_STATE_H
 
+#include "raft/base/loan.h"
 #include "raft/directory/query.h"
 #include "raft/directory/scim/select.h"
 #include "raft/directory/webhooks/backlog.h"

@@ -76,7 +76,7 @@ void workers_send_users(struct open_call *open, const struct directory_row *dire
     const struct state_view *view = workers_view(open);
     struct call_list *ask = &open->list.ask;
     static uint8_t chunk[CALL_CHUNK_BYTES_MAX];
-    struct writer out = writer_of(chunk, sizeof(chunk));
+    LENT struct writer out = writer_of(chunk, sizeof(chunk));
     bool last = false, counted = true;
     uint32_t rows = 0, packed = 0;
     if (!open->pinned)
@@ -103,7 +103,7 @@ void workers_send_refusals(struct open_call *open, const struct directory_row *d
 {
     const struct state_view *view = workers_view(open);
     static uint8_t chunk[CALL_CHUNK_BYTES_MAX];
-    struct writer out = writer_of(chunk, sizeof(chunk));
+    LENT struct writer out = writer_of(chunk, sizeof(chunk));
     if (view->counters.format < STATE_FORMAT_BOUNDS) {
         workers_refuse_call(open, CALL_FORMAT);
         return;

@@ -10,7 +10,7 @@ static uint8_t chunk[CALL_CHUNK_BYTES_MAX];
 void workers_send_webhooks(struct open_call *open)
 {
     const struct state_view *view = workers_view(open);
-    struct writer out = writer_of(chunk, sizeof(chunk));
+    LENT struct writer out = writer_of(chunk, sizeof(chunk));
     if (view->counters.format < WEBHOOK_FORMAT) {
         workers_refuse_call(open, CALL_FORMAT);
         return;
@@ -36,7 +36,7 @@ static void add_item(struct workers_backlog *sums, const struct webhook_item *it
 
 void workers_sum_backlog(struct workers *workers)
 {
-    struct writer out = writer_of(chunk, sizeof(chunk));
+    LENT struct writer out = writer_of(chunk, sizeof(chunk));
     if (workers->walk.id == 0)
         return;
     bool last = backlog_list(replica_view(workers->options.replica), &workers->walk, &out);
