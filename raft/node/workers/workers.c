@@ -11,6 +11,7 @@ struct workers *workers_new(const struct workers_options *options)
     workers->options = *options;
     TAILQ_INIT(&workers->turns);
     TAILQ_INIT(&workers->resting);
+    TAILQ_INIT(&workers->scrapes);
     return workers;
 }
 

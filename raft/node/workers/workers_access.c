@@ -181,6 +181,7 @@ static void serve(struct open_call *open, uint64_t index, const struct grant *gr
     case OPEN_BACKUP:
         workers_send_backup(open);
         return;
+    case OPEN_METRICS:
     case OPEN_SEAT:
         break;
     }

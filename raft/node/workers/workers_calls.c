@@ -105,21 +105,6 @@ static void on_status(struct worker_connection *connection, const struct call_st
     workers_send(connection, &call, variable_bytes);
 }
 
-static void on_metrics(struct worker_connection *connection, const struct call_metrics *asked)
-{
-    const struct workers_options *options = &connection->workers->options;
-    uint8_t text[CALL_METRICS_BYTES_MAX];
-    struct writer out = writer_of(text, sizeof(text));
-    workers_measure_backlog(connection->workers);
-    options->put_metrics(options->context, &out);
-    assert(!out.bad);
-    struct call call = {
-        .kind = CALL_METRICS_RESPONSE,
-        .metrics_response = {.call = asked->call, .text = writer_bytes(&out)},
-    };
-    workers_send(connection, &call, writer_len(&out));
-}
-
 /* False for what is no command. */
 static bool on_change(struct worker_connection *connection, const struct call_change *asked)
 {
@@ -178,7 +163,7 @@ bool workers_receive(struct worker_connection *connection, struct frame frame)
         on_status(connection, &call->status);
         return true;
     case CALL_METRICS:
-        on_metrics(connection, &call->metrics);
+        workers_open_metrics(connection, call->metrics.call);
         return true;
     case CALL_WELCOME:
     case CALL_WRITTEN:

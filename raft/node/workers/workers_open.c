@@ -72,7 +72,11 @@ void workers_move(struct open_call *open, enum open_state state)
         if (!TAILQ_EMPTY(&share->queued))
             TAILQ_INSERT_TAIL(&workers->turns, share, turn);
     }
+    if (open->state == OPEN_SUMS)
+        TAILQ_REMOVE(&workers->scrapes, open, queue);
     open->state = state;
+    if (state == OPEN_SUMS)
+        TAILQ_INSERT_TAIL(&workers->scrapes, open, queue);
     if (state == OPEN_WAITS)
         TAILQ_INSERT_TAIL(&share->waiting, open, queue);
     if (state == OPEN_QUEUED) {

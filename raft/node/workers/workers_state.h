@@ -20,6 +20,7 @@ enum open_state {
     OPEN_QUEUED,   /* It waits in its share's `queued` for the budget of a turn. */
     OPEN_PAUSED,   /* It waits for the worker's MORE. */
     OPEN_WAITS,    /* in its share's `waiting`: a FOLLOW for a change, a QUERY for its scan */
+    OPEN_SUMS,     /* a METRICS that waits in `scrapes` for the sums of the backlog */
     OPEN_PROPOSED, /* a WRITE that waits in the replica for its result */
 };
 
@@ -32,6 +33,7 @@ enum open_kind {
     OPEN_FOLLOW,
     OPEN_AUTHORIZE,
     OPEN_BACKUP,
+    OPEN_METRICS,
     OPEN_SEAT, /* It counts a stream or a large write until the worker's DROP. */
 };
 
@@ -144,6 +146,7 @@ struct workers {
     } upkeep;
     struct backlog_walk walk; /* for the metrics; its id is 0 unless it is under way */
     struct workers_backlog sums;
+    TAILQ_HEAD(, open_call) scrapes;
     struct workers_measures measures;
 };
 
@@ -222,8 +225,9 @@ void workers_send_chunk(struct open_call *open, struct call_users chunk, bool sc
 /* --- workers_webhooks.c */
 
 void workers_send_webhooks(struct open_call *open);
-/* The first begins to sum up the backlog, unless that is under way. The second goes on with it. */
-void workers_measure_backlog(struct workers *workers);
+/* Answers a METRICS once the backlog is summed up, and after WORKERS_WAIT_MS with the last sums. */
+void workers_open_metrics(struct worker_connection *connection, uint64_t call);
+/* Takes the next step of that. */
 void workers_sum_backlog(struct workers *workers);
 
 /* --- workers_query.c: the next chunk of a QUERY */

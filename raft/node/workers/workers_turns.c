@@ -149,9 +149,9 @@ uint64_t workers_turn(struct workers *workers)
         serve_share(workers, TAILQ_FIRST(&workers->turns));
     workers_sum_backlog(workers);
     bool sweeps = status.ready && status.raft.role == RAFT_LEADER && workers_upkeep(workers);
-    if (workers->asked || !TAILQ_EMPTY(&workers->turns))
+    if (workers->asked || workers->walk.id != 0 || !TAILQ_EMPTY(&workers->turns))
         return 0;
     if (!TAILQ_EMPTY(&workers->resting))
         return 1;
-    return sweeps || workers->walk.id != 0 ? WORKERS_UPKEEP_PAUSE_MS : UINT64_MAX;
+    return sweeps ? WORKERS_UPKEEP_PAUSE_MS : UINT64_MAX;
 }

@@ -2,8 +2,7 @@
  * metrics. */
 #include "raft/node/workers/workers_state.h"
 
-/* So many chunks are summed up when the metrics are asked for; the rest, one in each turn. */
-#define CHUNKS_AT_ONCE 4u
+#include <stdlib.h>
 
 static uint8_t chunk[CALL_CHUNK_BYTES_MAX];
 
@@ -34,6 +33,19 @@ static void add_item(struct workers_backlog *sums, const struct webhook_item *it
     }
 }
 
+static void send_metrics(struct open_call *open)
+{
+    const struct workers_options *options = &open->connection->workers->options;
+    uint8_t text[CALL_METRICS_BYTES_MAX];
+    struct writer out = writer_of(text, sizeof(text));
+    options->put_metrics(options->context, &out);
+    assert(!out.bad);
+    struct call call = {CALL_METRICS_RESPONSE,
+                        .metrics_response = {open->number, writer_bytes(&out)}};
+    workers_answer(open, &call, writer_len(&out));
+    workers_close_call(open);
+}
+
 void workers_sum_backlog(struct workers *workers)
 {
     LENT struct writer out = writer_of(chunk, sizeof(chunk));
@@ -46,16 +58,25 @@ void workers_sum_backlog(struct workers *workers)
         assert(!in.bad);
         add_item(&workers->sums, &item);
     }
-    if (!last)
-        return;
-    workers->measures.backlog = workers->sums;
-    workers->sums = (struct workers_backlog){0};
-    workers->walk = (struct backlog_walk){0};
+    if (last) {
+        workers->measures.backlog = workers->sums;
+        workers->sums = (struct workers_backlog){0};
+        workers->walk = (struct backlog_walk){0};
+    }
+    for (struct open_call *open; (open = TAILQ_FIRST(&workers->scrapes)) != NULL &&
+                                 (last || clock_ms() >= open->opened_ms + WORKERS_WAIT_MS);)
+        send_metrics(open);
 }
 
-void workers_measure_backlog(struct workers *workers)
+void workers_open_metrics(struct worker_connection *connection, uint64_t call)
 {
-    workers->walk.id += workers->walk.id == 0;
-    for (unsigned i = 0; i < CHUNKS_AT_ONCE; i++)
-        workers_sum_backlog(workers);
+    struct open_call *open = malloc(sizeof(*open));
+    if (open != NULL)
+        *open = (struct open_call){connection, .number = call, .kind = OPEN_METRICS};
+    if (open == NULL || !workers_add_call(open, (struct bytes){0})) {
+        workers_refuse(connection, call, CALL_BUSY);
+        return;
+    }
+    connection->workers->walk.id += connection->workers->walk.id == 0;
+    workers_move(open, OPEN_SUMS);
 }

@@ -1,6 +1,8 @@
 /* The sender's reads of lanes over the workers' socket. */
 #include "tests/node/workers/workers_admin.h"
 
+#include <stdio.h>
+
 static void add_user(const char *directory)
 {
     struct users_command command = {.scope = {.directory = bytes_of_text(directory)},
@@ -51,6 +53,26 @@ Test(workers_lanes, a_queued_read_keeps_its_directory_when_the_next_call_arrives
         cr_assert(bytes_equal(get_event(&in).directory, bytes_of_text(names[page.call])));
     }
     worker_close(&sender);
+    worker_close(&admin);
+    workers_rig_free(rig);
+}
+
+Test(workers_lanes, the_first_scrape_counts_the_backlog_of_thousands_of_lanes)
+{
+    static const char line[] = "\nrollcall_webhook_waiting_events 3000\n";
+    struct workers_rig *rig = workers_rig_new();
+    admin = worker_greeted(rig);
+    for (unsigned i = 0; i < 50; i++)
+        (void)add_endpoint();
+    for (unsigned i = 0; i < 60; i++) {
+        char name[16];
+        snprintf(name, sizeof(name), "c%u", i);
+        add_directory(bytes_of_text(name));
+        add_user(name);
+    }
+    worker_send(&admin, (struct call){.kind = CALL_METRICS, .metrics = {2}});
+    struct bytes text = worker_expect(&admin, CALL_METRICS_RESPONSE).metrics_response.text;
+    cr_assert(memmem(text.at, text.len, line, strlen(line)) != NULL);
     worker_close(&admin);
     workers_rig_free(rig);
 }
