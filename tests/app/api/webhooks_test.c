@@ -1,7 +1,8 @@
-/* The URLs that an endpoint may have. tests/e2e/webhooks_test.py has the routes. */
+/* The URLs and headers that an endpoint may have. tests/e2e/webhooks_test.py has the routes. */
 #include "app/api/webhooks.h"
 
 #include <criterion/criterion.h>
+#include <stdio.h>
 #include <string.h>
 
 Test(webhooks_url, that_can_work_is_taken)
@@ -58,4 +59,64 @@ Test(webhooks_url, has_at_most_1024_bytes_and_its_host_253)
     url[8] = '/';
     cr_assert(webhooks_url_fault(bytes_of(url, sizeof(url) - 1)) == NULL);
     cr_assert(webhooks_url_fault(bytes_of(url, sizeof(url))) != NULL);
+}
+
+/* Returns the lines, or the fault. */
+static const char *read_headers(const char *json)
+{
+    static char lines[WEBHOOK_HEADERS_BYTES_MAX + 1];
+    static struct body_fault fault;
+    struct writer out = writer_of(lines, WEBHOOK_HEADERS_BYTES_MAX);
+    if (!webhooks_read_headers(bytes_of_text(json), &out, &fault))
+        return fault.what;
+    cr_assert(!out.bad && webhook_headers_valid(writer_bytes(&out)));
+    lines[writer_len(&out)] = '\0';
+    return lines;
+}
+
+Test(webhooks_headers, become_lines)
+{
+    cr_assert_str_eq(read_headers("{\"X-\\u004bey\": \"a: \\\"b\", \"Hosts\":\"c\"}"),
+                     "X-Key: a: \"b\nHosts: c\n");
+    cr_assert_str_eq(read_headers("{}"), "");
+    cr_assert_str_eq(read_headers("null"), "");
+}
+
+Test(webhooks_headers, that_cannot_work_are_refused_without_being_quoted)
+{
+    static const char *const bad[][2] = {
+        {"[\"sesame\"]", "an object"},
+        {"{\"\":\"sesame\"}", "letters"},
+        {"{\"A:sesame\":\"b\"}", "letters"},
+        {"{\"A\\n\":\"b\"}", "letters"},
+        {"{\"Host \":\"b\"}", "letters"},
+        {"{\"HOST\":\"b\"}", "sets this"},
+        {"{\"Webhook-Id\":\"b\"}", "sets this"},
+        {"{\"Transfer-Encoding\":\"b\"}", "sets this"},
+        {"{\"A\":\"b\",\"a\":\"c\"}", "header 2: its name is repeated"},
+        {"{\"A\":1}", "a string"},
+        {"{\"A\":\"\"}", "not empty"},
+        {"{\"A\":\"sesame \"}", "blank"},
+        {"{\"A\":\"sesame\\nB: c\"}", "control"},
+        {"{\"A\":\"b\\u0000\"}", "control"},
+        {"{\"A\":\"\\u007f\"}", "control"},
+        {"{\"A\":\"\\u0085\"}", "control"}};
+    for (size_t i = 0; i < ARRAY_LEN(bad); i++) {
+        const char *fault = read_headers(bad[i][0]);
+        cr_assert(strstr(fault, bad[i][1]) != NULL && strstr(fault, "sesame") == NULL, "%s",
+                  bad[i][0]);
+    }
+}
+
+Test(webhooks_headers, are_at_most_8_with_4096_bytes)
+{
+    static const char seven[] =
+        "{\"a\":\"1\",\"b\":\"1\",\"c\":\"1\",\"d\":\"1\",\"e\":\"1\",\"f\":\"1\",\"g\":\"1\"";
+    char json[5000];
+    snprintf(json, sizeof(json), "%s,\"h\":\"%04081d\"}", seven, 0);
+    cr_assert(strlen(read_headers(json)) == WEBHOOK_HEADERS_BYTES_MAX);
+    snprintf(json, sizeof(json), "%s,\"h\":\"%04082d\"}", seven, 0);
+    cr_assert(strstr(read_headers(json), "header 8: an endpoint has at most") != NULL);
+    snprintf(json, sizeof(json), "%s,\"h\":\"1\",\"i\":\"1\"}", seven);
+    cr_assert(strstr(read_headers(json), "header 9: an endpoint has at most") != NULL);
 }
