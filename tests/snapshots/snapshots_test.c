@@ -96,7 +96,7 @@ static void save_groups(struct snapshots_rig *rig, uint64_t saved[FSM_TABLES_MAX
     save_and_count(rig, false, saved);
     (void)write_scim(rig, SCIM_PATCH, crew, "", leaves);
     (void)write_scim(rig, SCIM_DELETE, deck, "", none);
-    state_skip(rig->users, ++rig->index, STATE_FORMAT_BOUNDS);
+    state_skip(rig->users, ++rig->index, WEBHOOK_FORMAT_LANES);
     (void)run(rig, (struct users_command){.kind = USERS_PATCH, .patch = {.id = ref_id(ann)}});
     (void)run(rig, (struct users_command){.kind = USERS_STAGE,
                                           .stage = {request_id_of(1), 0, bytes_of_text("part")}});

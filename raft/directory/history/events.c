@@ -47,6 +47,17 @@ static void note_expired_entry(struct state_view *view, const struct event_row *
     (void)view_delete(view, &oldest);
 }
 
+/* `before` is the directory's EVENT_LOST so far, or zeros. */
+static void note_expired_type(struct state_view *view, const struct event_row *before,
+                              struct lost_type_row expired)
+{
+    struct row any = ROW(TABLE_LOST_TYPES, lost_type, .directory = expired.directory);
+    if (before->sequence != 0 && !view_find_from(view, &any, 1))
+        view_store(view, &ROW(TABLE_LOST_TYPES, lost_type, expired.directory, EVENT_LOST,
+                              before->sequence, before->version));
+    view_store(view, &(struct row){.table = TABLE_LOST_TYPES, .lost_type = expired});
+}
+
 void events_expire(struct state_view *view, const struct event_row *oldest)
 {
     struct row lost = ROW(TABLE_EVENTS, event, oldest->directory, oldest->sequence, oldest->version,
@@ -56,5 +67,9 @@ void events_expire(struct state_view *view, const struct event_row *oldest)
         (void)view_delete(view, &before);
     if (before.event.version != lost.event.version)
         note_expired_entry(view, &lost.event);
+    if (view->counters.format >= WEBHOOK_FORMAT_LANES)
+        note_expired_type(view, &before.event,
+                          (struct lost_type_row){oldest->directory, oldest->type, oldest->sequence,
+                                                 oldest->version});
     view_put(view, &lost);
 }

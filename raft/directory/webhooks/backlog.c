@@ -14,14 +14,45 @@ static bool wants(const struct webhook_row *endpoint, enum event_type type)
     return endpoint->types == 0 || (endpoint->types >> type & 1) != 0;
 }
 
+static bool has_lane(const struct webhook_row *endpoint, struct bytes name)
+{
+    return endpoint->directory.len == 0 || is_test(name) || bytes_equal(endpoint->directory, name);
+}
+
+/* Returns the position of a lane without a row. */
+static uint64_t first_position(const struct state_view *view, const struct webhook_row *endpoint,
+                               struct bytes name)
+{
+    struct directory_row directory;
+    return directory_find(view, name, &directory) && directory.created <= endpoint->since
+               ? events_sequence_at(view, &directory, endpoint->since)
+               : 0;
+}
+
+static uint64_t last_position(const struct state_view *view, const struct webhook_row *endpoint,
+                              struct bytes name)
+{
+    struct row removed = ROW(TABLE_REMOVED, removed, .name = name);
+    struct directory_row directory;
+    if (is_test(name))
+        return endpoint->tests;
+    if (directory_find(view, name, &directory))
+        return directory.last_event;
+    return view_get(view, &removed) ? removed.removed.last_event : 0;
+}
+
+bool backlog_admits(const struct state_view *view, const struct webhook_row *endpoint,
+                    struct bytes name, uint64_t position)
+{
+    return has_lane(endpoint, name) && position <= last_position(view, endpoint, name);
+}
+
 struct position_row backlog_position(const struct state_view *view,
                                      const struct webhook_row *endpoint, struct bytes name)
 {
     struct row row = ROW(TABLE_POSITIONS, position, endpoint->id, .name = name);
-    struct directory_row directory;
-    if (!view_get(view, &row) && directory_find(view, name, &directory) &&
-        directory.created <= endpoint->since)
-        row.position.sequence = events_sequence_at(view, &directory, endpoint->since);
+    if (!view_get(view, &row))
+        row.position.sequence = first_position(view, endpoint, name);
     return row.position;
 }
 
@@ -52,16 +83,98 @@ static uint64_t find_deletions(const struct state_view *view, const struct webho
     return 0;
 }
 
+/* --- healing ---------------------------------------------------------------------------------- */
+
+bool backlog_heal(const struct state_view *view, const struct webhook_row *endpoint,
+                  struct position_row *lane)
+{
+    uint64_t last = last_position(view, endpoint, lane->name), base = view->counters.id_base;
+    struct directory_row directory;
+    struct removal_row removal;
+    struct event_row lost;
+    if (lane->sequence <= last)
+        return false;
+    /* In format 5, this is what a seek to the first event after a restore stores. */
+    bool is_at_end = lane->sequence == base && lane->sought > base;
+    *lane = (struct position_row){lane->webhook, lane->name, .sought = lane->sought};
+    if (is_at_end)
+        lane->sequence = last;
+    else if (is_test(lane->name))
+        lane->sequence = larger(last, 1) - 1;
+    else if (lane->sought == 0) /* A seek may have asked for events from before the endpoint. */
+        lane->sequence = first_position(view, endpoint, lane->name);
+    /* A receiver that gets a deletion again does lack the successor's expired events. */
+    if (find_deletions(view, endpoint, lane, &removal) == 0 &&
+        directory_find(view, lane->name, &directory) &&
+        events_find_lost(view, directory.number, &lost))
+        lane->sequence = larger(lane->sequence, lost.sequence);
+    return true;
+}
+
+bool backlog_find_seek(const struct state_view *view, uint64_t rank, struct map_cursor *cursor,
+                       struct users_webhook *ret_seek)
+{
+    struct row row = {.table = TABLE_POSITIONS};
+    struct position_row *lane = &row.position;
+    struct map_range range = view_range(view, &row, 0);
+    range.first += rank;
+    if (range.first >= range.end || !view_first_row(view, range, cursor, &row))
+        return false;
+    struct row endpoint = ROW(TABLE_WEBHOOKS, webhook, .id = lane->webhook);
+    if (is_test(lane->name) || !view_get(view, &endpoint) ||
+        !backlog_heal(view, &endpoint.webhook, lane))
+        return false;
+    *ret_seek = (struct users_webhook){WEBHOOK_SEEK, lane->webhook, .directory = lane->name,
+                                       .sequence = lane->sequence + 1};
+    return true;
+}
+
+/* --- reading ---------------------------------------------------------------------------------- */
+
+/* Returns the lane's position, or by rule 3 the one after the directory's EVENT_LOST. */
+static uint64_t pass_unwanted_loss(const struct state_view *view,
+                                   const struct webhook_row *endpoint,
+                                   const struct position_row *lane, uint64_t directory)
+{
+    struct row row = ROW(TABLE_LOST_TYPES, lost_type, .directory = directory);
+    const struct lost_type_row *lost = &row.lost_type;
+    struct map_cursor cursor;
+    uint64_t position = lane->sequence;
+    for (map_seek(&cursor, &view->rows, view_range(view, &row, 1)); view_next(&cursor, &row);) {
+        /* A lane's first position may be too low, because TABLE_EXPIRED is bounded. */
+        bool is_owed = lost->sequence > lane->sequence &&
+                       (lost->version > endpoint->since || lane->sought != 0);
+        if (is_owed && (lost->type == EVENT_LOST || wants(endpoint, (enum event_type)lost->type)))
+            return lane->sequence;
+        position = larger(position, lost->sequence);
+    }
+    return position;
+}
+
+/* Returns the lane as it is to be read. In format 5 its row may be wrong although the directory has
+ * grown past it, so the sender's position counts even if it is lower. */
+static struct position_row lane_to_read(const struct state_view *view,
+                                        const struct webhook_row *endpoint, struct bytes name,
+                                        const struct events_reader *reader)
+{
+    struct position_row lane = backlog_position(view, endpoint, name);
+    uint64_t claimed = reader->place.step.first;
+    (void)backlog_heal(view, endpoint, &lane);
+    if (reader->place.step.kind != 0 && backlog_is_current(view, &lane, reader->begin) &&
+        backlog_admits(view, endpoint, name, claimed) &&
+        (claimed > lane.sequence || view->counters.format < WEBHOOK_FORMAT_LANES))
+        lane.sequence = claimed;
+    return lane;
+}
+
 bool backlog_read(const struct state_view *view, struct bytes name, struct events_reader *reader,
                   struct writer *out)
 {
     struct row row = ROW(TABLE_WEBHOOKS, webhook, .id = reader->choice.webhook);
-    if (!view_get(view, &row))
+    if (!view_get(view, &row) || !has_lane(&row.webhook, name))
         return false;
     const struct webhook_row *endpoint = &row.webhook;
-    struct position_row lane = backlog_position(view, endpoint, name);
-    if (reader->place.step.kind != 0 && backlog_is_current(view, &lane, reader->begin))
-        lane.sequence = larger(lane.sequence, reader->place.step.first);
+    struct position_row lane = lane_to_read(view, endpoint, name, reader);
     struct event event = {.type = 0};
     struct removal_row removal;
     struct directory_row directory;
@@ -86,6 +199,7 @@ bool backlog_read(const struct state_view *view, struct bytes name, struct event
                                .customer_id = removal.customer_id};
     } else if (directory_find(view, name, &directory)) {
         reader->directory = &directory;
+        reader->place.step.first = pass_unwanted_loss(view, endpoint, &lane, directory.number);
         bool is_read = events_next(view, reader, out);
         reader->directory = NULL;
         return is_read;
@@ -122,8 +236,24 @@ static void count_type(const struct state_view *view, uint64_t directory, enum e
         count(lane, end - first, row.event.time_ms);
 }
 
-/* A lane is also listed if its events are all of other types. The sender must pass over them before
- * they expire, or the receiver would be told of a loss. */
+/* Adds what the failed event is. If it is gone, the event that is sent in its place counts. */
+static void describe_failure(const struct state_view *view, struct bytes name, bool is_deleted,
+                             struct webhook_failure *failure)
+{
+    struct directory_row directory;
+    if (is_deleted) {
+        failure->type = EVENT_DIRECTORY_DELETED;
+    } else if (directory_find(view, name, &directory)) {
+        struct row row = ROW(TABLE_EVENTS, event, directory.number, .sequence = failure->sequence);
+        if (!view_find_from(view, &row, 1))
+            return;
+        failure->type = (uint8_t)row.event.type;
+        failure->subject = row.event.ref;
+        failure->group = row.event.group;
+    }
+}
+
+/* A lane is also listed if its events are all of other types, so that the sender passes them. */
 static void put_lane(const struct state_view *view, const struct webhook_row *endpoint,
                      struct bytes name, struct writer *out)
 {
@@ -131,6 +261,7 @@ static void put_lane(const struct state_view *view, const struct webhook_row *en
     struct webhook_lane lane = {.directory = name};
     struct directory_row directory;
     struct removal_row removal;
+    (void)backlog_heal(view, endpoint, &row);
     if (row.failed > row.sequence || is_test(name))
         lane.failure =
             (struct webhook_failure){row.failed,   (uint32_t)row.status, row.text,
@@ -140,7 +271,11 @@ static void put_lane(const struct state_view *view, const struct webhook_row *en
     uint64_t deletions = find_deletions(view, endpoint, &row, &removal);
     if (deletions > 0)
         count(&lane, deletions, removal.wall_ms);
+    if (lane.failure.sequence != 0 && view->counters.format >= WEBHOOK_FORMAT_LANES)
+        describe_failure(view, name, deletions > 0, &lane.failure);
     bool is_behind = directory_find(view, name, &directory) && directory.last_event > row.sequence;
+    if (is_behind)
+        row.sequence = pass_unwanted_loss(view, endpoint, &row, directory.number);
     for (enum event_type type = EVENT_USER_CREATED; is_behind && type <= EVENT_LOST; type++)
         if (type == EVENT_LOST || wants(endpoint, type))
             count_type(view, directory.number, type, row.sequence, &lane);

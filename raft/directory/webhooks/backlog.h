@@ -2,10 +2,17 @@
  * What endpoints have yet to get. There is no queue: a lane's backlog is the history of its
  * directory after its position. A lane without a row in TABLE_POSITIONS is where its directory was
  * when the endpoint began. A directory's name keeps its lane over a deletion and a re-creation.
+ *
+ *  1. A bound endpoint has only the lane of its directory, and that of tests.
+ *  2. No position is beyond its lane's last event. Release 0.4.0 saved some that are, and their
+ * true positions are unknown. Such a lane is read from the oldest kept event that the endpoint may
+ *     lack. Its row is healed when the format rises, or earlier by a seek that the leader proposes.
+ *  3. An EVENT_LOST is passed over if it is certain that the endpoint wanted none of its events.
  */
 #ifndef ROLLCALL_DIRECTORY_WEBHOOKS_BACKLOG_H
 #define ROLLCALL_DIRECTORY_WEBHOOKS_BACKLOG_H
 
+#include "raft/directory/command.h"
 #include "raft/directory/history/events.h"
 #include "raft/directory/webhooks/webhook.h"
 
@@ -28,10 +35,21 @@ static inline bool backlog_is_current(const struct state_view *view,
 struct position_row backlog_position(const struct state_view *view,
                                      const struct webhook_row *endpoint, struct bytes name);
 
+/* Returns true if the endpoint has this lane, and the position is within it: rules 1 and 2. */
+bool backlog_admits(const struct state_view *view, const struct webhook_row *endpoint,
+                    struct bytes name, uint64_t position);
+/* Applies rule 2 to a lane's row. Returns true if that has changed it. */
+bool backlog_heal(const struct state_view *view, const struct webhook_row *endpoint,
+                  struct position_row *lane);
+/* Gives the seek that heals the row of TABLE_POSITIONS with this rank, if it needs one. The seek
+ * borrows from `cursor`. */
+bool backlog_find_seek(const struct state_view *view, uint64_t rank, struct map_cursor *cursor,
+                       struct users_webhook *ret_seek);
+
 /*
  * Packs a lane's next events, as events_next does. `reader` has the endpoint's id in its choice. If
  * its place has a step, that is the sender's own position, as read at index `begin`. Returns false
- * if there is no such endpoint.
+ * if there is no such endpoint, or the lane is not its own.
  */
 NODISCARD bool backlog_read(const struct state_view *view, struct bytes name,
                             struct events_reader *reader, struct writer *out);

@@ -1,6 +1,8 @@
 /* The commands on endpoints of webhooks, and on the positions of their lanes. */
 #include "raft/directory/webhooks/backlog.h"
 
+#include <string.h>
+
 #include "raft/base/json.h"
 #include "raft/directory/scim/change_index.h"
 #include "raft/directory/state_private.h"
@@ -90,8 +92,11 @@ static bool seek(struct applying *entry, const struct users_webhook *wanted,
     *ret_answer = ANSWER(USERS_OVER_LIMIT, over_limit, wanted->sequence, next);
     if (wanted->sequence > next)
         return false;
-    view_put(view, &ROW(TABLE_POSITIONS, position, endpoint->id, wanted->directory,
-                        wanted->sequence - 1, .sought = view->index));
+    uint64_t sequence = wanted->sequence - 1;
+    if (view->counters.format >= WEBHOOK_FORMAT_LANES && sequence > directory.last_event)
+        sequence = directory.last_event; /* A restore has left a gap before the next event. */
+    view_put(view, &ROW(TABLE_POSITIONS, position, endpoint->id, wanted->directory, sequence,
+                        .sought = view->index));
     return true;
 }
 
@@ -144,6 +149,28 @@ bool webhooks_lane_valid(struct bytes name, struct bytes text)
            json_utf8_fits(text, WEBHOOK_ANSWER_BYTES_MAX);
 }
 
+/* A gateway may quote the credentials that it refuses. This copies its answer, with asterisks for
+ * each header's value or its beginning, without a scheme such as "Bearer". */
+#define MASK_BYTES_MIN 6u
+static struct bytes mask_values(struct bytes text, struct bytes headers,
+                                uint8_t buffer[WEBHOOK_ANSWER_BYTES_MAX])
+{
+    struct writer copy = writer_of(buffer, WEBHOOK_ANSWER_BYTES_MAX);
+    put_raw(&copy, text);
+    for (struct webhook_header header; webhook_header_next(&headers, &header);) {
+        const uint8_t *blank = memchr(header.value.at, ' ', header.value.len);
+        struct bytes secret =
+            bytes_from(header.value, blank != NULL ? (size_t)(blank + 1 - header.value.at) : 0);
+        for (size_t i = 0; i < text.len; i++) {
+            size_t same = 0;
+            while (i + same < text.len && same < secret.len && buffer[i + same] == secret.at[same])
+                same++;
+            memset(buffer + i, '*', same >= MASK_BYTES_MIN ? same : 0);
+        }
+    }
+    return writer_bytes(&copy);
+}
+
 /* A position never goes back, so a report of a sender that has been replaced does no harm. */
 static void save(struct state_view *view, const struct webhook_report *report)
 {
@@ -151,6 +178,11 @@ static void save(struct state_view *view, const struct webhook_report *report)
     struct row endpoint = ROW(TABLE_WEBHOOKS, webhook, .id = report->webhook);
     if (!webhooks_lane_valid(report->directory, failure->text) || !view_get(view, &endpoint))
         return;
+    if (view->counters.format >= WEBHOOK_FORMAT_LANES &&
+        !backlog_admits(view, &endpoint.webhook, report->directory, report->position))
+        return;
+    uint8_t buffer[WEBHOOK_ANSWER_BYTES_MAX];
+    struct bytes text = mask_values(failure->text, endpoint.webhook.headers, buffer);
     struct position_row old = backlog_position(view, &endpoint.webhook, report->directory);
     if (!backlog_is_current(view, &old, report->basis))
         return;
@@ -163,11 +195,10 @@ static void save(struct state_view *view, const struct webhook_report *report)
     }
     if (report->position < old.sequence)
         return;
-    view_put(view,
-             &ROW(TABLE_POSITIONS, position, report->webhook, report->directory, report->position,
-                  old.sought, failure->sequence, failure->status, failure->text,
-                  old.failed == failure->sequence ? old.since_ms : failure->since_ms,
-                  failure->next_ms, failure->through));
+    view_put(view, &ROW(TABLE_POSITIONS, position, report->webhook, report->directory,
+                        report->position, old.sought, failure->sequence, failure->status, text,
+                        old.failed == failure->sequence ? old.since_ms : failure->since_ms,
+                        failure->next_ms, failure->through));
 }
 
 struct users_answer webhooks_save(struct applying *entry)
@@ -179,6 +210,21 @@ struct users_answer webhooks_save(struct applying *entry)
             save(entry->view, &report);
     }
     return ANSWER(USERS_DELETED, deleted, 0);
+}
+
+/* Healing counts as a seek, so the sender drops its own position and lists the lanes again. */
+void webhooks_heal(struct state_view *view)
+{
+    struct row lane = {.table = TABLE_POSITIONS};
+    struct map_cursor cursor;
+    for (struct map_range range = view_range(view, &lane, 0);
+         view_first_row(view, range, &cursor, &lane); range.first++) {
+        struct row endpoint = ROW(TABLE_WEBHOOKS, webhook, .id = lane.position.webhook);
+        if (!view_get(view, &endpoint) || !backlog_heal(view, &endpoint.webhook, &lane.position))
+            continue;
+        view->counters.webhooks_changed = lane.position.sought = view->index;
+        view_put(view, &lane);
+    }
 }
 
 void webhooks_forget_answers(struct state_view *view, struct bytes directory)

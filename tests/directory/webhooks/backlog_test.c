@@ -1,16 +1,25 @@
 /* Endpoints and their lanes in the state, as the sender reads and saves them. */
 #include "raft/directory/webhooks/backlog.h"
 
+#include <errno.h>
+
+#include "raft/directory/fsm.h"
 #include "tests/directory/history/events_support.h"
 
 static uint64_t id; /* of the endpoint */
 
 static void begin_acme(void)
 {
+    begin(WEBHOOK_FORMAT_LANES, 0);
+}
+
+static void begin_in_format_5(void)
+{
     begin(WEBHOOK_FORMAT, 0);
 }
 
 TestSuite(backlog, .init = begin_acme, .fini = end, .timeout = 60);
+TestSuite(backlog_5, .init = begin_in_format_5, .fini = end, .timeout = 60);
 
 static struct users_answer write_endpoint(struct users_webhook wanted)
 {
@@ -31,6 +40,31 @@ static void add(unsigned users)
 {
     while (users-- > 0)
         must(add_user(&s, "Ann", "").kind == USERS_CREATED);
+}
+
+static struct users_command delivered(struct webhook_report report)
+{
+    struct writer out = room(512);
+    put_webhook_report(&out, report);
+    return (struct users_command){.kind = USERS_DELIVERED, .delivered = {writer_bytes(&out)}};
+}
+
+static void save(const char *lane, uint64_t position, struct webhook_failure failure)
+{
+    (void)run(&s,
+              delivered((struct webhook_report){id, T(lane), s.view->index, position, failure}));
+}
+
+static void raise_format(void)
+{
+    state_skip(s.state, s.view->index + 1, WEBHOOK_FORMAT_LANES);
+}
+
+static void expire_all(void)
+{
+    s.time_ms += 31 * DAY_MS;
+    while (view_retained_bytes(s.view, directory_of(&s, "acme").number, TABLE_EVENTS) > 0)
+        (void)RUN(&s, USERS_EXPIRE, expire, STATE_EXPIRE_ROUNDS);
 }
 
 /* Saves a position of `acme`. With a status, the event after it has failed. */
@@ -273,4 +307,233 @@ Test(backlog, there_are_at_most_100_endpoints_and_a_deleted_one_leaves_no_rows)
     must(rows_in(&s, TABLE_POSITIONS) == 0 && WRITE(WEBHOOK_TEST) == USERS_NOT_FOUND);
     DO(WEBHOOK_CREATE);
     must(id == WEBHOOKS_MAX + 1);
+}
+
+/* --- positions beyond the end, and lanes of others -------------------------------------------- */
+
+Test(backlog, a_position_beyond_the_end_is_neither_saved_nor_believed)
+{
+    DO(WEBHOOK_CREATE);
+    add(2);
+    report(s.view->index, 1, 0);
+    report(s.view->index, 3, 0);
+    cr_assert(eq(str, sent("acme", s.view->index, 3), "2"));
+    add(2);
+    expect_sent("acme", "2 3 4");
+}
+
+Test(backlog, a_bound_endpoint_neither_reads_nor_saves_another_lane)
+{
+    DO(WEBHOOK_CREATE, .directory = T("default"));
+    add(1);
+    struct writer out = room(1024);
+    must(!backlog_read(s.view, T("acme"), &(struct events_reader){.choice.webhook = id}, &out));
+    report(s.view->index, 1, 0);
+    must(writer_len(&out) == 0 && rows_in(&s, TABLE_POSITIONS) == 0);
+    DO(WEBHOOK_TEST);
+    expect_sent(WEBHOOK_TEST_LANE, "1webhook.test");
+}
+
+Test(backlog_5, a_wrong_position_stays_healed_after_the_rise_also_while_paused)
+{
+    add(1);
+    DO(WEBHOOK_CREATE, .sets = WEBHOOK_PAUSED, .paused = 1);
+    add(2);
+    uint64_t basis = s.view->index;
+    report(basis, 5, 500);
+    must(rows_in(&s, TABLE_POSITIONS) == 1);
+    expect_sent("acme", "2 3");
+    must(listed().waiting == 2 && listed().lane.failure.sequence == 0);
+    raise_format();
+    must(s.view->counters.webhooks_changed == s.view->index);
+    add(3);
+    report(basis, 5, 0);
+    cr_assert(eq(str, sent("acme", basis, 5), "2 3 4 5 6"));
+}
+
+Test(backlog_5, a_wrong_position_is_healed_before_the_rise_by_a_seek)
+{
+    struct map_cursor cursor;
+    struct users_webhook seek;
+    DO(WEBHOOK_CREATE);
+    add(2);
+    report(s.view->index, 2, 0);
+    must(!backlog_find_seek(s.view, 0, &cursor, &seek));
+    report(s.view->index, 3, 0);
+    must(backlog_find_seek(s.view, 0, &cursor, &seek) && seek.id == id);
+    add(2);
+    cr_assert(eq(str, sent("acme", s.view->index, 1), "2 3 4"));
+    must(write_endpoint(seek).kind == USERS_WEBHOOK_DONE);
+    expect_sent("acme", "1 2 3 4");
+}
+
+Test(backlog_5, healing_reports_no_loss_and_leaves_right_positions_alone)
+{
+    DO(WEBHOOK_CREATE);
+    add(2);
+    report(s.view->index, 1, 0);
+    DO(WEBHOOK_CREATE);
+    add(1);
+    expire_all();
+    add(1);
+    report(s.view->index, 9, 0);
+    raise_format();
+    expect_sent("acme", "4");
+    id--;
+    expect_sent("acme", "2-3events.lost 4");
+}
+
+Test(backlog_5, healing_skips_no_replay_and_no_test)
+{
+    add(2);
+    DO(WEBHOOK_CREATE);
+    DO(WEBHOOK_SEEK, .directory = T("acme"), .sequence = 1);
+    DO(WEBHOOK_TEST);
+    DO(WEBHOOK_TEST);
+    report(s.view->index, 9, 0);
+    save(WEBHOOK_TEST_LANE, 9, (struct webhook_failure){0});
+    raise_format();
+    expect_sent("acme", "1 2");
+    expect_sent(WEBHOOK_TEST_LANE, "2webhook.test");
+}
+
+Test(backlog_5, healing_skips_no_deletion)
+{
+    DO(WEBHOOK_CREATE);
+    add(1);
+    report(s.view->index, 9, 0);
+    (void)remove_directory(&s, "acme");
+    expect_sent("acme", "2directory.deleted");
+    (void)add_directory(&s, "acme");
+    add(1);
+    expire_all();
+    add(1);
+    raise_format();
+    expect_sent("acme", "2directory.deleted 3-3events.lost 4");
+}
+
+Test(backlog_5, a_restore_heals_too_but_a_seek_into_its_gap_is_no_wrong_position)
+{
+    DO(WEBHOOK_CREATE);
+    DO(WEBHOOK_CREATE);
+    add(2);
+    report(s.view->index, 9, 0);
+    must(state_begin_life(s.state, 1));
+    id--;
+    DO(WEBHOOK_SEEK, .directory = T("acme"), .sequence = s.view->counters.id_base + 1);
+    raise_format();
+    expect_sent("acme", "");
+    id++;
+    expect_sent("acme", "1 2");
+    DO(WEBHOOK_SEEK, .directory = T("acme"), .sequence = 9);
+    expect_sent("acme", "");
+}
+
+/* --- losses of other types -------------------------------------------------------------------- */
+
+#define ONLY_DELETIONS .sets = WEBHOOK_TYPES, .types = 1u << EVENT_USER_DELETED
+
+Test(backlog, expired_events_of_other_types_are_no_loss)
+{
+    DO(WEBHOOK_CREATE, ONLY_DELETIONS);
+    add(2);
+    expire_all();
+    must(listed().waiting == 0);
+    (void)delete_user(&s, 1);
+    expect_sent("acme", "3");
+    add(1);
+    expire_all();
+    expect_sent("acme", "1-4events.lost");
+    must(listed().waiting == 1);
+    report(s.view->index, 3, 0);
+    expect_sent("acme", "");
+    DO(WEBHOOK_CHANGE, .sets = WEBHOOK_TYPES);
+    expect_sent("acme", "4-4events.lost");
+    state_check(s.state);
+}
+
+Test(backlog, an_event_from_before_the_endpoint_is_no_loss_unless_a_seek_asks_for_it)
+{
+    add(1);
+    (void)delete_user(&s, 1);
+    DO(WEBHOOK_CREATE, ONLY_DELETIONS);
+    add(EVENTS_EXPIRED_MAX + 1);
+    expire_all();
+    expect_sent("acme", "");
+    must(rows_in(&s, TABLE_LOST_TYPES) == 2);
+    DO(WEBHOOK_SEEK, .directory = T("acme"), .sequence = 2);
+    expect_sent("acme", "2-4099events.lost");
+}
+
+Test(backlog_5, what_expired_before_the_rise_may_have_had_any_type)
+{
+    DO(WEBHOOK_CREATE, ONLY_DELETIONS);
+    add(2);
+    expire_all();
+    must(rows_in(&s, TABLE_LOST_TYPES) == 0);
+    raise_format();
+    expect_sent("acme", "1-2events.lost");
+    add(2);
+    expire_all();
+    expect_sent("acme", "1-4events.lost");
+    report(s.view->index, 2, 0);
+    expect_sent("acme", "");
+}
+
+/* --- details and headers ---------------------------------------------------------------------- */
+
+Test(backlog, a_failure_says_which_event_it_is)
+{
+    DO(WEBHOOK_CREATE);
+    add(2);
+    write_group(SCIM_CREATE, 1, users_between(MEMBERS_REPLACE, 1, 2, false));
+    save("acme", 3, (struct webhook_failure){4, 413, .through = 5});
+    struct webhook_failure failure = listed().lane.failure;
+    must(failure.status == 413 && failure.through == 5 && failure.type == EVENT_MEMBER_ADDED);
+    must(failure.subject == ref_of(ITEM_USER, 1) && failure.group == ref_of(ITEM_GROUP, 1));
+    expire_all();
+    must(listed().lane.failure.type == EVENT_LOST);
+    (void)remove_directory(&s, "acme");
+    must(listed().lane.failure.type == EVENT_DIRECTORY_DELETED);
+}
+
+Test(backlog, headers_stay_until_they_are_set_and_their_values_are_not_shown)
+{
+    struct users_webhook hook = {WEBHOOK_CREATE, .sets = WEBHOOK_HEADERS,
+                                 .headers = T("Key: Bearer opensesame\n")};
+    struct writer out = room(1024);
+    users_command_print(&out, &(struct users_command){.kind = USERS_WEBHOOK, .webhook = hook});
+    put_u8(&out, 0);
+    must(strstr((char *)out.start, "Key") != NULL && strstr((char *)out.start, "sesame") == NULL);
+    (void)write_endpoint(hook);
+    DO(WEBHOOK_ROTATE);
+    must(bytes_equal(listed().endpoint.headers, hook.headers));
+    add(1);
+    save("acme", 0, (struct webhook_failure){1, 401, .text = T("opensesame opens no openses")});
+    must(bytes_equal(listed().lane.failure.text, T("********** opens no *******")));
+    must(WRITE(WEBHOOK_CHANGE, .sets = WEBHOOK_HEADERS, .headers = T("A: b\r\n")) ==
+         USERS_REJECTED);
+    DO(WEBHOOK_CHANGE, .sets = WEBHOOK_HEADERS);
+    must(listed().endpoint.headers.len == 0);
+}
+
+static void expect_format(struct users_command command, uint32_t format, size_t bytes)
+{
+    const struct fsm_ops *ops = state_fsm(s.state, NULL)->ops;
+    struct writer out = room(256);
+    users_command_put(&out, &command);
+    cr_assert(eq(sz, writer_len(&out), bytes));
+    must(ops->check(writer_bytes(&out), format) == 0);
+    must(ops->check(writer_bytes(&out), format - 1) == -EPROTONOSUPPORT);
+}
+
+Test(backlog_5, only_commands_with_headers_or_details_have_new_bytes_and_need_format_6)
+{
+    struct users_command change = {.kind = USERS_WEBHOOK, .webhook = {.verb = WEBHOOK_CHANGE}};
+    expect_format(change, 5, 53);
+    change.webhook.sets = WEBHOOK_HEADERS;
+    change.webhook.headers = T("A: b\n");
+    expect_format(change, 6, 63);
+    expect_format(delivered((struct webhook_report){.failure.sequence = 1}), 5, 66);
+    expect_format(delivered((struct webhook_report){.failure.through = 2}), 6, 91);
 }
