@@ -3,6 +3,7 @@
 #include "app/http/exchange.h"
 #include "app/api/reading.h"
 #include "app/api/watchers.h"
+#include "raft/base/loan.h"
 #include "raft/sys/log.h"
 
 #include <stdlib.h>
@@ -158,7 +159,7 @@ static void fail(struct exchange *x, const char *why)
 /* The page as JSON, in memory of its own. */
 static void answer_page(struct exchange *x, const struct call_changes *changes)
 {
-    struct writer out = writer_of(page, sizeof(page));
+    LENT struct writer out = writer_of(page, sizeof(page));
     struct reader in = reader_of(changes->changes);
     put_text(&out, changes_page_head(x->feed.view));
     for (bool first = true; !in.bad && reader_left(&in) > 0; first = false) {
@@ -232,7 +233,7 @@ static void go_on(struct exchange *x)
 static void send_events(struct exchange *x, const struct call_changes *changes,
                         const struct cursor *from)
 {
-    struct writer out = writer_of(page, sizeof(page));
+    LENT struct writer out = writer_of(page, sizeof(page));
     struct reader in = reader_of(changes->changes);
     struct response response = head_of(x, changes);
     if (!x->feed.begun) {

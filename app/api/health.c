@@ -1,6 +1,7 @@
 #include "app/api/health.h"
 
 #include "raft/base/json.h"
+#include "raft/base/loan.h"
 
 #include <errno.h>
 
@@ -112,7 +113,7 @@ static void answer_ready(struct exchange *x, const struct call_status_response *
                          const char *why)
 {
     static uint8_t store[1024];
-    struct writer out = writer_of(store, sizeof(store));
+    LENT struct writer out = writer_of(store, sizeof(store));
     struct checks checks = judge(status, why);
     unsigned excluded = 0;
     int bad = excluded_checks(&x->request, &excluded);
@@ -172,7 +173,7 @@ static bool add_members(struct writer *out, struct bytes members)
 static void answer_cluster(struct exchange *x, const struct call_status_response *s)
 {
     static uint8_t store[16 << 10];
-    struct writer out = writer_of(store, sizeof(store));
+    LENT struct writer out = writer_of(store, sizeof(store));
     const char *role = call_role_text(s->role), *snapshot = call_snapshot_text(s->snapshot_state);
     json_begin(&out, NULL, '{');
     json_add_string(&out, "cluster", s->cluster);

@@ -3,6 +3,7 @@
 #include "app/http/exchange.h"
 #include "app/http/public_url.h"
 #include "app/api/reading.h"
+#include "raft/base/loan.h"
 #include "raft/sys/log.h"
 #include "raft/directory/fold.h"
 #include "raft/directory/user_csv.h"
@@ -193,7 +194,7 @@ static uint64_t body_length(const struct exchange *x, struct bytes packed)
 {
     const struct listing *l = &x->listing;
     struct reader in = reader_of(packed);
-    struct writer out = writer_of(piece, sizeof(piece));
+    LENT struct writer out = writer_of(piece, sizeof(piece));
     put_text(&out, forms[l->form].before);
     put_text(&out, forms[l->form].behind);
     uint64_t length = writer_len(&out);
@@ -255,7 +256,7 @@ static bool answer_small(struct exchange *x, struct bytes packed, struct respons
 {
     static uint8_t body[PIECE_BYTES_MAX];
     enum listing_form form = x->listing.form;
-    struct writer out = writer_of(body, sizeof(body));
+    LENT struct writer out = writer_of(body, sizeof(body));
     struct reader in = reader_of(packed);
     bool between = false;
     put_text(&out, forms[form].before);
@@ -308,7 +309,7 @@ static void go_on(struct exchange *x)
             fastcgi_await_room(x->connection);
             return;
         }
-        struct writer out = writer_of(piece, PIECE_BYTES_MAX);
+        LENT struct writer out = writer_of(piece, PIECE_BYTES_MAX);
         struct reader in =
             reader_of(bytes_of(l->packed + l->packed_at, l->packed_len - l->packed_at));
         put_items(&out, x, &in, &l->first_written);
@@ -322,6 +323,7 @@ static void go_on(struct exchange *x)
             return;
         }
     }
+    loan_end(l->packed, l->packed_len);
     l->packed_at = l->packed_len = 0;
     if (l->last) {
         if (fastcgi_write(x->connection, bytes_of_text(forms[l->form].behind)))
@@ -339,7 +341,7 @@ static void go_on(struct exchange *x)
 /* Writes the head and begins to write what is kept. */
 static void begin_stream(struct exchange *x, struct response *response)
 {
-    struct writer out = writer_of(piece, sizeof(piece));
+    LENT struct writer out = writer_of(piece, sizeof(piece));
     if (response->length_is != LENGTH_GIVEN || response->length > COMPRESSED_BYTES_MAX)
         response->hides_type = x->request.restores_type;
     response_put(&out, response);
@@ -530,7 +532,7 @@ static void answer_one(struct exchange *x, const struct call_users *chunk)
 {
     const struct listing_kind *kind = x->listing.kind;
     struct reader in = reader_of(chunk->users), again = in;
-    struct writer out = writer_of(piece, LISTING_ITEM_BYTES_MAX);
+    LENT struct writer out = writer_of(piece, LISTING_ITEM_BYTES_MAX);
     node_client_cancel(x->service->node, &x->call);
     kind->put_after(&out, x, &in);
     if (in.bad || !bytes_equal(writer_since(&out, piece + strlen("&after=")), x->request.item)) {

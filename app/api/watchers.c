@@ -1,6 +1,7 @@
 #include "app/api/watchers.h"
 
 #include "app/http/exchange.h"
+#include "raft/base/loan.h"
 #include "raft/sys/log.h"
 
 #include <errno.h>
@@ -363,6 +364,8 @@ static bool hand_out(struct audience *a, const struct call_changes *changes)
             next = LIST_NEXT(w, link);
             hand_out_to(w, &all->batch);
         }
+        loan_end(all->batch.json.at, all->batch.json.end[all->batch.rows - 1]);
+        loan_end(all->batch.events.at, all->batch.events.end[all->batch.rows - 1]);
     }
     if (changes->changes.len > 0)
         counts_fed(all->slot, uv_hrtime() - began_ns);

@@ -2,6 +2,7 @@
 
 #include "app/fastcgi/acceptor.h"
 #include "app/fastcgi/fcgi_request.h"
+#include "raft/base/loan.h"
 #include "raft/sys/log.h"
 
 #include <errno.h>
@@ -216,6 +217,7 @@ static void serve(struct connection *c, int source_fd, bool too_big)
         arm(c, UV_DISCONNECT);
     set_state(c, CONNECTION_SERVING);
     f->events.on_request(c->exchange);
+    loan_end(f->in, f->body.len);
 }
 
 static int open_spool(struct fastcgi *f)
@@ -474,10 +476,8 @@ int fastcgi_open(uv_loop_t *loop, int listen_fd, const struct fastcgi_events *ev
     struct fastcgi *f = calloc(1, sizeof(*f));
     if (f == NULL)
         return -ENOMEM;
-    f->loop = loop;
-    f->events = *events;
+    *f = (struct fastcgi){.loop = loop, .events = *events, .spool_fd = -1};
     f->acceptor = (struct acceptor){.fd = listen_fd, .on_accept = open_connection};
-    f->spool_fd = -1;
     int error = open_spool(f); /* now, because descriptors may run out later */
     error = error != 0 ? error : acceptor_start(&f->acceptor, loop);
     if (error != 0) {

@@ -2,6 +2,7 @@
 
 #include "app/http/route.h"
 #include "app/http/unknown_parameters.h"
+#include "raft/base/loan.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -88,8 +89,9 @@ void respond(struct exchange *x, const struct response *response)
     if (x->request.probe && answer.status / 100 == 4 && answer.status != 429)
         answer.status = 403; /* nginx' auth_request takes this as a refusal, and adds no header. */
     exchange_set_raft_headers(x, &answer);
-    struct writer out = writer_of(store, sizeof(store));
+    LENT struct writer out = writer_of(store, sizeof(store));
     response_put(&out, &answer);
+    response_release_errors();
     assert(!out.bad);
     node_client_cancel(x->service->node, &x->call);
     if (x->unchecked && answer.status < 500) {
@@ -330,6 +332,9 @@ void exchange_ended(struct exchange *x, unsigned status)
     x->began_ns = 0;
     notes_take(x->service->notes, x, status);
     counts_end(x->service->slot, &request);
+    loan_end(x->tags, sizeof(x->tags));
+    loan_end(x->command, sizeof(x->command));
+    loan_end(x->text, sizeof(x->text));
 }
 
 void exchange_finish(struct exchange *x, unsigned status)

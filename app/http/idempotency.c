@@ -2,6 +2,7 @@
 
 #include "app/fastcgi/fcgi_request.h"
 #include "app/http/digest.h"
+#include "raft/base/loan.h"
 
 #include <string.h>
 
@@ -77,7 +78,7 @@ const char *idempotency_read(const struct request *request,
         return "`Idempotency-Key` must be 1 to 255 characters of printable ASCII, in double quotes "
                "or "
                "bare";
-    struct writer out = writer_of(store, sizeof(store));
+    LENT struct writer out = writer_of(store, sizeof(store));
     put_raw(&out, bytes_of(scope, IDEMPOTENCY_SCOPE_BYTES));
     put_bytes(&out, writer_bytes(&key));
     ret_key->id = idempotency_digest(writer_bytes(&out));

@@ -2,6 +2,7 @@
 
 #include "app/http/route.h"
 #include "app/scim/fault.h"
+#include "raft/base/loan.h"
 #include "raft/base/siphash.h"
 
 #include <ctype.h>
@@ -47,6 +48,7 @@ static void schedule(struct notes *notes)
 static void on_written(struct node_call *call, const struct node_answer *answer)
 {
     struct notes *notes = CONTAINER_OF(call, struct notes, call);
+    loan_end(notes->command, call->ask.write.command.len);
     if (answer == NULL || answer->kind != NODE_WRITTEN) /* The next use is noted again. */
         memset(notes->uses, 0, sizeof(notes->uses));
     schedule(notes);
@@ -64,8 +66,8 @@ static void on_timer(uv_timer_t *timer)
 {
     static uint8_t packed[NOTES_ENTRY_BYTES];
     struct notes *notes = CONTAINER_OF(timer, struct notes, timer);
-    struct writer batch = writer_of(packed, sizeof(packed)),
-                  out = writer_of(notes->command, sizeof(notes->command));
+    LENT struct writer batch = writer_of(packed, sizeof(packed));
+    struct writer out = writer_of(notes->command, sizeof(notes->command));
     qsort(notes->waiting, notes->count, sizeof(struct waiting_note *), compare_turns);
     while (notes->count > 0 && writer_room(&batch) >= NOTE_BYTES_MAX) {
         struct waiting_note *next = notes->waiting[--notes->count];

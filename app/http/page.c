@@ -1,6 +1,7 @@
 #include "app/http/page.h"
 
 #include "app/http/exchange.h"
+#include "raft/base/loan.h"
 
 #include <stdlib.h>
 
@@ -21,7 +22,7 @@ static const struct body_sender sender = {.on_room = go_on, .done = free_owned};
 void page_respond(struct exchange *x, struct response *response, struct bytes text, uint8_t *owned)
 {
     static uint8_t store[RESPONSE_HEAD_BYTES_MAX]; /* one loop, one answer at a time */
-    struct writer out = writer_of(store, sizeof(store));
+    LENT struct writer out = writer_of(store, sizeof(store));
     bool head = x->request.method == METHOD_HEAD;
     response->length_is = LENGTH_GIVEN;
     response->length = text.len;

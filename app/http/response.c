@@ -2,6 +2,7 @@
 
 #include "app/http/public_url.h"
 #include "raft/base/json.h"
+#include "raft/base/loan.h"
 
 static const char *reason_phrase(unsigned status)
 {
@@ -129,6 +130,18 @@ void response_put(struct writer *out, const struct response *r)
 #define PROBLEM_TEXT(name, status, slug, title) [name] = {status, "/problems/" slug, title},
 const struct problem_text problem_texts[] = {PROBLEMS(PROBLEM_TEXT)};
 
+/* The last problem document, and the last SCIM or OAuth error. */
+static struct writer lent_problem, lent_error;
+
+void response_release_errors(void)
+{
+    if (lent_problem.start != NULL)
+        loan_end_writer(&lent_problem);
+    if (lent_error.start != NULL)
+        loan_end_writer(&lent_error);
+    lent_problem = lent_error = (struct writer){0};
+}
+
 struct response response_of_problem(enum problem problem, const char *detail)
 {
     static uint8_t store[PROBLEM_BODY_BYTES_MAX]; /* one loop, one answer at a time */
@@ -144,6 +157,7 @@ struct response response_of_problem(enum problem problem, const char *detail)
     json_add_string(&body, "detail", bytes_of_text(detail));
     json_end(&body, '}');
     assert(!type.bad && !body.bad);
+    lent_problem = body;
     return (struct response){
         .status = text->status,
         .content_type = "application/problem+json",
@@ -166,6 +180,7 @@ void response_make_scim_error(struct response *response, const char *media_type)
     json_add_string(&body, "detail", bytes_of_text(response->detail));
     json_end(&body, '}');
     assert(!body.bad);
+    lent_error = body;
     response->content_type = media_type;
     response->cache_control = "no-store";
     response->body = writer_bytes(&body);
@@ -190,6 +205,7 @@ void response_make_oauth_error(struct response *response)
     json_add_string(&body, "error_description", bytes_of_text(detail));
     json_end(&body, '}');
     assert(!body.bad);
+    lent_error = body;
     response->status = status == 403 ? 400 : status;
     response->www_authenticate = status == 401 ? "Basic realm=\"rollcall\"" : NULL;
     response->content_type = "application/json";

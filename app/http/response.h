@@ -119,4 +119,7 @@ void response_make_scim_error(struct response *response, const char *media_type)
  */
 void response_make_oauth_error(struct response *response);
 
+/* Ends the loans of the bodies of errors, once the response has been written. */
+void response_release_errors(void);
+
 #endif

@@ -1,5 +1,6 @@
 #include "app/node/node_link.h"
 
+#include "raft/base/loan.h"
 #include "raft/sys/frames.h"
 #include "raft/sys/log.h"
 
@@ -117,6 +118,7 @@ void node_link_flush(struct node_link *link)
     if (sent > 0) {
         link->out_len -= (size_t)sent;
         memmove(link->out, link->out + sent, link->out_len);
+        loan_end(link->out + link->out_len, (size_t)sent);
     }
     bool full = link->out_len > 0;
     if (full != link->full) {
@@ -165,6 +167,7 @@ static void take_frames(struct node_link *link)
     int result = 0;
     while (link->wire == wire && (result = frames_next(&link->in, &frame)) == 1)
         take_frame(link, frame);
+    frames_release(&link->in);
     if (result < 0)
         node_link_drop(link, "it sent an invalid frame, or one that is too long");
 }

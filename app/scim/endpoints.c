@@ -8,6 +8,7 @@
 #include "app/scim/compile.h"
 #include "app/scim/discovery.h"
 #include "app/scim/parameters.h"
+#include "raft/base/loan.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"
 
@@ -180,7 +181,7 @@ static void note_subject(struct exchange *x, struct bytes object)
     struct reader in = reader_of(object);
     struct json_member member;
     for (bool is_object = json_open_object(&in); is_object && json_next_member(&in, &member);) {
-        struct writer store = writer_of(text, sizeof(text));
+        LENT struct writer store = writer_of(text, sizeof(text));
         struct bytes key = bytes_of(member.key.at + 1, member.key.len - 2);
         bool is_name = attribute_name_is(key, type_of(x) == ITEM_USER ? "userName" : "displayName");
         struct bytes name = is_name || attribute_name_is(key, "displayName")

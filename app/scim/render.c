@@ -3,6 +3,7 @@
 #include "app/http/timestamp.h"
 #include "app/scim/attributes.h"
 #include "raft/base/json.h"
+#include "raft/base/loan.h"
 
 #include <string.h>
 
@@ -281,7 +282,7 @@ void render_link(struct writer *out, struct rendering *r, const struct resource_
 {
     static uint8_t store[RENDER_BYTES_MAX];
     uint8_t *start = out->at;
-    struct writer whole = writer_of(store, sizeof(store));
+    LENT struct writer whole = writer_of(store, sizeof(store));
     put_text(&whole, "{\"value\":\"");
     ref_put(&whole, link->ref);
     put_u8(&whole, '"');

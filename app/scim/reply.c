@@ -4,6 +4,7 @@
 #include "app/http/idempotency.h"
 #include "app/http/public_url.h"
 #include "app/http/route.h"
+#include "raft/base/loan.h"
 #include "raft/sys/log.h"
 
 #include <stddef.h>
@@ -19,8 +20,17 @@ static void go_on(struct exchange *x);
 static struct scim_reply *spares[64];
 static size_t spare_count;
 
+static void release_chunk(struct scim_reply *r)
+{
+    loan_end(r->chunk_bytes, r->chunk_len);
+    r->chunk_len = 0;
+}
+
 static void free_reply(struct exchange *x)
 {
+    release_chunk(x->scim);
+    loan_end_writer(&x->scim->store);
+    loan_end_writer(&x->scim->text);
     if (spare_count < ARRAY_LEN(spares))
         spares[spare_count++] = x->scim;
     else
@@ -273,6 +283,7 @@ static bool is_too_late(struct exchange *x)
 
 static void ask_for_more(struct exchange *x)
 {
+    release_chunk(x->scim);
     if (!is_too_late(x)) {
         node_client_more(x->service->node, &x->call);
         return;
@@ -307,6 +318,7 @@ static void go_on(struct exchange *x)
             exchange_finish(x, r->status);
             return;
         }
+        loan_end_writer(&r->text);
         r->text = writer_of(r->text_bytes, sizeof(r->text_bytes));
     }
 }
@@ -325,6 +337,7 @@ static void on_answer(struct node_call *call, const struct node_answer *answer)
         struct writer copy = writer_of(r->chunk_bytes, sizeof(r->chunk_bytes));
         put_raw(&copy, answer->users->users);
         r->chunk = reader_of(writer_bytes(&copy));
+        r->chunk_len = writer_len(&copy);
         r->last = answer->users->last != 0;
         r->index = r->of_write ? r->index : answer->users->index;
         r->total = answer->users->total;

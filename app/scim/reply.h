@@ -38,6 +38,7 @@ struct scim_reply {
     uint64_t chunk_ms;       /* when that came, counted from the request's beginning */
     uint64_t seen;           /* resources so far */
     uint64_t ref, version;   /* of the last one that is shown, or is to be */
+    size_t chunk_len;        /* of what is in chunk_bytes */
     struct reader chunk;
     struct writer text;
     struct bytes unsent; /* the end of `text` */

@@ -350,7 +350,7 @@ static void take_replies(struct redis *redis)
         give_up(redis, redis->reader->errstr);
         return;
     }
-    in->begin = in->end = 0;
+    frames_clear(in);
     while (redis->state == REDIS_GREETING || redis->state == REDIS_UP) {
         if (redisReaderGetReply(redis->reader, &reply) != REDIS_OK)
             give_up(redis, redis->reader->errstr);

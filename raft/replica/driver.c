@@ -1,5 +1,6 @@
 #include "raft/replica/driver.h"
 
+#include "raft/base/loan.h"
 #include "raft/replica/members/membership.h"
 
 #include <stdarg.h>
@@ -105,7 +106,7 @@ bool driver_can_read(const struct driver *driver, enum raft_entry_kind kind, str
 void driver_send(const struct driver *driver, raft_node_id to, const struct peer_control *control)
 {
     struct network *network = driver->options.network;
-    struct writer out = writer_of(driver->frame, DRIVER_FRAME_BYTES);
+    LENT struct writer out = writer_of(driver->frame, DRIVER_FRAME_BYTES);
     peer_control_frame(&out, control);
     assert(!out.bad);
     if (network != NULL)

@@ -1,5 +1,6 @@
 #include "raft/replica/entries.h"
 
+#include "raft/base/loan.h"
 #include "raft/map/fsm.h"
 
 #include <errno.h>
@@ -35,8 +36,8 @@ void entries_done(struct entries *entries)
 
 void entries_reset(struct entries *entries, raft_index first)
 {
+    entries_drop_from(entries, entries->first);
     entries->first = first;
-    entries->count = 0;
     entries->begin = entries->end = 0;
 }
 
@@ -93,10 +94,18 @@ bool entries_get(const struct entries *entries, raft_index index, enum raft_entr
     return true;
 }
 
+/* Ends the loan of an entry's payload, and returns the entry. */
+static const struct entry *drop(struct entries *entries, raft_index index)
+{
+    const struct entry *entry = slot(entries, index);
+    loan_end(entries->bytes + entry->at % entries->bytes_max, entry->len);
+    return entry;
+}
+
 void entries_drop_to(struct entries *entries, raft_index index)
 {
     while (entries->count > 0 && !index_less(index, entries->first)) {
-        const struct entry *entry = slot(entries, entries->first);
+        const struct entry *entry = drop(entries, entries->first);
         entries->begin = entry->at + entry->len;
         entries->first = index_next(entries->first);
         entries->count--;
@@ -108,7 +117,7 @@ void entries_drop_from(struct entries *entries, raft_index index)
     while (entries->count > 0 &&
            !index_less((raft_index){entries->first.n + entries->count - 1}, index)) {
         entries->count--;
-        entries->end = slot(entries, (raft_index){entries->first.n + entries->count})->at;
+        entries->end = drop(entries, (raft_index){entries->first.n + entries->count})->at;
     }
 }
 

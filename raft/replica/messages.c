@@ -1,7 +1,8 @@
 #include "raft/replica/messages.h"
 
+#include "raft/base/loan.h"
+
 #include <errno.h>
-#include <string.h>
 
 /* --- send ------------------------------------------------------------------------------------- */
 
@@ -26,7 +27,7 @@ static struct peer_entry entry_of(const void *context, uint32_t i)
 
 struct read_back {
     struct messages *messages;
-    uint8_t *bytes; /* RAFT_APPEND_BYTES_MAX */
+    struct writer *payloads;
     uint32_t count;
     size_t used;
 };
@@ -38,9 +39,8 @@ static int take_back(void *context, raft_index index, raft_term term, enum raft_
     (void)index, (void)term;
     if (payload.len > RAFT_APPEND_BYTES_MAX - back->used)
         return -ENOBUFS;
-    uint8_t *to = back->bytes + back->used;
-    if (payload.len > 0)
-        memcpy(to, payload.at, payload.len);
+    const uint8_t *to = back->payloads->at;
+    put_raw(back->payloads, payload);
     back->messages->outbound[back->count++] =
         (struct peer_entry){.kind = kind, .payload = bytes_of(to, payload.len)};
     back->used += payload.len;
@@ -52,9 +52,9 @@ static int take_back(void *context, raft_index index, raft_term term, enum raft_
  * core did not know how large they are.
  */
 static int gather_entries(struct messages *messages, const struct driver *driver, raft_index first,
-                          uint32_t *count)
+                          struct writer *scratch, uint32_t *count)
 {
-    struct read_back back = {.messages = messages, .bytes = driver->scratch};
+    struct read_back back = {.messages = messages, .payloads = scratch};
     raft_index last = {first.n + *count - 1}, held = driver->entries->first;
     if (*count > 0 && index_less(first, held)) {
         raft_index to = index_min(last, (raft_index){held.n - 1});
@@ -78,11 +78,12 @@ static int gather_entries(struct messages *messages, const struct driver *driver
 int messages_send(struct messages *messages, const struct driver *driver,
                   struct raft_message *message)
 {
-    struct writer out = writer_of(driver->frame, DRIVER_FRAME_BYTES);
+    LENT struct writer out = writer_of(driver->frame, DRIVER_FRAME_BYTES);
+    LENT struct writer scratch = writer_of(driver->scratch, RAFT_APPEND_BYTES_MAX);
     if (message->kind == RAFT_APPEND_ENTRIES) {
         struct raft_append_entries *append = &message->append_entries;
         uint32_t count = raft_runs_entries(&append->entries);
-        int result = gather_entries(messages, driver, index_next(append->prev), &count);
+        int result = gather_entries(messages, driver, index_next(append->prev), &scratch, &count);
         if (result != 0)
             return result;
         shorten(&append->entries, count);

@@ -1,6 +1,8 @@
 /* Loading: meta and sizes, then HSCAN of one hash after another, then the sums are compared. */
 #include "raft/snapshots/state.h"
 
+#include "raft/base/loan.h"
+
 #include <errno.h>
 #include <inttypes.h>
 
@@ -116,7 +118,7 @@ static store_on_reply on_rows;
 
 static void ask_rows(struct snapshots *snapshots, uint64_t cursor)
 {
-    struct writer texts = writer_of(snapshots->scratch, sizeof(snapshots->scratch));
+    LENT struct writer texts = writer_of(snapshots->scratch, sizeof(snapshots->scratch));
     struct bytes words[] = {bytes_of_text("HSCAN"), snapshots_key(snapshots, snapshots->load.key),
                             snapshots_decimal(&texts, cursor), bytes_of_text("COUNT"),
                             snapshots_decimal(&texts, snapshots->load.scan_rows)};

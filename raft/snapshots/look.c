@@ -7,6 +7,8 @@
  */
 #include "raft/snapshots/state.h"
 
+#include "raft/base/loan.h"
+
 #include <inttypes.h>
 
 /* A look reads at most so many rows. */
@@ -64,7 +66,7 @@ static void on_rows(void *context, const struct store_reply *reply)
         return;
     map_seek(&cursor, &snapshots->base, *asked);
     for (size_t i = 0; i < reply->count && map_next(&cursor, &row); i++, asked->first++) {
-        struct writer texts = writer_of(snapshots->scratch, sizeof(snapshots->scratch));
+        LENT struct writer texts = writer_of(snapshots->scratch, sizeof(snapshots->scratch));
         struct store_reply value = store_reply_at(reply, i);
         if (value.kind == STORE_TEXT &&
             bytes_equal(value.text, snapshots_row_value(snapshots, &texts, row)))
@@ -80,7 +82,7 @@ static void on_rows(void *context, const struct store_reply *reply)
 static void ask_rows(struct snapshots *snapshots)
 {
     struct map_range *asked = &snapshots->look.asked;
-    struct writer texts = writer_of(snapshots->scratch, sizeof(snapshots->scratch));
+    LENT struct writer texts = writer_of(snapshots->scratch, sizeof(snapshots->scratch));
     struct map_cursor cursor;
     struct map_row row;
     size_t bytes = 0;

@@ -16,6 +16,7 @@
 #include "raft/snapshots/state.h"
 
 #include "raft/base/crc32c.h"
+#include "raft/base/loan.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -48,7 +49,7 @@ static struct bytes hex(struct writer *texts, uint64_t value, uint32_t digits)
 void snapshots_meta_write(struct snapshots *snapshots, const struct snapshots_meta *meta,
                           store_on_reply *on_reply)
 {
-    struct writer texts = writer_of(snapshots->scratch, sizeof(snapshots->scratch));
+    LENT struct writer texts = writer_of(snapshots->scratch, sizeof(snapshots->scratch));
     char cluster_id[CLUSTER_ID_TEXT_BYTES];
     record_cluster_id_print(snapshots->cluster_id, cluster_id);
     members_print(&texts, &meta->members);

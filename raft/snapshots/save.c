@@ -1,6 +1,8 @@
 /* Saving: ask what Redis holds, write what differs, EXEC; then snapshots/confirm.c. */
 #include "raft/snapshots/state.h"
 
+#include "raft/base/loan.h"
+
 #include <errno.h>
 #include <inttypes.h>
 
@@ -213,6 +215,7 @@ static bool write_batch(struct snapshots *snapshots)
             add_row(snapshots, &batch, row, step == MAP_STEP_REMOVED);
     }
     send_batch(snapshots, &batch);
+    loan_end_writer(&batch.texts);
     return step != MAP_STEP_END;
 }
 

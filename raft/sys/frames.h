@@ -5,8 +5,8 @@
  *     memory   | taken | begun: whole frames, and a part of one | room |
  *              0     begin                                     end   size
  *
- * What is left is moved to the front when room for more is asked for, and only then: until that,
- * the frames that were taken stay valid.
+ * One frame is lent at a time. It is overwritten (base/loan.h) when it is released, or when the
+ * next frame or room is asked for. What is left moves to the front when room is asked for.
  */
 #ifndef ROLLCALL_SYS_FRAMES_H
 #define ROLLCALL_SYS_FRAMES_H
@@ -18,6 +18,7 @@ struct frames {
     uint8_t *memory;
     size_t size;
     size_t begin, end;
+    size_t lent; /* the length of the frame that ends at `begin`, or 0 once it is released */
 };
 
 /* Where the next bytes go, and how many at most: never 0 after frames_next has asked for more. */
@@ -30,8 +31,12 @@ void frames_add(struct frames *frames, size_t len);
  * frame, or the beginning of one that is longer than the buffer: the connection must end.
  */
 NODISCARD int frames_next(struct frames *frames, struct frame *ret_frame);
-/* Puts the frame that was taken last back: it is the next again. */
+/* Puts the frame that is lent back: it is the next again. */
 void frames_put_back(struct frames *frames, struct frame frame);
+/* Ends the loan of the last frame, if there is one. */
+void frames_release(struct frames *frames);
+/* Discards all bytes. It serves an owner that has read them as something other than frames. */
+void frames_clear(struct frames *frames);
 
 /* Bytes that came and are not taken. */
 size_t frames_left(const struct frames *frames);

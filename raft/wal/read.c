@@ -1,6 +1,8 @@
 /* Reading entries back: for replay after a start, and for peers that are far behind. */
 #include "raft/wal/state.h"
 
+#include "raft/base/loan.h"
+
 #include <errno.h>
 #include <stdlib.h>
 
@@ -67,6 +69,7 @@ static int give(const struct window *window, struct walk *walk, const struct rec
         return -EBADMSG;
     int result = walk->each(walk->context, record->index, record->term,
                             (enum raft_entry_kind)record->kind, payload);
+    loan_end(window->bytes + at, payload.len);
     if (result == 0)
         walk->next = index_next(walk->next);
     return result;

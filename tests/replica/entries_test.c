@@ -1,5 +1,6 @@
 #include "raft/replica/entries.h"
 
+#include "raft/base/loan.h"
 #include "tests/directory/support.h"
 
 #include <stdlib.h>
@@ -62,6 +63,24 @@ static void play(struct model *model, struct chance *chance, uint32_t *stamp)
         entries_drop_to(&model->entries, (raft_index){model->first - 1}); /* nothing */
         entries_drop_from(&model->entries, (raft_index){model->last + 1});
     }
+}
+
+Test(entries, are_overwritten_when_they_are_dropped)
+{
+    struct entries entries;
+    enum raft_entry_kind kind;
+    struct bytes held[3];
+    must(entries_init(&entries, 16, 600) == 0);
+    for (int i = 0; i < 3; i++) {
+        raft_index index = entries_push(&entries, RAFT_COMMAND, bytes_of_text("x"));
+        must(entries_get(&entries, index, &kind, &held[i]));
+    }
+    entries_drop_to(&entries, (raft_index){1});
+    entries_drop_from(&entries, (raft_index){3});
+    must(*held[0].at == LOAN_PATTERN && *held[1].at == 'x' && *held[2].at == LOAN_PATTERN);
+    entries_reset(&entries, (raft_index){9});
+    must(*held[1].at == LOAN_PATTERN);
+    entries_done(&entries);
 }
 
 Test(entries, hold_what_was_pushed_and_not_dropped)

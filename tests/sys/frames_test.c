@@ -1,5 +1,7 @@
 #include "raft/sys/frames.h"
 
+#include "raft/base/loan.h"
+
 #include <errno.h>
 #include <string.h>
 
@@ -65,15 +67,27 @@ Test(frames, come_out_whole_however_their_bytes_come_in)
     }
 }
 
-Test(frames, are_valid_until_room_is_asked_for)
+Test(frames, are_overwritten_when_their_loan_ends)
 {
     uint8_t stream[2 * FRAME_BYTES];
-    struct frame first, second;
     make_stream(stream, 2);
-    receive(stream, sizeof(stream));
-    cr_assert(frames_next(&frames, &first) == 1 && frames_next(&frames, &second) == 1);
-    cr_assert(eq(u8, first.payload.at[0], 1));
-    cr_assert(eq(u8, second.payload.at[0], 2));
+    for (int way = 0; way < 4; way++) {
+        struct frame first, second, none;
+        size_t room;
+        receive(stream, sizeof(stream));
+        cr_assert(frames_next(&frames, &first) == 1 && frames_next(&frames, &second) == 1);
+        cr_assert(eq(u8, first.payload.at[3], LOAN_PATTERN));
+        cr_assert(eq(u8, second.payload.at[3], 2));
+        if (way == 0)
+            cr_assert(eq(int, frames_next(&frames, &none), 0));
+        else if (way == 1)
+            frames_room(&frames, &room);
+        else if (way == 2)
+            frames_release(&frames);
+        else
+            frames_clear(&frames);
+        cr_assert(eq(u8, second.payload.at[3], LOAN_PATTERN), "way %d", way);
+    }
 }
 
 Test(frames, that_are_put_back_come_again)
@@ -84,6 +98,7 @@ Test(frames, that_are_put_back_come_again)
     receive(stream, sizeof(stream));
     cr_assert(frames_next(&frames, &frame) == 1 && frames_next(&frames, &frame) == 1);
     frames_put_back(&frames, frame);
+    frames_release(&frames);
     cr_assert(eq(sz, frames_left(&frames), FRAME_BYTES));
     cr_assert(frames_next(&frames, &frame) == 1 && frame.kind == 2);
 }

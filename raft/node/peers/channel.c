@@ -1,5 +1,7 @@
 #include "raft/node/peers/channel.h"
 
+#include "raft/base/loan.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,6 +26,12 @@ static bool is_over(const struct channel *channel)
 
 /* --- receiving -------------------------------------------------------------------------------- */
 
+static void deliver(struct channel *channel)
+{
+    channel->hooks->received(channel);
+    frames_release(&channel->in);
+}
+
 /* Until it pauses: what is in the session stays there meanwhile. */
 void channel_pump(struct channel *channel)
 {
@@ -35,7 +43,7 @@ void channel_pump(struct channel *channel)
         if (len > 0)
             frames_add(&channel->in, (size_t)len);
         if (len >= 0)
-            channel->hooks->received(channel);
+            deliver(channel);
     }
     if (is_over(channel))
         return;
@@ -70,8 +78,9 @@ static void on_read(uv_stream_t *stream, ssize_t len, const uv_buf_t *buffer)
         channel->hooks->ended(channel, (int)len);
     } else if (channel->tls == NULL) {
         frames_add(&channel->in, (size_t)len);
-        channel->hooks->received(channel);
+        deliver(channel);
     } else if (tls_put(channel->tls, bytes_of(buffer->base, (size_t)len)) == 0) {
+        loan_end(buffer->base, (size_t)len);
         channel_pump(channel);
     } else {
         channel->hooks->ended(channel, UV_ENOMEM);
@@ -90,7 +99,7 @@ int channel_secure(struct channel *channel, const struct tls_keys *keys, enum tl
     channel->tls = tls_new(keys, side);
     if (channel->tls == NULL || tls_put(channel->tls, came) != 0)
         return -ENOMEM;
-    in->begin = in->end = 0;
+    frames_clear(in);
     return 0;
 }
 
@@ -127,6 +136,12 @@ static int make_room(struct channel_buffer *buffer, size_t bytes)
     buffer->bytes = grown;
     buffer->capacity = capacity;
     return 0;
+}
+
+static void clear(struct channel_buffer *buffer)
+{
+    loan_end(buffer->bytes, buffer->len);
+    buffer->len = 0;
 }
 
 static int append(struct channel_buffer *buffer, struct bytes bytes)
@@ -167,7 +182,7 @@ size_t channel_unsent(const struct channel *channel)
 static void on_written(uv_write_t *write, int status)
 {
     struct channel *channel = CONTAINER_OF(write, struct channel, write);
-    channel->sending.len = 0;
+    clear(&channel->sending);
     if (is_over(channel))
         return; /* its owner knows */
     if (status == 0)
@@ -190,7 +205,7 @@ static int encrypt(struct channel *channel)
         tls_sent(channel->tls);
         at += len;
     } while (at < plain->len);
-    plain->len = 0;
+    clear(plain);
     return 0;
 }
 
@@ -218,7 +233,7 @@ void channel_flush(struct channel *channel)
     uv_buf_t buffer = uv_buf_init((char *)sending->bytes, (unsigned)sending->len);
     int sent = sending->len > 0 ? uv_try_write(&channel->stream, &buffer, 1) : 0;
     if (sent == (int)sending->len) {
-        sending->len = 0;
+        clear(sending);
         if (channel->hooks->sent != NULL)
             channel->hooks->sent(channel);
         return;
@@ -231,7 +246,7 @@ void channel_flush(struct channel *channel)
                  ? sent
                  : uv_write(&channel->write, &channel->stream, &buffer, 1, on_written);
     if (result != 0) {
-        sending->len = 0;
+        clear(sending);
         channel->hooks->broken(channel, result);
     }
 }

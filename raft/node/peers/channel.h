@@ -20,7 +20,8 @@ struct channel;
 struct channel_hooks {
     /* The result of channel_connect. With 0 the channel is being read. */
     void (*connected)(struct channel *channel, int status);
-    /* Something came, and `in` has more than before; or a handshake went on, and it has not. */
+    /* Something came, and `in` has more than before; or a handshake went on, and it has not.
+     * A frame that the hook takes is valid only during the call. */
     void (*received)(struct channel *channel);
     /* Nothing more comes: an error, UV_EOF, or UV_EPROTO with tls_why. */
     void (*ended)(struct channel *channel, int error);

@@ -386,6 +386,7 @@ static void take_frames(struct inlet *inlet)
             refuse(inlet, inlet->from.n, PEER_REFUSAL_BROKE_RULES);
         else
             take_frame(inlet, frame);
+        frames_release(&channel->in);
     }
 }
 

@@ -1,5 +1,6 @@
 #include "raft/replica/snapshot/snapshot_send.h"
 
+#include "raft/base/loan.h"
 #include "raft/replica/members/membership.h"
 
 #include <errno.h>
@@ -122,7 +123,7 @@ int snapshot_send_wanted(struct snapshot_sends *sends, const struct driver *driv
     offer->heard_ms = offer->sent_ms = driver_now_ms(driver);
     const struct map *rows = &offer->version.rows;
     assert(driver->options.piece_bytes <= PEER_CHUNK_BYTES_MAX);
-    struct writer out = writer_of(driver->scratch, driver->options.piece_bytes);
+    LENT struct writer out = writer_of(driver->scratch, driver->options.piece_bytes);
     if (fsm_pack(rows, want->after, &out) == want->after) { /* no size was set, or no row fits */
         out = writer_of(driver->scratch, PEER_CHUNK_BYTES_MAX);
         (void)fsm_pack(rows, want->after, &out);
