@@ -14,6 +14,7 @@ struct node_client {
     bool leaving;     /* the node on the connection that stands has said that it is stopping */
     uint64_t away_since_ms; /* while there is no node that takes calls */
     uint64_t index;         /* the newest that an answer spoke of */
+    bool lost_drop;         /* A DROP found no room, so the next flush ends the connection. */
     struct node_limit limit;
     uv_timer_t leaving_timer;
     uv_timer_t deadline_timer;
@@ -150,7 +151,7 @@ static bool is_known_there(const struct node_client *client, const struct node_c
 static void drop_number(struct node_client *client, uint64_t number)
 {
     if (!node_link_put(client->link, &(struct call){.kind = CALL_DROP, .drop = {number}}, true))
-        node_link_drop(client->link, "too many drops are waiting");
+        client->lost_drop = true;
 }
 
 static void put_drop(struct node_client *client, const struct node_call *call)
@@ -163,6 +164,8 @@ static void put_drop(struct node_client *client, const struct node_call *call)
 static void flush(struct node_client *client)
 {
     struct node_call *call;
+    if (client->lost_drop)
+        node_link_drop(client->link, "too many drops are waiting");
     while (node_link_takes(client->link) && !TAILQ_EMPTY(&client->queue)) {
         while ((call = TAILQ_FIRST(&client->queue)) != NULL && put_call(client, call))
             TAILQ_REMOVE(&client->queue, call, queued);
@@ -230,7 +233,7 @@ static void on_down(struct node_client *client)
 {
     if (!client->leaving)
         client->away_since_ms = uv_now(client->loop);
-    client->leaving = false;
+    client->leaving = client->lost_drop = false;
     uv_timer_stop(&client->leaving_timer);
     hold_all(client);
 }
@@ -430,8 +433,6 @@ static void on_deadline(uv_timer_t *timer)
     while ((call = TAILQ_FIRST(&client->due)) != NULL && call->deadline_ms <= now) {
         if (call->state == NODE_CALL_SENT && is_read(&call->ask))
             put_drop(client, call);
-        if (call != TAILQ_FIRST(&client->due))
-            continue; /* a failing connection has ended it */
         if (call->ask.kind == CALL_WRITE && call->state == NODE_CALL_SENT)
             call->in_doubt = true;
         const char *why = call->state == NODE_CALL_HELD ? "the node cannot be reached"
