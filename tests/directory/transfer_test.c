@@ -130,6 +130,28 @@ Test(transfer, two_tokens_with_one_client_id_keep_their_roles)
     must(add_user(&s, "Bob", "").kind == USERS_CREATED);
 }
 
+/* The secret writes in `moved` until this time, and no longer. */
+static void expect_expiry(uint8_t secret, uint64_t time_ms)
+{
+    s.directory = "moved";
+    s.token = secret;
+    s.time_ms = time_ms - 1;
+    must(add_user(&s, "Bob", "").kind == USERS_CREATED);
+    s.time_ms = time_ms;
+    must(is_denied(add_user(&s, "Bob", ""), DENIAL_TOKEN));
+}
+
+Test(transfer, a_token_and_its_access_token_keep_their_expiries)
+{
+    struct row token = guest_row(40, 8), access = guest_row(40, 9);
+    token.guest.expires_ms = access.guest.expires_ms = 9000;
+    access.guest.secret_ms = 5000;
+    must(send_row(token) == USERS_SCIM_DONE && send_row(access) == USERS_SCIM_DONE);
+    must(finish_load() == USERS_SCIM_DONE);
+    expect_expiry(9, 5000);
+    expect_expiry(8, 9000);
+}
+
 Test(transfer, a_missing_row_fails_the_digest_and_leaves_nothing)
 {
     struct writer lost = room(ROWS_BYTES);

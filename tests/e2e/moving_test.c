@@ -17,7 +17,7 @@ static void passes(int nodes, const char *command)
 
 Test(moving, brings_back_a_deleted_directory, .timeout = 120)
 {
-    passes(1, MOVING "bring_back old_release refusals frozen");
+    passes(1, MOVING "bring_back old_release refusals frozen expiries");
 }
 
 Test(moving, survives_a_killed_leader_and_repeats_a_killed_load, .timeout = 300)

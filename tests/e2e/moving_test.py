@@ -174,6 +174,19 @@ def bring_back():
     assert int(d.group(name="next")[1:]) > int(later[1][1:])
 
 
+def expiries():
+    Directory("expiring")
+    client = request("POST", "/tokens", {"name": "dated", "role": "write", "directory": "expiring",
+                                         "expires": "2099-01-01T00:00:00Z"}).json
+    access = exchange(client).json["access_token"]
+    shell("rollcallctl backup expiring && rollcallctl directory remove expiring && "
+          "rollcallctl directory load expiring expiring")
+    same([one["expires"] for one in get("/tokens") if one["name"] == "dated"], [client["expires"]])
+    same(request("GET", "/whoami", headers=bearer(access)).status, 200)
+    # Only its own expiry tells an access token from a client's secret.
+    same([exchange(client | {"token": access}).status, exchange(client).status], [401, 200])
+
+
 def old_release():
     store = ROOT / "tests/formats/ef0e1a23"
     shell(f"rollcallctl directory load acme1 {store}/backup")
