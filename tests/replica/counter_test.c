@@ -508,6 +508,22 @@ Test(replica_counter, renews_an_idle_log_and_store_within_the_period)
     add_range(22, 23);
 }
 
+Test(replica_counter, renews_a_replaced_store_again)
+{
+    struct replica *replica = nodes[1].replica;
+    erase(21);
+    run(ERASE_MS);
+    replica_store_renewed(replica);
+    run(ERASE_MS);
+    cr_assert(not(replica_erasure(replica).pending));
+    replica_store_lost(replica);
+    cr_assert(replica_erasure(replica).pending);
+    run(ERASE_MS / 4 * 3);
+    cr_assert(eq(u64, replica_store_to_renew(replica), counter_erased));
+    replica_store_renewed(replica);
+    cr_assert(replica_erasure(replica).pending == false && nodes[1].log_renewals == 1);
+}
+
 /* The store is never renewed here, which must not hold up the log. */
 Test(replica_counter, renews_about_once_a_period_however_much_is_erased)
 {
