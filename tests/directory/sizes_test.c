@@ -11,13 +11,19 @@
 static size_t heap_bytes(void)
 {
     struct mallinfo2 heap = mallinfo2();
-    if (heap.uordblks == 0)
-        cr_skip_test("this allocator has no statistics");
     return heap.uordblks + heap.hblkhd;
+}
+
+/* A test calls this before it allocates, because a skip frees nothing. */
+static void require_statistics(void)
+{
+    if (mallinfo2().uordblks == 0)
+        cr_skip_test("this allocator has no statistics");
 }
 
 static void expect_small_users(uint64_t directories)
 {
+    require_statistics();
     struct state *state = people_state(directories);
     size_t before = heap_bytes();
     people_create(state, USERS, directories);
@@ -43,6 +49,7 @@ Test(sizes, a_user_takes_at_most_220_bytes_among_10000_directories)
 /* `padding` is the length of an attribute that no index has. */
 static void expect_small_documents(int padding)
 {
+    require_statistics();
     struct state *state = people_state(1);
     size_t before = heap_bytes(), json_bytes = 0;
     for (uint64_t i = 0; i < USERS / 10; i++) {
@@ -75,6 +82,7 @@ Test(sizes, a_scim_user_takes_at_most_1_3_times_its_json_and_400_bytes)
 
 Test(sizes, an_empty_directory_takes_at_most_2_kib)
 {
+    require_statistics();
     size_t before = heap_bytes();
     struct state *state = people_state(DIRECTORIES);
     cr_assert(le(sz, (heap_bytes() - before) / DIRECTORIES, 2048));

@@ -30,10 +30,10 @@ static struct users_answer change(struct script *script, uint64_t id, struct byt
 Test(scim_members, a_membership_takes_at_most_120_bytes)
 {
     enum { USERS = 20000, GROUPS = 5 };
+    if (mallinfo2().uordblks == 0)
+        cr_skip_test("this allocator has no statistics");
     struct script script = with_users(64, USERS);
     struct mallinfo2 before = mallinfo2();
-    if (before.uordblks == 0)
-        cr_skip_test("this allocator has no statistics");
     for (uint64_t id = 1; id <= GROUPS; id++)
         must(add_group(&script, id, USERS).kind == USERS_SCIM_DONE);
     size_t each = (mallinfo2().uordblks - before.uordblks) / USERS / GROUPS;
