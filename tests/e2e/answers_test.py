@@ -6,6 +6,7 @@ import json
 import os
 import socket
 import subprocess
+import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -13,11 +14,18 @@ import costly
 from scim import FRONT, PATIENCE_S, Directory, patch_body, request, run, same
 
 STACK = Path(os.environ["D"])
+SHARE_WAIT_S = 2
 
 
 def _begin(d: Directory, method: str, path: str, body: bytes) -> http.client.HTTPConnection:
-    """Sends the header of a request to the first node."""
-    connection = http.client.HTTPConnection("127.0.0.1", FRONT + 1, timeout=PATIENCE_S)
+    """Sends the header of a request to the first node, on a connection that buffers little."""
+    connection = http.client.HTTPConnection("127.0.0.1", FRONT + 1)
+    connection.sock = socket.socket()
+    connection.sock.settimeout(PATIENCE_S)
+    connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 16384)
+    # The kernel sizes nginx's send buffer by the segment size, which is 64 KiB on loopback.
+    connection.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1024)
+    connection.sock.connect((connection.host, connection.port))
     connection.request(method, f"{d.root}/scim/v2{path}", headers=d.bearer | {
         "Content-Type": "application/json", "Content-Length": str(len(body))})
     return connection
@@ -37,16 +45,25 @@ def no_success_in_a_burst_lacks_its_attributes(_: Directory) -> None:
     directories = [Directory(f"burst-{number}") for number in range(16)]
     with ThreadPoolExecutor(len(directories)) as pool:
         users = list(pool.map(lambda d: d.users(50), directories))
-    connections = [_begin(d, "PATCH", f"/Users/{user}?attributes=active", body)
-                   for d, ids in zip(directories, users) for user in ids]
+    writes = [(d, f"/Users/{user}?attributes=active")
+              for d, ids in zip(directories, users) for user in ids]
+    connections = [_begin(d, "PATCH", path, body) for d, path in writes]
+    began, refused = time.monotonic(), []
     for connection in connections:
         connection.send(body)
-    responses = [connection.getresponse() for connection in connections]
-    shown = {json.load(one).get("active") for one in responses if one.status == 200}
-    assert shown == {False}, f"`active` was shown as {shown}"
+    for write, connection in zip(writes, connections):
+        response = connection.getresponse()
+        # The burst is within all limits, so only a long wait on a busy machine excuses a refusal.
+        if response.status == 429 and time.monotonic() - began >= SHARE_WAIT_S:
+            refused.append(write)
+        else:
+            same([response.status, json.load(response).get("active")], [200, False])
+    for d, path in refused:
+        same(d.send(200, "PATCH", path, body, port=FRONT + 1).json.get("active"), False)
 
 
 def a_revocation_leaves_no_short_list_of_members(d: Directory) -> None:
+    """The answer has 4 MB, far more than the buffers hold, so the node waits amid the members."""
     count, file = 30_000, STACK / "users.ndjson"
     token = request("GET", "/tokens").json[-1]["id"]
     file.write_text('{"name":"Ann"}\n' * count)
@@ -55,13 +72,15 @@ def a_revocation_leaves_no_short_list_of_members(d: Directory) -> None:
                    check=True, capture_output=True)
     body = json.dumps({"displayName": "all", "members": costly.members(count)}).encode()
     connection = _begin(d, "POST", "/Groups", body)
-    connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65536)
     connection.send(body)
     response = connection.getresponse()
     same(response.status, 201)
-    same(request("DELETE", f"/tokens/{token}").status, 204)
+    same(request("DELETE", f"/tokens/{token}", port=FRONT + 1).status, 204)
     with contextlib.suppress(http.client.IncompleteRead, ConnectionError):
-        same(len(json.load(response)["members"]), count)
+        raise AssertionError(f"the answer was not cut, and has {len(response.read())} bytes")
+    reader = request("POST", "/tokens", {"name": "app", "role": "read"}).json["token"]
+    d.bearer = {"Authorization": "Bearer " + reader}
+    same(len(d.send(200, "GET", "/Groups/g1", port=FRONT + 1).json["members"]), count)
 
 
 run(globals())

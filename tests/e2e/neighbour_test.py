@@ -72,7 +72,7 @@ def _at_once(d: Directory, requests: list[Request], *statuses: int) -> list[Answ
     with ThreadPoolExecutor(len(requests)) as pool:
         answers = [one for one in pool.map(send, range(len(requests))) if one.status != 429]
     found = {answer.status for answer in answers}
-    assert (found or 429 in statuses) and found <= set(statuses), f"the statuses: {found}"
+    assert found and found <= set(statuses), f"the statuses: {found}"
     return answers
 
 
@@ -201,9 +201,14 @@ def costly_searches_cause_no_election(d: Directory) -> None:
 
 def slow_pages_end_with_429_and_never_with_a_timeout(d: Directory) -> None:
     _users(d, 100, costly.nested())
+    slow = ("POST", "/Users/.search", costly.projection())
+    short = ("POST", "/Users/.search", costly.projection() | {"count": 1})
     with _beside_a_neighbour(d):
-        _at_once(d, [("POST", "/Users/.search", costly.projection())] * 60, 200, 429)
-    _insist(d, 200, "POST", "/Users/.search", costly.projection() | {"count": 1})
+        answers = _at_once(d, [slow, slow, slow, short] * 20, 200)
+        sizes = [len(answer.json["Resources"]) for answer in answers]
+        assert 1 in sizes and set(sizes) <= {1, 100}, f"the pages had {sizes} users"
+        assert sizes.count(100) < 60, "no page was slow enough to be refused"
+        same(len(_insist(d, 200, *slow)["Resources"]), 100)
 
 
 def huge_bodies_wait_before_they_are_read(d: Directory) -> None:
