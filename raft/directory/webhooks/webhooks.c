@@ -109,6 +109,20 @@ static void delete_endpoint(struct state_view *view, const struct row *endpoint)
         (void)view_delete(view, &lane);
 }
 
+/* A change ends all pauses between attempts, also for a sender that starts only afterwards. */
+static void retry_now(struct applying *entry, uint64_t id)
+{
+    struct row lane = ROW(TABLE_POSITIONS, position, .webhook = id);
+    struct map_cursor cursor;
+    for (struct map_range range = view_range(entry->view, &lane, 1);
+         view_first_row(entry->view, range, &cursor, &lane); range.first++) {
+        if (lane.position.next_ms <= entry->time_ms)
+            continue;
+        lane.position.next_ms = entry->time_ms;
+        view_store(entry->view, &lane);
+    }
+}
+
 struct users_answer webhooks_write(struct applying *entry)
 {
     const struct users_webhook *wanted = &entry->command->webhook;
@@ -138,6 +152,8 @@ struct users_answer webhooks_write(struct applying *entry)
     }
     change(view, wanted, endpoint);
     view_put(view, &row);
+    if (wanted->verb == WEBHOOK_CHANGE && view->counters.format >= WEBHOOK_FORMAT_LANES)
+        retry_now(entry, endpoint->id);
     return ANSWER(USERS_WEBHOOK_DONE, webhook_done, endpoint->id, wanted->secret);
 }
 

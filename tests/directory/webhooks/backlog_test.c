@@ -497,6 +497,18 @@ Test(backlog, a_failure_says_which_event_it_is)
     must(listed().lane.failure.type == EVENT_DIRECTORY_DELETED);
 }
 
+Test(backlog_5, a_change_ends_a_saved_pause_from_format_6)
+{
+    DO(WEBHOOK_CREATE);
+    add(1);
+    save("acme", 0, (struct webhook_failure){1, 429, .next_ms = DAY_MS});
+    DO(WEBHOOK_CHANGE);
+    must(listed().lane.failure.next_ms == DAY_MS && listed().lane.failure.type == 0);
+    raise_format();
+    DO(WEBHOOK_CHANGE);
+    must(listed().lane.failure.next_ms == s.time_ms);
+}
+
 Test(backlog, headers_stay_until_they_are_set_and_their_values_are_not_shown)
 {
     struct users_webhook hook = {WEBHOOK_CREATE, .sets = WEBHOOK_HEADERS,
