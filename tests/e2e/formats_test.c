@@ -22,6 +22,8 @@
     "\"$ROOT/tests/formats/probe\" " port " $FORMAT " what " | diff $FORMAT/" what " -"
 #define SCIM(what) \
     "\"$ROOT/tests/formats/scim\" $((P + 1)) $FORMAT " what " | diff $FORMAT/" what " -"
+#define HOOKS(what) "\"$ROOT/tests/formats/hooks.py\" $((P + 1)) $FORMAT " what
+#define HISTORY     HOOKS("history") " | diff $FORMAT/history -"
 /* A backup ends with the digest of its rows. */
 #define SAME_DIGEST(file, other) "cmp <(tail -c 8 " file ") <(tail -c 8 " other ")"
 /* Makes the backup `file` from the stopped folder of node 1. */
@@ -34,6 +36,7 @@ static struct stack prepare(const char *release, int nodes)
     snprintf(folder, sizeof folder, "tests/formats/%s", release);
     cr_assert_not_null(realpath(folder, path));
     setenv("FORMAT", path, 1);
+    setenv("ROLLCALL_WEBHOOK_NETWORKS", "127.0.0.1", 1);
     return stack_prepare_nodes(nodes);
 }
 
@@ -105,6 +108,46 @@ static void must_be_as_ef0e1a23_left_it(const struct stack *stack)
     operator_does(stack, 0, NULL, PROBE("$((P + 1))", "users") " && " SCIM("resources"));
 }
 
+static void raise_format(const struct stack *stack)
+{
+    operator_does(stack, 0, NULL,
+                  CTL "member remove 5" SOCKET " && " CTL "member remove 4" SOCKET " && "
+                      "until sed -n '/event=format_raised/,$p' $N/log/raft.log | grep "
+                      "event=snapshot_done; do sleep 0.1; done");
+}
+
+/* Two of its endpoints have a position beyond their directory's end, and are owed all its events.
+ */
+Test(formats, the_folder_of_bf994858_opens_whole_and_its_webhooks_go_on, .timeout = 180)
+{
+    struct stack stack = unpack("bf994858");
+
+    snapshot_must_equal_replay(&stack);
+    operator_does(&stack, 0, NULL, SAME_DIGEST("$D/replayed", "$FORMAT/backup"));
+    operator_does(&stack, 0, NULL,
+                  NODE_1 " && " PROBE("$((P + 1))", "users") " && " SCIM("resources"));
+    operator_does(&stack, 0, NULL, HISTORY " && " SCIM("feed"));
+    must_go_on(&stack, NODE_1);
+    raise_format(&stack);
+    operator_does(&stack, 0, NULL, HOOKS("resume"));
+    stack_stop(&stack);
+}
+
+Test(formats, the_log_of_bf994858_outlives_the_rise_and_its_events_can_be_replayed, .timeout = 180)
+{
+    struct stack stack = unpack("bf994858");
+
+    operator_does(&stack, 0, NULL, "rm -r $N/redis");
+    operator_does(&stack, 0, NULL,
+                  NODE_1 " && " PROBE("$((P + 1))", "users") " && " SCIM("resources"));
+    raise_format(&stack);
+    operator_does(&stack, 0, NULL, NODE "down --dir $N && " NODE_1);
+    operator_does(&stack, 0, NULL,
+                  SCIM("resources") " && " HISTORY " && " PROBE("$((P + 1))", "ids"));
+    operator_does(&stack, 0, NULL, HOOKS("resume") " && " HOOKS("replay"));
+    stack_stop(&stack);
+}
+
 Test(formats, the_folder_of_ef0e1a23_opens_whole, .timeout = 120)
 {
     struct stack stack = unpack("ef0e1a23");
@@ -123,10 +166,7 @@ Test(formats, the_log_of_ef0e1a23_gives_its_results_and_they_outlive_the_rise, .
 
     operator_does(&stack, 0, NULL, "rm -r $N/redis");
     must_be_as_ef0e1a23_left_it(&stack);
-    operator_does(&stack, 0, NULL,
-                  CTL "member remove 5" SOCKET " && " CTL "member remove 4" SOCKET " && "
-                      "until sed -n '/event=format_raised/,$p' $N/log/raft.log | grep "
-                      "event=snapshot_done; do sleep 0.1; done");
+    raise_format(&stack);
     operator_does(&stack, 0, NULL, SCIM("resources") " && " NODE "down --dir $N && " NODE_1);
     operator_does(&stack, 0, NULL,
                   PROBE("$((P + 1))", "users") " && " SCIM("resources") " && " SCIM("feed"));
@@ -217,9 +257,9 @@ Test(formats, a_migration_can_be_repeated_and_refuses_a_damaged_log, .timeout = 
     stack_stop(&stack);
 }
 
-Test(formats, the_backup_of_each_release_is_restored_whole, .timeout = 120)
+Test(formats, the_backup_of_each_release_is_restored_whole, .timeout = 180)
 {
-    static const char *const releases[] = {"f6ed74a", "0312f81", "3974b0d", "ef0e1a23"};
+    static const char *const releases[] = {"f6ed74a", "0312f81", "3974b0d", "ef0e1a23", "bf994858"};
 
     for (size_t i = 0; i < ARRAY_LEN(releases); i++) {
         struct stack stack = prepare(releases[i], 1);
@@ -234,6 +274,8 @@ Test(formats, the_backup_of_each_release_is_restored_whole, .timeout = 120)
                           "restore $FORMAT/backup --dir $N/wal --cluster restored");
         operator_does(&stack, 0, NULL, NODE_1 " && " PROBE("$((P + 1))", "users"));
         operator_does(&stack, 0, NULL, "[ ! -e $FORMAT/resources ] || " SCIM("resources"));
+        operator_does(&stack, 0, NULL,
+                      "[ ! -e $FORMAT/history ] || { " HISTORY " && " HOOKS("resume") "; }");
         stack_stop(&stack);
     }
 }

@@ -1,0 +1,241 @@
+#!/usr/bin/env -S python3 -B
+"""Does for events, webhooks, links and access tokens what tests/formats/probe does for /users.
+
+    hooks.py PORT STORE write 1|2 SOCKET   writes before the snapshot, or in the log after it
+    hooks.py PORT STORE history            reads events, endpoints and refusals, and uses tokens
+    hooks.py PORT STORE resume             each endpoint must get exactly what it is owed
+    hooks.py PORT STORE replay             runs the replay of docs/upgrade.md
+
+The stored endpoints are paused, so nothing is sent until they have a receiver of this script.
+STORE/hooks.json has the tokens, and each endpoint's secrets and the events that it has taken.
+"""
+import base64
+import hmac
+import json
+import os
+import re
+import subprocess
+import sys
+import threading
+import time
+import urllib.error
+import urllib.request
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from typing import Any, Callable
+
+import wrong_position
+
+Object = dict[str, Any]
+URL, STORE = f"http://127.0.0.1:{sys.argv[1]}", Path(sys.argv[2])
+KEPT = STORE / "hooks.json"
+CORE = "urn:ietf:params:scim:schemas:core:2.0:"
+ADMIN = (STORE / "secrets").read_text().split()[0]
+kept = json.loads(KEPT.read_text()) if KEPT.exists() else {"endpoints": [], "tokens": []}
+
+
+def ask(method: str, path: str, body: Any = None, token: str = ADMIN, error: int = 0) -> Any:
+    """Sends a string as a form without a token, and any other body as JSON."""
+    headers = {}
+    if not isinstance(body, str):
+        headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/json"}
+        body = None if body is None else json.dumps(body)
+    request = urllib.request.Request(URL + path, body and body.encode(), headers, method=method)
+    try:
+        text = urllib.request.urlopen(request).read()
+        assert not error, (method, path)
+    except urllib.error.HTTPError as refusal:
+        text = refusal.read()
+        assert refusal.code == error, (method, path, text)
+    return json.loads(text) if text else None
+
+
+def wait_until(condition: Callable[[], Any], what: Any) -> None:
+    deadline = time.monotonic() + 40
+    while not condition():
+        assert time.monotonic() < deadline, what
+        time.sleep(0.1)
+
+
+def all_events() -> list[Object]:
+    events, page = [], {"more": True, "next": ""}
+    while page["more"]:
+        page = ask("GET", "/directories/-/events" + (page["next"] and "?since=" + page["next"]))
+        events += page["events"]
+    return events
+
+
+class Receiver(ThreadingHTTPServer):
+    """Takes the events that all `secrets` have signed, unless `status` refuses them."""
+    request_queue_size = 64
+
+    def __init__(self, secrets: list[str], status: Callable[[Object], int] = lambda _: 200) -> None:
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.secrets, self.status = secrets, status
+        self.taken: dict[str, Object] = {}
+        self.url = f"http://127.0.0.1:{self.server_port}/"
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+
+class Handler(BaseHTTPRequestHandler):
+    server: Receiver
+
+    def do_POST(self) -> None:
+        body = self.rfile.read(int(self.headers["Content-Length"]))
+        signed = f"{self.headers['webhook-id']}.{self.headers['webhook-timestamp']}.".encode()
+        for secret in self.server.secrets:
+            key = base64.b64decode(secret.removeprefix("whsec_"))
+            signature = base64.b64encode(hmac.digest(key, signed + body, "sha256")).decode()
+            assert f"v1,{signature}" in self.headers["webhook-signature"].split()
+        message = json.loads(body)
+        events = message["data"] if message["type"] == "batch" else [message]
+        status = max(map(self.server.status, events))
+        if status == 200:
+            self.server.taken.update((event["id"], event) for event in events)
+        self.wfile.write(b"HTTP/1.0 %d X\r\nContent-Length: 4\r\n\r\nsaid" % status)
+
+
+# --- writing ---------------------------------------------------------------------------------
+
+def create_directory(name: str) -> str:
+    """Returns an access token, which comes from a token that a set-up link has created."""
+    ask("POST", "/directories", {"name": name, "display_name": name.title(),
+                                 "customer_id": f"cus_{name}", "history_days": 90})
+    link = ask("POST", "/tokens", {"name": "it", "role": "setup", "directory": name})["token"]
+    client = ask("POST", "/tokens", {"name": "okta", "role": "write", "directory": name}, link)
+    form = f"grant_type=client_credentials&client_id={client['id']}&client_secret={client['token']}"
+    access = ask("POST", "/oauth/token", form)["access_token"]
+    kept["tokens"].append({"directory": name, "link": link, "form": form, "access": access})
+    return access
+
+
+def provision(name: str, token: str) -> None:
+    def scim(method: str, path: str, error: int = 0, **body: Any) -> None:
+        schemas = [CORE + ("User" if "userName" in body else "Group")]
+        ask(method, f"/directories/{name}/scim/v2/{path}",
+            {"schemas": schemas, **body} if body else None, token, error)
+
+    for user in "ann", "bob", "cyd":
+        scim("POST", "Users", userName=f"{user}@{name}.example")
+    scim("POST", "Users", 409, userName=f"ann@{name}.example")
+    scim("POST", "Groups", displayName="Staff", members=[{"value": "1"}, {"value": "2"}])
+    for active in False, True:
+        scim("PUT", "Users/1", userName=f"ann@{name}.example", active=active)
+    scim("PUT", "Groups/g1", displayName="All", members=[{"value": "2"}])
+    scim("DELETE", "Users/2")
+    scim("DELETE", "Users/3?erase=true")
+
+
+def write(number: str, socket: str) -> None:
+    name, receivers = f"north{number}", []
+
+    def endpoint(status: Callable[[Object], int], **settings: Any) -> Object:
+        receiver = Receiver([], status)
+        made = ask("POST", "/webhooks", {"url": receiver.url, **settings})
+        made = {"id": made["id"], "path": f"/webhooks/{made['id']}", "secrets": [made["secret"]],
+                "since": ask("GET", "/cluster")["applied"], **settings}
+        receivers.append((made, receiver))
+        return made
+
+    token = create_directory(name)
+    failing = endpoint(lambda event: 422 if event["type"] == "user.deactivated" else 200)
+    gone = endpoint(lambda _: 410, directory=name, batch=10,
+                    types=["user.deactivated", "group.member_added"])
+    sought = endpoint(lambda _: 200, directory=name)
+    wrong = endpoint(lambda _: 200, directory=name, paused=True)
+    provision(name, token)
+    ask("POST", sought["path"] + "/test")
+    wait_until(lambda: ask("GET", failing["path"])["failing"], failing)
+    wait_until(lambda: ask("GET", gone["path"])["paused"], gone)
+    wait_until(lambda: (now := ask("GET", sought["path"])).get("last_test") and not now["waiting"],
+               sought)
+    wait_until(lambda: ask("GET", f"/directories/{name}/refusals"), "refusals")
+    for made in failing, sought:
+        ask("PATCH", made["path"], {"paused": True})
+    failing["secrets"].append(ask("POST", failing["path"] + "/rotate")["secret"])
+    ask("POST", sought["path"] + "/seek", {"directory": name, "sequence": 4})
+    wrong_position.save(socket, wrong["id"], name, 400)
+    assert ask("GET", wrong["path"])["waiting"] == 0
+    for made, receiver in receivers:
+        made["taken"] = [event["id"] for event in receiver.taken.values()
+                         if made is not sought or event.get("sequence", 0) < 4]
+        kept["endpoints"].append(made)
+    KEPT.write_text(json.dumps(kept, indent=1) + "\n")
+
+
+# --- reading ---------------------------------------------------------------------------------
+
+def show(item: Object, members: str) -> None:
+    """Prints only these members, because later releases may add others."""
+    print(json.dumps([item.get(member) for member in members.split()]))
+
+
+def history() -> None:
+    for tokens in kept["tokens"]:
+        path = f"/directories/{tokens['directory']}"
+        for token in tokens["link"], tokens["access"]:
+            show(ask("GET", "/whoami", token=token), "name role directory")
+        show(ask("GET", path, token=tokens["link"]), "display_name customer_id history_days")
+        for refusal in ask("GET", path + "/refusals", token=tokens["link"]):
+            show(refusal, "status method path detail token subject count")
+        for event in ask("GET", path + "/events", token=tokens["access"])["events"]:
+            show(event, "id type timestamp directory customer_id sequence index actor")
+            show(event["data"], "user group member resource previous")
+    for endpoint in ask("GET", "/webhooks"):
+        show(endpoint, "id url types directory batch paused created")
+        show(endpoint.get("last_test") or {}, "status answer")
+        for failure in endpoint["failing"]:
+            show(failure, "directory sequence status answer since")
+
+
+def deliver(start: Callable[[], Any], is_owed: Callable[[Object, Object], bool]) -> None:
+    def lanes(events: list[Object]) -> list[Object]:
+        return sorted(events, key=lambda event: event["directory"])
+
+    receivers = [(endpoint, Receiver(endpoint["secrets"])) for endpoint in kept["endpoints"]]
+    for endpoint, receiver in receivers:
+        ask("PATCH", endpoint["path"], {"url": receiver.url})
+    start()
+    events = all_events()
+    for endpoint, _ in receivers:
+        ask("PATCH", endpoint["path"], {"paused": False})
+    for endpoint, receiver in receivers:
+        owed = [event for event in events if is_owed(endpoint, event)
+                and endpoint.get("directory") in (None, event["directory"])
+                and event["type"] in endpoint.get("types", [event["type"]])]
+        wait_until(lambda: len(receiver.taken) >= len(owed)
+                   and ask("GET", endpoint["path"])["waiting"] == 0, endpoint["path"])
+        ask("PATCH", endpoint["path"], {"paused": True})
+        assert owed and lanes(list(receiver.taken.values())) == lanes(owed), endpoint["path"]
+
+
+def use_tokens() -> None:
+    for tokens in kept["tokens"]:
+        name = tokens["directory"]
+        wanted = {"name": "next", "role": "write", "directory": name}
+        for token in (tokens["access"], ask("POST", "/oauth/token", tokens["form"])["access_token"],
+                      ask("POST", "/tokens", wanted, tokens["link"])["token"]):
+            ask("POST", f"/directories/{name}/users", {"name": "next"}, token)
+
+
+def resume() -> None:
+    deliver(use_tokens, lambda endpoint, event: event["index"] > endpoint["since"]
+            and event["id"] not in endpoint["taken"])
+
+
+def replay() -> None:
+    page = (Path(__file__).parents[2] / "docs/upgrade.md").read_text()
+    section = page.split("# Replay after 0.4.0\n")[1].split("\n#")[0]
+    script = "\n".join(re.findall(r"^ {7}(.*)", section, re.M))
+    names = {directory["name"] for directory in ask("GET", "/directories")}
+
+    def seek() -> None:
+        for endpoint in kept["endpoints"]:
+            settings = {"URL": URL, "TOKEN": ADMIN, "ID": str(endpoint["id"])}
+            subprocess.run(["bash", "-ec", script], env=os.environ | settings, check=True)
+
+    deliver(seek, lambda endpoint, event: event["directory"] in names and (
+        event["type"] != "directory.deleted" or event["index"] > endpoint["since"]))
+
+
+{"write": write, "history": history, "resume": resume, "replay": replay}[sys.argv[3]](*sys.argv[4:])
