@@ -4,6 +4,7 @@
 #include "app/http/digest.h"
 #include "app/http/timestamp.h"
 #include "raft/base/json.h"
+#include "raft/base/loan.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"
 
@@ -25,7 +26,6 @@ struct attempt {
     uint32_t limit;
     bool is_batch, is_full;
     struct event first; /* Only its numbers are valid. */
-    uint64_t last;      /* the sequence number of the last event */
     uint8_t *body;
     size_t len;
 };
@@ -92,7 +92,7 @@ static void put_id(struct writer *out, const struct attempt *a)
     event_json_put_id(out, &a->first);
     if (a->is_batch) {
         put_u8(out, '_');
-        put_decimal(out, a->last);
+        put_decimal(out, a->outcome.through);
     }
 }
 
@@ -127,7 +127,13 @@ static bool post_signed(struct attempt *a)
     assert(!head.bad && !signatures.bad);
     snprintf(url, sizeof(url), "%.*s", (int)settings->url.len, settings->url.at);
     a->post.on_done = on_posted;
-    return post_begin(&a->post, url, (const char *const[]){id, timestamp, signature, NULL}, body);
+    a->post.is_fresh = a->lane->failure.sequence != 0 && a->lane->failure.status == 0;
+    const char *headers[3 + WEBHOOK_HEADERS_MAX + 1] = {id, timestamp, signature};
+    char lines[WEBHOOK_HEADERS_BYTES_MAX + 1], *rest = NULL;
+    snprintf(lines, sizeof(lines), "%.*s", (int)settings->headers.len, settings->headers.at);
+    for (size_t i = 0; i < WEBHOOK_HEADERS_MAX; i++)
+        headers[3 + i] = strtok_r(i == 0 ? lines : NULL, "\n", &rest);
+    return post_begin(&a->post, url, headers, body);
 }
 
 /* --- reading ---------------------------------------------------------------------------------- */
@@ -157,16 +163,26 @@ static void begin_body(struct attempt *a, const struct event *first)
         append(a, writer_bytes(&out));
 }
 
-/* Adds the events of a chunk to the body, as many as fit. Returns false if one cannot be read. */
+static bool belongs(const struct attempt *a, const struct event *event)
+{
+    struct bytes bound = a->receiver->settings.directory;
+    if (event->type == EVENT_WEBHOOK_TEST)
+        return strcmp(a->lane->name, WEBHOOK_TEST_LANE) == 0;
+    return bytes_equal(event->directory, bytes_of_text(a->lane->name)) &&
+           (bound.len == 0 || bytes_equal(event->directory, bound));
+}
+
+/* Adds the events of a chunk to the body, as many as fit. Returns false if one cannot be read, or
+ * is not this lane's. */
 static bool add_events(struct attempt *a, const struct call_changes *changes)
 {
     static uint8_t text[1 + EVENT_JSON_BYTES_MAX];
     _Static_assert(sizeof(text) < ATTEMPT_BODY_BYTES_MAX / 2, "any event fits an empty body");
     for (struct reader in = reader_of(changes->changes); reader_left(&in) > 0; a->outcome.count++) {
-        struct writer out = writer_of(text, sizeof(text));
+        LENT struct writer out = writer_of(text, sizeof(text));
         put_text(&out, a->outcome.count > 0 ? "," : "");
         struct event event = event_json_put(&out, &in);
-        if (in.bad || out.bad)
+        if (in.bad || out.bad || !belongs(a, &event))
             return false;
         if (a->len + writer_len(&out) + strlen(BATCH_END) > ATTEMPT_BODY_BYTES_MAX) {
             a->is_full = a->outcome.more = true;
@@ -175,7 +191,7 @@ static bool add_events(struct attempt *a, const struct call_changes *changes)
         if (a->outcome.count == 0)
             begin_body(a, &event);
         append(a, writer_bytes(&out));
-        a->outcome.after = a->last = event.sequence;
+        a->outcome.after = a->outcome.through = event.sequence;
     }
     a->outcome.after = changes->step.first;
     a->outcome.more = changes->last == 0;
@@ -183,14 +199,27 @@ static bool add_events(struct attempt *a, const struct call_changes *changes)
     return true;
 }
 
+/* The attempt ends first, because the loss of the connection may end its receiver. */
+static void reject_page(struct attempt *a)
+{
+    struct node_client *node = a->all->host->node;
+    log_event("webhook_page_rejected", "webhook=%" PRIu64 " directory=%s", a->receiver->settings.id,
+              a->lane->name);
+    finish(a, ATTEMPT_UNREAD, true);
+    node_client_distrust(node, "an event is unreadable or belongs to another directory");
+}
+
 static bool ask(struct attempt *a);
 
 static void on_events(struct node_call *call, const struct node_answer *answer)
 {
     struct attempt *a = CONTAINER_OF(call, struct attempt, call);
-    if (answer->kind != NODE_CHANGES || answer->changes->result != CALL_FEED_GOOD ||
-        !add_events(a, answer->changes)) {
+    if (answer->kind != NODE_CHANGES || answer->changes->result != CALL_FEED_GOOD) {
         finish(a, ATTEMPT_UNREAD, answer->kind == NODE_CHANGES);
+        return;
+    }
+    if (!add_events(a, answer->changes)) {
+        reject_page(a);
         return;
     }
     a->outcome.basis = answer->changes->index;
@@ -229,7 +258,7 @@ bool attempt_begin(struct attempts *all, struct receiver *receiver, struct lane 
         .lane = lane,
         .call = {.elsewhere = true, .patient = true, .on_answer = on_events},
         .outcome = {.result = ATTEMPT_UNREAD, .basis = lane->basis, .after = lane->position},
-        .limit = lane->count > 0 && lane->count < settings->batch ? lane->count : settings->batch,
+        .limit = lane->limit < settings->batch ? lane->limit : settings->batch,
         .is_batch = settings->batch > 1};
     a->call.ask = (struct call){.kind = CALL_FOLLOW,
                                 .follow = {.consistency = CALL_STALE,

@@ -33,6 +33,7 @@ struct receiver {
     struct webhook_endpoint settings; /* It borrows from `packed`. */
     uint8_t packed[WEBHOOK_ITEM_BYTES_MAX];
     uint64_t revision; /* the index of the last list that had it */
+    bool is_changed;   /* Its pauses end when the list is whole. */
     struct schedule schedule;
 };
 

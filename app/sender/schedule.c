@@ -5,6 +5,24 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* The time that a repeat uses up, and how far repeats may run ahead of the clock (rule 3). */
+static const struct {
+    uint32_t cost_ms, ahead_ms;
+} PACES[LANE_HEALTHS] = {
+    [LANE_REFUSED] = {SCHEDULE_REFUSED_MS, SCHEDULE_BUSY_MAX / 2 * SCHEDULE_REFUSED_MS},
+    [LANE_SILENT] = {SCHEDULE_SILENT_MS, 0},
+};
+
+static uint64_t least(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static uint64_t most(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
 static int compare(const void *a, const void *b)
 {
     return strcmp(a, b);
@@ -18,8 +36,8 @@ static bool is_test(const struct lane *lane)
 void schedule_init(struct schedule *s, uint64_t id)
 {
     *s = (struct schedule){.id = id, .rest_ms = UINT64_MAX};
-    TAILQ_INIT(&s->fresh);
-    TAILQ_INIT(&s->retries);
+    for (size_t i = 0; i < LANE_HEALTHS; i++)
+        TAILQ_INIT(&s->ready[i]);
     TAILQ_INIT(&s->resting);
     TAILQ_INIT(&s->unsaved);
 }
@@ -34,17 +52,17 @@ void schedule_done(struct schedule *s)
 static void make_ready(struct schedule *s, struct lane *lane)
 {
     lane->state = LANE_READY;
-    if (is_test(lane))
-        TAILQ_INSERT_HEAD(&s->fresh, lane, queue);
+    if (is_test(lane) || (lane->health >= LANE_REFUSED && lane->failures <= SCHEDULE_FEW))
+        TAILQ_INSERT_HEAD(&s->ready[lane->health], lane, queue);
     else
-        TAILQ_INSERT_TAIL(lane->failures > 0 ? &s->retries : &s->fresh, lane, queue);
+        TAILQ_INSERT_TAIL(&s->ready[lane->health], lane, queue);
 }
 
 static void rest(struct schedule *s, struct lane *lane, uint64_t due_ms)
 {
     lane->state = LANE_RESTS;
     lane->due_ms = due_ms;
-    s->rest_ms = due_ms < s->rest_ms ? due_ms : s->rest_ms;
+    s->rest_ms = least(due_ms, s->rest_ms);
     TAILQ_INSERT_TAIL(&s->resting, lane, queue);
 }
 
@@ -64,13 +82,13 @@ static void end_rests(struct schedule *s, uint64_t now_ms)
 
 static void free_if_unused(struct schedule *s, struct lane *lane)
 {
-    if (lane->state != LANE_IDLE || lane->save_ms != 0)
+    if (lane->state != LANE_IDLE || lane->is_unsaved)
         return;
     (void)tdelete(lane, &s->by_name, compare);
     free(lane);
 }
 
-void schedule_wake(struct schedule *s, struct bytes name)
+static struct lane *find_or_add(struct schedule *s, struct bytes name)
 {
     char key[DIRECTORY_NAME_BYTES_MAX + 1];
     snprintf(key, sizeof(key), "%.*s", (int)name.len, name.at);
@@ -79,34 +97,142 @@ void schedule_wake(struct schedule *s, struct bytes name)
         lane = calloc(1, sizeof(*lane));
         if (lane == NULL || tsearch(memcpy(lane, key, sizeof(key)), &s->by_name, compare) == NULL)
             abort();
+        lane->limit = WEBHOOK_BATCH_MAX;
     }
+    return lane;
+}
+
+void schedule_wake(struct schedule *s, struct bytes name)
+{
+    struct lane *lane = find_or_add(s, name);
     lane->is_woken = true;
     if (lane->state == LANE_IDLE)
         make_ready(s, lane);
 }
 
-void schedule_retry(struct schedule *s)
+static void keep_failure(struct lane *lane, struct webhook_failure failure)
 {
-    s->probe_ms = s->fresh_ms = 0;
+    struct writer text = writer_of(lane->text, sizeof(lane->text));
+    put_raw(&text, failure.text);
+    lane->failure = failure;
+    lane->failure.text = writer_bytes(&text);
+}
+
+static void halve(struct lane *lane, uint64_t count)
+{
+    lane->limit = (uint32_t)most(least(count, WEBHOOK_BATCH_MAX) / 2, 1);
+    lane->hold = SCHEDULE_HOLD;
+}
+
+/* The number of failures is not saved, but follows from their duration, because pauses double. */
+static void resume(struct schedule *s, struct lane *lane, const struct webhook_failure *saved,
+                   struct schedule_time now)
+{
+    uint64_t next_ms = most(saved->next_ms, now.wall_ms);
+    keep_failure(lane, *saved);
+    halve(lane, most(saved->through, saved->sequence) - saved->sequence + 1);
+    if (saved->status == 0) {
+        lane->health = LANE_SILENT;
+        s->has_doubts = lane->is_doubtful = true;
+        return;
+    }
+    lane->health = LANE_REFUSED;
+    for (uint64_t ms = next_ms - least(saved->since_ms, next_ms); ms >= SCHEDULE_PAUSE_MS; ms /= 2)
+        lane->failures++;
+    rest(s, lane, now.ms + least(next_ms - now.wall_ms, SCHEDULE_RETRY_AFTER_MS));
+}
+
+void schedule_list(struct schedule *s, const struct webhook_lane *listed, uint64_t index,
+                   struct schedule_time now)
+{
+    struct lane *lane = find_or_add(s, listed->directory);
+    if (listed->failure.sequence != 0 && !is_test(lane)) {
+        lane->listed = index;
+        if (lane->state == LANE_IDLE && !lane->is_unsaved)
+            resume(s, lane, &listed->failure, now);
+    }
+    schedule_wake(s, listed->directory);
+}
+
+static void forget_failures(struct lane *lane)
+{
+    lane->health = LANE_HEALTHY;
+    lane->failures = 0;
+    lane->is_doubtful = lane->was_excused = false;
+}
+
+void schedule_retry(struct schedule *s, uint64_t index)
+{
+    s->probe_ms = 0;
+    for (size_t health = LANE_REFUSED; health < LANE_HEALTHS; health++) {
+        s->spent_ms[health] = 0;
+        TAILQ_CONCAT(&s->resting, &s->ready[health], queue);
+    }
+    for (struct lane *lane = TAILQ_FIRST(&s->resting); lane != NULL; lane = TAILQ_NEXT(lane, queue))
+        if (lane->listed != index)
+            forget_failures(lane);
     end_rests(s, UINT64_MAX);
 }
 
-/* --- attempts --------------------------------------------------------------------------------- */
+/* --- the beginning of an attempt -------------------------------------------------------------- */
 
-static struct lane *choose(const struct schedule *s, uint64_t now_ms)
+static uint64_t pause_ms(uint32_t failures, uint32_t max_ms, uint32_t random)
 {
-    struct lane *fresh = TAILQ_FIRST(&s->fresh), *retry = TAILQ_FIRST(&s->retries);
-    if (s->busy == SCHEDULE_BUSY_MAX)
+    uint64_t ms = (uint64_t)SCHEDULE_PAUSE_MS << least(failures - 1, 15);
+    return ms < max_ms ? ms + random % (ms / 10) : max_ms - random % (max_ms / 10);
+}
+
+/* Returns when the next lane of this health may begin, unless an attempt ends before then. */
+static uint64_t turn_ms(const struct schedule *s, enum lane_health health)
+{
+    const struct lane *first = TAILQ_FIRST(&s->ready[health]);
+    if (first == NULL || (s->is_paused && !is_test(first)) ||
+        (health == LANE_REFUSED && s->busy[health] == SCHEDULE_BUSY_MAX / 2))
+        return UINT64_MAX;
+    uint64_t ms = s->spent_ms[health] - least(PACES[health].ahead_ms, s->spent_ms[health]);
+    if (s->probes > 0 && !is_test(first))
+        ms = most(ms, s->probe_ms);
+    if (s->places == SCHEDULE_BUSY_MAX && health != LANE_SILENT)
+        ms = most(ms, s->placed_ms + SCHEDULE_STALL_MS);
+    return ms;
+}
+
+uint64_t schedule_due_ms(const struct schedule *s)
+{
+    uint64_t ms = s->rest_ms;
+    for (enum lane_health health = LANE_HEALTHY; health <= LANE_SILENT; health++)
+        ms = least(ms, turn_ms(s, health));
+    return ms;
+}
+
+/* Repeats go first, because they are limited. But a healthy lane is the best probe. */
+static struct lane *choose(struct schedule *s, uint64_t now_ms)
+{
+    struct lanes *healthy = &s->ready[LANE_HEALTHY];
+    bool may_go = turn_ms(s, LANE_HEALTHY) <= now_ms;
+    if (may_go && (s->probes > 0 || is_test(TAILQ_FIRST(healthy))))
+        return TAILQ_FIRST(healthy);
+    for (enum lane_health health = LANE_REFUSED; health <= LANE_SILENT; health++)
+        if (turn_ms(s, health) <= now_ms)
+            return TAILQ_FIRST(&s->ready[health]);
+    if (turn_ms(s, LANE_EXCUSED) <= now_ms &&
+        (!may_go || s->busy[LANE_EXCUSED] < SCHEDULE_BUSY_MAX / 2))
+        return TAILQ_FIRST(&s->ready[LANE_EXCUSED]);
+    if (!may_go)
         return NULL;
-    if (fresh != NULL && is_test(fresh))
-        return fresh;
-    if (s->is_paused || (s->probes > 0 && s->busy > 0))
-        return NULL;
-    if (s->probes > 0)
-        return fresh != NULL           ? (now_ms >= s->fresh_ms ? fresh : NULL)
-               : now_ms >= s->probe_ms ? retry
-                                       : NULL;
-    return retry != NULL && s->busy_retries < SCHEDULE_BUSY_MAX / 2 ? retry : fresh;
+    s->took_last = now_ms < s->troubled_ms && !s->took_last;
+    return s->took_last ? TAILQ_LAST(healthy, lanes) : TAILQ_FIRST(healthy);
+}
+
+static void take_place(struct schedule *s, uint64_t now_ms)
+{
+    if (s->places == SCHEDULE_BUSY_MAX) {
+        s->places = 0;
+        s->stalled_ms = now_ms;
+        s->troubled_ms = now_ms + SCHEDULE_STALL_MS;
+    }
+    s->places++;
+    s->placed_ms = now_ms;
 }
 
 struct lane *schedule_next(struct schedule *s, uint64_t now_ms)
@@ -116,134 +242,176 @@ struct lane *schedule_next(struct schedule *s, uint64_t now_ms)
     struct lane *lane = choose(s, now_ms);
     if (lane == NULL)
         return NULL;
-    lane->is_retry = lane != TAILQ_FIRST(&s->fresh);
-    TAILQ_REMOVE(lane->is_retry ? &s->retries : &s->fresh, lane, queue);
+    enum lane_health health = lane->health;
+    TAILQ_REMOVE(&s->ready[health], lane, queue);
     lane->state = LANE_BUSY;
+    lane->begun_ms = now_ms;
     lane->is_woken = false;
-    s->busy++;
-    s->busy_retries += lane->is_retry;
+    lane->is_probe = s->probes > 0 && !is_test(lane);
+    if (lane->is_probe)
+        s->probe_ms = now_ms + pause_ms(s->probes, SCHEDULE_PROBE_MAX_MS, 0);
+    if (health != LANE_SILENT)
+        take_place(s, now_ms);
+    s->busy[health]++;
+    s->spent_ms[health] = most(s->spent_ms[health], now_ms) + PACES[health].cost_ms;
     return lane;
 }
 
-uint64_t schedule_due_ms(const struct schedule *s, uint64_t now_ms)
+/* --- the end of an attempt -------------------------------------------------------------------- */
+
+static enum lane_health health_of(const struct attempt_outcome *outcome)
 {
-    uint64_t probe_ms = TAILQ_EMPTY(&s->fresh) ? s->probe_ms : s->fresh_ms;
-    return s->probes > 0 && probe_ms > now_ms && probe_ms < s->rest_ms ? probe_ms : s->rest_ms;
+    return outcome->result != ATTEMPT_FAILED ? LANE_HEALTHY
+           : outcome->status != 0            ? LANE_REFUSED
+                                             : LANE_SILENT;
 }
 
-static uint64_t pause_ms(uint32_t failures, const struct attempt_outcome *outcome, uint32_t random)
+/* Rule 4. */
+static void excuse(struct schedule *s, struct lanes *from)
 {
-    uint64_t ms = (uint64_t)SCHEDULE_PAUSE_MS << (failures < 16 ? failures - 1 : 15);
-    ms = ms < SCHEDULE_PAUSE_MAX_MS ? ms + random % (ms / 10)
-                                    : SCHEDULE_PAUSE_MAX_MS - random % (SCHEDULE_PAUSE_MAX_MS / 10);
-    uint64_t asked_ms = outcome->retry_after_ms < SCHEDULE_RETRY_AFTER_MS ? outcome->retry_after_ms
-                                                                          : SCHEDULE_RETRY_AFTER_MS;
-    return ms > asked_ms ? ms : asked_ms;
+    for (struct lane *lane = TAILQ_FIRST(from), *next; lane != NULL; lane = next) {
+        next = TAILQ_NEXT(lane, queue);
+        if (!lane->is_doubtful)
+            continue;
+        TAILQ_REMOVE(from, lane, queue);
+        forget_failures(lane);
+        lane->was_excused = true;
+        lane->health = LANE_EXCUSED;
+        make_ready(s, lane);
+    }
 }
 
-/* Rule 3. Of attempts that began together, only the first failure makes the pause longer. */
-static void note_endpoint_failure(struct schedule *s, const struct lane *lane,
-                                  const struct attempt_outcome *outcome, uint64_t now_ms,
-                                  uint32_t random)
+/* Notes what a request says about the endpoint as a whole. */
+static void note_endpoint(struct schedule *s, const struct lane *lane,
+                          const struct attempt_outcome *outcome, uint64_t now_ms, uint32_t random)
 {
-    bool is_unreached = outcome->result == ATTEMPT_UNREACHED;
-    s->first_failures += lane->failures == 0;
-    if (s->probes == 0 && !is_unreached && s->first_failures < SCHEDULE_DOWN_LANES)
+    if (outcome->result != ATTEMPT_DELIVERED)
+        s->troubled_ms = now_ms + SCHEDULE_STALL_MS;
+    s->is_paused |= outcome->status == 410 && !is_test(lane);
+    if (outcome->result == ATTEMPT_UNREACHED) {
+        if (lane->is_probe || s->probes == 0)
+            s->probe_ms = now_ms + pause_ms(++s->probes, SCHEDULE_PROBE_MAX_MS, random);
         return;
-    if (now_ms >= s->probe_ms || s->probes == 0)
-        s->probe_ms = now_ms + pause_ms(++s->probes, outcome, random);
-    s->fresh_ms = is_unreached ? s->probe_ms : now_ms + pause_ms(1, outcome, random);
+    }
+    s->probes = 0;
+    if (health_of(outcome) == LANE_SILENT)
+        return;
+    s->answered_ms = now_ms;
+    if (s->has_doubts) {
+        excuse(s, &s->ready[LANE_SILENT]);
+        excuse(s, &s->resting);
+    }
+    s->has_doubts = false;
 }
 
 static void note_failure(struct lane *lane, const struct attempt_outcome *outcome, uint64_t wall_ms)
 {
-    struct writer text = writer_of(lane->text, sizeof(lane->text));
-    put_raw(&text, outcome->text);
-    uint64_t since_ms =
-        lane->failure.sequence == outcome->sequence ? lane->failure.since_ms : wall_ms;
-    lane->failure = (struct webhook_failure){
-        outcome->sequence, outcome->status, writer_bytes(&text), since_ms, 0, .through = 0};
+    bool is_same = lane->failure.sequence == outcome->sequence;
+    keep_failure(lane,
+                 (struct webhook_failure){.sequence = outcome->sequence,
+                                          .through = outcome->through,
+                                          .status = outcome->status,
+                                          .text = outcome->text,
+                                          .since_ms = is_same ? lane->failure.since_ms : wall_ms});
 }
 
 /* A lane that changes while it is being saved goes to the end, so that all get their turn. */
-static void mark_unsaved(struct schedule *s, struct lane *lane, uint64_t save_ms)
+static void mark_unsaved(struct schedule *s, struct lane *lane)
 {
     if (lane->is_saving)
         TAILQ_REMOVE(&s->unsaved, lane, unsaved);
-    if (lane->save_ms == 0 || lane->is_saving)
+    if (!lane->is_unsaved || lane->is_saving)
         TAILQ_INSERT_TAIL(&s->unsaved, lane, unsaved);
-    if (lane->save_ms == 0 || save_ms < lane->save_ms)
-        lane->save_ms = save_ms;
+    lane->is_unsaved = true;
     lane->is_saving = false;
 }
 
 static void fail(struct schedule *s, struct lane *lane, const struct attempt_outcome *outcome,
                  struct schedule_time now, uint32_t random)
 {
-    if (!outcome->is_outdated) {
-        note_endpoint_failure(s, lane, outcome, now.ms, random);
-        s->is_paused |= outcome->status == 410;
-    }
+    uint64_t ms = 0;
     note_failure(lane, outcome, now.wall_ms);
     lane->position = outcome->before;
-    lane->count = outcome->count;
-    /* The endpoint's own pause holds back a lane that did not reach it. */
-    bool is_unreached = outcome->result == ATTEMPT_UNREACHED;
-    lane->failures += !is_unreached || lane->failures == 0;
-    bool rests = !is_unreached && !outcome->is_outdated;
-    uint64_t due_ms = now.ms + (rests ? pause_ms(lane->failures, outcome, random) : 0);
+    if (outcome->is_outdated) {
+        forget_failures(lane);
+    } else if (outcome->result == ATTEMPT_FAILED) {
+        lane->health = health_of(outcome);
+        lane->is_doubtful = lane->health == LANE_SILENT && !lane->was_excused &&
+                            s->answered_ms < lane->begun_ms + SCHEDULE_STALL_MS;
+        halve(lane, outcome->count);
+        if (outcome->count <= 1)
+            ms = pause_ms(++lane->failures, SCHEDULE_PAUSE_MAX_MS, random);
+        ms = most(ms, least(outcome->retry_after_ms, SCHEDULE_RETRY_AFTER_MS));
+    }
+    s->has_doubts |= lane->is_doubtful;
     lane->failure.next_ms =
-        now.wall_ms + (s->probes > 0 && s->probe_ms > due_ms ? s->probe_ms : due_ms) - now.ms;
-    rest(s, lane, due_ms);
+        now.wall_ms + most(now.ms + ms, s->probes > 0 ? s->probe_ms : 0) - now.ms;
+    if (ms > 0)
+        rest(s, lane, now.ms + ms);
+    else
+        make_ready(s, lane);
+}
+
+static void advance(struct schedule *s, struct lane *lane, const struct attempt_outcome *outcome,
+                    uint64_t now_ms)
+{
+    lane->position = outcome->after;
+    forget_failures(lane);
+    if (outcome->result == ATTEMPT_DELIVERED && (lane->hold == 0 || --lane->hold == 0))
+        lane->limit = (uint32_t)least(UINT64_C(2) * lane->limit, WEBHOOK_BATCH_MAX);
+    lane->state = LANE_IDLE;
+    if (outcome->linger_ms > 0 && !outcome->more)
+        rest(s, lane, now_ms + outcome->linger_ms);
+    else if (outcome->more || lane->is_woken)
+        make_ready(s, lane);
+    free_if_unused(s, lane);
 }
 
 void schedule_finish(struct schedule *s, struct lane *lane, const struct attempt_outcome *outcome,
                      struct schedule_time now, uint32_t random)
 {
     assert(lane->state == LANE_BUSY);
-    s->busy--;
-    s->busy_retries -= lane->is_retry;
+    enum lane_health health = lane->health;
+    bool is_sent = outcome->result != ATTEMPT_UNREAD && outcome->result != ATTEMPT_EMPTY;
+    s->busy[health]--;
+    s->places -= health != LANE_SILENT && lane->begun_ms >= s->stalled_ms;
+    if (health_of(outcome) < health)
+        s->spent_ms[health] -= least(PACES[health].cost_ms, s->spent_ms[health]);
+    if (is_sent && !outcome->is_outdated)
+        note_endpoint(s, lane, outcome, now.ms, random);
+    else if (lane->is_probe)
+        s->probe_ms = 0;
     if (outcome->result == ATTEMPT_UNREAD) {
         rest(s, lane, now.ms + SCHEDULE_PAUSE_MS / 10);
         return;
     }
-    bool is_sent = outcome->result != ATTEMPT_EMPTY;
     lane->basis = outcome->basis;
-    if (is_sent || (outcome->after != lane->position && !is_test(lane)))
-        mark_unsaved(s, lane, now.ms + (is_sent ? 1 : SCHEDULE_LAZY_MS));
+    if (is_sent || !is_test(lane))
+        mark_unsaved(s, lane);
     if (is_sent && outcome->result != ATTEMPT_DELIVERED && !is_test(lane)) {
         fail(s, lane, outcome, now, random);
         return;
     }
-    if (outcome->result == ATTEMPT_DELIVERED)
-        s->probes = s->first_failures = 0;
-    lane->position = outcome->after;
-    lane->failures = lane->count = 0;
     if (!is_test(lane))
         lane->failure = (struct webhook_failure){0};
     else if (is_sent)
         note_failure(lane, outcome, now.wall_ms);
-    lane->state = LANE_IDLE;
-    if (outcome->linger_ms > 0 && !outcome->more)
-        rest(s, lane, now.ms + outcome->linger_ms);
-    else if (outcome->more || lane->is_woken)
-        make_ready(s, lane);
-    free_if_unused(s, lane);
+    advance(s, lane, outcome, now.ms);
 }
 
 /* --- saving ----------------------------------------------------------------------------------- */
 
-bool schedule_save(struct schedule *s, uint64_t now_ms, struct writer *out)
+bool schedule_save(struct schedule *s, uint64_t format, struct writer *out)
 {
     for (struct lane *lane = TAILQ_FIRST(&s->unsaved); lane != NULL;
          lane = TAILQ_NEXT(lane, unsaved)) {
-        if (lane->save_ms > now_ms)
-            continue;
         if (writer_room(out) < WEBHOOK_ITEM_BYTES_MAX)
             return false;
-        put_webhook_report(out,
-                           (struct webhook_report){s->id, bytes_of_text(lane->name), lane->basis,
-                                                   lane->position, lane->failure});
+        struct webhook_failure failure = lane->failure;
+        if (format < WEBHOOK_FORMAT_LANES)
+            failure.through = 0;
+        put_webhook_report(out, (struct webhook_report){s->id, bytes_of_text(lane->name),
+                                                        lane->basis, lane->position, failure});
         lane->is_saving = true;
     }
     return true;
@@ -258,7 +426,7 @@ void schedule_saved(struct schedule *s, bool succeeded)
         if (!is_saved)
             continue;
         TAILQ_REMOVE(&s->unsaved, lane, unsaved);
-        lane->save_ms = 0;
+        lane->is_unsaved = false;
         free_if_unused(s, lane);
     }
 }

@@ -2,17 +2,24 @@
  * The schedule of one endpoint: which lane is served next, when a failed one is tried again, and
  * what is saved. It is pure: times and random numbers are arguments.
  *
- *  1. A lane has one attempt at a time, and an endpoint SCHEDULE_BUSY_MAX. Lanes take turns.
- *  2. A lane that failed rests. Its pauses double from SCHEDULE_PAUSE_MS to SCHEDULE_PAUSE_MAX_MS,
- *     with a tenth of jitter, and are at least what Retry-After asked for. Such lanes take at most
- *     half of the attempts, so they never hold up the others.
- *  3. An endpoint is down from when it cannot be connected to, or SCHEDULE_DOWN_LANES lanes have
- *     failed for the first time without a success between them, until a success. It then has one
- *     attempt at a time, and rests like a lane. But if it can be connected to, a lane that has not
- *     failed waits only the first pause, because the others' events may be what it refuses.
- *  4. A lane is saved after each attempt that sent something. One that only passed over events is
- *     saved after SCHEDULE_LAZY_MS. A lane with nothing to send or save takes no memory.
- *  5. A paused endpoint is sent tests only, and 410 pauses it. A test has one attempt, and waits
+ *  1. A lane has one attempt at a time. An endpoint has SCHEDULE_BUSY_MAX places for attempts, and
+ *     lanes take turns. When all places have been held for SCHEDULE_STALL_MS, they are given out
+ *     again. After that or a failure, every second turn goes to the lane that came last, so that it
+ *     need not wait until a crowd before it has failed too.
+ *  2. A batch that fails is halved without a pause. After SCHEDULE_HOLD successes it doubles with
+ *     each further one. A lane whose single event fails rests. Its pauses double from
+ *     SCHEDULE_PAUSE_MS to SCHEDULE_PAUSE_MAX_MS, with a tenth of jitter. Retry-After prolongs the
+ *     pause of its own lane only.
+ *  3. Repeats after a refusal take at most half of the places, and begin SCHEDULE_REFUSED_MS apart.
+ *     Repeats after silence take no place, and begin SCHEDULE_SILENT_MS apart. A repeat that fares
+ *     better gives its time back. Lanes with at most SCHEDULE_FEW failures go first.
+ *  4. If a lane met silence while nothing else was answered, the fault may be the endpoint's. The
+ *     next answer therefore excuses it, once: it is tried without a pause, in half of the places
+ *     and in those that no healthy lane wants.
+ *  5. An endpoint that cannot be connected to is down, until a connection is made. It is probed at
+ *     pauses that double up to SCHEDULE_PROBE_MAX_MS. That counts against no lane.
+ *  6. A lane is saved after each attempt. One with nothing to send or save takes no memory.
+ *  7. A paused endpoint is sent tests only, and 410 pauses it. A test has one attempt, and waits
  *     for no pause.
  *
  * A change of the endpoint ends all pauses, and an attempt that began before it causes none.
@@ -29,27 +36,40 @@
 #define SCHEDULE_PAUSE_MS       1000u
 #define SCHEDULE_PAUSE_MAX_MS   300000u
 #define SCHEDULE_RETRY_AFTER_MS 86400000u /* The most that is honoured. */
-#define SCHEDULE_DOWN_LANES     8u
-#define SCHEDULE_LAZY_MS        600000u
+#define SCHEDULE_PROBE_MAX_MS   30000u
+#define SCHEDULE_REFUSED_MS     50u
+#define SCHEDULE_SILENT_MS      1000u
+#define SCHEDULE_FEW            3u
+#define SCHEDULE_HOLD           8u
+/* A receiver that works off all places one by one within the timeout never seems to stall. */
+#define SCHEDULE_STALL_MS 1000u
 
 enum lane_state {
     LANE_IDLE,  /* It has nothing to send. */
-    LANE_READY, /* in `fresh` or `retries` */
+    LANE_READY, /* in `ready`, by its health */
     LANE_BUSY,
     LANE_RESTS, /* in `resting`, until `due_ms` */
 };
+
+/* How the last request fared that reached the receiver, from best to worst. */
+enum lane_health { LANE_HEALTHY, LANE_EXCUSED, LANE_REFUSED, LANE_SILENT };
+#define LANE_HEALTHS (LANE_SILENT + 1)
 
 struct lane {
     char name[DIRECTORY_NAME_BYTES_MAX + 1]; /* It is first, so a lane is its own key. */
     TAILQ_ENTRY(lane) queue, unsaved;
     enum lane_state state;
-    bool is_woken;  /* Events may have come since its attempt began. */
-    bool is_retry;  /* Its attempt counts among those of rule 2. */
-    bool is_saving; /* It is unchanged since schedule_save wrote it. */
-    uint32_t failures;
-    uint32_t count; /* of the events in the attempt that failed, so that a repeat is the same */
-    uint64_t due_ms;
-    uint64_t save_ms;         /* when it is to be saved; 0: it is not in `unsaved` */
+    enum lane_health health;
+    bool is_woken;                 /* Events may have come since its attempt began. */
+    bool is_probe;                 /* Its attempt began while the endpoint was down. */
+    bool is_doubtful, was_excused; /* before and after the answer of rule 4 */
+    bool is_unsaved;               /* It is in `unsaved`. */
+    bool is_saving;                /* It is unchanged since schedule_save wrote it. */
+    uint32_t failures;             /* of single events, since the last success */
+    uint32_t limit;                /* the most events in its next batch */
+    uint32_t hold;                 /* the successes that it needs before `limit` grows */
+    uint64_t begun_ms, due_ms;
+    uint64_t listed;          /* the index of the last list that had its failure */
     uint64_t position, basis; /* see struct webhook_report; `basis` is 0 until the first attempt */
     struct webhook_failure failure; /* Its text borrows from `text`. */
     uint8_t text[WEBHOOK_ANSWER_BYTES_MAX];
@@ -61,13 +81,19 @@ struct schedule {
     uint64_t id; /* of the endpoint */
     bool is_paused;
     void *by_name; /* a tree of tsearch(3) */
-    struct lanes fresh, retries, resting, unsaved;
+    struct lanes ready[LANE_HEALTHS], resting, unsaved;
     uint64_t rest_ms; /* No lane in `resting` is due earlier. */
-    uint32_t busy, busy_retries;
-    uint32_t first_failures; /* since the last success */
-    uint32_t probes;         /* that have failed since it went down; 0: it is not down */
-    uint64_t probe_ms,
-        fresh_ms; /* While it is down: when any lane may go, and one that is fresh. */
+    uint32_t busy[LANE_HEALTHS];
+    uint64_t spent_ms[LANE_HEALTHS]; /* Repeats have used up the time until then (rule 3). */
+    uint32_t places;                 /* that are held */
+    uint64_t placed_ms;              /* when the last place was taken */
+    uint64_t stalled_ms;             /* Attempts that began earlier have lost their places. */
+    uint64_t troubled_ms; /* Until then, the lane that came last has every second turn. */
+    bool took_last;       /* The previous turn went to the lane that came last. */
+    bool has_doubts;      /* A lane may be doubtful. */
+    uint64_t answered_ms; /* when the last answer came */
+    uint32_t probes;      /* that have failed since it went down; 0: it is not down */
+    uint64_t probe_ms;    /* While it is down, no attempt begins earlier. */
 };
 
 enum attempt_result {
@@ -85,9 +111,9 @@ struct attempt_outcome {
     bool more;              /* Further events may follow. */
     uint32_t count;         /* of the events */
     uint64_t linger_ms;     /* after a success, how long the lane waits for more events to gather */
-    uint64_t sequence;      /* of the first one */
-    uint32_t status;        /* 0: there was no answer */
-    struct bytes text;      /* UTF-8 of at most WEBHOOK_ANSWER_BYTES_MAX */
+    uint64_t sequence, through; /* of the first event and the last */
+    uint32_t status;            /* 0: there was no answer */
+    struct bytes text;          /* UTF-8 of at most WEBHOOK_ANSWER_BYTES_MAX */
     uint64_t retry_after_ms;
     bool is_outdated; /* The endpoint has changed since the read. */
 };
@@ -102,21 +128,26 @@ void schedule_done(struct schedule *schedule);
 
 /* Notes that a lane may have events. The process ends if there is no memory. */
 void schedule_wake(struct schedule *schedule, struct bytes name);
-/* Ends all pauses. */
-void schedule_retry(struct schedule *schedule);
+/* Wakes a lane of the list at this index. A lane that is new goes on from its saved failure. */
+void schedule_list(struct schedule *schedule, const struct webhook_lane *listed, uint64_t index,
+                   struct schedule_time now);
+/* Ends all pauses. Lanes without a failure in the list at this index, as after a seek, are healthy
+ * again. */
+void schedule_retry(struct schedule *schedule, uint64_t index);
 
 /* Begins an attempt and returns its lane, or returns NULL if none is due. */
 struct lane *schedule_next(struct schedule *schedule, uint64_t now_ms);
-/* Returns the earliest time at which the end of a pause may make one due, or UINT64_MAX. */
-uint64_t schedule_due_ms(const struct schedule *schedule, uint64_t now_ms);
+/* Returns the earliest time at which one may be due, or UINT64_MAX. */
+uint64_t schedule_due_ms(const struct schedule *schedule);
 /* Ends the attempt, and may free the lane. */
 void schedule_finish(struct schedule *schedule, struct lane *lane,
                      const struct attempt_outcome *outcome, struct schedule_time now,
                      uint32_t random);
 
-/* Packs reports (put_webhook_report) of the lanes that are due. Returns false if not all fit. */
-bool schedule_save(struct schedule *schedule, uint64_t now_ms, struct writer *out);
-/* Ends that save. After a failure the lanes are due again. */
+/* Packs reports (put_webhook_report) of the unsaved lanes. Returns false if not all fit. `format`
+ * is the cluster's. */
+bool schedule_save(struct schedule *schedule, uint64_t format, struct writer *out);
+/* Ends that save. After a failure the lanes remain unsaved. */
 void schedule_saved(struct schedule *schedule, bool succeeded);
 
 #endif

@@ -1,6 +1,7 @@
 #include "app/sender/sender.h"
 
 #include "app/sender/attempt.h"
+#include "raft/base/loan.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"
 
@@ -22,6 +23,7 @@ struct sender {
     LIST_HEAD(, receiver) receivers;
     struct receiver *listed; /* whose lanes the list has reached */
     bool leads;
+    uint64_t format;   /* of the cluster */
     uint64_t revision; /* the index of the last whole list; 0: a list is needed */
     uint64_t empty_at; /* the index of the last list, if that had no endpoint */
     uint64_t tick_ms;  /* when the next tick is due */
@@ -71,7 +73,7 @@ static void serve(struct sender *s)
         while ((lane = schedule_next(&r->schedule, now_ms)) != NULL &&
                attempt_begin(&s->attempts, r, lane))
             continue;
-        uint64_t own_ms = schedule_due_ms(&r->schedule, now_ms);
+        uint64_t own_ms = schedule_due_ms(&r->schedule);
         due_ms = own_ms < due_ms ? own_ms : due_ms;
     }
     s->host.wake(s->host.context, due_ms > now_ms ? due_ms - now_ms : 1);
@@ -79,19 +81,20 @@ static void serve(struct sender *s)
 
 /* --- saving ----------------------------------------------------------------------------------- */
 
-static bool save(struct sender *s, uint64_t due_ms);
+static bool save(struct sender *s);
 
 static void on_saved(struct node_call *call, const struct node_answer *answer)
 {
     struct sender *s = CONTAINER_OF(call, struct sender, save);
+    loan_end(s->command, call->ask.write.command.len);
     FOR_RECEIVERS(r)
     schedule_saved(&r->schedule, answer->kind == NODE_WRITTEN);
     if (answer->kind == NODE_WRITTEN && s->save_ms == 0)
-        (void)save(s, clock_ms());
+        (void)save(s);
 }
 
-/* Saves the lanes that are due by this time. Returns false if there are none. */
-static bool save(struct sender *s, uint64_t due_ms)
+/* Saves the lanes that have changed. Returns false if there are none. */
+static bool save(struct sender *s)
 {
     uint8_t reports[SAVE_BYTES];
     struct writer packed = writer_of(reports, sizeof(reports)),
@@ -101,7 +104,7 @@ static bool save(struct sender *s, uint64_t due_ms)
     if (s->save.state != NODE_CALL_CLOSED)
         return true;
     FOR_RECEIVERS(r)
-    if (unfinished == NULL && !schedule_save(&r->schedule, due_ms, &packed))
+    if (unfinished == NULL && !schedule_save(&r->schedule, s->format, &packed))
         unfinished = r;
     if (writer_len(&packed) == 0)
         return false;
@@ -185,11 +188,12 @@ static struct receiver *take_endpoint(struct sender *s, struct bytes packed, uin
     }
     struct webhook_item item;
     assert(packed.len <= sizeof(r->packed));
+    loan_end(r->packed, sizeof(r->packed));
     struct reader in = reader_of(bytes_of(memcpy(r->packed, packed.at, packed.len), packed.len));
     webhook_item_get(&in, &item);
     if (item.endpoint.version != r->settings.version) {
         r->schedule.is_paused = item.endpoint.paused != WEBHOOK_RUNS;
-        schedule_retry(&r->schedule);
+        r->is_changed = r->settings.version != 0;
     }
     r->settings = item.endpoint;
     r->revision = revision;
@@ -215,13 +219,20 @@ static void on_list(struct node_call *call, const struct node_answer *answer)
             s->listed = take_endpoint(s, bytes_of(start, (size_t)(in.at - start)), item.endpoint.id,
                                       chunk->index);
         else if (s->listed != NULL)
-            schedule_wake(&s->listed->schedule, item.lane.directory);
+            schedule_list(&s->listed->schedule, &item.lane, chunk->index,
+                          (struct schedule_time){clock_ms(), clock_wall_ms()});
     }
     if (chunk->last == 0) {
         node_client_more(s->host.node, call);
         return;
     }
     forget_receivers(s, chunk->index);
+    FOR_RECEIVERS(r)
+    {
+        if (r->is_changed)
+            schedule_retry(&r->schedule, chunk->index);
+        r->is_changed = false;
+    }
     s->empty_at = LIST_EMPTY(&s->receivers) ? chunk->index : 0;
     if (s->empty_at != 0)
         return; /* Without endpoints, writes need not wake the sender. */
@@ -248,12 +259,13 @@ static void on_status(struct node_call *call, const struct node_answer *answer)
     if (!leads && s->leads) {
         stop_following(s);
         node_client_cancel(s->host.node, &s->list);
-        (void)save(s, UINT64_MAX);
+        (void)save(s);
         forget_receivers(s, 0);
     }
     s->leads = leads;
+    s->format = leads ? answer->status->format : 0;
     struct call_list list = {.consistency = CALL_LINEARIZABLE, .by = CALL_BY_WEBHOOKS};
-    if (leads && s->revision == 0 && answer->status->format >= WEBHOOK_FORMAT &&
+    if (leads && s->revision == 0 && s->format >= WEBHOOK_FORMAT &&
         answer->status->applied != s->empty_at)
         (void)ask(s, &s->list, (struct call){.kind = CALL_LIST, .list = list}, on_list);
 }
@@ -299,11 +311,11 @@ void sender_free(struct sender *s)
 /* Saves all lanes. Returns true if there is nothing more to wait for. */
 static bool wind_down(struct sender *s, uint64_t now_ms)
 {
-    uint32_t busy = 0;
+    bool is_busy = false;
     FOR_RECEIVERS(r)
-    busy += r->schedule.busy;
+    is_busy |= !LIST_EMPTY(&r->attempts);
     return now_ms >= s->stop_ms + UINT64_C(2) * STOP_MS ||
-           (!save(s, UINT64_MAX) && (busy == 0 || now_ms >= s->stop_ms + STOP_MS));
+           (!save(s) && (!is_busy || now_ms >= s->stop_ms + STOP_MS));
 }
 
 bool sender_run(struct sender *s)
@@ -317,7 +329,7 @@ bool sender_run(struct sender *s)
         s->tick_ms = now_ms + TICK_MS;
         ask_status(s);
         if (now_ms >= s->save_ms)
-            (void)save(s, now_ms);
+            (void)save(s);
     }
     serve(s);
     return true;

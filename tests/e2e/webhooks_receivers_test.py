@@ -4,15 +4,20 @@
 webhooks_test.c has made the certificates, and set proxy variables that lead nowhere.
 """
 import itertools
+import os
 import re
+import select
+import signal
+import subprocess
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from pathlib import Path
 
+import scim
 from scim import Directory, events, same, wait_until
-from webhooks import STACK, Endpoint, Receiver, head, name_of, request, reserve_port, run
+from webhooks import ROOT, STACK, Endpoint, Receiver, head, name_of, request, reserve_port, run
 
 CHUNKED = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
 
@@ -42,6 +47,15 @@ def _drip(first, then, pause_s):
     while True:
         time.sleep(pause_s)
         yield then
+
+
+def _replace_sender():
+    pid = int((STACK / "node-1/sender.pid").read_text())
+    with open(os.pidfd_open(pid)) as ended:
+        os.kill(pid, signal.SIGKILL)
+        select.select([ended], [], [])
+    subprocess.run([ROOT + "/deploy/local", "up", "--dir", STACK], check=True,
+                   stdout=subprocess.DEVNULL)
 
 
 def https_with_a_trusted_authority(d):
@@ -146,6 +160,37 @@ def a_refused_event_holds_up_only_its_directory(d):
         wait_until(lambda: 3 in receiver.sequences(d))
 
 
+def a_batch_is_narrowed_to_the_refused_event(d):
+    def answer(batch):
+        sequences = [event["sequence"] for event in batch["data"]]
+        if 7 in sequences:
+            return head(500, *["Retry-After: 3600"] * (len(sequences) == 8))
+        taken.extend(sequences)
+        return head(200)
+
+    taken = []
+    with Endpoint(Receiver(answer).url, d, batch=50, paused=True) as endpoint:
+        d.users(8)
+        endpoint.patch(paused=False)
+        same([endpoint.failure()[name] for name in ("sequence", "through")], [1, 8])
+        endpoint.patch()
+        wait_until(lambda: (f := endpoint.failure())["sequence"] == 7 == f.get("through", 7))
+        same(endpoint.failure()["type"], "user.created")
+        endpoint.seek(d, 8)
+        endpoint.drain()
+    same(taken, [1, 2, 3, 4, 5, 6, 8])
+
+
+def a_gateway_gets_the_headers(d):
+    receiver, headers = Receiver(), {f"X-Key-{n}": f"a: {n:502}" for n in range(8)}
+    with Endpoint(receiver.url, d, headers=headers) as endpoint:
+        d.user()
+        same({name: receiver.got(1)[0].headers[name] for name in headers}, headers)
+        endpoint.patch(headers={})
+        d.group()
+        assert "X-Key-0" not in receiver.got(2)[1].headers
+
+
 def a_dead_endpoint_is_probed_by_one_request_at_a_time(d):
     many = [Directory(f"dead-{number}") for number in range(24)]
     receiver = Receiver(lambda _: time.sleep(0.3) or [])
@@ -159,6 +204,29 @@ def a_dead_endpoint_is_probed_by_one_request_at_a_time(d):
         receiver.answer = lambda _: head(200)
         endpoint.patch()
         endpoint.drain()
+
+
+def alone_refused_and_stalled_directories_hold_up_no_other(d):
+    def answer(event):
+        if event["directory"].startswith("stalled"):
+            released.wait()
+        is_refused = event["directory"].startswith("lapsed")
+        return head(429, "Retry-After: 3600") if is_refused else head(200)
+
+    lapsed, stalled = ([Directory(f"{kind}-{n}") for n in range(40)]
+                       for kind in ("lapsed", "stalled"))
+    released, receiver = threading.Event(), Receiver(answer)
+    with Endpoint(receiver.url, None) as endpoint:
+        for one in lapsed + stalled + [d]:
+            one.user()
+        wait_until(lambda: receiver.sequences(d) and endpoint.get()["failing_directories"] >= 40)
+        _replace_sender()
+        d.group()
+        wait_until(lambda: 2 in receiver.sequences(d))
+        same(endpoint.get()["failing_directories"], 40)  # No request has timed out yet.
+        released.set()
+        wait_until(lambda: endpoint.get()["waiting"] == 40)
+        same([receiver.sequences(one) for one in lapsed], [[1]] * 40)
 
 
 def alone_a_large_backlog_goes_in_batches_and_takes_no_memory(d):
@@ -187,19 +255,20 @@ def alone_a_large_backlog_goes_in_batches_and_takes_no_memory(d):
 
 
 def alone_a_hundred_endpoints_get_their_events_and_then_write_nothing(d):
-    def delete(user):
-        return int(d.send(204, "DELETE", "/Users/" + user).headers["Raft-Index"])
+    def write_without_event(number):
+        answer = scim.request("PATCH", "/directories/" + name_of(d), {"customer_id": str(number)})
+        return int(answer.headers["Raft-Index"])
 
     receiver = Receiver()
     with ExitStack() as stack:
         for _ in range(100):
             stack.enter_context(Endpoint(receiver.url, d, types=["user.created"]))
         request("POST", "/webhooks", {"url": receiver.url}, 409)
-        ann, bob = d.users(2)
+        d.users(2)
         wait_until(lambda: not any(one["waiting"] for one in request("GET", "/webhooks")))
-        before = delete(ann)
+        before = write_without_event(1)
         time.sleep(2.5)  # Positions are saved once a second.
-        same([len(receiver.posts), delete(bob)], [200, before + 1])
+        same([len(receiver.posts), write_without_event(2)], [200, before + 1])
 
 
 run(globals())

@@ -1,4 +1,4 @@
-/* The five rules of schedule.h: each by an example, and all together in seeded plays. */
+/* The rules of schedule.h: each by an example, and all together in seeded plays. */
 #include "app/sender/schedule.h"
 
 #include "tests/directory/support.h"
@@ -7,9 +7,10 @@
 #include <stdlib.h>
 
 #define LANES 40u
+#define CROWD 3000u
 
 static struct schedule s;
-static uint64_t now_ms;
+static uint64_t now_ms, format = WEBHOOK_FORMAT_LANES;
 static struct chance chance;
 
 static void begin(void)
@@ -49,7 +50,7 @@ static struct lane *await(void)
 {
     struct lane *lane;
     while ((lane = next()) == NULL) {
-        uint64_t due_ms = schedule_due_ms(&s, now_ms);
+        uint64_t due_ms = schedule_due_ms(&s);
         must(due_ms > now_ms && due_ms != UINT64_MAX);
         now_ms = due_ms;
     }
@@ -68,16 +69,16 @@ static void finish(struct lane *lane, struct attempt_outcome outcome)
 
 static struct reader save(size_t room)
 {
-    static uint8_t packed[1u << 16];
+    static uint8_t packed[1u << 19];
     struct writer out = writer_of(packed, room);
-    (void)schedule_save(&s, now_ms, &out);
+    (void)schedule_save(&s, format, &out);
     must(!out.bad);
     return reader_of(writer_bytes(&out));
 }
 
 static bool saves(void)
 {
-    struct reader in = save(4096);
+    struct reader in = save(1u << 16);
     schedule_saved(&s, true);
     return reader_left(&in) > 0;
 }
@@ -96,52 +97,184 @@ Test(schedule, sixteen_lanes_are_under_way_and_all_take_turns)
     }
 }
 
-Test(schedule, pauses_double_up_to_five_minutes_and_a_dead_endpoint_has_one_for_all_lanes)
+Test(schedule, pauses_double_and_an_endpoint_that_is_down_has_one_for_all_lanes)
 {
-    for (unsigned is_dead = 0; is_dead <= 1; is_dead++, end(), begin()) {
-        wake(0, is_dead ? LANES : 1);
+    for (unsigned is_down = 0; is_down <= 1; is_down++, end(), begin()) {
+        uint64_t max_ms = is_down ? 30000 : 300000;
+        wake(0, is_down ? LANES : 1);
         struct lane *lane = next();
-        for (uint64_t i = 0, ms = 1000; i < 100; i++, ms = ms < 150000 ? 2 * ms : 300000) {
+        for (uint64_t i = 0, ms = 1000; i < 100; i++, ms = 2 * ms < max_ms ? 2 * ms : max_ms) {
             uint64_t failed_ms = now_ms;
-            FINISH(lane, is_dead ? ATTEMPT_UNREACHED : ATTEMPT_FAILED);
+            FINISH(lane, is_down ? ATTEMPT_UNREACHED : ATTEMPT_FAILED);
             lane = await();
             must(next() == NULL);
-            must(now_ms - failed_ms >= (ms < 300000 ? ms : 270000));
-            must(now_ms - failed_ms <= (ms < 300000 ? ms + ms / 10 : ms));
+            must(now_ms - failed_ms >= (ms < max_ms ? ms : ms - ms / 10));
+            must(now_ms - failed_ms <= (ms < max_ms ? ms + ms / 10 : ms));
         }
-        FINISH(lane, ATTEMPT_DELIVERED);
-        for (unsigned i = 0; i < is_dead * SCHEDULE_BUSY_MAX / 2; i++)
+        FINISH(lane, ATTEMPT_FAILED, .status = 429, .retry_after_ms = 3600000);
+        for (unsigned i = 0; i < is_down * SCHEDULE_BUSY_MAX; i++)
             must(next() != NULL);
     }
 }
 
-Test(schedule, retry_after_is_honoured_for_up_to_a_day)
-{
-    wake(0, 1);
-    FINISH(next(), ATTEMPT_FAILED, .retry_after_ms = 600000);
-    struct lane *lane = await();
-    cr_assert(eq(u64, now_ms, 601000));
-    FINISH(lane, ATTEMPT_FAILED, .retry_after_ms = UINT32_MAX);
-    (void)await();
-    cr_assert(eq(u64, now_ms, 601000 + SCHEDULE_RETRY_AFTER_MS));
-}
-
-Test(schedule, lanes_that_are_refused_delay_another_by_one_pause_at_most)
+Test(schedule, retry_after_holds_up_its_own_lane_for_up_to_a_day)
 {
     wake(0, LANES);
-    for (unsigned i = 0; i < 200; i++)
+    for (unsigned i = 1; i < LANES; i++)
+        FINISH(next(), ATTEMPT_FAILED, .status = 429, .retry_after_ms = UINT32_MAX);
+    FINISH(next(), ATTEMPT_FAILED, .status = 429, .count = 9, .retry_after_ms = 600000);
+    FINISH(await(), ATTEMPT_DELIVERED);
+    cr_assert(eq(u64, now_ms, 601000));
+    (void)await();
+    cr_assert(eq(u64, now_ms, 1000 + SCHEDULE_RETRY_AFTER_MS));
+}
+
+/* The next sender gets the saved failures in its list. */
+static void change_sender(void)
+{
+    struct reader in = save(1u << 19);
+    schedule_done(&s);
+    schedule_init(&s, 7);
+    while (reader_left(&in) > 0) {
+        struct webhook_report report = get_webhook_report(&in);
+        struct webhook_lane listed = {report.directory, .failure = report.failure};
+        if (report.failure.sequence != 0)
+            schedule_list(&s, &listed, 1, (struct schedule_time){now_ms, now_ms});
+    }
+}
+
+Test(schedule, the_next_sender_keeps_retry_after_and_goes_on_halving)
+{
+    wake(0, 1);
+    FINISH(next(), ATTEMPT_FAILED, .status = 429, .count = 8, .through = 8,
+           .retry_after_ms = 600000);
+    format = WEBHOOK_FORMAT;
+    struct reader in = save(1u << 16);
+    must(get_webhook_report(&in).failure.through == 0 && !in.bad);
+    format = WEBHOOK_FORMAT_LANES;
+    change_sender();
+    cr_assert(await()->limit == 4 && now_ms == 601000);
+}
+
+/* A receiver that fails each lane below CROWD with this status after this time. */
+static struct crowd {
+    uint32_t status;
+    uint64_t takes_ms;
+    struct lane *busy[256];
+    unsigned begun, ended;
+} crowd;
+
+/* Runs for this time, or until it can return a lane that is not of the crowd. */
+static struct lane *run_crowd(uint64_t ms)
+{
+    for (uint64_t until_ms = now_ms + ms; now_ms < until_ms; now_ms += 10) {
+        while (crowd.ended < crowd.begun &&
+               crowd.busy[crowd.ended % 256]->begun_ms + crowd.takes_ms <= now_ms)
+            FINISH(crowd.busy[crowd.ended++ % 256], ATTEMPT_FAILED, .status = crowd.status);
+        for (struct lane *lane; (lane = next()) != NULL; crowd.busy[crowd.begun++ % 256] = lane) {
+            if (number_of(lane) >= CROWD)
+                return lane;
+            must(crowd.begun - crowd.ended < 256);
+        }
+    }
+    return NULL;
+}
+
+static void serve_beside_crowd(unsigned count)
+{
+    uint64_t until_ms = now_ms + 5000;
+    wake(CROWD, count);
+    while (count-- > 0)
+        FINISH(run_crowd(until_ms - now_ms), ATTEMPT_DELIVERED);
+}
+
+Test(schedule, a_crowd_that_fails_holds_up_no_other_lane_and_is_repeated_at_a_bounded_rate)
+{
+    static const uint32_t kinds[][2] = {{404, 10}, {500, 900}, {500, 12000}, {0, 10}, {0, 15000}};
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++, end(), begin()) {
+        crowd = (struct crowd){.status = kinds[i][0], .takes_ms = kinds[i][1]};
+        wake(0, CROWD);
+        for (unsigned round = 0; round < 20; round++) {
+            serve_beside_crowd(10);
+            must(run_crowd(30000) == NULL);
+        }
+        unsigned before = crowd.begun;
+        must(run_crowd(60000) == NULL && crowd.begun > before);
+        must(crowd.begun - before <= (crowd.status != 0 ? 60 * 20 + 9 : 60));
+        serve_beside_crowd(1000);
+        change_sender();
+        crowd.ended = crowd.begun;
+        serve_beside_crowd(1000);
+    }
+}
+
+Test(schedule, a_lane_that_fails_once_or_is_sought_overtakes_a_crowd_of_repeats)
+{
+    crowd = (struct crowd){.status = 404};
+    wake(0, CROWD);
+    must(run_crowd(5000) == NULL);
+    wake(CROWD, 1);
+    FINISH(run_crowd(100), ATTEMPT_FAILED, .status = 500);
+    FINISH(run_crowd(2000), ATTEMPT_FAILED, .status = 500, .retry_after_ms = 600000);
+    for (unsigned n = 0; n < CROWD; n++) {
+        char name[16];
+        snprintf(name, sizeof(name), "%u", n);
+        schedule_list(&s, &(struct webhook_lane){bytes_of_text(name), .failure.sequence = 1}, 2,
+                      (struct schedule_time){now_ms, now_ms});
+    }
+    schedule_retry(&s, 2);
+    cr_assert(run_crowd(100) != NULL);
+}
+
+Test(schedule, repeats_that_succeed_are_not_slowed)
+{
+    wake(0, CROWD);
+    for (unsigned i = 0; i < CROWD; i++)
+        FINISH(next(), ATTEMPT_FAILED, .status = 503);
+    now_ms += 1100;
+    for (unsigned i = 0; i < CROWD; i++)
+        FINISH(next(), ATTEMPT_DELIVERED);
+}
+
+Test(schedule, the_first_answer_after_a_long_silence_ends_its_pauses_once)
+{
+    wake(0, LANES);
+    for (unsigned i = 0; i < 20 * LANES; i++)
         FINISH(await(), ATTEMPT_FAILED);
-    uint64_t woken_ms = now_ms;
-    wake(LANES, 1);
-    struct lane *lane = await();
-    cr_assert(number_of(lane) == LANES && now_ms - woken_ms <= 1100);
-    FINISH(lane, ATTEMPT_DELIVERED);
-    schedule_retry(&s);
-    for (unsigned i = 0; i < SCHEDULE_BUSY_MAX / 2; i++)
-        must(next() != NULL);
-    must(next() == NULL);
-    wake(LANES, 1);
-    cr_assert(next() == lane);
+    FINISH(await(), ATTEMPT_FAILED, .status = 404);
+    for (unsigned i = 2; i < LANES; i++)
+        FINISH(next(), ATTEMPT_FAILED);
+    FINISH(next(), ATTEMPT_DELIVERED);
+    cr_assert(next() == NULL);
+}
+
+Test(schedule, a_receiver_that_works_one_by_one_never_has_more_than_sixteen_requests)
+{
+    struct lane *busy[SCHEDULE_BUSY_MAX];
+    wake(0, CROWD);
+    for (unsigned i = 0; i < SCHEDULE_BUSY_MAX; i++)
+        busy[i] = next();
+    for (unsigned i = 0; i < 100; i++) {
+        now_ms += 15000 / SCHEDULE_BUSY_MAX;
+        must(next() == NULL);
+        FINISH(busy[i % SCHEDULE_BUSY_MAX], ATTEMPT_DELIVERED);
+        busy[i % SCHEDULE_BUSY_MAX] = next();
+    }
+}
+
+Test(schedule, a_batch_shrinks_to_what_is_taken_seldom_fails_then_and_grows_again)
+{
+    unsigned failures = 0, events = 0;
+    wake(0, 1);
+    for (unsigned i = 0; i < 120; i++) {
+        struct lane *lane = await();
+        bool fails = i < 100 && lane->limit > 100;
+        failures += fails;
+        events += i < 100 && !fails ? lane->limit : 0;
+        FINISH(lane, fails ? ATTEMPT_FAILED : ATTEMPT_DELIVERED, .status = fails ? 413 : 200,
+               .count = lane->limit, .more = true);
+    }
+    cr_assert(failures <= 15 && events > 5000 && now_ms < 2000 && next()->limit == 1000);
 }
 
 Test(schedule, a_change_ends_pauses_and_an_attempt_from_before_it_causes_none)
@@ -149,22 +282,16 @@ Test(schedule, a_change_ends_pauses_and_an_attempt_from_before_it_causes_none)
     wake(0, 1);
     FINISH(next(), ATTEMPT_UNREACHED);
     must(next() == NULL);
-    schedule_retry(&s);
+    schedule_retry(&s, 1);
     FINISH(next(), ATTEMPT_UNREACHED, .is_outdated = true);
     FINISH(next(), ATTEMPT_FAILED, .status = 410, .is_outdated = true);
     cr_assert(next() != NULL);
 }
 
-Test(schedule, a_lane_that_only_passed_over_events_is_saved_late)
+Test(schedule, a_lane_that_only_passed_over_events_is_saved_too)
 {
     wake(0, 1);
-    FINISH(next(), ATTEMPT_EMPTY);
-    must(s.by_name == NULL);
-    wake(0, 1);
     FINISH(next(), ATTEMPT_EMPTY, .after = 5);
-    now_ms += SCHEDULE_LAZY_MS - 1;
-    must(!saves());
-    now_ms++;
     cr_assert(saves() && !saves() && s.by_name == NULL);
 }
 
@@ -197,14 +324,15 @@ static void begin_attempts(void)
 {
     for (struct lane *lane; (lane = next()) != NULL; w.busy++) {
         unsigned n = number_of(lane);
-        must(w.at[n].busy == NULL && w.busy < SCHEDULE_BUSY_MAX);
-        must(now_ms >= w.at[n].not_before_ms && !s.is_paused && (!w.is_down || w.busy == 0));
+        must(w.at[n].busy == NULL && s.places <= SCHEDULE_BUSY_MAX && s.places <= w.busy + 1);
+        must(now_ms >= w.at[n].not_before_ms && !s.is_paused);
+        must(lane->is_probe == w.is_down);
         must(lane->position == w.at[n].delivered || w.at[n].saved == w.at[n].delivered);
-        must(lane->is_retry == w.at[n].has_failed && s.busy_retries <= SCHEDULE_BUSY_MAX / 2);
+        must(s.busy[LANE_REFUSED] <= SCHEDULE_BUSY_MAX / 2);
         w.at[n].busy = lane;
         w.at[n].reading = w.at[n].written;
     }
-    must(schedule_due_ms(&s, now_ms) > now_ms);
+    must(schedule_due_ms(&s) > now_ms);
 }
 
 static void end_attempt(unsigned n, enum attempt_result result)
@@ -220,14 +348,15 @@ static void end_attempt(unsigned n, enum attempt_result result)
                                       .linger_ms = 20 * chance_below(&chance, 2),
                                       .sequence = at + 1,
                                       .retry_after_ms = 3000 * chance_below(&chance, 2)};
+    outcome.status = result == ATTEMPT_FAILED ? 500 * chance_below(&chance, 2) : 0;
     finish(w.at[n].busy, outcome);
     w.at[n].busy = NULL;
     w.busy--;
     w.at[n].delivered += result == ATTEMPT_DELIVERED;
-    w.is_down = result == ATTEMPT_UNREACHED || (w.is_down && result != ATTEMPT_DELIVERED);
+    w.is_down = result == ATTEMPT_UNREACHED || (w.is_down && result < ATTEMPT_DELIVERED);
     if (result != ATTEMPT_UNREAD)
         w.at[n].has_failed = result == ATTEMPT_FAILED || result == ATTEMPT_UNREACHED;
-    if (result == ATTEMPT_FAILED)
+    if (outcome.status != 0)
         w.at[n].not_before_ms = now_ms + (outcome.retry_after_ms > 0 ? 3000 : SCHEDULE_PAUSE_MS);
 }
 
