@@ -31,7 +31,19 @@ Test(webhooks, of_bad_receivers_harm_nobody_else, .timeout = 600)
         "while grep -qs sender /proc/$pid/cmdline; do sleep 0.05; done && "
         "export {http,https,all}_proxy=http://127.0.0.1:$P && "
         "ROLLCALL_WEBHOOK_CA=$D/ca.pem $ROOT/deploy/local up --dir $D");
-    operator_does(&stack, 0, "18 passed", TESTS "webhooks_receivers_test.py");
+    operator_does(&stack, 0, "21 passed", TESTS "webhooks_receivers_test.py");
+    stack_stop(&stack);
+}
+
+Test(webhooks, in_batches_of_1000_reach_express_at_its_default_limit, .timeout = 300)
+{
+    struct stack stack = stack_start();
+
+    if (stack_shell(&stack, "\"$ROOT/tests/console/setup\" --check", NULL, 0) != 0) {
+        stack_stop(&stack);
+        cr_skip_test("tests/console/setup has not installed Express");
+    }
+    operator_does(&stack, 0, "1 passed", TESTS "webhooks_express_test.py");
     stack_stop(&stack);
 }
 
