@@ -23,7 +23,7 @@ static struct in6_addr mapped(struct in_addr address)
     return result;
 }
 
-static bool read_network(const char *word, size_t len, struct network *network)
+static bool read_network(const char *word, size_t len, struct networks_range *network)
 {
     char text[INET6_ADDRSTRLEN];
     const char *slash = memchr(word, '/', len);
@@ -73,7 +73,8 @@ static bool contains(const struct networks *networks, const struct in6_addr *add
     unsigned least = is_nat64(address)               ? MAPPED_BITS + 1
                      : IN6_IS_ADDR_V4MAPPED(address) ? MAPPED_BITS
                                                      : 0;
-    for (const struct network *it = networks->at; it < networks->at + networks->count; it++) {
+    for (const struct networks_range *it = networks->at; it < networks->at + networks->count;
+         it++) {
         unsigned same = 0;
         while (same < it->bits && ((address->s6_addr[same / 8] ^ it->address.s6_addr[same / 8]) &
                                    0x80 >> same % 8) == 0)

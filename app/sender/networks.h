@@ -14,7 +14,7 @@
 
 struct networks {
     size_t count;
-    struct network {
+    struct networks_range {
         struct in6_addr address;
         unsigned bits;
     } at[NETWORKS_MAX];
