@@ -96,7 +96,9 @@ UNIT_TESTS := $(filter-out tests/core/seeds_main.c,$(call src,$(addprefix tests/
 CLUSTER    := $(filter-out %_test.c,$(wildcard tests/core/cluster*.c))
 E2E_TESTS  := $(call src,tests/e2e)
 SIM        := $(call src,tests/sim) tests/wal/fake_disk.c tests/snapshots/fake_store.c tests/snapshots/fake_db.c \
-              $(wildcard tests/directory/model*.c) tests/wal/newer.c raft/node/backup.c
+              $(wildcard tests/directory/model*.c) tests/wal/newer.c raft/node/backup.c raft/sys/frames.c \
+              $(filter-out %_socket.c,$(call src,raft/node/workers)) \
+              $(filter-out app/node/% %options.c %_main.c $(addprefix app/sender/,post% networks.c),$(SENDER))
 CRASH      := $(call src,tests/crash) tests/wal/fake_disk.c
 FUZZERS    := $(patsubst tests/fuzz/%_fuzz.c,%,$(wildcard tests/fuzz/*_fuzz.c))
 C_FILES     = $(shell find app raft tests -name '*.[ch]')
@@ -139,12 +141,12 @@ $(B)/seeds: $(call obj,tests/core/seeds_main.c $(CLUSTER) $(call src,raft/base r
 	$(LINK)
 
 $(B)/sim: $(call obj,$(SIM) $(PURE) $(DRIVER))
-	$(LINK) $(call libs,libutf8proc)
+	$(LINK) $(call libs,libcrypto libutf8proc)
 
 # The same with its own main: the simulator's nodes, and every damage to their files.
 ROT := $(filter-out tests/sim/main.c tests/sim/run.c tests/sim/scenario%,$(SIM)) $(call src,tests/rot)
 $(B)/rot: $(call obj,$(ROT) $(PURE) $(DRIVER))
-	$(LINK) $(call libs,libutf8proc)
+	$(LINK) $(call libs,libcrypto libutf8proc)
 
 $(B)/crash: $(call obj,$(CRASH) $(PURE) $(filter-out raft/wal/disk_posix.c,$(WAL)))
 	$(LINK) $(call libs,libutf8proc)

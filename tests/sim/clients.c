@@ -281,7 +281,8 @@ void clients_readable(struct world *world, uint32_t node, uint64_t call)
     struct op *op = &world->clients.op[ask->op];
     TELL(world, node, "request % reads the state at %", ask->op, index);
     rules_state(world, node, replica_fsm(machine->replica));
-    if (!world->hostile.lied && !world->may_diverge && !folders_strange(machine))
+    if (!world->hostile.lied && !world->may_diverge && !folders_strange(machine) &&
+        world->service == NULL)
         isolation_check_read(world, node, ask->op);
     world->counts.reads++;
     if (op->kind == OP_READ_STALE) {
@@ -461,7 +462,8 @@ void clients_start(struct world *world)
 {
     for (uint32_t id = 1; id <= world->clients.count; id++)
         think(world, id);
-    timer(world, 0, SWEEP_US);
+    if (world->service == NULL)
+        timer(world, 0, SWEEP_US);
 }
 
 void clients_node_gone(struct world *world, uint32_t node)
@@ -484,9 +486,11 @@ void clients_check_state(struct world *world, uint32_t node)
     struct clients *clients = &world->clients;
     struct state *state = state_of(replica_fsm(world->machine[node].replica));
     uint64_t index = state_view(state)->index;
+    state_check(state);
+    if (world->service != NULL)
+        return;
     RULE(world, index == world->rules.model.index, "node %u ends at %llu, and others at %llu", node,
          (unsigned long long)index, (unsigned long long)world->rules.model.index);
-    state_check(state);
     isolation_check_state(world, node);
     replays_finish(world, node);
     mirrors_finish(world, node);

@@ -218,6 +218,7 @@ void machine_drop_waiting(struct machine *machine)
 void machine_enter(struct machine *machine)
 {
     machine->world->counts.steps++;
+    machine->world->running = machine;
     machine->calling = true;
     machine->disk_syncs = machine->disk.syncs;
 }
@@ -438,6 +439,8 @@ static void turn(struct machine *machine, const struct sim_event *event)
         machine->turn_at_us = UINT64_MAX;
         look_after_store(machine);
         replica_turn(machine->replica);
+        if (machine->workers != NULL)
+            service_turn(machine);
     }
 }
 

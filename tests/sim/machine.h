@@ -101,6 +101,7 @@ struct machine {
     struct network network;
     struct snapshots *snapshots;
     struct replica *replica;
+    struct workers *workers; /* while it runs in a world with a service */
     struct fsm *loading;
     bool load_asked;
     bool joining;           /* it waits for a cluster to take it */

@@ -1,155 +1,9 @@
 #include "tests/fuzz/driver_steps.h"
-#include "raft/replica/turn.h"
-#include "tests/sim/isolation.h"
 #include "tests/sim/machine_state.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-
-/* --- hooks ------------------------------------------------------------------------------------ */
-
-static uint64_t hook_now_ms(void *context)
-{
-    return machine_now_us(context) / 1000;
-}
-
-static uint64_t hook_wall_ms(void *context)
-{
-    return machine_wall_ms(context);
-}
-
-static struct users_answer answer_of(struct bytes encoded)
-{
-    struct users_answer answer;
-    int result = users_answer_decode(encoded, &answer);
-    assert(result == 0);
-    return answer;
-}
-
-static void hook_written(void *context, struct replica_client client, uint64_t index,
-                         struct bytes encoded)
-{
-    struct machine *machine = context;
-    struct users_answer answer = answer_of(encoded);
-    if (!machine->dying)
-        clients_written(machine->world, machine->id, client.call, index, &answer);
-}
-
-static void hook_applied(void *context, uint64_t index, const struct fsm_request *request,
-                         struct bytes encoded)
-{
-    struct machine *machine = context;
-    if (machine->world->hostile.lied)
-        return;
-    if (request == NULL) {
-        rules_applied(machine->world, machine->id, index, NULL, NULL);
-        return;
-    }
-    struct users_request decoded = {
-        .id = request->id, .time_ms = request->time_ms, .lag_ms = request->lag_ms};
-    struct users_answer answer = answer_of(encoded);
-    int result = users_command_decode(request->command, &decoded.command);
-    assert(result == 0);
-    rules_applied(machine->world, machine->id, index, &decoded, &answer);
-}
-
-static void hook_refused(void *context, struct replica_client client, enum call_reason reason)
-{
-    struct machine *machine = context;
-    if (!machine->dying)
-        clients_refused(machine->world, machine->id, client.call, reason);
-}
-
-static void hook_unknown(void *context, struct replica_client client)
-{
-    struct machine *machine = context;
-    if (!machine->dying)
-        clients_unknown(machine->world, machine->id, client.call);
-}
-
-static bool hook_concerns(void *context, struct replica_client client, struct bytes command)
-{
-    struct machine *machine = context;
-    return isolation_concerns(machine->world, machine->id,
-                              machine->world->clients.ask[client.call].op, command);
-}
-
-static void hook_readable(void *context, struct replica_client client)
-{
-    struct machine *machine = context;
-    if (!machine->dying)
-        clients_readable(machine->world, machine->id, client.call);
-}
-
-static void hook_save(void *context, struct fsm_version take_version, raft_term term,
-                      const struct members *members)
-{
-    struct machine *machine = context;
-    TELL(machine->world, machine->id, "saves the state at %", take_version.index);
-    bool own = machine->replica->receive.phase != RECEIVE_SAVING;
-    if (own)
-        upgrades_check_save(machine, take_version.index, members->format);
-    machine->saves_received = !own;
-    machine->snapshots_saving = own ? machine->snapshots_wanted : 0;
-    snapshots_identify(machine->snapshots, replica_identity(machine->replica).cluster);
-    snapshots_save(machine->snapshots, take_version, term, members);
-}
-
-static void hook_ready(void *context)
-{
-    struct machine *machine = context;
-    RULE(machine->world, !machine->ready, "node %u is ready twice", machine->id);
-    machine->ready = true;
-    TELL(machine->world, machine->id, "is ready");
-}
-
-static void hook_log_event(void *context, const char *fact, const char *text)
-{
-    struct machine *machine = context;
-    TELL(machine->world, machine->id, fact);
-    if (strcmp(fact, "log_rolled_back") == 0)
-        rollbacks_told(machine->world, machine->id, text);
-    RULE(machine->world,
-         strcmp(fact, "state_diverged") != 0 || machine->world->may_diverge ||
-             machine->world->hostile.lied,
-         "node %u has another state than a node that applied the same: %s", machine->id, text);
-    machine->world->counts.installs += strcmp(fact, "snapshot_installed") == 0;
-}
-
-static void hook_changed(void *context, struct replica_client client, struct bytes response)
-{
-    struct machine *machine = context;
-    if (!machine->dying)
-        nemesis_answered(machine, client.call, response);
-}
-
-static void hook_failed(void *context, const char *what, int error)
-{
-    struct machine *machine = context;
-    if (!machine->failed && !machine->dying)
-        TELL(machine->world, machine->id, what);
-    if (!machine->failed && !machine->dying)
-        TELL(machine->world, machine->id, "  failed with error %", (uint64_t)-error);
-    hostile_process_ends(machine, what);
-    machine->failed = true;
-}
-
-static const struct replica_hooks hooks = {
-    .now_ms = hook_now_ms,
-    .wall_ms = hook_wall_ms,
-    .written = hook_written,
-    .applied = hook_applied,
-    .refused = hook_refused,
-    .unknown = hook_unknown,
-    .readable = hook_readable,
-    .concerns = hook_concerns,
-    .save = hook_save,
-    .ready = hook_ready,
-    .changed = hook_changed,
-    .log_event = hook_log_event,
-    .failed = hook_failed,
-};
 
 /* --- start ------------------------------------------------------------------------------------ */
 
@@ -189,6 +43,8 @@ static void start_replica(struct machine *machine)
     }
     machine->loading = NULL;
     machine->phase = MACHINE_RUNNING;
+    if (machine->world->service != NULL)
+        service_start(machine);
     machine->undisturbed_us = machine->world->now_us;
     TELL(machine->world, machine->id, "runs, state at %", fsm_status(state.fsm).index);
     net_machine_up(machine->world, machine->id);
@@ -371,13 +227,13 @@ static int open_log(struct machine *machine)
         .random = world_random(world),
         .drawn = {.low = world->net.heard != NULL ? DRIVER_CLUSTER : 0},
         .segment_bytes = machine->settings.segment_bytes,
-        .scrub_bytes_per_s = 1u << 20,
+        .scrub_bytes_per_s = world->service != NULL ? 1u << 16 : 1u << 20,
         .turn_work = machine->turn_work,
         .piece_bytes = machine->settings.piece_bytes,
         .disk = &machine->disk.disk,
         .runner = &machine->runner.runner,
         .network = world->nodes > 1 ? &machine->network : NULL,
-        .hooks = &hooks,
+        .hooks = &machine_hooks,
         .context = machine,
     };
     choose_options(machine);
@@ -456,6 +312,8 @@ void machine_die(struct machine *machine, enum machine_death death)
                                     : "loses power");
     world->counts.crashes++;
     machine->dying = true;
+    if (machine->workers != NULL)
+        service_end(machine);
     if (death != MACHINE_STOPPED)
         machine->disk.crashed = true;
     machine_drain_jobs(machine);

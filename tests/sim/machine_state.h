@@ -1,5 +1,5 @@
 /* What machine*.c share: machine.c has time, events, jobs and the store; machine_life.c how a node
- * starts and ends, and what its driver tells. */
+ * starts and ends; machine_hooks.c what its driver tells. */
 #ifndef ROLLCALL_TESTS_SIM_MACHINE_STATE_H
 #define ROLLCALL_TESTS_SIM_MACHINE_STATE_H
 
@@ -9,6 +9,8 @@
 #define REDIS_WAIT_US       (10 * SECOND_US)
 #define REDIS_WAIT_WHOLE_US (1 * SECOND_US)
 #define REDIS_AGAIN_US      UINT64_C(200000)
+
+extern const struct replica_hooks machine_hooks;
 
 /* An event of this life of the node. */
 void machine_push(struct machine *machine, uint64_t at_us, enum sim_event_kind kind,

@@ -5,12 +5,16 @@
  *     sim --twice …                                     each twice: must be the same run
  *     sim --bounds …, sim --lies …                      with a hostile peer: hostile.h
  *     sim --members …                                   whose members change: nemesis.h
+ *     sim --service …, sim --consensus …                only one of a seed's two runs
  *     sim --fail-fast …                                 ends with the first run that fails
  *     sim --heard FILE …                                writes a seed of tests/fuzz/driver_fuzz.c
  *     sim scenario [--story] FILE…                      what these files tell
  *     sim test FILE…                                    a fixed set of seeds, and the scenarios
  *     sim test --quick FILE…                            one in 50 of those seeds, and the scenarios
  *     sim test --long                                   the other seeds
+ *
+ * A plain seed has two runs: one is compared with the model, and one reaches the receiver
+ * (service/service.h).
  *
  * Runs happen in a child, so that a run that dies (an assertion is a broken rule too) ends neither
  * the others nor the count. The seeds are divided among the cores, except with --story, --heard
@@ -32,13 +36,16 @@
 #include <time.h>
 #include <unistd.h>
 
-#define TEST_RUNS   1000u
-#define BOUNDS_RUNS 150u
-#define LIES_RUNS   150u
-#define MEMBER_RUNS 150u
-#define TWICE_RUNS  10u
-#define QUICK_SHARE 50u
-#define STORY_TAIL  120u
+#define TEST_RUNS    1000u
+#define BOUNDS_RUNS  150u
+#define LIES_RUNS    150u
+#define MEMBER_RUNS  150u
+#define SERVICE_RUNS 200u
+#define TWICE_RUNS   10u
+#define QUICK_SHARE  50u
+/* So many runs with a service must have had every command, and a loss. */
+#define COVERING_RUNS 100u
+#define STORY_TAIL    120u
 /* Then another child goes on, with a memory that is not in pieces. */
 #define RUNS_A_CHILD 500u
 
@@ -53,7 +60,7 @@ static const uint64_t kept_member_seeds[] = {
 struct options {
     uint64_t seed, runs;
     uint32_t nodes;
-    bool story, twice, members, fail_fast;
+    bool story, twice, members, service, consensus, fail_fast;
     enum hostile_kind hostile;
     const char *heard;
 };
@@ -89,9 +96,15 @@ static void add_counts(struct world_counts *sum, const struct world_counts *coun
 
 static struct world *draw_world(uint64_t seed, const struct options *options)
 {
-    struct world *world = faults_world(seed, options->members ? SIM_NODES : options->nodes);
+    /* More nodes would make a run with a service slower, and show its sender nothing new. */
+    static const uint32_t few[] = {3, 1, 3, 2, 3, 1, 5};
+    uint32_t nodes =
+        options->service && options->nodes == 0 ? few[seed % ARRAY_LEN(few)] : options->nodes;
+    struct world *world = faults_world(seed, options->members ? SIM_NODES : nodes);
     if (options->members)
         nemesis_want(world, seed);
+    if (options->service)
+        service_want(world);
     hostile_draw(world, options->hostile);
     world->story.aloud = options->story;
     return world;
@@ -134,24 +147,38 @@ static uint64_t run_once(uint64_t seed, const struct options *options, bool *ret
 static const char *mode_of(const struct options *options)
 {
     static const char *const modes[] = {"", " --bounds", " --lies"};
+    if (options->service || options->consensus)
+        return options->service ? " --service" : " --consensus";
     return options->members ? " --members" : modes[options->hostile];
+}
+
+static bool run_checked(uint64_t seed, const struct options *options)
+{
+    bool passed;
+    uint64_t hash = run_once(seed, options, &passed);
+    if (options->twice && passed && run_once(seed, options, &passed) != hash) {
+        fprintf(stderr, "seed %" PRIu64 ": the second run was another one\n", seed);
+        passed = false;
+    }
+    if (!passed)
+        fprintf(stderr, "again, told in full: build/release/sim --seed %" PRIu64 "%s%s --story\n",
+                seed, options->nodes > 0 ? " --nodes …" : "", mode_of(options));
+    return passed;
+}
+
+static bool has_two_runs(const struct options *options)
+{
+    return mode_of(options)[0] == '\0' && options->heard == NULL;
 }
 
 static void run_seed(uint64_t seed, const struct options *options)
 {
-    bool passed, again = true;
-    uint64_t hash = run_once(seed, options, &passed);
-    if (options->twice && passed && run_once(seed, options, &again) != hash) {
-        fprintf(stderr, "seed %" PRIu64 ": the second run was another one\n", seed);
-        again = false;
-    }
-    if (passed && again) {
+    struct options second = *options;
+    second.service = true;
+    if (run_checked(seed, options) && (!has_two_runs(options) || run_checked(seed, &second)))
         tally->passed++;
-        return;
-    }
-    tally->failed++;
-    fprintf(stderr, "again, told in full: build/release/sim --seed %" PRIu64 "%s%s --story\n", seed,
-            options->nodes > 0 ? " --nodes …" : "", mode_of(options));
+    else
+        tally->failed++;
 }
 
 /* --- all of them ------------------------------------------------------------------------------ */
@@ -239,6 +266,21 @@ static void start_job(struct options options, uint64_t job, uint64_t jobs, struc
     exit(0);
 }
 
+#define COMMAND_NAME(KIND, ...) [KIND] = #KIND,
+
+static void check_coverage(void)
+{
+    static const char *const names[] = {[0] = "events.lost", USERS_COMMANDS(COMMAND_NAME)};
+    for (size_t kind = 0; kind < ARRAY_LEN(names); kind++) {
+        if (names[kind] == NULL ||
+            (kind == 0 ? tally->counts.losses : tally->counts.commands[kind]) > 0)
+            continue;
+        fprintf(stderr, "no run had a successful %s: see tests/sim/service/customers.c\n",
+                names[kind]);
+        tally->failed++;
+    }
+}
+
 static void run_all(const struct options *options)
 {
     uint64_t jobs = count_jobs(options);
@@ -255,6 +297,9 @@ static void run_all(const struct options *options)
         add_counts(&tally->counts, &tallies[job].counts);
     }
     munmap(tallies, jobs * sizeof(*tallies));
+    if (options->runs >= COVERING_RUNS && tally->failed == 0 &&
+        (options->service || has_two_runs(options)))
+        check_coverage();
 }
 
 static double seconds_now(void)
@@ -290,6 +335,7 @@ static void print_counts(double seconds)
            "%" PRIu64 " commands before a rise\n",
            c->denied, c->sweeps, c->rises, c->before_rise);
     printf("%" PRIu64 " changes by SCIM, %" PRIu64 " of them staged\n", c->scim_changes, c->staged);
+    printf("%" PRIu64 " webhooks taken, %" PRIu64 " events.lost sent\n", c->deliveries, c->losses);
     printf("%" PRIu64 " asks: %" PRIu64 " written, %" PRIu64 " read, %" PRIu64 " refused, "
            "%" PRIu64 " unknown\n",
            c->asked, c->written, c->reads, c->refused, c->unknown);
@@ -308,7 +354,7 @@ static void run_scenarios(char **files, int count, bool story)
 static int usage(void)
 {
     fputs("usage: sim [--seed S] [--runs N] [--nodes N] [--story] [--twice]\n"
-          "           [--bounds|--lies|--members] [--fail-fast]\n"
+          "           [--bounds|--lies|--members|--service|--consensus] [--fail-fast]\n"
           "       sim scenario [--story] FILE…\n"
           "       sim test [--quick|--long] FILE…\n",
           stderr);
@@ -339,6 +385,10 @@ static int run_main(int argc, char **argv)
             options.heard = argv[++i];
         else if (strcmp(argv[i], "--members") == 0)
             options.members = true;
+        else if (strcmp(argv[i], "--service") == 0)
+            options.service = true;
+        else if (strcmp(argv[i], "--consensus") == 0)
+            options.consensus = true;
         else if (strcmp(argv[i], "--bounds") == 0)
             options.hostile = HOSTILE_BOUNDS;
         else if (strcmp(argv[i], "--lies") == 0)
@@ -358,7 +408,8 @@ static int run_main(int argc, char **argv)
 static int test_main(int argc, char **argv)
 {
     static const struct options ranges[] = {
-        {.seed = 1, .runs = TEST_RUNS},
+        {.seed = 1, .runs = TEST_RUNS, .consensus = true},
+        {.seed = 1, .runs = SERVICE_RUNS, .service = true},
         {.seed = 1000001, .runs = TWICE_RUNS, .twice = true},
         {.seed = 1, .runs = BOUNDS_RUNS, .hostile = HOSTILE_BOUNDS},
         {.seed = 1, .runs = LIES_RUNS, .hostile = HOSTILE_LIES},

@@ -26,6 +26,7 @@ enum sim_event_kind {
     SIM_HEAL,      /* the network is whole again */
     SIM_HOSTILE,   /* a node hears lies: hostile.h */
     SIM_NEMESIS,   /* a membership command: nemesis.h */
+    SIM_SERVICE,   /* an alarm of service/service.h */
 };
 
 struct packet;

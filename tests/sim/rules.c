@@ -212,7 +212,8 @@ void rules_applied(struct world *world, uint32_t node, uint64_t index,
     find_base(world, index - 1);
     struct rules_entry *entry = entry_at(rules, index);
     rules->checks++;
-    RULE(world, request == NULL || (number != 0 && number < world->clients.ops),
+    RULE(world,
+         request == NULL || world->service != NULL || (number != 0 && number < world->clients.ops),
          "entry %llu is a request that nobody made", LLU(index));
     if (world->broken)
         return;
@@ -224,13 +225,23 @@ void rules_applied(struct world *world, uint32_t node, uint64_t index,
         return;
     }
     *entry = (struct rules_entry){true, number, digest, view->counters.time_ms, entry->term, 0};
+    if (request == NULL)
+        upgrades_check_entry(world, index, replica_members_at(replica, (raft_index){index})->format,
+                             NULL);
+    if (world->service != NULL) {
+        if (number != 0 && answer->index == index) {
+            executed(world, &world->clients.op[number], number, index);
+            world->clients.op[number].answer = *answer;
+        }
+        service_applied(world, view, request != NULL ? &request->command : NULL, answer);
+        return;
+    }
     if (rules->model.answers_max == 0)
         model_init(&rules->model, world->machine[1].settings.answers_max);
     if (request != NULL) {
         apply_request(world, view, number, request, answer);
     } else {
         uint32_t format = replica_members_at(replica, (raft_index){index})->format;
-        upgrades_check_entry(world, index, format, NULL);
         model_skip(&rules->model, index, format);
     }
     replays_check_entry(world, view);
@@ -430,6 +441,8 @@ void rules_step(struct world *world, uint32_t node)
     RULE(world, applied >= known->applied, "node %u goes from state %llu back to %llu", node,
          LLU(known->applied), LLU(applied));
     known->applied = applied;
+    if (world->service != NULL)
+        return;
     watchers_look(world, node);
     mirrors_look(world, node);
     replays_look(world, node);

@@ -126,7 +126,7 @@ struct world *faults_world(uint64_t seed, uint32_t nodes)
 /* A majority of undamaged nodes, or else all members, as bits by id. */
 static uint32_t choose_core(struct world *world)
 {
-    if (faults_waive_liveness(world) || world->nemesis.wanted)
+    if (faults_waive_liveness(world) || world->nemesis.wanted || world->service != NULL)
         return nemesis_members(world);
     uint32_t core = 0, have = 0, wanted = world->nodes / 2 + 1;
     if (world_below(world, 2) == 0)
@@ -371,6 +371,8 @@ bool faults_run(struct world *world)
         return !world->broken;
     }
     must_live(world, core, "after the faults");
+    if (world->service != NULL && world->counts.waived == 0)
+        service_finish(world);
     if (!world->broken) {
         TELL(world, 0, "all of them lose power");
         power_cycle(world, core);

@@ -9,7 +9,7 @@ void upgrades_draw(struct world *world)
 {
     if (world->seed % UPGRADES_EVERY != 1)
         return;
-    world->upgrades.from_rows = world->seed / UPGRADES_EVERY % 2 == 1;
+    world->upgrades.from = world->seed / UPGRADES_EVERY % 2 == 1 ? PEER_FORMAT_ROWS : 0;
     uint64_t within_us = world_between(world, 1, 8) * SECOND_US;
     for (uint32_t id = 1; id <= world->nodes; id++)
         world->upgrades.at_us[id] = SECOND_US + world_below(world, within_us);
@@ -38,7 +38,9 @@ void upgrades_step(struct world *world)
 uint32_t upgrades_format(const struct world *world, uint32_t node)
 {
     bool old = world->upgrades.at_us[node] != 0 && world->upgrades.rise == 0;
-    return !old ? PEER_FORMAT : world->upgrades.from_rows ? PEER_FORMAT_ROWS : PEER_FORMAT_ROWS - 1;
+    return !old                        ? PEER_FORMAT
+           : world->upgrades.from != 0 ? world->upgrades.from
+                                       : PEER_FORMAT_ROWS - 1;
 }
 
 void upgrades_check_frame(struct machine *from, uint32_t to, uint16_t kind)

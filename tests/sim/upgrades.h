@@ -1,5 +1,5 @@
 /*
- * A rolling upgrade. In some runs all nodes at first greet as release 0.2.0 or 0.3.0,
+ * A rolling upgrade. In some runs all nodes at first greet as an earlier release,
  * so that their cluster is founded at its format. Each is upgraded at a time of its own, and the
  * leader then raises the format. The nodes run today's code all along; tests/upgrade runs the
  * released programs. These rules hold:
@@ -21,7 +21,7 @@
 
 struct upgrades {
     uint64_t at_us[SIM_NODES + 1]; /* when each node is due; 0: it runs the new version */
-    bool from_rows;  /* the old version has PEER_FORMAT_ROWS, and not the format before */
+    uint32_t from;   /* the format of the old version; 0: the one before PEER_FORMAT_ROWS */
     uint32_t format; /* the highest that an applied entry has set */
     uint64_t rise;   /* the first entry with PEER_FORMAT; 0: none so far */
 };

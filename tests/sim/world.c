@@ -47,9 +47,12 @@ struct world *world_new(uint64_t seed, uint32_t nodes)
 void world_free(struct world *world)
 {
     folders_done(&world->folders);
-    world_now = NULL;
+    world_now = world;
     for (uint32_t id = 1; id <= world->nodes; id++)
         machine_done(&world->machine[id]);
+    if (world->service != NULL)
+        service_free(world->service);
+    world_now = NULL;
     for (size_t i = 0; i < world->queue.count; i++)
         free(world->queue.at[i].packet);
     queue_done(&world->queue);
@@ -110,6 +113,9 @@ static void happen(struct world *world, const struct sim_event *event)
         return;
     case SIM_NEMESIS:
         nemesis_event(world);
+        return;
+    case SIM_SERVICE:
+        service_event(world, event->number);
         return;
     case SIM_TURN:
     case SIM_PACKET:

@@ -19,6 +19,7 @@
 #include "tests/sim/replays.h"
 #include "tests/sim/rollbacks.h"
 #include "tests/sim/rules.h"
+#include "tests/sim/service/service.h"
 #include "tests/sim/story.h"
 #include "tests/sim/upgrades.h"
 #include "tests/sim/watchers.h"
@@ -43,6 +44,8 @@ struct world_counts {
     uint64_t before_rise, rises;   /* commands at the earlier format, and runs that went on */
     uint64_t waived;               /* runs whose liveness was waived, see faults.h */
     uint64_t vetoed_losses, vetoed_rollbacks;
+    uint64_t deliveries, losses;  /* requests that a receiver took, and events.lost */
+    uint64_t commands[UINT8_MAX]; /* by kind: those that succeeded in a run with a service */
 };
 
 struct world {
@@ -66,6 +69,8 @@ struct world {
     struct hostile hostile;
     struct nemesis nemesis;
     struct upgrades upgrades;
+    struct service *service; /* NULL unless the run reaches the receiver */
+    struct machine *running; /* whose clock the node's calls and the sender read */
     struct story story;
     struct world_counts counts;
     bool lies;        /* what options say of the members changes with each start */

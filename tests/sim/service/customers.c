@@ -1,0 +1,466 @@
+/*
+ * The clients of a run that reaches the receiver. Each takes one operation of the table at the end
+ * at a time, in any directory and at any node. No answer may have the mark of another directory,
+ * and the token of another directory must get none.
+ */
+#include "raft/directory/scim/cut.h"
+#include "raft/directory/scim/program.h"
+#include "tests/sim/service/service_state.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define CUSTOMERS   6u
+#define LARGE_BYTES 24000u
+
+struct customer {
+    struct node_call call;
+    struct node_client *node;
+    const struct state_view *view; /* of its node, while an operation begins */
+    uint32_t name;
+    struct directory_row directory;
+    struct scope scope;
+    bool is_intruder;
+    /* The operation goes on here once its write has succeeded. */
+    void (*then)(struct customer *customer, const struct users_answer *answer);
+    struct cut cut;
+    uint32_t part;
+    struct users_load load;
+    uint8_t hash[TOKEN_HASH_BYTES], fresh[TOKEN_HASH_BYTES];
+    char mark[48];
+    uint8_t whole[LARGE_BYTES + 1024];
+};
+
+struct customers {
+    struct customer at[CUSTOMERS];
+    uint64_t think_us, serial, endpoints, resumed;
+    bool has_large; /* One directory's history then exceeds its bytes. */
+    uint64_t token[SERVICE_NAMES];
+    uint8_t hash[SERVICE_NAMES][TOKEN_HASH_BYTES];
+};
+
+#define ALL            (world_now->service->customers)
+#define COMMAND(...)   ((struct users_command){.kind = __VA_ARGS__})
+#define CHANCE(one_in) (service_below(one_in) == 0)
+
+/* --- calls ------------------------------------------------------------------------------------ */
+
+static void begin(void *context);
+
+static void think(struct customer *c)
+{
+    uint64_t most_us = world_now->faults.over ? SECOND_US : ALL->think_us;
+    if (c->call.state == NODE_CALL_CLOSED)
+        (void)service_after(service_below(most_us), begin, c);
+}
+
+static void on_answer(struct node_call *call, const struct node_answer *answer)
+{
+    struct customer *c = CONTAINER_OF(call, struct customer, call);
+    struct users_answer result = {.kind = USERS_REJECTED};
+    struct bytes shown = answer->kind == NODE_WRITTEN   ? answer->written->answer
+                         : answer->kind == NODE_USERS   ? answer->users->users
+                         : answer->kind == NODE_CHANGES ? answer->changes->changes
+                                                        : bytes_of_text("");
+    if (answer->kind == NODE_WRITTEN && users_answer_decode(shown, &result) != 0)
+        abort();
+    RULE(world_now, !service_is_foreign(shown, c->name), "directory %u is shown another's text",
+         c->name);
+    RULE(world_now, !c->is_intruder || answer->kind >= NODE_DENIED,
+         "directory %u is served with another's token", c->name);
+    if (answer->kind == NODE_USERS && answer->users->last == 0)
+        (CHANCE(8) ? node_client_cancel : node_client_more)(c->node, call);
+    void (*then)(struct customer *, const struct users_answer *) = c->then;
+    c->then = NULL;
+    if (then != NULL && (result.kind == USERS_SCIM_DONE || result.kind == USERS_TOKEN ||
+                         result.kind == USERS_WEBHOOK_DONE || result.kind == USERS_NOT_FOUND))
+        then(c, &result);
+    think(c);
+}
+
+static void ask(struct customer *c, struct call call)
+{
+    c->call = (struct node_call){.ask = call, .on_answer = on_answer};
+    (void)!node_client_ask(c->node, &c->call);
+}
+
+static struct request_id new_id(void)
+{
+    struct request_id id = {{0}};
+    ALL->serial++;
+    memcpy(id.at, &ALL->serial, sizeof(ALL->serial));
+    return id;
+}
+
+static struct bytes encode(struct customer *c, struct users_command command)
+{
+    struct writer out = writer_of(c->whole, sizeof(c->whole));
+    struct users_traits traits = users_command_traits(command.kind);
+    if (!traits.global)
+        command.scope = c->scope;
+    if (traits.role == TOKEN_ADMIN)
+        command.scope.token.len = 0;
+    c->is_intruder &= !traits.global && command.scope.token.len > 0;
+    users_command_put(&out, &command);
+    assert(!out.bad);
+    return writer_bytes(&out);
+}
+
+static void submit(struct customer *c, struct users_command command)
+{
+    bool shows = command.kind == USERS_SCIM && CHANCE(2);
+    ask(c, (struct call){CALL_WRITE, .write = {.request = new_id(),
+                                               .command = encode(c, command),
+                                               .shows = shows,
+                                               .links = shows}});
+}
+
+/* --- users and groups ------------------------------------------------------------------------- */
+
+static uint64_t any_id(const struct customer *c, enum item_type type)
+{
+    struct row row = {TABLE_USERS, .user = {.directory = c->directory.number}};
+    if (type == ITEM_GROUP)
+        row = (struct row){TABLE_GROUPS, .group = {.directory = c->directory.number}};
+    struct map_range range = view_range(c->view, &row, 1);
+    struct map_cursor cursor;
+    range.first += service_below(range.end - range.first);
+    if (!view_first_row(c->view, range, &cursor, &row))
+        return 1;
+    return type == ITEM_USER ? row.user.id : row.group.id;
+}
+
+static void write_plain(struct customer *c)
+{
+    struct user_texts texts = {.name = bytes_of_text(c->mark)};
+    uint64_t id = any_id(c, ITEM_USER);
+    const struct users_command commands[] = {
+        COMMAND(USERS_CREATE, .create = {texts}), COMMAND(USERS_REPLACE, .replace = {id, texts}),
+        COMMAND(USERS_PATCH, .patch = {id, USERS_SETS_ALL, texts}),
+        COMMAND(USERS_DELETE, .delete = {id}),
+        COMMAND(USERS_ERASE, .erase = {id - (id > 1 && CHANCE(2))})};
+    submit(c, commands[service_below(ARRAY_LEN(commands))]);
+}
+
+static void send_part(struct customer *c, const struct users_answer *answer)
+{
+    static uint8_t encoded[CUT_ENTRY_BYTES_MAX];
+    struct writer out = writer_of(encoded, sizeof(encoded));
+    bool is_last = c->part == cut_parts(&c->cut);
+    (void)answer;
+    cut_put(&out, &c->cut, c->part++);
+    c->then = is_last ? NULL : send_part;
+    ask(c, (struct call){CALL_WRITE, .write = {.request = is_last ? c->cut.id : new_id(),
+                                               .command = writer_bytes(&out)}});
+}
+
+static void write_scim(struct customer *c, enum item_type type, const char *document,
+                       struct bytes members)
+{
+    uint64_t dice = service_below(10);
+    struct users_scim scim = {SCIM_REPLACE, type, any_id(c, type), bytes_of_text(document),
+                              members};
+    if (dice < 3)
+        scim = (struct users_scim){SCIM_CREATE, type, 0, scim.change, members};
+    else if (dice == 3)
+        scim = (struct users_scim){SCIM_DELETE, type, .id = scim.id};
+    if (!CHANCE(8)) {
+        submit(c, COMMAND(USERS_SCIM, .scim = scim));
+        return;
+    }
+    struct bytes whole = encode(c, COMMAND(USERS_SCIM, .scim = scim));
+    c->cut = (struct cut){whole, new_id(), whole.len / 2};
+    c->part = 0;
+    send_part(c, NULL);
+}
+
+static void write_user(struct customer *c)
+{
+    static char document[LARGE_BYTES + 256];
+    snprintf(document, sizeof(document), "{\"userName\":\"%s\",\"active\":%s,\"title\":\"%*s\"}",
+             c->mark, CHANCE(3) ? "false" : "true",
+             ALL->has_large && c->name == 1 ? (int)LARGE_BYTES : 1, "x");
+    write_scim(c, ITEM_USER, document, bytes_of_text(""));
+}
+
+static void write_group(struct customer *c)
+{
+    char document[96];
+    uint8_t members[512];
+    struct writer out = writer_of(members, sizeof(members));
+    uint64_t previous = 0, first = ref_of(ITEM_USER, any_id(c, CHANCE(2) ? ITEM_USER : ITEM_GROUP));
+    snprintf(document, sizeof(document), "{\"displayName\":\"%s\"}", c->mark);
+    put_u8(&out, MEMBERS_REPLACE);
+    for (uint64_t ref = first; ref < first + 24; ref += 1 + service_below(3))
+        member_change_put(&out, &previous, (struct member_change){ref, false});
+    write_scim(c, ITEM_GROUP, document, writer_bytes(&out));
+}
+
+static void keep_id(struct customer *c, const struct users_answer *answer)
+{
+    uint8_t encoded[USERS_COMMAND_BYTES_MAX];
+    struct writer out = writer_of(encoded, sizeof(encoded));
+    uint64_t id = ref_id(answer->scim_done.ref) + 1;
+    users_command_put(&out, &COMMAND(USERS_CREATE, .create = {{.name = bytes_of_text(c->mark)}}));
+    if (id <= c->directory.last_id + 3)
+        submit(c, COMMAND(USERS_KEEP, .keep = {id, writer_bytes(&out)}));
+}
+
+static void import_user(struct customer *c)
+{
+    c->then = keep_id;
+    submit(c, COMMAND(USERS_RESERVE, .reserve = {ref_of(ITEM_USER, c->directory.last_id + 3)}));
+}
+
+static void read_directory(struct customer *c)
+{
+    uint8_t consistency = CHANCE(2) ? CALL_STALE : CALL_LINEARIZABLE;
+    bool scim = !CHANCE(3);
+    const struct call calls[] = {
+        {CALL_QUERY, .query = {.consistency = consistency,
+                               .types = 3,
+                               .links = 3,
+                               .limit = 1000,
+                               .scope = c->scope}},
+        {CALL_LIST, .list = {.consistency = consistency,
+                             .by = CHANCE(3) ? CALL_BY_REFUSALS : CALL_BY_ID,
+                             .scope = c->scope}},
+        {CALL_FOLLOW, .follow = {.after = CHANCE(2) ? 0 : c->view->index,
+                                 .consistency = consistency,
+                                 .wait_ms = CHANCE(4) ? 200 : 0,
+                                 .scim = scim,
+                                 .events.order = scim && CHANCE(2) ? EVENTS_ASCENDING : 0,
+                                 .scope = c->scope}},
+        {CALL_AUTHORIZE, .authorize = {.role = TOKEN_READ, .scope = c->scope}}};
+    ask(c, calls[service_below(ARRAY_LEN(calls))]);
+}
+
+/* --- directories and tokens ------------------------------------------------------------------- */
+
+static void finish_load(struct customer *c, const struct users_answer *answer)
+{
+    (void)answer;
+    c->load.finishes = 1;
+    submit(c, COMMAND(USERS_LOAD, .load = c->load));
+}
+
+static void load_rows(struct customer *c, const struct users_answer *answer)
+{
+    uint8_t rows[1024], stored[256];
+    struct writer out = writer_of(rows, sizeof(rows));
+    for (uint64_t id = 1; id <= 5; id++) {
+        struct row row = {TABLE_USERS, .user = {.id = id, .name = bytes_of_text(c->mark)}};
+        struct writer key = writer_of(stored, 64), value = writer_of(stored + 64, 192);
+        row_key_put(&key, &row, ROW_WHOLE_KEY);
+        row_value_put(&value, &row);
+        put_bytes(&out, writer_bytes(&key));
+        put_bytes(&out, writer_bytes(&value));
+        c->load.digest += map_row_hash(writer_bytes(&key), writer_bytes(&value));
+    }
+    c->load.load = answer->scim_done.ref;
+    c->then = finish_load;
+    submit(c, COMMAND(USERS_LOAD_ROWS, .load_rows = {c->load.load, writer_bytes(&out)}));
+}
+
+static void add_directory(struct customer *c)
+{
+    struct bytes name = service_name(c->name);
+    if (CHANCE(3)) {
+        c->load = (struct users_load){.last_event = service_below(20),
+                                      .info = {.name = name, .history_days = 1}};
+        c->then = load_rows;
+        submit(c, COMMAND(USERS_LOAD, .load = c->load));
+    } else if (CHANCE(4)) {
+        submit(c, COMMAND(USERS_ADD_DIRECTORY, .add_directory = {name, 400000}));
+    } else {
+        submit(c,
+               COMMAND(USERS_CONFIGURE,
+                       .configure = {name, CONFIGURE_CREATE | CONFIGURE_QUOTA | CONFIGURE_HISTORY,
+                                     400000, .history_days = 1}));
+    }
+}
+
+/* `default` stays as it is, because the rules of liveness write there. */
+static void change_directory(struct customer *c)
+{
+    struct bytes name = service_name(c->name);
+    if (c->name == 0)
+        return;
+    if (c->directory.frozen != 0 || CHANCE(2))
+        submit(c, COMMAND(USERS_CONFIGURE,
+                          .configure = {name, CONFIGURE_FROZEN | CONFIGURE_CUSTOMER_ID,
+                                        .customer_id = bytes_of_text(c->mark),
+                                        .frozen = c->directory.frozen == 0}));
+    else if (CHANCE(2))
+        submit(c, COMMAND(USERS_SET_QUOTA, .set_quota = {name, 4000u << service_below(9)}));
+    else
+        submit(c, COMMAND(USERS_REMOVE_DIRECTORY, .remove_directory = {name}));
+}
+
+static void use_token(struct customer *c, const struct users_answer *answer)
+{
+    if (answer->kind != USERS_TOKEN ||
+        !bytes_equal(answer->token.info.directory, service_name(c->name)))
+        return;
+    ALL->token[c->name] = answer->token.info.id;
+    memcpy(ALL->hash[c->name], c->fresh, TOKEN_HASH_BYTES);
+}
+
+static void change_token(struct customer *c)
+{
+    struct bytes hash = ledger_hash(++ALL->serial, c->fresh);
+    uint64_t token = ALL->token[c->name];
+    c->then = use_token;
+    if (token != 0 && CHANCE(3))
+        submit(c, COMMAND(USERS_EXCHANGE, .exchange = {token, hash},
+                          .scope.token = bytes_of(ALL->hash[c->name], TOKEN_HASH_BYTES)));
+    else if (token != 0 && CHANCE(4))
+        submit(c, COMMAND(USERS_REVOKE_TOKEN, .revoke_token = {token}));
+    else
+        submit(c, COMMAND(USERS_ADD_TOKEN, .keyed = true, .key.id = new_id(),
+                          .add_token = {bytes_of_text("idp"), TOKEN_WRITE, service_name(c->name), 0,
+                                        hash}));
+}
+
+static void note_refusal(struct customer *c)
+{
+    uint8_t packed[NOTE_BYTES_MAX];
+    struct writer out = writer_of(packed, sizeof(packed));
+    put_note(&out, (struct note){.token = ALL->token[c->name],
+                                 .directory = service_name(c->name),
+                                 .index = c->view->index,
+                                 .refusal = {.time_us = c->view->counters.time_ms * 1000,
+                                             .count = 1,
+                                             .status = 409,
+                                             .subject = bytes_of_text(c->mark)}});
+    submit(c, COMMAND(USERS_NOTES, .notes = {writer_bytes(&out)}));
+}
+
+static void scrape(struct customer *c)
+{
+    c->is_intruder = false;
+    ask(c, (struct call){.kind = CALL_METRICS});
+}
+
+/* --- endpoints -------------------------------------------------------------------------------- */
+
+static struct users_webhook any_settings(uint8_t verb)
+{
+    static const uint32_t batches[] = {1, 1, 7, WEBHOOK_BATCH_MAX};
+    static const uint64_t types[] = {0, 0, 0, 1u << EVENT_USER_DEACTIVATED,
+                                     1u << EVENT_GROUP_DELETED | 1u << EVENT_DIRECTORY_DELETED};
+    return (struct users_webhook){.verb = verb,
+                                  .types = types[service_below(ARRAY_LEN(types))],
+                                  .batch = batches[service_below(ARRAY_LEN(batches))]};
+}
+
+static void add_endpoint(struct customer *c)
+{
+    char url[32];
+    struct users_webhook webhook = any_settings(WEBHOOK_CREATE);
+    snprintf(url, sizeof(url), "http://app/%u", (unsigned)++ALL->endpoints);
+    webhook.url = bytes_of_text(url);
+    webhook.sets = WEBHOOK_URL | WEBHOOK_TYPES | WEBHOOK_BATCH;
+    webhook.secret = bytes_of(c->fresh, WEBHOOK_SECRET_BYTES);
+    if (CHANCE(3))
+        webhook.directory = service_name(c->name);
+    submit(c, COMMAND(USERS_WEBHOOK, .webhook = webhook));
+}
+
+static void change_endpoint(struct customer *c)
+{
+    static const uint8_t verbs[] = {WEBHOOK_CHANGE, WEBHOOK_CHANGE, WEBHOOK_CHANGE,
+                                    WEBHOOK_CHANGE, WEBHOOK_SEEK,   WEBHOOK_SEEK,
+                                    WEBHOOK_TEST,   WEBHOOK_ROTATE, WEBHOOK_DELETE};
+    struct users_webhook webhook = any_settings(verbs[service_below(ARRAY_LEN(verbs))]);
+    uint64_t last = c->directory.last_event;
+    if (world_now->faults.over)
+        return; /* A change wakes all lanes, which would hide one that the sender has forgotten. */
+    webhook.id = 1 + service_below(c->view->counters.webhooks);
+    if (webhook.verb == WEBHOOK_CHANGE) {
+        webhook.sets = WEBHOOK_BATCH | WEBHOOK_PAUSED | (CHANCE(8) ? WEBHOOK_TYPES : 0);
+        webhook.paused = CHANCE(5);
+    } else if (webhook.verb == WEBHOOK_SEEK) {
+        webhook.directory = service_name(c->name);
+        webhook.sequence = last + 1 - service_below(last < 40 ? last + 1 : 40);
+    } else if (webhook.verb == WEBHOOK_ROTATE) {
+        webhook.secret = bytes_of(c->fresh, WEBHOOK_SECRET_BYTES);
+    }
+    submit(c, COMMAND(USERS_WEBHOOK, .webhook = webhook));
+}
+
+/* At the end each endpoint is resumed once, which also ends its pauses. */
+static void resume_endpoints(struct customer *c, const struct users_answer *answer)
+{
+    ALL->resumed += answer != NULL;
+    c->then = resume_endpoints;
+    if (ALL->resumed < ALL->endpoints)
+        submit(c, COMMAND(USERS_WEBHOOK, .webhook = {.verb = WEBHOOK_CHANGE,
+                                                     .id = ALL->resumed + 1,
+                                                     .sets = WEBHOOK_PAUSED}));
+}
+
+/* --- the choice ------------------------------------------------------------------------------- */
+
+static void operate(struct customer *c)
+{
+    static const struct {
+        void (*begin)(struct customer *c);
+        uint64_t weight;
+    } operations[] = {
+        {write_user, 40},     {write_group, 8},      {write_plain, 8},  {import_user, 1},
+        {read_directory, 20}, {change_directory, 2}, {change_token, 4}, {note_refusal, 1},
+        {scrape, 1},          {change_endpoint, 2},
+    };
+    uint64_t sum = 0;
+    size_t i = 0;
+    for (size_t k = 0; k < ARRAY_LEN(operations); k++)
+        sum += operations[k].weight;
+    for (uint64_t dice = service_below(sum); dice >= operations[i].weight; i++)
+        dice -= operations[i].weight;
+    if (!directory_find(c->view, service_name(c->name), &c->directory))
+        add_directory(c);
+    else if (c->directory.frozen != 0 && CHANCE(4))
+        change_directory(c);
+    else if (view_count(c->view, TABLE_WEBHOOKS) < 4 && c->view->counters.directories > 0 &&
+             ALL->endpoints < SERVICE_ENDPOINTS && CHANCE(6))
+        add_endpoint(c);
+    else
+        operations[i].begin(c);
+}
+
+static void begin(void *context)
+{
+    struct customer *c = context;
+    struct service *service = world_now->service;
+    const struct service_host *host = &service->host[1 + service_below(world_now->nodes)];
+    c->name = CHANCE(4) ? 1 : (uint32_t)service_below(service->names);
+    uint32_t owner = CHANCE(20) ? (uint32_t)service_below(service->names) : c->name;
+    c->node = host->worker;
+    c->then = NULL;
+    c->scope = (struct scope){.directory = c->name > 0 ? service_name(c->name) : bytes_of_text("")};
+    if (ALL->token[owner] != 0 && CHANCE(2))
+        c->scope.token =
+            bytes_of(memcpy(c->hash, ALL->hash[owner], sizeof(c->hash)), sizeof(c->hash));
+    c->is_intruder = owner != c->name && c->scope.token.len > 0;
+    snprintf(c->mark, sizeof(c->mark), "mark-%u-%u", c->name, (unsigned)++ALL->serial);
+    if (machine_up(host->machine) && !world_now->clients.quiet) {
+        c->view = replica_view(host->machine->replica);
+        operate(c);
+    } else if (service->is_ending && c == ALL->at) {
+        resume_endpoints(c, NULL);
+    }
+    think(c);
+}
+
+struct customers *customers_new(void)
+{
+    struct customers *all = calloc(1, sizeof(*all));
+    assert(all != NULL);
+    all->has_large = CHANCE(6);
+    all->think_us = all->has_large || CHANCE(2) ? 40000 : 200000;
+    for (unsigned i = 0; i < CUSTOMERS; i++)
+        (void)service_after(0, begin, &all->at[i]);
+    return all;
+}

@@ -1,0 +1,312 @@
+#include "tests/sim/service/deliveries.h"
+
+#include "raft/directory/history/events.h"
+#include "raft/directory/scim/document.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+struct recorded {
+    uint64_t sequence, type, index, at_us;
+};
+
+/* All events under one name. */
+struct history {
+    size_t count;
+    struct recorded *at;
+    size_t deleted;   /* The events before this one went with their directory. */
+    uint64_t expired; /* the highest sequence number that has expired */
+};
+
+/* One directory at one endpoint. The first three are places in its history. */
+struct track {
+    size_t taken; /* Nothing before it is missing. */
+    size_t owed;  /* The same, but a seek also moves it back. */
+    size_t known; /* The sender of `session` has had a 2xx up to here. */
+    uint64_t session;
+    bool is_sought;
+    uint64_t served_us; /* UINT64_MAX while it is refused */
+};
+
+struct endpoint {
+    uint64_t url; /* its number in the URL */
+    uint64_t since, version, changed_us;
+    uint64_t always, ever; /* the types that it has always wanted, and at some time */
+    uint32_t bound;        /* a name, or SERVICE_NAMES */
+    bool exists, is_paused;
+    uint64_t answers_us; /* since when its receiver answers; UINT64_MAX while it is away */
+    struct track track[SERVICE_NAMES];
+};
+
+struct deliveries {
+    struct history history[SERVICE_NAMES];
+    struct endpoint endpoint[SERVICE_ENDPOINTS + 1];
+    bool may_overstate; /* Events expired in a format that does not keep their types. */
+};
+
+struct deliveries *deliveries_new(void)
+{
+    struct deliveries *deliveries = calloc(1, sizeof(*deliveries));
+    assert(deliveries != NULL);
+    return deliveries;
+}
+
+void deliveries_free(struct deliveries *deliveries)
+{
+    for (uint32_t name = 0; name < SERVICE_NAMES; name++)
+        free(deliveries->history[name].at);
+    free(deliveries);
+}
+
+static uint64_t later(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+/* Returns the place after the events up to this sequence number. */
+static size_t place_after(const struct history *history, uint64_t sequence)
+{
+    size_t place = history->count;
+    while (place > 0 && history->at[place - 1].sequence > sequence)
+        place--;
+    return place;
+}
+
+/* Returns the place of the next event that must arrive, or the end. */
+static size_t next_due(const struct endpoint *endpoint, uint32_t name, size_t place)
+{
+    const struct history *history = &world_now->service->deliveries->history[name];
+    for (; place < history->count; place++) {
+        const struct recorded *event = &history->at[place];
+        if ((endpoint->bound == name || endpoint->bound == SERVICE_NAMES) &&
+            event->index > endpoint->since && (endpoint->always >> event->type & 1) != 0 &&
+            (place >= history->deleted || event->type == EVENT_DIRECTORY_DELETED))
+            break;
+    }
+    return place;
+}
+
+/* --- recording -------------------------------------------------------------------------------- */
+
+static void record_events(struct deliveries *all, const struct state_view *view)
+{
+    static uint8_t page[EVENT_BYTES_MAX];
+    struct events_reader reader = {.choice.order = EVENTS_ASCENDING,
+                                   .place.after = view->index - 1};
+    for (struct writer out = writer_of(page, sizeof(page));
+         !reader.last && events_next(view, &reader, &out); out.at = page) {
+        for (struct reader in = reader_of(writer_bytes(&out)); reader_left(&in) > 0;) {
+            struct event event = get_event(&in);
+            struct history *history = &all->history[service_name_of(event.directory)];
+            history->at = service_grow(history->at, &history->count, sizeof(*history->at));
+            history->at[history->count - 1] =
+                (struct recorded){event.sequence, event.type, view->index, world_now->now_us};
+            if (event.type == EVENT_DIRECTORY_DELETED)
+                history->deleted = history->count;
+        }
+    }
+    for (uint32_t name = 0; name < world_now->service->names; name++) {
+        struct directory_row directory;
+        struct event_row lost;
+        if (directory_find(view, service_name(name), &directory) &&
+            events_find_lost(view, directory.number, &lost)) {
+            all->history[name].expired = lost.sequence;
+            all->may_overstate |= view->counters.format < WEBHOOK_FORMAT_LANES;
+        }
+    }
+}
+
+static uint64_t number_in(struct bytes url)
+{
+    struct reader in = reader_of(url);
+    json_get_literal(&in, "http://app/");
+    return json_get_u64(&in);
+}
+
+static void record_endpoint(struct deliveries *all, const struct state_view *view,
+                            const struct webhook_row *row)
+{
+    struct endpoint *endpoint = &all->endpoint[row->id];
+    uint64_t types = row->types != 0 ? row->types : UINT64_MAX;
+    if (endpoint->version == 0)
+        *endpoint = (struct endpoint){number_in(row->url), row->since, .always = types,
+                                      .bound = service_name_of(row->directory), .exists = true};
+    if (row->version != endpoint->version)
+        endpoint->changed_us = world_now->now_us;
+    endpoint->version = row->version;
+    endpoint->always &= types;
+    endpoint->ever |= types;
+    endpoint->is_paused = row->paused != WEBHOOK_RUNS;
+    for (uint32_t name = 0; name < SERVICE_NAMES; name++) {
+        struct row lane = {TABLE_POSITIONS,
+                           .position = {.webhook = row->id, .name = service_name(name)}};
+        struct track *track = &endpoint->track[name];
+        if (!view_get(view, &lane) || lane.position.sought != view->index)
+            continue;
+        TELL(world_now, 0, "endpoint % seeks directory % to %", row->id, name,
+             lane.position.sequence);
+        track->owed = place_after(&all->history[name], lane.position.sequence);
+        track->taken = later(track->taken, track->owed);
+        track->is_sought = true;
+    }
+}
+
+void deliveries_record(const struct state_view *view)
+{
+    struct deliveries *all = world_now->service->deliveries;
+    record_events(all, view);
+    for (uint64_t id = 1; id <= SERVICE_ENDPOINTS && view->counters.webhooks_changed == view->index;
+         id++) {
+        struct row row = {TABLE_WEBHOOKS, .webhook = {.id = id}};
+        all->endpoint[id].exists = view_get(view, &row);
+        if (all->endpoint[id].exists)
+            record_endpoint(all, view, &row.webhook);
+    }
+}
+
+/* --- requests --------------------------------------------------------------------------------- */
+
+static struct bytes text_of(struct bytes json, const char *name)
+{
+    struct bytes value = document_member(json, name);
+    return value.len >= 2 ? bytes_of(value.at + 1, value.len - 2) : value;
+}
+
+static uint64_t number_of(struct bytes json, const char *name)
+{
+    struct reader in = reader_of(document_member(json, name));
+    return json_get_u64(&in);
+}
+
+/* Adds an event to the request. Returns the rule that it breaks, or NULL. */
+static const char *add_event(const struct deliveries *all, struct delivery *delivery,
+                             struct bytes json)
+{
+    const struct endpoint *endpoint = &all->endpoint[delivery->endpoint];
+    uint32_t name = service_name_of(text_of(json, "directory"));
+    unsigned type = event_type_named(text_of(json, "type"));
+    bool is_first = delivery->end == 0, is_wanted = false;
+    if (type == EVENT_WEBHOOK_TEST)
+        return NULL;
+    if (name == SERVICE_NAMES || service_is_foreign(json, name) ||
+        (!is_first && name != delivery->name) ||
+        (endpoint->bound != SERVICE_NAMES && endpoint->bound != name))
+        return "is foreign";
+    const struct history *history = &all->history[name];
+    const struct track *track = &endpoint->track[name];
+    uint64_t last = number_of(json, "sequence");
+    uint64_t from = type == EVENT_LOST ? number_of(document_member(json, "data"), "first") : last;
+    size_t first = place_after(history, from - 1), end = place_after(history, last);
+    for (size_t i = first; i < end; i++)
+        is_wanted |= (endpoint->ever >> history->at[i].type & 1) != 0 &&
+                     (history->at[i].index > endpoint->since || track->is_sought);
+    if (type == EVENT_LOST && (last > history->expired || !(is_wanted || all->may_overstate)))
+        return "is a false loss";
+    if (type != EVENT_LOST && (!is_wanted || history->at[first].type != type))
+        return "was not recorded for it";
+    if (first < delivery->end ||
+        (first < track->known && track->session == delivery->session && !track->is_sought))
+        return "is out of order";
+    if (next_due(endpoint, name, is_first ? track->taken : delivery->end) < first)
+        return "follows a gap";
+    world_now->counts.losses += type == EVENT_LOST;
+    delivery->name = name;
+    delivery->first = is_first ? first : delivery->first;
+    delivery->end = end;
+    return NULL;
+}
+
+struct delivery deliveries_begin(const char *url, struct bytes body)
+{
+    const struct deliveries *all = world_now->service->deliveries;
+    struct delivery delivery = {SERVICE_ENDPOINTS,
+                                world_now->service->host[world_now->running->id].session,
+                                .name = SERVICE_NAMES};
+    while (delivery.endpoint > 0 &&
+           all->endpoint[delivery.endpoint].url != number_in(bytes_of_text(url)))
+        delivery.endpoint--;
+    assert(delivery.endpoint > 0);
+    if (bytes_equal(text_of(body, "type"), bytes_of_text("batch")))
+        body = document_member(body, "data");
+    struct reader in = reader_of(body);
+    for (struct bytes json; document_next_element(&in, body, &json);) {
+        const char *why = add_event(all, &delivery, json);
+        RULE(world_now, why == NULL, "an event for endpoint %" PRIu64 " %s: %.*s",
+             delivery.endpoint, why, (int)json.len, (const char *)json.at);
+    }
+    TELL(world_now, world_now->running->id, "posts to endpoint %: directory %, places % to %",
+         delivery.endpoint, delivery.name, delivery.first, delivery.end);
+    return delivery;
+}
+
+void deliveries_decide(const struct delivery *delivery, enum delivery_end end)
+{
+    struct endpoint *endpoint = &world_now->service->deliveries->endpoint[delivery->endpoint];
+    if (end == DELIVERY_VANISHED)
+        endpoint->answers_us = UINT64_MAX;
+    if (delivery->name == SERVICE_NAMES || end == DELIVERY_VANISHED)
+        return;
+    struct track *track = &endpoint->track[delivery->name];
+    track->served_us = UINT64_MAX;
+    if (end != DELIVERY_TAKEN)
+        return;
+    track->taken = later(track->taken, delivery->end);
+    if (next_due(endpoint, delivery->name, track->owed) >= delivery->first)
+        track->owed = later(track->owed, delivery->end);
+    world_now->counts.deliveries++;
+}
+
+void deliveries_answer(const struct delivery *delivery, enum delivery_end end)
+{
+    struct endpoint *endpoint = &world_now->service->deliveries->endpoint[delivery->endpoint];
+    TELL(world_now, world_now->running->id, "hears from endpoint %: directory %, end %",
+         delivery->endpoint, delivery->name, end);
+    if (end == DELIVERY_VANISHED)
+        endpoint->answers_us = UINT64_MAX;
+    else if (end != DELIVERY_IGNORED && endpoint->answers_us == UINT64_MAX)
+        endpoint->answers_us = world_now->now_us;
+    if (end != DELIVERY_TAKEN || delivery->name == SERVICE_NAMES)
+        return;
+    struct track *track = &endpoint->track[delivery->name];
+    track->known = delivery->end;
+    track->session = delivery->session;
+    track->served_us = world_now->now_us;
+}
+
+/* --- liveness --------------------------------------------------------------------------------- */
+
+void deliveries_check_service(void)
+{
+    const struct deliveries *all = world_now->service->deliveries;
+    for (unsigned id = 1; id <= SERVICE_ENDPOINTS; id++) {
+        const struct endpoint *e = &all->endpoint[id];
+        uint64_t able_us = later(later(e->answers_us, e->changed_us), world_now->service->calm_us);
+        for (uint32_t name = 0; name < SERVICE_NAMES && e->exists && !e->is_paused; name++) {
+            size_t due = next_due(e, name, e->track[name].owed);
+            if (due == all->history[name].count)
+                continue;
+            uint64_t since_us =
+                later(later(able_us, e->track[name].served_us), all->history[name].at[due].at_us);
+            RULE(world_now,
+                 since_us > world_now->now_us || world_now->now_us - since_us <= DELIVERIES_WAIT_US,
+                 "endpoint %u does not serve the healthy directory %u", id, name);
+        }
+    }
+}
+
+bool deliveries_are_complete(bool is_due)
+{
+    const struct deliveries *all = world_now->service->deliveries;
+    for (unsigned id = 1; id <= SERVICE_ENDPOINTS; id++) {
+        const struct endpoint *e = &all->endpoint[id];
+        for (uint32_t name = 0; name < SERVICE_NAMES && e->exists; name++) {
+            size_t due = next_due(e, name, e->track[name].owed);
+            if (due == all->history[name].count)
+                continue;
+            RULE(world_now, !is_due, "endpoint %u never gets event %" PRIu64 " of directory %u", id,
+                 all->history[name].at[due].sequence, name);
+            return false;
+        }
+    }
+    return true;
+}

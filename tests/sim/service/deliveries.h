@@ -1,0 +1,53 @@
+/*
+ * The rules of delivery. Each event is recorded when its entry is first applied, and every request
+ * of any sender is compared with that record.
+ *
+ *  1. No foreign event: a request has recorded events of one directory, which its endpoint is to
+ *     get, and no text of another directory.
+ *  2. Order: the events of a request rise. Without a seek, a sender repeats none that it knows to
+ *     be delivered.
+ *  3. No gap: before an event is sent, the receiver has taken each earlier one, or an events.lost
+ *     for it. Only a seek or the deletion of the directory waives that.
+ *  4. No false loss: events.lost names only expired events, one of which the endpoint was to get.
+ *  5. Service: beside a healthy cluster, a directory that the receiver has not refused waits at
+ *     most DELIVERIES_WAIT_US from the receiver's first answer.
+ *  6. In the end everything has arrived, also what a seek has asked for again.
+ */
+#ifndef ROLLCALL_TESTS_SIM_DELIVERIES_H
+#define ROLLCALL_TESTS_SIM_DELIVERIES_H
+
+#include "tests/sim/service/service_state.h"
+
+#define DELIVERIES_WAIT_US (5 * SECOND_US)
+
+/* A request. `name` is SERVICE_NAMES for a test event. It covers the record from `first` to `end`.
+ */
+struct delivery {
+    uint64_t endpoint, session;
+    uint32_t name;
+    size_t first, end;
+};
+
+enum delivery_end {
+    DELIVERY_TAKEN,
+    DELIVERY_REFUSED,  /* for its directory or its size: the lane may rest */
+    DELIVERY_IGNORED,  /* likewise, without an answer */
+    DELIVERY_VANISHED, /* The whole receiver was away. */
+};
+
+struct deliveries *deliveries_new(void);
+void deliveries_free(struct deliveries *deliveries);
+
+/* Records the events and the endpoints of an entry. */
+void deliveries_record(const struct state_view *view);
+/* Checks a request that the running machine's sender begins: rules 1 to 4. */
+struct delivery deliveries_begin(const char *url, struct bytes body);
+/* The receiver decides, and later its sender may hear of that. */
+void deliveries_decide(const struct delivery *delivery, enum delivery_end end);
+void deliveries_answer(const struct delivery *delivery, enum delivery_end end);
+
+void deliveries_check_service(void);
+/* Rule 6, which is broken if the result is false and it `is_due`. */
+bool deliveries_are_complete(bool is_due);
+
+#endif

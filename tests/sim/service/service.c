@@ -1,0 +1,292 @@
+#include "raft/sys/clock.h"
+#include "raft/sys/log.h"
+#include "tests/sim/machine_state.h"
+#include "tests/sim/service/deliveries.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define DAY_US (25 * 3600 * SECOND_US)
+
+struct service_alarm {
+    void (*ring)(void *context);
+    void *context;
+    struct machine *machine;
+};
+
+/* --- what the product's code gets in place of raft/sys ---------------------------------------- */
+
+uint64_t clock_ms(void)
+{
+    return machine_now_us(world_now->running) / 1000;
+}
+
+uint64_t clock_wall_ms(void)
+{
+    return machine_wall_ms(world_now->running);
+}
+
+static void disturb(struct service *service)
+{
+    if (service->calm_us != UINT64_MAX)
+        service->calm_us = world_now->now_us;
+}
+
+void log_event(const char *event, const char *format, ...)
+{
+    struct service *service = world_now->service;
+    (void)format;
+    TELL(world_now, world_now->running->id, event);
+    if (strcmp(event, "sending") != 0 && strcmp(event, "standing_by") != 0)
+        return;
+    service->host[world_now->running->id].session = ++service->sessions;
+    disturb(service);
+}
+
+/* --- alarms and names ------------------------------------------------------------------------- */
+
+void *service_grow(void *array, size_t *count, size_t size)
+{
+    if ((*count & (*count - 1)) == 0 && (array = realloc(array, (2 * *count + 1) * size)) == NULL)
+        abort();
+    memset((char *)array + (*count)++ * size, 0, size);
+    return array;
+}
+
+uint64_t service_after(uint64_t us, void (*ring)(void *context), void *context)
+{
+    struct service *service = world_now->service;
+    service->alarm = service_grow(service->alarm, &service->alarms, sizeof(*service->alarm));
+    service->alarm[service->alarms - 1] = (struct service_alarm){ring, context, world_now->running};
+    world_push(world_now, world_now->now_us + us,
+               (struct sim_event){.kind = SIM_SERVICE, .number = service->alarms});
+    return service->alarms;
+}
+
+void service_cancel(uint64_t alarm)
+{
+    if (alarm != 0)
+        world_now->service->alarm[alarm - 1].ring = NULL;
+}
+
+void service_event(struct world *world, uint64_t number)
+{
+    struct service_alarm alarm = world->service->alarm[number - 1];
+    world->running = alarm.machine;
+    if (alarm.ring != NULL)
+        alarm.ring(alarm.context);
+}
+
+/* Many names have the same length, and some are prefixes of others. */
+struct bytes service_name(uint32_t name)
+{
+    static char names[SERVICE_NAMES][16] = {"default"};
+    if (names[name][0] == '\0')
+        snprintf(names[name], sizeof(names[name]), "firm%u", name);
+    return bytes_of_text(names[name]);
+}
+
+uint32_t service_name_of(struct bytes text)
+{
+    uint32_t name = 0;
+    while (name < SERVICE_NAMES && !bytes_equal(service_name(name), text))
+        name++;
+    return name;
+}
+
+bool service_is_foreign(struct bytes bytes, uint32_t name)
+{
+    char own[24];
+    size_t len = (size_t)snprintf(own, sizeof(own), "mark-%u-", name);
+    for (const uint8_t *at; bytes.len > 0 && (at = memmem(bytes.at, bytes.len, own, 5)) != NULL;) {
+        bytes = bytes_from(bytes, (size_t)(at - bytes.at) + 1);
+        if (bytes.len + 1 < len || memcmp(at, own, len) != 0)
+            return true;
+    }
+    return false;
+}
+
+/* --- a machine's parts ------------------------------------------------------------------------ */
+
+static void restart_sender(void *context);
+
+static void run_sender(void *context)
+{
+    struct service_host *host = context;
+    if (!sender_run(host->sender))
+        restart_sender(host);
+}
+
+static void wake_sender(void *context, uint64_t in_ms)
+{
+    struct service_host *host = context;
+    service_cancel(host->alarm);
+    host->alarm = service_after(in_ms * 1000 + 50, run_sender, host);
+}
+
+static uint64_t draw(void *context)
+{
+    (void)context;
+    return world_random(world_now);
+}
+
+static void restart_sender(void *context)
+{
+    struct service_host *host = context;
+    world_now->running = host->machine;
+    TELL(world_now, host->machine->id, "its sender starts");
+    if (host->sender != NULL)
+        sender_free(host->sender);
+    connections_break(host->link);
+    host->sender = sender_new((struct sender_host){host->link, host, wake_sender, draw});
+    disturb(world_now->service);
+}
+
+static bool is_connected(void *context, raft_node_id id)
+{
+    const struct machine *machine = context;
+    return machine_up(&machine->world->machine[id.n]);
+}
+
+static enum call_snapshot snapshot_state(void *context)
+{
+    const struct machine *machine = context;
+    return machine->store_down ? CALL_SNAPSHOT_DOWN : CALL_SNAPSHOT_OK;
+}
+
+static void put_metrics(void *context, struct writer *out)
+{
+    const struct machine *machine = context;
+    put_decimal(out, workers_measures(machine->workers).backlog.waiting);
+}
+
+void service_start(struct machine *machine)
+{
+    struct workers_options options = {.replica = machine->replica,
+                                      .node = machine->id,
+                                      .random = clients_request_id(world_random(machine->world)),
+                                      .cluster = MACHINE_CLUSTER,
+                                      .address = "",
+                                      .connected = is_connected,
+                                      .snapshot_state = snapshot_state,
+                                      .put_metrics = put_metrics,
+                                      .context = machine};
+    machine->workers = workers_new(&options);
+    assert(machine->workers != NULL);
+}
+
+/* A turn that is wanted at once still takes time, so that calls arrive between two turns. */
+void service_turn(struct machine *machine)
+{
+    uint64_t pause_ms = workers_turn(machine->workers);
+    if (pause_ms != UINT64_MAX)
+        machine_set_turn(machine, machine->world->now_us + 250 + pause_ms * 1000);
+}
+
+/* The sender outlives its node, and its requests go on. */
+void service_end(struct machine *machine)
+{
+    struct service_host *host = &machine->world->service->host[machine->id];
+    machine->world->running = machine;
+    connections_break(host->worker);
+    connections_break(host->link);
+    workers_free(machine->workers);
+    machine->workers = NULL;
+}
+
+/* --- the run ---------------------------------------------------------------------------------- */
+
+static void inject_fault(void *context)
+{
+    struct world *world = context;
+    struct service *service = world->service;
+    struct service_host *host = &service->host[1 + service_below(world->nodes)];
+    uint64_t dice = service_below(world->faults.over ? 120 : 24);
+    if (service->is_ending)
+        return;
+    (void)service_after(service_below(SECOND_US), inject_fault, world);
+    world->running = host->machine;
+    if (dice < 2) {
+        restart_sender(host);
+    } else if (dice == 2) {
+        sender_stop(host->sender);
+        disturb(service);
+    } else if (dice == 3) {
+        connections_break(service_below(2) == 0 ? host->worker : host->link);
+        disturb(service);
+    } else if (dice < 6 && !world->faults.over && world->rules.committed > 0) {
+        TELL(world, 0, "a day passes");
+        for (uint32_t id = 1; id <= world->nodes; id++)
+            machine_jump(&world->machine[id], DAY_US);
+    } else {
+        receivers_change();
+    }
+}
+
+void service_want(struct world *world)
+{
+    static const uint32_t names[] = {2, 4, 8, SERVICE_NAMES};
+    struct service *service = world->service = calloc(1, sizeof(*service));
+    assert(service != NULL);
+    world_now = world;
+    world->clients.count = 0;
+    world->lies = world->folders.wanted = world->rollbacks.wanted = false;
+    world->upgrades.from = WEBHOOK_FORMAT;
+    service->names = names[service_below(ARRAY_LEN(names))];
+    service->calm_us = UINT64_MAX;
+    for (uint32_t id = 1; id <= world->nodes; id++) {
+        struct machine *machine = &world->machine[id];
+        /* Its documents are large. */
+        machine->settings.segment_bytes = 1u << 18;
+        machine->settings.piece_bytes = 0;
+        service->host[id] = (struct service_host){machine, connections_new(machine),
+                                                  .link = connections_new(machine)};
+        restart_sender(&service->host[id]);
+    }
+    service->deliveries = deliveries_new();
+    service->receivers = receivers_new();
+    service->customers = customers_new();
+    (void)service_after(SECOND_US, inject_fault, world);
+}
+
+void service_free(struct service *service)
+{
+    for (uint32_t id = 1; id <= world_now->nodes; id++) {
+        sender_free(service->host[id].sender);
+        connections_free(service->host[id].worker);
+        connections_free(service->host[id].link);
+    }
+    deliveries_free(service->deliveries);
+    free(service->receivers);
+    free(service->customers);
+    free(service->alarm);
+    free(service);
+}
+
+void service_applied(struct world *world, const struct state_view *view,
+                     const struct users_command *command, const struct users_answer *answer)
+{
+    if (command != NULL && answer->kind == users_command_traits(command->kind).done)
+        world->counts.commands[command->kind]++;
+    deliveries_record(view);
+}
+
+void service_finish(struct world *world)
+{
+    struct service *service = world->service;
+    TELL(world, 0, "only receivers and senders fail now");
+    service->calm_us = world->now_us;
+    world->clients.quiet = false;
+    for (unsigned i = 0; i < 48 && !world->broken; i++) {
+        world_run(world, world->now_us + SECOND_US / 4);
+        deliveries_check_service();
+    }
+    TELL(world, 0, "the receivers take all");
+    world->clients.quiet = service->is_ending = true;
+    for (unsigned left = 120; !world->broken; left--) {
+        world_run(world, world->now_us + SECOND_US);
+        if (deliveries_are_complete(left == 0))
+            return;
+    }
+}

@@ -1,0 +1,40 @@
+/*
+ * A run that reaches the receiver. Each machine also runs the node's handling of calls
+ * (raft/node/workers) and a sender (app/sender), under the faults of any run. These parts are
+ * simulated:
+ *
+ *   connections.c   the connections of a worker and of the sender to their node
+ *   customers.c     clients that send every command and read, each text with its directory's mark
+ *   receivers.c     receivers that refuse, stall, limit bodies and vanish
+ *
+ * deliveries.h has the rules. Those of consensus hold too (rules.h), but the state is not compared
+ * with the model, which knows neither expiry nor loads.
+ *
+ * All clocks may jump by a day, so that events expire. After the faults, the customers go on beside
+ * a healthy cluster while only receivers and senders fail. At last every receiver takes all.
+ */
+#ifndef ROLLCALL_TESTS_SIM_SERVICE_H
+#define ROLLCALL_TESTS_SIM_SERVICE_H
+
+#include "raft/node/workers/workers.h"
+
+struct world;
+struct machine;
+struct service;
+
+void service_want(struct world *world);
+void service_free(struct service *service);
+void service_event(struct world *world, uint64_t number);
+
+/* The replica of this machine has started, has had a turn, or is about to end. */
+void service_start(struct machine *machine);
+void service_turn(struct machine *machine);
+void service_end(struct machine *machine);
+
+/* An entry is applied for the first time. `command` is NULL if it has none. */
+void service_applied(struct world *world, const struct state_view *view,
+                     const struct users_command *command, const struct users_answer *answer);
+/* Runs the phases after the faults. */
+void service_finish(struct world *world);
+
+#endif
