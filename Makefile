@@ -273,7 +273,7 @@ schema: ## a new field and a new table travel through Redis, a backup and a tran
 	@deploy/packages build run test
 	@tests/schema/run
 
-upgrade: ## three nodes of each of the last two releases, replaced host by host under load, and back
+upgrade: ## three nodes of each release since 0.2.0, replaced host by host under load, and back
 	@deploy/packages build run test
 	@$(MAKE) all tests
 	@tests/upgrade/build

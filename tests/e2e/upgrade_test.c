@@ -6,6 +6,7 @@
 #include "tests/e2e/load.h"
 #include "tests/e2e/operator.h"
 
+#include "raft/directory/webhooks/webhook.h"
 #include "raft/wire/peer.h"
 
 #include <criterion/criterion.h>
@@ -21,6 +22,7 @@ struct release {
     unsigned format;
 };
 
+static const struct release with_webhooks = {"0.4.0", WEBHOOK_FORMAT};
 static const struct release with_rows = {"0.3.0", PEER_FORMAT_ROWS}, before_rows = {"0.2.0", 3};
 static struct release old; /* the one that this test begins with */
 
@@ -38,6 +40,11 @@ static struct release old; /* the one that this test begins with */
 #define POST(path, body) \
     "curl -sSf localhost:$P" path " -H 'Content-Type: application/json' -d '" body "'"
 #define KEY " -H 'Idempotency-Key: \"old\"'"
+/* Asks node 1 for an endpoint that needs format 6. It stays paused. */
+#define POST_HEADERS       \
+    "P=$((P + 1)); " POST( \
+        "/webhooks",       \
+        "{\"url\":\"http://127.0.0.1:'$P'/\",\"paused\":true,\"headers\":{\"X-Key\":\"k\"}}")
 
 /* What runs is stopped by its own version's deploy/node, and started by the other's. */
 static void replace(const struct stack *stack, int node, const char *from, const char *to)
@@ -76,10 +83,11 @@ static bool has_risen(void *stack)
 /* The exit code of tests/upgrade/provider.py appears in $D/provider/ended. */
 static void start_provider(const struct stack *stack)
 {
-    operator_does(
-        stack, 0, NULL,
-        "mkdir $D/provider && cd $D/provider && echo 0 >rounds && "
-        "{ { $ROOT/tests/upgrade/provider.py $P $PWD; echo $? >ended; } >log 2>&1 </dev/null & }");
+    setenv("WEBHOOKS", old.format >= WEBHOOK_FORMAT ? "webhooks" : "", 1);
+    operator_does(stack, 0, NULL,
+                  "mkdir $D/provider && cd $D/provider && echo 0 >rounds && "
+                  "{ { $ROOT/tests/upgrade/provider.py $P $PWD $WEBHOOKS; echo $? >ended; } >log "
+                  "2>&1 </dev/null & }");
 }
 
 static void await_provider(const struct stack *stack, int rounds)
@@ -113,6 +121,7 @@ static struct stack start_old(struct release release, struct load **ret_load)
 
     use(release);
     setenv("ROLLCALL_SNAPSHOT_ENTRIES", "200", 1);
+    setenv("ROLLCALL_WEBHOOK_NETWORKS", "127.0.0.1", 1);
     stack = stack_prepare_nodes(NODES);
     operator_does(&stack, 0, NULL, OLD "local up --nodes $NODES --dir $D --port $P");
     operator_does(&stack, 0, NULL,
@@ -192,6 +201,7 @@ static void must_have_risen_whole(const struct stack *stack)
     operator_does(stack, 0, "{\"id\":1,\"name\":\"first\"}",
                   POST("/directories", "{\"name\":\"acme\"}") " && " POST("/directories/acme/users",
                                                                           "{\"name\":\"first\"}"));
+    operator_does(stack, 0, "X-Key", POST_HEADERS);
     operator_does(stack, 22, "422", POST("/users", "{\"name\":\"another request\"}") KEY);
     operator_does(stack, 0, "\"user\":{\"id\":1,",
                   "curl -sSf \"localhost:$P/changes?limit=1&since=$(cat $D/cursor)\"");
@@ -208,6 +218,8 @@ static void host_by_host(struct release release)
         for (int done = 1; done < node; done++)
             cr_expect_eq(format(&stack, done), old.format, "the format rose before node %d could",
                          node);
+        if (node > 1)
+            operator_does(&stack, 22, "503", POST_HEADERS);
         replace(&stack, node, OLD, NEW);
         await_provider(&stack, 18);
         goes_on(&stack, load, "while a host gets another version");
@@ -220,6 +232,11 @@ static void host_by_host(struct release release)
     stack_stop(&stack);
 }
 
+Test(upgrade, from_0_4_0_no_request_fails_and_no_webhook_is_lost, .timeout = 600)
+{
+    host_by_host(with_webhooks);
+}
+
 Test(upgrade, from_0_3_0_no_request_fails_and_then_the_format_rises, .timeout = 600)
 {
     host_by_host(with_rows);
@@ -228,6 +245,15 @@ Test(upgrade, from_0_3_0_no_request_fails_and_then_the_format_rises, .timeout = 
 Test(upgrade, from_0_2_0_no_request_fails_and_then_the_format_rises, .timeout = 300)
 {
     host_by_host(before_rows);
+}
+
+static void lead(const struct stack *stack, int node)
+{
+    char command[256];
+
+    snprintf(command, sizeof command,
+             "until " CTL "lead %d --socket $N/raft.sock; do sleep 0.1; done", node);
+    operator_does(stack, 0, NULL, command);
 }
 
 static void go_back(struct stack *stack, struct load *load)
@@ -241,15 +267,21 @@ static void go_back(struct stack *stack, struct load *load)
     must_agree(stack, OLD_CTL);
 }
 
-Test(upgrade, all_can_go_back_to_0_3_0_which_reads_what_the_new_nodes_wrote, .timeout = 600)
+static void there_and_back(struct release release)
 {
     struct load *load;
-    struct stack stack = start_old(with_rows, &load);
+    struct stack stack = start_old(release, &load);
+    char field[32];
 
     for (int node = 1; node < NODES; node++)
         replace(&stack, node, OLD, NEW);
-    await_provider(&stack, 36);
-    operator_does(&stack, 0, " format=4 ",
+    /* The leader's host sends the webhooks, so each version goes on from the other's positions. */
+    lead(&stack, NODES);
+    await_provider(&stack, 18);
+    lead(&stack, 1);
+    await_provider(&stack, 18);
+    snprintf(field, sizeof field, " format=%u ", old.format);
+    operator_does(&stack, 0, field,
                   CTL "backup $D/file --socket $N/raft.sock 2>/dev/null && " OLD_CTL
                       "check $D/file");
 
@@ -270,6 +302,16 @@ Test(upgrade, all_can_go_back_to_0_3_0_which_reads_what_the_new_nodes_wrote, .ti
     stack_stop(&stack);
 }
 
+Test(upgrade, all_can_go_back_to_0_4_0_and_no_webhook_is_lost, .timeout = 600)
+{
+    there_and_back(with_webhooks);
+}
+
+Test(upgrade, all_can_go_back_to_0_3_0_which_reads_what_the_new_nodes_wrote, .timeout = 600)
+{
+    there_and_back(with_rows);
+}
+
 Test(upgrade, all_can_go_back_to_0_2_0_because_snapshots_are_deferred, .timeout = 300)
 {
     struct load *load;
@@ -286,9 +328,9 @@ Test(upgrade, all_can_go_back_to_0_2_0_because_snapshots_are_deferred, .timeout 
 }
 
 /* A node without peers has nobody to refuse it. */
-Test(upgrade, release_0_3_0_refuses_log_snapshot_and_backup_of_a_later_format, .timeout = 120)
+static void refuses_later_format(struct release release)
 {
-    use(with_rows);
+    use(release);
     struct stack stack = stack_start();
 
     operator_does(&stack, 0, NULL,
@@ -300,6 +342,16 @@ Test(upgrade, release_0_3_0_refuses_log_snapshot_and_backup_of_a_later_format, .
     stack_down(&stack);
     operator_does(&stack, 1, "newer version", "rm -r $N/redis; " OLD "local up --dir $D --port $P");
     stack_stop(&stack);
+}
+
+Test(upgrade, release_0_4_0_refuses_log_snapshot_and_backup_of_a_later_format, .timeout = 120)
+{
+    refuses_later_format(with_webhooks);
+}
+
+Test(upgrade, release_0_3_0_refuses_log_snapshot_and_backup_of_a_later_format, .timeout = 120)
+{
+    refuses_later_format(with_rows);
 }
 
 /* Node 1 gets its rows by a transfer and the others from Redis. */

@@ -1,15 +1,18 @@
 #!/usr/bin/env python3
 """Writes to named directories as providers do, while tests/e2e/upgrade_test.c replaces hosts.
 
-    provider.py PORT FOLDER
+    provider.py PORT FOLDER [webhooks]
 
 FOLDER/rounds counts the rounds. When FOLDER/stop exists, the script compares the directories with
-what it was told, and ends. Any unexpected answer ends it with an error.
+what it was told, and ends. Any unexpected answer ends it with an error. With `webhooks`, a round
+counts only when two endpoints have got all its events, in order.
 """
 import http.client
 import json
 import pathlib
 import sys
+import threading
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
 CORE = "urn:ietf:params:scim:schemas:core:2.0:"
@@ -78,20 +81,60 @@ class Directory:
         assert self.scim(200, "GET", f"Users/{last}")["displayName"] == self.names[last]
 
 
+class Receiver(ThreadingHTTPServer):
+    """An endpoint. All are bound to one directory, because 0.4.0 confuses those of its lanes."""
+
+    def __init__(self, directory: str, batch: int) -> None:
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.path = f"/directories/{directory}/events?since="
+        self.since = ask(200, "GET", self.path + "now")["next"]
+        self.events: dict[str, Any] = {}  # by id, in the order of their first arrival
+        self.rounds = 0
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+        ask(201, "POST", "/webhooks", {"url": f"http://127.0.0.1:{self.server_port}/",
+                                       "directory": directory, "batch": batch})
+
+    def verify(self) -> None:
+        got, events, page = list(self.events.values()), [], {"more": True, "next": self.since}
+        while page["more"]:
+            page = ask(200, "GET", self.path + page["next"])
+            events += page["events"]
+        assert 0 < len(got) <= len(events)
+        for sent, event in zip(got, events):
+            assert sent == event, f"got {sent['sequence']} for {event['sequence']}"
+
+
+class Handler(BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    server: Receiver
+
+    def do_POST(self) -> None:
+        message = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        for event in message["data"] if message["type"] == "batch" else [message]:
+            is_new = self.server.events.setdefault(event["id"], event) is event
+            self.server.rounds += is_new and event["type"] == "group.deleted"
+        self.wfile.write(b"HTTP/1.1 204 No Content\r\n\r\n")
+
+
 def main() -> None:
     directories = [Directory("small", 2 << 20), Directory("large", 1 << 30)]
-    rounds = 0
-    while folder.exists() and not (folder / "stop").exists():
+    receivers = [Receiver("large", batch) for batch in (1, 50) if "webhooks" in sys.argv[3:]]
+    rounds = delivered = 0
+    last = sys.maxsize  # the rounds before the stop
+    while folder.exists() and delivered < last:
         for directory in directories:
             directory.write(rounds)
         if rounds % 10 == 0:
             Directory("passing", 1 << 20).write(rounds)
             ask(204, "DELETE", "/directories/passing?confirm=passing")
         rounds += 1
-        (folder / "rounds.new").write_text(str(rounds))
+        delivered = min((receiver.rounds for receiver in receivers), default=rounds)
+        if (folder / "stop").exists():
+            last = min(last, rounds)
+        (folder / "rounds.new").write_text(str(delivered))
         (folder / "rounds.new").replace(folder / "rounds")
-    for directory in directories:
-        directory.verify()
+    for part in *directories, *receivers:
+        part.verify()
 
 
 main()
