@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 """/webhooks with receivers that behave, and deploy/examples/receiver.py."""
+import base64
 import http.client
 import os
 import sqlite3
@@ -76,11 +77,49 @@ def a_410_pauses_until_a_patch(d):
         same(receiver.sequences(d), [1, 1, 2])
 
 
+def headers_pass_a_gateway_and_are_never_shown(d):
+    receiver, reserved, folder = Receiver(), reserve_port(), STACK / "gateway"
+    port = reserved.getsockname()[1]
+    folder.mkdir()
+    (folder / "passwords").write_text("rollcall:{PLAIN}sesame\n")
+    paths = "".join(f"{kind}_temp_path {kind};"
+                    for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+    (folder / "nginx.conf").write_text(f"""
+        daemon off; master_process off; pid pid; events {{}}
+        http {{ {paths} access_log off; server {{ listen 127.0.0.1:{port}; location /hook {{
+            auth_basic gateway; auth_basic_user_file passwords; proxy_pass {receiver.url};
+        }} }} }}""")
+    gateway = subprocess.Popen(["nginx", "-p", folder, "-c", "nginx.conf", "-e", "errors"],
+                               env={"PATH": os.environ["PATH"] + ":/usr/sbin"})
+    secret = base64.b64encode(b"rollcall:sesame").decode()
+    headers = {"Authorization": f"Basic {secret}", "X-Long": "x" * 4051}
+    try:
+        wait_until((folder / "pid").exists)
+        cursor = request("GET", d.root + "/events")["next"]
+        d.user("ann")
+        with Endpoint(f"http://127.0.0.1:{port}/hook", d, headers=headers, since=cursor) as hook:
+            same({name: receiver.got(1)[0].headers[name] for name in headers}, headers)
+            same(hook.patch(batch=1)["headers"], list(headers))
+            assert secret not in str(request("GET", "/webhooks"))
+            same(hook.patch(headers=None)["headers"], [])
+            bob = d.user("bob")
+            failure = hook.failure()
+            same([failure.get(name) for name in ("status", "type", "subject", "through")],
+                 [401, "user.created", bob, None])
+            hook.patch(headers=headers)
+            hook.drain()
+            same(receiver.sequences(d), [1, 2])
+    finally:
+        gateway.kill()
+        gateway.wait()
+
+
 def what_cannot_work_is_refused_with_the_reason(d):
     url = Receiver().url
     for member, value in (("url", "ftp://127.0.0.1/"), ("url", None), ("types", []),
                           ("types", ["user.born"]), ("batch", 0), ("batch", 1001), ("since", "x"),
-                          ("directory", "none"), ("directory", ""), ("paused", 1)):
+                          ("directory", "none"), ("directory", ""), ("paused", 1),
+                          ("headers", {"Host": "a"}), ("headers", {"A": "b\r\nC: d"})):
         problem = request("POST", "/webhooks", {"url": url, member: value}, 422)
         assert problem["detail"].startswith(member), problem
     request("POST", "/webhooks", {"url": url, "directroy": name_of(d)}, 422)
