@@ -43,8 +43,10 @@ void state_skip(struct state *state, uint64_t index, uint32_t format)
     struct state_view *view = &state->view;
     assert(index > view->index && state->work == NULL);
     view->index = index;
-    if (format >= WEBHOOK_FORMAT_LANES && view->counters.format < WEBHOOK_FORMAT_LANES)
+    if (format >= WEBHOOK_FORMAT_LANES && view->counters.format < WEBHOOK_FORMAT_LANES) {
+        view->counters.fence_6 = 1;
         webhooks_heal(view);
+    }
     if (format >= STATE_FORMAT_ROWS)
         view->counters.format = larger(view->counters.format, format);
     if (view->counters.format >= STATE_FORMAT_BOUNDS && view->counters.fence == 0) {

@@ -85,12 +85,13 @@
  *   erased       the last entry that erased a user, or swept the last row of a directory
  *   unscrubbed   answers with a lower sequence number may still have texts of their own
  *   webhooks, webhooks_changed   the last id of an endpoint, and the last entry that changed one
+ *   fence_6      1 from format 6 on. It does for release 0.4.0 what `fence` does for 0.3.0
  */
 #define TABLE_COUNTERS_FIELDS(K, V) \
     K(number, id) V(number, format) V(number, time_ms) V(number, id_base) V(number, directories) \
     V(number, tokens) V(number, answers) V(number, removals_floor) V(number, fence) \
     V(number, id_lead) V(number, history) V(number, erased) V(number, unscrubbed) \
-    V(number, webhooks) V(number, webhooks_changed)
+    V(number, webhooks) V(number, webhooks_changed) V(number, fence_6)
 
 /*
  * A directory.

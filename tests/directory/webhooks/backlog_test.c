@@ -57,7 +57,9 @@ static void save(const char *lane, uint64_t position, struct webhook_failure fai
 
 static void raise_format(void)
 {
+    must(s.view->counters.fence_6 == 0);
     state_skip(s.state, s.view->index + 1, WEBHOOK_FORMAT_LANES);
+    must(s.view->counters.fence_6 == 1);
 }
 
 static void expire_all(void)
