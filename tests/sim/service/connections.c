@@ -80,7 +80,8 @@ static void arrive_at_node(void *context)
     for (struct frame frame; frames_next(&client->up.in, &frame) == 1;)
         RULE(world_now, workers_receive(client->connection, frame),
              "node %u refuses a call of kind %u", machine->id, frame.kind);
-    machine_set_turn(machine, world_now->now_us);
+    /* A busy loop may read the socket again before its turn. */
+    machine_set_turn(machine, world_now->now_us + service_below(500));
     machine_leave(machine);
 }
 

@@ -175,12 +175,16 @@ static void write_scim(struct customer *c, enum item_type type, const char *docu
     send_part(c, NULL);
 }
 
+/* A large user is costly to read, so that its directory's calls have to wait. */
 static void write_user(struct customer *c)
 {
     static char document[LARGE_BYTES + 256];
-    snprintf(document, sizeof(document), "{\"userName\":\"%s\",\"active\":%s,\"title\":\"%*s\"}",
-             c->mark, CHANCE(3) ? "false" : "true",
-             ALL->has_large && c->name == 1 ? (int)LARGE_BYTES : 1, "x");
+    size_t len = (size_t)snprintf(document, sizeof(document),
+                                  "{\"userName\":\"%s\",\"active\":%s,\"sites\":\"", c->mark,
+                                  CHANCE(3) ? "false" : "true");
+    size_t padding = c->name != 1 ? 1 : ALL->has_large ? LARGE_BYTES : 1000;
+    memset(document + len, ',', padding);
+    memcpy(document + len + padding, "\"}", 3);
     write_scim(c, ITEM_USER, document, bytes_of_text(""));
 }
 
