@@ -14,7 +14,7 @@ static struct receiver endpoint;
 static struct attempts shared;
 static struct node_call *asked;
 static struct post *posted;
-static unsigned distrusts, logged;
+static unsigned distrusts, logged, signatures_posted;
 
 int fake_ask(struct node_client *client, struct node_call *call)
 {
@@ -37,7 +37,10 @@ void fake_distrust(struct node_client *client, const char *what)
 bool fake_post_begin(struct post *post, const char *url, const char *const *headers,
                      struct bytes body)
 {
-    (void)url, (void)headers, (void)body;
+    (void)url, (void)body;
+    for (signatures_posted = 0; *headers != NULL; headers++)
+        for (const char *at = *headers; (at = strstr(at, " v1,")) != NULL; at++)
+            signatures_posted++;
     posted = post;
     return true;
 }
@@ -153,6 +156,18 @@ Test(attempt, only_a_request_without_an_answer_is_repeated_on_a_new_connection)
         give("north", 1, true);
         cr_assert(posted->is_fresh == (i == 2));
         reply(statuses[i]);
+    }
+}
+
+Test(attempt, a_rotated_secret_signs_only_until_its_end)
+{
+    endpoint.settings.old_secret = bytes_of_text("b");
+    for (unsigned ended = 0; ended < 2; ended++) {
+        endpoint.settings.old_ms = ended ? clock_wall_ms() - 1000 : clock_wall_ms() + 600000;
+        (void)begin("north");
+        give("north", 1 + ended, true);
+        reply(200);
+        cr_assert(eq(uint, signatures_posted, 2 - ended));
     }
 }
 
