@@ -209,7 +209,7 @@ uint64_t schedule_due_ms(const struct schedule *s)
 static struct lane *choose(struct schedule *s, uint64_t now_ms)
 {
     struct lanes *healthy = &s->ready[LANE_HEALTHY];
-    bool may_go = turn_ms(s, LANE_HEALTHY) <= now_ms;
+    bool may_go = !TAILQ_EMPTY(healthy) && turn_ms(s, LANE_HEALTHY) <= now_ms;
     if (may_go && (s->probes > 0 || is_test(TAILQ_FIRST(healthy))))
         return TAILQ_FIRST(healthy);
     for (enum lane_health health = LANE_REFUSED; health <= LANE_SILENT; health++)
