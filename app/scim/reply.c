@@ -360,7 +360,7 @@ void reply_to_query(struct exchange *x)
     put_text(&x->scim->text, is_list(x) ? LIST_BEGINNING : "");
     for (enum item_type type = ITEM_USER; type <= ITEM_GROUP; type++)
         if (projection_shows_links(&x->scim->rendering.projection, type))
-            x->call.ask.query.links |= x->call.ask.query.types & (uint8_t)(1u << type);
+            x->call.ask.query.links |= (uint8_t)(x->call.ask.query.types & 1u << type);
     exchange_ask(x, on_answer);
 }
 
