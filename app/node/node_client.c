@@ -213,7 +213,6 @@ static void begin_leaving(struct node_client *client)
  * can be asked. */
 static void hold_all(struct node_client *client)
 {
-    TAILQ_HEAD(, node_call) broken = TAILQ_HEAD_INITIALIZER(broken);
     struct node_call *call;
     TAILQ_INIT(&client->queue);
     for (call = TAILQ_FIRST(&client->due); call != NULL; call = TAILQ_NEXT(call, due)) {
@@ -221,12 +220,11 @@ static void hold_all(struct node_client *client)
             call->in_doubt = true;
         call->state = NODE_CALL_HELD;
         if (call->in_stream || call->elsewhere)
-            TAILQ_INSERT_HEAD(&broken, call, queued);
+            enqueue(client, call);
     }
-    while ((call = TAILQ_FIRST(&broken)) != NULL) {
-        TAILQ_REMOVE(&broken, call, queued);
+    /* The broken calls are in the queue, so one that another's callback cancels leaves it. */
+    while ((call = TAILQ_FIRST(&client->queue)) != NULL)
         give_up(client, call, (struct node_refusal){.why = "the connection to the node was lost"});
-    }
 }
 
 static void on_down(struct node_client *client)
