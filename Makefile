@@ -14,10 +14,10 @@ VERSION  := 0.5.0
 # (`make clean` leaves them alone)
 NODES ?=
 DIR   ?= build/state
-# make fuzz: seconds for each fuzzer; make failover: trials of each kind
+# make fleet: seconds of the run; make fuzz: of each fuzzer; make failover: trials of each kind
 SECONDS := 60
 TRIALS  := 50
-# make sim: from this seed on, so many runs
+# make sim: from this seed on, so many runs; make fleet: its seed
 SEED  ?= 1
 N     ?= 100
 
@@ -134,6 +134,9 @@ $(B)/test-e2e: $(call obj,tests/runner.c $(E2E_TESTS) tests/wal/newer.c tests/wa
 $(B)/reap: $(call obj,tests/reap.c)
 	$(LINK)
 
+$(B)/fleet: | $(B)/flags
+	@ln -sfr tests/fleet/main.py $@
+
 $(B)/test-core: $(call obj,tests/runner.c $(filter tests/core/%,$(UNIT_TESTS)) $(call src,raft/base raft/core))
 	$(LINK) $(call libs,criterion)
 
@@ -192,7 +195,7 @@ run: ## start a cluster behind nginx until Ctrl-C: NODES=, PORT=, DIR=
 	@ROLLCALL_ALLOW_ROOT=$${ROLLCALL_ALLOW_ROOT-yes} ROLLCALL_BIN="$(abspath $(B))" exec deploy/local run $(if $(NODES),--nodes $(NODES)) $(if $(PORT),--port $(PORT)) --dir $(DIR)
 
 # tests/run starts them in this order, two at a time beside the end-to-end tests.
-TEST_PROGRAMS := $(addprefix $(B)/,test-unit sim crash rot test-e2e)
+TEST_PROGRAMS := $(addprefix $(B)/,test-unit sim fleet crash rot test-e2e)
 # With T=, the tests that match run, whether they are quick or long.
 SELECTION_test      := --quick
 SELECTION_test-long := --long
@@ -241,6 +244,12 @@ rot: $(B)/rot ## every damage to the files of a log, for one node and a member o
 
 crash: $(B)/crash ## every state of the disk that a loss of power may leave, recovered: ARGS='--all 16'
 	@$(B)/crash $(ARGS)
+
+.PHONY: fleet
+fleet: ## one random test of three real nodes, with everything at once: SEED=, SECONDS=
+	@deploy/packages build run test
+	@$(MAKE) all $(B)/reap
+	@ROLLCALL_BIN=$(abspath $(B)) $(B)/reap tests/fleet/main.py --seed $(SEED) --seconds $(SECONDS) $(ARGS)
 
 soak: ## the long way: a node killed 200 times under load, 40 storms over three nodes
 	@deploy/packages build run test

@@ -1,0 +1,137 @@
+"""One customer's directory: its model, and the requests that change model and server together."""
+import itertools
+import threading
+from typing import Any
+
+import model
+from client import Client
+from lane import Lane
+from model import Changes, Event, Rows
+from scim import Answer, Object, patch_body, path_of
+
+
+class Directory:
+    """Whoever writes to it or looks at its model holds `lock`. Other reads need no lock."""
+
+    def __init__(self, client: Client, number: int, quota_bytes: int, values: int = 1) -> None:
+        self.client, self.quota_bytes = client, quota_bytes
+        self.values = values  # in a list of each user. Many make a page costly to render.
+        self.name = f"firm-{number}x"
+        self.root = f"/directories/{self.name}"
+        self.lock = threading.RLock()
+        self.serial = itertools.count()
+        self.rows: Rows = {}
+        self.history: dict[int, Event] = {}  # by sequence number, also from before a deletion
+        self.first = self.last = 0  # `first` is 0 until the first event after a creation or load.
+        self.cursor = ""  # after the event `last`
+        self.erased: dict[str, str] = {}  # by id, the text with which all of the user's began
+        self.lanes: list[Lane] = []
+        self.create()
+
+    def text(self) -> str:
+        """Returns a marked text that is a part of no other."""
+        return f"{self.name}-{next(self.serial)}z"
+
+    def ids(self, kind: str) -> list[str]:
+        return [key for key in self.rows if model.kind_of(key) == kind]
+
+    def ask(self, method: str, path: str, *arguments: Any, **options: Any) -> Answer:
+        """Asks below the directory's root, as an administrator unless a token is given."""
+        return self.client.ask(method, self.root + path, *arguments, owner=self.name, **options)
+
+    def scim(self, method: str, path: str, *arguments: Any, **options: Any) -> Any:
+        options.setdefault("token", self.token["token"])
+        return self.ask(method, "/scim/v2" + path, *arguments, **options).json
+
+    def follow(self, path: str, since: str = "") -> tuple[list[Object], str]:
+        return self.client.follow(self.root + path, since, owner=self.name,
+                                  token=self.token["token"])
+
+    def issue(self, role: str, token: str = "") -> Object:
+        body = {"name": self.text(), "role": role, "directory": self.name}
+        return self.client.ask("POST", "/tokens", body, (201,), owner=self.name, token=token).json
+
+    def revoke(self, token: Object) -> None:
+        self.client.ask("DELETE", f"/tokens/{token['id']}", None, (204,), owner=self.name)
+        self.scim("GET", "/Users", None, (401,), token=token["token"])
+
+    def create(self) -> None:
+        body = {"name": self.name, "display_name": self.text(), "customer_id": self.text(),
+                "quota_bytes": self.quota_bytes}
+        self.client.ask("POST", "/directories", body, (201,), owner=self.name)
+        self.token = self.issue("write")
+
+    def remove(self) -> None:
+        """The caller creates or loads the directory again before it gives up the lock."""
+        deletions = "/directories/-/events?type=directory.deleted"
+        _, cursor = self.client.follow(deletions, "now")
+        self.ask("DELETE", f"?confirm={self.name}", None, (204,))
+        self.scim("GET", "/Users", None, (401,))
+        told = [one for one in self.client.follow(deletions, cursor)[0]
+                if one["directory"] == self.name]
+        self.first = 0
+        self.record(told, [Event("directory.deleted")])
+        self.rows, self.first, self.cursor = {}, 0, ""
+
+    def record(self, told: list[Object], expected: list[Event]) -> None:
+        """The server's new events must be the model's, which takes only their numbers from it."""
+        for message in told:
+            event, sequence = model.event_of(message), message["sequence"]
+            assert event in expected, \
+                f"{self.name}: event {sequence} is {event!s:.600}, not one of {expected!s:.600}"
+            assert sequence == self.last + 1 or (sequence > self.last and not self.first), \
+                f"{self.name}: event {sequence} follows {self.last}"
+            self.history[sequence] = expected.pop(expected.index(event))
+            self.first, self.last = self.first or sequence, sequence
+            for lane in self.lanes:
+                lane.expect(sequence)
+        assert not expected, f"{self.name} lacks the events {expected!s:.600}"
+
+    def commit(self, changes: Changes, *further: Event) -> None:
+        """Tells the model of an acknowledged write."""
+        told, self.cursor = self.follow("/events?limit=1000", self.cursor)
+        self.record(told, [*model.apply(self.rows, changes), *further])
+
+    def person(self, stem: str = "") -> Object:
+        stem = stem or self.text()
+        return {"userName": stem, "active": True, "displayName": f'{stem} "Zoë" {self.text()}',
+                "externalId": stem, "emails": [{"value": f"{stem}@example.org"}],
+                "roles": [{"value": f"{stem}{number}"} for number in range(3)],
+                "shifts": [1] * self.values}
+
+    def add_user(self, attributes: Object | None = None, **options: Any) -> str:
+        attributes = attributes or self.person()
+        user = self.scim("POST", "/Users", attributes, (201,), **options)
+        assert user["id"] not in self.rows and model.attributes_of(user) == attributes, user
+        self.commit({user["id"]: attributes})
+        return user["id"]
+
+    def change(self, key: str, **attributes: Any) -> None:
+        self.scim("PATCH", path_of(key), patch_body(("replace", None, attributes)), (200, 204))
+        self.commit({key: self.rows[key] | attributes})
+
+    def delete(self, key: str, query: str = "") -> None:
+        self.scim("DELETE", path_of(key) + query, None, (204,))
+        self.commit({key: None})
+
+    def copy(self) -> Rows:
+        """Reads all rows from the change feed, as an application does."""
+        rows: Rows = {}
+        for one in self.follow("/changes?view=scim&limit=1000")[0]:
+            key = f"{one['group']}/{one['id']}" if one["type"] == "Member" else one["id"]
+            value = None if one.get("deleted") else model.attributes_of(one.get("resource", {}))
+            model.apply(rows, {key: value})
+        return rows
+
+    def check(self) -> None:
+        """The server's lists, counts, feed and events must be the model's."""
+        rows: Rows = {}
+        for path in ("/Users", "/Groups"):
+            for one in self.scim("GET", path + "?count=1000").get("Resources", []):
+                rows[one["id"]] = model.attributes_of(one)
+                rows |= {f"{one['id']}/{member['value']}": {} for member in one.get("members", [])}
+        model.check_rows(rows, self.rows, f"the lists of {self.name}")
+        model.check_rows(self.copy(), self.rows, f"the feed of {self.name}")
+        info = self.ask("GET", "").json
+        assert all(info[kind + "s"] == len(self.ids(kind)) for kind in ("user", "group")), info
+        self.commit({})

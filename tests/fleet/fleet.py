@@ -1,0 +1,147 @@
+"""The directories and receivers of a run, and the actors that do operations on them."""
+import random
+import time
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from typing import Any, Callable, Iterable, Iterator
+
+import costly
+import journal
+from client import Client
+from directory import Directory
+from receiver import Receiver
+from stack import NODES, Stack
+
+# For each role: the number of its actors, and their mean pause in seconds after an operation.
+ROLES = {"provider": (4, 0.02), "reader": (3, 0.03), "hostile": (1, 0.5), "application": (3, 0.2),
+         "fault": (1, 1.5)}
+USERS_MAX = 40  # Providers delete users beyond this, so that no quota is reached by chance.
+SMALL_QUOTA_BYTES = 1 << 20
+TYPES = ["user.deactivated", "user.reactivated", "directory.deleted", "directory.loaded"]
+
+Operation = Callable[..., None]
+operations: dict[Operation, tuple[str, int]] = {}
+
+
+class Skip(Exception):
+    """The operation did not reach the case that it is for, and does not count as a success."""
+
+
+def operation(role: str, weight: int = 1) -> Callable[[Operation], Operation]:
+    """Has the actors of this role call the function, with the actor and:
+
+    provider     a directory, locked
+    reader       a directory that others are changing, or deleting
+    hostile      the hostile customer's directory, locked
+    application  a receiver, locked, and one of its directories, not locked
+    fault        the stack
+    """
+    def register(function: Operation) -> Operation:
+        operations[function] = role, weight
+        return function
+    return register
+
+
+def at_once(function: Callable[[Any], Any], items: Iterable[Any]) -> list[Any]:
+    with ThreadPoolExecutor(8, "pool") as pool:
+        return list(pool.map(function, items))
+
+
+class Fleet:
+    def __init__(self, stack: Stack) -> None:
+        self.stack, self.client = stack, Client(stack.port)
+        self.successes: Counter[Operation] = Counter()
+        self.hostile = Directory(self.client, 0, 4 << 20)
+        self.large = [Directory(self.client, number, 1 << 30, 3000) for number in (21, 22, 23)]
+        small = at_once(lambda number: Directory(self.client, number, SMALL_QUOTA_BYTES),
+                        range(1, 21))
+        self.honest = self.large + small
+        self.directories = [self.hostile, *self.honest]
+        self.receivers = [Receiver(self.client, name, self.directories, **settings)
+                          for name, settings in {
+            "plain": {},
+            "batched": {"batch": 1000},
+            "typed": {"types": TYPES},
+            "bound": {"directory": self.large[0].name},
+            "bound-batched": {"directory": self.large[1].name, "batch": 10},
+            "bound-typed": {"directory": small[0].name, "types": TYPES, "batch": 3}}.items()]
+        self.read_token = self.client.ask("POST", "/tokens", {"name": "reader", "role": "read"},
+                                          (201,)).json["token"]
+        at_once(self.fill, self.honest)
+        for attributes in (costly.many_roles(), costly.nested(), costly.slow_text("a")):
+            self.hostile.add_user(self.hostile.person() | attributes)
+
+    def fill(self, d: Directory) -> None:
+        for _ in range(USERS_MAX if d in self.large else 3):
+            d.add_user()
+
+    def check_end(self) -> None:
+        """The server and all receivers must end equal to the model."""
+        for receiver in self.receivers:
+            receiver.drain()
+        at_once(Directory.check, self.directories)
+
+
+class Actor(random.Random):
+    """One thread. The seed gives its random numbers, but not the order among the threads."""
+
+    def __new__(cls, *_: Any) -> "Actor":
+        return super().__new__(cls)  # Before Python 3.11, Random takes only one argument here.
+
+    def __init__(self, seed: str, fleet: Fleet, role: str) -> None:
+        super().__init__(seed)
+        self.fleet, self.role = fleet, role
+
+    def node(self) -> str:
+        return self.choice(NODES)
+
+    def user(self, d: Directory) -> str:
+        return self.choice(d.ids("user") or [d.add_user()])
+
+    def some(self, items: list[Any], most: int) -> list[Any]:
+        return self.sample(items, min(self.randint(1, most), len(items)))
+
+    @contextmanager
+    def one_locked(self, candidates: list[Any]) -> Iterator[Any]:
+        while not (chosen := self.choice(candidates)).lock.acquire(timeout=0.01):
+            pass
+        try:
+            yield chosen
+        finally:
+            chosen.lock.release()
+
+    def perform(self, function: Operation) -> None:
+        fleet = self.fleet
+        if self.role == "fault":
+            function(self, fleet.stack)
+        elif self.role == "reader":
+            function(self, self.choice(self.choice([fleet.large, fleet.directories])))
+        elif self.role == "application":
+            with self.one_locked(fleet.receivers) as r:
+                function(self, r, self.choice([d for d in fleet.honest if d.name in r.lanes]))
+        else:
+            own = [fleet.hostile] if self.role == "hostile" else fleet.honest + 3 * fleet.large
+            with self.one_locked(own) as d:
+                function(self, d)
+                for lane in d.lanes:
+                    lane.check()
+
+    def run(self, end: float) -> None:
+        """After the end, it does only the operations that have not succeeded yet."""
+        own = [one for one, (role, _) in operations.items() if role == self.role]
+        while not journal.failures:
+            is_late = time.monotonic() > end
+            due = [one for one in own if not (is_late and self.fleet.successes[one])]
+            if not due:
+                return
+            assert time.monotonic() < end + 3 * journal.PATIENCE_S, \
+                f"these operations never succeeded: {[one.__name__ for one in due]}"
+            function, = self.choices(due, [operations[one][1] for one in due])
+            journal.note(function.__name__)
+            try:
+                self.perform(function)
+                self.fleet.successes[function] += 1
+            except Skip:
+                pass
+            time.sleep(0.01 if is_late else self.uniform(0, 2 * ROLES[self.role][1]))

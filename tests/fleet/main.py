@@ -1,0 +1,80 @@
+#!/usr/bin/python3 -B
+"""One random test of the real stack, with everything at once. docs/testing.md describes it."""
+import argparse
+import importlib
+import os
+import shutil
+import signal
+import sys
+import threading
+import time
+from pathlib import Path
+from typing import Any, Callable
+
+HERE = Path(__file__).resolve().parent
+sys.path.append(str(HERE.parent / "e2e"))
+os.environ["P"] = "0"  # scim.py wants a port, but only its types and bodies are used here.
+import journal  # noqa: E402
+from fleet import ROLES, Actor, Fleet, operations  # noqa: E402
+from stack import Stack  # noqa: E402
+
+
+def start(name: str, function: Callable[..., None], *arguments: Any) -> threading.Thread:
+    thread = threading.Thread(None, journal.reporting()(function), name, arguments, daemon=True)
+    thread.start()
+    return thread
+
+
+def run(stack: Stack, seed: int, seconds: int) -> None:
+    fleet = Fleet(stack)
+    end = time.monotonic() + seconds
+    for thread in [start(f"{role}-{number}", Actor(f"{seed} {role} {number}", fleet, role).run, end)
+                   for role, (count, _) in ROLES.items() for number in range(count)]:
+        thread.join()
+    if not journal.failures:
+        fleet.check_end()
+        print(", ".join(f"{one.__name__} {fleet.successes[one]}" for one in operations))
+        print(f"{sum(len(d.history) for d in fleet.directories)} events written, "
+              f"{sum(receiver.accepted for receiver in fleet.receivers)} received")
+
+
+def main() -> int:
+    for path in sorted(HERE.glob("operations/*.py")):
+        importlib.import_module(f"operations.{path.stem}")
+    by_name = {one.__name__: one for one in operations}
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--seconds", type=int, default=10)
+    parser.add_argument("--without", nargs="+", default=[], choices=by_name, metavar="OPERATION")
+    options = parser.parse_args()
+    for name in set(options.without):
+        del operations[by_name[name]]
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, signal.default_int_handler)
+
+    began, stack = time.monotonic(), Stack()
+    with journal.reporting():
+        stack.up()
+        thread = start("main", run, stack, options.seed, options.seconds)
+        while thread.is_alive() and not journal.failures:
+            thread.join(0.2)
+            stack.check()
+    outcome = f"SEED={options.seed} SECONDS={options.seconds}, in {time.monotonic() - began:.0f} s"
+    for number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
+        signal.signal(number, lambda *_: None)
+    with journal.reporting():
+        stack.down()
+        stack.check()  # A sanitizer reports leaks at the exit.
+    if journal.failures:
+        (stack.folder / "journal").write_text("\n".join(list(journal.lines)) + "\n")
+        print(f"fleet failed with {outcome}; its journal, logs and data are in {stack.folder}")
+        print(journal.failures[0].replace("[FAIL] fleet", f"[FAIL] fleet SEED={options.seed}"))
+        print("0 passed, 1 failed")
+        return 1
+    shutil.rmtree(stack.folder)
+    print(f"fleet passed with {outcome}\n1 passed, 0 failed")
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

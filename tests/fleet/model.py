@@ -1,0 +1,67 @@
+"""The plain model: a directory is a dict of rows, and its events follow from their changes."""
+from typing import NamedTuple
+
+from scim import Object
+
+# The key of a user or group is its id, and the value its attributes. A membership is "g1/7": {}.
+Rows = dict[str, Object]
+Changes = dict[str, Object | None]  # None removes the row.
+
+
+class Event(NamedTuple):
+    type: str
+    key: str = ""
+    value: Object | None = None  # of the row after the event
+
+
+def kind_of(key: str) -> str:
+    return "member" if "/" in key else "group" if key.startswith("g") else "user"
+
+
+def attributes_of(resource: Object) -> Object:
+    return {name: value for name, value in resource.items()
+            if name not in ("schemas", "id", "meta", "groups", "members")}
+
+
+def store(rows: Rows, key: str, value: Object | None) -> None:
+    if value is None:
+        rows.pop(key, None)
+    else:
+        rows[key] = value
+
+
+def apply(rows: Rows, changes: Changes) -> list[Event]:
+    """Changes the rows, and returns the events that this must cause, in any order."""
+    removed = {key for key, value in changes.items() if value is None}
+    ended = dict.fromkeys(key for key in rows if removed and removed.intersection(key.split("/")))
+    events = []
+    for key, new in (changes | ended).items():
+        old, kind = rows.get(key), kind_of(key)
+        if old == new:
+            continue
+        if kind == "member":
+            kind, verb = "group", "member_added" if old is None else "member_removed"
+        elif old is None or new is None:
+            verb = "created" if old is None else "deleted"
+        elif old.get("active") != new.get("active"):
+            verb = "reactivated" if new["active"] else "deactivated"
+        else:
+            verb = "updated"
+        events.append(Event(f"{kind}.{verb}", key, new))
+        store(rows, key, new)
+    return events
+
+
+def event_of(message: Object) -> Event:
+    """Reads an event of /events or of a webhook. That of an erased user has no value."""
+    name, data = message["type"], message["data"]
+    key = "/".join(data[part]["id"] for part in ("group", "member", "user") if part in data)
+    if "resource" in data and not name.endswith(".deleted"):
+        return Event(name, key, attributes_of(data["resource"]))
+    return Event(name, key, {} if name == "group.member_added" else None)
+
+
+def check_rows(actual: Rows, expected: Rows, where: str) -> None:
+    for key in sorted(actual.keys() | expected.keys()):
+        assert actual.get(key) == expected.get(key), \
+            f"{where}: {key} is {actual.get(key)!s:.500}, in the model {expected.get(key)!s:.500}"

@@ -1,0 +1,73 @@
+"""Tokens, quotas, and the life of a directory."""
+import os
+from urllib.parse import urlencode
+
+from directory import Directory
+from fleet import Actor, operation
+from journal import wait_until
+from model import Event
+
+
+@operation("provider", 2)
+def replace_token(a: Actor, d: Directory) -> None:
+    link = d.issue("setup")
+    old, d.token = d.token, d.issue("write", link["token"])
+    d.revoke(old)
+    d.client.ask("DELETE", f"/tokens/{link['id']}", None, (204,))
+
+
+@operation("provider", 2)
+def write_by_oauth(a: Actor, d: Directory) -> None:
+    token = d.issue("write")
+    form = urlencode({"grant_type": "client_credentials", "client_id": token["id"],
+                      "client_secret": token["token"]})
+    access = d.ask("POST", "/oauth/token", form).json["access_token"]
+    d.add_user(token=access)
+    d.revoke(token)
+    d.scim("GET", "/Users", None, (401,), token=access)
+
+
+@operation("provider", 2)
+def exceed_quota(a: Actor, d: Directory) -> None:
+    user = a.user(d)
+    d.ask("PATCH", "", {"quota_bytes": d.ask("GET", "").json["bytes"]})
+    d.scim("POST", "/Users", d.person(), (507,))
+    d.change(user, active=False)
+    d.ask("PATCH", "", {"quota_bytes": d.quota_bytes})
+
+
+@operation("provider", 2)
+def freeze(a: Actor, d: Directory) -> None:
+    """The refused write is repeated under its key, because a late try may follow the thaw."""
+    person, key = d.person(), d.text()
+    d.ask("PATCH", "", {"frozen": True})
+    d.scim("POST", "/Users", person, (429,), key=key)
+    d.commit({})
+    d.ask("PATCH", "", {"frozen": False})
+    d.add_user(person, key=key)
+
+
+@operation("provider")
+def delete_and_create(a: Actor, d: Directory) -> None:
+    d.remove()
+    d.create()
+    a.fleet.fill(d)
+
+
+@operation("provider")
+def delete_and_load(a: Actor, d: Directory) -> None:
+    """A load forgets Idempotency-Keys, so it must bring back no token that a late try may have."""
+    ctl, backup = a.fleet.stack.ctl, f"{a.fleet.stack.folder}/{d.name}.backup"
+    replace_token(a, d)
+    wait_until(lambda: ctl(a.node(), "backup", backup, "--directory", d.name) is not None,
+               f"a backup of {d.name}")
+    saved = dict(d.rows)
+    d.add_user(token=d.issue("write")["token"])
+    d.remove()
+    wait_until(lambda: ctl(a.node(), "directory", "load", d.name, backup) is not None or
+               d.ask("GET", "", None, (200, 404)).status == 200, f"the load of {d.name}")
+    os.remove(backup)
+    d.rows = saved
+    d.token["id"], = (one["id"] for one in d.client.ask("GET", "/tokens?limit=1000").json
+                      if one.get("directory") == d.name)
+    d.commit({}, Event("directory.loaded"))

@@ -1,0 +1,84 @@
+"""What providers write."""
+from directory import Directory
+from fleet import USERS_MAX, Actor, at_once, operation
+from scim import patch_body, path_of, refs
+
+
+def group_of(a: Actor, d: Directory) -> str:
+    if not d.ids("group"):
+        create_group(a, d)
+    return a.choice(d.ids("group"))
+
+
+@operation("provider", 20)
+def create_user(a: Actor, d: Directory) -> None:
+    d.add_user()
+    while len(d.ids("user")) > USERS_MAX:
+        delete_user(a, d)
+
+
+@operation("provider", 2)
+def create_duplicate(a: Actor, d: Directory) -> None:
+    d.scim("POST", "/Users", {"userName": d.rows[a.user(d)]["userName"].upper()}, (409,))
+
+
+@operation("provider", 10)
+def replace_user(a: Actor, d: Directory) -> None:
+    user = a.user(d)
+    attributes = d.person(d.rows[user]["userName"])
+    d.scim("PUT", path_of(user), attributes)
+    d.commit({user: attributes})
+
+
+@operation("provider", 30)
+def toggle_user(a: Actor, d: Directory) -> None:
+    """Causes an event that every receiver wants."""
+    with d.lock:
+        user = a.user(d)
+        d.change(user, active=not d.rows[user]["active"])
+
+
+@operation("provider", 4)
+def delete_user(a: Actor, d: Directory) -> None:
+    d.delete(a.user(d))
+
+
+@operation("provider", 3)
+def erase_user(a: Actor, d: Directory) -> None:
+    user = a.user(d)
+    d.erased[user] = stem = d.rows[user]["userName"]
+    d.delete(user, "?erase=true")
+    for path in (f"/events?user={user}", "/changes?view=scim"):
+        assert stem not in str(d.follow(path)), f"{d.root}{path} still has the erased {stem}"
+
+
+@operation("provider", 4)
+def create_group(a: Actor, d: Directory) -> None:
+    attributes, members = {"displayName": d.text()}, a.some(d.ids("user") + d.ids("group"), 8)
+    group = d.scim("POST", "/Groups", attributes | {"members": refs(*members)}, (201,))["id"]
+    d.commit({group: attributes} | {f"{group}/{one}": {} for one in members})
+
+
+@operation("provider", 3)
+def replace_group_in_stages(a: Actor, d: Directory) -> None:
+    """Members that do not exist make the write larger than an entry of the log."""
+    group, members = group_of(a, d), a.some(d.ids("user"), USERS_MAX)
+    unknown = map(str, range(1 << 51, (1 << 51) + 8000))
+    attributes = {"displayName": d.text()}
+    d.scim("PUT", path_of(group), attributes | {"members": refs(*unknown, *members)})
+    d.commit({key: None for key in d.rows if key.startswith(group + "/")} |
+             {f"{group}/{one}": {} for one in members} | {group: attributes})
+
+
+@operation("provider", 6)
+def change_members_at_once(a: Actor, d: Directory) -> None:
+    group = group_of(a, d)
+    verbs = {a.user(d): a.choice(["add", "remove"]) for _ in range(4)}
+    at_once(lambda body: d.scim("PATCH", path_of(group), body, (204,)),
+            [patch_body((verb, "members", refs(user))) for user, verb in verbs.items()])
+    d.commit({f"{group}/{user}": {} if verb == "add" else None for user, verb in verbs.items()})
+
+
+@operation("provider", 4)
+def delete_group(a: Actor, d: Directory) -> None:
+    d.delete(group_of(a, d))
