@@ -9,6 +9,7 @@ import {badge, button, copyable, count, counted, facts, fill, heading, href, lin
 import {PROVIDERS, stepsOf} from './providers.js';
 import {attention, refusalList} from './refusals.js';
 import {hasScim, isAdmin} from './session.js';
+import {askWebhooks, heldUp, heldUpNotes, stuckEvents} from './stuck.js';
 import {SHOWN_ONCE, tokenList} from './tokens.js';
 
 /**
@@ -136,14 +137,14 @@ function openByName() {
 
 /** Finds directories by their names, customer ids and reasons for attention. Those with a reason come first. @type {import('./list.js').Find} */
 async function findDirectories(text, skip, limit) {
-  const [answer, tokens] = await Promise.all([askAll('/directories'), askAll('/tokens')]);
+  const [answer, tokens, held] = await Promise.all([askAll('/directories'), askAll('/tokens'), askWebhooks().then(heldUp)]);
   if (!answer.ok || !tokens.ok)
     return {answer: answer.ok ? tokens : answer, items: [], total: 0};
   /** @type {Map<string, Token[]>} */
   const bound = new Map();
   for (const token of tokens.body)
     bound.set(token.directory, [...bound.get(token.directory) ?? [], token]);
-  const items = /** @type {any[]} */ (answer.body).map(info => ({...info, reasons: attention(info, bound.get(info.name) ?? [])}))
+  const items = /** @type {any[]} */ (answer.body).map(info => ({...info, reasons: attention(info, bound.get(info.name) ?? [], held.has(info.name))}))
     .filter(info => hasWords([info.name, info.display_name, info.customer_id, ...info.reasons].join(' '), text))
     .sort((a, b) => Math.sign(b.reasons.length) - Math.sign(a.reasons.length));
   return {answer, items: items.slice(skip, skip + limit), total: items.length};
@@ -193,7 +194,8 @@ export function directoryPage(view) {
   const refusals = make('section', null, make('h2', null, 'Refusals'), refusalList(view)), isSearch = view.query.has('q');
   const frozen = make('p', {class: 'marked', hidden: true}, 'This directory is frozen: it refuses every write until it is thawed.');
   const freeze = button('Freeze', () => info && toggleFrozen(info, reload));
-  const body = make('div', {hidden: isAdmin()}, frozen, isSearch && refusals,
+  const held = make('div'), stuck = stuckEvents();
+  const body = make('div', {hidden: isAdmin()}, frozen, held, isSearch && refusals,
     make('div', {class: 'columns'}, connect, make('section', null, make('h2', null, 'Arriving'),
       make('p', {class: 'totals'}, users, hasScim() && groups), used,
       eventList(view, {most: 5, none: 'New users and groups appear here as they arrive.', isBrief: true}).element)),
@@ -207,6 +209,11 @@ export function directoryPage(view) {
   if (!isAdmin())
     return void fill(connect, ...connection(`${base}/directories/${directory}/scim/v2`));
 
+  keepLoaded(signal, async () => {
+    const notes = make('div', null, ...await heldUpNotes(directory, stuck));
+    if (!notes.isEqualNode(held))   // Otherwise the focus stays where it is.
+      fill(held, ...notes.childNodes);
+  }, 5000);
   const reload = keepLoaded(signal, async () => {
     const answer = await ask(`/directories/${directory}`);
     fill(notice, ...answer.ok ? [] : failure(answer, reload));

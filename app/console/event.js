@@ -43,8 +43,11 @@ function partyLink(directory, party, open) {
   return id === open || isGroup(party) && !hasScim() ? text : link(href(directory, isGroup(party) ? 'groups' : 'users', id), text);
 }
 
-/** On the page of its subject, a sentence begins with the verb. @param {Event} event @param {string} open @returns {Child[]} */
-function sentence({type, directory, data: {user, member, group}}, open) {
+/**
+ * On the page of its subject, a sentence begins with the verb.
+ * @param {Pick<Event, 'type' | 'directory' | 'data'>} event @param {string} open @returns {Child[]}
+ */
+export function sentence({type, directory, data: {user, member, group}}, open) {
   const subject = user ?? member ?? group, verb = TYPES[type]?.[1] ?? type.split('.')[1];
   if (!subject)
     return [`The directory was ${verb}`, type === 'directory.loaded' && ' from a backup'];
@@ -89,6 +92,6 @@ export function eventRow(event, {directory, id}) {
   const known = event.type === 'user.deleted' && !id && [...new Set([user?.userName, user?.email, user?.externalId])].filter(Boolean);
   return make('li', null, moment(event.timestamp), make('div', null,
     make('span', null, ...sentence(event, id), ...event.actor ? [' by ', named(event.actor)] : []),
-    event.directory !== directory && make('small', null, event.directory),
+    make('small', null, event.directory !== directory && `${event.directory}, `, `event ${event.sequence}`),
     ...differences(event), known && make('p', null, ...known.flatMap((text, i) => [i > 0 && ' · ', named(`${text}`)]))));
 }

@@ -7,12 +7,13 @@ import {count, href, link, make, when} from './page.js';
 
 /**
  * Returns the reasons why a directory needs attention.
- * @param {any} info @param {import('./connection.js').Token[]} tokens of this directory
+ * @param {any} info @param {import('./connection.js').Token[]} tokens of this directory @param {boolean} isHeldUp
  */
-export function attention({name, users, frozen, last_request, last_refusal}, tokens) {
+export function attention({name, users, frozen, last_request, last_refusal}, tokens, isHeldUp) {
   const now = serverNow(), token = tokenInUse(tokens);
   return [
     frozen && 'frozen',
+    isHeldUp && 'events held up',
     // Users without a request were imported, or came before an upgrade. `default` often has no provider.
     !last_request && name !== 'default' && (users > 0 ? 'no request yet' : 'never connected'),
     msOf(last_refusal) > now - RECENT_MS && 'refused recently',

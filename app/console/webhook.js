@@ -7,7 +7,8 @@ import {button, copyable, make, toast} from './page.js';
 
 /**
  * @typedef {{status?: number, answer?: string, error?: string}} Outcome
- * @typedef {Outcome & {directory: string, sequence: number, since: string, next_try: string}} Failure
+ * @typedef {Outcome & {directory: string, sequence: number, since: string, next_try: string,
+ *   through?: number, type?: string, subject?: string, group?: string}} Failure
  * @typedef {object} Webhook
  * @property {number} id
  * @property {string} url
@@ -15,6 +16,7 @@ import {button, copyable, make, toast} from './page.js';
  * @property {string[] | null} types
  * @property {string | null} directory
  * @property {number} batch
+ * @property {string[]} [headers] has only their names.
  * @property {boolean} paused
  * @property {'request' | '410' | 'restore' | null} paused_by
  * @property {Outcome & {time: string}} [last_test]
@@ -45,47 +47,69 @@ function showSecret({id, secret = ''}, reload) {
     make('div', {class: 'actions'}, button('Done', () => dialog.close(), {class: 'primary'})));
 }
 
+/** Returns the headers in lines of `Name: value`, or what is wrong with them. @param {string} text */
+function headersIn(text) {
+  const pairs = text.split('\n').filter(line => line.trim()).map(line => line.split(/:(.*)/s, 2).map(part => part.trim()));
+  if (pairs.some(pair => pair.length < 2))
+    return 'Write each header on a line of its own, as Name: value.';
+  return new Set(pairs.map(([name]) => name.toLowerCase())).size < pairs.length ? 'Give each header only once.'
+    : /** @type {Record<string, string>} */ (Object.fromEntries(pairs));
+}
+
+/** Returns the fields for headers, and a function that returns their change, or what is wrong. @param {string[]} names are set now. */
+function headerFields(names) {
+  const lines = make('textarea', {rows: 2, spellcheck: 'false', autocapitalize: 'none', placeholder: 'X-Api-Key: …'});
+  const removes = make('input', {type: 'checkbox'}), hasSome = names.length > 0;
+  return {
+    content: [labelled('Headers', lines), make('p', {class: 'quiet'}, 'Optional, for a gateway: one on each line. Values are not shown again.',
+      hasSome && ` What you enter replaces all present ones: ${names.join(', ')}.`),
+    hasSome && make('label', null, removes, 'Remove the present headers')],
+    read: () => lines.value.trim() ? headersIn(lines.value) : removes.checked ? null : undefined,
+  };
+}
+
 /**
- * Returns the fields of an endpoint, and a function that reads those that differ from `old`.
- * @param {Pick<Webhook, 'url' | 'types' | 'batch'>} old @param {HTMLElement} [more] is another field.
+ * Returns the fields of an endpoint, and a function that returns a request with those that differ from `old`, or what is wrong.
+ * @param {Pick<Webhook, 'url' | 'types' | 'batch' | 'headers'>} old @param {HTMLElement} [more] is another field.
  */
 function settings(old, more) {
   const url = make('input', {value: old.url, inputmode: 'url', placeholder: 'https://app.example/hooks/rollcall'});
-  const batch = make('input', {value: old.batch, inputmode: 'numeric'});
+  const batch = make('input', {value: old.batch, inputmode: 'numeric'}), own = headerFields(old.headers ?? []);
   const boxes = [...new Set([...ALL_TYPES, ...old.types ?? []])].map(
     value => make('input', {type: 'checkbox', value, checked: old.types?.includes(value)}));
   const content = [labelled('URL', url), make('div', {class: 'fields'}, more, labelled('Most events in a request', batch)),
     make('fieldset', {class: 'fields'}, make('legend', null, 'Types', make('small', null, 'With none chosen, all are sent.')),
-      ...boxes.map(box => make('label', null, box, box.value)))];
-  function changes() {
-    const types = boxes.filter(box => box.checked).map(box => box.value);
-    return {
+      ...boxes.map(box => make('label', null, box, box.value))), ...own.content];
+  /** @param {string} method @param {string} path @param {object} [members] are added to the body. */
+  function request(method, path, members) {
+    const types = boxes.filter(box => box.checked).map(box => box.value), headers = own.read();
+    return !url.value.trim() ? 'URL must not be empty.' : typeof headers === 'string' ? headers : {method, path, body: {
       ...url.value.trim() !== old.url && {url: url.value.trim()},
       ...boxes.some(box => box.checked !== box.defaultChecked) && {types: types.length > 0 ? types : null},
       ...numberIn(batch) !== old.batch && {batch: numberIn(batch)},
-    };
+      headers, ...members,
+    }};
   }
-  return {content, changes};
+  return {content, request};
 }
 
 /** @param {() => void} reload */
 export function create(reload) {
   const directory = make('input', {placeholder: 'All directories'});
-  const {content, changes} = settings({url: '', types: null, batch: 1}, labelled('Directory', directory));
+  const {content, request} = settings({url: '', types: null, batch: 1}, labelled('Directory', directory));
   writeDialog({
     title: ['Create an endpoint'], action: 'Create the endpoint', content,
-    call: () => !changes().url ? 'URL must not be empty.'
-      : {path: '/webhooks', method: 'POST', body: {...changes(), directory: directory.value.trim() || undefined}},
+    call: () => request('POST', '/webhooks', {directory: directory.value.trim() || undefined}),
     done: answer => showSecret(answer.body, reload),
   });
 }
 
 /** @type {Action} */
 export function edit(webhook, reload) {
-  const {id} = webhook, {content, changes} = settings(webhook);
+  const {id} = webhook, {content, request} = settings(webhook);
   writeDialog({
     title: [`Edit endpoint ${id}`], action: 'Save', content,
-    call: () => ({path: `/webhooks/${id}`, method: 'PATCH', body: changes()}),
+    call: () => request('PATCH', `/webhooks/${id}`),
     done: report(`Saved endpoint ${id}.`, reload),
   });
 }
@@ -119,7 +143,7 @@ export function replay({id, directory: bound}, reload) {
   const directory = make('input', {value: bound, readonly: bound !== null}), sequence = make('input', {inputmode: 'numeric'});
   writeDialog({
     title: [`Replay events to endpoint ${id}`], action: 'Replay from there',
-    content: [paragraph('Delivery goes on with this event of the directory. Earlier events that still wait are never sent.'),
+    content: [paragraph('Delivery goes on with this event of the directory; History shows the numbers. Earlier events that still wait are never sent.'),
       make('div', {class: 'fields'}, labelled('Directory', directory), labelled('Sequence', sequence))],
     call: () => ({path: `/webhooks/${id}/seek`, method: 'POST', body: {directory: directory.value.trim(), sequence: numberIn(sequence)}}),
     done: report(`Endpoint ${id} goes on from there.`, reload),
@@ -128,11 +152,12 @@ export function replay({id, directory: bound}, reload) {
 
 /**
  * If delivery has gone on while the question was open, the same request would replay what followed.
- * @param {Webhook} webhook @param {Failure} failure @param {() => boolean} stillFails @param {() => void} reload
+ * @param {Webhook} webhook @param {Failure} failure @param {Node} words @param {() => boolean} stillFails @param {() => void} reload
  */
-export const skip = ({id}, {directory, sequence}, stillFails, reload) => writeDialog({
+export const skip = ({id}, {directory, sequence}, words, stillFails, reload) => writeDialog({
   title: [`Skip event ${sequence} of ${directory}?`], action: 'Skip the event', danger: true,
-  content: [paragraph(`Endpoint ${id} does not get this event, unless you replay it. Delivery goes on with the next one.`)],
+  content: [make('p', {class: 'marked'}, 'This is ', words, '.'),
+    paragraph(`Endpoint ${id} does not get this event, unless you replay it. Delivery goes on with the next one.`)],
   call: () => !stillFails() ? 'This event no longer holds up delivery.'
     : {path: `/webhooks/${id}/seek`, method: 'POST', body: {directory, sequence: sequence + 1}},
   done: report(`Skipped event ${sequence} of ${directory}.`, reload),

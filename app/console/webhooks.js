@@ -5,12 +5,14 @@ import {moment} from './event.js';
 import {keepLoaded} from './feed.js';
 import {failure} from './list.js';
 import {badge, button, count, counted, curlFooter, facts, fill, heading, href, link, make, named, showCurl} from './page.js';
+import {isKnown, stuckEvents} from './stuck.js';
 import {create, edit, pauseOrResume, remove, replay, retry, rotate, skip, test} from './webhook.js';
 
 /**
  * @typedef {import('./webhook.js').Webhook} Webhook
  * @typedef {import('./webhook.js').Failure} Failure
- * @typedef {{now: number, reload: () => void, fails: (id: number, failure: Failure) => boolean}} Context `now` is the server's time.
+ * @typedef {{now: number, reload: () => void, fails: (id: number, failure: Failure) => boolean,
+ *   stuck: ReturnType<stuckEvents>}} Context `now` is the server's time.
  */
 
 const PERIOD_MS = 1000;
@@ -33,14 +35,20 @@ const outcome = ({status, answer, error}) =>
   make('span', null, status ? `Answered ${status} ` : 'No answer ', (answer || error) && make('code', null, named(answer || error || '')));
 
 /** @param {Webhook} webhook @param {Failure} failed @param {Context} context */
-function failureRow(webhook, failed, {now, reload, fails}) {
+function failureRow(webhook, failed, {now, reload, fails, stuck}) {
   const {directory, sequence, since, next_try: next} = failed, wait = Date.parse(next) - now;
+  async function askToSkip() {
+    await stuck.learn([failed]);
+    if (!document.querySelector('dialog'))   // A second click may have come meanwhile.
+      skip(webhook, failed, stuck.words(failed), () => fails(webhook.id, failed), reload);
+  }
   return make('li', {'data-key': `${directory} ${sequence}`},
-    make('div', null, make('span', null, link(href(directory, 'history'), directory), `, event ${sequence}: `), outcome(failed),
+    make('div', null, make('span', null, link(href(directory, 'history'), directory), ', ', stuck.words(failed)),
+      make('div', null, outcome(failed)),
       make('p', null, 'Failing since ', moment(since),
-        webhook.paused ? '. No next try while paused.' : wait < 1000 ? '. Next try now.' : `. Next try in ${duration(wait)}.`)),
-    button('Skip', () => skip(webhook, failed, () => fails(webhook.id, failed), reload),
-      {class: 'small warns', 'aria-label': `Skip event ${sequence} of ${directory}`}));
+        webhook.paused ? '. No next try while paused.' : wait < 1000 ? '. Next try now.' : `. Next try in ${duration(wait)}.`,
+        !isKnown(failed) && ' Skip is offered once it is known which event is refused.')),
+    isKnown(failed) && button('Skip', askToSkip, {class: 'small warns', 'aria-label': `Skip event ${sequence} of ${directory}`}));
 }
 
 /** @param {Webhook} webhook @param {Context} context */
@@ -53,6 +61,7 @@ function card(webhook, context) {
     make('h2', null, url, make('small', null, `Endpoint ${id}`), paused ? badge('paused') : failing.length > 0 && badge('failing')),
     facts([
       ['Gets', `${types?.join(', ') ?? 'All events'} of ${directory ?? 'all directories'}${batch > 1 ? `, up to ${count(batch)} in a request` : ''}`],
+      ['Headers', webhook.headers?.join(', ')],
       ['Waiting', oldest ? `${counted(waiting, 'event')}, the oldest for ${duration(context.now - Date.parse(oldest))}` : 'Nothing'],
       ['Paused', cause && WHY_PAUSED[cause]],
       ['Last test', tested && make('span', null, moment(tested.time), ': ', outcome(tested))],
@@ -84,7 +93,7 @@ function update(old, fresh) {
 /** @param {import('./page.js').View} view */
 export async function webhooksPage({root, signal}) {
   const cards = make('div', null, make('p', {class: 'quiet'}, 'Loading …'));
-  const notice = make('div', {class: 'notice', role: 'alert'}), footer = curlFooter();
+  const notice = make('div', {class: 'notice', role: 'alert'}), footer = curlFooter(), stuck = stuckEvents();
   /** @type {Webhook[]} */
   let webhooks = [];
   /** @type {Context['fails']} */
@@ -97,7 +106,8 @@ export async function webhooksPage({root, signal}) {
     if (!answer.ok)
       return void (webhooks.length === 0 && fill(cards));
     webhooks = answer.body;
-    update(cards, make('div', null, ...webhooks.map(webhook => card(webhook, {now, reload, fails})),
+    await stuck.learn(webhooks.flatMap(({failing}) => failing));
+    update(cards, make('div', null, ...webhooks.map(webhook => card(webhook, {now, reload, fails, stuck})),
       webhooks.length === 0 && make('p', {class: 'empty'}, 'There are no endpoints yet.')));
   }
 

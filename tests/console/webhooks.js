@@ -5,7 +5,7 @@ import {createHmac} from 'node:crypto';
 import {once} from 'node:events';
 import {createServer} from 'node:http';
 import {text} from 'node:stream/consumers';
-import {act, add, button, dialog, field, get, has, isAccessible, lacks, open, send} from './browser.js';
+import {act, add, button, dialog, field, get, go, has, isAccessible, lacks, link, open, provider, replace, rows, send} from './browser.js';
 
 const MARKUP = `<img src=x onerror=alert(1)><b>no</b> ${'long'.repeat(40)}`;
 
@@ -19,7 +19,7 @@ async function listen() {
     const {'webhook-id': id, 'webhook-timestamp': time, 'webhook-signature': signatures} = request.headers;
     const isSignedBy = secret => signatures.split(' ').includes(
       `v1,${createHmac('sha256', Buffer.from(secret.slice('whsec_'.length), 'base64')).update(`${id}.${time}.${body}`).digest('base64')}`);
-    receiver.accepted.push({...event, isSignedBy});
+    receiver.accepted.push({...event, isSignedBy, headers: request.headers});
     response.end('thanks');
   }).listen(0, '127.0.0.1').unref();
   server.on('connection', socket => socket.unref());
@@ -121,4 +121,88 @@ export async function webhooks() {
   await button(page, 'Delete the endpoint').click();
   await card.waitFor({state: 'hidden'});
   assert.deepEqual((await get('/webhooks')).map(({id}) => id), [2]);
+}
+
+export async function stuck() {
+  await send('POST', '/directories', {name: 'fernhill'});
+  const receiver = await listen(), scim = await provider('fernhill');
+  await send('POST', '/webhooks', {url: receiver.url, directory: 'fernhill', batch: 100, paused: true});
+  const ann = await scim('POST', '/Users', {userName: 'ann@fernhill.example', displayName: 'Ann <i>Lee'});
+  await scim('PATCH', `/Users/${ann.id}`, replace('active', false));
+  await scim('POST', '/Groups', {displayName: 'Sales', members: [{value: ann.id}]});
+  await scim('DELETE', `/Users/${ann.id}`);
+  const list = await open({hash: 'directories'}), page = await open({hash: 'directories/fernhill'});
+  await has(rows(list), 'events held up');
+  await has(page, 'No events are sent to endpoint 1 while it is paused.');
+
+  // Retry-After stops the halving after each step.
+  receiver.refuse = ({data}) => data.some(({type}) => ['user.deactivated', 'group.member_added'].includes(type)) && 500;
+  await send('PATCH', '/webhooks/1', {paused: false});
+  await go(page, 'Webhooks');
+  await has(page, 'events 1 to 6, as one batch');
+  assert.equal(await page.getByRole('button', {name: 'Skip'}).count(), 0);
+  async function retryUntil(words) {
+    while (!await page.getByText(words).isVisible()) {
+      if ((await get('/webhooks/1')).failing[0]?.through)
+        await send('PATCH', '/webhooks/1', {});
+      await page.waitForTimeout(500);
+    }
+  }
+  const words = 'event 2: Ann <i>Lee was deactivated (ann@fernhill.example, user.deactivated)';
+  await retryUntil(words);
+
+  await list.reload();
+  await has(rows(list).getByRole('row', {name: 'fernhill'}), 'events held up');
+  await lacks(rows(list).getByRole('row', {name: 'default'}), 'events held up');
+  await link(list, 'fernhill').click();
+  await has(list, `Events for endpoint 1 are held up at ${words}.`);
+  await isAccessible(list, 'directory-held-up');
+  await go(list, 'History');
+  await has(list.getByRole('listitem').filter({hasText: 'was deactivated'}), 'event 2');
+  await go(list, 'Directories');
+  await has(rows(list), 'events held up');
+
+  await button(page, 'Skip event 2 of fernhill').click();
+  await has(dialog(page), words);
+  await isAccessible(page, 'dialog-skip');
+  await button(page, 'Skip the event').click();
+  await retryUntil('event 4: Ann <i>Lee was added to Sales');
+  await page.route('**/events?*', route => route.abort());
+  await page.reload();
+  await has(page, `event 4: User ${ann.id} was added to g1 (group.member_added)`);
+  await act(page, 'Skip event 4 of fernhill', {}, 'Skip the event');
+  await lacks(list, 'events held up');
+}
+
+export async function headers() {
+  const receiver = await listen(), page = await open({hash: 'webhooks'});
+  async function sent() {
+    await dialog(page).waitFor({state: 'hidden'});
+    await add({name: 'Ann'});
+    while (receiver.accepted.length === 0)
+      await page.waitForTimeout(50);
+    return Object.entries(receiver.accepted.pop().headers).filter(([name]) => name.startsWith('x-')).sort();
+  }
+
+  await button(page, 'Create endpoint').click();
+  await field(page, 'URL').fill(receiver.url);
+  for (const [lines, said] of [['walnut', 'as Name: value'], ['a: 1\nA: 2', 'only once'], ['Host: a', 'Not done.'], ['a:', 'not empty'],
+    ['X-Key: walnut:42\n\nX-Zone:eu', 'Copy the secret now']]) {
+    await field(page, 'Headers').fill(lines);
+    await button(page, 'Create the endpoint').click();
+    await has(page, said);
+  }
+  await copySecret(page);
+  await has(page, 'X-Key, X-Zone');
+  await button(page, 'Edit').click();
+  assert.doesNotMatch(await page.content(), /walnut/);
+  await isAccessible(page, 'dialog-headers');
+  await button(page, 'Save').click();
+  assert.deepEqual(await sent(), [['x-key', 'walnut:42'], ['x-zone', 'eu']]);
+  await act(page, 'Edit', {Headers: 'X-Other: 1'}, 'Save');
+  assert.deepEqual(await sent(), [['x-other', '1']]);
+  await button(page, 'Edit').click();
+  await page.getByLabel('Remove the present headers').check();
+  await button(page, 'Save').click();
+  assert.deepEqual(await sent(), []);
 }

@@ -71,6 +71,16 @@ Test(console, shows_why_webhooks_wait_and_gets_them_going_again, .timeout = 300)
     tell_of(1, "webhooks");
 }
 
+Test(console, names_the_stuck_event_before_it_offers_to_skip_it, .timeout = 300)
+{
+    tell_of(1, "stuck");
+}
+
+Test(console, sets_headers_of_an_endpoint_and_never_shows_their_values, .timeout = 300)
+{
+    tell_of(1, "headers");
+}
+
 Test(console, pages_and_searches_20000_users_and_members, .timeout = 300)
 {
     tell_of(1, "many");

@@ -1,0 +1,72 @@
+// Events that hold up webhooks, in words. A failure has only ids, so the names come from the directory's history.
+
+import {ask, pathOf} from './api.js';
+import {sentence} from './event.js';
+import {link, make} from './page.js';
+
+/**
+ * @typedef {import('./event.js').Event} Event
+ * @typedef {import('./webhook.js').Failure} Failure
+ * @typedef {import('./webhook.js').Webhook} Webhook
+ */
+
+const LOOKUPS_MAX = 5;   // for one load of a page
+const KEPT_MS = 10000;   // Names are read again, because they may have been erased.
+
+/** Returns true if the failure is known to concern one certain event. @param {Failure} failure */
+export const isKnown = ({type, through}) => Boolean(type) && !through;
+
+/** Returns the user and groups of the event, or else of a later one about the same ones. @param {Failure} failure */
+async function askParties({directory, sequence, type, subject = '', group}) {
+  const ids = subject.startsWith('g') ? `group=${subject}` : `user=${subject}${group ? `&group=${group}` : ''}`;
+  /** @type {Event[]} */
+  const events = (await ask(`${pathOf(directory)}/events?${ids}&type=${type}&order=desc&limit=10`)).body.events ?? [];
+  return events.findLast(({sequence: other, data}) => other >= sequence && (data.user ?? data.member ?? data.group)?.id === subject &&
+    (!group || data.group?.id === group))?.data;
+}
+
+/** @param {Failure} failure @returns {Event['data']} */
+const partiesByIds = ({subject: id, group}) => !id ? {}
+  : {...id.startsWith('g') ? {member: {id}} : {user: {id, name: `User ${id}`}}, group: group ? {id: group} : undefined};
+
+/** Returns what a page needs to tell of failures: `learn` looks up a few names, and `words` uses those that are known. */
+export function stuckEvents() {
+  /** @type {Map<string, {at: number, data?: Event['data']}>} */
+  const found = new Map();
+  const keyOf = (/** @type {Failure} */ {directory, sequence, type}) => `${directory} ${sequence} ${type}`;
+  const ageOf = (/** @type {Failure} */ failure) => Date.now() - (found.get(keyOf(failure))?.at ?? 0);
+  return {
+    /** @param {Failure[]} failures */
+    learn: failures => Promise.all(failures.filter(failure => isKnown(failure) && failure.subject && ageOf(failure) > KEPT_MS)
+      .sort((a, b) => ageOf(b) - ageOf(a)).slice(0, LOOKUPS_MAX)
+      .map(async failure => found.set(keyOf(failure), {data: await askParties(failure), at: Date.now()}))),
+    /** @param {Failure} failure */
+    words(failure) {
+      const {directory, sequence, through, type} = failure, data = found.get(keyOf(failure))?.data ?? partiesByIds(failure);
+      if (through || !type)
+        return make('span', null, through ? `events ${sequence} to ${through}, as one batch` : `event ${sequence}`);
+      return make('span', null, `event ${sequence}: `,
+        make('b', null, ...type === 'events.lost' ? ['Events expired before they were sent'] : sentence({type, directory, data}, '')),
+        ' (', ...data.user?.userName ? [make('bdi', null, data.user.userName), ', '] : [], `${type})`);
+    },
+  };
+}
+
+/** Returns no endpoints if they cannot be read, so that the pages of directories work without them. @returns {Promise<Webhook[]>} */
+export const askWebhooks = () => ask('/webhooks').then(({ok, body}) => ok ? body : []);
+
+/** Returns the names of the directories that fail, or that wait for a paused endpoint of their own. @param {Webhook[]} webhooks */
+export const heldUp = webhooks => new Set(webhooks.flatMap(({failing, paused, waiting, directory}) =>
+  paused && waiting > 0 && directory ? [directory] : failing.map(failure => failure.directory)));
+
+/** Returns a note for each endpoint that holds up the directory. @param {string} directory @param {ReturnType<stuckEvents>} stuck */
+export async function heldUpNotes(directory, stuck) {
+  const webhooks = (await askWebhooks()).filter(webhook => (webhook.directory ?? directory) === directory);
+  const failureAt = (/** @type {Webhook} */ {failing}) => failing.find(failure => failure.directory === directory);
+  await stuck.learn(webhooks.flatMap(webhook => failureAt(webhook) ?? []));
+  return webhooks.map(webhook => {
+    const failure = failureAt(webhook), endpoint = link('#/webhooks', `endpoint ${webhook.id}`);
+    return webhook.paused ? make('p', {class: 'marked'}, 'No events are sent to ', endpoint, ' while it is paused.')
+      : failure && make('p', {class: 'marked'}, 'Events for ', endpoint, ' are held up at ', stuck.words(failure), '.');
+  });
+}
