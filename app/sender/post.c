@@ -248,21 +248,6 @@ static bool add_header(struct post *post, const char *line)
     return longer != NULL;
 }
 
-/* libcurl leaves out a header without a value, unless it is written as "Name;". */
-static bool add_own_header(struct post *post, const char *line)
-{
-    size_t colon = strcspn(line, ":");
-    if (line[colon] == '\0' || line[colon + 1 + strspn(line + colon + 1, " \t")] != '\0')
-        return add_header(post, line);
-    char *empty = strndup(line, colon + 1);
-    if (empty == NULL)
-        return false;
-    empty[colon] = ';';
-    bool good = add_header(post, empty);
-    free(empty);
-    return good;
-}
-
 /* Returns how long a connection may have been idle to be used again. A balancer or NAT that has
  * lost one connection has probably lost all, and each would cost a timeout. So those that have been
  * idle since then are closed. */
@@ -301,7 +286,7 @@ bool post_begin(struct post *post, const char *url, const char *const *headers, 
     bool good = post->easy != NULL && add_header(post, "Content-Type: application/json") &&
                 add_header(post, "Expect:");
     for (; good && *headers != NULL; headers++)
-        good = add_own_header(post, *headers);
+        good = add_header(post, *headers);
 #if LIBCURL_VERSION_NUM >= 0x075700
     good = good && SET(QUICK_EXIT, 1L); /* A timeout does not wait for the thread of a lookup. */
 #endif

@@ -39,7 +39,7 @@ struct post {
 NODISCARD bool post_open(uv_loop_t *loop, const struct sender_options *options);
 
 /* Sends JSON with these further header lines, up to a NULL. Each is "Name: value", and the value
- * may be empty. The body is borrowed until on_done, which never comes from within. Returns false if
+ * is not empty. The body is borrowed until on_done, which never comes from within. Returns false if
  * there is no memory. */
 NODISCARD bool post_begin(struct post *post, const char *url, const char *const *headers,
                           struct bytes body);
