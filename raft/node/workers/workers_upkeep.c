@@ -10,9 +10,10 @@
 #define SWEEP_ROWS 512u
 /* While there are staged parts or loads, a SWEEP at this interval advances the log's time. */
 #define STAGES_PAUSE_MS 10000u
-/* The pause between two rounds, and the directories that one turn looks at. */
+/* The pause between two rounds, and the rows that one turn looks at. */
 #define ROUND_PAUSE_MS   30000u
 #define TURN_DIRECTORIES 16u
+#define TURN_LANES       256u
 
 /* The next entry is due a pause after this one is applied, or when the replica has given it up. */
 static void propose(struct workers *workers, uint64_t now_ms, struct users_command command)
@@ -34,7 +35,8 @@ void workers_upkeep_applied(struct workers *workers, const struct users_command 
     uint64_t now_ms = clock_ms();
     if (command->kind == USERS_SWEEP)
         workers->upkeep.stages_ms = now_ms;
-    if (command->kind == USERS_SWEEP || command->kind == USERS_EXPIRE)
+    if (command->kind == USERS_SWEEP || command->kind == USERS_EXPIRE ||
+        command->kind == USERS_WEBHOOK)
         workers->upkeep.next_ms = now_ms + WORKERS_UPKEEP_PAUSE_MS;
 }
 
@@ -52,7 +54,7 @@ static void continue_round(struct workers *workers, const struct state_view *vie
         struct map_range range = view_range(view, &row, 0);
         range.first += upkeep->rank;
         if (range.first >= range.end || !view_first_row(view, range, &cursor, &row)) {
-            upkeep->rank = 0;
+            upkeep->rank = upkeep->lane = 0;
             upkeep->round_ms = now_ms + ROUND_PAUSE_MS;
             return;
         }
@@ -68,6 +70,23 @@ static void continue_round(struct workers *workers, const struct state_view *vie
     }
 }
 
+/* Until the format rises, a round begins with rule 2 of backlog.h. Returns true once that is done.
+ */
+static bool heal_lanes(struct workers *workers, const struct state_view *view, uint64_t now_ms)
+{
+    struct users_command seek = {.kind = USERS_WEBHOOK};
+    struct map_cursor cursor;
+    uint64_t lanes =
+        view->counters.format < WEBHOOK_FORMAT_LANES ? view_count(view, TABLE_POSITIONS) : 0;
+    for (unsigned i = 0; i < TURN_LANES && workers->upkeep.lane < lanes; i++) {
+        if (backlog_find_seek(view, workers->upkeep.lane++, &cursor, &seek.webhook)) {
+            propose(workers, now_ms, seek);
+            return false;
+        }
+    }
+    return workers->upkeep.lane >= lanes;
+}
+
 bool workers_upkeep(struct workers *workers)
 {
     const struct state_view *view = replica_view(workers->options.replica);
@@ -80,7 +99,7 @@ bool workers_upkeep(struct workers *workers)
     if (now_ms >= upkeep->next_ms && sweeps)
         propose(workers, now_ms,
                 (struct users_command){.kind = USERS_SWEEP, .sweep = {SWEEP_ROWS}});
-    else if (now_ms >= upkeep->next_ms && expires)
+    else if (now_ms >= upkeep->next_ms && expires && heal_lanes(workers, view, now_ms))
         continue_round(workers, view, now_ms);
     return sweeps || expires;
 }

@@ -1,4 +1,5 @@
 /* The sender's reads of lanes over the workers' socket. */
+#include "raft/node/workers/workers_state.h"
 #include "tests/node/workers/workers_admin.h"
 
 #include <stdio.h>
@@ -73,6 +74,25 @@ Test(workers_lanes, the_first_scrape_counts_the_backlog_of_thousands_of_lanes)
     worker_send(&admin, (struct call){.kind = CALL_METRICS, .metrics = {2}});
     struct bytes text = worker_expect(&admin, CALL_METRICS_RESPONSE).metrics_response.text;
     cr_assert(memmem(text.at, text.len, line, strlen(line)) != NULL);
+    worker_close(&admin);
+    workers_rig_free(rig);
+}
+
+Test(workers_lanes, the_leader_heals_a_position_before_the_format_rises)
+{
+    struct workers_rig *rig = workers_rig_new();
+    admin = worker_greeted(rig);
+    add_directory(ACME);
+    struct row lane = {TABLE_POSITIONS,
+                       .position = {add_endpoint().webhook_done.id, ACME, .sequence = 9}};
+    add_user("acme");
+    struct state_view *view = (struct state_view *)replica_view(rig->replica);
+    view->counters.format = WEBHOOK_FORMAT;
+    view_put(view, &lane);
+    rig->workers->upkeep = (struct upkeep){0};
+    workers_rig_turn(rig);
+    add_user("acme"); /* Its entry follows the seek. */
+    cr_assert(view_get(view, &lane) && lane.position.sequence == 0);
     worker_close(&admin);
     workers_rig_free(rig);
 }
