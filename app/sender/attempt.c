@@ -178,6 +178,9 @@ static bool add_events(struct attempt *a, const struct call_changes *changes)
 {
     static uint8_t text[1 + EVENT_JSON_BYTES_MAX];
     _Static_assert(sizeof(text) < ATTEMPT_BODY_BYTES_MAX / 2, "any event fits an empty body");
+    if (changes->step.second != 0 &&
+        changes->step.second != webhook_lane_mark(bytes_of_text(a->lane->name)))
+        return false;
     for (struct reader in = reader_of(changes->changes); reader_left(&in) > 0; a->outcome.count++) {
         LENT struct writer out = writer_of(text, sizeof(text));
         put_text(&out, a->outcome.count > 0 ? "," : "");

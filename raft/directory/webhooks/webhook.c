@@ -1,5 +1,7 @@
 #include "raft/directory/webhooks/webhook.h"
 
+#include "raft/base/siphash.h"
+
 #include <string.h>
 
 #define STATUS_HAS_DETAILS (UINT32_C(1) << 31)
@@ -171,6 +173,11 @@ bool webhook_headers_valid(struct bytes headers)
 
 SCHEMA_FIELD_CODEC(webhook_report, WEBHOOK_REPORT_FIELDS)
 WEBHOOK_ITEMS(SCHEMA_FAMILY_CODEC)
+
+uint64_t webhook_lane_mark(struct bytes name)
+{
+    return siphash((struct siphash_key){0}, name);
+}
 
 void webhook_item_put(struct writer *out, const struct webhook_item *value)
 {

@@ -98,6 +98,10 @@ struct webhook_item {
 /* No packed item or report takes more. */
 #define WEBHOOK_ITEM_BYTES_MAX (WEBHOOK_URL_BYTES_MAX + WEBHOOK_HEADERS_BYTES_MAX + 264u)
 
+/* A page of a lane has this number as `second` of its step, so that even one without events names
+ * its lane. A node of release 0.4.0 has 0 there. */
+uint64_t webhook_lane_mark(struct bytes name);
+
 void webhook_item_put(struct writer *out, const struct webhook_item *value);
 void webhook_item_get(struct reader *in, struct webhook_item *value);
 void put_webhook_failure(struct writer *out, struct webhook_failure failure);

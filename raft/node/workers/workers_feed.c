@@ -93,6 +93,8 @@ static void read_events(const struct open_call *open, const struct state_view *v
     }
     changes->next = reader.place.after;
     changes->step = reader.place.step;
+    if (ask->events.webhook != 0)
+        changes->step.second = webhook_lane_mark(lane);
     changes->last = reader.last;
     open->connection->workers->measures.lost += reader.lost;
 }

@@ -137,6 +137,15 @@ Test(attempt, a_foreign_event_is_neither_posted_nor_saved)
     cr_assert(lane->position == 0 && !lane->is_unsaved && shared.bytes == 0);
 }
 
+Test(attempt, a_foreign_page_without_events_moves_no_position)
+{
+    struct lane *lane = begin("north");
+    struct call_changes page = {.last = 1,
+                                .step = {FEED_EVENT, 9, webhook_lane_mark(bytes_of_text("south"))}};
+    asked->on_answer(asked, &(struct node_answer){NODE_CHANGES, .changes = &page});
+    cr_assert(distrusts == 1 && lane->position == 0);
+}
+
 Test(attempt, the_position_of_the_node_counts_even_if_it_is_lower)
 {
     struct lane *lane = begin("north");
