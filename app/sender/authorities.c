@@ -4,7 +4,7 @@
 
 #include <errno.h>
 #include <openssl/err.h>
-#include <stdbool.h>
+#include <openssl/ssl.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -45,7 +45,7 @@ static bool has_changed(const char *path, struct stat *seen)
            seen->st_ctim.tv_nsec != old.st_ctim.tv_nsec;
 }
 
-X509_STORE *authorities_store(struct authorities *authorities)
+static X509_STORE *current_store(struct authorities *authorities)
 {
     const char *const paths[] = {authorities->folder, authorities->bundle, authorities->own};
     bool is_stale = authorities->store == NULL;
@@ -64,4 +64,10 @@ X509_STORE *authorities_store(struct authorities *authorities)
     add_file(store, authorities->bundle);
     add_file(store, authorities->own);
     return store;
+}
+
+bool authorities_apply(struct authorities *authorities, void *tls)
+{
+    X509_STORE *store = current_store(authorities);
+    return store != NULL && SSL_CTX_set1_verify_cert_store(tls, store) == 1;
 }

@@ -5,7 +5,7 @@
 #ifndef ROLLCALL_APP_SENDER_AUTHORITIES_H
 #define ROLLCALL_APP_SENDER_AUTHORITIES_H
 
-#include <openssl/x509_vfy.h>
+#include <stdbool.h>
 #include <sys/stat.h>
 
 struct authorities {
@@ -13,13 +13,13 @@ struct authorities {
     const char *folder, *bundle, *own;
 
     /* The module's. They begin as zeros. */
-    X509_STORE *store;
+    struct x509_store_st *store;
     struct stat seen[3];
 };
 
-/* Returns the store, which is borrowed until the next call, or NULL if there is no memory. It is
- * loaded again if one of the paths has changed. A file that cannot be used is logged. */
-X509_STORE *authorities_store(struct authorities *authorities);
+/* Makes an SSL_CTX verify by the store, which is loaded again if one of the paths has changed. A
+ * file that cannot be used is logged. Returns false if there is no memory. */
+bool authorities_apply(struct authorities *authorities, void *tls);
 
 /* Returns why this file cannot be used, or NULL. */
 const char *authorities_fault(const char *path);

@@ -7,7 +7,6 @@
 #include <ctype.h>
 #include <curl/curl.h>
 #include <netdb.h>
-#include <openssl/ssl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -262,11 +261,9 @@ static long idle_max_s(void)
 /* libcurl calls this for each new TLS connection, to a receiver or to the proxy. */
 static CURLcode on_tls(CURL *easy, void *tls, void *context)
 {
-    X509_STORE *store = authorities_store(&client.authorities);
     (void)easy;
     (void)context;
-    return store != NULL && SSL_CTX_set1_verify_cert_store(tls, store) == 1 ? CURLE_OK
-                                                                            : CURLE_OUT_OF_MEMORY;
+    return authorities_apply(&client.authorities, tls) ? CURLE_OK : CURLE_OUT_OF_MEMORY;
 }
 
 /* A libcurl that is built with GnuTLS has no such callback, and reads the authorities itself. */

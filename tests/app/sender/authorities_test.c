@@ -3,6 +3,7 @@
 
 #include <criterion/criterion.h>
 #include <criterion/redirect.h>
+#include <openssl/ssl.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -11,12 +12,13 @@ Test(authorities, are_loaded_again_only_after_a_change, .init = cr_redirect_stde
     char path[] = "/tmp/rollcall-authorities-XXXXXX";
     int fd = mkstemp(path);
     struct authorities authorities = {.bundle = path};
-    X509_STORE *first = authorities_store(&authorities);
-    cr_assert(X509_STORE_up_ref(first) == 1);
-    cr_expect(authorities_store(&authorities) == first);
+    SSL_CTX *tls = SSL_CTX_new(TLS_client_method());
+    cr_assert(authorities_apply(&authorities, tls));
+    uintptr_t first = (uintptr_t)authorities.store;
+    cr_expect(authorities_apply(&authorities, tls) && (uintptr_t)authorities.store == first);
     cr_expect(write(fd, "\n", 1) == 1);
-    cr_expect(authorities_store(&authorities) != first);
-    X509_STORE_free(first);
+    cr_expect(authorities_apply(&authorities, tls) && (uintptr_t)authorities.store != first);
+    SSL_CTX_free(tls);
     X509_STORE_free(authorities.store);
     close(fd);
     unlink(path);
