@@ -5,12 +5,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The time that a repeat uses up, and how far repeats may run ahead of the clock (rule 3). */
+/* The most places, the time that a repeat uses up, and how far repeats may run ahead of the clock
+ * (rule 3). Two places are always left for healthy lanes. */
 static const struct {
-    uint32_t cost_ms, ahead_ms;
+    uint32_t places, cost_ms, ahead_ms;
 } PACES[LANE_HEALTHS] = {
-    [LANE_REFUSED] = {SCHEDULE_REFUSED_MS, SCHEDULE_BUSY_MAX / 2 * SCHEDULE_REFUSED_MS},
-    [LANE_SILENT] = {SCHEDULE_SILENT_MS, 0},
+    [LANE_HEALTHY] = {SCHEDULE_BUSY_MAX, 0, 0},
+    [LANE_EXCUSED] = {6, 0, 0},
+    [LANE_REFUSED] = {4, SCHEDULE_REFUSED_MS, 8 * SCHEDULE_REFUSED_MS},
+    [LANE_SILENT] = {4, SCHEDULE_SILENT_MS, 0},
 };
 
 static uint64_t least(uint64_t a, uint64_t b)
@@ -186,14 +189,12 @@ static uint64_t pause_ms(uint32_t failures, uint32_t max_ms, uint32_t random)
 static uint64_t turn_ms(const struct schedule *s, enum lane_health health)
 {
     const struct lane *first = TAILQ_FIRST(&s->ready[health]);
-    if (first == NULL || (s->is_paused && !is_test(first)) ||
-        (health == LANE_REFUSED && s->busy[health] == SCHEDULE_BUSY_MAX / 2))
+    if (first == NULL || (s->is_paused && !is_test(first)) || s->places == SCHEDULE_BUSY_MAX ||
+        s->busy[health] == PACES[health].places)
         return UINT64_MAX;
     uint64_t ms = s->spent_ms[health] - least(PACES[health].ahead_ms, s->spent_ms[health]);
     if (s->probes > 0 && !is_test(first))
         ms = most(ms, s->probe_ms);
-    if (s->places == SCHEDULE_BUSY_MAX && health != LANE_SILENT)
-        ms = most(ms, s->placed_ms + SCHEDULE_STALL_MS);
     return ms;
 }
 
@@ -212,27 +213,13 @@ static struct lane *choose(struct schedule *s, uint64_t now_ms)
     bool may_go = !TAILQ_EMPTY(healthy) && turn_ms(s, LANE_HEALTHY) <= now_ms;
     if (may_go && (s->probes > 0 || is_test(TAILQ_FIRST(healthy))))
         return TAILQ_FIRST(healthy);
-    for (enum lane_health health = LANE_REFUSED; health <= LANE_SILENT; health++)
+    for (enum lane_health health = LANE_EXCUSED; health <= LANE_SILENT; health++)
         if (turn_ms(s, health) <= now_ms)
             return TAILQ_FIRST(&s->ready[health]);
-    if (turn_ms(s, LANE_EXCUSED) <= now_ms &&
-        (!may_go || s->busy[LANE_EXCUSED] < SCHEDULE_BUSY_MAX / 2))
-        return TAILQ_FIRST(&s->ready[LANE_EXCUSED]);
     if (!may_go)
         return NULL;
     s->took_last = now_ms < s->troubled_ms && !s->took_last;
     return s->took_last ? TAILQ_LAST(healthy, lanes) : TAILQ_FIRST(healthy);
-}
-
-static void take_place(struct schedule *s, uint64_t now_ms)
-{
-    if (s->places == SCHEDULE_BUSY_MAX) {
-        s->places = 0;
-        s->stalled_ms = now_ms;
-        s->troubled_ms = now_ms + SCHEDULE_STALL_MS;
-    }
-    s->places++;
-    s->placed_ms = now_ms;
 }
 
 struct lane *schedule_next(struct schedule *s, uint64_t now_ms)
@@ -250,8 +237,7 @@ struct lane *schedule_next(struct schedule *s, uint64_t now_ms)
     lane->is_probe = s->probes > 0 && !is_test(lane);
     if (lane->is_probe)
         s->probe_ms = now_ms + pause_ms(s->probes, SCHEDULE_PROBE_MAX_MS, 0);
-    if (health != LANE_SILENT)
-        take_place(s, now_ms);
+    s->places++;
     s->busy[health]++;
     s->spent_ms[health] = most(s->spent_ms[health], now_ms) + PACES[health].cost_ms;
     return lane;
@@ -259,11 +245,18 @@ struct lane *schedule_next(struct schedule *s, uint64_t now_ms)
 
 /* --- the end of an attempt -------------------------------------------------------------------- */
 
-static enum lane_health health_of(const struct attempt_outcome *outcome)
+static enum lane_health health_of(const struct attempt_outcome *outcome, uint64_t took_ms)
 {
-    return outcome->result != ATTEMPT_FAILED ? LANE_HEALTHY
-           : outcome->status != 0            ? LANE_REFUSED
-                                             : LANE_SILENT;
+    return outcome->result != ATTEMPT_FAILED                     ? LANE_HEALTHY
+           : outcome->status != 0 && took_ms < SCHEDULE_STALL_MS ? LANE_REFUSED
+                                                                 : LANE_SILENT;
+}
+
+/* Returns true if the application behind the endpoint may not have seen the request. */
+static bool is_unanswered(const struct attempt_outcome *outcome)
+{
+    return outcome->result == ATTEMPT_FAILED && outcome->retry_after_ms == 0 &&
+           (outcome->status == 0 || (outcome->status >= 502 && outcome->status <= 504));
 }
 
 /* Rule 4. */
@@ -294,10 +287,11 @@ static void note_endpoint(struct schedule *s, const struct lane *lane,
         return;
     }
     s->probes = 0;
-    if (health_of(outcome) == LANE_SILENT)
+    if (is_unanswered(outcome))
         return;
     s->answered_ms = now_ms;
     if (s->has_doubts) {
+        excuse(s, &s->ready[LANE_REFUSED]);
         excuse(s, &s->ready[LANE_SILENT]);
         excuse(s, &s->resting);
     }
@@ -335,9 +329,9 @@ static void fail(struct schedule *s, struct lane *lane, const struct attempt_out
     if (outcome->is_outdated) {
         forget_failures(lane);
     } else if (outcome->result == ATTEMPT_FAILED) {
-        lane->health = health_of(outcome);
-        lane->is_doubtful = lane->health == LANE_SILENT && !lane->was_excused &&
-                            s->answered_ms < lane->begun_ms + SCHEDULE_STALL_MS;
+        lane->health = health_of(outcome, now.ms - lane->begun_ms);
+        lane->is_doubtful = is_unanswered(outcome) && !lane->was_excused &&
+                            (s->answered_ms == 0 || s->answered_ms + SCHEDULE_STALL_MS < now.ms);
         halve(lane, outcome->count);
         if (outcome->count <= 1)
             ms = pause_ms(++lane->failures, SCHEDULE_PAUSE_MAX_MS, random);
@@ -374,8 +368,8 @@ void schedule_finish(struct schedule *s, struct lane *lane, const struct attempt
     enum lane_health health = lane->health;
     bool is_sent = outcome->result != ATTEMPT_UNREAD && outcome->result != ATTEMPT_EMPTY;
     s->busy[health]--;
-    s->places -= health != LANE_SILENT && lane->begun_ms >= s->stalled_ms;
-    if (health_of(outcome) < health)
+    s->places--;
+    if (health_of(outcome, now.ms - lane->begun_ms) < health)
         s->spent_ms[health] -= least(PACES[health].cost_ms, s->spent_ms[health]);
     if (is_sent && !outcome->is_outdated)
         note_endpoint(s, lane, outcome, now.ms, random);

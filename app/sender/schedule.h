@@ -3,19 +3,17 @@
  * what is saved. It is pure: times and random numbers are arguments.
  *
  *  1. A lane has one attempt at a time. An endpoint has SCHEDULE_BUSY_MAX places for attempts, and
- *     lanes take turns. When all places have been held for SCHEDULE_STALL_MS, they are given out
- *     again. After that or a failure, every second turn goes to the lane that came last, so that it
- *     need not wait until a crowd before it has failed too.
+ *     lanes take turns. After a failure, every second turn goes to the lane that came last, so that
+ *     it need not wait until a crowd before it has failed too.
  *  2. A batch that fails is halved without a pause. After SCHEDULE_HOLD successes it doubles with
  *     each further one. A lane whose single event fails rests. Its pauses double from
  *     SCHEDULE_PAUSE_MS to SCHEDULE_PAUSE_MAX_MS, with a tenth of jitter. Retry-After prolongs the
  *     pause of its own lane only.
- *  3. Repeats after a refusal take at most half of the places, and begin SCHEDULE_REFUSED_MS apart.
- *     Repeats after silence take no place, and begin SCHEDULE_SILENT_MS apart. A repeat that fares
- *     better gives its time back. Lanes with at most SCHEDULE_FEW failures go first.
- *  4. If a lane met silence while nothing else was answered, the fault may be the endpoint's. The
- *     next answer therefore excuses it, once: it is tried without a pause, in half of the places
- *     and in those that no healthy lane wants.
+ *  3. Repeats have only some of the places. After a quick refusal they begin SCHEDULE_REFUSED_MS
+ *     apart, and after a slow one or silence SCHEDULE_SILENT_MS. A repeat that fares better gives
+ *     its time back. Lanes with at most SCHEDULE_FEW failures go first.
+ *  4. If a lane met silence or a gateway's error while nothing else was answered, the fault may be
+ *     the endpoint's. The next answer therefore excuses it, once: it is tried without a pause.
  *  5. An endpoint that cannot be connected to is down, until a connection is made. It is probed at
  *     pauses that double up to SCHEDULE_PROBE_MAX_MS. That counts against no lane.
  *  6. A lane is saved after each attempt. One with nothing to send or save takes no memory.
@@ -41,7 +39,7 @@
 #define SCHEDULE_SILENT_MS      1000u
 #define SCHEDULE_FEW            3u
 #define SCHEDULE_HOLD           8u
-/* A receiver that works off all places one by one within the timeout never seems to stall. */
+/* A refusal that takes so long counts as silence. */
 #define SCHEDULE_STALL_MS 1000u
 
 enum lane_state {
@@ -86,8 +84,6 @@ struct schedule {
     uint32_t busy[LANE_HEALTHS];
     uint64_t spent_ms[LANE_HEALTHS]; /* Repeats have used up the time until then (rule 3). */
     uint32_t places;                 /* that are held */
-    uint64_t placed_ms;              /* when the last place was taken */
-    uint64_t stalled_ms;             /* Attempts that began earlier have lost their places. */
     uint64_t troubled_ms; /* Until then, the lane that came last has every second turn. */
     bool took_last;       /* The previous turn went to the lane that came last. */
     bool has_doubts;      /* A lane may be doubtful. */

@@ -213,8 +213,8 @@ def alone_refused_and_stalled_directories_hold_up_no_other(d):
         is_refused = event["directory"].startswith("lapsed")
         return head(429, "Retry-After: 3600") if is_refused else head(200)
 
-    lapsed, stalled = ([Directory(f"{kind}-{n}") for n in range(40)]
-                       for kind in ("lapsed", "stalled"))
+    lapsed, stalled = ([Directory(f"{kind}-{n}") for n in range(count)]
+                       for kind, count in (("lapsed", 40), ("stalled", 15)))
     released, receiver = threading.Event(), Receiver(answer)
     with Endpoint(receiver.url, None) as endpoint:
         for one in lapsed + stalled + [d]:

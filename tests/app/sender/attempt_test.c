@@ -85,10 +85,12 @@ static void tear_down(void)
 
 TestSuite(attempt, .init = set_up, .fini = tear_down, .timeout = 60);
 
-/* Each attempt begins an hour after the last, so no pause or place holds it up. */
+/* Each attempt begins an hour after the last, so no pause holds it up. All places are free, as
+ * if each attempt had an endpoint of its own. */
 static struct lane *begin(const char *name)
 {
     static uint64_t hours;
+    endpoint.schedule.places = endpoint.schedule.busy[LANE_HEALTHY] = 0;
     schedule_wake(&endpoint.schedule, bytes_of_text(name));
     struct lane *lane = schedule_next(&endpoint.schedule, clock_ms() + ++hours * 3600000);
     must(lane != NULL && attempt_begin(&shared, &endpoint, lane));

@@ -174,15 +174,15 @@ static struct lane *run_crowd(uint64_t ms)
         for (struct lane *lane; (lane = next()) != NULL; crowd.busy[crowd.begun++ % 256] = lane) {
             if (number_of(lane) >= CROWD)
                 return lane;
-            must(crowd.begun - crowd.ended < 256);
+            must(crowd.begun - crowd.ended < SCHEDULE_BUSY_MAX);
         }
     }
     return NULL;
 }
 
-static void serve_beside_crowd(unsigned count)
+static void serve_beside_crowd(unsigned count, uint64_t within_ms)
 {
-    uint64_t until_ms = now_ms + 5000;
+    uint64_t until_ms = now_ms + within_ms;
     wake(CROWD, count);
     while (count-- > 0)
         FINISH(run_crowd(until_ms - now_ms), ATTEMPT_DELIVERED);
@@ -194,17 +194,18 @@ Test(schedule, a_crowd_that_fails_holds_up_no_other_lane_and_is_repeated_at_a_bo
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++, end(), begin()) {
         crowd = (struct crowd){.status = kinds[i][0], .takes_ms = kinds[i][1]};
         wake(0, CROWD);
-        for (unsigned round = 0; round < 20; round++) {
-            serve_beside_crowd(10);
+        /* Until each lane has failed once, they can hold all places for one request. */
+        for (unsigned round = 0; round < 140; round++) {
+            serve_beside_crowd(1, 5000 + crowd.takes_ms);
             must(run_crowd(30000) == NULL);
         }
         unsigned before = crowd.begun;
         must(run_crowd(60000) == NULL && crowd.begun > before);
         must(crowd.begun - before <= (crowd.status != 0 ? 60 * 20 + 9 : 60));
-        serve_beside_crowd(1000);
+        serve_beside_crowd(1000, 5000);
         change_sender();
         crowd.ended = crowd.begun;
-        serve_beside_crowd(1000);
+        serve_beside_crowd(1000, 5000);
     }
 }
 
@@ -248,14 +249,34 @@ Test(schedule, the_first_answer_after_a_long_silence_ends_its_pauses_once)
     cr_assert(next() == NULL);
 }
 
-Test(schedule, a_receiver_that_works_one_by_one_never_has_more_than_sixteen_requests)
+Test(schedule, the_first_success_behind_a_gateway_ends_the_pauses_of_its_errors)
+{
+    wake(0, LANES);
+    for (unsigned i = 0; i < 20 * LANES; i++)
+        FINISH(await(), ATTEMPT_FAILED, .status = 502 + i % 3);
+    FINISH(await(), ATTEMPT_DELIVERED);
+    for (unsigned i = 1; i < LANES; i++)
+        FINISH(next(), ATTEMPT_DELIVERED);
+}
+
+Test(schedule, slow_refusals_do_not_delay_the_repeat_of_a_quick_one)
+{
+    crowd = (struct crowd){.status = 500, .takes_ms = 12000};
+    wake(0, 10);
+    must(run_crowd(14000) == NULL);
+    wake(CROWD, 1);
+    FINISH(run_crowd(100), ATTEMPT_FAILED, .status = 500);
+    cr_assert(run_crowd(1200) != NULL);
+}
+
+Test(schedule, a_slow_receiver_never_has_more_than_sixteen_requests)
 {
     struct lane *busy[SCHEDULE_BUSY_MAX];
     wake(0, CROWD);
     for (unsigned i = 0; i < SCHEDULE_BUSY_MAX; i++)
         busy[i] = next();
     for (unsigned i = 0; i < 100; i++) {
-        now_ms += 15000 / SCHEDULE_BUSY_MAX;
+        now_ms += 3000;
         must(next() == NULL);
         FINISH(busy[i % SCHEDULE_BUSY_MAX], ATTEMPT_DELIVERED);
         busy[i % SCHEDULE_BUSY_MAX] = next();
