@@ -13,7 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define BATCH_END "]}"
+#define BATCH_END  "]}"
+#define MASK_BYTES 6u
 
 struct attempt {
     LIST_ENTRY(attempt) link;
@@ -28,6 +29,8 @@ struct attempt {
     struct event first; /* Only its numbers are valid. */
     uint8_t *body;
     size_t len;
+    size_t headers_len;
+    uint8_t headers[WEBHOOK_HEADERS_BYTES_MAX]; /* that were sent; the endpoint's may change */
 };
 
 static void release(struct attempt *a)
@@ -61,14 +64,28 @@ static void finish(struct attempt *a, enum attempt_result result, bool is_outdat
 
 /* --- posting ---------------------------------------------------------------------------------- */
 
+/* A gateway may quote the credentials that it refuses, perhaps escaped. This copies its answer,
+ * with asterisks for each run of MASK_BYTES that the value of a header has too. */
+static struct bytes mask(struct bytes text, struct bytes headers, uint8_t *buffer)
+{
+    struct writer copy = writer_of(buffer, WEBHOOK_ANSWER_BYTES_MAX);
+    put_raw(&copy, text);
+    for (struct webhook_header header; webhook_header_next(&headers, &header);)
+        for (size_t i = 0; i + MASK_BYTES <= writer_len(&copy); i++)
+            if (memmem(header.value.at, header.value.len, text.at + i, MASK_BYTES) != NULL)
+                memset(buffer + i, '*', MASK_BYTES);
+    return writer_bytes(&copy);
+}
+
 /* The log has neither the URL nor the answer, which may hold secrets or a user's attributes. */
 static void on_posted(struct post *post)
 {
     struct attempt *a = CONTAINER_OF(post, struct attempt, post);
     struct attempt_outcome *outcome = &a->outcome;
     bool is_delivered = post->status / 100 == 2;
+    uint8_t masked[WEBHOOK_ANSWER_BYTES_MAX];
     outcome->status = post->status;
-    outcome->text = post->text;
+    outcome->text = mask(post->text, bytes_of(a->headers, a->headers_len), masked);
     outcome->retry_after_ms = post->retry_after_ms;
     outcome->is_outdated = outcome->basis < a->receiver->settings.version;
     outcome->linger_ms = a->is_batch ? ATTEMPT_LINGER_MS : 0;
@@ -131,6 +148,7 @@ static bool post_signed(struct attempt *a)
     const char *headers[3 + WEBHOOK_HEADERS_MAX + 1] = {id, timestamp, signature};
     char lines[WEBHOOK_HEADERS_BYTES_MAX + 1], *rest = NULL;
     snprintf(lines, sizeof(lines), "%.*s", (int)settings->headers.len, settings->headers.at);
+    memcpy(a->headers, lines, a->headers_len = strlen(lines));
     for (size_t i = 0; i < WEBHOOK_HEADERS_MAX; i++)
         headers[3 + i] = strtok_r(i == 0 ? lines : NULL, "\n", &rest);
     return post_begin(&a->post, url, headers, body);

@@ -165,28 +165,6 @@ bool webhooks_lane_valid(struct bytes name, struct bytes text)
            json_utf8_fits(text, WEBHOOK_ANSWER_BYTES_MAX);
 }
 
-/* A gateway may quote the credentials that it refuses. This copies its answer, with asterisks for
- * each header's value or its beginning, without a scheme such as "Bearer". */
-#define MASK_BYTES_MIN 6u
-static struct bytes mask_values(struct bytes text, struct bytes headers,
-                                uint8_t buffer[WEBHOOK_ANSWER_BYTES_MAX])
-{
-    struct writer copy = writer_of(buffer, WEBHOOK_ANSWER_BYTES_MAX);
-    put_raw(&copy, text);
-    for (struct webhook_header header; webhook_header_next(&headers, &header);) {
-        const uint8_t *blank = memchr(header.value.at, ' ', header.value.len);
-        struct bytes secret =
-            bytes_from(header.value, blank != NULL ? (size_t)(blank + 1 - header.value.at) : 0);
-        for (size_t i = 0; i < text.len; i++) {
-            size_t same = 0;
-            while (i + same < text.len && same < secret.len && buffer[i + same] == secret.at[same])
-                same++;
-            memset(buffer + i, '*', same >= MASK_BYTES_MIN ? same : 0);
-        }
-    }
-    return writer_bytes(&copy);
-}
-
 /* A position never goes back, so a report of a sender that has been replaced does no harm. */
 static void save(struct state_view *view, const struct webhook_report *report)
 {
@@ -197,8 +175,6 @@ static void save(struct state_view *view, const struct webhook_report *report)
     if (view->counters.format >= WEBHOOK_FORMAT_LANES &&
         !backlog_admits(view, &endpoint.webhook, report->directory, report->position))
         return;
-    uint8_t buffer[WEBHOOK_ANSWER_BYTES_MAX];
-    struct bytes text = mask_values(failure->text, endpoint.webhook.headers, buffer);
     struct position_row old = backlog_position(view, &endpoint.webhook, report->directory);
     if (!backlog_is_current(view, &old, report->basis))
         return;
@@ -211,10 +187,11 @@ static void save(struct state_view *view, const struct webhook_report *report)
     }
     if (report->position < old.sequence)
         return;
-    view_put(view, &ROW(TABLE_POSITIONS, position, report->webhook, report->directory,
-                        report->position, old.sought, failure->sequence, failure->status, text,
-                        old.failed == failure->sequence ? old.since_ms : failure->since_ms,
-                        failure->next_ms, failure->through));
+    view_put(view,
+             &ROW(TABLE_POSITIONS, position, report->webhook, report->directory, report->position,
+                  old.sought, failure->sequence, failure->status, failure->text,
+                  old.failed == failure->sequence ? old.since_ms : failure->since_ms,
+                  failure->next_ms, failure->through));
 }
 
 struct users_answer webhooks_save(struct applying *entry)

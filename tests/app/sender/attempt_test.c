@@ -148,6 +148,17 @@ Test(attempt, a_foreign_page_without_events_moves_no_position)
     cr_assert(distrusts == 1 && lane->position == 0);
 }
 
+Test(attempt, an_answer_shows_no_value_of_the_headers_that_were_sent)
+{
+    endpoint.settings.headers = bytes_of_text("Cookie: id=opensesame; a=b\nKey: Basic a/walnuts\n");
+    struct lane *lane = begin("north");
+    give("north", 1, true);
+    endpoint.settings.headers = bytes_of_text("");
+    posted->text = bytes_of_text("Cookie opensesame a%2Fwalnuts");
+    reply(401);
+    cr_assert(bytes_equal(lane->failure.text, bytes_of_text("Cookie ********** a%2F*******")));
+}
+
 Test(attempt, the_position_of_the_node_counts_even_if_it_is_lower)
 {
     struct lane *lane = begin("north");

@@ -522,9 +522,6 @@ Test(backlog, headers_stay_until_they_are_set_and_their_values_are_not_shown)
     (void)write_endpoint(hook);
     DO(WEBHOOK_ROTATE);
     must(bytes_equal(listed().endpoint.headers, hook.headers));
-    add(1);
-    save("acme", 0, (struct webhook_failure){1, 401, .text = T("opensesame opens no openses")});
-    must(bytes_equal(listed().lane.failure.text, T("********** opens no *******")));
     must(WRITE(WEBHOOK_CHANGE, .sets = WEBHOOK_HEADERS, .headers = T("A: b\r\n")) ==
          USERS_REJECTED);
     DO(WEBHOOK_CHANGE, .sets = WEBHOOK_HEADERS);
