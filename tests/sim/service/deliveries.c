@@ -207,7 +207,7 @@ static const char *add_event(const struct deliveries *all, struct delivery *deli
     if (first < delivery->end ||
         (first < track->known && track->session == delivery->session && !track->is_sought))
         return "is out of order";
-    if (next_due(endpoint, name, is_first ? track->taken : delivery->end) < first)
+    if (next_due(endpoint, name, later(track->taken, delivery->end)) < first)
         return "follows a gap";
     world_now->counts.losses += type == EVENT_LOST;
     delivery->name = name;
