@@ -98,7 +98,7 @@ E2E_TESTS  := $(call src,tests/e2e)
 SIM        := $(call src,tests/sim) tests/wal/fake_disk.c tests/snapshots/fake_store.c tests/snapshots/fake_db.c \
               $(wildcard tests/directory/model*.c) tests/wal/newer.c raft/node/backup.c raft/sys/frames.c \
               $(filter-out %_socket.c,$(call src,raft/node/workers)) \
-              $(filter-out app/node/% %options.c %_main.c $(addprefix app/sender/,post% networks.c),$(SENDER))
+              $(filter-out app/node/% app/sender/% app/options.c,$(SENDER)) $(addprefix app/sender/,attempt.c schedule.c sender.c)
 CRASH      := $(call src,tests/crash) tests/wal/fake_disk.c
 FUZZERS    := $(patsubst tests/fuzz/%_fuzz.c,%,$(wildcard tests/fuzz/*_fuzz.c))
 C_FILES     = $(shell find app raft tests -name '*.[ch]')
