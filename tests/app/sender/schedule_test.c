@@ -195,10 +195,12 @@ Test(schedule, a_crowd_that_fails_holds_up_no_other_lane_and_is_repeated_at_a_bo
         crowd = (struct crowd){.status = kinds[i][0], .takes_ms = kinds[i][1]};
         wake(0, CROWD);
         /* Until each lane has failed once, they can hold all places for one request. */
-        for (unsigned round = 0; round < 140; round++) {
+        for (unsigned round = 0; round < 20; round++) {
             serve_beside_crowd(1, 5000 + crowd.takes_ms);
             must(run_crowd(30000) == NULL);
         }
+        while (!TAILQ_EMPTY(&s.ready[LANE_HEALTHY]) || !TAILQ_EMPTY(&s.ready[LANE_EXCUSED]))
+            must(run_crowd(30000) == NULL);
         unsigned before = crowd.begun;
         must(run_crowd(60000) == NULL && crowd.begun > before);
         must(crowd.begun - before <= (crowd.status != 0 ? 60 * 20 + 9 : 60));
