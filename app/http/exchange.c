@@ -305,6 +305,8 @@ void exchange_began(struct exchange *x)
 
 void exchange_ended(struct exchange *x, unsigned status)
 {
+    /* The call ends first, so that the node cannot take its seat after the seat was dropped. */
+    node_client_cancel(x->service->node, &x->call);
     if (x->service->compiling == x)
         x->service->compiling = NULL;
     x->unchecked = false;
@@ -352,8 +354,6 @@ void exchange_abort(struct exchange *x)
 
 void exchange_hung_up(struct exchange *x)
 {
-    /* The call ends first, so that the node cannot take its seat after the seat was dropped. */
-    node_client_cancel(x->service->node, &x->call);
     exchange_ended(x, COUNTS_CUT);
 }
 

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 TestSuite(scim_reply, .timeout = 60);
@@ -192,6 +193,19 @@ Test(scim_reply, a_failure_among_members_cuts_a_read_and_a_write)
     expect_cut(ask(stage, "GET", "/scim/v2/Groups/g7", ""), 200);
     expect_cut(ask(stage, "POST", "/scim/v2/Groups", "{\"displayName\":\"deck\"}"), 201);
     cr_expect(stage_said(stage, "scim_reply_incomplete"));
+    stage_stop(stage);
+}
+
+Test(scim_reply, that_cannot_be_written_is_dropped_at_the_node)
+{
+    uint64_t ref = ref_of(ITEM_GROUP, 7);
+    struct stage *stage = start(ref, resource_with(ref, 2000), true);
+    int fd = fcgi_connect(stage);
+    cr_assert_eq(shutdown(fd, SHUT_RD), 0); /* Only its write tells the worker of this. */
+    fcgi_send(fd, &(struct fcgi_ask){.uri = "/scim/v2/Groups/g7", .authorization = "Bearer rcd_1"});
+    WAIT_UNTIL(fake_node_record(&stage->node).drops == 1 || stage_said(stage, "Assertion"), 2000);
+    cr_expect_not(stage_said(stage, "Assertion"));
+    close(fd);
     stage_stop(stage);
 }
 
