@@ -1,13 +1,16 @@
 """One customer's directory: its model, and the requests that change model and server together."""
 import itertools
+import os
 import threading
-from typing import Any
+from typing import Any, Callable
 
 import model
 from client import Client
+from journal import wait_until
 from lane import Lane
 from model import Changes, Event, Rows
 from scim import Answer, Object, patch_body, path_of
+from stack import Stack
 
 
 class Directory:
@@ -72,6 +75,26 @@ class Directory:
         self.first = 0
         self.record(told, [Event("directory.deleted")])
         self.rows, self.first, self.cursor = {}, 0, ""
+
+    def reload(self, stack: Stack, node: Callable[[], str]) -> None:
+        """Saves the directory, changes it, removes it, and loads it from the backup.
+
+        A load forgets Idempotency-Keys, so it must bring back no token that a late try may have.
+        """
+        name, backup, saved = self.name, f"{stack.folder}/{self.name}.backup", dict(self.rows)
+        self.revoke(self.token)
+        self.token = self.issue("write")
+        wait_until(lambda: stack.ctl(node(), "backup", backup, "--directory", name) is not None,
+                   f"a backup of {name}")
+        self.add_user(token=self.issue("write")["token"])
+        self.remove()
+        wait_until(lambda: stack.ctl(node(), "directory", "load", name, backup) is not None or
+                   self.ask("GET", "", None, (200, 404)).status == 200, f"the load of {name}")
+        os.remove(backup)
+        self.rows = saved
+        self.token["id"], = (one["id"] for one in self.client.ask("GET", "/tokens?limit=1000").json
+                             if one.get("directory") == name)
+        self.commit({}, Event("directory.loaded"))
 
     def record(self, told: list[Object], expected: list[Event]) -> None:
         """The server's new events must be the model's, which takes only their numbers from it."""

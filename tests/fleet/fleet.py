@@ -53,9 +53,9 @@ class Fleet:
         self.stack, self.client = stack, Client(stack.port)
         self.successes: Counter[Operation] = Counter()
         self.hostile = Directory(self.client, 0, 4 << 20)
-        self.large = [Directory(self.client, number, 1 << 30, 3000) for number in (21, 22, 23)]
+        self.large = [Directory(self.client, number, 1 << 30, 3000) for number in (30, 31, 32)]
         small = at_once(lambda number: Directory(self.client, number, SMALL_QUOTA_BYTES),
-                        range(1, 21))
+                        range(10, 30))
         self.honest = self.large + small
         self.directories = [self.hostile, *self.honest]
         self.receivers = [Receiver(self.client, name, self.directories, **settings)
@@ -69,6 +69,8 @@ class Fleet:
         self.read_token = self.client.ask("POST", "/tokens", {"name": "reader", "role": "read"},
                                           (201,)).json["token"]
         at_once(self.fill, self.honest)
+        # Loaded directories have high sequence numbers, so a position in a wrong lane shows.
+        at_once(lambda d: d.reload(stack, lambda: NODES[0]), small[4:])
         for attributes in (costly.many_roles(), costly.nested(), costly.slow_text("a")):
             self.hostile.add_user(self.hostile.person() | attributes)
 

@@ -1,11 +1,8 @@
 """Tokens, quotas, and the life of a directory."""
-import os
 from urllib.parse import urlencode
 
 from directory import Directory
 from fleet import Actor, operation
-from journal import wait_until
-from model import Event
 
 
 @operation("provider", 2)
@@ -56,18 +53,4 @@ def delete_and_create(a: Actor, d: Directory) -> None:
 
 @operation("provider")
 def delete_and_load(a: Actor, d: Directory) -> None:
-    """A load forgets Idempotency-Keys, so it must bring back no token that a late try may have."""
-    ctl, backup = a.fleet.stack.ctl, f"{a.fleet.stack.folder}/{d.name}.backup"
-    replace_token(a, d)
-    wait_until(lambda: ctl(a.node(), "backup", backup, "--directory", d.name) is not None,
-               f"a backup of {d.name}")
-    saved = dict(d.rows)
-    d.add_user(token=d.issue("write")["token"])
-    d.remove()
-    wait_until(lambda: ctl(a.node(), "directory", "load", d.name, backup) is not None or
-               d.ask("GET", "", None, (200, 404)).status == 200, f"the load of {d.name}")
-    os.remove(backup)
-    d.rows = saved
-    d.token["id"], = (one["id"] for one in d.client.ask("GET", "/tokens?limit=1000").json
-                      if one.get("directory") == d.name)
-    d.commit({}, Event("directory.loaded"))
+    d.reload(a.fleet.stack, a.node)

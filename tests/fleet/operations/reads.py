@@ -36,7 +36,8 @@ def read_large_page(a: Actor, d: Directory) -> None:
 def read_while_users_leave(a: Actor, d: Directory) -> None:
     """Large pages make directories rest, so the sender's reads of their events are queued."""
     steps = [(step, one) for step in (read_large_page, toggle_user) for one in a.fleet.large]
-    at_once(lambda step: step[0](a, step[1]), a.choices(steps, k=24))
+    steps += [(toggle_user, one) for one in a.sample(a.fleet.honest, 4)]
+    at_once(lambda step: step[0](a, step[1]), a.choices(steps, k=32))
 
 
 @operation("reader", 3)
