@@ -142,7 +142,9 @@ static void resume(struct schedule *s, struct lane *lane, const struct webhook_f
     lane->health = LANE_REFUSED;
     for (uint64_t ms = next_ms - least(saved->since_ms, next_ms); ms >= SCHEDULE_PAUSE_MS; ms /= 2)
         lane->failures++;
-    rest(s, lane, now.ms + least(next_ms - now.wall_ms, SCHEDULE_RETRY_AFTER_MS));
+    /* The clocks of two senders may differ, so only a pause that the receiver may want is kept. */
+    if (saved->status == 429 || saved->status == 503)
+        rest(s, lane, now.ms + least(next_ms - now.wall_ms, SCHEDULE_RETRY_AFTER_MS));
 }
 
 void schedule_list(struct schedule *s, const struct webhook_lane *listed, uint64_t index,
