@@ -154,7 +154,7 @@ $(B)/rot: $(call obj,$(ROT) $(PURE) $(DRIVER))
 $(B)/crash: $(call obj,$(CRASH) $(PURE) $(filter-out raft/wal/disk_posix.c,$(WAL)))
 	$(LINK) $(call libs,libutf8proc)
 
-$(B)/%-fuzz: $(B)/obj/tests/fuzz/%_fuzz.o $(call obj,$(PURE) $(NODE) $(CTL))
+$(FUZZERS:%=$(B)/%-fuzz): $(B)/%-fuzz: $(B)/obj/tests/fuzz/%_fuzz.o $(call obj,$(PURE) $(NODE) $(CTL))
 	$(LINK) $(NODE_LIBS) $(call libs,json-c) -fsanitize=fuzzer
 
 # Objects depend on the flags: changed flags rebuild, and nothing else does.
@@ -432,4 +432,3 @@ help: ## this list
 
 FORCE:
 .PHONY: FORCE
-.SECONDARY:
