@@ -66,15 +66,11 @@ Q := $(if $(V),,@)
 
 # --- what there is -------------------------------------------------------------------------------
 
-src = $(sort $(wildcard $(addsuffix /*.c,$(1)) $(addsuffix /*/*.c,$(1))))
+src = $(sort $(wildcard $(foreach depth,* */* */*/*,$(addsuffix /$(depth).c,$(1)))))
 obj = $(patsubst %.c,$(B)/obj/%.o,$(1))
 
 PURE := $(call src,$(addprefix raft/,base core map directory legacy wire))
-CALL := $(call src,raft/base) $(addprefix raft/directory/,command.c condition.c email.c fold.c scope.c user.c user_csv.c user_json.c) \
-        raft/directory/key.c raft/directory/scim/program.c raft/directory/scim/resource.c raft/directory/scim/cut.c \
-        raft/directory/scim/document.c raft/directory/history/event.c raft/directory/history/note.c \
-        raft/directory/webhooks/webhook.c \
-        raft/wire/call.c
+CALL := $(call src,raft/base raft/directory/language) raft/wire/call.c
 SYS  := $(call src,raft/sys)
 PROCESS := raft/node/main.c $(wildcard raft/node/boot/boot*.c)
 WAL  := $(call src,raft/wal)
@@ -88,7 +84,7 @@ CTL  := $(filter-out raft/ctl/main.c,$(call src,raft/ctl)) app/options.c app/htt
 APP  := $(filter-out app/main.c app/sender/%,$(call src,app))
 # The parts of the sender that need neither a node nor libcurl, and all of it.
 SENDER_PURE := $(addprefix app/sender/,networks.c schedule.c sender_options.c)
-SENDER := $(call src,app/sender app/node) app/api/event_json.c app/options.c app/scim/attributes.c app/scim/render.c \
+SENDER := $(call src,app/sender app/node) app/api/feeds/event_json.c app/options.c app/scim/attributes.c app/scim/render.c \
           $(addprefix app/http/,digest.c public_url.c timestamp.c)
 OURS := $(PURE) $(call src,$(addprefix raft/,sys wal snapshots replica node ctl) app)
 
@@ -96,7 +92,7 @@ UNIT_TESTS := $(filter-out tests/core/seeds_main.c,$(call src,$(addprefix tests/
 CLUSTER    := $(filter-out %_test.c,$(wildcard tests/core/cluster*.c))
 E2E_TESTS  := $(call src,tests/e2e)
 SIM        := $(call src,tests/sim) tests/wal/fake_disk.c tests/snapshots/fake_store.c tests/snapshots/fake_db.c \
-              $(wildcard tests/directory/model*.c) tests/wal/newer.c raft/node/backup.c raft/sys/frames.c \
+              $(call src,tests/directory/model) tests/wal/newer.c raft/node/backup.c raft/sys/frames.c \
               $(filter-out %_socket.c,$(call src,raft/node/workers)) \
               $(filter-out app/node/% app/sender/% app/options.c,$(SENDER)) $(addprefix app/sender/,attempt.c schedule.c sender.c)
 CRASH      := $(call src,tests/crash) tests/wal/fake_disk.c
@@ -392,7 +388,7 @@ install: all ## into DESTDIR and PREFIX
 	install -D -m 644 -t $(SHARE)/deploy/monitoring $(wildcard deploy/monitoring/*)
 	find deploy -maxdepth 1 -type l -exec cp -Pf -t $(SHARE)/deploy {} +
 	install -D -m 644 -t $(SHARE) nginx.conf
-	install -D -m 644 -t $(SHARE)/app/console $(wildcard app/console/*)
+	find app/console -type f | xargs -I {} install -D -m 644 {} $(SHARE)/{}
 	sed -i 's|/usr/local|$(PREFIX)|' $(SHARE)/deploy/nginx/console.conf
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/rollcall README.md LICENSE app/openapi.json
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/rollcall/docs $(wildcard docs/*)

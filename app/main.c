@@ -12,7 +12,7 @@
 #include "app/http/public_url.h"
 #include "app/http/route.h"
 #include "app/fastcgi/supervisor.h"
-#include "app/api/watchers.h"
+#include "app/api/feeds/watchers.h"
 #include "raft/sys/log.h"
 #include "raft/sys/signals.h"
 #include "raft/sys/streams.h"
@@ -212,7 +212,7 @@ static bool may_be_provider(const struct request *request)
 /*
  * Who may ask is judged first: unauthenticated clients cannot probe which paths exist. Then 404 and
  * 405, here; the endpoint judges the rest. (The order of an axum server, which this one replaced:
- * tests/e2e/parity.txt.)
+ * tests/e2e/api/parity.txt.)
  */
 static void serve(struct exchange *x)
 {

@@ -2,7 +2,7 @@
 #include "app/api/item.h"
 
 #include "app/api/reading.h"
-#include "raft/directory/user_json.h"
+#include "raft/directory/language/user_json.h"
 
 static void answer_item(struct exchange *x, const struct call_users *users)
 {

@@ -5,8 +5,8 @@
 #include "app/api/reading.h"
 #include "raft/base/loan.h"
 #include "raft/sys/log.h"
-#include "raft/directory/fold.h"
-#include "raft/directory/user_csv.h"
+#include "raft/directory/language/fold.h"
+#include "raft/directory/language/user_csv.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 #include "app/api/staged.h"
 
 #include "app/http/exchange.h"
-#include "raft/directory/scim/cut.h"
+#include "raft/directory/language/cut.h"
 
 #include <stdlib.h>
 

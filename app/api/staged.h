@@ -1,6 +1,6 @@
 /*
  * Writes whose command does not fit into one entry. It is kept on the heap, and sent in several,
- * one after the other (raft/directory/scim/cut.h).
+ * one after the other (raft/directory/language/cut.h).
  *
  * Until the last entry is sent nothing is executed, so any failure before it is a refusal. An entry
  * whose outcome is unknown is sent again until the deadline, unless nginx can ask another node.

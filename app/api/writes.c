@@ -3,8 +3,8 @@
 #include "app/api/reading.h"
 #include "app/api/staged.h"
 #include "app/http/idempotency.h"
-#include "raft/directory/scim/cut.h"
-#include "raft/directory/user_json.h"
+#include "raft/directory/language/cut.h"
+#include "raft/directory/language/user_json.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,17 +1,17 @@
 // The console starts here, and shows the page that the URL names. It uses only the public API of its own server.
 
 import {ask, hasToken, hold, on} from './api.js';
-import {watchCluster} from './cluster.js';
-import {directoriesPage, directoryPage} from './directories.js';
+import {watchCluster} from './cluster/cluster.js';
+import {directoriesPage, directoryPage} from './admin/directories.js';
 import {ALL, feed, follow} from './feed.js';
-import {groupPage, groupsPage} from './groups.js';
-import {historyPage} from './history.js';
+import {groupPage, groupsPage} from './people/groups.js';
+import {historyPage} from './events/history.js';
 import {failure} from './list.js';
 import {$, age, fill, heading, href, link, make} from './page.js';
 import {askForToken, hasScim, identify, isAdmin, seesCluster, who} from './session.js';
-import {tokensPage} from './tokens.js';
-import {userPage, usersPage} from './users.js';
-import {webhooksPage} from './webhooks.js';
+import {tokensPage} from './admin/tokens.js';
+import {userPage, usersPage} from './people/users.js';
+import {webhooksPage} from './events/webhooks.js';
 
 /** @typedef {(view: import('./page.js').View) => void} Page */
 

@@ -1,7 +1,7 @@
 #include "app/http/access.h"
 
 #include "app/http/digest.h"
-#include "raft/directory/scope.h"
+#include "raft/directory/language/scope.h"
 #include "raft/sys/file.h"
 
 #include <errno.h>

@@ -10,9 +10,9 @@
 #include "app/http/access.h"
 #include "app/http/counts.h"
 #include "app/fastcgi/fastcgi.h"
-#include "app/api/feed.h"
+#include "app/api/admin/webhooks.h"
+#include "app/api/feeds/feed.h"
 #include "app/api/listing.h"
-#include "app/api/webhooks.h"
 #include "app/node/node_client.h"
 #include "app/http/notes.h"
 #include "app/http/pacing.h"
@@ -20,7 +20,7 @@
 #include "app/http/preconditions.h"
 #include "app/http/request.h"
 #include "app/http/response.h"
-#include "raft/directory/command.h"
+#include "raft/directory/language/command.h"
 
 struct service {
     uv_loop_t *loop;

@@ -11,7 +11,7 @@
 #define ROLLCALL_APP_IDEMPOTENCY_H
 
 #include "app/http/request.h"
-#include "raft/directory/command.h"
+#include "raft/directory/language/command.h"
 
 #define IDEMPOTENCY_KEY_BYTES_MAX 255u
 #define IDEMPOTENCY_SCOPE_BYTES   16u

@@ -1,6 +1,7 @@
 /*
- * The header fields If-Match and If-None-Match → conditions (directory/condition.h). RFC 9110
- * §13.1, §8.8.3: "*", or a list of entity tags, on one line or several, with W/ before weak ones.
+ * The header fields If-Match and If-None-Match → conditions (directory/language/condition.h). RFC
+ * 9110 §13.1, §8.8.3: "*", or a list of entity tags, on one line or several, with W/ before weak
+ * ones.
  *
  * Our tags are strong: the raft index of the last change, in decimal. If-Match uses the strong
  * comparison, where a weak tag never matches, and If-None-Match the weak one. A well-formed tag
@@ -11,7 +12,7 @@
 #define ROLLCALL_APP_PRECONDITIONS_H
 
 #include "app/http/request.h"
-#include "raft/directory/condition.h"
+#include "raft/directory/language/condition.h"
 
 struct preconditions {
     struct condition if_match, if_none_match;

@@ -1,9 +1,9 @@
 #include "app/http/route.h"
 
-#include "app/api/admin.h"
+#include "app/api/admin/admin.h"
 #include "app/api/brand.h"
 #include "app/api/documents.h"
-#include "app/api/feed.h"
+#include "app/api/feeds/feed.h"
 #include "app/api/health.h"
 #include "app/api/item.h"
 #include "app/api/listing.h"

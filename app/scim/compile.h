@@ -3,7 +3,7 @@
 #define ROLLCALL_APP_SCIM_COMPILE_H
 
 #include "app/scim/fault.h"
-#include "raft/directory/command.h"
+#include "raft/directory/language/command.h"
 
 struct compiled {
     void *memory;     /* The caller frees it. */

@@ -15,7 +15,7 @@
 #include "app/scim/quirks.h"
 #include "app/scim/urn.h"
 #include "raft/base/json.h"
-#include "raft/directory/fold.h"
+#include "raft/directory/language/fold.h"
 
 #include <ctype.h>
 #include <string.h>

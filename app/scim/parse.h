@@ -4,7 +4,7 @@
 
 #include "app/scim/attributes.h"
 #include "app/scim/fault.h"
-#include "raft/directory/scim/program.h"
+#include "raft/directory/language/program.h"
 
 /* Room that suffices for the compiled filters of a path of `len` bytes. */
 #define SCIM_PATH_BYTES(len) (4 * ((size_t)(len) + FILTER_TEXT_BYTES_MAX) + 128)

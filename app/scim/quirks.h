@@ -3,7 +3,7 @@
 #define ROLLCALL_APP_SCIM_QUIRKS_H
 
 #include "app/scim/attributes.h"
-#include "raft/directory/scim/program.h"
+#include "raft/directory/language/program.h"
 
 /* --- names and filters ------------------------------------------------------------------------ */
 

@@ -11,7 +11,7 @@
 #include "app/http/exchange.h"
 #include "app/scim/fault.h"
 #include "app/scim/render.h"
-#include "raft/directory/scim/program.h"
+#include "raft/directory/language/program.h"
 
 /* What the parameters of a request may take as text, beside its filters. */
 #define REPLY_PARAMETERS_BYTES_MAX (16u << 10)

@@ -1,6 +1,6 @@
 #include "app/sender/attempt.h"
 
-#include "app/api/event_json.h"
+#include "app/api/feeds/event_json.h"
 #include "app/http/digest.h"
 #include "app/http/timestamp.h"
 #include "raft/base/json.h"

@@ -6,7 +6,7 @@
 #define ROLLCALL_APP_SENDER_POST_H
 
 #include "app/sender/sender_options.h"
-#include "raft/directory/webhooks/webhook.h"
+#include "raft/directory/language/webhook.h"
 
 #include <uv.h>
 

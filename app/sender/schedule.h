@@ -25,8 +25,8 @@
 #ifndef ROLLCALL_APP_SENDER_SCHEDULE_H
 #define ROLLCALL_APP_SENDER_SCHEDULE_H
 
-#include "raft/directory/scope.h"
-#include "raft/directory/webhooks/webhook.h"
+#include "raft/directory/language/scope.h"
+#include "raft/directory/language/webhook.h"
 
 #include <sys/queue.h>
 

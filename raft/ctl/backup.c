@@ -6,8 +6,8 @@
 #include "raft/node/backup.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"
+#include "raft/directory/admin/query.h"
 #include "raft/directory/fsm.h"
-#include "raft/directory/query.h"
 #include "raft/legacy/legacy.h"
 
 #include <errno.h>

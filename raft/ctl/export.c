@@ -6,8 +6,8 @@
 #include "raft/ctl/caller.h"
 #include "raft/ctl/target.h"
 #include "raft/sys/log.h"
-#include "raft/directory/user_csv.h"
-#include "raft/directory/user_json.h"
+#include "raft/directory/language/user_csv.h"
+#include "raft/directory/language/user_json.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -3,9 +3,9 @@
 
 #include "raft/ctl/caller.h"
 #include "raft/ctl/import/pipeline.h"
+#include "raft/directory/admin/query.h"
 #include "raft/directory/fsm.h"
-#include "raft/directory/query.h"
-#include "raft/directory/scim/links.h"
+#include "raft/directory/store/links.h"
 #include "raft/legacy/legacy.h"
 #include "raft/node/backup.h"
 #include "raft/sys/clock.h"

@@ -8,8 +8,8 @@
 #include "raft/ctl/target.h"
 #include "raft/node/backup.h"
 #include "raft/sys/log.h"
+#include "raft/directory/admin/query.h"
 #include "raft/directory/fsm.h"
-#include "raft/directory/query.h"
 #include "raft/legacy/legacy.h"
 #include "raft/wal/disk_posix.h"
 

@@ -17,7 +17,11 @@
  */
 #include <string.h>
 
-#include "raft/directory/state_private.h"
+#include "raft/directory/admin/admin_private.h"
+#include "raft/directory/history/history_private.h"
+#include "raft/directory/scim/scim_private.h"
+#include "raft/directory/state.h"
+#include "raft/directory/webhooks/webhooks_private.h"
 
 /* Once in this many entries, one more directory is expired, so that idle ones get their turn. */
 #define IDLE_EVERY 16u
@@ -156,9 +160,9 @@ static struct users_answer carry_out(struct applying *entry)
     case USERS_NOTES:
         return refusals_take_notes(entry);
     case USERS_LOAD:
-        return transfer_load(entry);
+        return directory_load(entry);
     case USERS_LOAD_ROWS:
-        return transfer_take_rows(entry);
+        return directory_load_rows(entry);
     case USERS_SWEEP:
         return directory_sweep(entry);
     case USERS_SCIM:

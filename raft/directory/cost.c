@@ -3,9 +3,10 @@
  * only decides when the leader proposes the command, so it may be wrong, and may change at any
  * time.
  */
-#include "raft/directory/scim/document.h"
-#include "raft/directory/scim/values.h"
-#include "raft/directory/state_private.h"
+#include "raft/directory/cost.h"
+#include "raft/directory/language/document.h"
+#include "raft/directory/scim/scim_private.h"
+#include "raft/directory/store/values.h"
 
 /* The work for each byte of a document that is validated, indexed and stored. */
 #define BYTE_WORK 60u

@@ -2,7 +2,9 @@
 
 #include <errno.h>
 
-#include "raft/directory/state_private.h"
+#include "raft/directory/cost.h"
+#include "raft/directory/scim/scim_private.h"
+#include "raft/directory/state.h"
 
 _Static_assert(USERS_ANSWER_BYTES_MAX <= FSM_ANSWER_BYTES_MAX, "the driver has room for an answer");
 

@@ -1,6 +1,9 @@
-#include "raft/directory/state_private.h"
+#include "raft/directory/admin/admin_private.h"
+#include "raft/directory/scim/scim_private.h"
+#include "raft/directory/state.h"
+#include "raft/directory/webhooks/webhooks_private.h"
 
-#include "raft/directory/allocate.h"
+#include "raft/directory/store/allocate.h"
 
 static struct directory_row default_of(const struct state *state)
 {

@@ -3,50 +3,18 @@
  * It is pure and deterministic: the same entries give the same rows on every node. It knows nothing
  * of consensus; `index` is a number that the driver hands in, and that rises with each entry.
  *
- * tables.h lists what is stored, query.h reads it, and fsm.h makes it the driver's state machine.
+ * store/tables.h lists what is stored, and fsm.h makes it the driver's state machine.
  * Running out of memory ends the process. One thread at a time may use a state and its views.
  */
 #ifndef ROLLCALL_DIRECTORY_STATE_H
 #define ROLLCALL_DIRECTORY_STATE_H
 
-#include "raft/base/siphash.h"
-#include "raft/directory/command.h"
-#include "raft/directory/view.h"
+#include "raft/directory/language/command.h"
+#include "raft/directory/store/bounds.h"
+#include "raft/directory/store/view.h"
 #include "raft/map/fsm.h"
 
-/* The cluster's formats (wire/peer.h) with which tombstones begin; then directories, tokens and the
- * times of users; and then events, and the bounds in bytes of what a directory leaves behind. */
-#define STATE_FORMAT_TOMBSTONES 3u
-#define STATE_FORMAT_ROWS       4u
-#define STATE_FORMAT_BOUNDS     5u
-
-/* How many answers are remembered: over a minute of writes at 30,000 a second. */
-#define STATE_ANSWERS_MAX (UINT64_C(1) << 21)
-/* In each table that LASTS (tables.h), a directory keeps this part of its quota, but at least the
- * minimum; or the last amount if it has no quota. */
-#define STATE_RETAINED_PART            4u
-#define STATE_RETAINED_BYTES_MIN       (UINT64_C(1) << 20)
-#define STATE_RETAINED_BYTES_UNLIMITED (UINT64_C(256) << 20)
-/* So many rows of each such table expire with an entry, so a backlog shrinks. */
-#define STATE_EXPIRE_AT_ONCE 16u
-/* One EXPIRE takes at most so many times as many. */
-#define STATE_EXPIRE_ROUNDS 16u
-/* A write that disables a user may add this much beyond the quota. */
-#define STATE_DISABLE_BYTES_MAX 1024u
-/* How many parts of unfinished commands a directory keeps, and how long in the log's time. */
-#define STATE_STAGES_MAX UINT64_C(512)
-#define STATE_STAGE_MS   UINT64_C(60000)
-/* How many secrets a token may get by retries, and how many rows one SWEEP removes at most. From
- * STATE_FORMAT_BOUNDS, a document counts as one more row for each STATE_SWEEP_ROW_BYTES. */
-#define STATE_SECRETS_MAX     8u
-#define STATE_SWEEP_ROWS_MAX  1024u
-#define STATE_SWEEP_ROW_BYTES 128u
-
 struct state;
-
-/* Sets the key under which request ids are hashed, so that clients cannot provoke collisions. A
- * process calls it before it makes a state. Nothing that leaves the process depends on the key. */
-void state_hash_with(struct siphash_key key);
 
 /*
  * Returns a state with the empty directory `default`. `answers_max` is STATE_ANSWERS_MAX. Tests use

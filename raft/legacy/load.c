@@ -13,7 +13,7 @@
 #include "raft/legacy/load.h"
 
 #include "raft/base/siphash.h"
-#include "raft/directory/allocate.h"
+#include "raft/directory/store/allocate.h"
 
 #include <errno.h>
 

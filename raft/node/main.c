@@ -4,7 +4,7 @@
  * work, workers_flush sends what came of it. Stop: SIGTERM, and what waits is answered first.
  */
 #include "raft/node/node.h"
-#include "raft/directory/fold.h"
+#include "raft/directory/language/fold.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"
 #include "raft/sys/notify.h"

@@ -1,7 +1,7 @@
 #include "raft/node/metrics.h"
 
 #include "raft/sys/clock.h"
-#include "raft/directory/query.h"
+#include "raft/directory/admin/query.h"
 
 #include <dirent.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_NODE_NODE_H
 #define ROLLCALL_NODE_NODE_H
 
-#include "raft/directory/query.h"
+#include "raft/directory/admin/query.h"
 #include "raft/legacy/legacy.h"
 #include "raft/node/config.h"
 #include "raft/node/peers/join.h"

@@ -395,7 +395,7 @@ Test(json_get_literal, reads_exactly_its_text)
     cr_assert(in.bad);
 }
 
-/* Grafana takes nothing else. What it asks is judged by tests/e2e/metrics_test.c. */
+/* Grafana takes nothing else. What it asks is judged by tests/e2e/api/metrics_test.c. */
 Test(json, is_what_the_dashboard_is_written_in)
 {
     static char text[1 << 20];

@@ -1,9 +1,7 @@
 # The programs of the bench. tests/bench/run calls this from the top of the tree.
 
 B     := build/bench
-PARTS := $(wildcard raft/base/*.c) raft/wire/call.c \
-         $(addprefix raft/directory/,command.c condition.c email.c fold.c key.c scope.c user.c scim/resource.c history/event.c \
-           webhooks/webhook.c)
+PARTS := $(wildcard raft/base/*.c raft/directory/language/*.c) raft/wire/call.c
 HEADS := $(wildcard raft/base/*.h raft/directory/*.h raft/directory/*/*.h raft/wire/call.h \
            raft/wire/reason.h raft/wire/record.h raft/wal/disk.h tests/bench/*.h)
 

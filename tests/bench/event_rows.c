@@ -4,8 +4,8 @@
  *
  *     event_rows [EVENTS]
  */
+#include "raft/directory/admin/query.h"
 #include "raft/directory/history/events.h"
-#include "raft/directory/query.h"
 #include "tests/bench/samples.h"
 #include "tests/directory/people.h"
 

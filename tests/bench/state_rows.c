@@ -4,8 +4,8 @@
  *
  *     state_rows [USERS [DIRECTORIES]]
  */
+#include "raft/directory/admin/query.h"
 #include "raft/directory/fsm.h"
-#include "raft/directory/query.h"
 #include "tests/bench/samples.h"
 #include "tests/directory/people.h"
 

@@ -1,4 +1,4 @@
-// The console in a real browser, story by story, at the stack of tests/e2e/console_test.c:
+// The console in a real browser, story by story, at the stack of tests/e2e/api/console_test.c:
 //
 //     P=port D=folder node tests/console/stories.js STORY
 //

@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_TESTS_USERS_PLAYS_H
 #define ROLLCALL_TESTS_USERS_PLAYS_H
 
-#include "tests/directory/model.h"
+#include "tests/directory/model/model.h"
 #include "tests/directory/support.h"
 
 /* Of 100 requests so many are … (the rest are creations), and of 100 so many have a key. */

@@ -11,7 +11,7 @@
 #include <criterion/criterion.h>
 #include <criterion/new/assert.h>
 
-#include "raft/directory/query.h"
+#include "raft/directory/admin/query.h"
 #include "raft/directory/state.h"
 
 #define must(condition)                                            \

@@ -84,7 +84,7 @@ static const char *root(void)
  * under AddressSanitizer, another thread may have held the allocator's lock at the fork. */
 _Noreturn static void run_shell(const struct stack *stack, const char *command)
 {
-    char port[16], nodes[24], dir[80], node_dir[96], top[4104], as_root[48];
+    char port[16], nodes[24], dir[80], node_dir[96], top[4104], modules[4128], as_root[48];
     const char *allowed = getenv("ROLLCALL_ALLOW_ROOT");
 
     snprintf(port, sizeof port, "P=%d", stack->port);
@@ -92,10 +92,11 @@ _Noreturn static void run_shell(const struct stack *stack, const char *command)
     snprintf(dir, sizeof dir, "D=%s", stack->dir);
     snprintf(node_dir, sizeof node_dir, "N=%s", stack->node_dir);
     snprintf(top, sizeof top, "ROOT=%s", root());
+    snprintf(modules, sizeof modules, "PYTHONPATH=%s/tests/e2e", root());
     snprintf(as_root, sizeof as_root, "ROLLCALL_ALLOW_ROOT=%s", allowed != NULL ? allowed : "yes");
     close_range(3, ~0u, 0);
-    execl("/usr/bin/env", "env", port, nodes, dir, node_dir, top, as_root, "/bin/bash", "-c",
-          command, (char *)NULL);
+    execl("/usr/bin/env", "env", port, nodes, dir, node_dir, top, modules, as_root, "/bin/bash",
+          "-c", command, (char *)NULL);
     _exit(127);
 }
 

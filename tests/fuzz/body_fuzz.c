@@ -4,7 +4,7 @@
  */
 #include "app/http/body.c" /* NOLINT(bugprone-suspicious-include) */
 
-#include "raft/directory/user_json.h"
+#include "raft/directory/language/user_json.h"
 
 #include <stdlib.h>
 

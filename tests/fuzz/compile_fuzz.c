@@ -3,7 +3,7 @@
  * must be valid to the state machine, and a document must compile to itself.
  */
 #include "app/scim/compile.h"
-#include "raft/directory/scim/document.h"
+#include "raft/directory/language/document.h"
 
 #include <stdlib.h>
 

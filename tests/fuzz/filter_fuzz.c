@@ -3,7 +3,7 @@
  * fit the promised room and be valid to the state machine; a refusal must give a position.
  */
 #include "app/scim/parse.h"
-#include "raft/directory/scim/document.h"
+#include "raft/directory/language/document.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-/* States of earlier releases. tests/e2e/formats_test.c reads what those really wrote. */
+/* States of earlier releases. tests/e2e/storage/formats_test.c reads what those really wrote. */
 #include "raft/legacy/legacy.h"
 
 #include "raft/base/siphash.h"

@@ -1,4 +1,5 @@
-/* The log of release f6ed74a, torn and damaged. tests/e2e/formats_test.c migrates real ones. */
+/* The log of release f6ed74a, torn and damaged. tests/e2e/storage/formats_test.c migrates real
+ * ones. */
 #include "raft/legacy/legacy.h"
 
 #include "raft/base/crc32c.h"

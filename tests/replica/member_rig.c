@@ -1,6 +1,6 @@
 #include "tests/replica/member_rig.h"
 
-#include "raft/directory/query.h"
+#include "raft/directory/admin/query.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -2,7 +2,8 @@
  * Stands in for the command that would fill the field and the table that tests/schema/run adds.
  * The linker sends the node's calls of state_apply_slice here. Nothing else knows of either.
  */
-#include "raft/directory/state_private.h"
+#include "raft/directory/state.h"
+#include "raft/directory/store/store_private.h"
 
 __typeof__(state_apply_slice) __real_state_apply_slice, __wrap_state_apply_slice;
 

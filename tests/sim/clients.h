@@ -8,9 +8,9 @@
  * operation has a place before one that had ended when it began. That is checked at each answer,
  * and that a write's answer is the model's (rules.h).
  *
- * A client cuts some SCIM commands into parts, as a worker does (raft/directory/scim/cut.h). Each
- * STAGE is a request of its own. A retry may begin again at the first, and a few parts are left
- * out.
+ * A client cuts some SCIM commands into parts, as a worker does (raft/directory/language/cut.h).
+ * Each STAGE is a request of its own. A retry may begin again at the first, and a few parts are
+ * left out.
  *
  * Whichever node leads is also asked to sweep removed directories, as raft/node has it do.
  */

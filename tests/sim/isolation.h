@@ -13,7 +13,7 @@
 #ifndef ROLLCALL_TESTS_SIM_ISOLATION_H
 #define ROLLCALL_TESTS_SIM_ISOLATION_H
 
-#include "raft/directory/query.h"
+#include "raft/directory/admin/query.h"
 
 struct world;
 

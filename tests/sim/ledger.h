@@ -1,8 +1,8 @@
 /*
  * The ledger records which directories, tokens and versions of items exist after which entries.
- * The model (tests/directory/model.h) has only the newest state, but a node may read any older one,
- * so reads and feeds are compared with the ledger. It is filled from the clients' commands and the
- * model, and calls nothing of the product.
+ * The model (tests/directory/model/model.h) has only the newest state, but a node may read any
+ * older one, so reads and feeds are compared with the ledger. It is filled from the clients'
+ * commands and the model, and calls nothing of the product.
  *
  * Recording checks that the ids of one type rise under each directory name. That holds across a
  * removal of the directory, and across a restore that loses entries. Ids of tokens rise, too.
@@ -12,8 +12,8 @@
 #ifndef ROLLCALL_TESTS_SIM_LEDGER_H
 #define ROLLCALL_TESTS_SIM_LEDGER_H
 
-#include "raft/directory/query.h"
-#include "tests/directory/model.h"
+#include "raft/directory/admin/query.h"
+#include "tests/directory/model/model.h"
 
 /* The clients use this many names of directories. Name 0 is `default`. */
 #define LEDGER_NAMES 4u
@@ -25,7 +25,7 @@ struct ledger_span {
     uint64_t since, until;
 };
 
-/* Its position in the ledger is its number in the keys of rows (raft/directory/tables.h). */
+/* Its position in the ledger is its number in the keys of rows (raft/directory/store/tables.h). */
 struct ledger_directory {
     struct ledger_span span;
     uint32_t name;

@@ -1,7 +1,7 @@
 /* Scenarios: what happens to disks, stores and clocks. */
 #include "tests/sim/scenario_state.h"
 
-#include "raft/directory/state_private.h"
+#include "raft/directory/store/store_private.h"
 #include "raft/wire/record.h"
 #include "tests/wal/newer.h"
 

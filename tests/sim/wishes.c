@@ -1,7 +1,7 @@
 #include "tests/sim/wishes.h"
 
-#include "raft/directory/scim/cut.h"
-#include "raft/directory/scim/program.h"
+#include "raft/directory/language/cut.h"
+#include "raft/directory/language/program.h"
 #include "tests/sim/world.h"
 
 #include <stdio.h>

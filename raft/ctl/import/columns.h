@@ -7,7 +7,7 @@
 
 #include "raft/base/csv.h"
 #include "raft/ctl/import/why.h"
-#include "raft/directory/user.h"
+#include "raft/directory/language/user.h"
 
 #define COLUMN_NAME_BYTES 96u
 

@@ -2,7 +2,7 @@
 
 #include "raft/ctl/import/entity.h"
 #include "raft/ctl/import/profile.h"
-#include "raft/directory/scim/person.h"
+#include "raft/directory/store/person.h"
 #include "raft/sys/log.h"
 
 #include <inttypes.h>

@@ -1,8 +1,8 @@
 #include "raft/ctl/import/emails.h"
 
 #include "raft/base/siphash.h"
-#include "raft/directory/fold.h"
-#include "raft/directory/scim/document.h"
+#include "raft/directory/language/document.h"
+#include "raft/directory/language/fold.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -3,8 +3,8 @@
 #include "app/scim/attributes.h"
 #include "app/scim/compile.h"
 #include "raft/ctl/import/status.h"
-#include "raft/directory/scim/document.h"
-#include "raft/directory/scim/person.h"
+#include "raft/directory/language/document.h"
+#include "raft/directory/store/person.h"
 
 #include <stdlib.h>
 #include <string.h>

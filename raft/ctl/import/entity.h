@@ -3,7 +3,7 @@
 #define ROLLCALL_CTL_IMPORT_ENTITY_H
 
 #include "raft/ctl/import/row.h"
-#include "raft/directory/command.h"
+#include "raft/directory/language/command.h"
 
 /* Returns the value of a member of a valid JSON object, ignoring ASCII case, or nothing. */
 struct bytes entity_member(struct bytes object, const char *name);

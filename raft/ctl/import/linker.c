@@ -3,8 +3,8 @@
 #include "app/scim/attributes.h"
 #include "raft/ctl/caller.h"
 #include "raft/ctl/import/entity.h"
-#include "raft/directory/scim/document.h"
-#include "raft/directory/scim/person.h"
+#include "raft/directory/language/document.h"
+#include "raft/directory/store/person.h"
 #include "raft/sys/log.h"
 
 #include <errno.h>

@@ -3,7 +3,7 @@
 #include "app/scim/attributes.h"
 #include "raft/base/siphash.h"
 #include "raft/ctl/import/entity.h"
-#include "raft/directory/fold.h"
+#include "raft/directory/language/fold.h"
 
 #include <search.h>
 #include <stdlib.h>

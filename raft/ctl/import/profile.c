@@ -2,7 +2,7 @@
 
 #include "app/scim/attributes.h"
 #include "raft/ctl/import/status.h"
-#include "raft/directory/scim/person.h"
+#include "raft/directory/store/person.h"
 
 /* A nickname need not be unique, and `user-N` belongs to the user with that id. */
 static struct bytes user_name(const struct cell *at)

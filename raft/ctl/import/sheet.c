@@ -1,7 +1,7 @@
 #include "raft/ctl/import/sheet.h"
 
 #include "raft/ctl/import/source.h"
-#include "raft/directory/user_csv.h"
+#include "raft/directory/language/user_csv.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
 
 #include "raft/base/csv.h"
 #include "raft/base/json.h"
-#include "raft/directory/user.h"
+#include "raft/directory/language/user.h"
 
 #include <errno.h>
 #include <iconv.h>

@@ -7,7 +7,7 @@
 
 #include "raft/ctl/wal/overlay.h"
 #include "raft/sys/log.h"
-#include "raft/directory/command.h"
+#include "raft/directory/language/command.h"
 #include "raft/wal/hard_state.h"
 #include "raft/wal/segments.h"
 #include "raft/wal/tail_copy.h"

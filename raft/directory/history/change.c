@@ -4,11 +4,11 @@
  * STATE_FORMAT_BOUNDS the event.
  */
 #include "raft/directory/history/events.h"
-#include "raft/directory/scim/document.h"
-#include "raft/directory/scim/person.h"
-#include "raft/directory/scim/values.h"
-#include "raft/directory/state_private.h"
-#include "raft/directory/user_json.h"
+#include "raft/directory/history/history_private.h"
+#include "raft/directory/language/document.h"
+#include "raft/directory/language/user_json.h"
+#include "raft/directory/store/person.h"
+#include "raft/directory/store/values.h"
 
 uint64_t change_user_bytes(const struct user_row *user)
 {

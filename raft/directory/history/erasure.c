@@ -6,8 +6,8 @@
  */
 #include "raft/directory/history/events.h"
 
-#include "raft/directory/scim/change_index.h"
-#include "raft/directory/state_private.h"
+#include "raft/directory/history/history_private.h"
+#include "raft/directory/store/change_index.h"
 
 static struct map_range traces_of(const struct state_view *view, uint64_t directory, uint64_t id)
 {

@@ -12,21 +12,8 @@
 #ifndef ROLLCALL_DIRECTORY_HISTORY_EVENTS_H
 #define ROLLCALL_DIRECTORY_HISTORY_EVENTS_H
 
-#include "raft/directory/history/event.h"
-#include "raft/directory/view.h"
-
-/* So many rows of TABLE_EXPIRED let a reader without a sequence number learn what it has lost. */
-#define EVENTS_EXPIRED_MAX 4096u
-
-/* In INDEX_TRACES, a row is filed under the number of its table, or an event without a document
- * under this one. */
-#define TRACE_BARE_EVENT 0u
-
-/* Adds or removes the index rows of a row of any table (events_index.c). */
-void events_index(struct map *indexes, bool add, const struct row *row);
-
-/* Gives the EVENT_LOST of a directory, if any of its events have expired. */
-bool events_find_lost(const struct state_view *view, uint64_t directory, struct event_row *ret_row);
+#include "raft/directory/store/events_index.h"
+#include "raft/directory/store/lost_events.h"
 
 /* Returns the sequence number that a directory had reached with entry `version`. */
 uint64_t events_sequence_at(const struct state_view *view, const struct directory_row *directory,

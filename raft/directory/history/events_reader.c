@@ -2,12 +2,13 @@
  * history of any length. */
 #include "raft/directory/history/events.h"
 
-#include "raft/directory/key.h"
-#include "raft/directory/scim/change_index.h"
-#include "raft/directory/scim/document.h"
-#include "raft/directory/scim/person.h"
-#include "raft/directory/scim/values.h"
-#include "raft/directory/state_private.h"
+#include "raft/directory/language/document.h"
+#include "raft/directory/language/key.h"
+#include "raft/directory/store/change_index.h"
+#include "raft/directory/store/lost_events.h"
+#include "raft/directory/store/person.h"
+#include "raft/directory/store/store_private.h"
+#include "raft/directory/store/values.h"
 
 /* A key that consists of the number of a table or an index, and of `count` numbers. */
 struct number_key {

@@ -1,12 +1,13 @@
 /* The notes of workers: the refusals of a directory, and the last use of directories and tokens. */
-#include "raft/directory/history/note.h"
+#include "raft/directory/language/note.h"
 
-#include "raft/directory/key.h"
-#include "raft/directory/scim/change_index.h"
-#include "raft/directory/scim/document.h"
-#include "raft/directory/scim/person.h"
-#include "raft/directory/scim/values.h"
-#include "raft/directory/state_private.h"
+#include "raft/directory/history/history_private.h"
+#include "raft/directory/history/refusals.h"
+#include "raft/directory/language/document.h"
+#include "raft/directory/language/key.h"
+#include "raft/directory/store/change_index.h"
+#include "raft/directory/store/person.h"
+#include "raft/directory/store/values.h"
 
 struct refusal refusals_of_row(const struct refusal_row *row)
 {

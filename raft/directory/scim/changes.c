@@ -1,11 +1,11 @@
 /* One directory's feed merges four ordered sources. The feed over all has one: its own index. */
 #include "raft/directory/scim/changes.h"
 
-#include "raft/directory/key.h"
-#include "raft/directory/scim/change_index.h"
-#include "raft/directory/scim/links.h"
+#include "raft/directory/language/key.h"
 #include "raft/directory/scim/select.h"
-#include "raft/directory/state_private.h"
+#include "raft/directory/store/change_index.h"
+#include "raft/directory/store/links.h"
+#include "raft/directory/store/store_private.h"
 
 #define NO_VERSION UINT64_MAX
 

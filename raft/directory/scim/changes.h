@@ -9,7 +9,7 @@
 #ifndef ROLLCALL_DIRECTORY_SCIM_CHANGES_H
 #define ROLLCALL_DIRECTORY_SCIM_CHANGES_H
 
-#include "raft/directory/view.h"
+#include "raft/directory/store/view.h"
 
 /* A call examines at most this many rows, so a page may be empty although more changes follow. */
 #define SCIM_CHANGES_ROWS_MAX 1000u

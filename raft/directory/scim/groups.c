@@ -3,8 +3,8 @@
  * now: readers (links.h) ignore those of a group that has no row. A row in TABLE_DEAD_GROUPS has
  * them swept later.
  */
-#include "raft/directory/scim/links.h"
-#include "raft/directory/state_private.h"
+#include "raft/directory/scim/scim_private.h"
+#include "raft/directory/store/links.h"
 
 /* Gives a membership or a departure of the group, if it has one. */
 static bool find_remains(const struct state_view *view, struct dead_group_row dead,

@@ -9,10 +9,11 @@
  *                       the quota wait for a sweep.
  *   Erasing a user:     the same, and then ERASE its attributes from one row a step.
  */
-#include "raft/directory/allocate.h"
-#include "raft/directory/scim/links.h"
-#include "raft/directory/scim/values.h"
-#include "raft/directory/state_private.h"
+#include "raft/directory/history/history_private.h"
+#include "raft/directory/scim/scim_private.h"
+#include "raft/directory/store/allocate.h"
+#include "raft/directory/store/links.h"
+#include "raft/directory/store/values.h"
 
 /* The most work for one member of a change, and for one group that a deleted member leaves. */
 #define MEMBER_WORK (12 * WORK_US)

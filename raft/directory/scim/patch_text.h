@@ -7,7 +7,7 @@
 #ifndef ROLLCALL_DIRECTORY_SCIM_PATCH_TEXT_H
 #define ROLLCALL_DIRECTORY_SCIM_PATCH_TEXT_H
 
-#include "raft/directory/scim/document_private.h"
+#include "raft/directory/language/document_private.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 #include "raft/directory/scim/select.h"
 
-#include "raft/directory/scim/document.h"
-#include "raft/directory/scim/links.h"
-#include "raft/directory/scim/values.h"
+#include "raft/directory/language/document.h"
+#include "raft/directory/store/links.h"
+#include "raft/directory/store/values.h"
 
 /* The work of decoding and packing a row, which the map does not count. */
 #define ROW_WORK 300u

@@ -5,8 +5,8 @@
 #define ROLLCALL_DIRECTORY_SCIM_SELECT_H
 
 #include "raft/base/work.h"
-#include "raft/directory/scim/person.h"
-#include "raft/directory/view.h"
+#include "raft/directory/store/person.h"
+#include "raft/directory/store/view.h"
 
 /* Gives a user or a group. It borrows from the view, or from `scratch`, which needs room for
  * PERSON_PLAIN_BYTES_MAX. */

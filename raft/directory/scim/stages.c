@@ -9,9 +9,9 @@
  *     directory removes it, and so does a SWEEP.
  *  5. A directory has at most STATE_STAGES_MAX parts.
  */
-#include "raft/directory/allocate.h"
-#include "raft/directory/scim/cut.h"
-#include "raft/directory/state_private.h"
+#include "raft/directory/language/cut.h"
+#include "raft/directory/scim/scim_private.h"
+#include "raft/directory/store/allocate.h"
 
 static struct row part_of(const struct applying *entry, const struct request_id *stage,
                           uint32_t part)

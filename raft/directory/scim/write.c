@@ -9,10 +9,11 @@
  *
  * A command that changes nothing leaves the version as it was.
  */
-#include "raft/directory/scim/document.h"
-#include "raft/directory/scim/person.h"
-#include "raft/directory/scim/values.h"
-#include "raft/directory/state_private.h"
+#include "raft/directory/history/history_private.h"
+#include "raft/directory/language/document.h"
+#include "raft/directory/scim/scim_private.h"
+#include "raft/directory/store/person.h"
+#include "raft/directory/store/values.h"
 
 /* --- validation ------------------------------------------------------------------------------- */
 

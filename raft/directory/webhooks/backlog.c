@@ -1,8 +1,9 @@
 #include "raft/directory/webhooks/backlog.h"
 
-#include "raft/directory/key.h"
-#include "raft/directory/scim/change_index.h"
-#include "raft/directory/state_private.h"
+#include "raft/directory/language/key.h"
+#include "raft/directory/store/change_index.h"
+#include "raft/directory/store/lost_events.h"
+#include "raft/directory/store/store_private.h"
 
 static bool is_test(struct bytes name)
 {

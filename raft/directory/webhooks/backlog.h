@@ -12,9 +12,9 @@
 #ifndef ROLLCALL_DIRECTORY_WEBHOOKS_BACKLOG_H
 #define ROLLCALL_DIRECTORY_WEBHOOKS_BACKLOG_H
 
-#include "raft/directory/command.h"
 #include "raft/directory/history/events.h"
-#include "raft/directory/webhooks/webhook.h"
+#include "raft/directory/language/command.h"
+#include "raft/directory/language/webhook.h"
 
 /* A restore raises `id_base`, and so pauses every endpoint. */
 static inline enum webhook_pause backlog_pause(const struct state_view *view,

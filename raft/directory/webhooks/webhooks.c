@@ -4,8 +4,9 @@
 #include <string.h>
 
 #include "raft/base/json.h"
-#include "raft/directory/scim/change_index.h"
-#include "raft/directory/state_private.h"
+#include "raft/directory/history/history_private.h"
+#include "raft/directory/store/change_index.h"
+#include "raft/directory/webhooks/webhooks_private.h"
 
 /* A cursor among the events of one entry gives that entry's directory a position of its own. */
 static void begin_within_entry(struct state_view *view, uint64_t id,

@@ -14,7 +14,7 @@
  */
 #include "raft/node/workers/workers_state.h"
 
-#include "raft/directory/scim/document.h"
+#include "raft/directory/language/document.h"
 
 #include <stdlib.h>
 #include <string.h>

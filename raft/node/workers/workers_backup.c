@@ -1,7 +1,7 @@
 /* The whole state of one version, for rollcallctl backup: asked for piece by piece, like a list. */
 #include "raft/node/workers/workers_state.h"
 
-#include "raft/directory/query.h"
+#include "raft/directory/admin/query.h"
 #include "raft/node/backup.h"
 
 #include <string.h>

@@ -1,6 +1,6 @@
 #include "raft/node/workers/workers_socket.h"
 
-#include "raft/directory/scim/program.h"
+#include "raft/directory/language/program.h"
 #include "raft/node/peers/channel.h"
 #include "raft/node/workers/workers_state.h"
 #include "raft/sys/log.h"

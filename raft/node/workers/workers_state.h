@@ -3,7 +3,7 @@
 #define ROLLCALL_NODE_WORKERS_STATE_H
 
 #include "raft/base/loan.h"
-#include "raft/directory/query.h"
+#include "raft/directory/admin/query.h"
 #include "raft/directory/scim/select.h"
 #include "raft/directory/webhooks/backlog.h"
 #include "raft/node/workers/workers.h"

@@ -1,5 +1,6 @@
 /* The chunks of a LIST. The first is read from the current version, which is pinned only if more
  * chunks follow. */
+#include "raft/directory/history/refusals.h"
 #include "raft/node/workers/workers_state.h"
 
 /* A scan that has found nothing sends one of so many chunks, and every one after this time. */

@@ -5,7 +5,7 @@
 
 #include "app/scim/compile.h"
 #include "app/scim/parse.h"
-#include "raft/directory/scim/document.h"
+#include "raft/directory/language/document.h"
 
 #include <stdio.h>
 #include <stdlib.h>

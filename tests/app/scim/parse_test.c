@@ -1,7 +1,7 @@
 /* What filters and paths compile to, what they match, and how they are refused. */
 #include "app/http/timestamp.h"
 #include "app/scim/parse.h"
-#include "raft/directory/scim/document.h"
+#include "raft/directory/language/document.h"
 #include "tests/wal/fake_disk.h"
 
 #include <stdio.h>

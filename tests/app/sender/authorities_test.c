@@ -1,4 +1,4 @@
-/* tests/e2e/post_test.py has real certificates and connections. */
+/* tests/e2e/webhooks/post_test.py has real certificates and connections. */
 #include "app/sender/authorities.h"
 
 #include <criterion/criterion.h>

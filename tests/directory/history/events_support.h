@@ -3,7 +3,7 @@
 #define ROLLCALL_TESTS_DIRECTORY_HISTORY_EVENTS_SUPPORT_H
 
 #include "raft/directory/history/events.h"
-#include "raft/directory/scim/cut.h"
+#include "raft/directory/language/cut.h"
 #include "tests/directory/scim/members_support.h"
 #include "tests/directory/scim/people_support.h"
 

@@ -1,5 +1,6 @@
 /* Which refusals a directory keeps when notes arrive late, and when a user is erased. */
-#include "raft/directory/history/note.h"
+#include "raft/directory/history/refusals.h"
+#include "raft/directory/language/note.h"
 #include "tests/directory/history/events_support.h"
 
 static void setup(void)

@@ -1,6 +1,6 @@
 /* The rules for SCIM writes that begin with STATE_FORMAT_BOUNDS, and their absence before it. */
 #include "app/scim/attributes.h"
-#include "raft/directory/scim/document_private.h"
+#include "raft/directory/language/document_private.h"
 #include "tests/directory/scim/people_support.h"
 
 static struct script s;

@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-#include "raft/directory/scim/links.h"
+#include "raft/directory/store/links.h"
 #include "tests/directory/script.h"
 
 #define USER(id)  ref_of(ITEM_USER, id)

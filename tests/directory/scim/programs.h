@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_TESTS_SCIM_PROGRAMS_H
 #define ROLLCALL_TESTS_SCIM_PROGRAMS_H
 
-#include "raft/directory/scim/document.h"
+#include "raft/directory/language/document.h"
 #include "tests/directory/support.h"
 
 static inline struct writer room(size_t len)

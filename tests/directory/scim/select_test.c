@@ -1,6 +1,6 @@
 /* Queries, compared with a walk over all ids that uses neither indexes nor ranks. */
-#include "raft/directory/fold.h"
-#include "raft/directory/scim/links.h"
+#include "raft/directory/language/fold.h"
+#include "raft/directory/store/links.h"
 #include "tests/directory/scim/people_support.h"
 
 #include <stdio.h>

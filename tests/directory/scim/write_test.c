@@ -1,6 +1,6 @@
 /* Users under SCIM commands, and /users as the simple view of them. */
 #include "raft/directory/fsm.h"
-#include "raft/directory/user_json.h"
+#include "raft/directory/language/user_json.h"
 #include "tests/directory/scim/people_support.h"
 
 #include <errno.h>

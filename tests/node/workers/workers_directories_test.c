@@ -1,6 +1,6 @@
 /* Directories and replicated tokens over the workers' socket: access, limits and turns. */
 #include "raft/core/state.h"
-#include "raft/directory/scim/program.h"
+#include "raft/directory/language/program.h"
 #include "raft/node/workers/workers_state.h"
 #include "raft/replica/turn.h"
 #include "tests/node/workers/workers_admin.h"

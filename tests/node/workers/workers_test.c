@@ -1,4 +1,4 @@
-#include "raft/directory/query.h"
+#include "raft/directory/admin/query.h"
 #include "tests/node/workers_rig.h"
 
 #include <errno.h>

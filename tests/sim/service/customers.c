@@ -3,8 +3,8 @@
  * at a time, in any directory and at any node. No answer may have the mark of another directory,
  * and the token of another directory must get none.
  */
-#include "raft/directory/scim/cut.h"
-#include "raft/directory/scim/program.h"
+#include "raft/directory/language/cut.h"
+#include "raft/directory/language/program.h"
 #include "tests/sim/service/service_state.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 #include "tests/sim/service/deliveries.h"
 
 #include "raft/directory/history/events.h"
-#include "raft/directory/scim/document.h"
+#include "raft/directory/language/document.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

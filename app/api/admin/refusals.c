@@ -1,0 +1,33 @@
+/* /refusals: the last failures of a directory's SCIM requests. */
+#include "app/api/admin/admin.h"
+
+#include "app/api/reading.h"
+#include "app/http/timestamp.h"
+
+_Static_assert(JSON_STRING_BYTES_MAX(NOTE_BYTES_MAX) < LISTING_ITEM_BYTES_MAX, "a refusal fits");
+
+static void put_item(struct writer *out, const struct exchange *x, struct reader *in)
+{
+    struct refusal refusal = get_refusal(in);
+    (void)x;
+    json_begin(out, NULL, '{');
+    timestamp_add(out, "time", refusal.time_us / 1000);
+    json_add_u64(out, "count", refusal.count);
+    json_add_string(out, "method", refusal.method);
+    json_add_string(out, "path", refusal.path);
+    json_add_u64(out, "status", refusal.status);
+    json_add_string_or_null(out, "scimType", refusal.scim_type);
+    json_add_string(out, "detail", refusal.detail);
+    json_add_string(out, "token", refusal.token);
+    json_add_string_or_null(out, "subject", refusal.subject);
+    json_end(out, '}');
+}
+
+void refusals_get(struct exchange *x)
+{
+    static const struct listing_kind kind = {"/refusals", CALL_BY_REFUSALS, put_item,
+                                             .put_after = NULL};
+    const char *fault = listing_begin(x, &kind);
+    x->listing.limit = x->call.ask.list.limit = x->call.ask.list.count = 0; /* It has no pages. */
+    listing_ask(x, fault);
+}

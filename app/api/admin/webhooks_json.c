@@ -1,0 +1,245 @@
+/* Endpoints as JSON. The node sends each with its lanes, which are summed up here. */
+#include "app/api/admin/webhooks.h"
+
+#include "app/api/feeds/event_json.h"
+#include "app/api/reading.h"
+#include "app/http/digest.h"
+#include "app/http/timestamp.h"
+#include "raft/directory/language/event.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define ITEM_BYTES_MAX JSON_STRING_BYTES_MAX(WEBHOOK_ITEM_BYTES_MAX + 512u)
+_Static_assert(WEBHOOK_SECRET_BYTES == DIGEST_BYTES, "digest_put_base64 takes a secret");
+
+static void release(struct exchange *x)
+{
+    free(x->webhooks.text.start);
+}
+
+/* The text is not sent before it is whole, and then by page_respond. */
+static const struct body_sender gatherer = {.done = release};
+
+static bool make_room(struct writer *text)
+{
+    size_t len = writer_len(text), capacity = 2 * len + ITEM_BYTES_MAX;
+    if (writer_room(text) >= ITEM_BYTES_MAX)
+        return true;
+    uint8_t *memory = realloc(text->start, capacity);
+    if (memory != NULL)
+        *text = (struct writer){memory + len, memory, memory + capacity, text->bad};
+    return memory != NULL;
+}
+
+static void open_endpoint(struct webhooks_request *r, const struct webhook_endpoint *endpoint)
+{
+    static const char *const causes[] = {[WEBHOOK_RUNS] = "",
+                                         [WEBHOOK_BY_REQUEST] = "request",
+                                         [WEBHOOK_BY_410] = "410",
+                                         [WEBHOOK_BY_RESTORE] = "restore"};
+    struct writer *out = &r->text;
+    json_begin(out, NULL, '{');
+    json_add_u64(out, "id", endpoint->id);
+    json_add_string(out, "url", endpoint->url);
+    if (r->written.webhook_done.secret.len > 0) {
+        json_begin(out, "secret", '"');
+        put_text(out, "whsec_");
+        digest_put_base64(out, r->secret);
+        put_u8(out, '"');
+    }
+    if (endpoint->types == 0) {
+        json_add_null(out, "types");
+    } else {
+        json_begin(out, "types", '[');
+        for (unsigned type = 1; event_type_name(type) != NULL; type++)
+            if ((endpoint->types >> type & 1) != 0)
+                json_add_string(out, NULL, bytes_of_text(event_type_name(type)));
+        json_end(out, ']');
+    }
+    json_add_string_or_null(out, "directory", endpoint->directory);
+    json_add_u64(out, "batch", endpoint->batch);
+    json_begin(out, "headers", '[');
+    struct bytes headers = endpoint->headers;
+    for (struct webhook_header header; webhook_header_next(&headers, &header);)
+        json_add_string(out, NULL, header.name);
+    json_end(out, ']');
+    json_add_bool(out, "paused", endpoint->paused != WEBHOOK_RUNS);
+    json_add_string_or_null(out, "paused_by",
+                            bytes_of_text(causes[endpoint->paused % ARRAY_LEN(causes)]));
+    timestamp_add(out, "created", endpoint->created_ms);
+    r->is_open = true;
+    r->waiting = r->failing = 0;
+}
+
+static void add_outcome(struct writer *out, const struct webhook_failure *failure)
+{
+    if (failure->status != 0)
+        json_add_u64(out, "status", failure->status);
+    json_add_string(out, failure->status != 0 ? "answer" : "error", failure->text);
+}
+
+static void add_details(struct writer *out, const struct webhook_failure *failure)
+{
+    if (failure->through > failure->sequence)
+        json_add_u64(out, "through", failure->through);
+    if (event_type_name(failure->type) != NULL)
+        json_add_string(out, "type", bytes_of_text(event_type_name(failure->type)));
+    if (failure->subject != 0)
+        event_json_add_ref(out, "subject", failure->subject);
+    if (failure->group != 0)
+        event_json_add_ref(out, "group", failure->group);
+}
+
+/* The lane of tests comes first. */
+static void add_lane(struct webhooks_request *r, const struct webhook_lane *lane)
+{
+    struct writer *out = &r->text;
+    const struct webhook_failure *failure = &lane->failure;
+    if (bytes_equal(lane->directory, bytes_of_text(WEBHOOK_TEST_LANE))) {
+        if (lane->waiting > 0)
+            return;
+        json_begin(out, "last_test", '{');
+        timestamp_add(out, "time", failure->since_ms);
+        add_outcome(out, failure);
+        json_end(out, '}');
+        return;
+    }
+    if (lane->waiting == 0)
+        return;
+    if (r->waiting == 0 || lane->oldest_ms < r->oldest_ms)
+        r->oldest_ms = lane->oldest_ms;
+    r->waiting += lane->waiting;
+    if (failure->sequence == 0 || ++r->failing > WEBHOOKS_FAILING_MAX)
+        return;
+    if (r->failing == 1)
+        json_begin(out, "failing", '[');
+    json_begin(out, NULL, '{');
+    json_add_string(out, "directory", lane->directory);
+    json_add_u64(out, "sequence", failure->sequence);
+    add_details(out, failure);
+    add_outcome(out, failure);
+    timestamp_add(out, "since", failure->since_ms);
+    timestamp_add(out, "next_try", failure->next_ms);
+    json_end(out, '}');
+}
+
+static void close_endpoint(struct webhooks_request *r)
+{
+    struct writer *out = &r->text;
+    if (!r->is_open)
+        return;
+    if (r->failing == 0)
+        json_begin(out, "failing", '[');
+    json_end(out, ']');
+    json_add_u64(out, "failing_directories", r->failing);
+    json_add_u64(out, "waiting", r->waiting);
+    if (r->waiting > 0)
+        timestamp_add(out, "oldest_waiting", r->oldest_ms);
+    else
+        json_add_null(out, "oldest_waiting");
+    json_end(out, '}');
+}
+
+/* --- the answer ------------------------------------------------------------------------------- */
+
+static void on_refused(struct exchange *x, struct node_refusal refusal)
+{
+    if (x->webhooks.written.index == 0)
+        respond_refusal(x, refusal);
+    else
+        respond_problem(x, PROBLEM_OUTCOME_UNKNOWN,
+                        "the write was executed, but its endpoint could not be read");
+}
+
+static void finish(struct exchange *x, uint64_t index)
+{
+    struct webhooks_request *r = &x->webhooks;
+    uint8_t path[32];
+    struct writer location = writer_of(path, sizeof(path));
+    struct response response =
+        reading_response(x, r->written.index != 0 ? r->written.index : index, 0);
+    response.etagged = false;
+    response.replayed = r->written.replayed;
+    response.cache_control = "no-store";
+    if (x->request.method == METHOD_POST && x->request.user_id == 0) {
+        put_text(&location, WEBHOOKS_PATH "/");
+        put_decimal(&location, r->written.webhook_done.id);
+        response.location = writer_bytes(&location);
+        response.status = 201;
+    }
+    struct writer text = r->text;
+    r->text = (struct writer){0};
+    page_respond(x, &response, writer_bytes(&text), text.start);
+}
+
+static void on_items(struct exchange *x, const struct call_users *chunk)
+{
+    struct webhooks_request *r = &x->webhooks;
+    struct reader in = reader_of(chunk->users);
+    bool is_list = x->call.ask.list.limit == 0, has_room = make_room(&r->text);
+    if (has_room && is_list && writer_len(&r->text) == 0)
+        json_begin(&r->text, NULL, '[');
+    for (struct webhook_item item; has_room && reader_left(&in) > 0;
+         has_room = make_room(&r->text)) {
+        webhook_item_get(&in, &item);
+        if (in.bad)
+            break;
+        if (item.kind == WEBHOOK_LANE) {
+            add_lane(r, &item.lane);
+        } else {
+            close_endpoint(r);
+            open_endpoint(r, &item.endpoint);
+        }
+    }
+    if (!has_room || in.bad || r->text.bad) {
+        on_refused(x, (struct node_refusal){.why = "the answer could not be written"});
+    } else if (chunk->last == 0) {
+        node_client_more(x->service->node, &x->call);
+    } else if (!is_list && !r->is_open) {
+        respond_not_found(x, chunk->index, NO_SUCH_WEBHOOK);
+    } else {
+        close_endpoint(r);
+        put_text(&r->text, is_list ? "]" : "");
+        finish(x, chunk->index);
+    }
+}
+
+/* `id` is 0 for all endpoints. */
+static void begin(struct exchange *x, uint64_t id)
+{
+    x->sender = &gatherer;
+    x->call.ask.list.by = CALL_BY_WEBHOOKS;
+    x->call.ask.list.after = id - (id != 0);
+    x->call.ask.list.limit = id != 0;
+}
+
+void webhooks_get(struct exchange *x)
+{
+    const char *fault = reading_begin(x);
+    x->webhooks = (struct webhooks_request){.is_open = false};
+    begin(x, x->request.user_id);
+    reading_ask(x, fault, on_items, on_refused);
+}
+
+static void on_written_items(struct node_call *call, const struct node_answer *answer)
+{
+    if (answer->kind == NODE_USERS)
+        on_items(exchange_of(call), answer->users);
+    else
+        on_refused(exchange_of(call), (struct node_refusal){0});
+}
+
+void webhooks_show_written(struct exchange *x, const struct users_answer *answer)
+{
+    struct webhooks_request *r = &x->webhooks;
+    *r = (struct webhooks_request){.written = *answer};
+    struct writer secret = writer_of(r->secret, sizeof(r->secret));
+    put_raw(&secret, answer->webhook_done.secret);
+    r->written.webhook_done.secret = writer_bytes(&secret);
+    x->call.ask = (struct call){.kind = CALL_LIST,
+                                .list = {.consistency = CALL_STALE, .min_index = answer->index}};
+    begin(x, answer->webhook_done.id);
+    if (exchange_try_ask(x, on_written_items).why != NULL)
+        on_refused(x, (struct node_refusal){0});
+}

@@ -1,0 +1,180 @@
+#include "app/api/feeds/event_json.h"
+
+#include "app/http/public_url.h"
+#include "app/http/timestamp.h"
+#include "raft/directory/language/document.h"
+#include "raft/directory/language/scope.h"
+#include "raft/directory/language/user.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+void event_json_add_ref(struct writer *out, const char *name, uint64_t ref)
+{
+    json_begin(out, name, '"');
+    ref_put(out, ref);
+    put_u8(out, '"');
+}
+
+void event_json_put_resource(struct writer *out, const struct resource *resource,
+                             struct bytes directory)
+{
+    uint8_t text[RENDER_BASE_BYTES_MAX];
+    struct writer base = writer_of(text, sizeof(text));
+    if (public_url().len > 0) {
+        put_raw(&base, public_url());
+        if (!bytes_equal(directory, bytes_of_text(DIRECTORY_DEFAULT))) {
+            put_text(&base, "/directories/");
+            put_raw(&base, directory);
+        }
+        put_text(&base, "/scim/v2");
+    }
+    scim_render(out, resource, writer_bytes(&base));
+}
+
+void event_json_put_id(struct writer *out, const struct event *event)
+{
+    put_text(out, "evt_");
+    put_hex(out, event->nonce, 16);
+    put_hex(out, event->sequence, 16);
+}
+
+/* --- summaries. An erased user has only its id. ----------------------------------------------- */
+
+static void add_attribute(struct writer *out, struct bytes document, const char *name)
+{
+    struct bytes value = document_member(document, name);
+    json_add_raw(out, name, value.len > 0 ? value : bytes_of_text("null"));
+}
+
+static void add_group(struct writer *out, const char *name, uint64_t ref, struct bytes document)
+{
+    json_begin(out, name, '{');
+    event_json_add_ref(out, "id", ref);
+    add_attribute(out, document, "displayName");
+    add_attribute(out, document, "externalId");
+    json_end(out, '}');
+}
+
+static void add_user(struct writer *out, const struct event *event)
+{
+    struct bytes document = event->subject.document;
+    uint8_t buffer[USER_EMAIL_BYTES_MAX];
+    struct writer texts = writer_of(buffer, sizeof(buffer));
+    json_begin(out, "user", '{');
+    event_json_add_ref(out, "id", event->subject.ref);
+    if (document.len > 0) {
+        struct bytes login = document_text(document_member(document, "userName"), &texts);
+        bool stands_in = event->email.len == 0 && user_email_valid(login);
+        add_attribute(out, document, "userName");
+        add_attribute(out, document, "externalId");
+        json_add_string(out, "name", event->name);
+        json_add_string_or_null(out, "email", stands_in ? login : event->email);
+        json_add_bool(out, "active", event->inactive == 0);
+    }
+    json_end(out, '}');
+}
+
+/* --- `previous` ------------------------------------------------------------------------------- */
+
+/* A member takes five bytes or more. */
+struct attributes {
+    size_t count;
+    struct json_member at[RESOURCE_DOCUMENT_BYTES_MAX / 5];
+};
+
+static int compare_keys(const void *first, const void *second)
+{
+    struct bytes a = ((const struct json_member *)first)->key,
+                 b = ((const struct json_member *)second)->key;
+    int order = memcmp(a.at, b.at, a.len < b.len ? a.len : b.len);
+    return order != 0 ? order : (a.len > b.len) - (a.len < b.len);
+}
+
+/* A document may have thousands of attributes, so they are sorted, and not compared in pairs. */
+static void sort_attributes(struct bytes document, struct attributes *all)
+{
+    struct reader in = reader_of(document);
+    bool is_object = json_open_object(&in);
+    for (all->count = 0; is_object && all->count < ARRAY_LEN(all->at) &&
+                         json_next_member(&in, &all->at[all->count]);)
+        all->count++;
+    qsort(all->at, all->count, sizeof(all->at[0]), compare_keys);
+}
+
+static void add_previous(struct writer *out, const struct event *event)
+{
+    static struct attributes old, now;
+    sort_attributes(event->other, &old);
+    sort_attributes(event->subject.document, &now);
+    json_begin(out, "previous", '{');
+    const char *comma = "";
+    for (size_t i = 0, k = 0; i < old.count || k < now.count;) {
+        int order = i == old.count ? 1 : k == now.count ? -1 : compare_keys(&old.at[i], &now.at[k]);
+        if (order != 0 || !document_same(old.at[i].value, now.at[k].value, event->nonce)) {
+            put_text(out, comma);
+            put_raw(out, order <= 0 ? old.at[i].key : now.at[k].key);
+            put_u8(out, ':');
+            put_raw(out, order <= 0 ? old.at[i].value : bytes_of_text("null"));
+            comma = ",";
+        }
+        i += order <= 0;
+        k += order >= 0;
+    }
+    json_end(out, '}');
+}
+
+/* --- the event -------------------------------------------------------------------------------- */
+
+static void add_data(struct writer *out, const struct event *event)
+{
+    const struct resource *subject = &event->subject;
+    if (event->type == EVENT_LOST) {
+        json_add_u64(out, "first", event->first);
+        json_add_u64(out, "last", event->sequence);
+    }
+    if (event->group != 0)
+        add_group(out, "group", event->group, event->other);
+    if (subject->ref == 0)
+        return;
+    if (ref_type(subject->ref) == ITEM_USER)
+        add_user(out, event);
+    else
+        add_group(out, event->group != 0 ? "member" : "group", subject->ref, subject->document);
+    if (event->group != 0 || subject->document.len == 0)
+        return;
+    put_text(out, ",\"resource\":");
+    event_json_put_resource(out, subject, event->directory);
+    if (event->other.len > 0)
+        add_previous(out, event);
+}
+
+static bool is_document(struct bytes json)
+{
+    return json.len == 0 || document_valid(json);
+}
+
+struct event event_json_put(struct writer *out, struct reader *packed)
+{
+    struct event event = get_event(packed);
+    packed->bad |= event_type_name(event.type) == NULL || !is_document(event.subject.document) ||
+                   !is_document(event.other);
+    if (packed->bad)
+        return event;
+    put_text(out, "{\"id\":\"");
+    event_json_put_id(out, &event);
+    put_u8(out, '"');
+    json_add_string(out, "type", bytes_of_text(event_type_name(event.type)));
+    timestamp_add(out, "timestamp", event.time_ms);
+    if (event.type != EVENT_WEBHOOK_TEST) {
+        json_add_string(out, "directory", event.directory);
+        json_add_string_or_null(out, "customer_id", event.customer_id);
+        json_add_u64(out, "sequence", event.sequence);
+        json_add_u64(out, "index", event.index);
+        json_add_string_or_null(out, "actor", event.actor);
+    }
+    json_begin(out, "data", '{');
+    add_data(out, &event);
+    put_text(out, "}}");
+    return event;
+}

@@ -1,0 +1,236 @@
+// The pages Directories, and one directory, where a provider is connected.
+
+import {ask, askAll, base, explain} from '../api.js';
+import {labelled, writeDialog} from '../dialog.js';
+import {keepLoaded} from '../feed.js';
+import {eventList} from '../events/history.js';
+import {failure, hasWords, list} from '../list.js';
+import {badge, button, copyable, count, counted, facts, fill, heading, href, link, make, say, size, toast, when} from '../page.js';
+import {PROVIDERS, stepsOf} from '../providers.js';
+import {attention, refusalList} from './refusals.js';
+import {hasScim, isAdmin} from '../session.js';
+import {askWebhooks, heldUp, heldUpNotes, stuckEvents} from '../stuck.js';
+import {SHOWN_ONCE, tokenList} from './tokens.js';
+
+/**
+ * @typedef {import('../connection.js').Token} Token
+ * @typedef {import('../page.js').View} View
+ */
+
+const MIB = 1024 * 1024;
+const NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
+const NAME_RULE = 'A name has up to 63 lower-case letters, digits and hyphens, and no hyphen first.';
+
+/** The token of a directory that was just created. Its page takes it, so it is shown once. @type {Token | undefined} */
+let fresh;
+
+/** Returns the fields that describe the customer, and a function that reads them. @param {any} [info] */
+function customerFields(info) {
+  const name = make('input', {placeholder: 'Acme Inc.', value: info?.display_name}), id = make('input', {value: info?.customer_id});
+  return {
+    content: [make('div', {class: 'fields'}, labelled('Display name', name), labelled('Customer id', id)),
+      make('p', {class: 'quiet'}, 'Both are optional. The customer sees the display name. The id is your own key for the customer.')],
+    read: () => Object.entries({display_name: name.value.trim() || null, customer_id: id.value.trim() || null}),
+  };
+}
+
+/** Sends only the fields that were changed. @param {any} info @param {() => void} reload */
+function editCustomer(info, reload) {
+  const {content, read} = customerFields(info);
+  writeDialog({
+    title: [`Edit ${info.name}`], action: 'Save', content,
+    call() {
+      const changed = read().filter(([name, value]) => value !== info[name]);
+      return changed.length === 0 ? 'Nothing is changed.' : {path: `/directories/${info.name}`, method: 'PATCH', body: Object.fromEntries(changed)};
+    },
+    done() {
+      toast('Saved.');
+      reload();
+    },
+  });
+}
+
+function create() {
+  const name = make('input', {required: true, placeholder: 'acme', autocapitalize: 'none'}), customer = customerFields();
+  writeDialog({
+    title: ['Create a directory'], action: 'Create the directory',
+    content: [labelled('Name', name), make('p', {class: 'quiet'}, 'The name is part of its URLs, and cannot be changed. ' +
+      'A token for its provider is created with it.'), ...customer.content],
+    call: () => !NAME.test(name.value.trim()) ? NAME_RULE : {path: '/directories', method: 'POST',
+      body: {name: name.value.trim(), ...Object.fromEntries(customer.read().filter(([, value]) => value))}},
+    async done({body}) {
+      const answer = await ask('/tokens', {method: 'POST', body: {name: 'provider', role: 'write', directory: body.name}});
+      fresh = answer.ok ? answer.body : undefined;
+      toast(`Created ${body.name}.`, !answer.ok && ` Its token is missing; create one below. ${explain(answer)}`);
+      location.hash = href(body.name);
+    },
+  });
+}
+
+/** @param {string} directory */
+function remove(directory) {
+  const name = make('input', {autocapitalize: 'none'});
+  writeDialog({
+    title: [`Delete the directory ${directory}?`], action: 'Delete the directory', danger: true,
+    content: [make('p', null, 'All its users, groups and tokens are deleted. Only a backup brings them back.'),
+      labelled('Type its name to confirm', name)],
+    call: () => name.value.trim() === directory ? {path: `/directories/${directory}?confirm=${directory}`, method: 'DELETE'}
+      : 'The name does not match.',
+    done() {
+      toast(`Deleted ${directory}.`);
+      location.hash = '#/directories';
+    },
+  });
+}
+
+/** Freezes a directory, or thaws a frozen one. @param {any} info @param {() => void} reload */
+function toggleFrozen({name, frozen}, reload) {
+  const verb = frozen ? 'Thaw' : 'Freeze';
+  writeDialog({
+    title: [`${verb} the directory ${name}?`], action: `${verb} the directory`, danger: !frozen,
+    content: [make('p', null, frozen ? 'It takes writes again. If it has moved to another cluster, what is written here does not arrive there.'
+      : 'It can still be read, but refuses every write, also deactivations. Its provider is told to try again later.')],
+    call: () => ({path: `/directories/${name}`, method: 'PATCH', body: {frozen: !frozen}}),
+    done() {
+      toast(`${frozen ? 'Thawed' : 'Froze'} ${name}.`);
+      reload();
+    },
+  });
+}
+
+/** Sends only the limits that were changed. @param {any} info @param {() => void} reload */
+function editLimits(info, reload) {
+  const quota = make('input', {inputmode: 'decimal', placeholder: 'none', value: info.quota_bytes && info.quota_bytes / MIB});
+  const days = make('input', {inputmode: 'numeric', value: info.history_days});
+  writeDialog({
+    title: [`Limits of ${info.name}`], action: 'Save',
+    content: [make('div', {class: 'fields'}, labelled('Quota in MiB', quota), labelled('Days of history', days)),
+      make('p', {class: 'quiet'}, `The history has ${size(info.history_bytes)}, and may take a quarter of the quota. ` +
+        'If you lower a limit, the events beyond it are deleted for good.')],
+    call() {
+      const wanted = {quota_bytes: quota.value.trim() ? Math.round(Number(quota.value) * MIB) : null, history_days: Number(days.value)};
+      const changed = Object.entries(wanted).filter(([name, value]) => value !== info[name]);
+      if (wanted.quota_bytes !== null && !(Number.isSafeInteger(wanted.quota_bytes) && wanted.quota_bytes > 0))
+        return 'A quota is a number above 0, or empty for none.';
+      if (!(Number.isInteger(wanted.history_days) && wanted.history_days >= 1 && wanted.history_days <= 400))
+        return 'A history is kept for 1 to 400 days.';
+      return changed.length === 0 ? 'Nothing is changed.' : {path: `/directories/${info.name}`, method: 'PATCH', body: Object.fromEntries(changed)};
+    },
+    done() {
+      toast('Saved.');
+      reload();
+    },
+  });
+}
+
+/** Only an administrator may list directories, so other tokens open one by its name. */
+function openByName() {
+  const name = make('input', {required: true, pattern: '[a-z0-9][a-z0-9\\-]*', title: NAME_RULE, value: 'default'});
+  const form = make('form', {class: 'narrow'}, make('p', null, 'This token may read every directory, but not list them.'),
+    labelled('Name of a directory', name), make('button', {class: 'primary'}, 'Open'));
+  form.onsubmit = event => {
+    event.preventDefault();
+    location.hash = href(name.value, 'users');
+  };
+  return form;
+}
+
+/** Finds directories by their names, customer ids and reasons for attention. Those with a reason come first. @type {import('../list.js').Find} */
+async function findDirectories(text, skip, limit) {
+  const [answer, tokens, held] = await Promise.all([askAll('/directories'), askAll('/tokens'), askWebhooks().then(heldUp)]);
+  if (!answer.ok || !tokens.ok)
+    return {answer: answer.ok ? tokens : answer, items: [], total: 0};
+  /** @type {Map<string, Token[]>} */
+  const bound = new Map();
+  for (const token of tokens.body)
+    bound.set(token.directory, [...bound.get(token.directory) ?? [], token]);
+  const items = /** @type {any[]} */ (answer.body).map(info => ({...info, reasons: attention(info, bound.get(info.name) ?? [], held.has(info.name))}))
+    .filter(info => hasWords([info.name, info.display_name, info.customer_id, ...info.reasons].join(' '), text))
+    .sort((a, b) => Math.sign(b.reasons.length) - Math.sign(a.reasons.length));
+  return {answer, items: items.slice(skip, skip + limit), total: items.length};
+}
+
+/** @param {any} info */
+const directoryCell = ({name, display_name, customer_id, reasons}) => make('div', {class: 'two'},
+  make('div', {class: 'wraps'}, link(href(name), display_name ?? name), ...reasons.map((/** @type {string} */ reason) => badge(reason))),
+  make('small', null, [display_name && name, customer_id].filter(Boolean).join(' · ')));
+
+/** @param {View} view */
+export function directoriesPage(view) {
+  fill(view.root,
+    heading('Directories', ['One for each customer'], isAdmin() && button('Create directory', create, {class: 'primary'})),
+    !isAdmin() ? openByName() : list(view, {
+      name: 'Directories', search: 'Any part of a name, customer id or warning', find: findDirectories, empty: [], everyMs: 5000,
+      columns: [
+        {title: 'Name', cell: directoryCell},
+        {title: 'Users', cell: ({name, users}) => link(href(name, 'users'), count(users)), kind: 'number'},
+        {title: 'Groups', cell: ({name, groups}) => link(href(name, 'groups'), count(groups)), kind: 'number'},
+        {title: 'Size', cell: ({bytes}) => size(bytes), kind: 'number wide'},
+        {title: 'History', cell: info => size(info.history_bytes), kind: 'number wide'},
+        {title: 'Last change', cell: ({modified}) => when(modified), kind: 'number wide'},
+      ],
+    }).element);
+}
+
+/** @param {string} url @param {Token} [token] */
+const connection = (url, token) => [
+  make('h2', null, 'Connect a provider'), make('h3', null, 'SCIM URL'), copyable(url, 'the SCIM URL'),
+  !url.startsWith('https:') && make('p', {class: 'quiet'}, 'Okta and Entra ID need a public HTTPS address: set ROLLCALL_PUBLIC_URL.'),
+  make('h3', null, 'Token'), token && copyable(token.token ?? '', 'the token'),
+  make('p', {class: token ? 'marked' : 'quiet'}, token ? SHOWN_ONCE : 'A token is shown only when it is created. It needs the role write.'),
+  ...PROVIDERS.map(provider => make('details', null, make('summary', null, `Steps for ${provider.name}`),
+    stepsOf(provider, url, token, () => make('p', {class: 'quiet'}, 'From a token with the role write.')))),
+];
+
+/** @param {View} view */
+export function directoryPage(view) {
+  const {root, directory, signal} = view, token = fresh;
+  fresh = undefined;
+  const connect = make('section'), notice = make('div', {class: 'notice', role: 'alert'}), used = make('div');
+  /** The directory as it was last read. @type {any} */
+  let info;
+  const users = link(href(directory, 'users'), 'Users'), groups = link(href(directory, 'groups'), 'Groups');
+  const tokens = isAdmin() && tokenList(view, directory);
+  const refusals = make('section', null, make('h2', null, 'Refusals'), refusalList(view)), isSearch = view.query.has('q');
+  const frozen = make('p', {class: 'marked', hidden: true}, 'This directory is frozen: it refuses every write until it is thawed.');
+  const freeze = button('Freeze', () => info && toggleFrozen(info, reload));
+  const held = make('div'), stuck = stuckEvents();
+  const body = make('div', {hidden: isAdmin()}, frozen, held, isSearch && refusals,
+    make('div', {class: 'columns'}, connect, make('section', null, make('h2', null, 'Arriving'),
+      make('p', {class: 'totals'}, users, hasScim() && groups), used,
+      eventList(view, {most: 5, none: 'New users and groups appear here as they arrive.', isBrief: true}).element)),
+    !isSearch && refusals,
+    tokens && make('section', null, make('div', {class: 'pager'}, make('h2', null, 'Tokens'), tokens.add), tokens.element));
+  fill(root, heading(directory, [isAdmin() ? link('#/directories', 'Directories') : 'Directory'],
+    isAdmin() && button('Edit', () => info && editCustomer(info, reload)),
+    isAdmin() && button('Limits', () => info && editLimits(info, reload)), isAdmin() && freeze,
+    isAdmin() && directory !== 'default' && button('Delete', () => remove(directory), {class: 'warns'}),
+    tokens && tokens.addLink), notice, body);
+  if (!isAdmin())
+    return void fill(connect, ...connection(`${base}/directories/${directory}/scim/v2`));
+
+  keepLoaded(signal, async () => {
+    const notes = make('div', null, ...await heldUpNotes(directory, stuck));
+    if (!notes.isEqualNode(held))   // Otherwise the focus stays where it is.
+      fill(held, ...notes.childNodes);
+  }, 5000);
+  const reload = keepLoaded(signal, async () => {
+    const answer = await ask(`/directories/${directory}`);
+    fill(notice, ...answer.ok ? [] : failure(answer, reload));
+    body.hidden = !answer.ok && (body.hidden || answer.status === 404);
+    if (!answer.ok)
+      return;
+    info = answer.body;
+    if (!connect.firstChild)
+      fill(connect, ...connection(info.scim_url, token));
+    say(root.querySelectorAll('h1')[0], info.display_name ?? directory);
+    frozen.hidden = !info.frozen;
+    say(freeze, info.frozen ? 'Thaw' : 'Freeze');
+    say(users, counted(info.users, 'user'));
+    say(groups, counted(info.groups, 'group'));
+    fill(used, facts([['Name', info.display_name && directory], ['Customer id', info.customer_id],
+      ['Last request', when(info.last_request) || 'never'], ['Last refusal', when(info.last_refusal)],
+      ['Size', size(info.bytes) + (info.quota_bytes ? ` of ${size(info.quota_bytes)}` : '')],
+      ['History', `${size(info.history_bytes)}, kept for ${counted(info.history_days, 'day')}`]]));
+  }, 5000);
+}

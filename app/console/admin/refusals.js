@@ -1,0 +1,50 @@
+// The failed requests of a directory's provider, and the signs that a directory needs attention.
+
+import {ask, pathOf, serverNow} from '../api.js';
+import {expiresSoon, hasExpired, inPlainWords, msOf, RECENT_MS, tokenInUse} from '../connection.js';
+import {hasWords, list} from '../list.js';
+import {count, href, link, make, when} from '../page.js';
+
+/**
+ * Returns the reasons why a directory needs attention.
+ * @param {any} info @param {import('../connection.js').Token[]} tokens of this directory @param {boolean} isHeldUp
+ */
+export function attention({name, users, frozen, last_request, last_refusal}, tokens, isHeldUp) {
+  const now = serverNow(), token = tokenInUse(tokens);
+  return [
+    frozen && 'frozen',
+    isHeldUp && 'events held up',
+    // Users without a request were imported, or came before an upgrade. `default` often has no provider.
+    !last_request && name !== 'default' && (users > 0 ? 'no request yet' : 'never connected'),
+    msOf(last_refusal) > now - RECENT_MS && 'refused recently',
+    token && expiresSoon(token, now) && (hasExpired(token, now) ? 'token expired' : 'token expires soon'),
+  ].flatMap(reason => reason || []);
+}
+
+/** @param {string} directory @param {import('../connection.js').Refusal} refusal */
+function refusalCell(directory, refusal) {
+  const {method, path, status, scimType, detail, token, time} = refusal;
+  const [, kind, id] = /the (user|group) (g?\d+) has it already/.exec(detail) ?? [];
+  return make('div', {class: 'refusal'}, make('b', null, inPlainWords(refusal).what),
+    make('p', null, detail, id && ' · ', id && link(href(directory, `${kind}s`, id), `Open ${kind} ${id}`)),
+    make('small', null, when(time), refusal.count > 1 && `, ${count(refusal.count)} times`,
+      ` · ${method} ${path.replace(/^.*?\/scim\/v2(?=\/)/, '')} · ${status} ${scimType ?? ''} · token ${token}`));
+}
+
+/** @param {import('../page.js').View} view */
+export const refusalList = view => list(view, {
+  name: 'Refusals', search: 'Any part of a name or reason', everyMs: 2000, empty: ['No request has failed.'],
+  notFound: () => ['No failed request has this name. The provider may not have sent it: check that it is assigned there.'],
+  async find(text, skip, limit) {
+    const answer = await ask(`${pathOf(view.directory)}/refusals`);
+    /** @type {import('../connection.js').Refusal[]} */
+    const all = answer.ok ? answer.body : [];
+    const items = all.filter(refusal => hasWords(`${inPlainWords(refusal).what} ${refusal.subject ?? ''} ${refusal.detail}`, text));
+    return {answer, items: items.slice(skip, skip + limit), total: items.length};
+  },
+  columns: [{title: 'Newest first', cell: refusal => refusalCell(view.directory, refusal)}],
+}).element;
+
+/** Returns what a search that found no user or group shows. @param {string} directory */
+export const searchRefusals = directory => (/** @type {string} */ text) =>
+  ['Nothing is found. ', link(`${href(directory)}?${new URLSearchParams({q: text})}`, 'Search the refusals')];

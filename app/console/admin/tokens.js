@@ -1,0 +1,120 @@
+// The page Tokens: creating, rotating and revoking replicated tokens.
+
+import {OWN_TOKEN, serverNow} from '../api.js';
+import {DAY_MS, expiresSoon, hasExpired} from '../connection.js';
+import {labelled, openDialog, writeDialog} from '../dialog.js';
+import {findInAll, list} from '../list.js';
+import {badge, button, copyable, fill, heading, make, toast, when} from '../page.js';
+
+/** @typedef {import('../connection.js').Token} Token */
+
+export const SHOWN_ONCE = 'Copy the token now. It is stored nowhere, and cannot be shown again.';
+
+/** @param {Token} token @param {() => void} reload */
+const revoke = ({id, name}, reload) => writeDialog({
+  title: [`Revoke token ${id}, ${name}?`], action: 'Revoke the token', danger: true,
+  content: [make('p', null, 'Whoever uses it is refused from now on. This cannot be undone.')],
+  call: () => ({path: `/tokens/${id}`, method: 'DELETE'}),
+  done() {
+    toast(`Revoked token ${id}, ${name}.`);
+    reload();
+  },
+});
+
+/** Shows a new secret. @param {Token} token @param {() => void} reload @param {Token} [old] is the token that it replaces. */
+function showSecret({name, token = '', url}, reload, old) {
+  reload();
+  const dialog = openDialog([url ? 'The new set-up link' : `The new token “${name}”`],
+    make('p', null, url ? 'Copy the link now, and send it to the customer’s administrator. It cannot be shown again.' : SHOWN_ONCE),
+    url ? copyable(url, 'the link') : copyable(token, 'the token'),
+    old && make('p', null, `Token ${old.id} works until you revoke it. Do that when the new one is in use.`),
+    make('div', {class: 'actions'},
+      old && button('Revoke the old token', () => revoke(old, reload), {class: 'warns aside'}),
+      button('Done', () => dialog.close(), {class: 'primary'})));
+}
+
+/** Creates a second token with the same rights and lifetime. @param {Token} old @param {() => void} reload */
+function rotate(old, reload) {
+  const {name, role, directory, created, expires} = old;
+  const body = {name, role, directory, expires: expires && new Date(Date.now() + Date.parse(expires) - Date.parse(created))};
+  writeDialog({
+    title: [`Rotate token ${old.id}, ${name}?`], action: 'Create the new token',
+    content: [make('p', null, 'This creates a second token with the same rights. Both work until you revoke the old one.')],
+    call: () => ({path: '/tokens', method: 'POST', body}),
+    done: answer => showSecret(answer.body, reload, old),
+  });
+}
+
+/** @param {...string[]} options */
+const select = (...options) => make('select', null, ...options.map(([value, text]) => make('option', {value}, text)));
+
+/** @param {string} directory @param {() => void} reload */
+function createLink(directory, reload) {
+  const days = select(['1', 'In a day'], ['7', 'In 7 days'], ['30', 'In 30 days']), now = serverNow();
+  days.value = '7';
+  writeDialog({
+    title: ['Create a set-up link'], action: 'Create the link',
+    content: [make('p', null, 'With it, the customer’s administrator connects a provider and sees why requests fail. ' +
+      'Whoever has it can create and revoke this directory’s write tokens.'), labelled('Expires', days)],
+    call: () => ({path: '/tokens', method: 'POST', body: {
+      name: 'setup-link', role: 'setup', directory, expires: new Date(now + Number(days.value) * DAY_MS)}}),
+    done: answer => showSecret(answer.body, reload),
+  });
+}
+
+/** @param {string} directory is empty if the user chooses it. @param {() => void} reload */
+function create(directory, reload) {
+  const name = make('input', {required: true}), bound = make('input', {placeholder: 'All directories', value: directory});
+  const role = select(['read', 'read: for an application'], ['write', 'write: for a provider'], ...directory ? [] : [['admin', 'admin: for everything']]);
+  const days = select(['', 'Never'], ['1', 'In a day'], ['30', 'In 30 days'], ['365', 'In a year']), now = Date.now();
+  role.value = directory ? 'write' : 'read';
+  writeDialog({
+    title: ['Create a token'], action: 'Create the token',
+    content: [make('div', {class: 'fields'}, labelled('Name', name), labelled('Role', role),
+      !directory && labelled('Directory', bound), labelled('Expires', days))],
+    call: () => !name.value.trim() ? 'Name must not be empty.' : {path: '/tokens', method: 'POST', body: {
+      name: name.value.trim(), role: role.value, directory: bound.value.trim() || undefined,
+      expires: days.value ? new Date(now + Number(days.value) * DAY_MS) : undefined,
+    }},
+    done: answer => showSecret(answer.body, reload),
+  });
+}
+
+/**
+ * Returns the list of tokens and the buttons that create a token and a set-up link.
+ * @param {import('../page.js').View} view @param {string} directory is empty for all tokens.
+ */
+export function tokenList(view, directory) {
+  const find = findInAll('/tokens', token => `${token.name} ${token.directory ?? ''}`, token => !directory || token.directory === directory);
+  /** @param {string} verb @param {typeof rotate} action @param {Token} token */
+  const act = (verb, action, token) =>
+    button(verb, () => action(token, tokens.reload), {class: 'small', 'aria-label': `${verb} token ${token.id}, ${token.name}`});
+  // On a directory's page, the search in the URL is that of the refusals.
+  const tokens = list(directory ? {...view, query: new URLSearchParams()} : view, {
+    name: 'Tokens', search: directory ? undefined : 'Any part of a name or directory', find, empty: ['There are no tokens yet.'],
+    everyMs: 5000,
+    columns: [
+      {title: 'Name', cell: token => make('div', {class: 'two'},
+        make('div', null, token.name, hasExpired(token, serverNow()) ? badge('expired')
+          : token.role !== 'setup' && token.name !== OWN_TOKEN && expiresSoon(token, serverNow()) && badge('expires soon')),
+        make('small', null, token.name === OWN_TOKEN ? 'lets a console without a token use SCIM'
+          : `${token.role} in ${token.directory ?? 'all directories'}`))},
+      {title: 'Created', cell: token => when(token.created), kind: 'number wider'},
+      {title: 'Last used', cell: token => when(token.last_used) || 'never', kind: 'number wide'},
+      {title: 'Expires', cell: token => when(token.expires) || 'never', kind: 'number wide'},
+      {title: 'Id', cell: token => `${token.id}`, kind: 'number'},
+      {title: 'Actions', kind: 'buttons', cell: token => make('div', null,
+        token.name !== OWN_TOKEN && act('Rotate', rotate, token), ' ', act('Revoke', revoke, token))},
+    ],
+  });
+  return {
+    element: tokens.element, add: button('Create token', () => create(directory, tokens.reload), {class: !directory && 'primary'}),
+    addLink: button('Create set-up link', () => createLink(directory, tokens.reload), {class: 'primary'}),
+  };
+}
+
+/** @param {import('../page.js').View} view */
+export function tokensPage(view) {
+  const {element, add} = tokenList(view, '');
+  fill(view.root, heading('Tokens', ['Tokens of the token file are not listed.'], add), element);
+}

@@ -1,0 +1,97 @@
+// An event in words.
+
+import {count, href, link, make, named} from '../page.js';
+import {ENTERPRISE} from '../people/resources.js';
+import {hasScim} from '../session.js';
+
+/**
+ * @typedef {import('../page.js').Child} Child
+ * @typedef {{id: string, name?: string, displayName?: string, userName?: string, email?: string, externalId?: string}} Party
+ * @typedef {object} Event
+ * @property {string} id
+ * @property {string} type
+ * @property {string} timestamp
+ * @property {string} directory
+ * @property {number} sequence
+ * @property {number} index
+ * @property {string | null} actor
+ * @property {{user?: Party, member?: Party, group?: Party, resource?: any, previous?: object}} data
+ */
+
+const LINES_MAX = 20, LETTERS_MAX = 200;
+
+/** For each type, its name in the filter and its verb. @type {Record<string, [string, string]>} */
+export const TYPES = {
+  'user.created': ['Users created', 'created'],
+  'user.updated': ['Users changed', 'changed'],
+  'user.deactivated': ['Users deactivated', 'deactivated'],
+  'user.reactivated': ['Users reactivated', 'reactivated'],
+  'user.deleted': ['Users deleted', 'deleted'],
+  'group.created': ['Groups created', 'created'],
+  'group.updated': ['Groups changed', 'changed'],
+  'group.deleted': ['Groups deleted', 'deleted'],
+  'group.member_added': ['Members added', 'added to'],
+  'group.member_removed': ['Members removed', 'removed from'],
+};
+
+const isGroup = (/** @type {Party} */ {id}) => id.startsWith('g');
+
+/** @param {string} directory @param {Party} party @param {string} open is the id whose page is open. */
+function partyLink(directory, party, open) {
+  const {id, name, displayName, userName} = party;
+  const text = named(name || displayName || userName || (isGroup(party) ? id : `Erased user ${id}`));
+  return id === open || isGroup(party) && !hasScim() ? text : link(href(directory, isGroup(party) ? 'groups' : 'users', id), text);
+}
+
+/**
+ * On the page of its subject, a sentence begins with the verb.
+ * @param {Pick<Event, 'type' | 'directory' | 'data'>} event @param {string} open @returns {Child[]}
+ */
+export function sentence({type, directory, data: {user, member, group}}, open) {
+  const subject = user ?? member ?? group, verb = TYPES[type]?.[1] ?? type.split('.')[1];
+  if (!subject)
+    return [`The directory was ${verb}`, type === 'directory.loaded' && ' from a backup'];
+  const object = group && group !== subject ? [' ', partyLink(directory, group, open)] : [];
+  return subject.id === open ? [verb[0].toUpperCase() + verb.slice(1), ...object]
+    : [isGroup(subject) && 'The group ', partyLink(directory, subject, open), ` was ${verb}`, ...object];
+}
+
+/** Returns a value on one line, as in `ann@example.org (work, primary)`. @param {unknown} value @returns {string} */
+function textOf(value) {
+  if (Array.isArray(value))
+    return value.map(textOf).join('; ');
+  if (typeof value !== 'object' || value === null)
+    return `${value ?? ''}`;
+  const {value: main, ...rest} = /** @type {Record<string, unknown>} */ (value);
+  const notes = Object.entries(rest).map(([key, part]) => part === true ? key : part === false ? `not ${key}` : textOf(part)).join(', ');
+  return main === undefined ? notes : textOf(main) + (notes && ` (${notes})`);
+}
+
+/** Returns path and text of each simple or multi-valued attribute. @param {[string, unknown][]} entries @returns {[string, string][]} */
+const leavesOf = (entries, above = '') => entries.flatMap(([key, value]) => value && typeof value === 'object' && !Array.isArray(value)
+  ? leavesOf(Object.entries(value), key === ENTERPRISE ? '' : `${above}${key}${key.includes(':') ? ':' : '.'}`)
+  : [[above + key, textOf(value)]]);
+
+/** Returns a line for each attribute that changed. The sentence has told of `active`. @param {Event} event */
+function differences({data: {resource = {}, previous = {}}}) {
+  const old = new Map(leavesOf(Object.entries(previous)));
+  const now = new Map(leavesOf(Object.entries(resource).filter(([key]) => Object.hasOwn(previous, key))));
+  const paths = [...new Set([...old.keys(), ...now.keys()])]
+    .filter(path => path !== 'active' && path !== 'schemas' && (old.get(path) ?? '') !== (now.get(path) ?? ''));
+  const shown = (text = '') => !text ? make('i', null, 'none') : named(text.length > LETTERS_MAX ? `${text.slice(0, LETTERS_MAX)}…` : text);
+  return [...paths.slice(0, LINES_MAX).map(path => make('p', null, shown(path), ': ', shown(old.get(path)), ' → ', shown(now.get(path)))),
+    paths.length > LINES_MAX && make('p', null, `and ${count(paths.length - LINES_MAX)} more`)];
+}
+
+/** @param {string} time */
+export const moment = time => make('time', {datetime: time}, new Date(time).toLocaleString('en-GB', {dateStyle: 'medium', timeStyle: 'medium'}));
+
+/** Returns an event as an item of a list. @param {Event} event @param {import('../page.js').View} view */
+export function eventRow(event, {directory, id}) {
+  const {user} = event.data;
+  const known = event.type === 'user.deleted' && !id && [...new Set([user?.userName, user?.email, user?.externalId])].filter(Boolean);
+  return make('li', null, moment(event.timestamp), make('div', null,
+    make('span', null, ...sentence(event, id), ...event.actor ? [' by ', named(event.actor)] : []),
+    make('small', null, event.directory !== directory && `${event.directory}, `, `event ${event.sequence}`),
+    ...differences(event), known && make('p', null, ...known.flatMap((text, i) => [i > 0 && ' · ', named(`${text}`)]))));
+}

@@ -1,0 +1,134 @@
+// The pages Groups, and one group. Members are found by a filter on users, so a page costs little in any group.
+
+import {ask, explain} from '../api.js';
+import {labelled, writeDialog} from '../dialog.js';
+import {edit, patch} from './editor.js';
+import {exportDialog} from './export.js';
+import {keepLoaded} from '../feed.js';
+import {list} from '../list.js';
+import {button, count, fill, heading, href, link, make, named, toast} from '../page.js';
+import {searchRefusals} from '../admin/refusals.js';
+import {resourcePage} from './resource.js';
+import {findResources, nameOf, resourcePath} from './resources.js';
+import {mayWrite} from '../session.js';
+import {userCell, userSearch} from './users.js';
+
+/** @typedef {import('../page.js').View} View */
+
+const CANDIDATES = 6;
+const NAMED_MAX = 100;         // Further nested groups are shown by their ids.
+const READ_WHOLE_MAX = 1000;   // Nested groups show only in the whole list of members, which is read up to this size.
+
+/** @param {string} directory @param {string} id */
+const findMembers = (directory, id) => findResources(directory, 'Users', `groups eq ${JSON.stringify(id)}`);
+
+/** @param {View} view */
+export function groupsPage(view) {
+  const {directory} = view;
+  let counting = Promise.resolve();
+  /** Counts one group after the other. A row is made again only when the group's version changes. @param {any} group */
+  function members(group) {
+    const cell = make('span', null, '…');
+    counting = counting.then(async () => {
+      const found = cell.isConnected && await findMembers(directory, group.id)('', 0, 0);
+      fill(cell, found && found.answer.ok ? count(found.total) : '–');
+    });
+    return cell;
+  }
+  fill(view.root,
+    heading('Groups', [link(href(directory), directory)], button('Export', () => exportDialog(directory)),
+      mayWrite() && button('Add group', () => edit(directory, 'Groups'), {class: 'primary'})),
+    list(view, {
+      name: 'Groups', search: 'Any part of a name', find: findResources(directory, 'Groups'), empty: ['There are no groups yet.'],
+      notFound: searchRefusals(directory),
+      columns: [
+        {title: 'Name', cell: group => link(href(directory, 'groups', group.id), group.displayName)},
+        {title: 'External id', cell: group => group.externalId, kind: 'wide'},
+        {title: 'Users', cell: members, kind: 'number'},
+        {title: 'Id', cell: group => group.id, kind: 'number'},
+      ],
+    }).element);
+}
+
+/** @param {View} view @param {() => void} reload */
+function addMember({directory, id, signal}, reload) {
+  const input = make('input', {type: 'search', maxlength: 64}), choices = make('fieldset', {'aria-label': 'Users found'});
+  const chosen = () => /** @type {HTMLInputElement | null} */ (choices.querySelector(':checked'))?.value;
+  /** @type {string | undefined} */
+  let searched;
+  const dialog = writeDialog({
+    title: ['Add a member'], content: [labelled(userSearch(), input), choices], action: 'Add the member',
+    call: () => !chosen() || searched !== input.value ? 'Choose a user first.' : {
+      path: resourcePath(directory, 'Groups', id), method: 'PATCH', body: patch({op: 'add', path: 'members', value: [{value: chosen()}]}),
+    },
+    done() {
+      toast('Added the member.');
+      reload();
+    },
+  });
+  input.oninput = keepLoaded(signal, async () => {
+    const text = input.value;
+    if (text === searched || !input.isConnected)
+      return;
+    const {answer, items} = await findResources(directory, 'Users')(text.trim(), 0, CANDIDATES);
+    searched = text;
+    fill(choices, items.length === 0 && (answer.ok ? 'Nothing is found.' : explain(answer)), ...items.map(user =>
+      make('label', null, make('input', {type: 'radio', name: 'member', value: user.id, checked: items.length === 1}),
+        named(nameOf(user)), make('small', null, user.userName))));
+    dialog.showCall();
+  });
+}
+
+/** @param {View} view @param {string} member @param {string} name @param {() => void} reload */
+const removeButton = ({directory, id}, member, name, reload) => button('Remove', () => writeDialog({
+  title: ['Remove ', named(name), ' from this group?'], action: 'Remove the member', danger: true,
+  content: [make('p', null, 'Only the membership ends. A connected provider may add it again.')],
+  call: () => ({
+    path: resourcePath(directory, 'Groups', id), method: 'PATCH', body: patch({op: 'remove', path: `members[value eq "${member}"]`}),
+  }),
+  done() {
+    toast('Removed ', named(name), '.');
+    reload();
+  },
+}), {class: 'small', 'aria-label': `Remove ${name}`});
+
+/** Lists the groups among the members. @param {View} view @param {HTMLElement} place @param {() => void} reload */
+async function showNested(view, place, reload) {
+  const {directory, id} = view;
+  const answer = await ask(`${resourcePath(directory, 'Groups', id)}?attributes=members`, {timeout: 60000});
+  /** @type {{value: string, type: string}[]} */
+  const members = answer.body?.members ?? [], groups = members.filter(({type}) => type === 'Group');
+  const within = groups.slice(0, NAMED_MAX).map(({value}) => `id eq "${value}"`).join(' or ');
+  const {items} = within ? await findResources(directory, 'Groups', within)('', 0, NAMED_MAX) : {items: []};
+  const item = (/** @type {string} */ value, name = items.find(group => group.id === value)?.displayName ?? value) =>
+    make('li', {class: 'pager'}, link(href(directory, 'groups', value), name), mayWrite() && removeButton(view, value, name, reload));
+  fill(place, !answer.ok && explain(answer), within && make('section', null, make('h2', null, 'Groups among the members'),
+    make('ul', {class: 'plain'}, ...groups.map(({value}) => item(value)))));
+  return groups.length;
+}
+
+/** @param {View} view */
+export function groupPage(view) {
+  const {directory, id} = view, nested = make('div');
+  const members = list(view, {
+    name: 'Members', search: userSearch(), find: findMembers(directory, id), empty: ['No user is a member.'],
+    columns: [
+      {title: 'Name', cell: user => userCell(directory, user)},
+      {title: 'Id', cell: user => user.id, kind: 'number'},
+      ...mayWrite() ? [{title: 'Actions', kind: 'buttons', cell: (/** @type {any} */ user) => removeButton(view, user.id, nameOf(user), reload)}] : [],
+    ],
+  });
+  const reload = () => void members.reload();
+  resourcePage(view, 'Groups', {
+    section: make('section', {class: 'main'}, make('h2', null, 'Members'), members.element, nested),
+    action: () => button('Add member', () => addMember(view, reload)),
+    async show() {
+      const {total} = await findMembers(directory, id)('', 0, 0);
+      if (total <= READ_WHOLE_MAX)
+        await showNested(view, nested, reload);
+      else
+        fill(nested, button('Look for groups among the members', async () =>
+          await showNested(view, nested, reload) || nested.append('No group is a member.'), {class: 'small'}));
+    },
+  });
+}

@@ -1,0 +1,66 @@
+// Reading users and groups by SCIM. Without SCIM, users come from /users, and are given the same shape.
+
+import {ask, nextQuery, pathOf} from '../api.js';
+import {hasScim} from '../session.js';
+
+/**
+ * @typedef {import('../list.js').Find} Find
+ * @typedef {'Users' | 'Groups'} Type
+ */
+
+export const ENTERPRISE = 'urn:ietf:params:scim:schemas:extension:enterprise:2.0:User';
+const SEARCHED = {
+  Users: ['displayName', 'userName', 'name.formatted', 'name.givenName', 'name.familyName', 'emails.value'],
+  Groups: ['displayName'],
+};
+const WORDS_MAX = 6;   // A filter may have 4 KiB.
+
+/** @param {string} directory @param {Type} type @param {string} [id] */
+export const resourcePath = (directory, type, id) =>
+  `${pathOf(directory)}${hasScim() ? `/scim/v2/${type}` : '/users'}${id ? `/${encodeURIComponent(id)}` : ''}`;
+
+/** Returns the name that /users would show. @param {any} resource @returns {string} */
+export const nameOf = ({displayName, name, userName}) =>
+  displayName || name?.formatted || [name?.givenName, name?.familyName].filter(Boolean).join(' ') || userName || '(no name)';
+/** @param {{emails?: {value?: string, primary?: boolean}[]}} user */
+export const emailOf = ({emails}) => (emails?.find(({primary}) => primary) ?? emails?.[0])?.value;
+
+/** @param {{id: number, name: string, email?: string, active?: boolean}} user @param {string | null} [version] */
+const fromPlain = ({id, name, email, active = true}, version) =>
+  ({id: `${id}`, displayName: name, ...email && {emails: [{value: email}]}, active, meta: {version}});
+
+/** Returns the resource that a successful answer holds. @param {import('../api.js').Answer} answer @returns {any} */
+export const resourceOf = ({body, headers}) => hasScim() ? body : fromPlain(body, headers.get('ETag'));
+
+/** Reads one resource, without a group's members. @param {string} directory @param {Type} type @param {string} id */
+export const askResource = (directory, type, id) =>
+  ask(resourcePath(directory, type, id) + (type === 'Groups' ? '?excludedAttributes=members' : ''));
+
+/** Returns a filter for resources that have each word somewhere, or the text as their id. @param {Type} type @param {string} text */
+function filterOf(type, text) {
+  const words = text.toWellFormed().split(/\s+/, WORDS_MAX).map(word =>
+    `(${SEARCHED[type].map(name => `${name} co ${JSON.stringify(word)}`).join(' or ')})`);
+  return /^g?\d+$/.test(text) ? `(id eq "${text}" or ${words[0]})` : words.join(' and ');
+}
+
+/** @param {string} directory @param {Type} type @param {string} [within] is a filter that always applies. @returns {Find} */
+export const findResources = (directory, type, within) => !hasScim() ? findPlain : async (text, skip, limit) => {
+  const filter = [within, text && filterOf(type, text)].filter(Boolean).join(' and ');
+  const answer = await ask(`${resourcePath(directory, type)}?${filter && `filter=${encodeURIComponent(filter)}&`}` +
+    `startIndex=${skip + 1}&count=${limit}&excludedAttributes=${type === 'Users' ? 'groups' : 'members'}`, {timeout: 60000});
+  return {answer, items: answer.body?.Resources ?? [], total: answer.body?.totalResults};
+};
+
+/** /users finds beginnings only, and has no offset, so this follows its links past the skipped users. @type {Find} */
+async function findPlain(text, skip, limit) {
+  let query = new URLSearchParams(text ? {prefix: text} : {}), total = NaN;
+  for (query.set('count', 'true'); ;) {
+    query.set('limit', `${Math.min(skip, 1000) || limit}`);
+    const answer = await ask(`/users?${`${query}`.replaceAll('+', '%20')}`), next = nextQuery(answer);
+    total ||= Number(answer.headers.get('Rollcall-Total'));
+    if (!answer.ok || skip === 0 || !next)
+      return {answer, total, items: answer.ok && skip === 0 ? answer.body.map((/** @type {any} */ user) => fromPlain(user)) : []};
+    skip -= answer.body.length;
+    query = next;
+  }
+}

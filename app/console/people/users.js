@@ -1,0 +1,77 @@
+// The pages Users, and one user.
+
+import {writeDialog} from '../dialog.js';
+import {edit, patch} from './editor.js';
+import {exportDialog} from './export.js';
+import {list} from '../list.js';
+import {badge, button, fill, heading, href, link, make, named, toast} from '../page.js';
+import {searchRefusals} from '../admin/refusals.js';
+import {resourcePage} from './resource.js';
+import {emailOf, ENTERPRISE, findResources, nameOf, resourcePath} from './resources.js';
+import {hasScim, isAdmin, mayWrite} from '../session.js';
+
+/** @typedef {import('../page.js').View} View */
+
+/** @type {import('../list.js').Column[]} */
+const JOB = [
+  {title: 'Title', cell: user => user.title, kind: 'wide'},
+  {title: 'Department', cell: user => user[ENTERPRISE]?.department, kind: 'wide'},
+];
+
+export const userSearch = () => hasScim() ? 'Any part of a name, user name or email' : 'The beginning of a name or email';
+
+/** @param {string} directory @param {any} user */
+export const userCell = (directory, user) => make('div', {class: 'two'},
+  make('div', null, link(href(directory, 'users', user.id), nameOf(user)), user.active === false && badge('disabled')),
+  make('small', null, [...new Set([user.userName, emailOf(user)])].filter(Boolean).join(' · ')));
+
+/** @param {View} view */
+export function usersPage(view) {
+  const {directory} = view;
+  fill(view.root,
+    heading('Users', [link(href(directory), directory)], button('Export', () => exportDialog(directory)),
+      mayWrite() && button('Add user', () => edit(directory, 'Users'), {class: 'primary'})),
+    list(view, {
+      name: 'Users', search: userSearch(), find: findResources(directory, 'Users'), notFound: searchRefusals(directory),
+      empty: ['There are no users yet. ', isAdmin() && link(href(directory), 'Connect a provider')],
+      columns: [
+        {title: 'Name', cell: user => userCell(directory, user)},
+        ...hasScim() ? JOB : [],
+        {title: 'Id', cell: user => user.id, kind: 'number'},
+      ],
+    }).element);
+}
+
+/** Asks before it disables or enables a user. @param {string} directory @param {any} user @param {() => void} reload */
+function toggle(directory, user, reload) {
+  const active = user.active === false, verb = active ? 'Enable' : 'Disable';
+  return button(verb, () => writeDialog({
+    title: [`${verb} `, named(nameOf(user)), '?'], action: `${verb} the user`,
+    content: [make('p', null, `Applications see the user as ${active ? 'active' : 'inactive'}. Its groups stay. ` +
+      'A connected provider may change this back.')],
+    call: () => ({
+      path: resourcePath(directory, 'Users', user.id), method: 'PATCH', body: patch({op: 'replace', path: 'active', value: active}),
+    }),
+    done() {
+      toast(`${verb}d `, named(nameOf(user)), '.');
+      reload();
+    },
+  }));
+}
+
+/** @param {View} view */
+export function userPage(view) {
+  const {directory} = view, section = make('section', {hidden: !hasScim()});
+  resourcePage(view, 'Users', {
+    section,
+    action: (user, reload) => hasScim() && toggle(directory, user, reload),
+    show(user) {
+      /** @type {{value: string, display: string}[]} */
+      const groups = user.groups ?? [];
+      if (user.active === false)
+        view.root.querySelector('h1')?.append(badge('disabled'));
+      fill(section, make('h2', null, 'Groups'), groups.length === 0 ? make('p', {class: 'quiet'}, 'The user is in no group.')
+        : make('ul', {class: 'chips'}, ...groups.map(({value, display}) => make('li', null, link(href(directory, 'groups', value), display)))));
+    },
+  });
+}

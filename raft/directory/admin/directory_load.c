@@ -1,0 +1,200 @@
+/*
+ * Loading one directory from a backup into a running cluster.
+ *
+ *  1. The first LOAD gives it a directory number. Until the second, that number is garbage which
+ *     the sweep passes over, so no query sees its rows. A load that fails or expires is swept.
+ *  2. LOAD_ROWS are not trusted. All get the index of the first LOAD as their version. A membership
+ *     must follow its group and its member. Tokens wait in a table of their own.
+ *  3. The second LOAD makes the directory and its tokens appear, if the rows have its digest.
+ *  4. The directory may have lived on after the backup, in any cluster. So ids and sequence numbers
+ *     skip a large random amount, and ETags get a random base.
+ */
+#include "raft/directory/admin/admin_private.h"
+#include "raft/directory/history/history_private.h"
+#include "raft/directory/language/document.h"
+#include "raft/directory/language/event.h"
+#include "raft/directory/store/links.h"
+#include "raft/directory/store/valid.h"
+
+/* Rule 4: the skip is at least this, and less than twice as much. */
+#define SKIP (UINT64_C(1) << 36)
+
+static struct users_answer give_up(struct state_view *view, uint64_t load, struct users_answer why)
+{
+    (void)view_delete(view, &ROW(TABLE_LOADS, load, .directory = load));
+    return why;
+}
+
+/* --- rows ------------------------------------------------------------------------------------- */
+
+/* Gives a row the load's number and version. Returns false if the load cannot have it. */
+static bool adopt(const struct state_view *view, struct load_row *load, struct row *row)
+{
+    struct member_row *link = &row->member;
+    if (row->table == TABLE_USERS) {
+        row->user.directory = load->directory;
+        row->user.version = load->version;
+        if (!valid_user(&row->user))
+            return false;
+        load->bytes += change_user_bytes(&row->user);
+        return true;
+    }
+    if (row->table == TABLE_GROUPS) {
+        row->group.directory = load->directory;
+        row->group.version = load->version;
+        load->bytes += row->group.document.len;
+        return row->group.id >= 1 && row->group.id <= USER_ID_MAX &&
+               document_valid(row->group.document);
+    }
+    if (row->table == TABLE_MEMBERS) {
+        link->directory = load->directory;
+        link->version = load->version;
+        load->bytes += MEMBERSHIP_BYTES;
+        return links_group_exists(view, link->directory, link->group) &&
+               links_exists(view, link->directory, link->member);
+    }
+    row->guest.directory = load->directory;
+    return row->table == TABLE_GUESTS && valid_guest(&row->guest);
+}
+
+static bool is_new(const struct state_view *view, struct row row)
+{
+    return view_fits(&row) && !view_get(view, &row);
+}
+
+struct users_answer directory_load_rows(struct applying *entry)
+{
+    struct state_view *view = entry->view;
+    struct row load = ROW(TABLE_LOADS, load, .directory = entry->command->load_rows.load);
+    if (!view_get(view, &load))
+        return ANSWER(USERS_NOT_FOUND, not_found, 0);
+    struct reader in = reader_of(entry->command->load_rows.rows);
+    for (unsigned count = 0; reader_left(&in) > 0; count++) {
+        struct map_row stored;
+        struct row row;
+        stored.key = get_bytes(&in);
+        stored.value = get_bytes(&in);
+        if (in.bad || count == USERS_LOAD_ROWS_MAX || row_decode(stored, &row) != 0 ||
+            !row_is_well_formed(&row) || !adopt(view, &load.load, &row) || !is_new(view, row))
+            return give_up(view, load.load.directory, ANSWER(USERS_REJECTED, rejected, 0));
+        view_add(view, &row);
+        load.load.digest += map_row_hash(stored.key, stored.value);
+    }
+    load.load.time_ms = view->counters.time_ms;
+    view_store(view, &load);
+    return ANSWER(USERS_SCIM_DONE, scim_done, 0);
+}
+
+/* --- finishing -------------------------------------------------------------------------------- */
+
+/* Returns the highest id in the load's users or groups, or `last` if that is higher. */
+static uint64_t highest_id(const struct state_view *view, enum table table, uint64_t load,
+                           uint64_t last)
+{
+    struct row row = {.table = table, .garbage = {load}};
+    struct map_range range = view_range(view, &row, 1);
+    struct map_cursor cursor;
+    if (range.first == range.end ||
+        !view_first_row(view, (struct map_range){range.end - 1, range.end}, &cursor, &row))
+        return last;
+    return larger(last, table == TABLE_USERS ? row.user.id : row.group.id);
+}
+
+/* Rule 4. If this cluster has told later events under the name, the sequence simply goes on. */
+static void skip_numbers(const struct applying *entry, struct directory_row *directory)
+{
+    const struct users_load *file = &entry->command->load;
+    const struct state_view *view = entry->view;
+    uint64_t skip = SKIP + entry->nonce % SKIP, base = view->counters.id_base;
+    uint64_t users = highest_id(view, TABLE_USERS, directory->number, file->last_id);
+    uint64_t groups = highest_id(view, TABLE_GROUPS, directory->number, file->last_group);
+    directory->last_id = larger(larger(users, directory->last_id), base) + skip;
+    directory->last_group = larger(larger(groups, directory->last_group), base) + skip;
+    if (directory->last_event <= file->last_event)
+        directory->last_event = larger(file->last_event, base) + skip;
+    directory->etag_base = UINT64_C(1) << 62 | entry->nonce >> 3;
+}
+
+/* A token gets an id of this cluster, and keeps its first one as its OAuth client id. A secret that
+ * another token has here is left out. */
+static void admit_tokens(struct state_view *view, const struct directory_row *directory)
+{
+    struct row row = ROW(TABLE_GUESTS, guest, .directory = directory->number);
+    struct map_cursor cursor;
+    for (uint64_t last = 0; view_first_row(view, view_range(view, &row, 1), &cursor, &row);) {
+        struct guest_row guest = row.guest; /* Its hash borrows from the cursor. */
+        char name[TOKEN_NAME_MAX + 1];
+        (void)!token_name_read(guest.name, name);
+        (void)view_delete(view, &row);
+        if (view_get(view, &ROW(TABLE_SECRETS, secret, .hash = guest.hash)))
+            continue;
+        if (guest.id != last) {
+            view->counters.tokens = view_next_id(view, view->counters.tokens);
+            view_put(view, &ROW(TABLE_TOKENS, token, view->counters.tokens, bytes_of_text(name),
+                                guest.role, directory->name, guest.created_ms, guest.expires_ms,
+                                guest.used_ms, guest.client != 0 ? guest.client : guest.id));
+        }
+        last = guest.id;
+        view_put(view,
+                 &ROW(TABLE_SECRETS, secret, guest.hash, view->counters.tokens, guest.secret_ms));
+    }
+}
+
+static struct users_answer finish(struct applying *entry)
+{
+    struct state_view *view = entry->view;
+    const struct users_load *file = &entry->command->load;
+    const struct directory_info *info = &file->info;
+    struct row load = ROW(TABLE_LOADS, load, .directory = file->load);
+    if (!view_get(view, &load))
+        return ANSWER(USERS_NOT_FOUND, not_found, 0);
+    struct directory_row directory = directory_successor(entry, info->name, file->load);
+    skip_numbers(entry, &directory);
+    uint64_t highest =
+        larger(larger(directory.last_id, directory.last_group), directory.last_event + 1);
+    struct map_range guests =
+        view_range(view, &ROW(TABLE_GUESTS, guest, .directory = file->load), 1);
+    /* A restore relies on two rules: no token's id is above the index, and see `id_lead`. */
+    if (load.load.digest != file->digest || highest > USERS_KEPT_ID_MAX ||
+        larger(view->counters.tokens, view->counters.id_base) + guests.end - guests.first >
+            view->index)
+        return give_up(view, file->load, ANSWER(USERS_REJECTED, rejected, 0));
+    view->counters.id_lead =
+        larger(view->counters.id_lead, larger(highest, view->index) - view->index);
+    directory.created_ms = info->created_ms;
+    directory.modified_ms = info->modified_ms;
+    directory.quota_bytes = info->quota_bytes;
+    directory.history_days = info->history_days;
+    directory.bytes = load.load.bytes;
+    directory.loaded = load.load.version;
+    (void)view_delete(view, &load);
+    (void)view_delete(view, &ROW(TABLE_GARBAGE, garbage, file->load));
+    (void)view_delete(view, &ROW(TABLE_REMOVED, removed, .name = info->name));
+    view_put(view, &ROW(TABLE_PROFILES, profile, file->load, info->display_name, info->customer_id,
+                        .request_ms = info->request_ms));
+    admit_tokens(view, &directory);
+    struct applying of_directory = *entry;
+    of_directory.directory = directory;
+    events_add(&of_directory, (struct event_row){.type = EVENT_DIRECTORY_LOADED});
+    directory_put(view, &of_directory.directory);
+    return ANSWER(USERS_SCIM_DONE, scim_done, .ref = file->load);
+}
+
+struct users_answer directory_load(struct applying *entry)
+{
+    struct state_view *view = entry->view;
+    const struct users_load *file = &entry->command->load;
+    struct directory_row other;
+    if (directory_find(view, file->info.name, &other))
+        return give_up(view, file->load,
+                       ANSWER(USERS_DIRECTORY_EXISTS, directory_exists, other.created_ms));
+    if (directory_find_customer(view, file->info.customer_id, &other))
+        return give_up(view, file->load,
+                       ANSWER(USERS_CUSTOMER_TAKEN, customer_taken, file->info.name));
+    if (file->finishes != 0)
+        return finish(entry);
+    uint64_t number = ++view->counters.directories;
+    view_put(view, &ROW(TABLE_GARBAGE, garbage, number));
+    view_put(view, &ROW(TABLE_LOADS, load, number, view->index, .time_ms = view->counters.time_ms));
+    return ANSWER(USERS_SCIM_DONE, scim_done, .ref = number);
+}

@@ -1,0 +1,63 @@
+/* Reading directories and tokens in one version of the state, and deciding who may ask. */
+#ifndef ROLLCALL_DIRECTORY_QUERY_H
+#define ROLLCALL_DIRECTORY_QUERY_H
+
+#include "raft/directory/store/search.h"
+
+/* Gives the directory with this customer_id. The row borrows from the view. */
+bool directory_find_customer(const struct state_view *view, struct bytes customer_id,
+                             struct directory_row *ret_directory);
+struct directory_info directory_describe(const struct state_view *view,
+                                         const struct directory_row *directory, bool details);
+/* Returns the number of directories, `default` included, and of users in all of them. Both take
+ * O(log n), the second also for each removed directory that is still to be swept. */
+uint64_t directory_count(const struct state_view *view);
+uint64_t directory_count_users(const struct state_view *view);
+/* Returns true if a deleted directory or group has rows left, or after an erasure answers of an
+ * earlier format have texts. The leader then proposes SWEEP. */
+bool directory_has_garbage(const struct state_view *view);
+
+/* What a request wants to do. A request that is `global` concerns no single directory. If it needs
+ * no role either, every valid token passes. */
+struct need {
+    enum token_role role;
+    bool global;
+};
+
+/* What a request may use. `token.id` is 0 if the scope has no token. A token that has expired has
+ * only its name and its directory. */
+struct grant {
+    struct token_info token;
+    struct directory_row directory; /* unless the need is global */
+};
+
+/* Returns true if a write with this grant belongs to a frozen directory. A global one belongs to
+ * that of its token. */
+bool directory_is_frozen(const struct state_view *view, bool global, const struct grant *grant);
+
+/*
+ * Decides a request in this version. A scope without a token was accepted by the worker, so only
+ * its directory is looked up. A token expires by the later of `now_ms` and the log's time.
+ */
+enum denial tokens_authorize(const struct state_view *view, struct scope scope, struct need need,
+                             uint64_t now_ms, struct grant *ret_grant);
+
+/*
+ * Pack directories by name (put_directory_info) and tokens by id (put_token_info), after the one
+ * given, as many as fit and at most `limit` (0: no limit). They return how many they packed, and
+ * whether none is left.
+ */
+uint32_t directory_list(const struct state_view *view, struct bytes after, uint32_t limit,
+                        bool details, struct writer *out, bool *ret_last);
+uint32_t tokens_list(const struct state_view *view, uint64_t after, uint32_t limit,
+                     struct writer *out, bool *ret_last);
+
+/* The same with the time of their last use. If `directory` is not empty, only its tokens with the
+ * role `write` are packed, as for a set-up link. If `out` is NULL, it only counts them. */
+uint32_t tokens_list_details(const struct state_view *view, struct bytes directory, uint64_t after,
+                             uint32_t limit, struct writer *out, bool *ret_last);
+/* Returns the number of tokens that were used, and expire after the first time, up to the second.
+ */
+uint64_t tokens_count_expiring(const struct state_view *view, uint64_t from_ms, uint64_t to_ms);
+
+#endif

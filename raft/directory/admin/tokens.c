@@ -1,0 +1,262 @@
+/* Replicated tokens. A secret's hash leads to its token, and indexes lead back for revocation. */
+#include "raft/directory/admin/admin_private.h"
+#include "raft/directory/language/key.h"
+
+static struct token_info info_of(const struct token_row *token)
+{
+    return (struct token_info){
+        .id = token->id,
+        .name = token->name,
+        .role = (uint8_t)token->role,
+        .directory = token->directory,
+        .created_ms = token->created_ms,
+        .expires_ms = token->expires_ms,
+    };
+}
+
+static bool has_expired(uint64_t expires_ms, uint64_t now_ms)
+{
+    return expires_ms != 0 && expires_ms <= now_ms;
+}
+
+static bool find_token(const struct state_view *view, struct bytes hash, uint64_t now_ms,
+                       struct token_info *ret_token)
+{
+    struct row secret = ROW(TABLE_SECRETS, secret, .hash = hash);
+    if (!view_get(view, &secret))
+        return false;
+    struct row row = ROW(TABLE_TOKENS, token, .id = secret.secret.token);
+    if (!view_get(view, &row))
+        return false;
+    bool is_valid = !has_expired(row.token.expires_ms, now_ms) &&
+                    !has_expired(secret.secret.expires_ms, now_ms);
+    *ret_token =
+        is_valid ? info_of(&row.token)
+                 : (struct token_info){.name = row.token.name, .directory = row.token.directory};
+    return is_valid;
+}
+
+enum denial tokens_authorize(const struct state_view *view, struct scope scope, struct need need,
+                             uint64_t now_ms, struct grant *ret_grant)
+{
+    struct token_info *token = &ret_grant->token;
+    *ret_grant = (struct grant){0};
+    now_ms = larger(now_ms, view->counters.time_ms);
+    if (scope.token.len > 0 && !find_token(view, scope.token, now_ms, token))
+        return DENIAL_TOKEN;
+    bool is_bound = token->directory.len > 0, is_link = token->role == TOKEN_SETUP;
+    if (is_link && need.role != TOKEN_NONE && need.role != TOKEN_SETUP)
+        return DENIAL_ROLE;
+    if (!need.global && (!directory_find(view, scope.directory, &ret_grant->directory) ||
+                         (is_bound && !bytes_equal(token->directory, ret_grant->directory.name))))
+        return DENIAL_DIRECTORY;
+    enum token_role least = need.role == TOKEN_SETUP ? TOKEN_ADMIN : need.role;
+    if (scope.token.len > 0 && least != TOKEN_NONE && !is_link &&
+        (token->role < least || (is_bound && need.global)))
+        return DENIAL_ROLE;
+    return DENIAL_NONE;
+}
+
+enum denial tokens_authorize_command(const struct state_view *view,
+                                     const struct users_command *command, struct grant *ret_grant)
+{
+    struct users_traits traits = users_command_traits(command->kind);
+    enum denial denial = tokens_authorize(view, command->scope,
+                                          (struct need){traits.role, traits.global}, 0, ret_grant);
+    if (denial != DENIAL_NONE || ret_grant->token.role != TOKEN_SETUP ||
+        command->kind == USERS_REVOKE_TOKEN)
+        return denial;
+    return command->kind == USERS_ADD_TOKEN && command->add_token.role == TOKEN_WRITE &&
+                   bytes_equal(command->add_token.directory, ret_grant->token.directory)
+               ? DENIAL_NONE
+               : DENIAL_ROLE;
+}
+
+static void put_info(struct writer *out, const struct state_view *view, const struct row *row)
+{
+    (void)view;
+    put_token_info(out, info_of(&row->token));
+}
+
+uint32_t tokens_list(const struct state_view *view, uint64_t after, uint32_t limit,
+                     struct writer *out, bool *ret_last)
+{
+    return view_list(view, &ROW(TABLE_TOKENS, token, .id = after), limit, put_info, out, ret_last);
+}
+
+static void put_details(struct writer *out, const struct state_view *view, const struct row *row)
+{
+    struct token_info info = info_of(&row->token);
+    (void)view;
+    info.used_ms = row->token.used_ms;
+    put_token_info(out, info);
+}
+
+uint32_t tokens_list_details(const struct state_view *view, struct bytes directory, uint64_t after,
+                             uint32_t limit, struct writer *out, bool *ret_last)
+{
+    if (directory.len == 0)
+        return view_list(view, &ROW(TABLE_TOKENS, token, .id = after), limit, put_details, out,
+                         ret_last);
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer key = view_index_key(buffer, INDEX_TOKENS, directory.len);
+    put_raw(&key, directory);
+    struct map_cursor cursor;
+    uint32_t count = 0;
+    map_seek(&cursor, &view->indexes, map_prefix(&view->indexes, writer_bytes(&key)));
+    *ret_last = false;
+    for (struct map_row found; map_next(&cursor, &found);) {
+        struct reader in = reader_of(bytes_from(found.key, writer_len(&key)));
+        struct row row = ROW(TABLE_TOKENS, token, .id = key_get_number(&in));
+        if (row.token.id <= after || !view_get(view, &row) || row.token.role != TOKEN_WRITE)
+            continue;
+        if (out != NULL &&
+            ((limit != 0 && count == limit) || writer_room(out) < SCOPE_INFO_BYTES_MAX))
+            return count;
+        if (out != NULL)
+            put_details(out, view, &row);
+        count++;
+    }
+    *ret_last = true;
+    return count;
+}
+
+uint64_t tokens_count_expiring(const struct state_view *view, uint64_t from_ms, uint64_t to_ms)
+{
+    uint8_t buffers[2][MAP_KEY_MAX];
+    struct writer from = view_index_key(buffers[0], INDEX_EXPIRIES, from_ms),
+                  to = view_index_key(buffers[1], INDEX_EXPIRIES, to_ms);
+    return map_prefix(&view->indexes, writer_bytes(&to)).end -
+           map_prefix(&view->indexes, writer_bytes(&from)).end;
+}
+
+/* --- commands --------------------------------------------------------------------------------- */
+
+/* The rows of an index whose keys begin with a number and a text. */
+struct indexed {
+    uint64_t count;
+    struct reader rest; /* of the first row's key; it borrows from `cursor` */
+    struct map_cursor cursor;
+};
+
+/* Returns false if there are none. */
+static bool find_indexed(const struct state_view *view, enum view_index index, uint64_t number,
+                         struct bytes text, struct indexed *ret_rows)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer prefix = view_index_key(buffer, index, number);
+    put_raw(&prefix, text);
+    struct map_range range = map_prefix(&view->indexes, writer_bytes(&prefix));
+    struct map_row first;
+    ret_rows->count = range.end - range.first;
+    map_seek(&ret_rows->cursor, &view->indexes, range);
+    if (!map_next(&ret_rows->cursor, &first))
+        return false;
+    ret_rows->rest = reader_of(first.key);
+    (void)get_raw(&ret_rows->rest, writer_len(&prefix));
+    return true;
+}
+
+struct users_answer tokens_add_secret(struct applying *entry, uint64_t id)
+{
+    struct state_view *view = entry->view;
+    struct row token = ROW(TABLE_TOKENS, token, .id = id);
+    struct row secret = ROW(TABLE_SECRETS, secret, entry->command->add_token.hash, .token = id);
+    struct indexed secrets;
+    if (!view_get(view, &token))
+        return ANSWER(USERS_NOT_FOUND, not_found, id);
+    if (!view_get(view, &secret)) {
+        if (find_indexed(view, INDEX_SECRETS, id, (struct bytes){0}, &secrets) &&
+            secrets.count >= STATE_SECRETS_MAX)
+            return ANSWER(USERS_OVER_LIMIT, over_limit, secrets.count, STATE_SECRETS_MAX);
+        view_put(view, &secret);
+        (void)view_get(view, &token); /* The put may have moved what the row borrowed. */
+    }
+    if (secret.secret.token != id)
+        return ANSWER(USERS_REJECTED, rejected, 0);
+    return ANSWER(USERS_TOKEN, token, info_of(&token.token));
+}
+
+struct users_answer tokens_add(struct applying *entry)
+{
+    struct state_view *view = entry->view;
+    const struct users_add_token *add = &entry->command->add_token;
+    uint64_t id = view_next_id(view, view->counters.tokens);
+    struct directory_row directory;
+    struct indexed bound;
+    bool is_link = add->role == TOKEN_SETUP;
+    if (id == 0 || (is_link && view->counters.format < STATE_FORMAT_BOUNDS) ||
+        view_get(view, &ROW(TABLE_SECRETS, secret, .hash = add->hash)))
+        return ANSWER(USERS_REJECTED, rejected, 0);
+    if (!directory_find(view, add->directory, &directory))
+        return ANSWER(USERS_NOT_FOUND, not_found, 0);
+    if (find_indexed(view, INDEX_TOKENS, add->directory.len, add->directory, &bound) &&
+        bound.count >= DIRECTORY_TOKENS_MAX)
+        return ANSWER(USERS_OVER_LIMIT, over_limit, bound.count, DIRECTORY_TOKENS_MAX);
+    view->counters.tokens = id;
+    view_put(view,
+             &ROW(TABLE_TOKENS, token, id, add->name, add->role, add->directory, entry->time_ms,
+                  .expires_ms = is_link && add->expires_ms == 0 ? entry->time_ms + TOKEN_SETUP_MS
+                                                                : add->expires_ms));
+    return tokens_add_secret(entry, id);
+}
+
+/* Deletes a token's secrets in this index, those that expire first, until `left` are left. */
+static void delete_secrets(struct state_view *view, enum view_index index, uint64_t id,
+                           uint64_t left)
+{
+    struct indexed secrets;
+    while (find_indexed(view, index, id, (struct bytes){0}, &secrets) && secrets.count > left) {
+        (void)get_raw(&secrets.rest, reader_left(&secrets.rest) - TOKEN_HASH_BYTES);
+        (void)view_delete(
+            view, &ROW(TABLE_SECRETS, secret, .hash = get_raw(&secrets.rest, TOKEN_HASH_BYTES)));
+    }
+}
+
+/* An access token cannot get another, or it would never end. */
+struct users_answer tokens_exchange(struct applying *entry)
+{
+    struct state_view *view = entry->view;
+    const struct users_exchange *exchange = &entry->command->exchange;
+    struct row secret = ROW(TABLE_SECRETS, secret, .hash = entry->command->scope.token);
+    if (!view_get(view, &secret) || secret.secret.expires_ms != 0)
+        return ANSWER(USERS_DENIED, denied, DENIAL_TOKEN);
+    struct row token = ROW(TABLE_TOKENS, token, .id = secret.secret.token);
+    if (!view_get(view, &token) || exchange->client == 0 ||
+        (exchange->client != token.token.id && exchange->client != token.token.client))
+        return ANSWER(USERS_DENIED, denied, DENIAL_TOKEN);
+    if (view_get(view, &ROW(TABLE_SECRETS, secret, .hash = exchange->hash)))
+        return ANSWER(USERS_REJECTED, rejected, 0);
+    delete_secrets(view, INDEX_ACCESS, token.token.id, TOKEN_ACCESS_MAX - 1);
+    view_put(view, &ROW(TABLE_SECRETS, secret, exchange->hash, token.token.id,
+                        entry->time_ms + TOKEN_ACCESS_MS));
+    (void)view_get(view, &token);
+    return ANSWER(USERS_TOKEN, token, info_of(&token.token));
+}
+
+static void revoke(struct state_view *view, uint64_t id)
+{
+    (void)view_delete(view, &ROW(TABLE_TOKENS, token, .id = id));
+    delete_secrets(view, INDEX_SECRETS, id, 0);
+    delete_secrets(view, INDEX_ACCESS, id, 0);
+}
+
+/* For a set-up link, a token that it may not revoke does not exist. */
+struct users_answer tokens_revoke(struct applying *entry)
+{
+    uint64_t id = entry->command->revoke_token.id;
+    struct row row = ROW(TABLE_TOKENS, token, .id = id);
+    if (!view_get(entry->view, &row) ||
+        (entry->is_of_link && (row.token.role != TOKEN_WRITE ||
+                               !bytes_equal(row.token.directory, entry->directory.name))))
+        return ANSWER(USERS_NOT_FOUND, not_found, id);
+    revoke(entry->view, id);
+    return ANSWER(USERS_DELETED, deleted, id);
+}
+
+void tokens_revoke_bound(struct state_view *view, struct bytes directory)
+{
+    struct indexed bound;
+    while (find_indexed(view, INDEX_TOKENS, directory.len, directory, &bound))
+        revoke(view, key_get_number(&bound.rest));
+}

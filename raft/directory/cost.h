@@ -1,0 +1,11 @@
+/* The estimate of what a command will cost. */
+#ifndef ROLLCALL_DIRECTORY_COST_H
+#define ROLLCALL_DIRECTORY_COST_H
+
+#include "raft/directory/language/command.h"
+#include "raft/directory/store/view.h"
+#include "raft/map/fsm.h"
+
+struct fsm_cost cost_of(const struct state_view *view, const struct users_command *command);
+
+#endif

@@ -1,0 +1,29 @@
+/* Changing resources and their history. It is for raft/directory only. */
+#ifndef ROLLCALL_DIRECTORY_HISTORY_PRIVATE_H
+#define ROLLCALL_DIRECTORY_HISTORY_PRIVATE_H
+
+#include "raft/directory/store/store_private.h"
+
+/*
+ * Replaces a row of TABLE_USERS, TABLE_GROUPS or TABLE_MEMBERS. `old` is NULL if the row is new,
+ * and `now` if it is deleted. `now` gets its version and time. Both may borrow from the view.
+ */
+void change_apply(struct applying *entry, const struct row *old, struct row *now);
+/* Returns what a user adds to the `bytes` of its directory. */
+uint64_t change_user_bytes(const struct user_row *user);
+
+uint64_t events_next_sequence(const struct applying *entry, const struct directory_row *directory);
+/* Adds an event to the entry's directory, and fills in the fields that follow from the entry. */
+void events_add(struct applying *entry, struct event_row event);
+
+struct users_answer refusals_take_notes(struct applying *entry);
+struct refusal refusals_of_row(const struct refusal_row *row);
+/* Deletes the refusals that name a user by its id, or by a name that it has in this document. */
+void refusals_erase(struct applying *entry, uint64_t id, struct bytes document);
+
+/* Returns the number of rows, beside its own, that have attributes of a user. */
+uint64_t erasure_count(const struct state_view *view, uint64_t directory, uint64_t id);
+/* Removes the attributes from one such row. Returns false if there was none. */
+bool erasure_next(struct applying *entry, uint64_t id);
+
+#endif

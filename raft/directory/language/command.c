@@ -1,0 +1,352 @@
+#include "raft/directory/language/command.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "raft/base/json.h"
+#include "raft/base/siphash.h"
+#include "raft/base/work.h"
+#include "raft/map/fsm.h"
+
+static void put_mark(struct writer *out, bool mark)
+{
+    if (mark)
+        put_u8(out, 1);
+}
+
+static bool get_mark(struct reader *in)
+{
+    bool mark = reader_left(in) > 0;
+    if (mark && get_u8(in) != 1)
+        in->bad = true;
+    return mark;
+}
+
+#define print_mark print_u8
+
+USERS_COMMANDS(SCHEMA_FAMILY_CODEC)
+USERS_ANSWERS(SCHEMA_FAMILY_CODEC)
+
+/* --- the head of a command, after its tag: bits that say what of it is there ----------------- */
+
+enum {
+    HEAD_KEY = 1,
+    HEAD_MATCH = 2,
+    HEAD_MATCH_ANY = 4,
+    HEAD_NONE_MATCH = 8,
+    HEAD_NONE_MATCH_ANY = 16,
+    HEAD_SCOPE = 32,
+    HEAD_ACTOR = 64,
+    HEAD_ALL = 127,
+};
+
+/* `list` or `any`, which are bits of the head. */
+static unsigned condition_bit(const struct condition *condition, unsigned list, unsigned any)
+{
+    switch (condition->kind) {
+    case CONDITION_NONE:
+        return 0;
+    case CONDITION_ANY:
+        return any;
+    case CONDITION_LIST:
+        return list;
+    }
+    UNREACHABLE();
+}
+
+static void put_head(struct writer *out, const struct users_command *value)
+{
+    const struct condition *match = &value->if_match, *none_match = &value->if_none_match;
+    unsigned bits = (value->keyed ? HEAD_KEY : 0u) | (value->actor.len > 0 ? HEAD_ACTOR : 0u) |
+                    (scope_is_empty(value->scope) ? 0u : HEAD_SCOPE) |
+                    condition_bit(match, HEAD_MATCH, HEAD_MATCH_ANY) |
+                    condition_bit(none_match, HEAD_NONE_MATCH, HEAD_NONE_MATCH_ANY);
+    put_u8(out, (uint8_t)bits);
+    put_scope(out, value->scope);
+    if (value->actor.len > 0)
+        put_bytes(out, value->actor);
+    if (value->keyed) {
+        put_request_id(out, value->key.id);
+        put_request_id(out, value->key.fingerprint);
+    }
+    if (match->kind == CONDITION_LIST)
+        put_bytes(out, match->tags);
+    if (none_match->kind == CONDITION_LIST)
+        put_bytes(out, none_match->tags);
+}
+
+static struct condition get_condition(struct reader *in, bool list, bool any)
+{
+    struct condition condition = {.kind = any ? CONDITION_ANY : CONDITION_NONE};
+    if (list) {
+        condition = (struct condition){.kind = CONDITION_LIST, .tags = get_bytes(in)};
+        if (any || condition.tags.len > CONDITION_BYTES_MAX || condition.tags.len % 8 != 0)
+            in->bad = true;
+    }
+    return condition;
+}
+
+static void get_head(struct reader *in, struct users_command *value)
+{
+    unsigned bits = get_u8(in);
+    if ((bits & ~(unsigned)HEAD_ALL) != 0)
+        in->bad = true;
+    value->scope = (bits & HEAD_SCOPE) != 0 ? get_scope(in) : (struct scope){0};
+    value->actor = (bits & HEAD_ACTOR) != 0 ? get_bytes(in) : (struct bytes){0};
+    if ((bits & HEAD_ACTOR) != 0 && !token_name_read(value->actor, (char[TOKEN_NAME_MAX + 1]){0}))
+        in->bad = true;
+    value->keyed = (bits & HEAD_KEY) != 0;
+    if (value->keyed) {
+        value->key.id = get_request_id(in);
+        value->key.fingerprint = get_request_id(in);
+    }
+    value->if_match = get_condition(in, (bits & HEAD_MATCH) != 0, (bits & HEAD_MATCH_ANY) != 0);
+    value->if_none_match =
+        get_condition(in, (bits & HEAD_NONE_MATCH) != 0, (bits & HEAD_NONE_MATCH_ANY) != 0);
+}
+
+/* --- commands --------------------------------------------------------------------------------- */
+
+void users_command_put(struct writer *out, const struct users_command *value)
+{
+    put_u8(out, (uint8_t)value->kind);
+    put_head(out, value);
+    switch (value->kind) {
+        USERS_COMMANDS(SCHEMA_CASE_PUT)
+    }
+    UNREACHABLE();
+}
+
+static void get_fields(struct reader *in, uint8_t kind, struct users_command *value)
+{
+    switch (kind) {
+        USERS_COMMANDS(SCHEMA_CASE_GET)
+    default:
+        in->bad = true;
+    }
+}
+
+static void print_fields(struct writer *out, const struct users_command *value)
+{
+    switch (value->kind) {
+        USERS_COMMANDS(SCHEMA_CASE_PRINT)
+    }
+    UNREACHABLE();
+}
+
+static void print_condition(struct writer *out, const char *name, const struct condition *condition)
+{
+    if (condition->kind == CONDITION_NONE)
+        return;
+    put_text(out, name);
+    put_text(out, condition->kind == CONDITION_ANY ? "*" : "");
+    struct reader in = reader_of(condition->tags);
+    for (bool comma = false; condition->kind == CONDITION_LIST && reader_left(&in) > 0;
+         comma = true) {
+        put_text(out, comma ? "," : "");
+        put_decimal(out, get_u64(&in));
+    }
+}
+
+void users_command_print(struct writer *out, const struct users_command *value)
+{
+    print_fields(out, value);
+    print_scope(out, "scope", value->scope);
+    if (value->actor.len > 0)
+        print_bytes(out, "actor", value->actor);
+    if (value->keyed) {
+        print_request_id(out, "key", value->key.id);
+        print_request_id(out, "fingerprint", value->key.fingerprint);
+    }
+    print_condition(out, " if_match=", &value->if_match);
+    print_condition(out, " if_none_match=", &value->if_none_match);
+}
+
+/* --- answers ---------------------------------------------------------------------------------- */
+
+void users_answer_put(struct writer *out, const struct users_answer *value)
+{
+    put_u64(out, value->index);
+    put_u8(out, value->replayed);
+    put_u8(out, (uint8_t)value->kind);
+    switch (value->kind) {
+        USERS_ANSWERS(SCHEMA_CASE_PUT)
+    }
+    UNREACHABLE();
+}
+
+static void get_answer_fields(struct reader *in, struct users_answer *value)
+{
+    switch (get_u8(in)) {
+        USERS_ANSWERS(SCHEMA_CASE_GET)
+    default:
+        in->bad = true;
+    }
+}
+
+void users_request_put(struct writer *out, const struct users_request *value)
+{
+    put_request_id(out, value->id);
+    fsm_time_put(out, value->time_ms, value->lag_ms);
+    users_command_put(out, &value->command);
+}
+
+uint64_t users_command_digest(const struct users_command *command)
+{
+    /* Not secret: whoever finds two commands of one digest has sent both. */
+    static const struct siphash_key key = {.low = 3, .high = 0};
+    static uint8_t at[USERS_ENTRY_BYTES_MAX]; /* On the stack, each of its pages would be probed. */
+    struct writer out = writer_of(at, sizeof(at));
+    struct users_command anonymous = *command;
+    anonymous.actor.len = 0;
+    if (command->kind == USERS_WEBHOOK)
+        anonymous.webhook.secret.len = 0;
+    users_command_put(&out, &anonymous);
+    assert(!out.bad);
+    work_meter += writer_len(&out);
+    return siphash(key, writer_bytes(&out));
+}
+
+int users_command_decode(struct bytes bytes, struct users_command *ret_command)
+{
+    struct reader in = reader_of(bytes);
+    struct users_command command;
+    uint8_t kind = get_u8(&in);
+    get_head(&in, &command);
+    get_fields(&in, kind, &command);
+    if (!reader_done(&in))
+        return -EBADMSG;
+    *ret_command = command;
+    return 0;
+}
+
+int users_answer_decode(struct bytes bytes, struct users_answer *ret_answer)
+{
+    struct reader in = reader_of(bytes);
+    struct users_answer answer;
+    answer.index = get_u64(&in);
+    uint8_t replayed = get_u8(&in);
+    answer.replayed = replayed == 1;
+    get_answer_fields(&in, &answer);
+    if (!reader_done(&in) || replayed > 1)
+        return -EBADMSG;
+    *ret_answer = answer;
+    return 0;
+}
+
+int users_request_decode(struct bytes bytes, struct users_request *ret_request)
+{
+    struct reader in = reader_of(bytes);
+    struct users_request request;
+    request.id = get_request_id(&in);
+    request.time_ms = fsm_time_get(&in, &request.lag_ms);
+    if (in.bad || users_command_decode(get_raw(&in, reader_left(&in)), &request.command) != 0)
+        return -EBADMSG;
+    *ret_request = request;
+    return 0;
+}
+
+/* --- users ------------------------------------------------------------------------------------ */
+
+static bool is_user(uint64_t id)
+{
+    return id >= 1 && id <= USER_ID_MAX;
+}
+
+static bool is_token(const struct users_add_token *token)
+{
+    char name[TOKEN_NAME_MAX + 1];
+    bool bound = token->directory.len > 0;
+    return token_name_read(token->name, name) && token->hash.len == TOKEN_HASH_BYTES &&
+           token->role >= TOKEN_READ && token->role <= TOKEN_SETUP &&
+           token->role != (bound ? TOKEN_ADMIN : TOKEN_SETUP) &&
+           (!bound || directory_name_valid(token->directory));
+}
+
+static bool is_webhook(const struct users_webhook *webhook)
+{
+    bool has_secret = webhook->verb == WEBHOOK_CREATE || webhook->verb == WEBHOOK_ROTATE;
+    bool seeks = webhook->verb == WEBHOOK_SEEK;
+    return webhook->verb >= WEBHOOK_CREATE && webhook->verb <= WEBHOOK_SEEK &&
+           webhook->secret.len == (has_secret ? WEBHOOK_SECRET_BYTES : 0) &&
+           json_utf8_fits(webhook->url, WEBHOOK_URL_BYTES_MAX) &&
+           webhook_headers_valid(webhook->headers) &&
+           (webhook->headers.len == 0 || (webhook->sets & WEBHOOK_HEADERS) != 0) &&
+           webhook->batch <= WEBHOOK_BATCH_MAX &&
+           ((webhook->sets & WEBHOOK_BATCH) == 0 || webhook->batch > 0) &&
+           (!seeks || webhook->sequence > 0) &&
+           ((webhook->directory.len == 0 && !seeks) || directory_name_valid(webhook->directory));
+}
+
+static bool is_load(const struct users_load *load)
+{
+    const struct directory_info *info = &load->info;
+    return directory_name_valid(info->name) && directory_text_valid(info->display_name) &&
+           directory_text_valid(info->customer_id) && info->quota_bytes <= USER_ID_MAX &&
+           info->history_days <= DIRECTORY_HISTORY_DAYS_MAX &&
+           (load->last_id | load->last_group | load->last_event) <= USER_ID_MAX;
+}
+
+bool users_command_valid(const struct users_command *command)
+{
+    const struct users_patch *patch = &command->patch;
+    switch (command->kind) {
+    case USERS_CREATE:
+        return user_texts_valid(&command->create.texts);
+    case USERS_REPLACE:
+        return is_user(command->replace.id) && user_texts_valid(&command->replace.texts);
+    case USERS_PATCH:
+        return is_user(patch->id) && (patch->sets & ~(unsigned)USERS_SETS_ALL) == 0 &&
+               user_texts_valid(&patch->texts);
+    case USERS_DELETE:
+        return is_user(command->delete.id);
+    case USERS_ADD_DIRECTORY:
+        return directory_name_valid(command->add_directory.name) &&
+               command->add_directory.quota_bytes <= USER_ID_MAX;
+    case USERS_SET_QUOTA:
+        return directory_name_valid(command->set_quota.name) &&
+               command->set_quota.quota_bytes <= USER_ID_MAX;
+    case USERS_CONFIGURE:
+        return directory_name_valid(command->configure.name) &&
+               directory_text_valid(command->configure.display_name) &&
+               directory_text_valid(command->configure.customer_id) &&
+               command->configure.quota_bytes <= USER_ID_MAX &&
+               command->configure.history_days <= DIRECTORY_HISTORY_DAYS_MAX;
+    case USERS_WEBHOOK:
+        return is_webhook(&command->webhook);
+    case USERS_LOAD:
+        return is_load(&command->load);
+    case USERS_EXCHANGE:
+        return command->exchange.hash.len == TOKEN_HASH_BYTES;
+    case USERS_ERASE:
+        return is_user(command->erase.id);
+    case USERS_REMOVE_DIRECTORY:
+        return directory_name_valid(command->remove_directory.name) &&
+               !bytes_equal(command->remove_directory.name, bytes_of_text(DIRECTORY_DEFAULT));
+    case USERS_ADD_TOKEN:
+        return command->keyed && is_token(&command->add_token);
+    case USERS_REVOKE_TOKEN:
+    case USERS_SWEEP:
+    case USERS_SCIM: /* See scim_command_valid, which only nodes have. */
+    case USERS_STAGE:
+    case USERS_FINISH:
+    case USERS_RESERVE:
+    case USERS_KEEP:
+    case USERS_EXPIRE:
+    case USERS_DELIVERED:
+    case USERS_NOTES:
+    case USERS_LOAD_ROWS:
+        return true;
+    }
+    UNREACHABLE();
+}
+
+#define TRAITS_ROW(KIND, type, arm, number, role, global, format, concerns, work_us, done) \
+    [KIND] = {TOKEN_##role, global, format, CONCERNS_##concerns, work_us, USERS_##done},
+
+struct users_traits users_command_traits(enum users_command_kind kind)
+{
+    static const struct users_traits traits[] = {USERS_COMMANDS(TRAITS_ROW)};
+    assert(kind < ARRAY_LEN(traits) && traits[kind].format != 0);
+    return traits[kind];
+}

@@ -1,0 +1,344 @@
+/*
+ * What may be asked of the directory, and what it answers: the language of the replicated state.
+ *
+ * A request is a command with the id under which its answer is remembered and the leader's clock;
+ * its bytes are the payload of a log entry. Tags are on disks: never reused, never changed.
+ */
+#ifndef ROLLCALL_DIRECTORY_COMMAND_H
+#define ROLLCALL_DIRECTORY_COMMAND_H
+
+#include "raft/directory/language/condition.h"
+#include "raft/directory/language/resource.h"
+#include "raft/directory/language/scope.h"
+#include "raft/directory/language/user.h"
+#include "raft/directory/language/webhook.h"
+
+/* Largest encoded command, and largest request: the command, its id and time. SCIM commands and
+ * their stages are limited only by the size of a log entry. An endpoint's headers come on top. */
+#define USERS_ENTRY_BYTES_MAX (64u << 10)
+#define USERS_COMMAND_BYTES_MAX \
+    (USER_TEXTS_PUT_BYTES_MAX + 2 * CONDITION_BYTES_MAX + SCOPE_BYTES_MAX + TOKEN_NAME_MAX + 92u)
+#define USERS_REQUEST_BYTES_MAX (USERS_COMMAND_BYTES_MAX + 32u)
+
+/* clang-format off */
+/*
+ * CREATE: a new user. REPLACE: PUT. PATCH: the texts that `sets` says, a bit 1 << enum user_text
+ * each; the others stay. Tag 1 was CREATE before users had an email.
+ *
+ * ADD_TOKEN always has a key: a retry brings another secret, which is then added to the token that
+ * the first try made. SWEEP removes some rows of deleted directories; the leader proposes it.
+ *
+ * SCIM writes a user or a group (language/resource.h); `verb` is an enum scim_verb. `change` is the
+ * document, or for a PATCH the operations (language/program.h); `members` is a change of members. A
+ * SCIM command that is too large for one entry is cut into STAGEs, and FINISH then carries it out.
+ *
+ * RESERVE and KEEP let an import keep ids (ids.c). RESERVE gives up all ids of a type up to `ref`,
+ * and its SCIM_DONE has the last one that was given before. KEEP carries out the encoded creation
+ * `create` under `id`; it gets CONDITION_FAILED if that id is in use.
+ *
+ * CONFIGURE creates a directory or changes it; `sets` has bits of enum configure_part. ERASE
+ * deletes a user if it exists, and removes its attributes from all rows. EXPIRE removes rows of a
+ * directory that are too old; the leader proposes it for directories that nobody writes to.
+ *
+ * WEBHOOK does an enum webhook_verb to an endpoint; `sets` has bits of enum webhook_part. `since`
+ * and `sequence` are a place among the events, and for a SEEK `sequence` is the next to be sent.
+ * DELIVERED has packed reports (put_webhook_report) of the sender.
+ *
+ * NOTES has packed notes (put_note) of a worker. EXCHANGE gives the scope's token, whose id must be
+ * `client`, an access token with this hash.
+ *
+ * LOAD begins or finishes the load of one directory (directory_load.c); the first SCIM_DONE has the
+ * number `load` as its `ref`. The other fields are those of the directory in the backup, and
+ * `digest` is the sum of map_row_hash over all rows that LOAD_ROWS have packed (map/fsm.h).
+ *
+ * The columns after the tag are those of struct users_traits: the role, whether the command is
+ * global, its first format, the reads that it concerns, its usual work, and the answer to success.
+ */
+#define USERS_COMMANDS(M) \
+    M(USERS_CREATE, users_create, create, 2, \
+        WRITE, false, 1, LISTS,         10, CREATED) \
+    M(USERS_REPLACE, users_replace, replace, 3, \
+        WRITE, false, 1, DIRECTORY,     10, REPLACED) \
+    M(USERS_PATCH, users_patch, patch, 4, \
+        WRITE, false, 1, DIRECTORY,     10, PATCHED) \
+    M(USERS_DELETE, users_delete, delete, 5, \
+        WRITE, false, 1, DIRECTORY,     10, DELETED) \
+    M(USERS_ADD_DIRECTORY, users_add_directory, add_directory, 6, \
+        ADMIN, true,  4, ALL,           10, DIRECTORY) \
+    M(USERS_SET_QUOTA, users_set_quota, set_quota, 7, \
+        ADMIN, true,  4, ALL,           10, DIRECTORY) \
+    M(USERS_REMOVE_DIRECTORY, users_remove_directory, remove_directory, 8, \
+        ADMIN, true,  4, ALL,          100, DELETED) \
+    M(USERS_ADD_TOKEN, users_add_token, add_token, 9, \
+        SETUP, true,  4, ALL,           10, TOKEN) \
+    M(USERS_REVOKE_TOKEN, users_revoke_token, revoke_token, 10, \
+        SETUP, true,  4, ALL,           10, DELETED) \
+    M(USERS_SWEEP, users_sweep, sweep, 11, \
+        ADMIN, true,  4, NOTHING,     1000, DELETED) \
+    M(USERS_SCIM, users_scim, scim, 12, \
+        WRITE, false, 4, DIRECTORY,     10, SCIM_DONE) \
+    M(USERS_STAGE, users_stage, stage, 13, \
+        WRITE, false, 4, NOTHING,      500, SCIM_DONE) \
+    M(USERS_FINISH, users_finish, finish, 14, \
+        WRITE, false, 4, DIRECTORY, 100000, SCIM_DONE) \
+    M(USERS_RESERVE, users_reserve, reserve, 15, \
+        ADMIN, false, 5, LISTS,         10, SCIM_DONE) \
+    M(USERS_KEEP, users_keep, keep, 16, \
+        ADMIN, false, 5, LISTS,         10, SCIM_DONE) \
+    M(USERS_CONFIGURE, users_configure, configure, 17, \
+        ADMIN, true,  5, ALL,           10, DIRECTORY) \
+    M(USERS_ERASE, users_erase, erase, 18, \
+        WRITE, false, 5, DIRECTORY,     10, DELETED) \
+    M(USERS_EXPIRE, users_expire, expire, 19, \
+        ADMIN, false, 5, NOTHING,     1000, DELETED) \
+    M(USERS_WEBHOOK, users_webhook, webhook, 20, \
+        ADMIN, true,  5, ALL,           10, DELETED) \
+    M(USERS_DELIVERED, users_delivered, delivered, 21, \
+        ADMIN, true,  5, NOTHING,     1000, DELETED) \
+    M(USERS_NOTES, users_notes, notes, 22, \
+        ADMIN, true,  5, NOTHING,     1000, DELETED) \
+    M(USERS_EXCHANGE, users_exchange, exchange, 23, \
+        NONE,  true,  5, ALL,           10, TOKEN) \
+    M(USERS_LOAD, users_load, load, 24, \
+        ADMIN, true,  5, ALL,         1000, SCIM_DONE) \
+    M(USERS_LOAD_ROWS, users_load_rows, load_rows, 25, \
+        ADMIN, true,  5, NOTHING,      200, SCIM_DONE)
+
+#define USERS_CREATE_FIELDS(F)  F(texts, texts)
+#define USERS_REPLACE_FIELDS(F) F(u64, id) F(texts, texts)
+#define USERS_PATCH_FIELDS(F)   F(u64, id) F(u8, sets) F(texts, texts)
+#define USERS_DELETE_FIELDS(F)  F(u64, id)
+#define USERS_ADD_DIRECTORY_FIELDS(F)    F(bytes, name) F(u64, quota_bytes)
+#define USERS_SET_QUOTA_FIELDS(F)        F(bytes, name) F(u64, quota_bytes)
+#define USERS_REMOVE_DIRECTORY_FIELDS(F) F(bytes, name)
+#define USERS_ADD_TOKEN_FIELDS(F) \
+    F(bytes, name) F(u8, role) F(bytes, directory) F(u64, expires_ms) F(bytes, hash)
+#define USERS_REVOKE_TOKEN_FIELDS(F)     F(u64, id)
+#define USERS_SWEEP_FIELDS(F)            F(u32, rows)
+#define USERS_SCIM_FIELDS(F)   F(u8, verb) F(u8, type) F(u64, id) F(bytes, change) F(bytes, members)
+#define USERS_STAGE_FIELDS(F)  F(request_id, stage) F(u32, part) F(bytes, bytes)
+#define USERS_FINISH_FIELDS(F) F(request_id, stage) F(u32, parts) F(u64, digest)
+#define USERS_RESERVE_FIELDS(F) F(u64, ref)
+#define USERS_KEEP_FIELDS(F)    F(u64, id) F(bytes, create)
+#define USERS_CONFIGURE_FIELDS(F) \
+    F(bytes, name) F(u8, sets) F(u64, quota_bytes) F(u64, history_days) F(bytes, display_name) \
+    F(bytes, customer_id) F(u8, frozen)
+#define USERS_ERASE_FIELDS(F)   F(u64, id)
+#define USERS_EXPIRE_FIELDS(F)  F(u32, rounds)
+#define USERS_WEBHOOK_FIELDS(F) \
+    F(u8, verb) F(u64, id) F(u8, sets) F(bytes, url) F(u64, types) F(bytes, directory) \
+    F(u32, batch) F(u8, paused) F(u64, since) F(u64, sequence) F(bytes, secret) \
+    F(webhook_headers, headers)
+#define USERS_DELIVERED_FIELDS(F) F(bytes, reports)
+#define USERS_NOTES_FIELDS(F)     F(bytes, notes)
+#define USERS_EXCHANGE_FIELDS(F)  F(u64, client) F(bytes, hash)
+#define USERS_LOAD_FIELDS(F) \
+    F(u8, finishes) F(u64, load) F(u64, digest) F(u64, last_id) F(u64, last_group) \
+    F(u64, last_event) F(directory_info, info)
+#define USERS_LOAD_ROWS_FIELDS(F) F(u64, load) F(bytes, rows)
+#define USERS_LOAD_ROWS_MAX       48u
+
+/* The highest id that can be reserved. The upper half is left for later creations and restores. */
+#define USERS_KEPT_ID_MAX (USER_ID_MAX / 2)
+
+#define USERS_SETS(text) ((uint8_t)(1u << (text)))
+#define USERS_SETS_ALL   ((1u << USER_TEXTS_COUNT) - 1)
+
+/*
+ * `etag` is the index of the last change of what the answer speaks of. CREATED, REPLACED, PATCHED,
+ * DELETED: done. NOT_FOUND: no user has that id. CONDITION_FAILED: the user (or with id 0 the
+ * directory) is not as the request demands. EMAIL_TAKEN: by user `id`. KEY_REUSED: the request of
+ * entry `first` came under the same key and was another one; ID_REUSED: under the same request id,
+ * which is never remembered. REJECTED: what the state does not take
+ * (too long a name, an email that is none, no id left); a worker that checks its input never sees
+ * it. Nothing was changed but by the first four, and by DIRECTORY and TOKEN.
+ *
+ * DENIED has an enum denial. A command that names a directory which does not exist gets NOT_FOUND
+ * with id 0. REMOVE_DIRECTORY, REVOKE_TOKEN and SWEEP get DELETED. OVER_LIMIT: the directory would
+ * exceed its quota of bytes, or after ADD_TOKEN its number of tokens.
+ *
+ * A SCIM command gets SCIM_DONE, SCIM_REFUSED (an enum scim_refusal), NOT_FOUND, CONDITION_FAILED
+ * or OVER_LIMIT. `skipped` counts the members that it did not add, because they do not exist.
+ *
+ * A WEBHOOK gets WEBHOOK_DONE with the new secret if there is one, or DELETED. OVER_LIMIT: there
+ * are too many endpoints, or a SEEK goes beyond the next event.
+ *
+ * FROZEN: the directory takes no writes now.
+ */
+#define USERS_ANSWERS(M) \
+    M(USERS_CREATED,          users_created,          created,           1) \
+    M(USERS_REJECTED,         users_rejected,         rejected,          2) \
+    M(USERS_REPLACED,         users_replaced,         replaced,          3) \
+    M(USERS_PATCHED,          users_patched,          patched,           4) \
+    M(USERS_DELETED,          users_deleted,          deleted,           5) \
+    M(USERS_NOT_FOUND,        users_not_found,        not_found,         6) \
+    M(USERS_CONDITION_FAILED, users_condition_failed, condition_failed,  7) \
+    M(USERS_EMAIL_TAKEN,      users_email_taken,      email_taken,       8) \
+    M(USERS_KEY_REUSED,       users_key_reused,       key_reused,        9) \
+    M(USERS_ID_REUSED,        users_id_reused,        id_reused,        10) \
+    M(USERS_DENIED,           users_denied,           denied,           11) \
+    M(USERS_OVER_LIMIT,       users_over_limit,       over_limit,       12) \
+    M(USERS_DIRECTORY,        users_directory,        directory,        13) \
+    M(USERS_DIRECTORY_EXISTS, users_directory_exists, directory_exists, 14) \
+    M(USERS_TOKEN,            users_token,            token,            15) \
+    M(USERS_SCIM_DONE,        users_scim_done,        scim_done,        16) \
+    M(USERS_SCIM_REFUSED,     users_scim_refused,     scim_refused,     17) \
+    M(USERS_WEBHOOK_DONE,     users_webhook_done,     webhook_done,     18) \
+    M(USERS_CUSTOMER_TAKEN,   users_customer_taken,   customer_taken,   19) \
+    M(USERS_FROZEN,           users_frozen,           frozen,           20)
+
+#define USERS_CREATED_FIELDS(F)          F(u64, id) F(u64, etag)
+#define USERS_REJECTED_FIELDS(F)         F(u64, id)
+#define USERS_REPLACED_FIELDS(F)         F(u64, id) F(u64, etag) F(mark, inactive)
+#define USERS_PATCHED_FIELDS(F)          F(u64, id) F(u64, etag) F(texts, texts) F(mark, inactive)
+#define USERS_DELETED_FIELDS(F)          F(u64, id)
+#define USERS_NOT_FOUND_FIELDS(F)        F(u64, id)
+#define USERS_CONDITION_FAILED_FIELDS(F) F(u64, id) F(u64, etag)
+#define USERS_EMAIL_TAKEN_FIELDS(F)      F(u64, id)
+#define USERS_KEY_REUSED_FIELDS(F)       F(u64, first)
+#define USERS_ID_REUSED_FIELDS(F)        F(u64, first)
+#define USERS_DENIED_FIELDS(F)           F(u8, denial)
+#define USERS_OVER_LIMIT_FIELDS(F)       F(u64, used) F(u64, limit)
+#define USERS_DIRECTORY_FIELDS(F)        F(directory_info, info)
+#define USERS_DIRECTORY_EXISTS_FIELDS(F) F(u64, created_ms)
+#define USERS_TOKEN_FIELDS(F)            F(token_info, info)
+#define USERS_SCIM_DONE_FIELDS(F)        F(u64, ref) F(u64, etag) F(u32, skipped)
+#define USERS_SCIM_REFUSED_FIELDS(F)     F(u8, refusal) F(u16, position) F(u64, other)
+#define USERS_WEBHOOK_DONE_FIELDS(F)     F(u64, id) F(bytes, secret)
+#define USERS_CUSTOMER_TAKEN_FIELDS(F)   F(bytes, directory)
+#define USERS_FROZEN_FIELDS(F)           F(u64, id)
+/* clang-format on */
+
+/* A last field that takes no bytes if it is false, so that released readers still decode it. */
+#define SCHEMA_TYPE_mark bool
+
+/* The numbers are stored. */
+enum configure_part {
+    CONFIGURE_CREATE = 1,
+    CONFIGURE_QUOTA = 2,
+    CONFIGURE_HISTORY = 4,
+    CONFIGURE_DISPLAY_NAME = 8,
+    CONFIGURE_CUSTOMER_ID = 16,
+    CONFIGURE_FROZEN = 32
+};
+
+/* The last two create a user for an import. The numbers are stored. */
+enum scim_verb {
+    SCIM_CREATE = 1,
+    SCIM_REPLACE,
+    SCIM_PATCH,
+    SCIM_DELETE,
+    SCIM_CREATE_SIMPLE,   /* As at /users: EMAIL_TAKEN, and a missing userName is made up. */
+    SCIM_CREATE_NUMBERED, /* Its userName becomes user-ID. */
+};
+
+/* `position` is that of the operation, or 0. The numbers are stored. */
+enum scim_refusal {
+    SCIM_NAME_TAKEN = 1, /* by the resource whose reference is `other` */
+    SCIM_NAME_RESERVED,  /* user-N belongs to user N */
+    SCIM_NAME_MISSING,   /* The result would have no userName, or no displayName of a group. */
+    SCIM_NO_TARGET,
+    SCIM_BAD_VALUE,
+    SCIM_TOO_LARGE,
+    SCIM_TOO_COSTLY,
+    SCIM_PARTS_MISSING, /* of a FINISH: nothing was executed */
+};
+
+USERS_COMMANDS(SCHEMA_FAMILY_STRUCT)
+USERS_ANSWERS(SCHEMA_FAMILY_STRUCT)
+
+enum users_command_kind { USERS_COMMANDS(SCHEMA_FAMILY_ENUM) };
+enum users_answer_kind { USERS_ANSWERS(SCHEMA_FAMILY_ENUM) };
+
+/* The reads whose answer a command may change. */
+enum users_concern {
+    CONCERNS_NOTHING,
+    CONCERNS_LISTS,     /* those of its directory, but none of one user or group that exists */
+    CONCERNS_DIRECTORY, /* all of its directory */
+    CONCERNS_ALL,       /* It may change who can read at all. */
+};
+
+/* What holds for all commands of one kind. */
+struct users_traits {
+    enum token_role role; /* that its sender needs */
+    bool global;          /* It belongs to no single directory, so a bound token cannot send it. */
+    uint32_t format;      /* of the cluster, from which on it may be proposed; a scope needs 4 */
+    enum users_concern concerns;
+    uint32_t work_us;            /* what it takes apart from the documents and members it touches */
+    enum users_answer_kind done; /* its answer if it succeeds */
+};
+struct users_traits users_command_traits(enum users_command_kind kind);
+
+/*
+ * A client's Idempotency-Key: `id` is a digest of the key and of who sent it, `fingerprint` one of
+ * the whole request, so that another request under the same key is told apart.
+ */
+struct users_key {
+    struct request_id id;
+    struct request_id fingerprint;
+};
+
+struct users_command {
+    struct scope scope;
+    /* For events: who sends it, unless the scope has a token. It needs format 5. */
+    struct bytes actor;
+    bool keyed;
+    struct users_key key; /* where it is keyed */
+    /* RFC 9110 §13.1: what the user, or for CREATE the directory, must be like. */
+    struct condition if_match, if_none_match;
+    enum users_command_kind kind;
+    union {
+        USERS_COMMANDS(SCHEMA_FAMILY_ARM)
+    };
+};
+
+struct users_answer {
+    uint64_t index; /* of the log entry that was so answered */
+    bool replayed;  /* the answer to an earlier request under the same key: nothing happened now */
+    enum users_answer_kind kind;
+    union {
+        USERS_ANSWERS(SCHEMA_FAMILY_ARM)
+    };
+};
+
+/* Largest encoded answer. */
+#define USERS_ANSWER_BYTES_MAX (USER_TEXTS_PUT_BYTES_MAX + 40u)
+
+/* The payload of a log entry, as struct fsm_request describes it. Times count from 1970. */
+struct users_request {
+    struct request_id id;
+    uint64_t time_ms;
+    struct users_command command;
+    uint64_t lag_ms;
+};
+
+/*
+ * The top byte of `time_ms` in an entry that was migrated from release f6ed74a. The snapshots of
+ * that release have no digests of commands, so a node that replays such an entry keeps none either.
+ */
+#define USERS_TIME_MIGRATED 0xf6u
+
+void users_command_put(struct writer *out, const struct users_command *value);
+void users_answer_put(struct writer *out, const struct users_answer *value);
+void users_request_put(struct writer *out, const struct users_request *value);
+
+/* Decode all of `bytes`; -EBADMSG when it is not exactly one. Slices point into `bytes`. */
+NODISCARD int users_command_decode(struct bytes bytes, struct users_command *ret_command);
+NODISCARD int users_answer_decode(struct bytes bytes, struct users_answer *ret_answer);
+NODISCARD int users_request_decode(struct bytes bytes, struct users_request *ret_request);
+
+/* What tells one command from another under the same request id. Part of the replicated state.
+ * The actor does not count, because a try before format 5 has none. Nor does the secret of an
+ * endpoint, because each try brings its own. */
+uint64_t users_command_digest(const struct users_command *command);
+
+/* One line for people: "USERS_CREATE name="Alice"". */
+void users_command_print(struct writer *out, const struct users_command *value);
+
+/*
+ * May this be proposed? What it sets is valid, and it is about a possible user. Who takes commands
+ * from others asks; applying refuses the same with REJECTED.
+ */
+bool users_command_valid(const struct users_command *command);
+
+#endif

@@ -1,0 +1,40 @@
+#include "raft/directory/language/cut.h"
+
+#include "raft/base/siphash.h"
+
+size_t cut_command_bytes(const struct users_command *command)
+{
+    bool is_scim = command->kind == USERS_SCIM;
+    return USERS_COMMAND_BYTES_MAX +
+           (command->kind == USERS_WEBHOOK ? command->webhook.headers.len : 0) +
+           (is_scim ? command->scim.change.len + command->scim.members.len : 0);
+}
+
+uint32_t cut_parts(const struct cut *cut)
+{
+    size_t len = cut->command.len;
+    return len <= cut->part_bytes ? 0 : (uint32_t)((len - 1) / cut->part_bytes + 1);
+}
+
+uint64_t cut_digest(struct bytes command)
+{
+    return siphash((struct siphash_key){.low = 4}, command);
+}
+
+void cut_put(struct writer *out, const struct cut *cut, uint32_t number)
+{
+    struct users_command entry;
+    uint32_t parts = cut_parts(cut);
+    int bad = users_command_decode(cut->command, &entry);
+    assert(bad == 0 && number <= parts && (parts == 0 || entry.kind == USERS_SCIM));
+    if (number < parts) {
+        struct bytes part = bytes_from(cut->command, number * cut->part_bytes);
+        part.len = part.len < cut->part_bytes ? part.len : cut->part_bytes;
+        entry = (struct users_command){
+            .scope = entry.scope, .kind = USERS_STAGE, .stage = {cut->id, number, part}};
+    } else if (parts > 0) {
+        entry.kind = USERS_FINISH; /* It keeps the scope, the key and the conditions. */
+        entry.finish = (struct users_finish){cut->id, parts, cut_digest(cut->command)};
+    }
+    users_command_put(out, &entry);
+}

@@ -1,0 +1,82 @@
+/* Events, as nodes send them to workers and to the sender of webhooks. */
+#ifndef ROLLCALL_DIRECTORY_EVENT_H
+#define ROLLCALL_DIRECTORY_EVENT_H
+
+#include "raft/directory/language/resource.h"
+
+/* clang-format off */
+/* The numbers are stored. */
+#define EVENT_TYPES(T) \
+    T(EVENT_USER_CREATED,       1, "user.created") \
+    T(EVENT_USER_UPDATED,       2, "user.updated") \
+    T(EVENT_USER_DEACTIVATED,   3, "user.deactivated") \
+    T(EVENT_USER_REACTIVATED,   4, "user.reactivated") \
+    T(EVENT_USER_DELETED,       5, "user.deleted") \
+    T(EVENT_GROUP_CREATED,      6, "group.created") \
+    T(EVENT_GROUP_UPDATED,      7, "group.updated") \
+    T(EVENT_GROUP_DELETED,      8, "group.deleted") \
+    T(EVENT_MEMBER_ADDED,       9, "group.member_added") \
+    T(EVENT_MEMBER_REMOVED,    10, "group.member_removed") \
+    T(EVENT_DIRECTORY_DELETED, 11, "directory.deleted") \
+    T(EVENT_DIRECTORY_LOADED,  12, "directory.loaded") \
+    T(EVENT_LOST,              13, "events.lost") \
+    T(EVENT_WEBHOOK_TEST,      14, "webhook.test")
+#define EVENT_ENUM(TYPE, number, name) TYPE = (number),
+enum event_type { EVENT_TYPES(EVENT_ENUM) };
+
+/*
+ * Which events a reader wants. `order` is an enum event_order. `types` has the bit 1 << type for
+ * each, and `user` and `group` are references. 0 selects all. EVENT_LOST is never left out.
+ *
+ * Only the sender of webhooks has a `revision`: the index at which it has listed the endpoints.
+ * With `webhook`, it reads a lane of that endpoint (webhooks/backlog.h).
+ */
+#define EVENT_CHOICE_FIELDS(F) \
+    F(number, order) F(number, types) F(number, user) F(number, group) F(number, revision) \
+    F(number, webhook)
+
+/*
+ * An event. `after` and `step` are the reader's place once it has this one. `nonce` and `sequence`
+ * make up its id. EVENT_LOST stands for the sequence numbers from `first` to `sequence`.
+ *
+ * `subject` is the user or group that changed, or the member, as of the event; after a deletion,
+ * as it was last. Its document is empty if it was erased. `name`, `email` and `inactive` are those
+ * of /users. For an update, `other` is the document before it.
+ *
+ * For a membership, `other` is the document of `group`, and both documents have only the
+ * attributes that name their resources.
+ */
+#define SCHEMA_TYPE_resource struct resource
+#define EVENT_FIELDS(F) \
+    F(number, after) F(feed_step, step) F(number, type) F(number, nonce) F(number, sequence) \
+    F(number, first) F(number, index) F(number, time_ms) F(bytes, directory) F(bytes, actor) \
+    F(resource, subject) F(bytes, name) F(bytes, email) F(u8, inactive) F(number, group) \
+    F(bytes, other) F(bytes, customer_id)
+/* clang-format on */
+SCHEMA_STRUCT(event_choice, EVENT_CHOICE_FIELDS)
+SCHEMA_STRUCT(event, EVENT_FIELDS)
+
+/* A call that is not for events has the order 0. */
+enum event_order {
+    EVENTS_ASCENDING = 1,
+    EVENTS_DESCENDING,
+    EVENTS_HEADS, /* over all directories: one event of each entry, without its resources */
+    EVENTS_END,   /* none: it only finds the place after all */
+};
+
+#define EVENT_BYTES_MAX (2u * RESOURCE_DOCUMENT_BYTES_MAX + 2304u) /* of one that is packed */
+#define EVENTS_PAGE_MAX 1000u
+
+void put_event(struct writer *out, struct event event);
+struct event get_event(struct reader *in);
+void print_event(struct writer *out, const char *name, struct event event);
+void put_event_choice(struct writer *out, struct event_choice choice);
+struct event_choice get_event_choice(struct reader *in);
+void print_event_choice(struct writer *out, const char *name, struct event_choice choice);
+
+/* Returns NULL if there is no such type. */
+const char *event_type_name(uint64_t type);
+/* Returns 0 if no type has this name. */
+unsigned event_type_named(struct bytes name);
+
+#endif

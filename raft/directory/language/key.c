@@ -1,0 +1,50 @@
+#include "raft/directory/language/key.h"
+
+#include <string.h>
+
+#include "raft/directory/language/fold.h"
+
+inline void key_put_number(struct writer *out, uint64_t number)
+{
+    size_t digits = number == 0 ? 0 : 8 - (size_t)__builtin_clzll(number) / 8;
+    uint8_t *at = writer_reserve(out, 1 + digits);
+    if (at == NULL)
+        return;
+    for (at[0] = (uint8_t)digits; digits > 0; digits--, number >>= 8)
+        at[digits] = (uint8_t)number;
+}
+
+inline uint64_t key_get_number(struct reader *in)
+{
+    struct bytes digits = get_raw(in, get_u8(in));
+    uint64_t number = 0;
+    if (digits.len > 8 || (digits.len > 0 && digits.at[0] == 0))
+        in->bad = true;
+    for (size_t i = 0; i < digits.len; i++)
+        number = number << 8 | digits.at[i];
+    return in->bad ? 0 : number;
+}
+
+void key_put_text_prefix(struct writer *out, struct bytes text)
+{
+    uint8_t folded[KEY_TEXT_BYTES_MAX];
+    struct writer to = writer_of(folded, sizeof(folded));
+    fold_put(&to, text);
+    size_t len = writer_len(&to);
+    for (size_t i = 0; i < len; i++) /* UTF-8 has no byte 0xff, but a client may search for one. */
+        folded[i] = folded[i] == UINT8_MAX ? UINT8_MAX : (uint8_t)(folded[i] + 1);
+    put_raw(out, bytes_of(folded, len));
+}
+
+void key_put_text(struct writer *out, struct bytes text)
+{
+    key_put_text_prefix(out, text);
+    put_u8(out, 0);
+}
+
+void key_skip_text(struct reader *in)
+{
+    const uint8_t *end = memchr(in->at, 0, reader_left(in));
+    assert(end != NULL);
+    in->at = end + 1;
+}

@@ -1,0 +1,44 @@
+/* What workers note about requests: that a token was used, and why a SCIM request failed. */
+#ifndef ROLLCALL_DIRECTORY_NOTE_H
+#define ROLLCALL_DIRECTORY_NOTE_H
+
+#include "raft/base/schema.h"
+
+#define NOTE_REFUSALS_MAX      200u /* that a directory keeps */
+#define NOTE_WORD_BYTES_MAX    16u  /* of a method and of a scimType */
+#define NOTE_PATH_BYTES_MAX    160u
+#define NOTE_DETAIL_BYTES_MAX  400u
+#define NOTE_SUBJECT_BYTES_MAX 256u
+
+/* clang-format off */
+/* `ref` is the user or group that the path names, or 0. `token` is a name. */
+#define REFUSAL_FIELDS(F) \
+    F(u64, time_us) F(u64, count) F(u16, status) F(u64, ref) F(bytes, method) F(bytes, path) \
+    F(bytes, scim_type) F(bytes, detail) F(bytes, token) F(bytes, subject)
+/*
+ * `token` is the id of a replicated token that was accepted, or 0. `directory` is empty unless the
+ * request was one of SCIM, and `index` is that of a state in which the directory was looked up. A
+ * request that did not fail has the status 0, and only its time.
+ */
+#define NOTE_FIELDS(F) F(u64, token) F(bytes, directory) F(u64, index) F(refusal, refusal)
+#define SCHEMA_TYPE_refusal struct refusal
+/* clang-format on */
+SCHEMA_STRUCT(refusal, REFUSAL_FIELDS)
+SCHEMA_STRUCT(note, NOTE_FIELDS)
+
+/* No packed note or refusal takes more, if it fits. */
+#define NOTE_BYTES_MAX 1152u
+
+void put_refusal(struct writer *out, struct refusal refusal);
+struct refusal get_refusal(struct reader *in);
+void print_refusal(struct writer *out, const char *name, struct refusal refusal);
+void put_note(struct writer *out, struct note note);
+struct note get_note(struct reader *in);
+void print_note(struct writer *out, const char *name, struct note note);
+
+/* Returns true if its texts are UTF-8 within their limits. */
+bool refusal_fits(const struct refusal *refusal);
+/* Returns a number that two refusals share if they differ only in time and count. It is stored. */
+uint64_t refusal_kind(struct refusal refusal);
+
+#endif

@@ -1,0 +1,93 @@
+/*
+ * Filters and PATCH operations in their compiled form. The worker has resolved every name against
+ * its attribute table, so the state machine needs no schema, and a new attribute changes nothing
+ * here. The encodings are part of log entries: numbers are never reused.
+ */
+#ifndef ROLLCALL_DIRECTORY_PROGRAM_H
+#define ROLLCALL_DIRECTORY_PROGRAM_H
+
+#include "raft/base/schema.h"
+
+#define FILTER_TEXT_BYTES_MAX 4096u
+#define FILTER_DEPTH_MAX      16u         /* of its text */
+#define FILTER_BYTES_MAX      (60u << 10) /* compiled */
+
+enum filter_kind {
+    FILTER_AND = 1, /* These three have one or more filters in `operand`; NOT has one. */
+    FILTER_OR,
+    FILTER_NOT,
+    FILTER_ANY, /* Some element of the attribute matches the filter in `operand`. */
+    FILTER_PR,
+    FILTER_EQ, /* From here on, `operand` is the value; see enum filter_type. */
+    FILTER_NE,
+    FILTER_CO,
+    FILTER_SW,
+    FILTER_EW,
+    FILTER_GT,
+    FILTER_GE,
+    FILTER_LT,
+    FILTER_LE,
+};
+
+/* How values are compared. A stored value of another JSON type does not match. */
+enum filter_type {
+    FILTER_CASELESS, /* `operand` is a text that the worker has folded (fold.h) */
+    FILTER_EXACT,    /* a text */
+    FILTER_BOOLEAN,  /* "true" or "false" */
+    FILTER_NUMBER,   /* a JSON number */
+    FILTER_TIME,     /* milliseconds since 1970, in decimal; for the times in `meta` */
+};
+
+/* Where the values are. Only FILTER_DOCUMENT uses the names of the path. */
+enum filter_source {
+    FILTER_DOCUMENT,
+    FILTER_ID,
+    FILTER_RESOURCE_TYPE, /* "User" or "Group" */
+    FILTER_VERSION,       /* the index, in decimal */
+    FILTER_CREATED,
+    FILTER_MODIFIED,
+    FILTER_MEMBERS, /* the ids of a group's members */
+    FILTER_GROUPS,  /* the ids of a user's groups */
+};
+
+enum patch_verb { PATCH_ADD = 1, PATCH_REPLACE, PATCH_REMOVE };
+
+/* What the attribute table says of the attribute that `name` names; neither if it is unknown. Then
+ * the JSON types of the stored and of the given value decide. */
+enum patch_shape { PATCH_PLURAL = 1, PATCH_COMPLEX = 2 };
+
+/* clang-format off */
+/*
+ * A path is `extension`, `name` and `sub`; the first and the last may be empty. Names are matched
+ * without ASCII case. An array on the way stands for each of its elements. Below FILTER_ANY, and in
+ * the filter of an operation, `name` is a member of the element; "value" also names an element that
+ * is not an object.
+ */
+#define FILTER_NODE_FIELDS(F) \
+    F(u8, kind) F(u8, type) F(u8, source) F(bytes, extension) F(bytes, name) F(bytes, sub) \
+    F(bytes, operand)
+
+/*
+ * One operation of RFC 7644 §3.5.2. It always has a `name`: the worker splits an operation without
+ * a path. `value` is JSON as in a document (resource.h), and for a PLURAL attribute without filter
+ * and `sub` it is an array. If `filter` matches no element, ADD and REPLACE append `template`, an
+ * object, and go on with that element; without a template they fail with PATCH_NO_TARGET.
+ * `position` counts the request's operations from 1, for messages.
+ */
+#define PATCH_OPERATION_FIELDS(F) \
+    F(u8, verb) F(u8, shape) F(u16, position) F(bytes, extension) F(bytes, name) F(bytes, filter) \
+    F(bytes, sub) F(bytes, value) F(bytes, template)
+/* clang-format on */
+
+SCHEMA_STRUCT(filter_node, FILTER_NODE_FIELDS)
+SCHEMA_STRUCT(patch_operation, PATCH_OPERATION_FIELDS)
+
+/* A filter is one node. A patch is any number of operations, one after the other. */
+void put_filter_node(struct writer *out, struct filter_node value);
+struct filter_node get_filter_node(struct reader *in);
+void print_filter_node(struct writer *out, const char *name, struct filter_node value);
+void put_patch_operation(struct writer *out, struct patch_operation value);
+struct patch_operation get_patch_operation(struct reader *in);
+void print_patch_operation(struct writer *out, const char *name, struct patch_operation value);
+
+#endif

@@ -1,0 +1,11 @@
+#include "raft/directory/language/user_csv.h"
+
+void user_csv_put(struct writer *out, const struct user *user, enum csv_mode mode)
+{
+    put_decimal(out, user->id);
+    put_text(out, ",");
+    csv_put_field(out, user->name, mode);
+    put_text(out, ",");
+    csv_put_field(out, user->email, mode);
+    put_text(out, "\r\n");
+}

@@ -1,0 +1,130 @@
+/*
+ * Endpoints of webhooks, as nodes, workers and the sender exchange them.
+ *
+ * A lane is one directory, by its name, at one endpoint. Its position is the sequence number of the
+ * last event that was delivered or passed over. Test events have a lane of their own.
+ */
+#ifndef ROLLCALL_DIRECTORY_WEBHOOK_H
+#define ROLLCALL_DIRECTORY_WEBHOOK_H
+
+#include "raft/base/schema.h"
+
+#define WEBHOOK_FORMAT           5u /* of the cluster, with which endpoints begin */
+#define WEBHOOKS_MAX             100u
+#define WEBHOOK_URL_BYTES_MAX    1024u
+#define WEBHOOK_BATCH_MAX        1000u
+#define WEBHOOK_SECRET_BYTES     32u
+#define WEBHOOK_OLD_SECRET_MS    (UINT64_C(24) * 3600 * 1000)
+#define WEBHOOK_ANSWER_BYTES_MAX 256u
+#define WEBHOOK_TEST_LANE        "-" /* No directory has this name. */
+
+/* The cluster's format with which headers, the details of failures and checked positions begin.
+ * Whatever has none of these is packed as in WEBHOOK_FORMAT. */
+#define WEBHOOK_FORMAT_LANES 6u
+
+/* An endpoint's headers are lines "Name: value\n". The 4 KiB count names and values. */
+#define WEBHOOK_HEADERS_MAX            8u
+#define WEBHOOK_HEADERS_TEXT_BYTES_MAX 4096u
+#define WEBHOOK_HEADERS_BYTES_MAX      (WEBHOOK_HEADERS_TEXT_BYTES_MAX + 3 * WEBHOOK_HEADERS_MAX)
+#define SCHEMA_TYPE_webhook_headers    struct bytes
+
+/* The numbers of these three are stored. */
+enum webhook_verb {
+    WEBHOOK_CREATE = 1,
+    WEBHOOK_CHANGE,
+    WEBHOOK_DELETE,
+    WEBHOOK_ROTATE,
+    WEBHOOK_TEST,
+    WEBHOOK_SEEK
+};
+enum webhook_part {
+    WEBHOOK_URL = 1,
+    WEBHOOK_TYPES = 2,
+    WEBHOOK_BATCH = 4,
+    WEBHOOK_PAUSED = 8,
+    WEBHOOK_SINCE = 16,
+    WEBHOOK_HEADERS = 32
+};
+enum webhook_pause { WEBHOOK_RUNS, WEBHOOK_BY_REQUEST, WEBHOOK_BY_410, WEBHOOK_BY_RESTORE };
+
+/* clang-format off */
+/*
+ * The last attempt of a lane, if it failed or was a test; otherwise `sequence` is 0. `status` is 0
+ * if no answer came, and `text` is then the error, and otherwise the beginning of the answer.
+ * `since_ms` is the time of the first failure of this event.
+ *
+ * The details are 0 before WEBHOOK_FORMAT_LANES. `through` is the last event of a failed batch. The
+ * node adds the others to a list: the event's type, and the references of its subject and group.
+ */
+#define WEBHOOK_FAILURE_FIELDS(F) \
+    F(u64, sequence) F(u32, status) F(bytes, text) F(u64, since_ms) F(u64, next_ms) \
+    WEBHOOK_DETAIL_FIELDS(F)
+#define WEBHOOK_DETAIL_FIELDS(F) F(u64, through) F(u8, type) F(u64, subject) F(u64, group)
+#define SCHEMA_TYPE_webhook_failure struct webhook_failure
+
+/*
+ * The items of a list, each after its tag. An ENDPOINT is followed by those of its LANEs that have
+ * events to send or to pass over, or the result of a test. `types` is as in struct event_choice,
+ * `paused` an enum webhook_pause, and `version` the entry that last changed it. `old_secret` signs
+ * until `old_ms`.
+ */
+#define WEBHOOK_ITEMS(M) \
+    M(WEBHOOK_ENDPOINT, webhook_endpoint, endpoint, 1) \
+    M(WEBHOOK_LANE,     webhook_lane,     lane,     2)
+#define WEBHOOK_ENDPOINT_FIELDS(F) \
+    F(u64, id) F(u64, version) F(u64, created_ms) F(bytes, url) F(u64, types) F(bytes, directory) \
+    F(u32, batch) F(u8, paused) F(bytes, secret) F(bytes, old_secret) F(u64, old_ms) \
+    F(webhook_headers, headers)
+#define WEBHOOK_LANE_FIELDS(F) \
+    F(bytes, directory) F(u64, waiting) F(u64, oldest_ms) F(webhook_failure, failure)
+
+/* What the sender saves of a lane. `basis` is the index at which it last read the lane's position,
+ * so that a later seek wins. */
+#define WEBHOOK_REPORT_FIELDS(F) \
+    F(u64, webhook) F(bytes, directory) F(u64, basis) F(u64, position) F(webhook_failure, failure)
+/* clang-format on */
+
+SCHEMA_STRUCT(webhook_failure, WEBHOOK_FAILURE_FIELDS)
+SCHEMA_STRUCT(webhook_report, WEBHOOK_REPORT_FIELDS)
+WEBHOOK_ITEMS(SCHEMA_FAMILY_STRUCT)
+enum webhook_item_kind { WEBHOOK_ITEMS(SCHEMA_FAMILY_ENUM) };
+struct webhook_item {
+    enum webhook_item_kind kind;
+    union {
+        WEBHOOK_ITEMS(SCHEMA_FAMILY_ARM)
+    };
+};
+
+/* No packed item or report takes more. */
+#define WEBHOOK_ITEM_BYTES_MAX (WEBHOOK_URL_BYTES_MAX + WEBHOOK_HEADERS_BYTES_MAX + 264u)
+
+/* A page of a lane has this number as `second` of its step, so that even one without events names
+ * its lane. A node of release 0.4.0 has 0 there. */
+uint64_t webhook_lane_mark(struct bytes name);
+
+void webhook_item_put(struct writer *out, const struct webhook_item *value);
+void webhook_item_get(struct reader *in, struct webhook_item *value);
+void put_webhook_failure(struct writer *out, struct webhook_failure failure);
+struct webhook_failure get_webhook_failure(struct reader *in);
+void print_webhook_failure(struct writer *out, const char *name, struct webhook_failure failure);
+void put_webhook_report(struct writer *out, struct webhook_report report);
+struct webhook_report get_webhook_report(struct reader *in);
+void print_webhook_report(struct writer *out, const char *name, struct webhook_report report);
+/* Returns true if one of these packed reports needs WEBHOOK_FORMAT_LANES. */
+bool webhook_reports_have_details(struct bytes reports);
+
+/* Headers are the last field of an item or a command. The printer leaves out their values. */
+void put_webhook_headers(struct writer *out, struct bytes headers);
+struct bytes get_webhook_headers(struct reader *in);
+void print_webhook_headers(struct writer *out, const char *name, struct bytes headers);
+
+struct webhook_header {
+    struct bytes name, value;
+};
+/* Takes the first line off `headers`. Returns false if they do not begin with a whole line. */
+bool webhook_header_next(struct bytes *headers, struct webhook_header *ret_header);
+/* Returns NULL, or why this header cannot follow the lines `before`. */
+const char *webhook_header_fault(struct bytes before, struct webhook_header header);
+bool webhook_headers_valid(struct bytes headers);
+
+#endif

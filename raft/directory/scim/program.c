@@ -1,4 +1,0 @@
-#include "raft/directory/scim/program.h"
-
-SCHEMA_FIELD_CODEC(filter_node, FILTER_NODE_FIELDS)
-SCHEMA_FIELD_CODEC(patch_operation, PATCH_OPERATION_FIELDS)

@@ -1,0 +1,78 @@
+/* The commands on users and groups. It is for raft/directory only. */
+#ifndef ROLLCALL_DIRECTORY_SCIM_PRIVATE_H
+#define ROLLCALL_DIRECTORY_SCIM_PRIVATE_H
+
+#include "raft/directory/store/store_private.h"
+
+/* --- users.c. Its answers may borrow from the view. ------------------------------------------- */
+
+struct users_answer users_create(struct applying *entry);
+struct users_answer users_change(struct applying *entry, struct users_patch patch);
+struct users_answer users_delete(struct applying *entry);
+struct users_answer users_erase(struct applying *entry);
+/* Reads the row of a user or a group, and checks the command's conditions. Like users_check_quota,
+ * it returns false if the command is refused, and `ret_answer` then says why. */
+bool users_find(const struct applying *entry, uint64_t id, struct row *row,
+                struct users_answer *ret_answer);
+bool users_check_email(const struct applying *entry, const struct user_row *user,
+                       struct users_answer *ret_answer);
+/* `old_bytes` is what the user added to its directory before, or 0 if it is new. */
+bool users_check_quota(const struct applying *entry, const struct user_row *user,
+                       uint64_t old_bytes, struct users_answer *ret_answer);
+
+/* --- ids.c ------------------------------------------------------------------------------------ */
+
+/* Returns the id for the user or group that the entry creates, or 0 if none is left. */
+static inline uint64_t ids_next(const struct applying *entry, enum item_type type)
+{
+    uint64_t last = type == ITEM_USER ? entry->directory.last_id : entry->directory.last_group;
+    return entry->kept_id != 0 ? entry->kept_id : view_next_id(entry->view, last);
+}
+
+struct users_answer ids_reserve(struct applying *entry);
+struct users_answer ids_keep(struct applying *entry);
+
+/* --- write.c ---------------------------------------------------------------------------------- */
+
+/* Returns true if the document or the operations, and the change of members, are well formed. */
+bool scim_command_valid(const struct users_scim *command);
+/* Carries out a command of any size, or rejects it if it is invalid. */
+struct users_answer scim_write(struct applying *entry, const struct users_scim *command);
+
+/* --- members.c and groups.c ------------------------------------------------------------------- */
+
+/*
+ * These three begin a change of members, so each must be the last thing that a command does.
+ * groups_store takes the group's row, with version 0 if it is new, its new document, and a valid
+ * change of members. members_delete removes a user or a group from its groups, and deletes it. For
+ * an ERASE it goes on with erasure_next.
+ */
+struct users_answer groups_store(struct applying *entry, struct group_row group,
+                                 struct bytes document, struct bytes members);
+struct users_answer groups_delete(struct applying *entry, const struct group_row *group);
+void members_delete(struct applying *entry, uint64_t ref);
+/* Continues that change, if there is one, for about `budget` of work. The first call takes the
+ * command's answer. Returns true when nothing is left, and `answer` is then the final one. */
+bool members_continue(struct applying *entry, uint64_t budget, struct users_answer *answer);
+void members_work_free(struct members_work *work); /* It accepts NULL. */
+/* Returns about the most work that the command's change of members can cost in this version. */
+uint64_t members_cost(const struct state_view *view, const struct users_command *command);
+
+/* Deletes at most `most` rows that deleted groups have left. */
+void groups_sweep(struct state_view *view, uint32_t most);
+/* Counts the rows of TABLE_MEMBERS that deleted groups have left in a directory. Returns false if
+ * one of these groups also exists. */
+bool groups_count_dead(const struct state_view *view, uint64_t directory, uint64_t *ret_members);
+/* Asserts that a membership or departure agrees with the other rows. It ignores other tables. */
+void groups_check(const struct state_view *view, const struct row *row);
+
+/* --- stages.c --------------------------------------------------------------------------------- */
+
+struct users_answer stages_store(struct applying *entry);
+struct users_answer stages_finish(struct applying *entry);
+/* Deletes the parts of the entry's FINISH. */
+void stages_drop(struct applying *entry);
+/* Deletes at most `most` expired parts, and returns how many. */
+uint32_t stages_sweep(struct state_view *view, uint32_t most);
+
+#endif

@@ -1,0 +1,218 @@
+/*
+ * The commands on users. The order of their checks is part of the replicated state:
+ *
+ *   1. REJECTED: an id that no user can have; for CREATE, invalid texts or no id left.
+ *   2. NOT_FOUND, then CONDITION_FAILED: of the user, or for CREATE of the directory.
+ *   3. REJECTED: invalid texts. Then EMAIL_TAKEN. A text that stays as it is passes both.
+ *   4. SCIM_REFUSED, if the user's document would be too large.
+ *   5. OVER_LIMIT, if the directory would grow beyond its quota.
+ *
+ * A command that changes nothing leaves the user's version as it was.
+ */
+#include "raft/directory/history/history_private.h"
+#include "raft/directory/language/document.h"
+#include "raft/directory/scim/scim_private.h"
+#include "raft/directory/store/person.h"
+#include "raft/directory/store/values.h"
+#include "raft/directory/webhooks/webhooks_private.h"
+
+/* Emails are unique apart from ASCII case, but indexed by their folded text. One that this many
+ * others share counts as taken, so that no client can make the check slow. */
+#define ALIKE_EMAILS_MAX 64u
+
+static struct user_texts texts_of(const struct user_row *user)
+{
+    return (struct user_texts){.name = user->name, .email = user->email};
+}
+
+/* The first release asked only for one `@` inside an email. Its logs, which precede all tombstones,
+ * must give the results that they gave there. */
+static bool is_email(const struct applying *entry, struct bytes value)
+{
+    if (value.len == 0 || entry->directory.floor != 0)
+        return value.len == 0 || user_email_valid(value);
+    size_t ats = 0;
+    for (size_t i = 0; i < value.len; i++)
+        ats += value.at[i] == '@';
+    return ats == 1 && value.at[0] != '@' && value.at[value.len - 1] != '@' &&
+           value.len <= USER_EMAIL_BYTES_MAX && json_utf8_valid(value);
+}
+
+/* The checks below return false if the command is refused, and `ret_answer` then says why. */
+static bool refuse(struct users_answer *ret_answer, struct users_answer answer)
+{
+    *ret_answer = answer;
+    return false;
+}
+
+static bool check_conditions(const struct applying *entry, uint64_t id, uint64_t etag,
+                             struct users_answer *ret_answer)
+{
+    return conditions_hold(&entry->command->if_match, &entry->command->if_none_match,
+                           etag + entry->directory.etag_base) ||
+           refuse(ret_answer, ANSWER(USERS_CONDITION_FAILED, condition_failed, id, etag));
+}
+
+bool users_check_email(const struct applying *entry, const struct user_row *user,
+                       struct users_answer *ret_answer)
+{
+    const struct state_view *view = entry->view;
+    if (user->email.len == 0)
+        return true;
+    struct user_row other = {.id = 0};
+    for (uint64_t others = 0;
+         values_next_by_email(view, user->directory, user->email, other.id, &other);) {
+        if (other.id == user->id)
+            continue;
+        if (person_has_email(&other, user->email) ||
+            (++others == ALIKE_EMAILS_MAX && view->counters.format >= STATE_FORMAT_ROWS))
+            return refuse(ret_answer, ANSWER(USERS_EMAIL_TAKEN, email_taken, other.id));
+    }
+    return true;
+}
+
+bool users_find(const struct applying *entry, uint64_t id, struct row *row,
+                struct users_answer *ret_answer)
+{
+    bool is_user = row->table == TABLE_USERS;
+    if (id > USER_ID_MAX)
+        return refuse(ret_answer, ANSWER(USERS_REJECTED, rejected, 0));
+    if (!view_get(entry->view, row))
+        return refuse(ret_answer, ANSWER(USERS_NOT_FOUND, not_found, id));
+    if (is_user && entry->view->counters.format >= STATE_FORMAT_ROWS &&
+        values_settle_name(entry->view, &row->user))
+        (void)view_get(entry->view, row);
+    return check_conditions(entry, id, is_user ? row->user.version : row->group.version,
+                            ret_answer);
+}
+
+bool users_check_quota(const struct applying *entry, const struct user_row *user,
+                       uint64_t old_bytes, struct users_answer *ret_answer)
+{
+    uint64_t used = entry->directory.bytes, quota = entry->directory.quota_bytes;
+    uint64_t bytes = quota > 0 ? used - old_bytes + change_user_bytes(user) : 0;
+    return bytes <= larger(quota, used) ||
+           refuse(ret_answer, ANSWER(USERS_OVER_LIMIT, over_limit, used, quota));
+}
+
+/* Returns the flags of a plain user: it is named by its id if another user has its email as name.
+ */
+static uint64_t plain_flags(const struct state_view *view, const struct user_row *user)
+{
+    bool reserved;
+    if (user->email.len == 0 || view->counters.format < STATE_FORMAT_ROWS)
+        return 0;
+    uint64_t owner = values_owner(view, user->directory, ITEM_USER, user->email, &reserved);
+    return owner != 0 && owner != user->id ? PERSON_NAMED_BY_ID : 0;
+}
+
+/* A new email may be one that the user has already, so the two elements become one. */
+static void merge_emails(struct user_row *user)
+{
+    static uint8_t merged[RESOURCE_DOCUMENT_BYTES_MAX], texts[USER_TEXTS_BYTES_MAX];
+    struct writer out = writer_of(merged, sizeof(merged));
+    if (patch_merge(user->document, &out) != PATCH_DONE || out.bad ||
+        writer_len(&out) == user->document.len)
+        return;
+    user->document = writer_bytes(&out);
+    person_derive(user, texts);
+}
+
+/* Stores a user that has new texts, if the limits allow it. `old_row` is NULL for a new one. */
+static bool store(struct applying *entry, struct row *row, const struct row *old_row,
+                  struct users_answer *ret_answer)
+{
+    const struct user_row *old = old_row != NULL ? &old_row->user : NULL;
+    static uint8_t edited[2 * RESOURCE_DOCUMENT_BYTES_MAX];
+    struct writer out = writer_of(edited, sizeof(edited));
+    struct user_row *user = &row->user;
+    if (old == NULL || old->document.len == 0)
+        user->flags = plain_flags(entry->view, user);
+    else
+        user->document = person_put_edited(&out, old, texts_of(user));
+    size_t size = user->document.len > 0 ? person_bytes(user->document) : 0;
+    if (size > PERSON_BYTES_MAX)
+        return refuse(ret_answer,
+                      ANSWER(USERS_SCIM_REFUSED, scim_refused, .refusal = SCIM_TOO_LARGE));
+    if (size > 0 && old != NULL && !bytes_equal(old->email, user->email) &&
+        entry->view->counters.format >= STATE_FORMAT_BOUNDS)
+        merge_emails(user);
+    uint64_t old_bytes = old != NULL ? change_user_bytes(old) : 0;
+    if (!users_check_quota(entry, user, old_bytes, ret_answer))
+        return false;
+    change_apply(entry, old_row, row);
+    return true;
+}
+
+struct users_answer users_create(struct applying *entry)
+{
+    const struct user_texts *texts = &entry->command->create.texts;
+    uint64_t id = ids_next(entry, ITEM_USER);
+    struct row row = ROW(TABLE_USERS, user, .directory = entry->directory.number, .id = id,
+                         .name = texts->name, .email = texts->email, .created_ms = entry->time_ms);
+    struct users_answer answer;
+    if (!user_name_valid(texts->name) || !is_email(entry, texts->email) || id == 0)
+        return ANSWER(USERS_REJECTED, rejected, 0);
+    if (!check_conditions(entry, 0, entry->directory.changed, &answer) ||
+        !users_check_email(entry, &row.user, &answer) || !store(entry, &row, NULL, &answer))
+        return answer;
+    entry->directory.last_id = larger(entry->directory.last_id, id);
+    return ANSWER(USERS_CREATED, created, id, row.user.version);
+}
+
+/* A REPLACE is a patch that sets every text. */
+struct users_answer users_change(struct applying *entry, struct users_patch patch)
+{
+    struct users_answer answer;
+    struct row row = ROW(TABLE_USERS, user, .directory = entry->directory.number, .id = patch.id);
+    if ((patch.sets & ~USERS_SETS_ALL) != 0)
+        return ANSWER(USERS_REJECTED, rejected, patch.id <= USER_ID_MAX ? patch.id : 0);
+    if (!users_find(entry, patch.id, &row, &answer))
+        return answer;
+    struct row old = row;
+    if ((patch.sets & USERS_SETS(USER_TEXT_name)) != 0)
+        row.user.name = patch.texts.name;
+    if ((patch.sets & USERS_SETS(USER_TEXT_email)) != 0)
+        row.user.email = patch.texts.email;
+    bool new_name = !bytes_equal(row.user.name, old.user.name);
+    bool new_email = !bytes_equal(row.user.email, old.user.email);
+    if ((new_name && !user_name_valid(row.user.name)) ||
+        (new_email && !is_email(entry, row.user.email)))
+        return ANSWER(USERS_REJECTED, rejected, patch.id);
+    if (new_email && !users_check_email(entry, &row.user, &answer))
+        return answer;
+    if ((new_name || new_email) && !store(entry, &row, &old, &answer))
+        return answer;
+    bool inactive = person_simple(&row.user).inactive;
+    if (entry->command->kind == USERS_REPLACE)
+        return ANSWER(USERS_REPLACED, replaced, patch.id, row.user.version, inactive);
+    (void)view_get(entry->view, &row); /* Storing has moved the texts that the row borrowed. */
+    return ANSWER(USERS_PATCHED, patched, patch.id, row.user.version, texts_of(&row.user),
+                  inactive);
+}
+
+struct users_answer users_delete(struct applying *entry)
+{
+    uint64_t id = entry->command->delete.id;
+    struct row row = ROW(TABLE_USERS, user, .directory = entry->directory.number, .id = id);
+    struct users_answer answer;
+    if (!users_find(entry, id, &row, &answer))
+        return answer;
+    members_delete(entry, ref_of(ITEM_USER, id));
+    return ANSWER(USERS_DELETED, deleted, id);
+}
+
+/* A user that was deleted before can be erased too, and erasing it again does no harm. */
+struct users_answer users_erase(struct applying *entry)
+{
+    uint64_t id = entry->command->erase.id;
+    struct row row = ROW(TABLE_USERS, user, .directory = entry->directory.number, .id = id);
+    struct users_answer answer;
+    if (!users_find(entry, id, &row, &answer) &&
+        (answer.kind != USERS_NOT_FOUND || id > entry->directory.last_id))
+        return answer;
+    replies_begin_scrub(entry->state);
+    webhooks_forget_answers(entry->view, entry->directory.name);
+    members_delete(entry, ref_of(ITEM_USER, id));
+    return ANSWER(USERS_DELETED, deleted, id);
+}

@@ -1,0 +1,426 @@
+/*
+ * Loading rows that come from Redis, a peer or a backup. They are not trusted. Each is validated
+ * alone, and adds to a tally of its directory. At the end each directory is compared with its
+ * tally, so that step does not grow with the number of users.
+ */
+#include <errno.h>
+#include <string.h>
+
+#include "raft/directory/admin/admin_private.h"
+#include "raft/directory/history/history_private.h"
+#include "raft/directory/language/document.h"
+#include "raft/directory/language/event.h"
+#include "raft/directory/scim/scim_private.h"
+#include "raft/directory/state.h"
+#include "raft/directory/store/person.h"
+#include "raft/directory/store/valid.h"
+#include "raft/directory/webhooks/webhooks_private.h"
+
+#define ENTRIES_MAX (UINT64_C(1) << 63) /* Below this, no counter overflows. */
+
+/* What the rows of one directory add up to. */
+struct load_tally {
+    uint64_t bytes, last_id, last_group, changed; /* `bytes` includes deleted groups' members. */
+    uint64_t keys, keys_bytes, keys_first;        /* The last counts only if `keys` is not 0. */
+    uint64_t last_event;
+    uint64_t owners; /* the rows of TABLE_DIRECTORIES and TABLE_GARBAGE that have its number */
+};
+
+static struct load_tally tally_get(const struct state *state, uint64_t directory)
+{
+    struct load_tally tally = {0};
+    struct bytes stored;
+    if (map_get(&state->load.tallies, bytes_of(&directory, sizeof(directory)), &stored))
+        memcpy(&tally, stored.at, sizeof(tally));
+    return tally;
+}
+
+static void tally_put(struct state *state, uint64_t directory, const struct load_tally *tally)
+{
+    (void)map_put(&state->load.tallies, bytes_of(&directory, sizeof(directory)),
+                  bytes_of(tally, sizeof(*tally)));
+}
+
+/* Notes an index, or a number that rises by at most 1 with each entry. It returns true. */
+static bool took_entries(struct state *state, uint64_t number)
+{
+    state->load.entries = larger(state->load.entries, number);
+    return true;
+}
+
+/* Notes the last ids of a directory. It returns true, so that it fits into a chain of checks. */
+static bool gave_ids(struct state *state, uint64_t last_id, uint64_t last_group)
+{
+    state->load.ids = larger(state->load.ids, larger(last_id, last_group));
+    return true;
+}
+
+/* --- one row ---------------------------------------------------------------------------------- */
+
+static bool is_answer(struct state *state, struct bytes encoded)
+{
+    struct users_answer answer;
+    if (users_answer_decode(encoded, &answer) != 0 || answer.index == 0 ||
+        answer.kind == USERS_ID_REUSED)
+        return false;
+    const struct token_info *token = &answer.token.info;
+    const struct directory_info *directory = &answer.directory.info;
+    return (answer.kind != USERS_PATCHED || user_texts_fit(&answer.patched.texts)) &&
+           (answer.kind != USERS_DIRECTORY || (directory_name_valid(directory->name) &&
+                                               directory_text_valid(directory->display_name) &&
+                                               directory_text_valid(directory->customer_id))) &&
+           (answer.kind != USERS_TOKEN ||
+            valid_token(token->name, token->role, token->directory)) &&
+           (answer.kind != USERS_WEBHOOK_DONE ||
+            answer.webhook_done.secret.len <= WEBHOOK_SECRET_BYTES) &&
+           (answer.kind != USERS_CUSTOMER_TAKEN ||
+            directory_name_valid(answer.customer_taken.directory)) &&
+           (answer.kind != USERS_DENIED ||
+            (answer.denied.denial > DENIAL_NONE && answer.denied.denial <= DENIAL_ROLE)) &&
+           took_entries(state, answer.index);
+}
+
+static bool add_user(struct state *state, const struct user_row *user)
+{
+    if (!valid_user(user))
+        return false;
+    struct load_tally tally = tally_get(state, user->directory);
+    tally.bytes += change_user_bytes(user);
+    tally.last_id = larger(tally.last_id, user->id);
+    tally.changed = larger(tally.changed, user->version);
+    tally_put(state, user->directory, &tally);
+    return true;
+}
+
+/* Counts a row that names a group, and that entry `version` wrote. */
+static bool add_of_group(struct state *state, uint64_t directory, uint64_t group, uint64_t version,
+                         uint64_t bytes)
+{
+    struct load_tally tally = tally_get(state, directory);
+    tally.bytes += bytes;
+    tally.last_group = larger(tally.last_group, group);
+    tally_put(state, directory, &tally);
+    return valid_id(group) && version > 0 && took_entries(state, version);
+}
+
+static bool add_tombstone(struct state *state, const struct tombstone_row *tombstone)
+{
+    if (tombstone->external_id.len > RESOURCE_DOCUMENT_BYTES_MAX)
+        return false;
+    if (tombstone->type == ITEM_GROUP)
+        return add_of_group(state, tombstone->directory, tombstone->id, tombstone->version, 0);
+    struct load_tally tally = tally_get(state, tombstone->directory);
+    tally.last_id = larger(tally.last_id, tombstone->id);
+    tally.changed = larger(tally.changed, tombstone->version);
+    tally_put(state, tombstone->directory, &tally);
+    return valid_id(tombstone->id) && tombstone->version > 0 && tombstone->type == ITEM_USER;
+}
+
+static bool add_key(struct state *state, const struct keyed_row *key)
+{
+    struct keyed_row other;
+    if (key->key.len != sizeof(struct request_id) || key->fingerprint.len != key->key.len ||
+        key->sequence >= ENTRIES_MAX || !is_answer(state, key->answer) ||
+        replies_find_key(&state->view, key->directory, key->key, &other))
+        return false;
+    struct load_tally tally = tally_get(state, key->directory);
+    if (tally.keys == 0 || key->sequence < tally.keys_first)
+        tally.keys_first = key->sequence;
+    tally.keys = larger(tally.keys, key->sequence + 1);
+    tally.keys_bytes += replies_text_bytes(key->answer);
+    tally_put(state, key->directory, &tally);
+    return true;
+}
+
+static bool is_actor(struct bytes name)
+{
+    return name.len == 0 || valid_token(name, TOKEN_READ, (struct bytes){0});
+}
+
+/* Counts a row that has a sequence number of an event, or 0. */
+static bool add_sequence(struct state *state, uint64_t directory, uint64_t sequence,
+                         uint64_t version)
+{
+    struct load_tally tally = tally_get(state, directory);
+    tally.last_event = larger(tally.last_event, sequence);
+    tally_put(state, directory, &tally);
+    return took_entries(state, version);
+}
+
+static bool add_event(struct state *state, const struct event_row *event)
+{
+    return event_type_name(event->type) != NULL && is_actor(event->actor) &&
+           (event->document.len == 0 || (document_valid(event->document) && event->group == 0)) &&
+           (event->group == 0 || (ref_type(event->group) == ITEM_GROUP && event->ref != 0)) &&
+           valid_id(event->sequence) && event->version > 0 &&
+           add_sequence(state, event->directory, event->sequence, event->version);
+}
+
+static bool add_expired(struct state *state, const struct expired_row *row)
+{
+    return valid_id(row->sequence) && row->version > 0 &&
+           add_sequence(state, row->directory, row->sequence, row->version);
+}
+
+static bool add_lost_type(struct state *state, const struct lost_type_row *row)
+{
+    return event_type_name(row->type) != NULL &&
+           add_sequence(state, row->directory, row->sequence, row->version);
+}
+
+/* These two give their directory a tally, so that it must exist. */
+static bool add_profile(struct state *state, const struct profile_row *profile)
+{
+    return directory_text_valid(profile->display_name) &&
+           directory_text_valid(profile->customer_id) &&
+           add_sequence(state, profile->directory, 0, profile->erased);
+}
+
+static bool add_refusal(struct state *state, const struct refusal_row *row)
+{
+    struct refusal refusal = refusals_of_row(row);
+    return refusal_fits(&refusal) && add_sequence(state, row->directory, 0, 0);
+}
+
+static bool is_endpoint(const struct webhook_row *row)
+{
+    return valid_id(row->id) && row->url.len <= WEBHOOK_URL_BYTES_MAX && row->batch >= 1 &&
+           row->batch <= WEBHOOK_BATCH_MAX && row->paused <= WEBHOOK_BY_410 &&
+           row->secret.len == WEBHOOK_SECRET_BYTES && row->old_secret.len <= WEBHOOK_SECRET_BYTES &&
+           webhook_headers_valid(row->headers) &&
+           (row->directory.len == 0 || directory_name_valid(row->directory));
+}
+
+/* Sequence numbers that are at most `answers_max` apart never share a slot of the lookup. */
+static bool add_answer(struct state *state, const struct answer_row *answer)
+{
+    struct answer_row other;
+    if (answer->request.len != sizeof(struct request_id) || answer->sequence >= ENTRIES_MAX ||
+        !is_answer(state, answer->answer) || replies_find(state, answer->request, &other))
+        return false;
+    if (state->load.answers == 0 || answer->sequence < state->answers_first)
+        state->answers_first = answer->sequence;
+    state->load.answers = larger(state->load.answers, answer->sequence + 1);
+    if (state->load.answers - state->answers_first > state->answers_max)
+        return false;
+    replies_count(state, answer);
+    return true;
+}
+
+static bool add_counters(struct state *state, const struct counters_row *counters)
+{
+    state->view.counters = *counters;
+    return counters->id == 0 && took_entries(state, counters->removals_floor) &&
+           took_entries(state, larger(counters->history, counters->erased)) &&
+           counters->unscrubbed <= counters->answers;
+}
+
+static bool is_directory(const struct directory_row *directory)
+{
+    return directory_name_valid(directory->name) && directory->last_event <= USER_ID_MAX &&
+           directory->history_days <= DIRECTORY_HISTORY_DAYS_MAX &&
+           directory->loaded <= directory->created && directory->etag_base < ENTRIES_MAX;
+}
+
+static bool add_removed(struct state *state, const struct removed_row *removed)
+{
+    return directory_name_valid(removed->name) && removed->last_event <= USER_ID_MAX &&
+           took_entries(state, removed->version) &&
+           gave_ids(state, removed->last_id, removed->last_group);
+}
+
+static bool add_removal(struct state *state, const struct removal_row *removal)
+{
+    return directory_name_valid(removal->name) && removal->version > 0 &&
+           is_actor(removal->actor) && directory_text_valid(removal->customer_id) &&
+           took_entries(state, removal->version);
+}
+
+/* Validates and counts a row whose key is new. */
+static bool add(struct state *state, const struct row *row)
+{
+    switch (row->table) {
+    case TABLE_COUNTERS:
+        return add_counters(state, &row->counters);
+    case TABLE_DIRECTORIES:
+        return is_directory(&row->directory);
+    case TABLE_REMOVED:
+        return add_removed(state, &row->removed);
+    case TABLE_REMOVALS:
+        return add_removal(state, &row->removal);
+    case TABLE_TOKENS:
+        state->load.tokens = larger(state->load.tokens, row->token.id);
+        return valid_id(row->token.id) &&
+               valid_token(row->token.name, row->token.role, row->token.directory);
+    case TABLE_SECRETS:
+        state->load.tokens = larger(state->load.tokens, row->secret.token);
+        return row->secret.hash.len == TOKEN_HASH_BYTES;
+    case TABLE_GARBAGE:
+        return true;
+    case TABLE_USERS:
+        return add_user(state, &row->user);
+    case TABLE_TOMBSTONES:
+        return add_tombstone(state, &row->tombstone);
+    case TABLE_KEYS:
+        return add_key(state, &row->keyed);
+    case TABLE_ANSWERS:
+        return add_answer(state, &row->answer);
+    case TABLE_GROUPS:
+        return document_valid(row->group.document) &&
+               add_of_group(state, row->group.directory, row->group.id, row->group.version,
+                            row->group.document.len);
+    case TABLE_MEMBERS:
+        return valid_id(ref_id(row->member.member)) &&
+               add_of_group(state, row->member.directory, row->member.group, row->member.version,
+                            MEMBERSHIP_BYTES);
+    case TABLE_DEPARTURES:
+        return valid_id(ref_id(row->departure.member)) &&
+               add_of_group(state, row->departure.directory, row->departure.group,
+                            row->departure.version, 0);
+    case TABLE_DEAD_GROUPS:
+        return add_of_group(state, row->dead_group.directory, row->dead_group.id, 1, 0);
+    case TABLE_TEXTS:
+        return user_texts_fit(&(struct user_texts){row->text.name, row->text.email}) &&
+               took_entries(state, row->text.version);
+    case TABLE_EVENTS:
+        return add_event(state, &row->event);
+    case TABLE_EXPIRED:
+        return add_expired(state, &row->expired);
+    case TABLE_LOST_TYPES:
+        return add_lost_type(state, &row->lost_type);
+    case TABLE_WEBHOOKS:
+        return is_endpoint(&row->webhook) &&
+               took_entries(state, larger(row->webhook.id, row->webhook.version));
+    case TABLE_POSITIONS:
+        return webhooks_lane_valid(row->position.name, row->position.text);
+    case TABLE_PROFILES:
+        return add_profile(state, &row->profile);
+    case TABLE_REFUSALS:
+        return add_refusal(state, &row->refusal);
+    case TABLE_LOADS:
+        return row->load.version > 0 &&
+               add_sequence(state, row->load.directory, 0, row->load.version);
+    case TABLE_GUESTS:
+        return valid_guest(&row->guest) && add_sequence(state, row->guest.directory, 0, 0);
+    case TABLE_STAGES:
+        break;
+    }
+    return true; /* A new table has no rules beyond the types of its fields until it gets a case. */
+}
+
+/* Indexing reads the document of a row. */
+static bool has_valid_document(const struct row *row)
+{
+    return row->table == TABLE_USERS
+               ? person_valid(&row->user)
+               : row->table != TABLE_GROUPS || document_valid(row->group.document);
+}
+
+int state_load(struct state *state, const struct row *row)
+{
+    struct state_view *view = &state->view;
+    uint64_t digest = view->rows.digest;
+    struct row known = *row;
+    if (row->table != TABLE_DIRECTORIES && view_get(view, &known)) {
+        if (!view_fits(row) || !has_valid_document(row))
+            return -EBADMSG;
+        view_put(view, row);
+        return view->rows.digest == digest ? 0 : -EBADMSG; /* A repeated row must be the same. */
+    }
+    if (!add(state, row))
+        return -EBADMSG;
+    if (row->table != TABLE_COUNTERS) /* A new state has the row of `default` already. */
+        (row->table == TABLE_DIRECTORIES ? view_put : view_add)(view, row);
+    return 0;
+}
+
+/* --- all rows --------------------------------------------------------------------------------- */
+
+/* Compares a directory with its tally, and sets its sums. */
+static bool settle(struct state *state, const struct directory_row *old,
+                   const struct load_tally *tally)
+{
+    struct directory_row now = *old;
+    uint64_t dead;
+    if (!groups_count_dead(&state->view, now.number, &dead))
+        return false;
+    now.bytes = tally->bytes - dead * MEMBERSHIP_BYTES;
+    now.keys_bytes = tally->keys_bytes;
+    if (now.bytes != old->bytes || now.keys_bytes != old->keys_bytes)
+        directory_put(&state->view, &now);
+    return (now.number == 0) == bytes_equal(now.name, bytes_of_text(DIRECTORY_DEFAULT)) &&
+           now.last_id >= tally->last_id && now.changed >= tally->changed &&
+           now.last_group >= tally->last_group && now.last_event >= tally->last_event &&
+           gave_ids(state, now.last_id, now.last_group) &&
+           now.keys >= larger(tally->keys, now.keys_first) &&
+           (tally->keys == 0 || now.keys_first <= tally->keys_first) &&
+           (state->view.counters.format >= STATE_FORMAT_BOUNDS ||
+            now.keys - now.keys_first <= state_limit(state, STATE_KEYS_MAX)) &&
+           !view_get(&state->view, &ROW(TABLE_LOADS, load, .directory = now.number)) &&
+           took_entries(state, larger(now.departures_floor, now.keys)) &&
+           took_entries(state, larger(now.created, larger(now.changed, now.floor)));
+}
+
+/* Settles the rows of TABLE_DIRECTORIES or TABLE_GARBAGE. No two may have the same number. */
+static bool settle_all(struct state *state, enum table table)
+{
+    struct map_range range = view_range(&state->view, &(struct row){.table = table}, 0);
+    struct map_cursor cursor;
+    for (struct row row; view_first_row(&state->view, range, &cursor, &row); range.first++) {
+        uint64_t number = table == TABLE_GARBAGE ? row.garbage.directory : row.directory.number;
+        struct load_tally tally = tally_get(state, number);
+        if (++tally.owners > 1 || number > state->view.counters.directories ||
+            (table == TABLE_DIRECTORIES && !settle(state, &row.directory, &tally)))
+            return false;
+        tally_put(state, number, &tally);
+    }
+    return true;
+}
+
+int state_load_end(struct state *state, uint64_t index)
+{
+    struct state_view *view = &state->view;
+    const struct counters_row *counters = &view->counters;
+    struct map_range garbage = view_range(view, &(struct row){.table = TABLE_GARBAGE}, 0);
+    bool is_valid =
+        settle_all(state, TABLE_DIRECTORIES) && settle_all(state, TABLE_GARBAGE) &&
+        state->load.tallies.count == directory_count(view) + garbage.end - garbage.first &&
+        counters->answers == state->load.answers &&
+        counters->answers - state->answers_first == state->answers.count &&
+        counters->tokens >= state->load.tokens &&
+        took_entries(state, larger(counters->id_base, counters->directories)) &&
+        took_entries(state, larger(counters->tokens, counters->answers)) &&
+        state->load.entries <= index && index < ENTRIES_MAX &&
+        counters->id_lead <= USERS_KEPT_ID_MAX && state->load.ids <= index + counters->id_lead;
+    map_drop(&state->load.tallies);
+    view->index = index;
+    return is_valid ? 0 : -EBADMSG;
+}
+
+/* A state is sound if its rows load, and give the same state. */
+void state_check(const struct state *state)
+{
+    const struct state_view *view = &state->view;
+    struct state *copy = state_new(state->answers_max);
+    struct row row = {.table = TABLE_COUNTERS, .counters = view->counters};
+    struct map_cursor cursor;
+    map_seek(&cursor, &view->rows, (struct map_range){0, view->rows.count});
+    do {
+        struct answer_row found;
+        int result = state_load(copy, &row);
+        assert(result == 0 && row_is_well_formed(&row));
+        assert(row.table != TABLE_ANSWERS || replies_find(state, row.answer.request, &found));
+        assert(row.table != TABLE_SECRETS ||
+               view_get(view, &ROW(TABLE_TOKENS, token, .id = row.secret.token)));
+        groups_check(view, &row);
+    } while (view_next(&cursor, &row));
+    int result = state_load_end(copy, view->index);
+    assert(result == 0 && copy->view.rows.digest == view->rows.digest);
+
+    assert(copy->answers_first == state->answers_first);
+    assert(copy->answers_bytes == state->answers_bytes);
+    assert(copy->answers.count == state->answers.count);
+    state_free(copy);
+    lookup_check(&state->answers);
+    view_check(view, UINT32_MAX);
+}

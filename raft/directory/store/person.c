@@ -1,0 +1,229 @@
+#include "raft/directory/store/person.h"
+
+#include "raft/directory/language/document.h"
+
+/* --- reading ---------------------------------------------------------------------------------- */
+
+/* Returns the primary element of `emails`, or else the first. */
+static struct bytes shown_email(struct bytes emails)
+{
+    struct bytes first = {0}, element;
+    for (struct reader in = reader_of(emails); document_next_element(&in, emails, &element);) {
+        if (bytes_begin(document_member(element, "primary"), "true"))
+            return element;
+        if (first.len == 0)
+            first = element;
+    }
+    return first;
+}
+
+/* Appends the text of a JSON string, or as many whole characters of it as fit. */
+static void put_cut(struct writer *out, struct bytes string)
+{
+    static uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX];
+    struct writer texts = writer_of(buffer, sizeof(buffer));
+    put_raw(out, json_utf8_cut(document_text(string, &texts), writer_room(out)));
+}
+
+static bool has_text(struct bytes string)
+{
+    return bytes_begin(string, "\"") && string.len > 2;
+}
+
+static void put_name(struct writer *out, struct bytes document)
+{
+    struct bytes display = document_member(document, "displayName"),
+                 name = document_member(document, "name");
+    struct bytes given = document_member(name, "givenName"),
+                 family = document_member(name, "familyName");
+    if (bytes_begin(display, "\"")) {
+        put_cut(out, display);
+    } else if (has_text(document_member(name, "formatted"))) {
+        put_cut(out, document_member(name, "formatted"));
+    } else if (has_text(given) && has_text(family)) {
+        static uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX];
+        struct writer both = writer_of(buffer, sizeof(buffer));
+        put_raw(&both, bytes_of(given.at, given.len - 1));
+        put_text(&both, " ");
+        put_raw(&both, bytes_from(family, 1));
+        put_cut(out, writer_bytes(&both));
+    } else {
+        put_cut(out, has_text(given)    ? given
+                     : has_text(family) ? family
+                                        : document_member(document, "userName"));
+    }
+}
+
+/* Returns the address of an element of `emails`. It is empty if it is too long for /users. */
+static struct bytes address_of(struct bytes element, uint8_t buffer[USER_EMAIL_BYTES_MAX])
+{
+    struct writer out = writer_of(buffer, USER_EMAIL_BYTES_MAX);
+    struct reader in = reader_of(document_member(element, "value"));
+    work_meter += 100;
+    json_get_string(&in, &out);
+    return bytes_of(buffer, in.bad ? 0 : writer_len(&out));
+}
+
+struct user person_simple(const struct user_row *user)
+{
+    return (struct user){.id = user->id,
+                         .index = user->version,
+                         .texts = {user->name, user->email},
+                         .inactive = (user->flags & PERSON_INACTIVE) != 0};
+}
+
+uint64_t person_reserved_for(struct bytes name)
+{
+    struct bytes prefix = bytes_of_text(PERSON_NAME_PREFIX);
+    if (name.len <= prefix.len || user_text_compare(bytes_of(name.at, prefix.len), prefix) != 0)
+        return 0;
+    uint64_t ref = ref_read(bytes_from(name, prefix.len));
+    return ref_type(ref) == ITEM_USER ? ref_id(ref) : 0;
+}
+
+struct bytes person_active(struct bytes document)
+{
+    return document_member(document, "active");
+}
+
+size_t person_bytes(struct bytes document)
+{
+    size_t len = person_active(document).len;
+    bool is_boolean = len > 0 && len <= sizeof("false") - 1;
+    return document.len - (is_boolean ? sizeof(",\"active\":") - 1 + len : 0);
+}
+
+void person_derive(struct user_row *user, uint8_t texts[USER_TEXTS_BYTES_MAX])
+{
+    struct writer name = writer_of(texts, USER_NAME_BYTES_MAX);
+    put_name(&name, user->document);
+    user->name = writer_bytes(&name);
+    struct bytes shown = shown_email(document_member(user->document, "emails"));
+    user->email = address_of(shown, texts + USER_NAME_BYTES_MAX);
+    if (!user_email_valid(user->email))
+        user->email.len = 0;
+    user->flags = bytes_begin(person_active(user->document), "false") ? PERSON_INACTIVE : 0;
+}
+
+bool person_valid(const struct user_row *user)
+{
+    uint8_t texts[USER_TEXTS_BYTES_MAX];
+    struct user_row derived = *user;
+    if (user->document.len == 0)
+        return user->flags == 0 || user->flags == PERSON_NAMED_BY_ID;
+    if (!document_valid(user->document) || !has_text(document_member(user->document, "userName")))
+        return false;
+    person_derive(&derived, texts);
+    return bytes_equal(derived.name, user->name) && bytes_equal(derived.email, user->email) &&
+           derived.flags == user->flags;
+}
+
+bool person_has_email(const struct user_row *user, struct bytes email)
+{
+    uint8_t buffer[USER_EMAIL_BYTES_MAX];
+    struct bytes emails = document_member(user->document, "emails"), element;
+    for (struct reader in = reader_of(emails); document_next_element(&in, emails, &element);)
+        if (user_text_compare(address_of(element, buffer), email) == 0)
+            return true;
+    return user_text_compare(user->email, email) == 0;
+}
+
+/* --- writing ---------------------------------------------------------------------------------- */
+
+static void put_new_emails(struct writer *out, struct bytes email)
+{
+    put_text(out, "[{\"value\":");
+    json_put_string(out, email);
+    put_text(out, ",\"type\":\"work\",\"primary\":true}]");
+}
+
+struct bytes person_put_plain(struct writer *out, const struct user_row *user, bool named_by_email)
+{
+    const uint8_t *start = out->at;
+    put_text(out, "{\"userName\":");
+    if (named_by_email) {
+        json_put_string(out, user->email);
+    } else {
+        put_text(out, "\"" PERSON_NAME_PREFIX);
+        put_decimal(out, user->id);
+        put_text(out, "\"");
+    }
+    put_text(out, ",\"displayName\":");
+    json_put_string(out, user->name);
+    if (user->email.len > 0) {
+        put_text(out, ",\"emails\":");
+        put_new_emails(out, user->email);
+    }
+    put_text(out, ",\"active\":true}");
+    return writer_since(out, start);
+}
+
+struct bytes person_put_with(struct writer *out, struct bytes object, const char *name,
+                             struct bytes value)
+{
+    const uint8_t *start = out->at;
+    struct bytes old = document_member(object, name);
+    struct reader in = reader_of(object);
+    struct json_member next;
+    const char *before = "{";
+    for (bool is_object = json_open_object(&in); is_object && json_next_member(&in, &next);) {
+        struct bytes kept = old.len > 0 && next.value.at == old.at ? value : next.value;
+        if (kept.len == 0)
+            continue;
+        put_text(out, before);
+        put_raw(out, next.key);
+        put_text(out, ":");
+        put_raw(out, kept);
+        before = ",";
+    }
+    if (old.len == 0 && value.len > 0) {
+        put_text(out, before);
+        json_put_string(out, bytes_of_text(name));
+        put_text(out, ":");
+        put_raw(out, value);
+    }
+    put_text(out, "}");
+    return writer_since(out, start);
+}
+
+struct bytes person_put_with_text(struct writer *out, struct bytes object, const char *name,
+                                  struct bytes text)
+{
+    uint8_t buffer[JSON_STRING_BYTES_MAX(USER_NAME_BYTES_MAX)];
+    struct writer string = writer_of(buffer, sizeof(buffer));
+    json_put_string(&string, text);
+    return person_put_with(out, object, name, writer_bytes(&string));
+}
+
+/* Writes `emails` with another address in the element that is shown. */
+static void put_emails(struct writer *out, struct bytes emails, struct bytes email)
+{
+    struct bytes shown = shown_email(emails);
+    if (shown.len == 0) {
+        put_new_emails(out, email);
+        return;
+    }
+    size_t offset = (size_t)(shown.at - emails.at);
+    put_raw(out, bytes_of(emails.at, offset));
+    (void)person_put_with_text(out, shown, "value", email);
+    put_raw(out, bytes_from(emails, offset + shown.len));
+}
+
+struct bytes person_put_edited(struct writer *out, const struct user_row *user,
+                               struct user_texts texts)
+{
+    uint8_t buffer[3 * RESOURCE_DOCUMENT_BYTES_MAX]; /* for the emails, and a document with them */
+    struct writer steps = writer_of(buffer, sizeof(buffer));
+    struct bytes document = user->document;
+    if (!bytes_equal(texts.email, user->email)) {
+        if (texts.email.len > 0)
+            put_emails(&steps, document_member(document, "emails"), texts.email);
+        document = person_put_with(&steps, document, "emails", writer_bytes(&steps));
+        assert(!steps.bad);
+    }
+    if (!bytes_equal(texts.name, user->name))
+        return person_put_with_text(out, document, "displayName", texts.name);
+    const uint8_t *start = out->at;
+    put_raw(out, document);
+    return writer_since(out, start);
+}

@@ -1,0 +1,139 @@
+/*
+ * Expiry in the tables that LAST (tables.h). The oldest rows of a directory go first, while they
+ * are too old, too many, or from STATE_FORMAT_BOUNDS on, too large together.
+ *
+ * An entry removes STATE_EXPIRE_AT_ONCE rows of a table, and beyond its bound in bytes as many as
+ * make up EXPIRE_BYTES. That is more than it can add, so a backlog shrinks. Departures and events
+ * make room for themselves (history/change.c), so they need only the former.
+ */
+#include <string.h>
+
+#include "raft/directory/language/key.h"
+#include "raft/directory/store/lost_events.h"
+#include "raft/directory/store/store_private.h"
+
+#define EXPIRE_BYTES MAP_VALUE_MAX
+#define DAY_MS       (UINT64_C(24) * 3600 * 1000)
+
+static uint64_t bytes_max(const struct state_view *view, const struct directory_row *directory)
+{
+    if (view->counters.format < STATE_FORMAT_BOUNDS)
+        return UINT64_MAX;
+    return directory->quota_bytes == 0
+               ? STATE_RETAINED_BYTES_UNLIMITED
+               : larger(directory->quota_bytes / STATE_RETAINED_PART, STATE_RETAINED_BYTES_MIN);
+}
+
+/* Gives the oldest of a directory's rows in the table, if it has any. */
+static bool find_oldest(const struct state_view *view, enum table table, uint64_t directory,
+                        struct row *row)
+{
+    memset(row, 0, sizeof(*row));
+    row->table = table;
+    row->garbage.directory = table_is_per_directory(table) ? directory : 0;
+    if (table != TABLE_DEPARTURES) { /* The keys of the others rise with their times. */
+        bool found = view_find_from(view, row, table_is_per_directory(table));
+        if (!found || table != TABLE_EVENTS || row->event.type != EVENT_LOST)
+            return found;
+        row->event.sequence++;
+        return view_find_from(view, row, 1);
+    }
+    uint8_t buffer[MAP_KEY_MAX], key[MAP_KEY_MAX];
+    struct writer prefix = view_index_key(buffer, INDEX_DEPARTURES, directory);
+    struct map_row first;
+    if (!map_find_from(&view->indexes, writer_bytes(&prefix), writer_len(&prefix), key, &first))
+        return false;
+    struct reader in = reader_of(bytes_from(first.key, writer_len(&prefix)));
+    row->departure.version = key_get_number(&in);
+    row->departure.group = key_get_number(&in);
+    row->departure.member = key_get_number(&in);
+    return view_get(view, row);
+}
+
+/* Each row counts for at least ROW_BYTES of `held`, so the rows seldom need to be counted. */
+static bool has_too_many(const struct state *state, const struct row *oldest, uint64_t held)
+{
+    uint64_t rows = table_retention(oldest->table).rows;
+    if (rows == ANY_ROWS || (held > 0 && held / ROW_BYTES <= state_limit(state, rows)))
+        return false;
+    struct map_range all = view_range(&state->view, oldest, table_is_per_directory(oldest->table));
+    return all.end - all.first > state_limit(state, rows);
+}
+
+/* Notes up to where rows may be missing, so that their readers can tell. */
+static void raise_floor(struct state_view *view, struct directory_row *directory,
+                        const struct row *expired)
+{
+    if (expired->table == TABLE_TOMBSTONES) {
+        directory->floor = expired->tombstone.version;
+    } else if (expired->table == TABLE_DEPARTURES) {
+        directory->departures_floor = expired->departure.version;
+    } else if (expired->table == TABLE_REMOVALS) {
+        view->counters.removals_floor = expired->removal.version;
+    } else if (expired->table == TABLE_KEYS) {
+        directory->keys_first = expired->keyed.sequence + 1;
+        directory->keys_bytes -= replies_text_bytes(expired->keyed.answer);
+    }
+}
+
+static bool is_too_old(const struct directory_row *directory, const struct row *row,
+                       uint64_t now_ms)
+{
+    uint64_t age_ms = table_retention(row->table).age_ms, time_ms = row_time_ms(row);
+    if (age_ms == DIRECTORY_DAYS)
+        age_ms = DAY_MS * directory_history_days(directory);
+    /* An event has the wall clock's time, which may be ahead of the log's. */
+    return now_ms >= time_ms && now_ms - time_ms >= age_ms;
+}
+
+bool retention_is_due(const struct state_view *view, const struct directory_row *directory,
+                      uint64_t now_ms)
+{
+    struct row oldest;
+    uint64_t tables = view_retained_tables(view, directory->number);
+    for (enum table table = TABLE_COUNTERS; tables >> table != 0; table++)
+        if ((tables >> table & 1) != 0 && find_oldest(view, table, directory->number, &oldest) &&
+            (is_too_old(directory, &oldest, now_ms) ||
+             view_retained_bytes(view, directory->number, table) > bytes_max(view, directory)))
+            return true;
+    return false;
+}
+
+void retention_expire_table(struct state *state, struct directory_row *directory, enum table table,
+                            unsigned rows, uint64_t bytes)
+{
+    struct state_view *view = &state->view;
+    uint64_t held = view_retained_bytes(view, directory->number, table), freed = 0;
+    if (held == 0 && table_is_per_directory(table))
+        return;
+    struct row oldest;
+    for (uint64_t done = 0;; done++) {
+        bool is_over = held > bytes_max(view, directory);
+        if ((done >= rows && !(is_over && freed < bytes)) ||
+            !find_oldest(view, table, directory->number, &oldest))
+            return;
+        if (!is_over && !has_too_many(state, &oldest, held) &&
+            !is_too_old(directory, &oldest, view->counters.time_ms))
+            return;
+        freed += row_retained_bytes(&oldest);
+        raise_floor(view, directory, &oldest);
+        if (table == TABLE_EVENTS)
+            events_expire(view, &oldest.event);
+        else
+            (void)view_delete(view, &oldest);
+        held = view_retained_bytes(view, directory->number, table);
+    }
+}
+
+void retention_expire(struct state *state, struct directory_row *directory, unsigned rounds)
+{
+    bool pages = state->view.counters.format < STATE_FORMAT_BOUNDS;
+    uint64_t tables = view_retained_tables(&state->view, directory->number);
+    for (enum table table = TABLE_COUNTERS; tables >> table != 0; table++) {
+        uint64_t bytes = table == TABLE_EVENTS || table == TABLE_DEPARTURES ? 0 : EXPIRE_BYTES;
+        if ((tables >> table & 1) != 0 && !(table == TABLE_KEYS && pages))
+            retention_expire_table(state, directory, table, rounds * STATE_EXPIRE_AT_ONCE, bytes);
+    }
+    if (pages)
+        replies_expire_keys(&state->view, directory);
+}

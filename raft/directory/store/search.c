@@ -1,0 +1,209 @@
+/* Lists and searches: the users' table by id, or the indexes of their texts, read as one. */
+#include "raft/directory/store/search.h"
+
+#include "raft/base/work.h"
+#include "raft/directory/language/fold.h"
+#include "raft/directory/language/key.h"
+#include "raft/directory/store/links.h"
+#include "raft/directory/store/person.h"
+#include "raft/directory/store/values.h"
+
+#include <string.h>
+
+_Static_assert(FOLD_PREFIX_BYTES_MAX == KEY_TEXT_BYTES_MAX, "fold_begins agrees with the index");
+
+static struct row user_key(uint64_t directory, uint64_t id)
+{
+    return (struct row){.table = TABLE_USERS, .user = {.directory = directory, .id = id}};
+}
+
+static struct bytes or_default(struct bytes name)
+{
+    return name.len > 0 ? name : bytes_of_text(DIRECTORY_DEFAULT);
+}
+
+bool directory_find(const struct state_view *view, struct bytes name,
+                    struct directory_row *ret_directory)
+{
+    struct row row = {.table = TABLE_DIRECTORIES};
+    row.directory.name = or_default(name);
+    if (!view_get(view, &row))
+        return false;
+    *ret_directory = row.directory;
+    return true;
+}
+
+struct profile_row directory_profile(const struct state_view *view, uint64_t directory)
+{
+    struct row row = {.table = TABLE_PROFILES, .profile = {.directory = directory}};
+    (void)view_get(view, &row);
+    return row.profile;
+}
+
+bool search_is_concerned(const struct state_view *view, struct bytes directory, uint64_t ref,
+                         struct bytes command)
+{
+    struct users_command write;
+    struct directory_row found;
+    if (users_command_decode(command, &write) != 0)
+        return true;
+    enum users_concern concerns = users_command_traits(write.kind).concerns;
+    if (write.kind == USERS_SCIM && write.scim.verb == SCIM_CREATE && write.scim.type == ITEM_USER)
+        concerns = CONCERNS_LISTS; /* A new group also changes the `groups` of its members. */
+    if (concerns == CONCERNS_ALL || concerns == CONCERNS_NOTHING)
+        return concerns == CONCERNS_ALL;
+    if (!bytes_equal(or_default(write.scope.directory), or_default(directory)))
+        return false;
+    if (concerns == CONCERNS_DIRECTORY || ref == 0 || !directory_find(view, directory, &found))
+        return true;
+    struct row row = row_of_ref(found.number, ref);
+    return !view_get(view, &row);
+}
+
+bool search_get(const struct state_view *view, uint64_t directory, uint64_t id,
+                struct user *ret_user)
+{
+    struct row row = user_key(directory, id);
+    if (!view_get(view, &row))
+        return false;
+    *ret_user = person_simple(&row.user);
+    return true;
+}
+
+uint64_t search_count(const struct state_view *view, uint64_t directory)
+{
+    struct row row = user_key(directory, 0);
+    struct map_range range = view_range(view, &row, 1);
+    return range.end - range.first;
+}
+
+/* The candidates of a search from the table (`index` is 0) or from one index. INDEX_VALUES stands
+ * for all emails of all users. */
+struct search_stream {
+    enum view_index index;
+    struct map_cursor cursor;
+    struct bytes order; /* of the next candidate in an index: its key without the first byte */
+    struct user user;   /* the next candidate; its id is 0 at the end */
+    bool has_email;     /* INDEX_VALUES: it has the email that is sought */
+};
+
+static void stream_next(const struct state_view *view, const struct search *search,
+                        struct search_stream *stream)
+{
+    struct map_row next;
+    struct user_row user = {.id = 0};
+    if (stream->index == INDEX_VALUES) {
+        stream->has_email =
+            values_next_by_email(view, search->directory, search->sought, search->id, &user) &&
+            person_has_email(&user, search->sought);
+        stream->user = person_simple(&user);
+    } else if (!map_next(&stream->cursor, &next)) {
+        stream->user.id = 0;
+    } else if (stream->index == 0) {
+        struct row row = row_of(next);
+        stream->user = person_simple(&row.user);
+    } else {
+        stream->order = bytes_of(next.key.at + 1, next.key.len - 1);
+        struct reader in = reader_of(stream->order);
+        (void)key_get_number(&in);
+        key_skip_text(&in);
+        bool found = search_get(view, search->directory, key_get_number(&in), &stream->user);
+        assert(found);
+    }
+}
+
+/* Returns the ranks in an index that the search has not passed yet. */
+static struct map_range index_range(const struct state_view *view, const struct search *search,
+                                    enum view_index index)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer key = view_index_key(buffer, index, search->directory);
+    bool by_prefix = search->kind == SEARCH_PREFIX;
+    (by_prefix ? key_put_text_prefix : key_put_text)(&key, search->sought);
+    struct map_range range = map_prefix(&view->indexes, writer_bytes(&key));
+    if (search->id == 0)
+        return range;
+    key = view_index_key(buffer, index, search->directory);
+    key_put_text(&key, by_prefix ? search->text : search->sought);
+    key_put_number(&key, search->id);
+    uint64_t after = map_rank_after(&view->indexes, writer_bytes(&key));
+    if (after > range.first)
+        range.first = after < range.end ? after : range.end;
+    return range;
+}
+
+static void stream_begin(const struct state_view *view, const struct search *search,
+                         enum view_index index, struct search_stream *stream)
+{
+    struct row after = user_key(search->directory, search->id);
+    stream->index = index;
+    if (index == 0)
+        map_seek(&stream->cursor, &view->rows, view_range_after(view, &after, 1));
+    else if (index != INDEX_VALUES)
+        map_seek(&stream->cursor, &view->indexes, index_range(view, search, index));
+    stream_next(view, search, stream);
+}
+
+/* Returns the stream whose candidate comes first, or NULL if all have ended. */
+static struct search_stream *first_of(struct search_stream *streams, size_t count)
+{
+    struct search_stream *first = NULL;
+    for (struct search_stream *s = streams; s < streams + count; s++) {
+        if (s->user.id == 0)
+            continue;
+        if (first == NULL || /* No key extends another. */
+            memcmp(s->order.at, first->order.at,
+                   s->order.len < first->order.len ? s->order.len : first->order.len) < 0)
+            first = s;
+    }
+    return first;
+}
+
+static bool is_match(const struct search *search, const struct search_stream *stream)
+{
+    switch (search->kind) {
+    case SEARCH_ALL:
+        return true;
+    case SEARCH_NAME:
+        return bytes_equal(stream->user.name, search->sought);
+    case SEARCH_EMAIL:
+        return stream->has_email;
+    case SEARCH_PREFIX:
+        return stream->index == INDEX_NAMES || !fold_begins(stream->user.name, search->sought);
+    }
+    UNREACHABLE();
+}
+
+uint32_t search_next(const struct state_view *view, struct search *search, uint32_t limit,
+                     struct writer *out, bool *ret_last)
+{
+    static const enum view_index indexes[] = {
+        [SEARCH_NAME] = INDEX_NAMES, [SEARCH_EMAIL] = INDEX_VALUES, [SEARCH_PREFIX] = INDEX_NAMES};
+    struct search_stream streams[3], *next;
+    size_t count = 0;
+    stream_begin(view, search, indexes[search->kind], &streams[count++]);
+    if (search->kind == SEARCH_PREFIX && search->sought.len > 0) { /* every name begins with "" */
+        stream_begin(view, search, INDEX_EMAILS, &streams[count++]);
+        stream_begin(view, search, INDEX_SHOWN_EMAILS, &streams[count++]);
+    }
+    uint32_t found = 0;
+    uint64_t until = work_meter + SEARCH_WORK;
+    for (uint32_t examined = 0; (next = first_of(streams, count)) != NULL; examined++) {
+        if (examined == SEARCH_ROWS_MAX || work_meter >= until || (limit > 0 && found == limit))
+            break;
+        if (is_match(search, next)) {
+            if (out != NULL && writer_room(out) < user_packed_bytes(&next->user))
+                break;
+            next->user.index += search->etag_base;
+            if (out != NULL)
+                user_put(out, &next->user);
+            found++;
+        }
+        work_meter += 100;
+        search->id = next->user.id;
+        search->text = next->index == INDEX_NAMES ? next->user.name : next->user.email;
+        stream_next(view, search, next);
+    }
+    *ret_last = next == NULL;
+    return found;
+}

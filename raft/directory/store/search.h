@@ -1,0 +1,93 @@
+/* Reading one version of the state: lists, searches and the change feed. */
+#ifndef ROLLCALL_DIRECTORY_SEARCH_H
+#define ROLLCALL_DIRECTORY_SEARCH_H
+
+#include "raft/base/work.h"
+#include "raft/directory/language/command.h"
+#include "raft/directory/store/view.h"
+
+/*
+ * Returns false only if the command cannot change what a read of this directory shows in this
+ * version, nor who may read it. `ref` is the one user or group that is read, or 0 for any read.
+ */
+bool search_is_concerned(const struct state_view *view, struct bytes directory, uint64_t ref,
+                         struct bytes command);
+
+/* Finds a directory. The empty name is `default`. The row borrows `name`. */
+bool directory_find(const struct state_view *view, struct bytes name,
+                    struct directory_row *ret_directory);
+/* Returns the row of the directory with this number, or an empty one. */
+struct profile_row directory_profile(const struct state_view *view, uint64_t directory);
+/* Returns true if the directory has rows that are too old at this time, or too large together. The
+ * leader then proposes EXPIRE (retention.c). */
+bool retention_is_due(const struct state_view *view, const struct directory_row *directory,
+                      uint64_t now_ms);
+
+static inline uint64_t directory_history_days(const struct directory_row *directory)
+{
+    return directory->history_days != 0 ? directory->history_days : DIRECTORY_HISTORY_DAYS;
+}
+
+/* --- users (search.c). `directory` is the number of a directory. -------------------------------
+ */
+
+bool search_get(const struct state_view *view, uint64_t directory, uint64_t id,
+                struct user *ret_user);
+/* Returns the number of users in O(log n). */
+uint64_t search_count(const struct state_view *view, uint64_t directory);
+
+enum search_kind {
+    SEARCH_ALL,    /* every user, by id */
+    SEARCH_NAME,   /* those whose name is `sought`, by id */
+    SEARCH_EMAIL,  /* those with any email that is `sought` apart from ASCII case, by id */
+    SEARCH_PREFIX, /* those whose name or email begins with `sought` when all are folded (fold.h),
+                      by that folded text and then by id. If both match, the name counts. */
+};
+
+struct search {
+    enum search_kind kind;
+    uint64_t directory;
+    struct bytes sought;
+    /* The search continues after this user; 0: it begins. */
+    uint64_t id;
+    struct bytes text;  /* SEARCH_PREFIX: the text by which that user was found */
+    uint64_t etag_base; /* It is added to the index of each packed user. */
+};
+
+/*
+ * Packs the next users (user_put), as many as fit and at most `limit` (0: no limit), and moves the
+ * search past them, so that it then borrows from the view. If `out` is NULL it only counts them.
+ * Returns how many, and whether none is left. A call examines at most SEARCH_ROWS_MAX users, and no
+ * further one after SEARCH_WORK, so it may return 0 although more are left.
+ */
+#define SEARCH_ROWS_MAX 1024u
+#define SEARCH_WORK     WORK_MS
+uint32_t search_next(const struct state_view *view, struct search *search, uint32_t limit,
+                     struct writer *out, bool *ret_last);
+
+/* --- the change feed (feed.c) --------------------------------------------------------------------
+ *
+ * Every user has the index of its last change, and a deleted user has a tombstone with it. Sorted
+ * by these indexes, a directory is a feed that contains each user once, in its current state.
+ *
+ * A position says that a client has all changes up to `after`, and began with the state of entry
+ * `begin`. Zeros are the beginning. Any state that has applied both can continue from it. But until
+ * the client reaches the end, no page may come from an older state than the page before: that one
+ * left out users that changed in between, and the older state would not have them later either.
+ */
+struct feed_position {
+    uint64_t after, begin;
+    uint64_t id; /* Loaded users share one index: it also has those of `after` + 1 up to this id. */
+};
+
+/*
+ * Packs the users and tombstones (tombstone_put) after this position, as many as fit and at most
+ * `limit` (0: no limit), and moves the position past them; at the end, to the view's last entry.
+ * Returns false, and moves nothing, if a tombstone after the position may be missing. Tombstones up
+ * to `begin` are not needed, so a first copy may take longer than they are kept.
+ */
+NODISCARD bool feed_next(const struct state_view *view, const struct directory_row *directory,
+                         struct feed_position *position, uint32_t limit, struct writer *out,
+                         bool *ret_last);
+
+#endif

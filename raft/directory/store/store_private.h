@@ -1,0 +1,103 @@
+/* struct state, and what the files that change it share. It is for raft/directory only. */
+#ifndef ROLLCALL_DIRECTORY_STORE_PRIVATE_H
+#define ROLLCALL_DIRECTORY_STORE_PRIVATE_H
+
+#include "raft/directory/store/bounds.h"
+#include "raft/directory/store/lookup.h"
+#include "raft/directory/store/search.h"
+#include "raft/map/fsm.h"
+
+/* Answers are evicted in pages of so many sequence numbers; before STATE_FORMAT_BOUNDS keys too. */
+#define REPLIES_PAGE 64u
+
+struct state {
+    struct fsm fsm; /* It is first, because fsm.c casts. */
+    struct state_view view;
+    uint64_t answers_max;
+
+    /* These are derived from TABLE_ANSWERS, whose sequence numbers have no gaps. */
+    struct lookup answers; /* from the hash of a request id to its sequence number % capacity */
+    uint64_t answers_first, answers_bytes;
+
+    /* While an entry is unfinished, `work` is the rest of it. Between its slices, `view` is the
+     * version before it and `aside` the one that it is making; during a slice they are swapped. */
+    struct members_work *work;
+    struct state_view aside;
+
+    /* What state_load.c has seen so far. */
+    struct {
+        struct map tallies; /* by the number of a directory */
+        uint64_t entries;   /* The state must have applied at least this many. */
+        uint64_t ids;       /* the highest of a user or a group */
+        uint64_t tokens, answers;
+    } load;
+
+    uint8_t answer[USERS_ANSWER_BYTES_MAX]; /* the last one, encoded */
+};
+
+/* An entry that is being applied. */
+struct applying {
+    struct state_view *view;
+    const struct users_command *command;
+    uint64_t time_ms; /* for the times of rows: 0 before STATE_FORMAT_ROWS */
+    /* The command's directory. For a global one it is that of a set-up link, or else `default`.
+     * apply.c stores it if it has changed. */
+    struct directory_row directory;
+    struct state *state;
+    struct bytes actor; /* who sent it, for its events; it does not borrow from the view */
+    uint64_t nonce;     /* of its events */
+    bool is_of_link;    /* Its token is a set-up link. */
+    uint64_t kept_id;   /* that a KEEP gives to the new user or group, or 0 */
+};
+
+#define ANSWER(KIND, arm, ...) ((struct users_answer){.kind = (KIND), .arm = {__VA_ARGS__}})
+#define ROW(TABLE, arm, ...)   ((struct row){.table = (TABLE), .arm = {__VA_ARGS__}})
+
+static inline uint64_t larger(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+/* Returns `max`, or the lower limit that a test has set. */
+static inline uint64_t state_limit(const struct state *state, uint64_t max)
+{
+    return state->answers_max < max ? state->answers_max : max;
+}
+
+/* --- retention.c. Both raise the floors in `directory`, which the caller then stores. --------- */
+
+/* Expires some rows of each of the directory's tables: `rounds` times as many as usual. */
+void retention_expire(struct state *state, struct directory_row *directory, unsigned rounds);
+/* Expires at most `rows` rows that are due, or beyond the bound about `bytes` if that is more. */
+void retention_expire_table(struct state *state, struct directory_row *directory, enum table table,
+                            unsigned rows, uint64_t bytes);
+
+/* --- replies.c. `answer` is encoded, and must not borrow from the view. ----------------------- */
+
+/* Returns the bytes of users' texts in an encoded answer. */
+uint64_t replies_text_bytes(struct bytes answer);
+struct users_answer replies_decode(struct bytes answer);
+
+bool replies_find(const struct state *state, struct bytes id, struct answer_row *ret_row);
+/* Adds a row of TABLE_ANSWERS to what is derived from that table. */
+void replies_count(struct state *state, const struct answer_row *row);
+void replies_remember(struct state *state, uint64_t directory, struct bytes id, uint64_t command,
+                      struct bytes answer);
+/* After the first, each call of the second removes the texts from at most `most` answers that
+ * precede STATE_FORMAT_BOUNDS. */
+void replies_begin_scrub(struct state *state);
+void replies_scrub(struct state *state, uint32_t most);
+/* Gives a remembered answer its texts. If they have expired, it shows the user as it is now. */
+void replies_add_texts(const struct state_view *view, const struct directory_row *directory,
+                       struct users_answer *answer);
+
+bool replies_find_key(const struct state_view *view, uint64_t directory, struct bytes key,
+                      struct keyed_row *ret_row);
+void replies_forget_key(struct state_view *view, struct directory_row *directory,
+                        uint64_t sequence);
+void replies_remember_key(struct state *state, struct directory_row *directory,
+                          const struct users_key *key, struct bytes answer);
+/* Before STATE_FORMAT_BOUNDS: evicts the oldest page of keys if all of it has expired. */
+void replies_expire_keys(struct state_view *view, struct directory_row *directory);
+
+#endif

@@ -1,0 +1,277 @@
+#include "raft/directory/store/tables.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "raft/base/json.h"
+#include "raft/directory/language/key.h"
+
+enum column_type { COLUMN_number, COLUMN_text, COLUMN_hex, COLUMN_json };
+
+struct table_column {
+    const char *name; /* in quotes; NULL ends the columns of a table */
+    enum column_type type;
+    bool is_key;
+    size_t offset; /* in the struct of the table's rows */
+};
+
+/* clang-format off */
+#define COLUMN(type, name, key)    {"\"" #name "\"", COLUMN_##type, key, offsetof(this_row, name)},
+#define KEY_COLUMN(type, name)     COLUMN(type, name, true)
+#define VALUE_COLUMN(type, name)   COLUMN(type, name, false)
+#define COLUMNS_CASE(TABLE, tag, ...)                                                             \
+    case TABLE: {                                                                                 \
+        typedef struct tag this_row;                                                              \
+        static const struct table_column columns[] = {                                            \
+            TABLE##_FIELDS(KEY_COLUMN, VALUE_COLUMN) {0}};                                        \
+        return columns;                                                                           \
+    }
+#define NAME_OF(TABLE, tag, arm, number, hash, ...)      [TABLE] = (hash),
+#define RETENTION_OF(TABLE, tag, arm, number, hash, ...) [TABLE] = {__VA_ARGS__},
+#define LASTS(ms, rows) (ms), (rows)
+#define STAYS           0, 0
+/* clang-format on */
+
+static const struct table_column *columns_of(enum table table)
+{
+    switch (table) {
+        TABLES(COLUMNS_CASE)
+    }
+    UNREACHABLE();
+}
+
+const char *table_name(unsigned table)
+{
+    static const char *const names[] = {TABLES(NAME_OF)};
+    return table < ARRAY_LEN(names) ? names[table] : NULL;
+}
+
+bool table_is_per_directory(unsigned table)
+{
+    if (table_name(table) == NULL)
+        return false;
+    const struct table_column *columns = columns_of((enum table)table);
+    return bytes_equal(bytes_of_text(columns[0].name), bytes_of_text("\"directory\"")) &&
+           columns[1].is_key;
+}
+
+/* All arms of the union begin where the first does. */
+#define CELL(type, row, column) (*(type *)(void *)((char *)&(row)->counters + (column)->offset))
+#define NUMBER(row, column)     CELL(uint64_t, row, column)
+#define BYTES(row, column)      CELL(struct bytes, row, column)
+
+static bool is_empty(const struct row *row, const struct table_column *column)
+{
+    return column->type == COLUMN_number ? NUMBER(row, column) == 0 : BYTES(row, column).len == 0;
+}
+
+/* --- retention -------------------------------------------------------------------------------- */
+
+struct retention table_retention(enum table table)
+{
+    static const struct retention retentions[] = {TABLES(RETENTION_OF)};
+    return retentions[table];
+}
+
+uint64_t row_retained_bytes(const struct row *row)
+{
+    uint64_t bytes = ROW_BYTES;
+    for (const struct table_column *c = columns_of(row->table); c->name != NULL; c++)
+        bytes += c->type != COLUMN_number ? BYTES(row, c).len : 0;
+    return bytes;
+}
+
+uint64_t row_time_ms(const struct row *row)
+{
+    const struct table_column *c = columns_of(row->table);
+    while (!bytes_equal(bytes_of_text(c->name), bytes_of_text("\"time_ms\"")))
+        c++;
+    return NUMBER(row, c);
+}
+
+/* --- as bytes --------------------------------------------------------------------------------- */
+
+static inline void put_cell(struct writer *out, const struct row *row,
+                            const struct table_column *column)
+{
+    if (column->type == COLUMN_number) {
+        key_put_number(out, NUMBER(row, column));
+        return;
+    }
+    if (!column->is_key)
+        key_put_number(out, BYTES(row, column).len);
+    put_raw(out, BYTES(row, column));
+}
+
+void row_key_put(struct writer *out, const struct row *row, unsigned fields)
+{
+    put_u8(out, (uint8_t)row->table);
+    for (const struct table_column *c = columns_of(row->table); c->is_key && fields > 0;
+         c++, fields--)
+        put_cell(out, row, c);
+}
+
+void row_value_put(struct writer *out, const struct row *row)
+{
+    uint8_t *end = out->at;
+    for (const struct table_column *c = columns_of(row->table); c->name != NULL; c++) {
+        if (c->is_key)
+            continue;
+        put_cell(out, row, c);
+        end = is_empty(row, c) ? end : out->at;
+    }
+    out->at = end;
+}
+
+static inline void get_cell(struct reader *in, struct row *row, const struct table_column *column)
+{
+    if (column->type == COLUMN_number)
+        NUMBER(row, column) = reader_left(in) > 0 || column->is_key ? key_get_number(in) : 0;
+    else if (column->is_key || reader_left(in) == 0)
+        BYTES(row, column) = get_raw(in, reader_left(in));
+    else
+        BYTES(row, column) = get_raw(in, key_get_number(in));
+}
+
+int row_value_get(struct row *row, struct bytes value)
+{
+    struct reader in = reader_of(value);
+    bool ends_empty = false;
+    for (const struct table_column *c = columns_of(row->table); c->name != NULL; c++) {
+        if (c->is_key)
+            continue;
+        bool is_stored = reader_left(&in) > 0;
+        get_cell(&in, row, c);
+        ends_empty = is_stored ? is_empty(row, c) : ends_empty;
+    }
+    if (!in.bad && reader_left(&in) > 0)
+        return -EPROTONOSUPPORT;
+    return in.bad || ends_empty ? -EBADMSG : 0;
+}
+
+int row_decode(struct map_row stored, struct row *row)
+{
+    struct reader key = reader_of(stored.key);
+    uint8_t table = get_u8(&key);
+    if (table_name(table) == NULL)
+        return table == 0 ? -EBADMSG : -EPROTONOSUPPORT;
+    row->table = (enum table)table;
+    for (const struct table_column *c = columns_of(row->table); c->is_key; c++)
+        get_cell(&key, row, c);
+    return reader_done(&key) ? row_value_get(row, stored.value) : -EBADMSG;
+}
+
+struct row row_of(struct map_row stored)
+{
+    struct row row;
+    int result = row_decode(stored, &row);
+    assert(result == 0);
+    return row;
+}
+
+bool row_is_well_formed(const struct row *row)
+{
+    struct json_error error;
+    for (const struct table_column *c = columns_of(row->table); c->name != NULL; c++) {
+        if (!is_empty(row, c) &&
+            ((c->type == COLUMN_text && !json_utf8_valid(BYTES(row, c))) ||
+             (c->type == COLUMN_json && json_check(BYTES(row, c), &error) != 0)))
+            return false;
+    }
+    return true;
+}
+
+/* --- as text ---------------------------------------------------------------------------------- */
+
+static void put_plain(struct writer *out, const struct row *row, const struct table_column *column)
+{
+    if (column->type == COLUMN_number)
+        put_decimal(out, NUMBER(row, column));
+    else if (column->type != COLUMN_hex)
+        put_raw(out, BYTES(row, column));
+    else
+        put_hex_bytes(out, BYTES(row, column));
+}
+
+void row_field_put(struct writer *out, const struct row *row)
+{
+    const struct table_column *c = columns_of(row->table);
+    if (is_empty(row, c) && table_is_per_directory(row->table))
+        c++;
+    for (; c->is_key; c++) {
+        put_plain(out, row, c);
+        if (c[1].is_key)
+            put_u8(out, ':');
+    }
+}
+
+void row_json_put(struct writer *out, const struct row *row)
+{
+    const char *before = "{";
+    for (const struct table_column *c = columns_of(row->table); c->name != NULL; c++) {
+        if (is_empty(row, c))
+            continue;
+        put_text(out, before);
+        put_text(out, c->name);
+        put_text(out, c->type == COLUMN_hex ? ":\"" : ":");
+        if (c->type == COLUMN_text)
+            json_put_string(out, BYTES(row, c));
+        else
+            put_plain(out, row, c);
+        if (c->type == COLUMN_hex)
+            put_u8(out, '"');
+        before = ",";
+    }
+    put_text(out, *before == '{' ? "{}" : "}");
+}
+
+static bool read_cell(struct bytes json, const struct table_column *column, struct writer *texts,
+                      struct row *row)
+{
+    struct reader in = reader_of(json);
+    const uint8_t *start = texts->at;
+    switch (column->type) {
+    case COLUMN_number:
+        NUMBER(row, column) = json_get_u64(&in);
+        return reader_done(&in);
+    case COLUMN_json:
+        BYTES(row, column) = json;
+        return true;
+    case COLUMN_text:
+        json_get_string(&in, texts);
+        break;
+    case COLUMN_hex:
+        json_get_literal(&in, "\"");
+        while (!in.bad && reader_left(&in) > 1)
+            put_u8(texts, (uint8_t)get_hex(&in, 2));
+        json_get_literal(&in, "\"");
+        break;
+    }
+    BYTES(row, column) = writer_since(texts, start);
+    return reader_done(&in) && !texts->bad;
+}
+
+int row_json_read(unsigned table, struct bytes json, struct writer *texts, struct row *ret_row)
+{
+    struct json_error error;
+    struct json_member member;
+    struct reader in = reader_of(json);
+    if (table_name(table) == NULL)
+        return -EPROTONOSUPPORT;
+    if (json_check(json, &error) != 0 || !json_open_object(&in))
+        return -EBADMSG;
+    struct row row;
+    memset(&row, 0, sizeof(row));
+    row.table = (enum table)table;
+    while (json_next_member(&in, &member)) {
+        const struct table_column *c = columns_of(row.table);
+        while (c->name != NULL && !bytes_equal(member.key, bytes_of_text(c->name)))
+            c++;
+        if (c->name == NULL)
+            return -EPROTONOSUPPORT;
+        if (!read_cell(member.value, c, texts, &row))
+            return -EBADMSG;
+    }
+    *ret_row = row;
+    return 0;
+}

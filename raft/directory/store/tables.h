@@ -1,0 +1,312 @@
+/*
+ * The tables of the replicated state. A row is stored in one map, under the number of its table and
+ * its key fields (key.h). Its value has the other fields in their order: a number as in a key, and
+ * bytes after their length. Trailing fields that are 0 or empty are left out. So a new table, or a
+ * new field at the end of one, changes no stored row. Numbers of tables are never reused.
+ *
+ * K is a field of the key, and V one of the value. Only the last field of a key may be bytes.
+ * The types are number, text (UTF-8), hex (any bytes) and json (one JSON value).
+ */
+#ifndef ROLLCALL_DIRECTORY_TABLES_H
+#define ROLLCALL_DIRECTORY_TABLES_H
+
+#include "raft/directory/language/note.h"
+#include "raft/directory/language/resource.h"
+#include "raft/map/map.h"
+
+/* How many Idempotency-Keys and tombstones each directory keeps, and how long in the log's time. */
+#define STATE_KEYS_MAX       UINT64_C(1000000)
+#define STATE_KEYS_MS        (UINT64_C(24) * 3600 * 1000)
+#define STATE_TOMBSTONES_MAX UINT64_C(1000000)
+#define STATE_TOMBSTONES_MS  (UINT64_C(30) * 24 * 3600 * 1000)
+
+/* A table that LASTS so long follows the directory's `history_days`. */
+#define DIRECTORY_DAYS 0u
+#define ANY_ROWS       UINT64_MAX
+
+/* clang-format off */
+/*
+ * The columns are the table, the struct of its rows, the arm in struct row, its number, the name of
+ * its hash in Redis, and its retention. Tables are numbered from 1, without gaps.
+ *
+ * A row that STAYS goes only by a command or by its own module's rule. With LASTS(ms, rows), a
+ * directory keeps so many rows for so long, and within its bytes (retention.c). Such a table has a
+ * field `time_ms`.
+ */
+#define TABLES(T) \
+    T(TABLE_COUNTERS,    counters_row,   counters,    1, "counters",    STAYS) \
+    T(TABLE_DIRECTORIES, directory_row,  directory,   2, "directories", STAYS) \
+    T(TABLE_TOKENS,      token_row,      token,       3, "tokens",      STAYS) \
+    T(TABLE_SECRETS,     secret_row,     secret,      4, "secrets",     STAYS) \
+    T(TABLE_GARBAGE,     garbage_row,    garbage,     5, "garbage",     STAYS) \
+    T(TABLE_USERS,       user_row,       user,        6, "users",       STAYS) \
+    T(TABLE_TOMBSTONES,  tombstone_row,  tombstone,   7, "tombstones", \
+        LASTS(STATE_TOMBSTONES_MS, STATE_TOMBSTONES_MAX)) \
+    T(TABLE_KEYS,        keyed_row,      keyed,       8, "keys", \
+        LASTS(STATE_KEYS_MS, STATE_KEYS_MAX)) \
+    T(TABLE_ANSWERS,     answer_row,     answer,      9, "replies",     STAYS) \
+    T(TABLE_REMOVED,     removed_row,    removed,    10, "removed",     STAYS) \
+    T(TABLE_GROUPS,      group_row,      group,      11, "groups",      STAYS) \
+    T(TABLE_MEMBERS,     member_row,     member,     12, "memberships", STAYS) \
+    T(TABLE_DEPARTURES,  departure_row,  departure,  13, "departures", \
+        LASTS(STATE_TOMBSTONES_MS, STATE_TOMBSTONES_MAX)) \
+    T(TABLE_DEAD_GROUPS, dead_group_row, dead_group, 14, "dead_groups", STAYS) \
+    T(TABLE_STAGES,      stage_row,      stage,      15, "stages",      STAYS) \
+    T(TABLE_REMOVALS,    removal_row,    removal,    16, "removals", \
+        LASTS(STATE_TOMBSTONES_MS, STATE_TOMBSTONES_MAX)) \
+    T(TABLE_TEXTS,       text_row,       text,       17, "texts", \
+        LASTS(STATE_KEYS_MS, STATE_KEYS_MAX)) \
+    T(TABLE_EVENTS,      event_row,      event,      18, "events", \
+        LASTS(DIRECTORY_DAYS, ANY_ROWS)) \
+    T(TABLE_EXPIRED,     expired_row,    expired,    19, "expired",     STAYS) \
+    T(TABLE_WEBHOOKS,    webhook_row,    webhook,    20, "webhooks",    STAYS) \
+    T(TABLE_POSITIONS,   position_row,   position,   21, "positions",   STAYS) \
+    T(TABLE_PROFILES,    profile_row,    profile,    22, "profiles",    STAYS) \
+    T(TABLE_REFUSALS,    refusal_row,    refusal,    23, "refusals", \
+        LASTS(STATE_TOMBSTONES_MS, NOTE_REFUSALS_MAX)) \
+    T(TABLE_LOADS,       load_row,       load,       24, "loads",       STAYS) \
+    T(TABLE_GUESTS,      guest_row,      guest,      25, "guests",      STAYS) \
+    T(TABLE_LOST_TYPES,  lost_type_row,  lost_type,  26, "lost_types",  STAYS)
+
+/*
+ * The one row of this table has id 0. It is part of pinned versions only; the running state has it
+ * in struct state_view.
+ *   format       the cluster's format: 0 until it is STATE_FORMAT_ROWS or more, so that it does not
+ *                depend on whether a node replayed the log or loaded an older snapshot
+ *   time_ms      the latest of the leaders' clocks that came with requests
+ *   id_base      after a restore: every id that is given from now on is above it
+ *   directories, tokens, answers   the last number given to a directory, the last id given to a
+ *                token, and the next sequence number of an answer
+ *   removals_floor   rows of TABLE_REMOVALS up to this index may be missing
+ *   fence        1 from format 5 on. Release 0.3.0 does not check `format`, but it refuses a
+ *                snapshot or backup with a field that it does not know
+ *   id_lead      no id is more than this above the index. It is 0 unless an import has kept ids
+ *   history      the entry with which format 5 and events began
+ *   erased       the last entry that erased a user, or swept the last row of a directory
+ *   unscrubbed   answers with a lower sequence number may still have texts of their own
+ *   webhooks, webhooks_changed   the last id of an endpoint, and the last entry that changed one
+ *   fence_6      1 from format 6 on. It does for release 0.4.0 what `fence` does for 0.3.0
+ */
+#define TABLE_COUNTERS_FIELDS(K, V) \
+    K(number, id) V(number, format) V(number, time_ms) V(number, id_base) V(number, directories) \
+    V(number, tokens) V(number, answers) V(number, removals_floor) V(number, fence) \
+    V(number, id_lead) V(number, history) V(number, erased) V(number, unscrubbed) \
+    V(number, webhooks) V(number, webhooks_changed) V(number, fence_6)
+
+/*
+ * A directory.
+ *   number       leads the keys of all its rows; 0 for `default`. A successor gets a new one
+ *   created      a raft index; 0 for `default`
+ *   bytes        the sum of its documents and memberships; a plain user counts as user_json_put
+ *   changed      the index of the last change to a user: the ETag of the list
+ *   floor        tombstones up to this index may be missing; 0: tombstones have not begun
+ *   keys_first, keys   its rows in TABLE_KEYS have sequence numbers from the first and below the
+ *                second, with gaps; `keys_bytes` is the sum of the texts in their answers
+ *   last_event   a sequence number; `history_days` is 0 unless it was set
+ *   loaded       if it was loaded (directory_load.c): the version that all its rows got
+ *   etag_base    an ETag is a version plus this number, which is 0 unless it was loaded
+ */
+#define TABLE_DIRECTORIES_FIELDS(K, V) \
+    K(text, name) V(number, number) V(number, created) V(number, created_ms) \
+    V(number, modified_ms) V(number, quota_bytes) V(number, bytes) V(number, last_id) \
+    V(number, changed) V(number, floor) V(number, keys) V(number, keys_bytes) \
+    V(number, keys_first) V(number, last_group) V(number, departures_floor) \
+    V(number, last_event) V(number, history_days) V(number, frozen) V(number, loaded) \
+    V(number, etag_base)
+
+/* A directory that entry `version` removed. A successor continues its ids, and deletes this row. */
+#define TABLE_REMOVED_FIELDS(K, V) K(text, name) V(number, last_id) V(number, version) \
+    V(number, last_group) V(number, last_event)
+
+/* The tombstone of a directory, for the feed over all directories. A successor leaves it. From
+ * `sequence` on, the fields are those of its event. */
+#define TABLE_REMOVALS_FIELDS(K, V) \
+    K(number, version) V(text, name) V(number, time_ms) V(number, sequence) V(number, wall_ms) \
+    V(number, nonce) V(text, actor) V(text, customer_id)
+
+/* `directory` is empty for a token that is bound to none. `expires_ms` 0 means never. If it was
+ * loaded, `client` is the id that it had in the cluster that made it. */
+#define TABLE_TOKENS_FIELDS(K, V) \
+    K(number, id) V(text, name) V(number, role) V(text, directory) V(number, created_ms) \
+    V(number, expires_ms) V(number, used_ms) V(number, client)
+
+/* The SHA-256 of a secret. A token has several if the request that made it was retried. A secret
+ * that expires is an access token of OAuth. */
+#define TABLE_SECRETS_FIELDS(K, V) K(hex, hash) V(number, token) V(number, expires_ms)
+
+/* A deleted directory whose rows are still to be swept, or one that is being loaded. */
+#define TABLE_GARBAGE_FIELDS(K, V) K(number, directory)
+
+/*
+ * `version` is the index of the last change. Both times are 0 for changes before the cluster's
+ * format was STATE_FORMAT_ROWS. `name` and `email` are what /users shows. `document` is empty
+ * until SCIM writes the user; store/person.h describes it and the `flags`. `excess` is by how much
+ * it has grown beyond the directory's quota while it was disabled or enabled (scim/write.c).
+ */
+#define TABLE_USERS_FIELDS(K, V) \
+    K(number, directory) K(number, id) V(text, name) V(text, email) V(number, version) \
+    V(number, created_ms) V(number, modified_ms) V(number, flags) V(json, document) \
+    V(number, excess)
+
+/* What entry `version` deleted. `type` is an enum item_type. */
+#define TABLE_TOMBSTONES_FIELDS(K, V) \
+    K(number, directory) K(number, version) K(number, type) K(number, id) V(number, time_ms) \
+    V(text, external_id)
+
+#define TABLE_GROUPS_FIELDS(K, V) \
+    K(number, directory) K(number, id) V(number, version) V(number, created_ms) \
+    V(number, modified_ms) V(json, document)
+
+/* `member` is a reference (language/resource.h), and `version` the entry that added it. */
+#define TABLE_MEMBERS_FIELDS(K, V) \
+    K(number, directory) K(number, group) K(number, member) V(number, version)
+
+/* The tombstone of a membership. It goes if the member is added again. */
+#define TABLE_DEPARTURES_FIELDS(K, V) \
+    K(number, directory) K(number, group) K(number, member) V(number, version) V(number, time_ms)
+
+/* A deleted group whose memberships are still to be swept. Nobody sees them any more. */
+#define TABLE_DEAD_GROUPS_FIELDS(K, V) K(number, directory) K(number, id)
+
+/* A part of a command that takes several entries. */
+#define TABLE_STAGES_FIELDS(K, V) \
+    K(number, directory) K(number, high) K(number, low) K(number, part) V(number, time_ms) \
+    V(hex, bytes)
+
+/* The answer to a request with an Idempotency-Key, as users_answer_put wrote it. */
+#define TABLE_KEYS_FIELDS(K, V) \
+    K(number, directory) K(number, sequence) V(hex, key) V(hex, fingerprint) V(number, time_ms) \
+    V(hex, answer)
+
+/* The answer to a recent request. `command` is users_command_digest of that request; the first
+ * release kept none, and its 0 matches every command. */
+#define TABLE_ANSWERS_FIELDS(K, V) \
+    K(number, sequence) V(hex, request) V(number, command) V(hex, answer)
+
+/* From format 5, the texts in the answer of entry `version` are here and not in TABLE_ANSWERS, so
+ * that they count for their directory. `id` is that of their user. */
+#define TABLE_TEXTS_FIELDS(K, V) \
+    K(number, directory) K(number, version) V(number, time_ms) V(number, id) V(text, name) \
+    V(text, email)
+
+/*
+ * What entry `version` did (history/events.h).
+ *   nonce        the same for all events of an entry, and for no other in any cluster
+ *   ref, group   the user or group that changed; or the member, and the reference of its group
+ *   document     for an update or a deletion: the one before it, with its `created_ms`, and for a
+ *                deletion with its version and time
+ *   expired      for EVENT_LOST: the entry that expired the event
+ */
+#define TABLE_EVENTS_FIELDS(K, V) \
+    K(number, directory) K(number, sequence) V(number, version) V(number, time_ms) \
+    V(number, nonce) V(number, type) V(number, ref) V(text, actor) V(number, group) \
+    V(number, created_ms) V(json, document) V(number, last_version) V(number, last_ms) \
+    V(number, expired)
+
+/* The first sequence number of an entry whose events have begun to expire. */
+#define TABLE_EXPIRED_FIELDS(K, V) K(number, directory) K(number, version) V(number, sequence)
+
+/* From format 6, the last event of a type that has expired. The type EVENT_LOST stands for those
+ * that expired before that format, whose types are unknown. */
+#define TABLE_LOST_TYPES_FIELDS(K, V) \
+    K(number, directory) K(number, type) V(number, sequence) V(number, version)
+
+/*
+ * An endpoint (language/webhook.h). It gets the events of the entries after `since`. `id_base` is
+ * that of the counters when it was created or resumed. `tests` counts the test events asked for.
+ */
+#define TABLE_WEBHOOKS_FIELDS(K, V) \
+    K(number, id) V(number, version) V(number, created_ms) V(text, url) V(number, types) \
+    V(text, directory) V(number, batch) V(number, since) V(number, paused) V(number, id_base) \
+    V(hex, secret) V(hex, old_secret) V(number, old_ms) V(number, tests) V(number, test_ms) \
+    V(number, test_nonce) V(text, headers)
+
+/* A lane. `sought` is the entry of its last seek. The fields from `failed` on are those of struct
+ * webhook_failure. */
+#define TABLE_POSITIONS_FIELDS(K, V) \
+    K(number, webhook) K(text, name) V(number, sequence) V(number, sought) V(number, failed) \
+    V(number, status) V(text, text) V(number, since_ms) V(number, next_ms) V(number, through)
+
+/* What a directory has for people. The times are of its last SCIM request and of its last refusal,
+ * and `erased` is the entry of its last erasure. */
+#define TABLE_PROFILES_FIELDS(K, V) \
+    K(number, directory) V(text, display_name) V(text, customer_id) V(number, request_ms) \
+    V(number, refusal_ms) V(number, erased)
+
+/* A struct refusal, with its refusal_kind. */
+#define TABLE_REFUSALS_FIELDS(K, V) \
+    K(number, directory) K(number, time_us) K(number, kind) V(number, time_ms) V(number, count) \
+    V(number, status) V(number, ref) V(text, method) V(text, path) V(text, scim_type) \
+    V(text, detail) V(text, token) V(text, subject)
+
+/* A load that entry `version` began (directory_load.c). `digest` and `bytes` sum up its rows. */
+#define TABLE_LOADS_FIELDS(K, V) \
+    K(number, directory) V(number, version) V(number, time_ms) V(number, digest) V(number, bytes)
+
+/* A secret, with its token, that waits for the end of a load. `secret_ms` is its own expiry. */
+#define TABLE_GUESTS_FIELDS(K, V) \
+    K(number, directory) K(number, id) K(hex, hash) V(text, name) V(number, role) \
+    V(number, created_ms) V(number, expires_ms) V(number, used_ms) V(number, secret_ms) \
+    V(number, client)
+
+#define ROW_TYPE_number uint64_t
+#define ROW_TYPE_text   struct bytes
+#define ROW_TYPE_hex    struct bytes
+#define ROW_TYPE_json   struct bytes
+#define ROW_MEMBER(type, name)                     ROW_TYPE_##type name;
+#define ROW_STRUCT(TABLE, tag, ...) \
+    struct tag { TABLE##_FIELDS(ROW_MEMBER, ROW_MEMBER) };
+#define ROW_ENUM(TABLE, tag, arm, number, ...)     TABLE = (number),
+#define ROW_ARM(TABLE, tag, arm, ...)              struct tag arm;
+/* clang-format on */
+
+TABLES(ROW_STRUCT)
+enum table { TABLES(ROW_ENUM) };
+
+/* A row. Its bytes are borrowed from wherever it was decoded. */
+struct row {
+    enum table table;
+    union {
+        TABLES(ROW_ARM)
+    };
+};
+
+/* Returns the name of a table, or NULL if there is none with this number. */
+const char *table_name(unsigned table);
+/* Returns true if the keys of this table begin with the number of a directory. */
+bool table_is_per_directory(unsigned table);
+
+/* How long a table keeps its rows. `rows` is 0 if they stay. */
+struct retention {
+    uint64_t age_ms, rows;
+};
+struct retention table_retention(enum table table);
+/* These take a row of a table that LASTS. It counts as ROW_BYTES and the bytes of its fields. */
+#define ROW_BYTES 64u
+uint64_t row_retained_bytes(const struct row *row);
+uint64_t row_time_ms(const struct row *row);
+
+/* Writes the table and the first `fields` key fields; ROW_WHOLE_KEY writes all of them. */
+#define ROW_WHOLE_KEY 99u
+void row_key_put(struct writer *out, const struct row *row, unsigned fields);
+void row_value_put(struct writer *out, const struct row *row);
+/* Returns -EPROTONOSUPPORT for a table or a field of a later version, and otherwise -EBADMSG if
+ * the bytes are not what the two functions above write. It does not validate the fields' bytes.
+ * `row` may be changed even on failure. */
+NODISCARD int row_decode(struct map_row stored, struct row *row);
+/* Does the same for the value alone, into a row that has its table. */
+NODISCARD int row_value_get(struct row *row, struct bytes value);
+/* Decodes a row of the state, which was validated when it was put or loaded. */
+struct row row_of(struct map_row stored);
+/* Returns true if each field of bytes is what its type says. */
+bool row_is_well_formed(const struct row *row);
+
+/* As text, the field has the key fields between colons, without the directory `default`. The value
+ * is a JSON object of all fields that are not 0 or empty. */
+void row_field_put(struct writer *out, const struct row *row);
+void row_json_put(struct writer *out, const struct row *row);
+/* Reads what row_json_put wrote. The row borrows from `json` and `texts`. Errors are as above. */
+NODISCARD int row_json_read(unsigned table, struct bytes json, struct writer *texts,
+                            struct row *ret_row);
+
+#endif

@@ -1,0 +1,139 @@
+#include "raft/directory/store/values.h"
+
+#include "raft/directory/language/key.h"
+#include "raft/directory/store/person.h"
+
+/* --- finding ---------------------------------------------------------------------------------- */
+
+/* Returns the lowest id above `after` that follows this key in the indexes, or VALUES_NONE. */
+static uint64_t next_id(const struct state_view *view, struct writer key, uint64_t after)
+{
+    uint64_t id = view_index_next(view, key, after);
+    return id != 0 ? id : VALUES_NONE;
+}
+
+/* Folded emails are too short to be cut, so the ids after this key have exactly this email. */
+static struct writer plain_key(uint8_t buffer[MAP_KEY_MAX], uint64_t directory, struct bytes email)
+{
+    _Static_assert(FOLD_GROWTH * USER_EMAIL_BYTES_MAX < KEY_TEXT_BYTES_MAX, "no email is cut");
+    struct writer key = view_index_key(buffer, INDEX_EMAILS, directory);
+    key_put_text(&key, email);
+    return key;
+}
+
+/* Moves `row` to the next plain user after this key that has no flag. */
+static bool next_unflagged(const struct state_view *view, struct writer key, struct row *row)
+{
+    while ((row->user.id = next_id(view, key, row->user.id)) != VALUES_NONE)
+        if (view_get(view, row) && row->user.flags == 0)
+            return true;
+    return false;
+}
+
+/* Returns the id of the plain user whose userName is this email, or 0. */
+static uint64_t plain_owner(const struct state_view *view, uint64_t directory, struct bytes email)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct row row = {.table = TABLE_USERS, .user = {.directory = directory}};
+    return next_unflagged(view, plain_key(buffer, directory, email), &row) ? row.user.id : 0;
+}
+
+uint64_t values_next(const struct state_view *view, uint64_t directory, enum value_kind kind,
+                     struct bytes value, uint64_t after)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    uint64_t reserved = kind == VALUE_USER_NAME ? person_reserved_for(value) : 0;
+    if (reserved != 0)
+        return reserved > after ? reserved : VALUES_NONE;
+    uint64_t id = next_id(view, value_key(buffer, directory, kind, value), after);
+    if (kind != VALUE_USER_NAME && kind != VALUE_EMAIL)
+        return id;
+    uint64_t plain = next_id(view, plain_key(buffer, directory, value), after);
+    return plain < id ? plain : id;
+}
+
+bool values_next_by_email(const struct state_view *view, uint64_t directory, struct bytes email,
+                          uint64_t after, struct user_row *ret_user)
+{
+    static uint8_t folded[VALUE_FOLDED_BYTES_MAX];
+    uint64_t id = values_next(view, directory, VALUE_EMAIL, value_fold(folded, email), after);
+    struct row row = row_of_ref(directory, ref_of(ITEM_USER, id));
+    if (id == VALUES_NONE || !view_get(view, &row))
+        return false;
+    *ret_user = row.user;
+    return true;
+}
+
+uint64_t values_owner(const struct state_view *view, uint64_t directory, enum item_type type,
+                      struct bytes name, bool *ret_reserved)
+{
+    static uint8_t folded[VALUE_FOLDED_BYTES_MAX];
+    uint8_t buffer[MAP_KEY_MAX];
+    struct bytes sought = value_fold(folded, name);
+    uint64_t id = type == ITEM_USER ? person_reserved_for(sought) : 0;
+    *ret_reserved = id != 0;
+    if (id != 0)
+        return id;
+    enum value_kind kind = type == ITEM_USER ? VALUE_USER_NAME : VALUE_GROUP_NAME;
+    struct writer key = value_key(buffer, directory, kind, sought);
+    while ((id = next_id(view, key, id)) != VALUES_NONE) {
+        struct row row = row_of_ref(directory, ref_of(type, id));
+        if (view_get(view, &row) && value_is(&row, kind, sought))
+            return id;
+    }
+    return type == ITEM_USER ? plain_owner(view, directory, name) : 0;
+}
+
+static uint64_t other_id(const struct state_view *view, struct writer key, uint64_t own)
+{
+    uint64_t id = next_id(view, key, 0);
+    id = id == own ? next_id(view, key, id) : id;
+    return id != VALUES_NONE ? id : 0;
+}
+
+/* A group without an externalId is the only one with its name, so any other one tells. */
+uint64_t values_rival(const struct state_view *view, const struct group_row *group)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct row row = {.table = TABLE_GROUPS, .group = *group}, other = row;
+    struct bytes name = value_of_row(&row, VALUE_GROUP_NAME);
+    other.group.id =
+        other_id(view, value_key(buffer, group->directory, VALUE_GROUP_NAME, name), group->id);
+    if (!view_get(view, &other) || value_of_row(&row, VALUE_GROUP_EXTERNAL_ID).len == 0 ||
+        value_of_row(&other, VALUE_GROUP_EXTERNAL_ID).len == 0)
+        return other.group.id;
+    return other_id(view, value_pair_key(buffer, &row), group->id);
+}
+
+/* --- plain users ------------------------------------------------------------------------------ */
+
+static bool may_be_named_by_email(const struct user_row *user)
+{
+    return user->document.len == 0 && user->email.len > 0 && user->flags == 0;
+}
+
+struct bytes values_document(const struct state_view *view, const struct user_row *user,
+                             struct writer *scratch)
+{
+    if (user->document.len > 0)
+        return user->document;
+    return person_put_plain(scratch, user,
+                            may_be_named_by_email(user) &&
+                                plain_owner(view, user->directory, user->email) == user->id);
+}
+
+bool values_settle_name(struct state_view *view, const struct user_row *user)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    if (!may_be_named_by_email(user))
+        return false;
+    struct writer key = plain_key(buffer, user->directory, user->email);
+    struct row row = {.table = TABLE_USERS, .user = {.directory = user->directory}};
+    bool moved = false;
+    for (bool has_owner = next_unflagged(view, key, &row);
+         has_owner && next_unflagged(view, key, &row); moved = true) {
+        row.user.flags = PERSON_NAMED_BY_ID;
+        view_put(view, &row);
+    }
+    return moved;
+}

@@ -1,0 +1,51 @@
+/*
+ * Finding users and groups by the value of an attribute, and the owners of unique names.
+ *
+ * Plain users (person.h) are not in INDEX_VALUES: INDEX_EMAILS serves for their emails and names.
+ * A plain user's userName is its email unless it has the flag PERSON_NAMED_BY_ID. Rows from before
+ * STATE_FORMAT_ROWS have no flags, so of those with one folded email the lowest id has the name.
+ */
+#ifndef ROLLCALL_DIRECTORY_VALUES_H
+#define ROLLCALL_DIRECTORY_VALUES_H
+
+#include "raft/directory/store/value_index.h"
+
+#define VALUES_NONE UINT64_MAX
+
+/* Returns the table and the key of a user's or a group's row, for view_get. */
+static inline struct row row_of_ref(uint64_t directory, uint64_t ref)
+{
+    if (ref_type(ref) == ITEM_USER)
+        return (struct row){.table = TABLE_USERS,
+                            .user = {.directory = directory, .id = ref_id(ref)}};
+    return (struct row){.table = TABLE_GROUPS,
+                        .group = {.directory = directory, .id = ref_id(ref)}};
+}
+
+/* Returns the lowest id above `after` that may have this value, plain users included, or
+ * VALUES_NONE. `value` is folded already if its kind is. */
+uint64_t values_next(const struct state_view *view, uint64_t directory, enum value_kind kind,
+                     struct bytes value, uint64_t after);
+/* Gives the next user above `after` that may have this email, which need not be folded. */
+bool values_next_by_email(const struct state_view *view, uint64_t directory, struct bytes email,
+                          uint64_t after, struct user_row *ret_user);
+
+/* Returns the id of the user with this userName, or of the group with this displayName, or 0. Any
+ * name "user-N" belongs to user N, whether it exists or not; `*ret_reserved` tells of that. */
+uint64_t values_owner(const struct state_view *view, uint64_t directory, enum item_type type,
+                      struct bytes name, bool *ret_reserved);
+
+/* Returns the id of another group that keeps this one from having its displayName, or 0. Groups
+ * may share a name if each has an externalId, and these differ. */
+uint64_t values_rival(const struct state_view *view, const struct group_row *group);
+
+/* Returns the document of a user. That of a plain user is written to `scratch`, which needs room
+ * for PERSON_PLAIN_BYTES_MAX. */
+struct bytes values_document(const struct state_view *view, const struct user_row *user,
+                             struct writer *scratch);
+
+/* Flags the plain users that share this one's folded email but do not have the name, so that none
+ * inherits it without a new version. Call it before a user changes. Returns true if rows moved. */
+bool values_settle_name(struct state_view *view, const struct user_row *user);
+
+#endif

@@ -1,0 +1,345 @@
+#include "raft/directory/language/event.h"
+#include "raft/directory/store/view.h"
+
+#include "raft/directory/language/key.h"
+#include "raft/directory/language/scope.h"
+#include "raft/directory/language/user.h"
+#include "raft/directory/store/change_index.h"
+#include "raft/directory/store/events_index.h"
+#include "raft/directory/store/value_index.h"
+
+struct state_view view_pin(const struct state_view *view)
+{
+    struct state_view pinned = *view;
+    pinned.rows = map_pin(&view->rows);
+    pinned.indexes = map_pin(&view->indexes);
+    return pinned;
+}
+
+void view_unpin(struct state_view *view)
+{
+    map_drop(&view->rows);
+    map_drop(&view->indexes);
+}
+
+/* --- reading ---------------------------------------------------------------------------------- */
+
+/* A key that is too long is cut. No row has such a key. */
+static struct bytes key_of(uint8_t buffer[MAP_KEY_MAX], const struct row *row, unsigned fields)
+{
+    struct writer out = writer_of(buffer, MAP_KEY_MAX);
+    row_key_put(&out, row, fields);
+    return writer_bytes(&out);
+}
+
+bool view_get(const struct state_view *view, struct row *row)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct map_row stored = {.key = key_of(buffer, row, ROW_WHOLE_KEY)};
+    if (!map_get(&view->rows, stored.key, &stored.value))
+        return false;
+    int result = row_value_get(row, stored.value);
+    assert(result == 0);
+    return true;
+}
+
+struct map_range view_range(const struct state_view *view, const struct row *like, unsigned fields)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    return map_prefix(&view->rows, key_of(buffer, like, fields));
+}
+
+struct map_range view_range_after(const struct state_view *view, const struct row *row,
+                                  unsigned fields)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct map_range range = view_range(view, row, fields);
+    range.first = map_rank_after(&view->rows, key_of(buffer, row, ROW_WHOLE_KEY));
+    return range;
+}
+
+uint64_t view_count(const struct state_view *view, enum table table)
+{
+    struct map_range range = view_range(view, &(struct row){.table = table}, 0);
+    return range.end - range.first;
+}
+
+bool view_next(struct map_cursor *cursor, struct row *ret_row)
+{
+    struct map_row stored;
+    if (!map_next(cursor, &stored))
+        return false;
+    *ret_row = row_of(stored);
+    return true;
+}
+
+uint64_t view_next_id(const struct state_view *view, uint64_t last)
+{
+    last = last > view->counters.id_base ? last : view->counters.id_base;
+    return last < USER_ID_MAX ? last + 1 : 0;
+}
+
+bool view_first_row(const struct state_view *view, struct map_range range,
+                    struct map_cursor *cursor, struct row *ret_row)
+{
+    map_seek(cursor, &view->rows, range);
+    return view_next(cursor, ret_row);
+}
+
+bool view_find_from(const struct state_view *view, struct row *row, unsigned fields)
+{
+    static uint8_t found[MAP_KEY_MAX];
+    uint8_t buffer[MAP_KEY_MAX];
+    struct map_row stored;
+    size_t shared = key_of(buffer, row, fields).len;
+    if (!map_find_from(&view->rows, key_of(buffer, row, ROW_WHOLE_KEY), shared, found, &stored))
+        return false;
+    *row = row_of(stored);
+    return true;
+}
+
+uint32_t view_list(const struct state_view *view, const struct row *after, uint32_t limit,
+                   void (*put)(struct writer *, const struct state_view *, const struct row *),
+                   struct writer *out, bool *ret_last)
+{
+    struct map_range range = view_range_after(view, after, 0);
+    struct map_cursor cursor;
+    struct row row;
+    uint32_t count = 0;
+    map_seek(&cursor, &view->rows, range);
+    for (; (limit == 0 || count < limit) && writer_room(out) >= SCOPE_INFO_BYTES_MAX &&
+           view_next(&cursor, &row);
+         count++)
+        put(out, view, &row);
+    *ret_last = range.first + count == range.end;
+    return count;
+}
+
+/* --- indexes ---------------------------------------------------------------------------------- */
+
+struct writer view_index_key(uint8_t buffer[MAP_KEY_MAX], enum view_index index, uint64_t first)
+{
+    struct writer key = writer_of(buffer, MAP_KEY_MAX);
+    put_u8(&key, (uint8_t)index);
+    key_put_number(&key, first);
+    return key;
+}
+
+void view_index_numbers(const struct state_view *view, uint64_t rank, uint64_t *ret_numbers,
+                        size_t count)
+{
+    struct map_cursor cursor;
+    struct map_row row;
+    map_seek(&cursor, &view->indexes, (struct map_range){rank, rank + 1});
+    bool found = map_next(&cursor, &row);
+    assert(found);
+    struct reader in = reader_of(row.key);
+    (void)get_u8(&in);
+    for (size_t i = 0; i < count; i++)
+        ret_numbers[i] = key_get_number(&in);
+}
+
+uint64_t view_index_next(const struct state_view *view, struct writer key, uint64_t after)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct map_row next;
+    size_t shared = writer_len(&key);
+    key_put_number(&key, after + 1);
+    if (after == UINT64_MAX ||
+        !map_find_from(&view->indexes, writer_bytes(&key), shared, buffer, &next))
+        return 0;
+    struct reader in = reader_of(bytes_from(next.key, shared));
+    return key_get_number(&in);
+}
+
+/* Adds the index row that `key` has, or removes it. Its value is `number`, unless that is NULL. */
+static void index_one(struct map *indexes, bool add, const struct writer *key,
+                      const uint64_t *number)
+{
+    uint8_t buffer[9];
+    struct writer value = writer_of(buffer, sizeof(buffer));
+    if (number != NULL)
+        key_put_number(&value, *number);
+    if (add)
+        (void)map_put(indexes, writer_bytes(key), writer_bytes(&value));
+    else
+        (void)map_delete(indexes, writer_bytes(key));
+}
+
+static void index_text(struct map *indexes, bool add, enum view_index index,
+                       const struct user_row *user, struct bytes text)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer key = view_index_key(buffer, index, user->directory);
+    key_put_text(&key, text);
+    key_put_number(&key, user->id);
+    index_one(indexes, add, &key, NULL);
+}
+
+static struct writer retained_key(uint8_t buffer[MAP_KEY_MAX], uint64_t directory, enum table table)
+{
+    struct writer key = view_index_key(buffer, INDEX_RETAINED, directory);
+    key_put_number(&key, table);
+    return key;
+}
+
+static uint64_t retained_at(const struct map *indexes, const struct writer *key)
+{
+    struct bytes sum;
+    if (!map_get(indexes, writer_bytes(key), &sum))
+        return 0;
+    struct reader in = reader_of(sum);
+    return key_get_number(&in);
+}
+
+uint64_t view_retained_bytes(const struct state_view *view, uint64_t directory, enum table table)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer key = retained_key(buffer, directory, table);
+    return retained_at(&view->indexes, &key);
+}
+
+uint64_t view_retained_tables(const struct state_view *view, uint64_t directory)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer prefix = view_index_key(buffer, INDEX_RETAINED, directory);
+    uint64_t tables = 0;
+    for (uint64_t table = 0; (table = view_index_next(view, prefix, table)) != 0;)
+        tables |= UINT64_C(1) << table;
+    return tables;
+}
+
+/* The rows of a directory's tables begin with its number, as a struct garbage_row does. */
+static void index_retained(struct map *indexes, bool add, const struct row *row)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer key = retained_key(buffer, row->garbage.directory, row->table);
+    uint64_t sum = retained_at(indexes, &key);
+    sum = add ? sum + row_retained_bytes(row) : sum - row_retained_bytes(row);
+    index_one(indexes, sum > 0, &key, &sum);
+}
+
+static void index_token(struct map *indexes, bool add, const struct token_row *token)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer key = view_index_key(buffer, INDEX_TOKENS, token->directory.len);
+    put_raw(&key, token->directory);
+    key_put_number(&key, token->id);
+    if (token->directory.len > 0)
+        index_one(indexes, add, &key, NULL);
+    key = view_index_key(buffer, INDEX_EXPIRIES, token->expires_ms);
+    key_put_number(&key, token->id);
+    if (token->expires_ms != 0 && token->used_ms != 0 && token->role != TOKEN_SETUP)
+        index_one(indexes, add, &key, NULL);
+}
+
+/* Adds or removes the index rows of a row. Those of its document are left out unless `values`. */
+static void index_row(struct map *indexes, bool add, const struct row *row, bool values)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer key;
+    change_index(indexes, add, row);
+    events_index(indexes, add, row);
+    if (table_retention(row->table).rows > 0 && table_is_per_directory(row->table) &&
+        !(row->table == TABLE_EVENTS && row->event.type == EVENT_LOST))
+        index_retained(indexes, add, row);
+    if (values && (row->table == TABLE_USERS || row->table == TABLE_GROUPS))
+        value_index(indexes, add, row);
+    if (row->table == TABLE_USERS) {
+        enum view_index emails = row->user.document.len > 0 ? INDEX_SHOWN_EMAILS : INDEX_EMAILS;
+        index_text(indexes, add, INDEX_NAMES, &row->user, row->user.name);
+        if (row->user.email.len > 0)
+            index_text(indexes, add, emails, &row->user, row->user.email);
+    } else if (row->table == TABLE_MEMBERS) {
+        key = view_index_key(buffer, INDEX_MEMBERSHIPS, row->member.directory);
+        key_put_number(&key, row->member.member);
+        key_put_number(&key, row->member.group);
+        index_one(indexes, add, &key, NULL);
+    } else if (row->table == TABLE_KEYS) {
+        key = view_index_key(buffer, INDEX_KEYS, row->keyed.directory);
+        put_raw(&key, row->keyed.key);
+        index_one(indexes, add, &key, &row->keyed.sequence);
+    } else if (row->table == TABLE_PROFILES && row->profile.customer_id.len > 0) {
+        key = view_index_key(buffer, INDEX_CUSTOMERS, row->profile.customer_id.len);
+        put_raw(&key, row->profile.customer_id);
+        index_one(indexes, add, &key, &row->profile.directory);
+    } else if (row->table == TABLE_TOKENS) {
+        index_token(indexes, add, &row->token);
+    } else if (row->table == TABLE_SECRETS) {
+        bool expires = row->secret.expires_ms != 0;
+        key = view_index_key(buffer, expires ? INDEX_ACCESS : INDEX_SECRETS, row->secret.token);
+        if (expires)
+            key_put_number(&key, row->secret.expires_ms);
+        put_raw(&key, row->secret.hash);
+        index_one(indexes, add, &key, NULL);
+    }
+}
+
+/* --- writing ---------------------------------------------------------------------------------- */
+
+bool view_fits(const struct row *row)
+{
+    uint8_t buffer[MAP_VALUE_MAX];
+    struct writer key = writer_of(buffer, MAP_KEY_MAX), value = writer_of(buffer, MAP_VALUE_MAX);
+    row_key_put(&key, row, ROW_WHOLE_KEY);
+    row_value_put(&value, row);
+    return !key.bad && !value.bad;
+}
+
+void view_store(struct state_view *view, const struct row *row)
+{
+    static uint8_t key_buffer[MAP_KEY_MAX], value_buffer[MAP_VALUE_MAX];
+    struct writer key = writer_of(key_buffer, sizeof(key_buffer));
+    struct writer value = writer_of(value_buffer, sizeof(value_buffer));
+    row_key_put(&key, row, ROW_WHOLE_KEY);
+    row_value_put(&value, row);
+    assert(!key.bad && !value.bad);
+    (void)map_put(&view->rows, writer_bytes(&key), writer_bytes(&value));
+}
+
+void view_add(struct state_view *view, const struct row *row)
+{
+    /* `row` may borrow from the rows, so they change last. */
+    index_row(&view->indexes, true, row, true);
+    view_store(view, row);
+}
+
+void view_put(struct state_view *view, const struct row *row)
+{
+    struct row old = *row;
+    bool exists = view_get(view, &old);
+    /* A change of members stores the group again, and folding its name may take long. */
+    bool values = !exists || row->table != TABLE_GROUPS ||
+                  !bytes_equal(old.group.document, row->group.document);
+    if (exists)
+        index_row(&view->indexes, false, &old, values);
+    index_row(&view->indexes, true, row, values);
+    view_store(view, row);
+}
+
+bool view_delete(struct state_view *view, const struct row *row)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct row old = *row;
+    /* An answer is evicted for almost every entry, and has no index. */
+    if (row->table != TABLE_ANSWERS) {
+        if (!view_get(view, &old))
+            return false;
+        index_row(&view->indexes, false, &old, true);
+    }
+    return map_delete(&view->rows, key_of(buffer, row, ROW_WHOLE_KEY));
+}
+
+void view_check(const struct state_view *view, uint32_t versions)
+{
+    struct map derived = {.unhashed = true};
+    struct map_cursor cursor;
+    struct row row;
+    map_seek(&cursor, &view->rows, (struct map_range){0, view->rows.count});
+    while (view_next(&cursor, &row))
+        index_row(&derived, true, &row, true);
+    assert(map_equal(&derived, &view->indexes));
+    map_drop(&derived);
+    (void)map_check(&view->rows, versions);
+    (void)map_check(&view->indexes, versions);
+}

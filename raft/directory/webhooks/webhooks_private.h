@@ -1,0 +1,15 @@
+/* The commands on webhooks (webhooks.c). It is for raft/directory only. */
+#ifndef ROLLCALL_DIRECTORY_WEBHOOKS_PRIVATE_H
+#define ROLLCALL_DIRECTORY_WEBHOOKS_PRIVATE_H
+
+#include "raft/directory/store/store_private.h"
+
+struct users_answer webhooks_write(struct applying *entry);
+struct users_answer webhooks_save(struct applying *entry);
+/* Heals all positions that are beyond their lanes (webhooks/backlog.h). */
+void webhooks_heal(struct state_view *view);
+bool webhooks_lane_valid(struct bytes name, struct bytes text);
+/* Removes what receivers have answered to a directory's events, since they may have quoted them. */
+void webhooks_forget_answers(struct state_view *view, struct bytes directory);
+
+#endif

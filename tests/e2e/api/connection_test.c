@@ -1,0 +1,29 @@
+/* The clusters of the tests of a customer's connection, which are written in Python and for Node.
+ */
+#include "tests/e2e/operator.h"
+
+#include <criterion/criterion.h>
+
+Test(connection, keeps_each_role_in_its_place_and_records_refusals, .timeout = 600)
+{
+    struct stack stack = stack_start_nodes(3);
+
+    operator_does(&stack, 0, "10 passed", "\"$ROOT\"/tests/e2e/api/connection_test.py");
+    stack_down(&stack); /* nginx flushes its logs */
+    operator_does(&stack, 1, NULL, "grep -rlaE 'caraway|rcd_[0-9a-f]{64}' $D");
+    stack_stop(&stack);
+}
+
+Test(connection, gives_access_tokens_to_openid_client, .timeout = 120)
+{
+    struct stack stack = stack_prepare();
+
+    if (stack_shell(&stack, "\"$ROOT/tests/console/setup\" --check", NULL, 0) != 0) {
+        stack_stop(&stack);
+        cr_skip_test("tests/console/setup has not installed openid-client");
+    }
+    stack_up(&stack);
+    operator_does(&stack, 0, "granted",
+                  "node \"$ROOT/tests/console/oauth.js\" http://127.0.0.1:$P");
+    stack_stop(&stack);
+}

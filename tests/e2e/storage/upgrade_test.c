@@ -1,0 +1,375 @@
+/*
+ * Hosts that get this version one by one, while the others run a release, or go back to it, as
+ * docs/upgrade.md describes. The releases are in build/upgrade (tests/upgrade/build).
+ */
+#include "tests/e2e/http.h"
+#include "tests/e2e/load.h"
+#include "tests/e2e/operator.h"
+
+#include "raft/directory/language/webhook.h"
+#include "raft/wire/peer.h"
+
+#include <criterion/criterion.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define NODES 3
+
+struct release {
+    const char *version;
+    unsigned format;
+};
+
+static const struct release with_webhooks = {"0.4.0", WEBHOOK_FORMAT};
+static const struct release with_rows = {"0.3.0", PEER_FORMAT_ROWS}, before_rows = {"0.2.0", 3};
+static struct release old; /* the one that this test begins with */
+
+/* In shell: the deploy/ and the programs of a version. */
+#define OLD     "ROLLCALL_BIN=$OLD/build/debug $OLD/deploy/"
+#define NEW     "$ROOT/deploy/"
+#define OLD_CTL "$OLD/build/debug/rollcallctl "
+/* Of node I; what a node was founded with is said again at each start, as operators do. */
+#define DOWN "node down --dir $D/node-$I && "
+#define UP                                                                              \
+    "node up --id $I --dir $D/node-$I --http 127.0.0.1:$((P + I)) --raft 127.0.0.1:$((" \
+    "P + 100 + I)) --cluster 1=127.0.0.1:$((P + 101)),2=127.0.0.1:$((P + 102)),"        \
+    "3=127.0.0.1:$((P + 103)) && "
+
+#define POST(path, body) \
+    "curl -sSf localhost:$P" path " -H 'Content-Type: application/json' -d '" body "'"
+#define KEY " -H 'Idempotency-Key: \"old\"'"
+/* Asks node 1 for an endpoint that needs format 6. It stays paused. */
+#define POST_HEADERS       \
+    "P=$((P + 1)); " POST( \
+        "/webhooks",       \
+        "{\"url\":\"http://127.0.0.1:'$P'/\",\"paused\":true,\"headers\":{\"X-Key\":\"k\"}}")
+
+/* What runs is stopped by its own version's deploy/node, and started by the other's. */
+static void replace(const struct stack *stack, int node, const char *from, const char *to)
+{
+    char command[1024];
+
+    snprintf(command, sizeof command,
+             "I=%d; %s" DOWN "%s" UP
+             "until curl -sf localhost:$((P + I))/readyz; do sleep 0.1; done",
+             node, from, to);
+    operator_does(stack, 0, "ok", command);
+}
+
+/* The format that GET /cluster reports at a node. */
+static unsigned format(const struct stack *stack, int node)
+{
+    struct answer answer = http_get(stack->port + node, "/cluster");
+    const char *at = strstr(answer.body, "\"format\":");
+    unsigned number = 0;
+
+    if (at != NULL)
+        sscanf(at, "\"format\":%u", &number);
+    cr_assert_eq(answer.status, 200, "%ld %s", answer.status, answer.body);
+    answer_done(&answer);
+    return number;
+}
+
+static bool has_risen(void *stack)
+{
+    for (int node = 1; node <= NODES; node++)
+        if (format(stack, node) != PEER_FORMAT)
+            return false;
+    return true;
+}
+
+/* The exit code of tests/upgrade/provider.py appears in $D/provider/ended. */
+static void start_provider(const struct stack *stack)
+{
+    setenv("WEBHOOKS", old.format >= WEBHOOK_FORMAT ? "webhooks" : "", 1);
+    operator_does(stack, 0, NULL,
+                  "mkdir $D/provider && cd $D/provider && echo 0 >rounds && "
+                  "{ { $ROOT/tests/upgrade/provider.py $P $PWD $WEBHOOKS; echo $? >ended; } >log "
+                  "2>&1 </dev/null & }");
+}
+
+static void await_provider(const struct stack *stack, int rounds)
+{
+    char command[256];
+
+    snprintf(command, sizeof command,
+             "cd $D/provider; goal=$(($(cat rounds) + %d)); until [ $(cat rounds) -ge $goal ]; do "
+             "[ ! -e ended ] || { cat log; exit 1; }; sleep 0.1; done",
+             rounds);
+    if (old.format >= PEER_FORMAT_ROWS)
+        operator_does(stack, 0, NULL, command);
+}
+
+static void use(struct release release)
+{
+    char folder[64], path[4096];
+
+    old = release;
+    snprintf(folder, sizeof folder, "build/upgrade/%s/commit", old.version);
+    if (realpath(folder, path) == NULL) {
+        fprintf(stderr, "skipped: build/upgrade lacks release %s\n", old.version);
+        cr_skip_test("build/upgrade lacks the release: tests/upgrade/build makes it");
+    }
+    setenv("OLD", dirname(path), 1);
+}
+
+static struct stack start_old(struct release release, struct load **ret_load)
+{
+    struct stack stack;
+
+    use(release);
+    setenv("ROLLCALL_SNAPSHOT_ENTRIES", "200", 1);
+    setenv("ROLLCALL_WEBHOOK_NETWORKS", "127.0.0.1", 1);
+    stack = stack_prepare_nodes(NODES);
+    operator_does(&stack, 0, NULL, OLD "local up --nodes $NODES --dir $D --port $P");
+    operator_does(&stack, 0, NULL,
+                  "curl -sf \"localhost:$P/changes?since=now\" | "
+                  "sed 's/.*\"next\":\"\\([^\"]*\\)\".*/\\1/' >$D/cursor && "
+                  "curl -s -X DELETE localhost:$P/users/999999999" KEY);
+    *ret_load = load_start(stack.port, 4, true);
+    load_add_reader(*ret_load);
+    load_add_reader(*ret_load);
+    if (old.format >= PEER_FORMAT_ROWS)
+        start_provider(&stack);
+    operator_does(&stack, 0, NULL,
+                  "for N in $D/node-*; do until [ $(grep -c event=snapshot_done $N/log/raft.log) "
+                  "-ge 3 ]; do sleep 0.1; done; done");
+    return stack;
+}
+
+static void goes_on(const struct stack *stack, struct load *load, const char *when)
+{
+    struct load_counts now;
+
+    await_provider(stack, 2);
+    load_await(load, 20);
+    now = load_counts(load);
+    cr_assert_eq(now.refused + now.unknown + now.other, 0,
+                 "%ld refused, %ld unknown, %ld failed %s", now.refused, now.unknown, now.other,
+                 when);
+}
+
+static void end_load(struct stack *stack, struct load *load)
+{
+    goes_on(stack, load, "at the end");
+    load_end_without_failure(load, stack->port);
+    operator_does(stack, 0, NULL,
+                  "cd $D/provider || exit 0; : >stop; until [ -s ended ]; do sleep 0.1; done; "
+                  "cat log; exit $(cat ended)");
+}
+
+/* A backup ends with the digest of its rows. The leader may still be sweeping. */
+static void must_agree(const struct stack *stack, const char *ctl)
+{
+    char command[512];
+
+    snprintf(command, sizeof command,
+             "cd $D; until rm -f file-?; for I in 1 2 3; do %s backup file-$I --socket "
+             "node-$I/raft.sock 2>&1 | "
+             "grep -o ' index=[0-9]*'; done >indexes; [ $(uniq indexes | wc -l) = 1 ]; do sleep "
+             "0.1; done; "
+             "for I in 2 3; do cmp <(tail -c 8 file-1) <(tail -c 8 file-$I) || exit; done; "
+             "! grep event=state_diverged node-*/log/raft.log",
+             ctl);
+    operator_does(stack, 0, NULL, command);
+}
+
+/* The release would give later entries other results. It ends, or the others refuse it. */
+static void refuse_old(struct stack *stack, int node)
+{
+    char command[1024], *users;
+
+    snprintf(command, sizeof command,
+             "I=%d; " NEW DOWN "if " OLD UP ":; then "
+             "until grep \"event=peer_refused from=$I\" $N/log/raft.log; do sleep 0.1; done; "
+             "until grep 'event=refused_by_peer peer=1' $D/node-$I/log/raft.log; "
+             "do sleep 0.1; done; else grep 'newer version' $D/node-$I/log/raft.log; fi",
+             node);
+    operator_does(stack, 0, NULL, command);
+    operator_enrols(stack->port + 1, 1, 20);
+    replace(stack, node, OLD, NEW);
+    users = operator_lists(stack->port + 1);
+    operator_expects(stack, users);
+    free(users);
+}
+
+/* What is new works, and the key and the cursor from the older version still hold. */
+static void must_have_risen_whole(const struct stack *stack)
+{
+    operator_does(stack, 0, "{\"id\":1,\"name\":\"first\"}",
+                  POST("/directories", "{\"name\":\"acme\"}") " && " POST("/directories/acme/users",
+                                                                          "{\"name\":\"first\"}"));
+    operator_does(stack, 0, "X-Key", POST_HEADERS);
+    operator_does(stack, 22, "422", POST("/users", "{\"name\":\"another request\"}") KEY);
+    operator_does(stack, 0, "\"user\":{\"id\":1,",
+                  "curl -sSf \"localhost:$P/changes?limit=1&since=$(cat $D/cursor)\"");
+    operator_does(stack, 1, NULL,
+                  "grep -E 'event=[a-z_]*(diverged|damaged)' $D/node-*/log/raft.log");
+}
+
+static void host_by_host(struct release release)
+{
+    struct load *load;
+    struct stack stack = start_old(release, &load);
+
+    for (int node = 1; node <= NODES; node++) {
+        for (int done = 1; done < node; done++)
+            cr_expect_eq(format(&stack, done), old.format, "the format rose before node %d could",
+                         node);
+        if (node > 1)
+            operator_does(&stack, 22, "503", POST_HEADERS);
+        replace(&stack, node, OLD, NEW);
+        await_provider(&stack, 18);
+        goes_on(&stack, load, "while a host gets another version");
+    }
+    cr_assert(wait_for(has_risen, &stack, 30));
+    end_load(&stack, load);
+    must_have_risen_whole(&stack);
+    refuse_old(&stack, NODES);
+    must_agree(&stack, CTL);
+    stack_stop(&stack);
+}
+
+Test(upgrade, from_0_4_0_no_request_fails_and_no_webhook_is_lost, .timeout = 600)
+{
+    host_by_host(with_webhooks);
+}
+
+Test(upgrade, from_0_3_0_no_request_fails_and_then_the_format_rises, .timeout = 600)
+{
+    host_by_host(with_rows);
+}
+
+Test(upgrade, from_0_2_0_no_request_fails_and_then_the_format_rises, .timeout = 300)
+{
+    host_by_host(before_rows);
+}
+
+static void lead(const struct stack *stack, int node)
+{
+    char command[256];
+
+    snprintf(command, sizeof command,
+             "until " CTL "lead %d --socket $N/raft.sock; do sleep 0.1; done", node);
+    operator_does(stack, 0, NULL, command);
+}
+
+static void go_back(struct stack *stack, struct load *load)
+{
+    for (int node = 1; node < NODES; node++) {
+        cr_expect_eq(format(stack, node), old.format);
+        replace(stack, node, NEW, OLD);
+        goes_on(stack, load, "while hosts go back");
+    }
+    end_load(stack, load);
+    must_agree(stack, OLD_CTL);
+}
+
+static void there_and_back(struct release release)
+{
+    struct load *load;
+    struct stack stack = start_old(release, &load);
+    char field[32];
+
+    for (int node = 1; node < NODES; node++)
+        replace(&stack, node, OLD, NEW);
+    /* The leader's host sends the webhooks, so each version goes on from the other's positions. */
+    lead(&stack, NODES);
+    await_provider(&stack, 18);
+    lead(&stack, 1);
+    await_provider(&stack, 18);
+    snprintf(field, sizeof field, " format=%u ", old.format);
+    operator_does(&stack, 0, field,
+                  CTL "backup $D/file --socket $N/raft.sock 2>/dev/null && " OLD_CTL
+                      "check $D/file");
+
+    /* The older node gets a new one's snapshot. */
+    operator_does(&stack, 0, NULL,
+                  "I=3; " OLD DOWN "cd $D/node-3 && rm -r wal redis && "
+                  "! grep event=state_diverged log/raft.log");
+    load_await(load, 500);
+    replace(&stack, 3, OLD, OLD);
+    operator_does(&stack, 0, "event=snapshot_installed", "cat $D/node-3/log/raft.log");
+
+    /* The release starts from a snapshot that this version saved. */
+    operator_does(&stack, 0, NULL, "grep -c event=snapshot_loaded $N/log/raft.log >$D/loads");
+    go_back(&stack, load);
+    operator_does(&stack, 0, NULL,
+                  "[ $(grep -c event=snapshot_loaded $N/log/raft.log) -gt $(cat $D/loads) ] && "
+                  "! grep -E 'event=(snapshot_deferred|[a-z_]*damaged)' $N/log/raft.log");
+    stack_stop(&stack);
+}
+
+Test(upgrade, all_can_go_back_to_0_4_0_and_no_webhook_is_lost, .timeout = 600)
+{
+    there_and_back(with_webhooks);
+}
+
+Test(upgrade, all_can_go_back_to_0_3_0_which_reads_what_the_new_nodes_wrote, .timeout = 600)
+{
+    there_and_back(with_rows);
+}
+
+Test(upgrade, all_can_go_back_to_0_2_0_because_snapshots_are_deferred, .timeout = 300)
+{
+    struct load *load;
+    struct stack stack = start_old(before_rows, &load);
+
+    for (int node = 1; node < NODES; node++)
+        replace(&stack, node, OLD, NEW);
+    load_await(load, 500);
+    goes_on(&stack, load, "while two of three have the newer version");
+    operator_does(&stack, 0, "event=snapshot_deferred", "grep -E 'older|deferred' $N/log/raft.log");
+    operator_does(&stack, 22, "503", "P=$((P + 1)); " POST("/directories", "{\"name\":\"acme\"}"));
+    go_back(&stack, load);
+    stack_stop(&stack);
+}
+
+/* A node without peers has nobody to refuse it. */
+static void refuses_later_format(struct release release)
+{
+    use(release);
+    struct stack stack = stack_start();
+
+    operator_does(&stack, 0, NULL,
+                  CTL "backup $D/file --socket $N/raft.sock && kill -USR1 $(cat $N/raft.pid) && "
+                      "until grep event=snapshot_done $N/log/raft.log; do sleep 0.1; done");
+    stack_down(&stack);
+    operator_does(&stack, 3, "newer version", OLD_CTL "restore $D/file --dir $D/new --cluster new");
+    operator_does(&stack, 1, "newer version", OLD "local up --dir $D --port $P");
+    stack_down(&stack);
+    operator_does(&stack, 1, "newer version", "rm -r $N/redis; " OLD "local up --dir $D --port $P");
+    stack_stop(&stack);
+}
+
+Test(upgrade, release_0_4_0_refuses_log_snapshot_and_backup_of_a_later_format, .timeout = 120)
+{
+    refuses_later_format(with_webhooks);
+}
+
+Test(upgrade, release_0_3_0_refuses_log_snapshot_and_backup_of_a_later_format, .timeout = 120)
+{
+    refuses_later_format(with_rows);
+}
+
+/* Node 1 gets its rows by a transfer and the others from Redis. */
+Test(upgrade, an_empty_node_gets_its_snapshot_from_an_older_leader, .timeout = 300)
+{
+    struct load *load;
+    struct stack stack = start_old(before_rows, &load);
+
+    operator_does(&stack, 0, NULL, "I=1; " OLD DOWN "rm -r $N/wal $N/redis");
+    load_await(load, 500);
+    replace(&stack, 1, NEW, NEW);
+    operator_does(&stack, 0, "event=snapshot_installed", "cat $N/log/raft.log");
+    for (int node = 2; node <= NODES; node++)
+        replace(&stack, node, OLD, NEW);
+    cr_assert(wait_for(has_risen, &stack, 30));
+    load_await(load, 500);
+    end_load(&stack, load);
+    must_agree(&stack, CTL);
+    must_have_risen_whole(&stack);
+    stack_stop(&stack);
+}
