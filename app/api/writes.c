@@ -79,7 +79,7 @@ static void answer_write(struct exchange *x, const struct users_command *command
     case USERS_PATCHED:
         answer_user(x, answer, answer->patched.id, answer->patched.etag, answer->patched.texts);
         return;
-    case USERS_DELETED:
+    case USERS_DONE:
         respond_at(x, answer, (struct response){.status = 204, .length_is = LENGTH_NONE});
         return;
     case USERS_NOT_FOUND:
@@ -142,7 +142,7 @@ static bool is_answer_to(enum users_answer_kind done, enum users_answer_kind ans
     case USERS_CREATED:
     case USERS_REPLACED:
     case USERS_PATCHED:
-    case USERS_DELETED:
+    case USERS_DONE:
         return answer == done;
     case USERS_NOT_FOUND:
     case USERS_CONDITION_FAILED:

@@ -89,7 +89,7 @@ static enum ctl_exit execute(const struct ctl_arguments *arguments, struct users
     pipeline_free(pipeline);
     if (why == NULL && answer.kind == USERS_TOKEN && ret_id != NULL)
         *ret_id = answer.token.info.id;
-    else if (why == NULL && answer.kind != USERS_DIRECTORY && answer.kind != USERS_DELETED)
+    else if (why == NULL && answer.kind != USERS_DIRECTORY && answer.kind != USERS_DONE)
         why = refusal_of(&command, answer.kind);
     return why == NULL ? CTL_DONE : fail(arguments, why);
 }

@@ -185,7 +185,7 @@ static struct users_answer carry_out(struct applying *entry)
         retention_expire(entry->state, &entry->directory,
                          command->expire.rounds < STATE_EXPIRE_ROUNDS ? command->expire.rounds
                                                                       : STATE_EXPIRE_ROUNDS);
-        return ANSWER(USERS_DELETED, deleted, 0);
+        return ANSWER(USERS_DONE, done, 0);
     }
     UNREACHABLE();
 }

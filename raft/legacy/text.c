@@ -90,12 +90,15 @@ static int load_user(struct fsm_legacy_load *load, struct reader field, struct r
 /* Packs "12 created 7 12" or "13 patched 13 {"id":7,…} replayed" as users_answer_put does. */
 static void pack_answer(struct reader *in, struct writer *out)
 {
-    static const char *const words[] = {
-        [USERS_CREATED] = " created",         [USERS_REJECTED] = " rejected",
-        [USERS_REPLACED] = " replaced",       [USERS_PATCHED] = " patched",
-        [USERS_DELETED] = " deleted",         [USERS_NOT_FOUND] = " not-found",
-        [USERS_EMAIL_TAKEN] = " email-taken", [USERS_CONDITION_FAILED] = " condition-failed",
-        [USERS_KEY_REUSED] = " key-reused"};
+    static const char *const words[] = {[USERS_CREATED] = " created",
+                                        [USERS_REJECTED] = " rejected",
+                                        [USERS_REPLACED] = " replaced",
+                                        [USERS_PATCHED] = " patched",
+                                        [USERS_DONE] = " deleted",
+                                        [USERS_NOT_FOUND] = " not-found",
+                                        [USERS_EMAIL_TAKEN] = " email-taken",
+                                        [USERS_CONDITION_FAILED] = " condition-failed",
+                                        [USERS_KEY_REUSED] = " key-reused"};
     uint8_t kind = USERS_CREATED, number[8];
     put_u64(out, get_after(in, " "));
     while (kind < ARRAY_LEN(words) && !take(in, words[kind]))

@@ -188,8 +188,8 @@ static struct users_answer answer_to(struct fake_node *node, const struct call_w
             (struct users_patched){command.patch.id, answer.index, command.patch.texts, false};
         return answer;
     case USERS_DELETE:
-        answer.kind = USERS_DELETED;
-        answer.deleted.id = command.delete.id;
+        answer.kind = USERS_DONE;
+        answer.done.id = command.delete.id;
         return answer;
     case USERS_ADD_DIRECTORY:
         answer.kind = USERS_DIRECTORY;
@@ -218,7 +218,7 @@ static struct users_answer answer_to(struct fake_node *node, const struct call_w
     case USERS_EXCHANGE:
     case USERS_LOAD:
     case USERS_LOAD_ROWS:
-        answer.kind = USERS_DELETED;
+        answer.kind = USERS_DONE;
         return answer;
     }
     UNREACHABLE();
@@ -422,8 +422,7 @@ static void on_call(struct run *run, struct link *link, const struct call *call)
     struct users_command command;
     if (call->kind == CALL_WRITE && users_command_decode(call->write.command, &command) == 0 &&
         command.kind == USERS_NOTES) {
-        put_written(run, link, &call->write,
-                    (struct users_answer){.index = 1, .kind = USERS_DELETED});
+        put_written(run, link, &call->write, (struct users_answer){.index = 1, .kind = USERS_DONE});
         return;
     }
     record->frames++;

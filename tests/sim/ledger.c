@@ -220,8 +220,8 @@ static uint64_t written_ref(const struct users_answer *answer)
         return ref_of(ITEM_USER, answer->replaced.id);
     if (answer->kind == USERS_PATCHED && answer->patched.etag == index)
         return ref_of(ITEM_USER, answer->patched.id);
-    if (answer->kind == USERS_DELETED)
-        return ref_of(ITEM_USER, answer->deleted.id);
+    if (answer->kind == USERS_DONE)
+        return ref_of(ITEM_USER, answer->done.id);
     bool is_done = answer->kind == USERS_SCIM_DONE && answer->scim_done.etag == index;
     return is_done ? answer->scim_done.ref : 0;
 }
@@ -299,9 +299,9 @@ void ledger_record(struct world *world, const struct users_command *command,
         return;
     if (!ledger_need(command).global && written_ref(answer) != 0)
         record_items(world, command->scope, written_ref(answer));
-    if (answer->kind == USERS_DELETED)
+    if (answer->kind == USERS_DONE)
         record_deletion(world, command, index);
-    if (answer->kind == USERS_DELETED && command->kind == USERS_ERASE) {
+    if (answer->kind == USERS_DONE && command->kind == USERS_ERASE) {
         uint32_t name = ledger_name_of(command->scope.directory);
         APPEND(ledger->erasure, ledger->erasures,
                (struct ledger_erasure){from(index), ledger_directory(ledger, name, index),

@@ -418,7 +418,7 @@ static bool tear(bool full, bool new_process, int at)
     struct users_request request = create_request(100000, bytes_of_text(""));
     request.command =
         (struct users_command){.kind = USERS_DELETE, .delete = {.id = USERS_BEFORE + 1}};
-    must(state_apply(rig->users, ++rig->index, &request).kind == USERS_DELETED);
+    must(state_apply(rig->users, ++rig->index, &request).kind == USERS_DONE);
     struct fsm_summary now = summary_of(rig->users);
     if (!snapshots_rig_save(rig) || !snapshots_rig_holds(rig, now))
         cr_fatal("torn after %d: %s", at, rig->text);

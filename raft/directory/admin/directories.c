@@ -209,7 +209,7 @@ struct users_answer directory_remove(struct applying *entry)
     (void)view_delete(view, &ROW(TABLE_PROFILES, profile, .directory = row.directory.number));
     retention_expire_table(entry->state, &entry->directory, TABLE_REMOVALS, STATE_EXPIRE_AT_ONCE,
                            0);
-    return ANSWER(USERS_DELETED, deleted, 0);
+    return ANSWER(USERS_DONE, done, 0);
 }
 
 /* Returns the rows that this one counts as in a SWEEP. A document may have many index rows. */
@@ -280,5 +280,5 @@ struct users_answer directory_sweep(struct applying *entry)
     }
     groups_sweep(view, left);
     replies_scrub(entry->state, 2 * STATE_SWEEP_ROWS_MAX);
-    return ANSWER(USERS_DELETED, deleted, 0);
+    return ANSWER(USERS_DONE, done, 0);
 }

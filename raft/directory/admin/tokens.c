@@ -251,7 +251,7 @@ struct users_answer tokens_revoke(struct applying *entry)
                                !bytes_equal(row.token.directory, entry->directory.name))))
         return ANSWER(USERS_NOT_FOUND, not_found, id);
     revoke(entry->view, id);
-    return ANSWER(USERS_DELETED, deleted, id);
+    return ANSWER(USERS_DONE, done, id);
 }
 
 void tokens_revoke_bound(struct state_view *view, struct bytes directory)

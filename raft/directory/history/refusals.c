@@ -115,7 +115,7 @@ struct users_answer refusals_take_notes(struct applying *entry)
         if (!in.bad)
             take_note(entry, note);
     }
-    return ANSWER(USERS_DELETED, deleted, 0);
+    return ANSWER(USERS_DONE, done, 0);
 }
 
 void refusals_erase(struct applying *entry, uint64_t id, struct bytes document)

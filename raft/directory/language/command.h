@@ -62,19 +62,19 @@
     M(USERS_PATCH, users_patch, patch, 4, \
         WRITE, false, 1, DIRECTORY,     10, PATCHED) \
     M(USERS_DELETE, users_delete, delete, 5, \
-        WRITE, false, 1, DIRECTORY,     10, DELETED) \
+        WRITE, false, 1, DIRECTORY,     10, DONE) \
     M(USERS_ADD_DIRECTORY, users_add_directory, add_directory, 6, \
         ADMIN, true,  4, ALL,           10, DIRECTORY) \
     M(USERS_SET_QUOTA, users_set_quota, set_quota, 7, \
         ADMIN, true,  4, ALL,           10, DIRECTORY) \
     M(USERS_REMOVE_DIRECTORY, users_remove_directory, remove_directory, 8, \
-        ADMIN, true,  4, ALL,          100, DELETED) \
+        ADMIN, true,  4, ALL,          100, DONE) \
     M(USERS_ADD_TOKEN, users_add_token, add_token, 9, \
         SETUP, true,  4, ALL,           10, TOKEN) \
     M(USERS_REVOKE_TOKEN, users_revoke_token, revoke_token, 10, \
-        SETUP, true,  4, ALL,           10, DELETED) \
+        SETUP, true,  4, ALL,           10, DONE) \
     M(USERS_SWEEP, users_sweep, sweep, 11, \
-        ADMIN, true,  4, NOTHING,     1000, DELETED) \
+        ADMIN, true,  4, NOTHING,     1000, DONE) \
     M(USERS_SCIM, users_scim, scim, 12, \
         WRITE, false, 4, DIRECTORY,     10, SCIM_DONE) \
     M(USERS_STAGE, users_stage, stage, 13, \
@@ -88,15 +88,15 @@
     M(USERS_CONFIGURE, users_configure, configure, 17, \
         ADMIN, true,  5, ALL,           10, DIRECTORY) \
     M(USERS_ERASE, users_erase, erase, 18, \
-        WRITE, false, 5, DIRECTORY,     10, DELETED) \
+        WRITE, false, 5, DIRECTORY,     10, DONE) \
     M(USERS_EXPIRE, users_expire, expire, 19, \
-        ADMIN, false, 5, NOTHING,     1000, DELETED) \
+        ADMIN, false, 5, NOTHING,     1000, DONE) \
     M(USERS_WEBHOOK, users_webhook, webhook, 20, \
-        ADMIN, true,  5, ALL,           10, DELETED) \
+        ADMIN, true,  5, ALL,           10, DONE) \
     M(USERS_DELIVERED, users_delivered, delivered, 21, \
-        ADMIN, true,  5, NOTHING,     1000, DELETED) \
+        ADMIN, true,  5, NOTHING,     1000, DONE) \
     M(USERS_NOTES, users_notes, notes, 22, \
-        ADMIN, true,  5, NOTHING,     1000, DELETED) \
+        ADMIN, true,  5, NOTHING,     1000, DONE) \
     M(USERS_EXCHANGE, users_exchange, exchange, 23, \
         NONE,  true,  5, ALL,           10, TOKEN) \
     M(USERS_LOAD, users_load, load, 24, \
@@ -146,7 +146,7 @@
 
 /*
  * `etag` is the index of the last change of what the answer speaks of. CREATED, REPLACED, PATCHED,
- * DELETED: done. NOT_FOUND: no user has that id. CONDITION_FAILED: the user (or with id 0 the
+ * DONE: success. NOT_FOUND: no user has that id. CONDITION_FAILED: the user (or with id 0 the
  * directory) is not as the request demands. EMAIL_TAKEN: by user `id`. KEY_REUSED: the request of
  * entry `first` came under the same key and was another one; ID_REUSED: under the same request id,
  * which is never remembered. REJECTED: what the state does not take
@@ -154,13 +154,13 @@
  * it. Nothing was changed but by the first four, and by DIRECTORY and TOKEN.
  *
  * DENIED has an enum denial. A command that names a directory which does not exist gets NOT_FOUND
- * with id 0. REMOVE_DIRECTORY, REVOKE_TOKEN and SWEEP get DELETED. OVER_LIMIT: the directory would
+ * with id 0. DONE has the id of what was deleted, if it had one. OVER_LIMIT: the directory would
  * exceed its quota of bytes, or after ADD_TOKEN its number of tokens.
  *
  * A SCIM command gets SCIM_DONE, SCIM_REFUSED (an enum scim_refusal), NOT_FOUND, CONDITION_FAILED
  * or OVER_LIMIT. `skipped` counts the members that it did not add, because they do not exist.
  *
- * A WEBHOOK gets WEBHOOK_DONE with the new secret if there is one, or DELETED. OVER_LIMIT: there
+ * A WEBHOOK gets WEBHOOK_DONE with the new secret if there is one, or DONE. OVER_LIMIT: there
  * are too many endpoints, or a SEEK goes beyond the next event.
  *
  * FROZEN: the directory takes no writes now.
@@ -170,7 +170,7 @@
     M(USERS_REJECTED,         users_rejected,         rejected,          2) \
     M(USERS_REPLACED,         users_replaced,         replaced,          3) \
     M(USERS_PATCHED,          users_patched,          patched,           4) \
-    M(USERS_DELETED,          users_deleted,          deleted,           5) \
+    M(USERS_DONE,             users_done,             done,              5) \
     M(USERS_NOT_FOUND,        users_not_found,        not_found,         6) \
     M(USERS_CONDITION_FAILED, users_condition_failed, condition_failed,  7) \
     M(USERS_EMAIL_TAKEN,      users_email_taken,      email_taken,       8) \
@@ -191,7 +191,7 @@
 #define USERS_REJECTED_FIELDS(F)         F(u64, id)
 #define USERS_REPLACED_FIELDS(F)         F(u64, id) F(u64, etag) F(mark, inactive)
 #define USERS_PATCHED_FIELDS(F)          F(u64, id) F(u64, etag) F(texts, texts) F(mark, inactive)
-#define USERS_DELETED_FIELDS(F)          F(u64, id)
+#define USERS_DONE_FIELDS(F)             F(u64, id)
 #define USERS_NOT_FOUND_FIELDS(F)        F(u64, id)
 #define USERS_CONDITION_FAILED_FIELDS(F) F(u64, id) F(u64, etag)
 #define USERS_EMAIL_TAKEN_FIELDS(F)      F(u64, id)

@@ -199,7 +199,7 @@ struct users_answer users_delete(struct applying *entry)
     if (!users_find(entry, id, &row, &answer))
         return answer;
     members_delete(entry, ref_of(ITEM_USER, id));
-    return ANSWER(USERS_DELETED, deleted, id);
+    return ANSWER(USERS_DONE, done, id);
 }
 
 /* A user that was deleted before can be erased too, and erasing it again does no harm. */
@@ -214,5 +214,5 @@ struct users_answer users_erase(struct applying *entry)
     replies_begin_scrub(entry->state);
     webhooks_forget_answers(entry->view, entry->directory.name);
     members_delete(entry, ref_of(ITEM_USER, id));
-    return ANSWER(USERS_DELETED, deleted, id);
+    return ANSWER(USERS_DONE, done, id);
 }

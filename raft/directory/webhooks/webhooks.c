@@ -140,7 +140,7 @@ struct users_answer webhooks_write(struct applying *entry)
     view->counters.webhooks_changed = endpoint->version = view->index;
     if (wanted->verb == WEBHOOK_DELETE) {
         delete_endpoint(view, &row);
-        return ANSWER(USERS_DELETED, deleted, wanted->id);
+        return ANSWER(USERS_DONE, done, wanted->id);
     }
     if (wanted->verb == WEBHOOK_ROTATE) {
         endpoint->old_secret = endpoint->secret;
@@ -203,7 +203,7 @@ struct users_answer webhooks_save(struct applying *entry)
         if (!in.bad)
             save(entry->view, &report);
     }
-    return ANSWER(USERS_DELETED, deleted, 0);
+    return ANSWER(USERS_DONE, done, 0);
 }
 
 /* Healing counts as a seek, so the sender drops its own position and lists the lanes again. */

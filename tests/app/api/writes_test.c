@@ -161,9 +161,8 @@ Test(writes, and_reads_have_no_longer_body_than_all)
 Test(writes, that_are_answered_as_another_leave_the_node_alone)
 {
     struct stage *stage = stage_start((struct stage_options){0});
-    fake_node_play(
-        &stage->node,
-        (struct fake_script){.answers = true, .answer = {.kind = USERS_DELETED, .index = 5}});
+    fake_node_play(&stage->node, (struct fake_script){.answers = true,
+                                                      .answer = {.kind = USERS_DONE, .index = 5}});
     for (int i = 0; i < 3; i++) {
         struct reply *reply = fcgi_post(stage, ALICE);
         cr_expect(eq(int, reply->status, 504), "%s", reply->body);

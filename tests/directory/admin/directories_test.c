@@ -17,7 +17,7 @@ Test(directories, each_has_its_own_ids_emails_keys_and_etag)
     s.key = 0;
     must(add_user(&s, "Carol", "A@B").kind == USERS_EMAIL_TAKEN);
     must(bytes_equal(rename_user(&s, 1, "Robert").patched.texts.name, T("Robert")));
-    must(delete_user(&s, 1).kind == USERS_DELETED && delete_user(&s, 1).kind == USERS_NOT_FOUND);
+    must(delete_user(&s, 1).kind == USERS_DONE && delete_user(&s, 1).kind == USERS_NOT_FOUND);
     struct user user;
     must(search_get(s.view, 0, 1, &user) && bytes_equal(user.name, T("Alice")));
     must(directory_of(&s, "").changed == changed);
@@ -42,7 +42,7 @@ Test(directories, the_quota_refuses_only_what_grows)
     must(answer.directory.info.quota_bytes == 1 && answer.directory.info.users == 1);
     must(rename_user(&s, 1, "Alicia").kind == USERS_PATCHED);
     must(rename_user(&s, 1, "Al").kind == USERS_PATCHED);
-    must(delete_user(&s, 1).kind == USERS_DELETED && directory_of(&s, "acme").bytes == 0);
+    must(delete_user(&s, 1).kind == USERS_DONE && directory_of(&s, "acme").bytes == 0);
     RUN(&s, USERS_SET_QUOTA, set_quota, T("acme"), 0);
     must(is_created(add_user(&s, "Bob", ""), 2));
     must(RUN(&s, USERS_SET_QUOTA, set_quota, T("nowhere"), 0).kind == USERS_NOT_FOUND);
@@ -69,7 +69,7 @@ Test(directories, a_successor_is_empty_and_continues_the_ids)
     add_user(&s, "Alice", "a@b");
     s.key = 0;
     for (unsigned i = 0; i < 2; i++) {
-        must(remove_directory(&s, "acme").kind == USERS_DELETED);
+        must(remove_directory(&s, "acme").kind == USERS_DONE);
         must(remove_directory(&s, "acme").kind == USERS_NOT_FOUND);
         must(is_denied(delete_user(&s, 1), DENIAL_DIRECTORY));
         must(directory_count(s.view) == 1 && directory_count_users(s.view) == 0);

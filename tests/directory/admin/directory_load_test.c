@@ -225,7 +225,7 @@ Test(directory_load, no_version_is_an_etag_of_a_loaded_directory)
     must(refused.kind == USERS_CONDITION_FAILED && refused.condition_failed.etag > USER_ID_MAX);
     out = writer_of(tag, sizeof(tag));
     put_u64(&out, refused.condition_failed.etag);
-    must(run(&s, command).kind == USERS_DELETED);
+    must(run(&s, command).kind == USERS_DONE);
 }
 
 /* Reads a feed to its end, one change at a time, and counts the changes of `moved`. */

@@ -69,7 +69,7 @@ Test(tokens, a_revoked_token_gets_no_remembered_answer)
     request.command.scope.token = hash_of(1);
     request.command.keyed = true;
     must(is_created(state_apply(s.state, 10, &request), 1));
-    must(RUN(&s, USERS_REVOKE_TOKEN, revoke_token, id).kind == USERS_DELETED);
+    must(RUN(&s, USERS_REVOKE_TOKEN, revoke_token, id).kind == USERS_DONE);
     must(RUN(&s, USERS_REVOKE_TOKEN, revoke_token, id).kind == USERS_NOT_FOUND);
     struct users_answer answer;
     must(state_answered(s.state, &request.id, &request.command, &answer));
@@ -205,7 +205,7 @@ Test(tokens, a_link_revokes_only_write_tokens_of_its_directory)
     s.token = 1;
     for (uint64_t id = 1; id <= 5; id++)
         must(RUN(&s, USERS_REVOKE_TOKEN, revoke_token, id).kind ==
-             (id == 5 ? USERS_DELETED : USERS_NOT_FOUND));
+             (id == 5 ? USERS_DONE : USERS_NOT_FOUND));
     must(rows_in(&s, TABLE_TOKENS) == 4);
     script_end(&s);
 }

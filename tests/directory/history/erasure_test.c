@@ -32,7 +32,7 @@ static void write_people(void)
 
 static void erase(uint64_t id)
 {
-    must(RUN(&s, USERS_ERASE, erase, id).kind == USERS_DELETED);
+    must(RUN(&s, USERS_ERASE, erase, id).kind == USERS_DONE);
     must(s.view->counters.erased == s.view->index);
 }
 

@@ -125,7 +125,7 @@ static uint64_t expire(const char *name)
     uint64_t most = 0;
     for (s.directory = name; is_due(name);) {
         uint64_t before = work_meter;
-        must(RUN(&s, USERS_EXPIRE, expire, STATE_EXPIRE_ROUNDS).kind == USERS_DELETED);
+        must(RUN(&s, USERS_EXPIRE, expire, STATE_EXPIRE_ROUNDS).kind == USERS_DONE);
         most = work_meter - before > most ? work_meter - before : most;
     }
     return most;

@@ -67,7 +67,7 @@ static inline uint64_t run_in_slices(struct users_command command, uint64_t *ret
         most = work_meter > before + most ? work_meter - before : most;
         must(s.view->index == index - !is_done);
     }
-    must(answer.kind == USERS_SCIM_DONE || answer.kind == USERS_DELETED);
+    must(answer.kind == USERS_SCIM_DONE || answer.kind == USERS_DONE);
     *ret_slices = slices;
     return most;
 }

@@ -18,7 +18,7 @@ static void refuse(uint64_t index, uint64_t ref, const char *subject)
     struct writer out = room(NOTE_BYTES_MAX);
     struct refusal refusal = {++s.time_ms * 1000, 1, 400, ref, T("PUT"), .subject = T(subject)};
     put_note(&out, (struct note){0, T("acme"), index, refusal});
-    must(RUN(&s, USERS_NOTES, notes, writer_bytes(&out)).kind == USERS_DELETED);
+    must(RUN(&s, USERS_NOTES, notes, writer_bytes(&out)).kind == USERS_DONE);
 }
 
 /* Returns the subjects of the refusals of `acme`, newest first, each in brackets. */
@@ -39,7 +39,7 @@ static char *subjects(void)
 
 static void erase_zora(void)
 {
-    must(RUN(&s, USERS_ERASE, erase, 1).kind == USERS_DELETED);
+    must(RUN(&s, USERS_ERASE, erase, 1).kind == USERS_DONE);
 }
 
 Test(refusals, a_note_from_before_an_erasure_loses_its_subject)

@@ -242,7 +242,7 @@ Test(command, answers_come_back_from_their_bytes)
                      .etag = 13,
                      .texts = {.name = {(const uint8_t *)"Bob", 3},
                                .email = {(const uint8_t *)"b@c", 3}}}},
-        {.kind = USERS_DELETED, .index = 12, .deleted = {.id = 1}},
+        {.kind = USERS_DONE, .index = 12, .done = {.id = 1}},
         {.kind = USERS_NOT_FOUND, .index = 12, .not_found = {.id = 99}},
         {.kind = USERS_CONDITION_FAILED, .index = 12, .condition_failed = {.id = 1, .etag = 3}},
         {.kind = USERS_EMAIL_TAKEN, .index = 12, .email_taken = {.id = 1}},

@@ -74,7 +74,7 @@ static struct users_answer remove_directory(struct model *m, struct bytes name)
     empty(d);
     for (uint64_t i = 0; i < m->secrets.next; i++)
         m->secrets.at[i].revoked |= bytes_equal(m->secrets.at[i].token.directory, name);
-    return RESULT(USERS_DELETED, deleted, 0);
+    return RESULT(USERS_DONE, done, 0);
 }
 
 /* --- tokens. No test makes DIRECTORY_TOKENS_MAX of them. -------------------------------------- */
@@ -143,7 +143,7 @@ static struct users_answer revoke_token(struct model *m, uint64_t id)
         if (secret->token.id == id && !secret->revoked)
             found = secret->revoked = true;
     }
-    return found ? RESULT(USERS_DELETED, deleted, id) : RESULT(USERS_NOT_FOUND, not_found, id);
+    return found ? RESULT(USERS_DONE, done, id) : RESULT(USERS_NOT_FOUND, not_found, id);
 }
 
 /* --- erasure ---------------------------------------------------------------------------------- */
@@ -179,7 +179,7 @@ static struct users_answer erase(struct model *m, struct model_directory *d,
         if (shows(reply, id) && reply->has_own_texts && reply->created == d->created)
             drop_texts(reply);
     }
-    return RESULT(USERS_DELETED, deleted, id);
+    return RESULT(USERS_DONE, done, id);
 }
 
 static void scrub(struct model *m)
@@ -197,7 +197,7 @@ static uint64_t text_bytes(const model_replies *table);
 /* An erasure, and the removal of a directory, begin the scrub. */
 static struct users_answer erasing(struct model *m, struct users_answer answer)
 {
-    if (answer.kind == USERS_DELETED && m->format >= STATE_FORMAT_BOUNDS && m->unscrubbed == 0 &&
+    if (answer.kind == USERS_DONE && m->format >= STATE_FORMAT_BOUNDS && m->unscrubbed == 0 &&
         text_bytes(&m->by_request) > 0)
         m->unscrubbed = m->by_request.next;
     return answer;
@@ -244,10 +244,10 @@ static struct users_answer carry_out(struct model *m, struct model_directory *d,
     case USERS_EXPIRE:
         for (uint32_t i = 0; i < command->expire.rounds && i < STATE_EXPIRE_ROUNDS; i++)
             expire(m, d);
-        return RESULT(USERS_DELETED, deleted, 0);
+        return RESULT(USERS_DONE, done, 0);
     case USERS_SWEEP:
         scrub(m);
-        return RESULT(USERS_DELETED, deleted, 0);
+        return RESULT(USERS_DONE, done, 0);
     case USERS_RESERVE: /* No play has these; they have unit tests of their own. */
     case USERS_KEEP:
     case USERS_WEBHOOK:

@@ -186,7 +186,7 @@ static struct users_answer delete_user(const struct model *m, struct model_direc
     model_leave(m, d, ref_of(ITEM_USER, id));
     if (d->floor != 0)
         APPEND(d->tombstones, tombstone);
-    return RESULT(USERS_DELETED, deleted, tombstone.id);
+    return RESULT(USERS_DONE, done, tombstone.id);
 }
 
 struct users_answer model_write_simple(const struct model *m, struct model_directory *d,

@@ -38,7 +38,7 @@ static void leave_tombstones(unsigned count, size_t bytes)
 {
     while (count-- > 0) {
         struct users_answer made = post_user(&s, user_with("u", "externalId", bytes, true));
-        must(delete_user(&s, ref_id(made.scim_done.ref)).kind == USERS_DELETED);
+        must(delete_user(&s, ref_id(made.scim_done.ref)).kind == USERS_DONE);
     }
 }
 

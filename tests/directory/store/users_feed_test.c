@@ -7,7 +7,7 @@ static void delete_user(struct state *state, uint64_t index, uint64_t number, ui
 {
     struct users_request request = {.id = request_id_of(number),
                                     .command = {.kind = USERS_DELETE, .delete = {.id = id}}};
-    must(state_apply(state, index, &request).kind == USERS_DELETED);
+    must(state_apply(state, index, &request).kind == USERS_DONE);
 }
 
 /* Users 1 to `count` by entries 2 to count + 1; tombstones begin with entry 1. */

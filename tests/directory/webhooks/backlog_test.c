@@ -76,7 +76,7 @@ static void report(uint64_t basis, uint64_t position, uint32_t status)
     struct webhook_failure failure = {status != 0 ? position + 1 : 0, status, T("no"),
                                       .since_ms = s.time_ms};
     put_webhook_report(&out, (struct webhook_report){id, T("acme"), basis, position, failure});
-    must(RUN(&s, USERS_DELIVERED, delivered, writer_bytes(&out)).kind == USERS_DELETED);
+    must(RUN(&s, USERS_DELIVERED, delivered, writer_bytes(&out)).kind == USERS_DONE);
 }
 
 /* Returns what a sender would post that has read its position at `basis`, or has none if that is 0.
@@ -304,7 +304,7 @@ Test(backlog, there_are_at_most_100_endpoints_and_a_deleted_one_leaves_no_rows)
     add(1);
     report(s.view->index, 1, 0);
     state_check(s.state);
-    must(rows_in(&s, TABLE_POSITIONS) == 1 && WRITE(WEBHOOK_DELETE) == USERS_DELETED);
+    must(rows_in(&s, TABLE_POSITIONS) == 1 && WRITE(WEBHOOK_DELETE) == USERS_DONE);
     report(s.view->index, 1, 0);
     must(rows_in(&s, TABLE_POSITIONS) == 0 && WRITE(WEBHOOK_TEST) == USERS_NOT_FOUND);
     DO(WEBHOOK_CREATE);

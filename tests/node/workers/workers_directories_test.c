@@ -13,13 +13,13 @@ static uint64_t token_id;
 static void remove_acme(void)
 {
     struct users_command command = {.kind = USERS_REMOVE_DIRECTORY, .remove_directory = {ACME}};
-    must(run(command).kind == USERS_DELETED);
+    must(run(command).kind == USERS_DONE);
 }
 
 static void revoke_token(void)
 {
     struct users_command command = {.kind = USERS_REVOKE_TOKEN, .revoke_token = {token_id}};
-    must(run(command).kind == USERS_DELETED);
+    must(run(command).kind == USERS_DONE);
 }
 
 /* The names are so long that 70 users need more than one chunk. */

@@ -155,7 +155,7 @@ Test(workers_writes, a_group_is_shown_with_all_its_members_or_is_denied)
         group.id = 1;
     }
     must(run((struct users_command){.scope = OPEN, .kind = USERS_DELETE, .delete = {MEMBERS}})
-             .kind == USERS_DELETED);
+             .kind == USERS_DONE);
     while (!chunk.last) {
         worker_send(&worker, (struct call){.kind = CALL_MORE, .more = {2}});
         chunk = worker_expect(&worker, CALL_USERS).users;
@@ -163,7 +163,7 @@ Test(workers_writes, a_group_is_shown_with_all_its_members_or_is_denied)
     }
     cr_assert(eq(uint, items, 1 + MEMBERS));
     must(run((struct users_command){.kind = USERS_REVOKE_TOKEN, .revoke_token = {1}}).kind ==
-         USERS_DELETED);
+         USERS_DONE);
     worker_send(&worker, (struct call){.kind = CALL_MORE, .more = {1}});
     expect_denial(DENIAL_TOKEN);
 }
