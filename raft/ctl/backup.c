@@ -74,7 +74,7 @@ static bool belongs(struct excerpt *excerpt, struct row *row)
     return (row->table == TABLE_USERS || row->table == TABLE_GROUPS ||
             row->table == TABLE_MEMBERS || row->table == TABLE_DEAD_GROUPS ||
             row->table == TABLE_PROFILES) &&
-           row->garbage.directory == excerpt->number;
+           row_directory(row) == excerpt->number;
 }
 
 static int take_excerpt(struct caller *caller, struct excerpt *excerpt)

@@ -124,7 +124,8 @@ static void pack(struct loader *l, const struct row *row)
 
 static struct map_range rows_of(const struct loader *l, enum table table)
 {
-    return view_range(l->view, &(struct row){.table = table, .garbage = {l->directory.number}}, 1);
+    struct row first = row_of_directory(table, l->directory.number);
+    return view_range(l->view, &first, 1);
 }
 
 /* Entries may overtake each other, so all of one table are answered before the next begins. */

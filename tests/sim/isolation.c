@@ -33,7 +33,7 @@ static uint32_t name_of(const struct users_command *command)
 /* Returns true for a row of a removed directory or of a deleted group, and for an expired part. */
 static bool is_garbage(const struct reach *reach, const struct row *row)
 {
-    const struct ledger_directory *directory = &reach->ledger->directory[row->garbage.directory];
+    const struct ledger_directory *directory = &reach->ledger->directory[row_directory(row)];
     if (!ledger_holds(directory->span, reach->index))
         return true;
     if (row->table == TABLE_STAGES)
@@ -55,7 +55,7 @@ static bool may_change(const struct reach *reach, const struct row *row, enum ma
                reach->ledger->directory[row->profile.directory].name == reach->name;
     if (!table_is_per_directory(row->table))
         return reach->global;
-    uint64_t number = row->garbage.directory; /* It is the first field of all these tables. */
+    uint64_t number = row_directory(row);
     if (reach->command->kind == USERS_SWEEP)
         return step == MAP_STEP_REMOVED && number < reach->ledger->directories &&
                is_garbage(reach, row);
@@ -257,7 +257,7 @@ void isolation_check_state(struct world *world, uint32_t node)
         for (unsigned table = 1; table_name(table) != NULL; table++) {
             if (!table_is_per_directory(table))
                 continue;
-            struct row row = {(enum table)table, .garbage = {i}};
+            struct row row = row_of_directory((enum table)table, i);
             struct map_range rows = view_range(reading.view, &row, 1);
             expect(&reading, rows.first == rows.end, "the rows that the sweeps have left");
         }

@@ -229,8 +229,7 @@ static uint32_t sweep(struct state_view *view, struct garbage_row garbage, uint3
     for (unsigned table = 1; table < FSM_TABLES_MAX; table++) {
         if (!table_is_per_directory(table))
             continue;
-        /* The rows of these tables begin with the number, as a struct garbage_row does. */
-        struct row row = {.table = (enum table)table, .garbage = garbage};
+        struct row row = row_of_directory((enum table)table, garbage.directory);
         struct map_range range = view_range(view, &row, 1);
         struct map_cursor cursor;
         for (; count < most && view_first_row(view, range, &cursor, &row); range.end--) {

@@ -91,7 +91,7 @@ struct users_answer directory_load_rows(struct applying *entry)
 static uint64_t highest_id(const struct state_view *view, enum table table, uint64_t load,
                            uint64_t last)
 {
-    struct row row = {.table = table, .garbage = {load}};
+    struct row row = row_of_directory(table, load);
     struct map_range range = view_range(view, &row, 1);
     struct map_cursor cursor;
     if (range.first == range.end ||

@@ -25,6 +25,18 @@ uint64_t erasure_count(const struct state_view *view, uint64_t directory, uint64
     return range.end - range.first;
 }
 
+static struct row key_of_trace(enum table table, uint64_t directory, uint64_t number, uint64_t id)
+{
+    if (table == TABLE_EVENTS)
+        return ROW(table, event, directory, .sequence = number);
+    if (table == TABLE_KEYS)
+        return ROW(table, keyed, directory, .sequence = number);
+    if (table == TABLE_TEXTS)
+        return ROW(table, text, directory, .version = number);
+    assert(table == TABLE_TOMBSTONES);
+    return ROW(table, tombstone, directory, number, ITEM_USER, .id = id);
+}
+
 /* A retry under this key is told that the user is gone. */
 static void erase_key(struct applying *entry, struct row *row, uint64_t id)
 {
@@ -54,9 +66,7 @@ bool erasure_next(struct applying *entry, uint64_t id)
     }
     uint64_t key[4]; /* directory, reference, table and number */
     view_index_numbers(view, range.first, key, ARRAY_LEN(key));
-    /* The keys of all four tables begin with these two numbers. */
-    struct row row = {.table = (enum table)key[2],
-                      .tombstone = {directory, key[3], ITEM_USER, id, 0, {0}}};
+    struct row row = key_of_trace((enum table)key[2], directory, key[3], id);
     bool found = view_get(view, &row);
     assert(found);
     if (row.table == TABLE_EVENTS) {

@@ -45,7 +45,7 @@ static void index_trace(struct map *indexes, bool add, const struct row *row, ui
                         uint64_t number)
 {
     set(indexes, add, INDEX_TRACES,
-        NUMBERS(row->garbage.directory, ref_of(ITEM_USER, user), row->table, number));
+        NUMBERS(row_directory(row), ref_of(ITEM_USER, user), row->table, number));
 }
 
 void events_index(struct map *indexes, bool add, const struct row *row)

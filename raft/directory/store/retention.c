@@ -6,8 +6,6 @@
  * make up EXPIRE_BYTES. That is more than it can add, so a backlog shrinks. Departures and events
  * make room for themselves (history/change.c), so they need only the former.
  */
-#include <string.h>
-
 #include "raft/directory/language/key.h"
 #include "raft/directory/store/lost_events.h"
 #include "raft/directory/store/store_private.h"
@@ -28,9 +26,8 @@ static uint64_t bytes_max(const struct state_view *view, const struct directory_
 static bool find_oldest(const struct state_view *view, enum table table, uint64_t directory,
                         struct row *row)
 {
-    memset(row, 0, sizeof(*row));
-    row->table = table;
-    row->garbage.directory = table_is_per_directory(table) ? directory : 0;
+    *row = table_is_per_directory(table) ? row_of_directory(table, directory)
+                                         : (struct row){.table = table};
     if (table != TABLE_DEPARTURES) { /* The keys of the others rise with their times. */
         bool found = view_find_from(view, row, table_is_per_directory(table));
         if (!found || table != TABLE_EVENTS || row->event.type != EVENT_LOST)

@@ -65,6 +65,26 @@ static bool is_empty(const struct row *row, const struct table_column *column)
     return column->type == COLUMN_number ? NUMBER(row, column) == 0 : BYTES(row, column).len == 0;
 }
 
+static const struct table_column *directory_column(enum table table)
+{
+    assert(table == TABLE_PROFILES || table_is_per_directory(table));
+    return columns_of(table);
+}
+
+struct row row_of_directory(enum table table, uint64_t directory)
+{
+    struct row row;
+    memset(&row, 0, sizeof(row));
+    row.table = table;
+    NUMBER(&row, directory_column(table)) = directory;
+    return row;
+}
+
+uint64_t row_directory(const struct row *row)
+{
+    return NUMBER(row, directory_column(row->table));
+}
+
 /* --- retention -------------------------------------------------------------------------------- */
 
 struct retention table_retention(enum table table)

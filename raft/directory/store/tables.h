@@ -275,6 +275,9 @@ struct row {
 const char *table_name(unsigned table);
 /* Returns true if the keys of this table begin with the number of a directory. */
 bool table_is_per_directory(unsigned table);
+/* These two take such a table, or TABLE_PROFILES. The other fields of the new row are empty. */
+struct row row_of_directory(enum table table, uint64_t directory);
+uint64_t row_directory(const struct row *row);
 
 /* How long a table keeps its rows. `rows` is 0 if they stay. */
 struct retention {

@@ -209,11 +209,10 @@ uint64_t view_retained_tables(const struct state_view *view, uint64_t directory)
     return tables;
 }
 
-/* The rows of a directory's tables begin with its number, as a struct garbage_row does. */
 static void index_retained(struct map *indexes, bool add, const struct row *row)
 {
     uint8_t buffer[MAP_KEY_MAX];
-    struct writer key = retained_key(buffer, row->garbage.directory, row->table);
+    struct writer key = retained_key(buffer, row_directory(row), row->table);
     uint64_t sum = retained_at(indexes, &key);
     sum = add ? sum + row_retained_bytes(row) : sum - row_retained_bytes(row);
     index_one(indexes, sum > 0, &key, &sum);
