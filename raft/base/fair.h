@@ -1,0 +1,106 @@
+/*
+ * The fair queue, by which directories share a worker, the node's reads and the leader's log.
+ *
+ *  1. Each exact name has one account. An account that is not open is freed once it has no effect.
+ *  2. The items of an account are served oldest first. Accounts take turns of FAIR_TURN_WORK.
+ *  3. A step cannot be interrupted, so a step that is longer than a turn delays others. After it,
+ *     its account is held for a multiple of the excess. The multiple is the least of:
+ *       - the requests a second of all other accounts, divided by FAIR_RATE;
+ *       - the step's length in half turns, because a short step delays nobody much;
+ *       - FAIR_TIMES_MAX.
+ *  4. No account is held for more than FAIR_HOLD_MS from its last step. FAIR_WAIT_MS is longer, so
+ *     a client that sends one request at a time is never refused.
+ *  5. FAIR_ADMIN takes turns, but is never held, so that webhooks keep up with any load.
+ *
+ * For example, a step of 10 ms holds its account not at all if it is alone, for 2 ms beside 10
+ * requests a second, and for 0.2 s beside 1,000.
+ *
+ * Work is in the units of work.h. The module reads no clock, and `now_ms` must never decrease.
+ */
+#ifndef ROLLCALL_BASE_FAIR_H
+#define ROLLCALL_BASE_FAIR_H
+
+#include "raft/base/bytes.h"
+#include "raft/base/work.h"
+
+#include <sys/queue.h>
+
+#define FAIR_TURN_WORK (256 * WORK_US)
+#define FAIR_RATE      50u
+#define FAIR_TIMES_MAX 64u
+#define FAIR_HOLD_MS   1500u
+#define FAIR_WAIT_MS   2000u /* Callers refuse a request that has not begun after this time. */
+#define FAIR_BUCKETS   1024u
+
+/* No directory can have these names. */
+#define FAIR_ADMIN     "/admin"
+#define FAIR_UNCHECKED "/unchecked" /* for requests that are not authenticated yet */
+
+/* A caller embeds this in what waits. It begins as zeros. */
+struct fair_item {
+    TAILQ_ENTRY(fair_item) link;
+    struct fair_account *account; /* in whose queue it is, or NULL */
+    uint64_t until_ms;
+    uint64_t since_ms; /* The caller may set it before fair_push. Equal ones keep their order. */
+};
+
+/* The requests of the period with this number, and of the one before it. */
+struct fair_rate {
+    uint64_t period, current, previous;
+};
+
+/* It may be the first member of a larger struct, whose rest is theirs. */
+struct fair_account {
+    LIST_ENTRY(fair_account) by_name;
+    TAILQ_ENTRY(fair_account) link; /* in `turns` if it has items, in `idle` if `opened` is 0 */
+    TAILQ_HEAD(fair_items, fair_item) items;
+    struct bytes name;
+    uint32_t opened, queued; /* Each item counts in both. */
+    uint64_t due_ns;         /* It is held until this time. */
+    uint64_t turn_work;      /* spent in its present turn */
+    uint64_t kept_ms;        /* Its hold and its requests have no effect from this time on. */
+    struct fair_rate rate;
+    bool is_blocked; /* While the caller sets it, its items wait as if it were held. */
+};
+
+struct fair {
+    LIST_HEAD(, fair_account) by_name[FAIR_BUCKETS];
+    TAILQ_HEAD(, fair_account) turns, idle;
+    struct fair_rate rate; /* of all requests */
+    size_t account_bytes, accounts;
+};
+
+/* Each account has `account_bytes`, which begin as zeros. `fair` must not move afterwards. */
+void fair_init(struct fair *fair, size_t account_bytes);
+/* All accounts must be closed, and all items removed. */
+void fair_done(struct fair *fair);
+
+/* Returns the account with this name, or NULL. Unless it is open, the next fair_open may free it.
+ */
+struct fair_account *fair_find(const struct fair *fair, struct bytes name);
+/* Finds or creates an account, which lasts until fair_close. Returns NULL without memory. */
+struct fair_account *fair_open(struct fair *fair, struct bytes name, uint64_t now_ms);
+void fair_close(struct fair *fair, struct fair_account *account);
+
+/* Counts one authenticated request. With a NULL account, it is another's for every account. */
+void fair_ask(struct fair *fair, struct fair_account *account, uint64_t now_ms);
+void fair_ask_as(struct fair *fair, struct bytes name, uint64_t now_ms);
+/* Counts one step, which has ended at `now_ms`. */
+void fair_charge(struct fair *fair, struct fair_account *account, uint64_t work, uint64_t now_ms);
+/* Counts a step only towards the account's turn, for work that must never be held. */
+void fair_spend(struct fair *fair, struct fair_account *account, uint64_t work);
+/* Returns for how long the account is still held, or 0. */
+uint64_t fair_held_ms(const struct fair_account *account, uint64_t now_ms);
+
+/* Queues an item for an open account. It is overdue from `until_ms` on, which may be UINT64_MAX. */
+void fair_push(struct fair *fair, struct fair_account *account, struct fair_item *item,
+               uint64_t until_ms);
+/* Takes an item out of its queue, if it is in one. */
+void fair_remove(struct fair *fair, struct fair_item *item);
+/* Returns the item to remove next, or NULL. The caller refuses it if it is overdue, and else serves
+ * it. Of an account that is held, only overdue items are returned. */
+struct fair_item *fair_next(const struct fair *fair, uint64_t now_ms);
+/* Returns after how long fair_next has an item, or UINT64_MAX if none is queued. */
+uint64_t fair_wait_ms(const struct fair *fair, uint64_t now_ms);
+
+#endif
