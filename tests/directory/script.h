@@ -2,6 +2,7 @@
 #ifndef ROLLCALL_TESTS_DIRECTORY_SCRIPT_H
 #define ROLLCALL_TESTS_DIRECTORY_SCRIPT_H
 
+#include "raft/directory/webhooks/backlog.h"
 #include "tests/directory/support.h"
 
 #define T(text) bytes_of_text(text)
@@ -27,6 +28,8 @@ static inline struct script script_begin(uint64_t answers_max, uint32_t format)
 static inline void script_end(struct script *script)
 {
     state_check(script->state);
+    events_check(script->view);
+    backlog_check(script->view);
     state_free(script->state);
 }
 
@@ -48,7 +51,14 @@ static inline struct users_answer run(struct script *script, struct users_comman
     struct users_request request = {request_id_of(script->id != 0 ? script->id : ~index),
                                     script->time_ms, .command = command};
     script->id = 0;
-    return state_apply(script->state, index, &request);
+    struct users_answer answer = state_apply(script->state, index, &request);
+    if (script->view->rows.count < 500) { /* A larger state is checked at the end. */
+        uint64_t work = work_meter;
+        events_check(script->view);
+        backlog_check(script->view);
+        work_meter = work;
+    }
+    return answer;
 }
 
 #define RUN(script, KIND, arm, ...) \

@@ -136,6 +136,8 @@ static struct event_row event_of_membership(const struct member_row *link, bool 
 void change_apply(struct applying *entry, const struct row *old, struct row *now)
 {
     const struct row *either = old != NULL ? old : now;
+    assert(either != NULL && (now == NULL || now->table == either->table));
+    assert(row_directory(either) == entry->directory.number);
     bool is_link = either->table == TABLE_MEMBERS;
     struct event_row event = {.type = 0};
     if (entry->view->counters.format >= STATE_FORMAT_BOUNDS)

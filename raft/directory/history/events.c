@@ -1,4 +1,4 @@
-/* Adding events. */
+/* Adding events, and their invariants. */
 #include "raft/directory/history/events.h"
 
 #include "raft/directory/history/history_private.h"
@@ -11,6 +11,7 @@ uint64_t events_next_sequence(const struct applying *entry, const struct directo
 void events_add(struct applying *entry, struct event_row event)
 {
     struct directory_row *directory = &entry->directory;
+    assert(event.type != 0 && event.type != EVENT_LOST);
     event.directory = directory->number;
     event.sequence = directory->last_event = events_next_sequence(entry, directory);
     event.version = entry->view->index;
@@ -18,4 +19,45 @@ void events_add(struct applying *entry, struct event_row event)
     event.nonce = entry->nonce;
     event.actor = entry->actor;
     view_add(entry->view, &(struct row){.table = TABLE_EVENTS, .event = event});
+}
+
+static void check_history(const struct state_view *view, const struct directory_row *directory)
+{
+    struct row row = row_of_directory(TABLE_EVENTS, directory->number);
+    struct event_row last = {0}, lost = {0};
+    const struct event_row *event = &row.event;
+    struct map_cursor cursor;
+    map_seek(&cursor, &view->rows, view_range(view, &row, 1));
+    for (; view_next(&cursor, &row); last = *event) {
+        /* Rule 1: events are in the order of their entries, and only a restore leaves a gap. */
+        assert(event->version >= last.version && event->version <= view->index);
+        assert(last.sequence == 0 || event->sequence == last.sequence + 1 ||
+               event->sequence <= view->counters.id_base + 1);
+        /* Rules 2 and 4: exactly updates and deletions have a document, unless it was erased. */
+        bool is_link = event->type == EVENT_MEMBER_ADDED || event->type == EVENT_MEMBER_REMOVED;
+        bool is_new = event->type == EVENT_USER_CREATED || event->type == EVENT_GROUP_CREATED;
+        struct row user = ROW(TABLE_USERS, user, directory->number, .id = ref_id(event->ref));
+        assert(is_link == (event->group != 0));
+        if (is_link || is_new || event->ref == 0)
+            assert(event->document.len == 0);
+        else if (event->document.len == 0)
+            assert(ref_type(event->ref) == ITEM_USER && !view_get(view, &user) &&
+                   view->counters.erased >= event->version);
+        /* Rule 3: only the oldest row stands for expired events. */
+        assert(event->type != EVENT_LOST || last.sequence == 0);
+    }
+    assert(last.sequence == 0 || last.sequence == directory->last_event);
+    /* No type has lost an event that is still kept. */
+    (void)events_find_lost(view, directory->number, &lost);
+    row = row_of_directory(TABLE_LOST_TYPES, directory->number);
+    for (map_seek(&cursor, &view->rows, view_range(view, &row, 1)); view_next(&cursor, &row);)
+        assert(row.lost_type.sequence <= lost.sequence && row.lost_type.version <= lost.version);
+}
+
+void events_check(const struct state_view *view)
+{
+    struct row row = {.table = TABLE_DIRECTORIES};
+    struct map_cursor cursor;
+    for (map_seek(&cursor, &view->rows, view_range(view, &row, 0)); view_next(&cursor, &row);)
+        check_history(view, &row.directory);
 }

@@ -15,6 +15,9 @@
 #include "raft/directory/store/events_index.h"
 #include "raft/directory/store/lost_events.h"
 
+/* Asserts the invariants of all histories. It walks over every event, so it is for tests. */
+void events_check(const struct state_view *view);
+
 /* Returns the sequence number that a directory had reached with entry `version`. */
 uint64_t events_sequence_at(const struct state_view *view, const struct directory_row *directory,
                             uint64_t version);

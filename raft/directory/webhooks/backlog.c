@@ -84,6 +84,29 @@ static uint64_t find_deletions(const struct state_view *view, const struct webho
     return 0;
 }
 
+void backlog_check(const struct state_view *view)
+{
+    const struct counters_row *counters = &view->counters;
+    struct row row = {.table = TABLE_WEBHOOKS};
+    struct map_cursor cursor;
+    assert(view_count(view, TABLE_WEBHOOKS) <= WEBHOOKS_MAX);
+    /* The sender learns of each change and each seek by `webhooks_changed`. */
+    assert(counters->webhooks_changed <= view->index);
+    for (map_seek(&cursor, &view->rows, view_range(view, &row, 0)); view_next(&cursor, &row);) {
+        assert(row.webhook.id <= counters->webhooks && row.webhook.since <= row.webhook.version);
+        assert(row.webhook.version <= counters->webhooks_changed);
+    }
+    row.table = TABLE_POSITIONS;
+    for (map_seek(&cursor, &view->rows, view_range(view, &row, 0)); view_next(&cursor, &row);) {
+        /* No lane outlives its endpoint, and rule 2 holds once the format has risen. */
+        struct row endpoint = ROW(TABLE_WEBHOOKS, webhook, .id = row.position.webhook);
+        bool exists = view_get(view, &endpoint);
+        assert(exists && row.position.sought <= counters->webhooks_changed);
+        assert(counters->format < WEBHOOK_FORMAT_LANES ||
+               row.position.sequence <= last_position(view, &endpoint.webhook, row.position.name));
+    }
+}
+
 /* --- healing ---------------------------------------------------------------------------------- */
 
 bool backlog_heal(const struct state_view *view, const struct webhook_row *endpoint,
@@ -93,6 +116,7 @@ bool backlog_heal(const struct state_view *view, const struct webhook_row *endpo
     struct directory_row directory;
     struct removal_row removal;
     struct event_row lost;
+    assert(lane->webhook == endpoint->id);
     if (lane->sequence <= last)
         return false;
     /* In format 5, this is what a seek to the first event after a restore stores. */

@@ -64,4 +64,7 @@ struct backlog_walk {
 /* Packs the next items (webhook_item_put), for about EVENTS_WORK. Returns true at the end. */
 bool backlog_list(const struct state_view *view, struct backlog_walk *walk, struct writer *out);
 
+/* Asserts the invariants of all endpoints and lanes. It is for tests. */
+void backlog_check(const struct state_view *view);
+
 #endif

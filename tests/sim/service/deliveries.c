@@ -1,6 +1,6 @@
 #include "tests/sim/service/deliveries.h"
 
-#include "raft/directory/history/events.h"
+#include "raft/directory/webhooks/backlog.h"
 #include "raft/directory/language/document.h"
 
 #include <inttypes.h>
@@ -154,6 +154,9 @@ static void record_endpoint(struct deliveries *all, const struct state_view *vie
 void deliveries_record(const struct state_view *view)
 {
     struct deliveries *all = world_now->service->deliveries;
+    backlog_check(view);
+    if (view->index % 16 == 0) /* It reads every event. */
+        events_check(view);
     record_events(all, view);
     for (uint64_t id = 1; id <= SERVICE_ENDPOINTS && view->counters.webhooks_changed == view->index;
          id++) {
