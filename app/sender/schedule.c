@@ -232,6 +232,7 @@ struct lane *schedule_next(struct schedule *s, uint64_t now_ms)
     if (lane == NULL)
         return NULL;
     enum lane_health health = lane->health;
+    assert(lane->state == LANE_READY && (!s->is_paused || is_test(lane)));
     TAILQ_REMOVE(&s->ready[health], lane, queue);
     lane->state = LANE_BUSY;
     lane->begun_ms = now_ms;
@@ -366,7 +367,7 @@ static void advance(struct schedule *s, struct lane *lane, const struct attempt_
 void schedule_finish(struct schedule *s, struct lane *lane, const struct attempt_outcome *outcome,
                      struct schedule_time now, uint32_t random)
 {
-    assert(lane->state == LANE_BUSY);
+    assert(lane->state == LANE_BUSY && s->busy[lane->health] > 0);
     enum lane_health health = lane->health;
     bool is_sent = outcome->result != ATTEMPT_UNREAD && outcome->result != ATTEMPT_EMPTY;
     s->busy[health]--;
@@ -425,4 +426,47 @@ void schedule_saved(struct schedule *s, bool succeeded)
         lane->is_unsaved = false;
         free_if_unused(s, lane);
     }
+}
+
+/* --- invariants ------------------------------------------------------------------------------- */
+
+struct lane_census {
+    uint32_t lanes[LANE_RESTS + 1], busy[LANE_HEALTHS], unsaved;
+};
+
+static void check_lane(const void *node, VISIT visit, void *context)
+{
+    const struct lane *lane = *(struct lane *const *)node;
+    struct lane_census *census = context;
+    if (visit != postorder && visit != leaf)
+        return;
+    assert(lane->limit >= 1 && lane->limit <= WEBHOOK_BATCH_MAX);               /* rule 2 */
+    assert(!lane->is_doubtful || !lane->was_excused);                           /* rule 4 */
+    assert(lane->is_unsaved || (lane->state != LANE_IDLE && !lane->is_saving)); /* rule 6 */
+    assert(!is_test(lane) || lane->health == LANE_HEALTHY);                     /* rule 7 */
+    census->lanes[lane->state]++;
+    census->busy[lane->health] += lane->state == LANE_BUSY;
+    census->unsaved += lane->is_unsaved;
+}
+
+/* Each lane is in the queue of its state, so none is forgotten, and the timer misses no rest. */
+void schedule_check(const struct schedule *s)
+{
+    struct lane_census census = {0};
+    const struct lane *lane;
+    uint32_t ready = 0, resting = 0, unsaved = 0;
+    twalk_r(s->by_name, check_lane, &census);
+    for (size_t health = 0; health < LANE_HEALTHS; health++) {
+        assert(s->busy[health] == census.busy[health] && s->busy[health] <= PACES[health].places);
+        for (lane = TAILQ_FIRST(&s->ready[health]); lane != NULL;
+             lane = TAILQ_NEXT(lane, queue), ready++)
+            assert(lane->state == LANE_READY && lane->health == health);
+    }
+    for (lane = TAILQ_FIRST(&s->resting); lane != NULL; lane = TAILQ_NEXT(lane, queue), resting++)
+        assert(lane->state == LANE_RESTS && lane->due_ms >= s->rest_ms);
+    for (lane = TAILQ_FIRST(&s->unsaved); lane != NULL; lane = TAILQ_NEXT(lane, unsaved), unsaved++)
+        assert(lane->is_unsaved);
+    assert(ready == census.lanes[LANE_READY] && resting == census.lanes[LANE_RESTS]);
+    assert(unsaved == census.unsaved);
+    assert(s->places == census.lanes[LANE_BUSY] && s->places <= SCHEDULE_BUSY_MAX);
 }

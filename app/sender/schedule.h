@@ -146,4 +146,7 @@ bool schedule_save(struct schedule *schedule, uint64_t format, struct writer *ou
 /* Ends that save. After a failure the lanes remain unsaved. */
 void schedule_saved(struct schedule *schedule, bool succeeded);
 
+/* Asserts every invariant by walking over all lanes. It is for tests. */
+void schedule_check(const struct schedule *schedule);
+
 #endif

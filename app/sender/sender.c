@@ -340,3 +340,19 @@ void sender_stop(struct sender *s)
     s->tick_ms = s->stop_ms = clock_ms();
     serve(s);
 }
+
+void sender_check(const struct sender *s)
+{
+    bool is_busy = false;
+    /* Only the leader's sender has endpoints, and it follows events only from a whole list on. */
+    assert(s->leads || (LIST_EMPTY(&s->receivers) && s->revision == 0));
+    assert((s->revision != 0) == (s->heads.state != NODE_CALL_CLOSED));
+    FOR_RECEIVERS(r)
+    {
+        schedule_check(&r->schedule);
+        assert(s->revision == 0 || r->revision == s->revision);
+        assert(LIST_EMPTY(&r->attempts) == (r->schedule.places == 0));
+        is_busy |= r->schedule.places > 0;
+    }
+    assert(is_busy || s->attempts.bytes == 0);
+}

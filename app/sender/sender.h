@@ -38,4 +38,7 @@ bool sender_run(struct sender *sender);
 /* Begins no more attempts. The sender stops when it has saved, and within two seconds. */
 void sender_stop(struct sender *sender);
 
+/* Asserts the invariants of the sender and its schedules. It is for tests. */
+void sender_check(const struct sender *sender);
+
 #endif

@@ -12,6 +12,7 @@
 static struct schedule s;
 static uint64_t now_ms, format = WEBHOOK_FORMAT_LANES;
 static struct chance chance;
+static unsigned named; /* No lane has a higher number. */
 
 static void begin(void)
 {
@@ -21,6 +22,7 @@ static void begin(void)
 
 static void end(void)
 {
+    schedule_check(&s);
     schedule_done(&s);
 }
 
@@ -32,6 +34,7 @@ static void wake(unsigned first, unsigned count)
     for (char name[16]; count-- > 0; first++) {
         snprintf(name, sizeof(name), "%u", first);
         schedule_wake(&s, bytes_of_text(name));
+        named = first > named ? first : named;
     }
 }
 
@@ -62,6 +65,8 @@ static void finish(struct lane *lane, struct attempt_outcome outcome)
     must(lane != NULL);
     schedule_finish(&s, lane, &outcome, (struct schedule_time){now_ms, now_ms},
                     (uint32_t)chance_u64(&chance));
+    if (named < CROWD / 10) /* A crowd is checked at the end. */
+        schedule_check(&s);
 }
 
 #define FINISH(lane, ...) \

@@ -114,6 +114,7 @@ static void restart_sender(void *context);
 static void run_sender(void *context)
 {
     struct service_host *host = context;
+    sender_check(host->sender);
     if (!sender_run(host->sender))
         restart_sender(host);
 }
