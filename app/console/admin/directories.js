@@ -9,7 +9,7 @@ import {badge, button, copyable, count, counted, facts, fill, heading, href, lin
 import {PROVIDERS, stepsOf} from '../providers.js';
 import {attention, refusalList} from './refusals.js';
 import {hasScim, isAdmin} from '../session.js';
-import {askWebhooks, heldUp, heldUpNotes, stuckEvents} from '../stuck.js';
+import {askWebhooks, heldUp, heldUpNotes, stuckEvents} from '../events/stuck.js';
 import {SHOWN_ONCE, tokenList} from './tokens.js';
 
 /**

@@ -5,7 +5,7 @@ import {moment} from './event.js';
 import {keepLoaded} from '../feed.js';
 import {failure} from '../list.js';
 import {badge, button, count, counted, curlFooter, facts, fill, heading, href, link, make, named, showCurl} from '../page.js';
-import {isKnown, stuckEvents} from '../stuck.js';
+import {isKnown, stuckEvents} from './stuck.js';
 import {create, edit, pauseOrResume, remove, replay, retry, rotate, skip, test} from './webhook.js';
 
 /**

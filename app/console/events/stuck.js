@@ -1,13 +1,13 @@
 // Events that hold up webhooks, in words. A failure has only ids, so the names come from the directory's history.
 
-import {ask, pathOf} from './api.js';
-import {sentence} from './events/event.js';
-import {link, make} from './page.js';
+import {ask, pathOf} from '../api.js';
+import {sentence} from './event.js';
+import {link, make} from '../page.js';
 
 /**
- * @typedef {import('./events/event.js').Event} Event
- * @typedef {import('./events/webhook.js').Failure} Failure
- * @typedef {import('./events/webhook.js').Webhook} Webhook
+ * @typedef {import('./event.js').Event} Event
+ * @typedef {import('./webhook.js').Failure} Failure
+ * @typedef {import('./webhook.js').Webhook} Webhook
  */
 
 const LOOKUPS_MAX = 5;   // for one load of a page
