@@ -212,7 +212,7 @@
     F(u64, call) F(u64, index) F(u8, denial) F(bytes, name) F(actor, directory)
 /*
  * Finds SCIM resources in the order of their ids, users before groups, and is answered like a LIST:
- * with resource items (directory/language/resource.h), and in the last chunk with the `total` of all
+ * with resource items (language/resource.h), and in the last chunk with the `total` of all
  * matches. A filter is empty for all of its type. `types` and `links` have the bit 1 << item_type
  * for each type that is wanted, and whose links are. With `ref`, only that resource is wanted. The
  * page begins after the reference `after`, leaves out `skip` matches, and has at most `limit`.
