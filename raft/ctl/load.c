@@ -1,4 +1,4 @@
-/* directory load NAME FILE: sends one directory of a backup to a running cluster (transfer.c). */
+/* directory load NAME FILE: sends one directory of a backup to a running cluster. */
 #include "raft/ctl/ctl.h"
 
 #include "raft/ctl/caller.h"

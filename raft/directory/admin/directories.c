@@ -240,7 +240,7 @@ static uint32_t sweep(struct state_view *view, struct garbage_row garbage, uint3
     return count < most ? count : most;
 }
 
-/* Ends the loads (transfer.c) that have got no rows for STATE_STAGE_MS. */
+/* Ends the loads (directory_load.c) that have got no rows for STATE_STAGE_MS. */
 static void expire_loads(struct state_view *view)
 {
     struct map_range range = all_of(view, TABLE_LOADS);
