@@ -236,6 +236,25 @@ static struct bytes copy_to(uint8_t *buffer, struct bytes bytes)
     return (struct bytes){bytes.len > 0 ? memcpy(buffer, bytes.at, bytes.len) : buffer, bytes.len};
 }
 
+static void put_at(struct map *map, struct map_path *path, struct map_row row)
+{
+    path->appends = level_of_next(path) == path->levels;
+    if (path->found)
+        uncount(map, path, row.key);
+    work_meter += 150;
+    map->count++;
+    if (!map->unhashed)
+        map->digest += map_row_hash(row.key, row.value);
+
+    struct map_page *root = change(map->root != NULL ? map->root : map_page_new(0), path, &row);
+    if (root->count > MAP_PAGE_ROWS_MAX) {
+        root =
+            map_page_add_link(map_page_new(root->level + 1u), 0, (struct bytes){0}, link_to(root));
+        root = split_child(root, 0, path->appends);
+    }
+    map->root = root;
+}
+
 bool map_put(struct map *map, struct bytes key, struct bytes value)
 {
     assert(key.len <= MAP_KEY_MAX && value.len <= MAP_VALUE_MAX);
@@ -246,22 +265,27 @@ bool map_put(struct map *map, struct bytes key, struct bytes value)
 
     struct map_path path;
     search(map, key, &path);
-    path.appends = level_of_next(&path) == path.levels;
-    if (path.found)
-        uncount(map, &path, key);
-    work_meter += 150;
-    map->count++;
-    if (!map->unhashed)
-        map->digest += map_row_hash(key, value);
-
-    struct map_page *root = change(map->root != NULL ? map->root : map_page_new(0), &path, &row);
-    if (root->count > MAP_PAGE_ROWS_MAX) {
-        root =
-            map_page_add_link(map_page_new(root->level + 1u), 0, (struct bytes){0}, link_to(root));
-        root = split_child(root, 0, path.appends);
-    }
-    map->root = root;
+    put_at(map, &path, row);
     return !path.found;
+}
+
+void map_add(struct map *map, struct bytes key, int64_t amount)
+{
+    assert(key.len <= MAP_KEY_MAX);
+    struct map_path path;
+    search(map, key, &path);
+    uint64_t sum = (uint64_t)amount;
+    if (path.found) {
+        struct reader in = reader_of(map_page_value(path.page[0], path.at[0]));
+        sum += get_u64(&in);
+    }
+    uint8_t value[sizeof(sum)];
+    struct writer out = writer_of(value, sizeof(value));
+    put_u64(&out, sum);
+    if (sum != 0)
+        put_at(map, &path, (struct map_row){key, writer_bytes(&out)});
+    else
+        (void)map_delete(map, key);
 }
 
 bool map_delete(struct map *map, struct bytes key)

@@ -61,6 +61,10 @@ bool map_get(const struct map *map, struct bytes key, struct bytes *ret_value);
  */
 bool map_put(struct map *map, struct bytes key, struct bytes value);
 
+/* Adds to a sum in one search. The value is as put_u64 writes it, and a sum of 0 has no row. The
+ * key must not be borrowed from the map. */
+void map_add(struct map *map, struct bytes key, int64_t amount);
+
 /* Returns true if the key was there. */
 bool map_delete(struct map *map, struct bytes key);
 

@@ -183,20 +183,15 @@ static struct writer retained_key(uint8_t buffer[MAP_KEY_MAX], uint64_t director
     return key;
 }
 
-static uint64_t retained_at(const struct map *indexes, const struct writer *key)
-{
-    struct bytes sum;
-    if (!map_get(indexes, writer_bytes(key), &sum))
-        return 0;
-    struct reader in = reader_of(sum);
-    return key_get_number(&in);
-}
-
 uint64_t view_retained_bytes(const struct state_view *view, uint64_t directory, enum table table)
 {
     uint8_t buffer[MAP_KEY_MAX];
     struct writer key = retained_key(buffer, directory, table);
-    return retained_at(&view->indexes, &key);
+    struct bytes sum;
+    if (!map_get(&view->indexes, writer_bytes(&key), &sum))
+        return 0;
+    struct reader in = reader_of(sum);
+    return get_u64(&in);
 }
 
 uint64_t view_retained_tables(const struct state_view *view, uint64_t directory)
@@ -213,9 +208,8 @@ static void index_retained(struct map *indexes, bool add, const struct row *row)
 {
     uint8_t buffer[MAP_KEY_MAX];
     struct writer key = retained_key(buffer, row_directory(row), row->table);
-    uint64_t sum = retained_at(indexes, &key);
-    sum = add ? sum + row_retained_bytes(row) : sum - row_retained_bytes(row);
-    index_one(indexes, sum > 0, &key, &sum);
+    int64_t bytes = (int64_t)row_retained_bytes(row);
+    map_add(indexes, writer_bytes(&key), add ? bytes : -bytes);
 }
 
 static void index_token(struct map *indexes, bool add, const struct token_row *token)
