@@ -10,13 +10,15 @@ enum column_type { COLUMN_number, COLUMN_text, COLUMN_hex, COLUMN_json };
 
 struct table_column {
     const char *name; /* in quotes; NULL ends the columns of a table */
+    size_t name_len;
     enum column_type type;
     bool is_key;
     size_t offset; /* in the struct of the table's rows */
 };
 
 /* clang-format off */
-#define COLUMN(type, name, key)    {"\"" #name "\"", COLUMN_##type, key, offsetof(this_row, name)},
+#define COLUMN(type, name, key) \
+    {"\"" #name "\"", sizeof(#name) + 1, COLUMN_##type, key, offsetof(this_row, name)},
 #define KEY_COLUMN(type, name)     COLUMN(type, name, true)
 #define VALUE_COLUMN(type, name)   COLUMN(type, name, false)
 #define COLUMNS_CASE(TABLE, tag, ...)                                                             \
@@ -40,6 +42,11 @@ static const struct table_column *columns_of(enum table table)
     UNREACHABLE();
 }
 
+static struct bytes name_of(const struct table_column *column)
+{
+    return bytes_of(column->name, column->name_len);
+}
+
 const char *table_name(unsigned table)
 {
     static const char *const names[] = {TABLES(NAME_OF)};
@@ -51,8 +58,7 @@ bool table_is_per_directory(unsigned table)
     if (table_name(table) == NULL)
         return false;
     const struct table_column *columns = columns_of((enum table)table);
-    return bytes_equal(bytes_of_text(columns[0].name), bytes_of_text("\"directory\"")) &&
-           columns[1].is_key;
+    return bytes_equal(name_of(columns), bytes_of_text("\"directory\"")) && columns[1].is_key;
 }
 
 /* All arms of the union begin where the first does. */
@@ -104,7 +110,7 @@ uint64_t row_retained_bytes(const struct row *row)
 uint64_t row_time_ms(const struct row *row)
 {
     const struct table_column *c = columns_of(row->table);
-    while (!bytes_equal(bytes_of_text(c->name), bytes_of_text("\"time_ms\"")))
+    while (!bytes_equal(name_of(c), bytes_of_text("\"time_ms\"")))
         c++;
     return NUMBER(row, c);
 }
@@ -245,53 +251,89 @@ void row_json_put(struct writer *out, const struct row *row)
     put_text(out, *before == '{' ? "{}" : "}");
 }
 
-static bool read_cell(struct bytes json, const struct table_column *column, struct writer *texts,
+static bool take(struct reader *in, struct bytes text)
+{
+    if (reader_left(in) < text.len || memcmp(in->at, text.at, text.len) != 0)
+        return false;
+    in->at += text.len;
+    return true;
+}
+
+static void skip_blanks(struct reader *in)
+{
+    while (in->at != in->end &&
+           (*in->at == ' ' || *in->at == '\t' || *in->at == '\n' || *in->at == '\r'))
+        in->at++;
+}
+
+/* Passes over a punctuation mark and the white space around it, or returns false. */
+static inline bool take_mark(struct reader *in, uint8_t mark)
+{
+    skip_blanks(in);
+    if (in->bad || in->at == in->end || *in->at != mark)
+        return false;
+    in->at++;
+    skip_blanks(in);
+    return true;
+}
+
+/* Reads the name of this column or a later one, or returns NULL. */
+static const struct table_column *take_name(struct reader *in, const struct table_column *column)
+{
+    while (column->name != NULL && !take(in, name_of(column)))
+        column++;
+    return column->name != NULL ? column : NULL;
+}
+
+static bool read_cell(struct reader *in, const struct table_column *column, struct writer *texts,
                       struct row *row)
 {
-    struct reader in = reader_of(json);
     const uint8_t *start = texts->at;
     switch (column->type) {
     case COLUMN_number:
-        NUMBER(row, column) = json_get_u64(&in);
-        return reader_done(&in);
+        NUMBER(row, column) = json_get_u64(in);
+        return !in->bad;
     case COLUMN_json:
-        BYTES(row, column) = json;
-        return true;
+        BYTES(row, column) = json_get_value(in);
+        return !in->bad;
     case COLUMN_text:
-        json_get_string(&in, texts);
+        json_get_string(in, texts);
         break;
     case COLUMN_hex:
-        json_get_literal(&in, "\"");
-        while (!in.bad && reader_left(&in) > 1)
-            put_u8(texts, (uint8_t)get_hex(&in, 2));
-        json_get_literal(&in, "\"");
+        json_get_literal(in, "\"");
+        while (!in->bad && !take(in, bytes_of_text("\"")))
+            put_u8(texts, (uint8_t)get_hex(in, 2));
         break;
     }
     BYTES(row, column) = writer_since(texts, start);
-    return reader_done(&in) && !texts->bad;
+    return !in->bad && !texts->bad;
 }
 
+/* It validates while it reads. Members may have any order, but that of the columns is fastest. */
 int row_json_read(unsigned table, struct bytes json, struct writer *texts, struct row *ret_row)
 {
     struct json_error error;
-    struct json_member member;
     struct reader in = reader_of(json);
     if (table_name(table) == NULL)
         return -EPROTONOSUPPORT;
-    if (json_check(json, &error) != 0 || !json_open_object(&in))
+    if (!take_mark(&in, '{'))
         return -EBADMSG;
     struct row row;
     memset(&row, 0, sizeof(row));
     row.table = (enum table)table;
-    while (json_next_member(&in, &member)) {
-        const struct table_column *c = columns_of(row.table);
-        while (c->name != NULL && !bytes_equal(member.key, bytes_of_text(c->name)))
-            c++;
-        if (c->name == NULL)
-            return -EPROTONOSUPPORT;
-        if (!read_cell(member.value, c, texts, &row))
+    const struct table_column *first = columns_of(row.table);
+    for (const struct table_column *c = first; !take_mark(&in, '}'); c++) {
+        if (c != first && !take_mark(&in, ','))
+            return -EBADMSG;
+        c = take_name(&in, c);
+        c = c != NULL ? c : take_name(&in, first);
+        if (c == NULL)
+            return json_check(json, &error) == 0 ? -EPROTONOSUPPORT : -EBADMSG;
+        if (!take_mark(&in, ':') || !read_cell(&in, c, texts, &row))
             return -EBADMSG;
     }
+    if (!reader_done(&in))
+        return -EBADMSG;
     *ret_row = row;
     return 0;
 }
