@@ -183,9 +183,9 @@ static int load_text(struct fsm *fsm, unsigned table, struct bytes field, struct
         return result;
     const uint8_t *start = texts.at;
     row_field_put(&texts, &row);
-    if (!bytes_equal(field, writer_since(&texts, start)) || !view_fits(&row))
+    if (!bytes_equal(field, writer_since(&texts, start)))
         return -EBADMSG;
-    return state_load(state_of(fsm), &row);
+    return state_load_unsorted(state_of(fsm), &row);
 }
 
 struct fsm *state_fsm(struct state *state, const struct fsm_legacy_ops *legacy)

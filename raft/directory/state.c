@@ -17,7 +17,7 @@ struct state *state_new(uint64_t answers_max)
     assert(answers_max > 0 && answers_max % REPLIES_PAGE == 0 && answers_max < LOOKUP_CAPACITY_MAX);
     struct state *state = allocate_zeroed(1, sizeof(*state));
     state->answers_max = answers_max;
-    state->view.indexes.unhashed = true;
+    state->view.indexes.unhashed = state->load.tallies.unhashed = true;
     lookup_init(&state->answers, (uint32_t)answers_max + REPLIES_PAGE);
     struct directory_row directory = default_of(state);
     directory_put(&state->view, &directory);
@@ -33,6 +33,7 @@ void state_free(struct state *state)
     members_work_free(state->work);
     lookup_done(&state->answers);
     map_drop(&state->load.tallies);
+    map_batch_drop(&state->load.history);
     free(state);
 }
 

@@ -58,6 +58,9 @@ bool state_answered(const struct state *state, const struct request_id *id,
  */
 NODISCARD int state_load(struct state *state, const struct row *row);
 NODISCARD int state_load_end(struct state *state, uint64_t index);
+/* Does the same as state_load, faster for rows in random order. It holds rows back to sort them, so
+ * one call, or state_load_end, may take a second: it is not for a node that serves. */
+NODISCARD int state_load_unsorted(struct state *state, const struct row *row);
 
 /*
  * A restored state advances its index and all its counters of ids in two steps, past anything that

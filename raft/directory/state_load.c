@@ -142,8 +142,10 @@ static bool add_sequence(struct state *state, uint64_t directory, uint64_t seque
                          uint64_t version)
 {
     struct load_tally tally = tally_get(state, directory);
-    tally.last_event = larger(tally.last_event, sequence);
-    tally_put(state, directory, &tally);
+    if (sequence >= tally.last_event) {
+        tally.last_event = sequence;
+        tally_put(state, directory, &tally);
+    }
     return took_entries(state, version);
 }
 
@@ -334,6 +336,34 @@ int state_load(struct state *state, const struct row *row)
     return 0;
 }
 
+/* `add` only notes maxima for the rows of these tables, so it need not know whether one is new. */
+static bool is_history(enum table table)
+{
+    return table == TABLE_EVENTS || table == TABLE_DEPARTURES || table == TABLE_TOMBSTONES;
+}
+
+static void store_history(void *context, struct map_row stored)
+{
+    struct state *state = context;
+    if (!view_load(&state->view, stored))
+        state->load.has_conflict = true;
+}
+
+int state_load_unsorted(struct state *state, const struct row *row)
+{
+    static struct view_buffer buffer;
+    struct map_row stored;
+    if (!view_encode(row, &buffer, &stored))
+        return -EBADMSG;
+    if (!is_history(row->table))
+        return state_load(state, row);
+    if (!add(state, row))
+        return -EBADMSG;
+    if (map_batch_add(&state->load.history, stored))
+        map_batch_drain(&state->load.history, store_history, state);
+    return 0;
+}
+
 /* --- all rows --------------------------------------------------------------------------------- */
 
 /* Compares a directory with its tally, and sets its sums. */
@@ -381,9 +411,11 @@ int state_load_end(struct state *state, uint64_t index)
 {
     struct state_view *view = &state->view;
     const struct counters_row *counters = &view->counters;
+    map_batch_drain(&state->load.history, store_history, state);
     struct map_range garbage = view_range(view, &(struct row){.table = TABLE_GARBAGE}, 0);
     bool is_valid =
-        settle_all(state, TABLE_DIRECTORIES) && settle_all(state, TABLE_GARBAGE) &&
+        !state->load.has_conflict && settle_all(state, TABLE_DIRECTORIES) &&
+        settle_all(state, TABLE_GARBAGE) &&
         state->load.tallies.count == directory_count(view) + garbage.end - garbage.first &&
         counters->answers == state->load.answers &&
         counters->answers - state->answers_first == state->answers.count &&

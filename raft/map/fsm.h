@@ -167,7 +167,8 @@ struct fsm_ops {
     const char *(*table_name)(unsigned table);
     void (*field_put)(struct writer *out, struct bytes key);
     void (*value_put)(struct writer *out, struct map_row row);
-    /* Like `load`, for what the two functions above wrote. */
+    /* Like `load`, for what the two functions above wrote. This and the `loaded` that follows may
+     * take long, because the node does not serve yet. */
     int (*load_text)(struct fsm *fsm, unsigned table, struct bytes field, struct bytes value);
 
     const struct fsm_legacy_ops *legacy; /* NULL: the machine has no earlier formats */

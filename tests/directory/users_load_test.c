@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "raft/directory/fsm.h"
+#include "raft/map/batch.h"
 #include "tests/directory/script.h"
 
 #define ANSWERS_MAX 128u
@@ -204,4 +205,44 @@ Test(users_load, a_damaged_state_is_refused_or_keeps_working)
     must(loaded > 0 && loaded < tries);
     map_drop(&version.rows);
     script_end(&s);
+}
+
+/* Loads large tombstones, of which more than a batch holds, and then the first one again. */
+static int load_history(uint64_t repeated_ms)
+{
+    static uint8_t text[16384];
+    const uint64_t count = MAP_BATCH_BYTES / sizeof(text) + 10;
+    struct script s = script_for_loading();
+    struct row home = DIRECTORY(T("default"), .last_id = count, .changed = count);
+    struct row row = {
+        TABLE_TOMBSTONES,
+        .tombstone = {.type = ITEM_USER,
+                      .external_id = {memset(text, 'x', sizeof(text)), sizeof(text)}}};
+    must(state_load_unsorted(s.state, &home) == 0);
+    for (uint64_t i = 0; i <= count; i++) {
+        row.tombstone.id = row.tombstone.version = count - i % count;
+        row.tombstone.time_ms = i == count ? repeated_ms : 0;
+        must(state_load_unsorted(s.state, &row) == 0);
+    }
+    must(view_count(s.view, TABLE_TOMBSTONES) > 0);
+    int result = state_load_end(s.state, count);
+    must(view_retained_bytes(s.view, 0, TABLE_TOMBSTONES) == count * row_retained_bytes(&row));
+    state_free(s.state);
+    return result;
+}
+
+Test(users_load, history_is_stored_in_batches_and_a_repeated_row_must_be_the_same)
+{
+    must(load_history(0) == 0);
+    must(load_history(1) == -EBADMSG);
+}
+
+Test(users_load, a_row_of_history_is_validated_before_it_waits_in_a_batch)
+{
+    struct script s = script_for_loading();
+    struct row row = {TABLE_TOMBSTONES, .tombstone = {.version = 1, .type = ITEM_USER, .id = 1}};
+    must(state_load_unsorted(s.state, &row) == 0 && view_count(s.view, TABLE_TOMBSTONES) == 0);
+    row.tombstone.id = 0;
+    must(state_load_unsorted(s.state, &row) == -EBADMSG);
+    state_free(s.state);
 }

@@ -150,3 +150,17 @@ Test(map, keeps_no_digest_if_it_is_unhashed_and_is_compared_by_its_rows)
     map_drop(&hashed);
     map_drop(&unhashed);
 }
+
+Test(map, a_sum_has_a_row_unless_it_is_zero)
+{
+    struct map map = {0};
+    struct bytes sum;
+    map_add(&map, TEXT("sum"), 300);
+    struct map pinned = map_pin(&map);
+    map_add(&map, TEXT("sum"), -293);
+    must(map_get(&map, TEXT("sum"), &sum) && bytes_equal(sum, bytes_of("\7\0\0\0\0\0\0", 8)));
+    map_check(&map, 2);
+    map_add(&map, TEXT("sum"), -7);
+    map_add(&pinned, TEXT("sum"), -300);
+    must(map.count == 0 && pinned.count == 0);
+}

@@ -5,6 +5,7 @@
 #include "raft/directory/store/bounds.h"
 #include "raft/directory/store/lookup.h"
 #include "raft/directory/store/search.h"
+#include "raft/map/batch.h"
 #include "raft/map/fsm.h"
 
 /* Answers are evicted in pages of so many sequence numbers; before STATE_FORMAT_BOUNDS keys too. */
@@ -30,6 +31,8 @@ struct state {
         uint64_t entries;   /* The state must have applied at least this many. */
         uint64_t ids;       /* the highest of a user or a group */
         uint64_t tokens, answers;
+        struct map_batch history; /* rows that are validated, but not yet in the view */
+        bool has_conflict;        /* Two of them had the same key and different values. */
     } load;
 
     uint8_t answer[USERS_ANSWER_BYTES_MAX]; /* the last one, encoded */

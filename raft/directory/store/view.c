@@ -270,24 +270,42 @@ static void index_row(struct map *indexes, bool add, const struct row *row, bool
 
 /* --- writing ---------------------------------------------------------------------------------- */
 
-bool view_fits(const struct row *row)
+bool view_encode(const struct row *row, struct view_buffer *buffer, struct map_row *ret_stored)
 {
-    uint8_t buffer[MAP_VALUE_MAX];
-    struct writer key = writer_of(buffer, MAP_KEY_MAX), value = writer_of(buffer, MAP_VALUE_MAX);
+    struct writer key = writer_of(buffer->key, sizeof(buffer->key));
+    struct writer value = writer_of(buffer->value, sizeof(buffer->value));
     row_key_put(&key, row, ROW_WHOLE_KEY);
     row_value_put(&value, row);
-    return !key.bad && !value.bad;
+    if (key.bad || value.bad)
+        return false;
+    *ret_stored = (struct map_row){writer_bytes(&key), writer_bytes(&value)};
+    return true;
+}
+
+bool view_fits(const struct row *row)
+{
+    static struct view_buffer buffer;
+    struct map_row stored;
+    return view_encode(row, &buffer, &stored);
 }
 
 void view_store(struct state_view *view, const struct row *row)
 {
-    static uint8_t key_buffer[MAP_KEY_MAX], value_buffer[MAP_VALUE_MAX];
-    struct writer key = writer_of(key_buffer, sizeof(key_buffer));
-    struct writer value = writer_of(value_buffer, sizeof(value_buffer));
-    row_key_put(&key, row, ROW_WHOLE_KEY);
-    row_value_put(&value, row);
-    assert(!key.bad && !value.bad);
-    (void)map_put(&view->rows, writer_bytes(&key), writer_bytes(&value));
+    static struct view_buffer buffer;
+    struct map_row stored;
+    bool fits = view_encode(row, &buffer, &stored);
+    assert(fits);
+    (void)map_put(&view->rows, stored.key, stored.value);
+}
+
+bool view_load(struct state_view *view, struct map_row stored)
+{
+    uint64_t digest = view->rows.digest;
+    if (!map_put(&view->rows, stored.key, stored.value))
+        return view->rows.digest == digest;
+    struct row row = row_of(stored);
+    index_row(&view->indexes, true, &row, true);
+    return true;
 }
 
 void view_add(struct state_view *view, const struct row *row)

@@ -57,6 +57,15 @@ void view_store(struct state_view *view, const struct row *row);
 /* Returns true if the row is small enough to be put. */
 bool view_fits(const struct row *row);
 
+struct view_buffer {
+    uint8_t key[MAP_KEY_MAX], value[MAP_VALUE_MAX];
+};
+/* Gives a row as the map stores it, or returns false if it does not fit. */
+bool view_encode(const struct row *row, struct view_buffer *buffer, struct map_row *ret_stored);
+/* Adds such a row, unless it is there. Returns false if its key had another value; the view can
+ * then only be dropped. */
+bool view_load(struct state_view *view, struct map_row stored);
+
 /*
  * The indexes. Their keys begin with one of these bytes, and continue as key.h encodes the parts.
  * Values are empty unless they are named.

@@ -104,3 +104,31 @@ Test(tables, keys_are_ordered_as_their_numbers)
         memcpy(before, now, writer_len(&out));
     }
 }
+
+Test(tables, a_row_as_text_is_strict_json_with_members_in_any_order)
+{
+    static const char *const malformed[] = {"",
+                                            "[]",
+                                            "{",
+                                            "{,}",
+                                            "{}x",
+                                            "{\"id\":1",
+                                            "{\"id\":1,}",
+                                            "{,\"id\":1}",
+                                            "{\"id\"1}",
+                                            "{\"id\":01}",
+                                            "{\"id\":1.0}",
+                                            "{\"id\":1\"flags\":1}",
+                                            "{\"phone\":}",
+                                            "{\"document\":{]}",
+                                            "{\f}",
+                                            "{\"name\":\"\xff\"}"};
+    struct row row;
+    struct writer texts = writer_of(text_buffer, sizeof(text_buffer));
+    for (size_t i = 0; i < ARRAY_LEN(malformed); i++)
+        must(row_json_read(TABLE_USERS, bytes_of_text(malformed[i]), &texts, &row) == -EBADMSG);
+    must(row_json_read(TABLE_SECRETS, RAW("{\"hash\":\"ab"), &texts, &row) == -EBADMSG);
+    must(row_json_read(TABLE_USERS, RAW(" { \"excess\" : 2 ,\r\n\t\"id\":7 } "), &texts, &row) ==
+         0);
+    must(row.user.id == 7 && row.user.excess == 2);
+}

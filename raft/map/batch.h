@@ -1,0 +1,31 @@
+/*
+ * Rows that wait to be put into a map. In random order each put would wait for pages that are not
+ * in the processor's cache, so a batch gives its rows back sorted. Only speed depends on the order:
+ * rows whose keys agree in MAP_BATCH_HEAD bytes, filled up with zeros, stay as they were added.
+ *
+ * A zeroed batch is empty. It copies what it is given. The process ends when malloc fails.
+ */
+#ifndef ROLLCALL_MAP_BATCH_H
+#define ROLLCALL_MAP_BATCH_H
+
+#include "raft/map/map.h"
+
+#define MAP_BATCH_HEAD 20u
+/* A batch is full when its rows and the room to sort them take this much. */
+#define MAP_BATCH_BYTES (64u << 20)
+
+/* The members are private. */
+struct map_batch {
+    uint8_t *packed;
+    size_t len, capacity, count;
+};
+
+/* Adds a row that fits a map. Returns true if the batch is now full, and must be drained. */
+NODISCARD bool map_batch_add(struct map_batch *batch, struct map_row row);
+
+/* Lends each row to `take`. Both functions leave the batch empty, and free its memory. */
+void map_batch_drain(struct map_batch *batch, void (*take)(void *context, struct map_row row),
+                     void *context);
+void map_batch_drop(struct map_batch *batch);
+
+#endif
