@@ -59,32 +59,42 @@ release_round() {
 # release_rows TITLE MODE TARGET
 release_rows() {
     local key=release.$2 unit
-    row head "$1" 'this tree' 0.3.0
+    row head "$1" 'this tree' 0.4.0
     for unit in rate p50_us p99_us {nginx,workers,nodes,redis}.cpu_us; do
         row row "  $unit" "$key.tree.$unit" "$key.released.$unit"
     done
     row row '  CPU that others used, %' "$key.others"
-    row ratio "$1, c=64 / 0.3.0" "$key.tree.rate" "$key.released.rate" '>=' "$3"
+    row ratio "$1, c=64 / 0.4.0" "$key.tree.rate" "$key.released.rate" '>=' "$3"
 }
 
-part_release() {
+release_is_built() {
+    [ -e "$RELEASED/commit" ] || { row text "  skipped: release 0.4.0 is not in this clone's history"; return 1; }
+}
+
+# release_compare MODE…
+release_compare() {
     local mode side scim_token
     row text ''
-    row text "Beside release 0.3.0, three nodes each, through their leader's nginx; CPU is for a request:"
-    [ -e "$RELEASED/commit" ] || { fail "release 0.3.0 is not in this clone's history"; return; }
+    row text "Beside release 0.4.0, three nodes each, through their leader's nginx; CPU is for a request:"
+    release_is_built || return
     release_up tree && ROLLCALL_BIN=$RELEASED/build/release release_up released "$RELEASED" || return
     elections=0
-    for mode in get item filter post create; do # Writes are last, so that both sides read the same users.
-        in_rounds release.$mode release_round $mode
+    for mode; do
+        in_rounds "release.$mode" release_round "$mode"
+        case $mode in
+        get) release_rows 'GET /users of 10' get 0.9 ;;
+        item) release_rows 'GET /users/{id}' item 0.9 ;;
+        filter) release_rows 'SCIM filter on userName' filter 0.9 ;;
+        post) release_rows 'POST /users' post 0.9 ;;
+        create) release_rows 'SCIM create' create 1.1 ;;
+        esac
     done
-    release_rows 'GET /users of 10' get 0.9
-    release_rows 'GET /users/{id}' item 0.9
-    release_rows 'POST /users' post 0.9
-    release_rows 'SCIM filter on userName' filter 1.15
-    release_rows 'SCIM create' create 1.0
     for side in tree released; do
         release_choose $side
         check_three_users
         three_down
     done
 }
+
+part_create() { release_compare create; }
+part_release() { release_compare get item filter post create; } # Writes are last, so that both sides read the same users.
