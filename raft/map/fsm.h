@@ -16,8 +16,8 @@
 #include "raft/map/map.h"
 
 #define FSM_ANSWER_BYTES_MAX 4096u
-/* Tables have the numbers 1 to FSM_TABLES_MAX - 1. */
-#define FSM_TABLES_MAX 32u
+/* Tables have the numbers 1 to FSM_TABLES_MAX - 1. A set of them fits into 63 bits. */
+#define FSM_TABLES_MAX 63u
 /* A row as text, field and value together. An escaped byte takes six. */
 #define FSM_TEXT_BYTES_MAX (6u * (2u * MAP_KEY_MAX + MAP_VALUE_MAX) + 1024u)
 
