@@ -526,37 +526,3 @@ void listing_get(struct exchange *x)
     const char *fault = listing_begin(x, &users);
     listing_ask(x, fault != NULL ? fault : read_query(x));
 }
-
-/* The list begins where the item would be, so its first item may be a later one. */
-static void answer_one(struct exchange *x, const struct call_users *chunk)
-{
-    const struct listing_kind *kind = x->listing.kind;
-    struct reader in = reader_of(chunk->users), again = in;
-    LENT struct writer out = writer_of(piece, LISTING_ITEM_BYTES_MAX);
-    node_client_cancel(x->service->node, &x->call);
-    kind->put_after(&out, x, &in);
-    if (in.bad || !bytes_equal(writer_since(&out, piece + strlen("&after=")), x->request.item)) {
-        respond_not_found(x, chunk->index, kind->missing);
-        return;
-    }
-    out = writer_of(piece, LISTING_ITEM_BYTES_MAX);
-    kind->put(&out, x, &again);
-    struct response response = reading_response(x, chunk->index, 0);
-    response.etagged = false;
-    response.body = writer_bytes(&out);
-    respond(x, &response);
-}
-
-void listing_get_one(struct exchange *x, const struct listing_kind *kind)
-{
-    const char *fault = reading_begin(x);
-    struct call_list *list = &x->call.ask.list;
-    x->listing.kind = kind;
-    list->by = (uint8_t)kind->by;
-    list->limit = 1;
-    if (kind->by == CALL_BY_DETAILS)
-        list->text = x->request.item;
-    else
-        list->after = x->request.user_id - 1;
-    reading_ask(x, fault, answer_one, respond_refusal);
-}

@@ -76,7 +76,5 @@ void listing_get(struct exchange *x);
 const char *listing_begin(struct exchange *x, const struct listing_kind *kind);
 /* Asks the node and sends the list; answers 400 instead if there is a `fault`. */
 void listing_ask(struct exchange *x, const char *fault);
-/* GET and HEAD of the directory or token that the path names. */
-void listing_get_one(struct exchange *x, const struct listing_kind *kind);
 
 #endif

@@ -129,6 +129,7 @@ static void answer_write(struct exchange *x, const struct users_command *command
     case USERS_WEBHOOK_DONE:
     case USERS_CUSTOMER_TAKEN:
     case USERS_FROZEN:
+    case USERS_OBJECT:
     case USERS_SCIM_DONE:
         break; /* see is_answer_to */
     }
@@ -161,6 +162,7 @@ static bool is_answer_to(enum users_answer_kind done, enum users_answer_kind ans
     case USERS_WEBHOOK_DONE:
     case USERS_CUSTOMER_TAKEN:
     case USERS_FROZEN:
+    case USERS_OBJECT:
     case USERS_SCIM_DONE:
         return false; /* x->on_written answers those that it expects */
     }
@@ -178,7 +180,10 @@ static struct users_command command_of(const struct exchange *x)
 static void take_result(struct exchange *x, struct bytes encoded)
 {
     struct users_answer result;
-    if (users_answer_decode(encoded, &result) != 0) {
+    int bad = users_answer_decode(encoded, &result);
+    if (bad == 0)
+        released_upgrade_answer(&result);
+    if (bad != 0) {
         node_client_cancel(x->service->node, &x->call);
         node_client_distrust(x->service->node, "its answer to a write cannot be read");
     } else if (x->on_written != NULL && x->on_written(x, &result)) {

@@ -48,7 +48,7 @@ NODISCARD int body_read_patch(struct bytes text, struct body_text *store,
 /* The members of an object. Others are refused if the form is `closed`, and else ignored. */
 struct body_form {
     size_t count;
-    const char *names[8];
+    const char *names[16];
     bool closed;
     bool last_repeats; /* The member with the last name may be repeated: its last value counts. */
 };

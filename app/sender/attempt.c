@@ -279,7 +279,7 @@ bool attempt_begin(struct attempts *all, struct receiver *receiver, struct lane 
         .lane = lane,
         .call = {.elsewhere = true, .patient = true, .on_answer = on_events},
         .outcome = {.result = ATTEMPT_UNREAD, .basis = lane->basis, .after = lane->position},
-        .limit = lane->limit < settings->batch ? lane->limit : settings->batch,
+        .limit = lane->limit < settings->batch ? lane->limit : (uint32_t)settings->batch,
         .is_batch = settings->batch > 1};
     a->call.ask = (struct call){.kind = CALL_FOLLOW,
                                 .follow = {.consistency = CALL_STALE,

@@ -55,8 +55,10 @@ enum ctl_exit ctl_report(enum ctl_exit code, const char *format, ...) PRINTF_LIK
 /* Returns the id of a node that the text names, or 0. */
 uint32_t ctl_node_id(const char *text);
 
-/* Returns why no command can be sent to this node now, or NULL. It fails at once. */
-const char *ctl_why_not(const char *socket, bool needs_format_5);
+/* Gives a USERS_ADMIN the form that the cluster's format needs, because the node may be an older
+ * one. Returns NULL, or why it cannot be sent now. It fails at once. */
+struct users_command;
+const char *ctl_fit_command(const char *socket, struct users_command *command);
 
 /* backup FILE: all that was acknowledged, from a node that runs, into a file. */
 NODISCARD enum ctl_exit ctl_backup(const struct ctl_arguments *arguments);

@@ -19,6 +19,8 @@
 #include <unistd.h>
 
 #define SHOWN(text) (int)(text).len, (const char *)(text).at
+#define NEEDS_FORMAT(n) \
+    "this needs cluster format " #n ": wait for a leader, or finish the upgrade; see `status`"
 
 static enum ctl_exit fail(const struct ctl_arguments *arguments, const char *why)
 {
@@ -26,7 +28,7 @@ static enum ctl_exit fail(const struct ctl_arguments *arguments, const char *why
     return CTL_FAILED;
 }
 
-static const char *refusal_of(const struct users_command *command, enum users_answer_kind kind)
+static const char *refusal_of(bool revokes, enum users_answer_kind kind)
 {
     if (kind == USERS_DIRECTORY_EXISTS)
         return "this directory exists; `directory token NAME` makes another token for it";
@@ -34,47 +36,53 @@ static const char *refusal_of(const struct users_command *command, enum users_an
         return "another directory has this customer id; see `directory list`";
     if (kind == USERS_OVER_LIMIT)
         return "the directory has too many tokens: revoke some";
-    return command->kind == USERS_REVOKE_TOKEN ? "there is no such token; see `directory list`"
-                                               : "there is no such directory; see `directory list`";
+    return revokes ? "there is no such token; see `directory list`"
+                   : "there is no such directory; see `directory list`";
 }
 
-/* Connects, and finds out whether the cluster's format has links and the texts of directories. */
-static int open_node(struct caller *caller, const char *socket, bool *ret_has_profiles)
+/* Connects, and finds out the cluster's format. */
+static int open_node(struct caller *caller, const char *socket, uint32_t *ret_format)
 {
     struct call call = {.kind = CALL_STATUS, .status = {.call = 1}};
     int result = caller_open(caller, socket);
     if (result == 0)
         result = caller_ask(caller, call, CALL_STATUS_RESPONSE, &call);
     if (result == 0)
-        *ret_has_profiles = call.status_response.format >= STATE_FORMAT_BOUNDS;
+        *ret_format = call.status_response.format;
     return result;
 }
 
-const char *ctl_why_not(const char *socket, bool needs_format_5)
+const char *ctl_fit_command(const char *socket, struct users_command *command)
 {
     static struct caller caller;
-    bool has_profiles = false;
-    int result = open_node(&caller, socket, &has_profiles);
+    uint32_t format = 0;
+    const struct admin_object *wanted = &command->admin.wanted;
+    bool is_link = wanted->type == ADMIN_TOKEN && wanted->token.role == TOKEN_SETUP;
+    int result = open_node(&caller, socket, &format);
     caller_close(&caller);
     if (result != 0)
         return caller_text(&caller, result);
-    return needs_format_5 && !has_profiles ? "this needs cluster format 5: wait for a leader, or "
-                                             "finish the upgrade; see `status`"
-                                           : NULL;
+    if (format >= ADMIN_FORMAT)
+        return NULL;
+    released_downgrade(command);
+    if (command->kind == USERS_ADMIN)
+        return NEEDS_FORMAT(6);
+    bool needs_5 = is_link || users_command_traits(command->kind).format == STATE_FORMAT_BOUNDS;
+    return needs_5 && format < STATE_FORMAT_BOUNDS ? NEEDS_FORMAT(5) : NULL;
 }
 
 /* Sends the command until it is answered. It happens once. `*ret_id` is that of a new token. */
-static enum ctl_exit execute(const struct ctl_arguments *arguments, struct users_command command,
-                             uint64_t *ret_id)
+static enum ctl_exit execute(const struct ctl_arguments *arguments, enum admin_verb verb,
+                             struct admin_object wanted, uint64_t *ret_id)
 {
     struct users_answer answer;
-    command.keyed = command.kind == USERS_ADD_TOKEN;
+    struct users_command command = {.kind = USERS_ADMIN, .admin = {(uint8_t)verb, wanted}};
+    command.keyed = wanted.type == ADMIN_TOKEN && verb == ADMIN_CREATE;
     if (!users_command_valid(&command))
         return ctl_report(CTL_USAGE,
                           "NAME has 1 to 63 lower case letters, digits and '-', and begins with no "
                           "'-'; `default` cannot be removed; --role is read or write");
-    bool is_link = command.kind == USERS_ADD_TOKEN && command.add_token.role == TOKEN_SETUP;
-    const char *why = ctl_why_not(arguments->socket, is_link || command.kind == USERS_CONFIGURE);
+    const char *why = ctl_fit_command(arguments->socket, &command);
     struct pipeline *pipeline = pipeline_new(arguments->socket);
     if (why == NULL && (pipeline == NULL || getrandom(&command.key, sizeof(command.key), 0) < 0))
         why = "there is no memory, or no random number";
@@ -87,11 +95,15 @@ static enum ctl_exit execute(const struct ctl_arguments *arguments, struct users
                       : "the node does not answer; the change may still take effect";
     }
     pipeline_free(pipeline);
-    if (why == NULL && answer.kind == USERS_TOKEN && ret_id != NULL)
-        *ret_id = answer.token.info.id;
-    else if (why == NULL && answer.kind != USERS_DIRECTORY && answer.kind != USERS_DONE)
-        why = refusal_of(&command, answer.kind);
-    return why == NULL ? CTL_DONE : fail(arguments, why);
+    if (why != NULL)
+        return fail(arguments, why);
+    released_upgrade_answer(&answer);
+    if (answer.kind != USERS_OBJECT && answer.kind != USERS_DONE)
+        return fail(arguments,
+                    refusal_of(wanted.type == ADMIN_TOKEN && verb == ADMIN_DELETE, answer.kind));
+    if (ret_id != NULL)
+        *ret_id = answer.object.now.token.id;
+    return CTL_DONE;
 }
 
 /* --- how this host is set up ------------------------------------------------------------------ */
@@ -157,11 +169,11 @@ static enum ctl_exit issue(const struct ctl_arguments *arguments, enum token_rol
     if (!issue_secret(TOKEN_PREFIX, secret, hash))
         return CTL_FAILED;
     struct bytes name = bytes_of_text(arguments->word[0]);
-    struct users_command command = {.kind = USERS_ADD_TOKEN,
-                                    .add_token = {name, (uint8_t)role, name,
-                                                  life_ms != 0 ? clock_wall_ms() + life_ms : 0,
-                                                  bytes_of(hash, sizeof(hash))}};
-    enum ctl_exit code = execute(arguments, command, &id);
+    struct admin_object wanted = {ADMIN_TOKEN,
+                                  .token = {.name = name, .role = role, .directory = name}};
+    wanted.token.expires_ms = life_ms != 0 ? clock_wall_ms() + life_ms : 0;
+    wanted.token.hash = bytes_of(hash, sizeof(hash));
+    enum ctl_exit code = execute(arguments, ADMIN_CREATE, wanted, &id);
     if (code != CTL_DONE)
         return code;
     struct writer out = writer_of(url, sizeof(url));
@@ -194,48 +206,49 @@ enum ctl_exit ctl_directory_link(const struct ctl_arguments *arguments)
     return issue(arguments, TOKEN_SETUP);
 }
 
-/* Sets the texts that were given, and what `sets` names. */
-static enum ctl_exit configure(const struct ctl_arguments *arguments, uint8_t sets)
+/* Returns the directory that the arguments name, with the texts that they give. */
+static struct admin_object named(const struct ctl_arguments *arguments)
 {
     const char *shown = arguments->display_name, *customer = arguments->customer_id;
-    struct users_configure wanted = {
-        .name = bytes_of_text(arguments->word[0]),
-        .sets = (uint8_t)(sets | (shown != NULL ? CONFIGURE_DISPLAY_NAME : 0) |
-                          (customer != NULL ? CONFIGURE_CUSTOMER_ID : 0)),
-        .quota_bytes = DIRECTORY_QUOTA_BYTES,
-        .display_name = bytes_of_text(shown != NULL ? shown : ""),
-        .customer_id = bytes_of_text(customer != NULL ? customer : "")};
-    if (wanted.sets == 0)
-        return ctl_report(CTL_USAGE, "--display-name or --customer-id is missing; see --help");
-    if (!directory_text_valid(wanted.display_name) || !directory_text_valid(wanted.customer_id))
-        return ctl_report(CTL_USAGE, "TEXT must be UTF-8 without control characters");
-    return execute(arguments, (struct users_command){.kind = USERS_CONFIGURE, .configure = wanted},
-                   NULL);
+    return (struct admin_object){
+        ADMIN_DIRECTORY,
+        (shown != NULL ? ADMIN_BIT(ADMIN_DIRECTORY_display_name) : 0) |
+            (customer != NULL ? ADMIN_BIT(ADMIN_DIRECTORY_customer_id) : 0),
+        .directory = {.name = bytes_of_text(arguments->word[0]),
+                      .display_name = bytes_of_text(shown != NULL ? shown : ""),
+                      .customer_id = bytes_of_text(customer != NULL ? customer : "")}};
 }
 
-/* Without texts it sends the command that every format has. */
+static enum ctl_exit configure(const struct ctl_arguments *arguments, enum admin_verb verb)
+{
+    struct admin_object wanted = named(arguments);
+    if (verb == ADMIN_CREATE)
+        wanted.directory.quota_bytes = DIRECTORY_QUOTA_BYTES;
+    else if (wanted.sets == 0)
+        return ctl_report(CTL_USAGE, "--display-name or --customer-id is missing; see --help");
+    if (!directory_text_valid(wanted.directory.display_name) ||
+        !directory_text_valid(wanted.directory.customer_id))
+        return ctl_report(CTL_USAGE, "TEXT must be UTF-8 without control characters");
+    return execute(arguments, verb, wanted, NULL);
+}
+
 enum ctl_exit ctl_directory_add(const struct ctl_arguments *arguments)
 {
-    struct users_command command = {
-        .kind = USERS_ADD_DIRECTORY,
-        .add_directory = {bytes_of_text(arguments->word[0]), DIRECTORY_QUOTA_BYTES}};
-    enum ctl_exit code = arguments->display_name == NULL && arguments->customer_id == NULL
-                             ? execute(arguments, command, NULL)
-                             : configure(arguments, CONFIGURE_CREATE | CONFIGURE_QUOTA);
+    enum ctl_exit code = configure(arguments, ADMIN_CREATE);
     return code == CTL_DONE ? ctl_directory_token(arguments) : code;
 }
 
 enum ctl_exit ctl_directory_set(const struct ctl_arguments *arguments)
 {
-    return configure(arguments, 0);
+    return configure(arguments, ADMIN_CHANGE);
 }
 
 static enum ctl_exit set_frozen(const struct ctl_arguments *arguments, bool frozen)
 {
-    struct users_configure wanted = {bytes_of_text(arguments->word[0]), CONFIGURE_FROZEN,
-                                     .frozen = frozen};
-    return execute(arguments, (struct users_command){.kind = USERS_CONFIGURE, .configure = wanted},
-                   NULL);
+    struct admin_object wanted = named(arguments);
+    wanted.sets = ADMIN_BIT(ADMIN_DIRECTORY_frozen);
+    wanted.directory.frozen = frozen;
+    return execute(arguments, ADMIN_CHANGE, wanted, NULL);
 }
 
 enum ctl_exit ctl_directory_freeze(const struct ctl_arguments *arguments)
@@ -258,18 +271,15 @@ enum ctl_exit ctl_directory_remove(const struct ctl_arguments *arguments)
         if (scanf("%64s", typed) != 1 || strcmp(typed, arguments->word[0]) != 0)
             return fail(arguments, "the names differ, so nothing was removed");
     }
-    struct users_command command = {.kind = USERS_REMOVE_DIRECTORY,
-                                    .remove_directory = {bytes_of_text(arguments->word[0])}};
-    return execute(arguments, command, NULL);
+    return execute(arguments, ADMIN_DELETE, named(arguments), NULL);
 }
 
 enum ctl_exit ctl_directory_revoke(const struct ctl_arguments *arguments)
 {
     struct reader in = reader_of(bytes_of_text(arguments->word[0]));
-    struct users_command command = {.kind = USERS_REVOKE_TOKEN,
-                                    .revoke_token = {json_get_u64(&in)}};
+    struct admin_object wanted = {ADMIN_TOKEN, .token.id = json_get_u64(&in)};
     if (reader_done(&in))
-        return execute(arguments, command, NULL);
+        return execute(arguments, ADMIN_DELETE, wanted, NULL);
     return ctl_report(CTL_USAGE, "ID is the number of a token; see `directory list`");
 }
 
@@ -311,12 +321,14 @@ static int print_token(void *context, struct reader *in)
     return 0;
 }
 
+/* It asks for the released lists, because the node may not have been upgraded yet. */
 enum ctl_exit ctl_directory_list(const struct ctl_arguments *arguments)
 {
     struct caller caller;
-    bool has_profiles = false;
-    int result = open_node(&caller, arguments->socket, &has_profiles);
-    struct call_list list = {.by = has_profiles ? CALL_BY_DETAILS : CALL_BY_DIRECTORIES};
+    uint32_t format = 0;
+    int result = open_node(&caller, arguments->socket, &format);
+    struct call_list list = {.by = format >= STATE_FORMAT_BOUNDS ? CALL_BY_DETAILS
+                                                                 : CALL_BY_DIRECTORIES};
     if (result == 0)
         result = caller_list(&caller, list, print_directory, NULL);
     if (result == 0)

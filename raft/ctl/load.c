@@ -26,7 +26,9 @@
 struct loader {
     const struct state_view *view; /* of the file */
     struct directory_row directory;
-    struct users_load load;
+    struct admin_directory load;
+    const char *socket;
+    bool is_released, finishes;
     struct pipeline *pipeline;
     const char *why; /* Once it has failed, nothing more is sent. */
     unsigned open, packed;
@@ -68,9 +70,9 @@ static void await(struct loader *l, unsigned most)
             continue;
         }
         l->open--;
-        if (answer.kind != USERS_SCIM_DONE)
+        if (answer.kind != USERS_SCIM_DONE && answer.kind != USERS_OBJECT)
             l->why = refusal_of(answer.kind);
-        else if (answer.scim_done.ref != 0)
+        else if (answer.kind == USERS_SCIM_DONE && answer.scim_done.ref != 0)
             l->load.load = answer.scim_done.ref;
     }
 }
@@ -87,11 +89,20 @@ static void submit(struct loader *l, struct users_command command)
     l->open++;
 }
 
-static void step(struct loader *l, bool finishes)
+static void step(struct loader *l, enum admin_verb verb)
 {
     await(l, 0);
-    l->load.finishes = l->why == NULL && finishes;
-    submit(l, (struct users_command){.kind = USERS_LOAD, .load = l->load});
+    struct users_command command = {
+        .kind = USERS_ADMIN, .admin = {(uint8_t)verb, {ADMIN_DIRECTORY, .directory = l->load}}};
+    admin_keep(&command.admin.wanted, admin_tags_for(ADMIN_DIRECTORY, IS_KEY | ON_LOAD));
+    if (l->why == NULL && verb == ADMIN_BEGIN_LOAD) {
+        l->why = ctl_fit_command(l->socket, &command);
+        l->is_released = command.kind != USERS_ADMIN;
+    }
+    if (l->is_released)
+        released_downgrade(&command);
+    l->finishes = l->why == NULL && verb == ADMIN_LOAD;
+    submit(l, command);
     await(l, 0);
 }
 
@@ -152,36 +163,39 @@ static void send_tokens(struct loader *l)
         const struct token_row *token = &row.token;
         if (!view_get(l->view, &row) || !bytes_equal(token->directory, l->directory.name))
             continue;
-        pack(l, &(struct row){.table = TABLE_GUESTS,
-                              .guest = {0, token->id, secret.secret.hash, token->name, token->role,
-                                        token->created_ms, token->expires_ms, token->used_ms,
-                                        secret.secret.expires_ms, token->client}});
+        struct admin_object fields = row_to_object(ADMIN_TOKEN, &row);
+        struct row guest = row_of_object(TABLE_GUESTS, &fields);
+        guest.guest.hash = secret.secret.hash;
+        guest.guest.secret_ms = secret.secret.expires_ms;
+        guest.guest.client = token->client;
+        pack(l, &guest);
         flush(l);
     }
 }
 
 /* --- the command ------------------------------------------------------------------------------ */
 
-static void send_directory(struct loader *l, const char *socket)
+static void send_directory(struct loader *l)
 {
     static uint8_t rows[PIPELINE_CHANGE_BYTES_MAX + USERS_COMMAND_BYTES_MAX - 32];
     static const enum table tables[] = {TABLE_USERS, TABLE_GROUPS, TABLE_MEMBERS};
     uint64_t base = l->view->counters.id_base;
     const struct directory_row *d = &l->directory;
     l->rows = writer_of(rows, sizeof(rows));
-    l->load = (struct users_load){.last_id = d->last_id > base ? d->last_id : base,
-                                  .last_group = d->last_group > base ? d->last_group : base,
-                                  .last_event = d->last_event > base ? d->last_event : base,
-                                  .info = directory_describe(l->view, d, true)};
+    l->load =
+        directory_describe(l->view, &(struct row){TABLE_DIRECTORIES, .directory = *d}).directory;
+    l->load.given_id = d->last_id > base ? d->last_id : base;
+    l->load.given_group = d->last_group > base ? d->last_group : base;
+    l->load.given_event = d->last_event > base ? d->last_event : base;
     for (size_t i = 0; i < ARRAY_LEN(tables); i++)
         l->total += rows_of(l, tables[i]).end - rows_of(l, tables[i]).first;
-    l->pipeline = pipeline_new(socket);
+    l->pipeline = pipeline_new(l->socket);
     l->why = l->pipeline == NULL ? "there is no memory" : NULL;
-    step(l, false);
+    step(l, ADMIN_BEGIN_LOAD);
     for (size_t i = 0; i < ARRAY_LEN(tables); i++)
         send_table(l, tables[i]);
     send_tokens(l);
-    step(l, true);
+    step(l, ADMIN_LOAD);
     if (l->shown_ms != 0)
         fputs("\r\033[K", stderr);
     pipeline_free(l->pipeline);
@@ -209,17 +223,19 @@ static void report(struct loader *l, const struct ctl_arguments *arguments)
               " text=\"it is as it was at the backup: later deactivations, deletions and "
               "revocations are undone. Have the provider send all users again, and revoke tokens "
               "that should not work with `directory revoke ID`\"",
-              arguments->word[0], l->load.info.users, l->load.info.groups);
+              arguments->word[0], l->load.users, l->load.groups);
 }
 
 enum ctl_exit ctl_directory_load(const struct ctl_arguments *arguments)
 {
     struct fsm *fsm = state_fsm(state_new(STATE_ANSWERS_MAX), &legacy_ops);
-    struct loader l = {.view = state_view(state_of(fsm))};
+    struct loader l = {.view = state_view(state_of(fsm)), .socket = arguments->socket};
     struct backup_reader reader;
     struct bytes name = bytes_of_text(arguments->word[0]);
     int result = 0;
-    l.why = ctl_why_not(arguments->socket, true);
+    struct users_command probe = {.kind = USERS_ADMIN,
+                                  .admin = {ADMIN_LOAD, admin_empty(ADMIN_DIRECTORY)}};
+    l.why = ctl_fit_command(l.socket, &probe); /* A large file takes long to read. */
     if (l.why == NULL) {
         result = backup_load_file(&reader, AT_FDCWD, arguments->word[1], fsm);
         l.why = result != 0 ? reader.text : NULL;
@@ -227,15 +243,14 @@ enum ctl_exit ctl_directory_load(const struct ctl_arguments *arguments)
     if (l.why == NULL && (name.len == 0 || !directory_find(l.view, name, &l.directory)))
         l.why = "the file has no directory with this name; a load cannot rename one";
     if (l.why == NULL)
-        send_directory(&l, arguments->socket);
+        send_directory(&l);
     if (l.why == NULL)
         report(&l, arguments);
     else
         log_event("load_failed", "directory=%s file=%s text=\"%s; %s\"", arguments->word[0],
                   arguments->word[1], l.why,
-                  l.load.finishes != 0 && l.open > 0
-                      ? "`directory list` shows whether it was loaded"
-                      : "nothing was loaded");
+                  l.finishes && l.open > 0 ? "`directory list` shows whether it was loaded"
+                                           : "nothing was loaded");
     fsm_destroy(fsm);
     return l.why == NULL ? CTL_DONE : result == -EBADMSG ? CTL_DAMAGED : CTL_FAILED;
 }

@@ -6,7 +6,8 @@
  *   3. A request whose id is remembered gets its first answer, or ID_REUSED.
  *   4. A frozen directory's request gets FROZEN. Otherwise one whose Idempotency-Key is less than a
  *      day old gets its first answer, or KEY_REUSED.
- *   5. The command is carried out (users.c, directories.c, tokens.c).
+ *   5. The command is carried out. A released one becomes an ADMIN for that, and its answer gets
+ *      the released form (language/released.h).
  *
  * The answer to a new id is remembered. That includes DENIED, so that a duplicate of the entry
  * cannot take effect after its client was told that nothing happened.
@@ -119,8 +120,12 @@ static bool replay(struct applying *entry, struct users_answer *ret_answer)
         *ret_answer = ANSWER(USERS_KEY_REUSED, key_reused, ret_answer->index);
         return true;
     }
-    if (command->kind == USERS_ADD_TOKEN && ret_answer->kind == USERS_TOKEN)
-        *ret_answer = tokens_add_secret(entry, ret_answer->token.info.id);
+    struct users_answer first = *ret_answer;
+    released_upgrade_answer(&first);
+    if (command->kind == USERS_ADMIN && command->admin.verb == ADMIN_CREATE &&
+        command->admin.wanted.type == ADMIN_TOKEN && first.kind == USERS_OBJECT &&
+        first.object.now.type == ADMIN_TOKEN)
+        *ret_answer = tokens_add_secret(entry, first.object.now.token.id);
     ret_answer->replayed = true;
     return true;
 }
@@ -138,29 +143,13 @@ static struct users_answer carry_out(struct applying *entry)
         return users_change(entry, command->patch);
     case USERS_DELETE:
         return users_delete(entry);
-    case USERS_ADD_DIRECTORY:
-        return directory_configure(
-            entry, (struct users_configure){command->add_directory.name,
-                                            CONFIGURE_CREATE | CONFIGURE_QUOTA,
-                                            .quota_bytes = command->add_directory.quota_bytes});
-    case USERS_SET_QUOTA:
-        return directory_configure(
-            entry, (struct users_configure){command->set_quota.name, CONFIGURE_QUOTA,
-                                            .quota_bytes = command->set_quota.quota_bytes});
-    case USERS_CONFIGURE:
-        return directory_configure(entry, command->configure);
-    case USERS_REMOVE_DIRECTORY:
-        return directory_remove(entry);
-    case USERS_ADD_TOKEN:
-        return tokens_add(entry);
-    case USERS_REVOKE_TOKEN:
-        return tokens_revoke(entry);
+    case USERS_ADMIN:
+        RELEASED_COMMANDS(RELEASED_CASE) /* They have been upgraded. */
+        return admin_apply(entry);
     case USERS_EXCHANGE:
         return tokens_exchange(entry);
     case USERS_NOTES:
         return refusals_take_notes(entry);
-    case USERS_LOAD:
-        return directory_load(entry);
     case USERS_LOAD_ROWS:
         return directory_load_rows(entry);
     case USERS_SWEEP:
@@ -175,8 +164,6 @@ static struct users_answer carry_out(struct applying *entry)
         return ids_reserve(entry);
     case USERS_KEEP:
         return ids_keep(entry);
-    case USERS_WEBHOOK:
-        return webhooks_write(entry);
     case USERS_DELIVERED:
         return webhooks_save(entry);
     case USERS_ERASE:
@@ -204,10 +191,10 @@ static void add_etag_base(struct users_answer *answer, uint64_t base)
 }
 
 /* Returns the encoded answer to a request with a new id, or nothing if it is unfinished. */
-static struct bytes answer_new(struct state *state, struct applying *entry, enum denial denial,
-                               bool is_frozen, uint64_t budget)
+static struct bytes answer_new(struct applying *entry, const struct users_command *command,
+                               enum denial denial, bool is_frozen, uint64_t budget)
 {
-    const struct users_command *command = entry->command;
+    struct state *state = entry->state;
     uint64_t index = state->view.index;
     struct users_answer answer;
     if (denial != DENIAL_NONE)
@@ -219,6 +206,7 @@ static struct bytes answer_new(struct state *state, struct applying *entry, enum
     if (is_frozen && command->kind != USERS_EXPIRE)
         return hold(state, index, ANSWER(USERS_FROZEN, frozen, 0));
     if (command->keyed && replay(entry, &answer)) {
+        released_downgrade_answer(&answer, command, state->view.counters.format);
         struct bytes held = hold(state, index, answer);
         if (command->kind == USERS_FINISH)
             stages_drop(entry);
@@ -228,6 +216,7 @@ static struct bytes answer_new(struct state *state, struct applying *entry, enum
         answer = carry_out(entry);
     if (!members_continue(entry, budget, &answer))
         return (struct bytes){0};
+    released_downgrade_answer(&answer, command, state->view.counters.format);
     add_etag_base(&answer, entry->directory.etag_base);
     struct bytes held = hold(state, index, answer);
     /* A client that is told to try again must be able to use the same key. */
@@ -266,8 +255,11 @@ static struct bytes apply_to_view(struct state *state, const struct users_reques
     (void)!token_name_read(grant.token.id != 0 ? grant.token.name : command->actor, actor);
     uint64_t nonce =
         siphash((struct siphash_key){view->index, clock_ms}, bytes_of_id(&request->id));
+    struct users_command upgraded = *command;
+    released_upgrade(&upgraded);
     struct applying entry = {
-        view, command, time_ms, grant.directory, state, bytes_of_text(actor), nonce, is_of_link, 0};
+        view,  &upgraded,  time_ms, grant.directory, state, bytes_of_text(actor),
+        nonce, is_of_link, 0};
     if (state->work == NULL) {
         expire_others(state, entry.directory.number);
         retention_expire(state, &entry.directory, 1);
@@ -278,7 +270,7 @@ static struct bytes apply_to_view(struct state *state, const struct users_reques
     if (state_answered(state, &request->id, command, &answer)) {
         held = hold(state, answer.index, answer);
     } else {
-        held = answer_new(state, &entry, denial, is_frozen, budget);
+        held = answer_new(&entry, command, denial, is_frozen, budget);
         uint64_t digest = migrated ? 0 : users_command_digest(command);
         if (held.len > 0)
             replies_remember(state, entry.directory.number, bytes_of_id(&request->id), digest,

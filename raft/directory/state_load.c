@@ -57,20 +57,23 @@ static bool gave_ids(struct state *state, uint64_t last_id, uint64_t last_group)
 
 /* --- one row ---------------------------------------------------------------------------------- */
 
+static bool has_valid_fields(enum admin_type type, const struct row *row)
+{
+    struct admin_object object = row_to_object(type, row);
+    return admin_values_valid(&object, 0);
+}
+
 static bool is_answer(struct state *state, struct bytes encoded)
 {
     struct users_answer answer;
     if (users_answer_decode(encoded, &answer) != 0 || answer.index == 0 ||
         answer.kind == USERS_ID_REUSED)
         return false;
-    const struct token_info *token = &answer.token.info;
-    const struct directory_info *directory = &answer.directory.info;
+    released_upgrade_answer(&answer);
     return (answer.kind != USERS_PATCHED || user_texts_fit(&answer.patched.texts)) &&
-           (answer.kind != USERS_DIRECTORY || (directory_name_valid(directory->name) &&
-                                               directory_text_valid(directory->display_name) &&
-                                               directory_text_valid(directory->customer_id))) &&
-           (answer.kind != USERS_TOKEN ||
-            valid_token(token->name, token->role, token->directory)) &&
+           (answer.kind != USERS_OBJECT ||
+            admin_values_valid(&answer.object.now,
+                               ~admin_tags_for(answer.object.now.type, IS_SECRET))) &&
            (answer.kind != USERS_WEBHOOK_DONE ||
             answer.webhook_done.secret.len <= WEBHOOK_SECRET_BYTES) &&
            (answer.kind != USERS_CUSTOMER_TAKEN ||
@@ -170,27 +173,17 @@ static bool add_lost_type(struct state *state, const struct lost_type_row *row)
            add_sequence(state, row->directory, row->sequence, row->version);
 }
 
-/* These two give their directory a tally, so that it must exist. */
-static bool add_profile(struct state *state, const struct profile_row *profile)
-{
-    return directory_text_valid(profile->display_name) &&
-           directory_text_valid(profile->customer_id) &&
-           add_sequence(state, profile->directory, 0, profile->erased);
-}
-
+/* Like a profile, a refusal gives its directory a tally, so that it must exist. */
 static bool add_refusal(struct state *state, const struct refusal_row *row)
 {
     struct refusal refusal = refusals_of_row(row);
     return refusal_fits(&refusal) && add_sequence(state, row->directory, 0, 0);
 }
 
-static bool is_endpoint(const struct webhook_row *row)
+static bool is_endpoint(const struct row *row)
 {
-    return valid_id(row->id) && row->url.len <= WEBHOOK_URL_BYTES_MAX && row->batch >= 1 &&
-           row->batch <= WEBHOOK_BATCH_MAX && row->paused <= WEBHOOK_BY_410 &&
-           row->secret.len == WEBHOOK_SECRET_BYTES && row->old_secret.len <= WEBHOOK_SECRET_BYTES &&
-           webhook_headers_valid(row->headers) &&
-           (row->directory.len == 0 || directory_name_valid(row->directory));
+    return valid_id(row->webhook.id) && row->webhook.batch >= 1 && row->webhook.secret.len > 0 &&
+           has_valid_fields(ADMIN_WEBHOOK, row);
 }
 
 /* Sequence numbers that are at most `answers_max` apart never share a slot of the lookup. */
@@ -252,7 +245,7 @@ static bool add(struct state *state, const struct row *row)
         return add_removal(state, &row->removal);
     case TABLE_TOKENS:
         state->load.tokens = larger(state->load.tokens, row->token.id);
-        return valid_id(row->token.id) &&
+        return valid_id(row->token.id) && has_valid_fields(ADMIN_TOKEN, row) &&
                valid_token(row->token.name, row->token.role, row->token.directory);
     case TABLE_SECRETS:
         state->load.tokens = larger(state->load.tokens, row->secret.token);
@@ -291,12 +284,13 @@ static bool add(struct state *state, const struct row *row)
     case TABLE_LOST_TYPES:
         return add_lost_type(state, &row->lost_type);
     case TABLE_WEBHOOKS:
-        return is_endpoint(&row->webhook) &&
+        return is_endpoint(row) &&
                took_entries(state, larger(row->webhook.id, row->webhook.version));
     case TABLE_POSITIONS:
         return webhooks_lane_valid(row->position.name, row->position.text);
     case TABLE_PROFILES:
-        return add_profile(state, &row->profile);
+        return has_valid_fields(ADMIN_DIRECTORY, row) &&
+               add_sequence(state, row->profile.directory, 0, row->profile.erased);
     case TABLE_REFUSALS:
         return add_refusal(state, &row->refusal);
     case TABLE_LOADS:

@@ -265,6 +265,7 @@ enum call_by {
     CALL_BY_WEBHOOKS = 7,    /* see backlog_list; with a `limit`, only endpoint `after` + 1 */
     CALL_BY_CUSTOMER = 8,    /* as BY_DETAILS: the one whose customer_id is `text` */
     CALL_BY_REFUSALS = 9,    /* of the scope's directory, for any role */
+    CALL_BY_FIELDS = 10,     /* the objects that match the one in `text`: see admin_walk */
 };
 
 CALLS(SCHEMA_FAMILY_STRUCT)

@@ -173,6 +173,7 @@ static struct users_answer answer_to(struct fake_node *node, const struct call_w
     case USERS_FINISH:
     case USERS_RESERVE:
     case USERS_KEEP:
+        RELEASED_COMMANDS(RELEASED_CASE)
         break;
     case USERS_CREATE:
         id = execute(node, write, command.create.texts.name);
@@ -191,32 +192,16 @@ static struct users_answer answer_to(struct fake_node *node, const struct call_w
         answer.kind = USERS_DONE;
         answer.done.id = command.delete.id;
         return answer;
-    case USERS_ADD_DIRECTORY:
-        answer.kind = USERS_DIRECTORY;
-        answer.directory.info = (struct directory_info){
-            .name = command.add_directory.name, .quota_bytes = command.add_directory.quota_bytes};
+    case USERS_ADMIN:
+        answer.kind = command.admin.verb == ADMIN_CREATE ? USERS_OBJECT : USERS_DONE;
+        answer.object.now = command.admin.wanted;
         return answer;
-    case USERS_ADD_TOKEN:
-        answer.kind = USERS_TOKEN;
-        answer.token.info = (struct token_info){1,
-                                                command.add_token.name,
-                                                command.add_token.role,
-                                                command.add_token.directory,
-                                                0,
-                                                .expires_ms = command.add_token.expires_ms};
-        return answer;
-    case USERS_SET_QUOTA:
-    case USERS_REMOVE_DIRECTORY:
-    case USERS_REVOKE_TOKEN:
     case USERS_SWEEP:
-    case USERS_CONFIGURE:
     case USERS_ERASE:
     case USERS_EXPIRE:
-    case USERS_WEBHOOK:
     case USERS_DELIVERED:
     case USERS_NOTES:
     case USERS_EXCHANGE:
-    case USERS_LOAD:
     case USERS_LOAD_ROWS:
         answer.kind = USERS_DONE;
         return answer;

@@ -160,13 +160,10 @@ static bool has_token(const struct reading *reading, uint64_t id, uint32_t secre
 
 static void check_tokens(const struct reading *reading)
 {
-    static uint8_t packed[OPS_MAX * SCOPE_INFO_BYTES_MAX];
-    struct writer out = writer_of(packed, sizeof(packed));
-    bool last;
-    uint32_t listed = tokens_list(reading->view, 0, 0, &out, &last), count = 0;
-    struct reader in = reader_of(writer_bytes(&out));
-    for (uint32_t i = 0; i < listed; i++)
-        expect(reading, has_token(reading, get_token_info(&in).id, reading->ledger->secrets),
+    struct admin_walk walk = {.like = admin_empty(ADMIN_TOKEN)};
+    uint32_t listed = 0, count = 0;
+    for (struct admin_object object; admin_next(reading->view, &walk, &object); listed++)
+        expect(reading, has_token(reading, object.token.id, reading->ledger->secrets),
                "a listed token");
     for (uint32_t i = 0; i < reading->ledger->secrets; i++) {
         const struct ledger_secret *secret = &reading->ledger->secret[i];

@@ -4,6 +4,20 @@
 
 #include "app/http/exchange.h"
 
+/* These two are the functions of a struct listing_kind of objects. */
+void objects_put(struct writer *out, const struct exchange *x, struct reader *in);
+void objects_put_after(struct writer *out, const struct exchange *x, struct reader *in);
+/* Makes the request's LIST one of the objects that match `like`, which it copies. */
+void objects_select(struct exchange *x, struct admin_object like);
+/* GET and HEAD of the object that the path names. */
+void objects_get(struct exchange *x, const struct listing_kind *kind, enum admin_type type);
+/* Sends the command, or answers 422 with its fault. */
+void objects_submit(struct exchange *x, struct fields_request *request,
+                    bool (*on_written)(struct exchange *x, const struct users_answer *answer));
+/* Answers a USERS_OBJECT with what fields_put has begun. A POST has created it under `path`. */
+void objects_answer(struct exchange *x, const struct users_answer *answer, const char *path,
+                    struct writer *json);
+
 void directories_get_all(struct exchange *x);
 void directories_post(struct exchange *x);
 void directories_get(struct exchange *x);

@@ -18,9 +18,9 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
 {
     uint8_t body[256];
     struct writer out = writer_of(body, sizeof(body));
-    if (answer->kind != USERS_TOKEN)
+    if (answer->kind != USERS_OBJECT)
         return false;
-    uint64_t now_ms = clock_wall_ms(), end_ms = answer->token.info.expires_ms;
+    uint64_t now_ms = clock_wall_ms(), end_ms = answer->object.now.token.expires_ms;
     bool ends_first = end_ms != 0 && end_ms < now_ms + TOKEN_ACCESS_MS;
     json_begin(&out, NULL, '{');
     json_add_string(&out, "access_token", bytes_of(x->text, TOKENS_SECRET_BYTES));

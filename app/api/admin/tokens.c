@@ -5,7 +5,6 @@
 #include "app/http/idempotency.h"
 #include "app/http/public_url.h"
 #include "app/api/reading.h"
-#include "app/http/timestamp.h"
 #include "app/api/writes.h"
 #include "raft/sys/clock.h"
 
@@ -14,24 +13,11 @@
 #define PATH          "/tokens"
 #define NO_SUCH_TOKEN "there is no token with this id"
 
-/* `secret` is empty if it is not to be shown. */
-static void put_json(struct writer *out, const struct exchange *x, struct token_info info,
-                     struct bytes secret)
+static void add_secret(struct writer *out, const struct exchange *x, uint64_t role)
 {
-    enum token_role role = info.role <= TOKEN_SETUP ? (enum token_role)info.role : TOKEN_NONE;
-    json_begin(out, NULL, '{');
-    json_add_u64(out, "id", info.id);
-    json_add_string(out, "name", info.name);
-    json_add_string(out, "role", bytes_of_text(token_role_text(role)));
-    if (info.directory.len > 0)
-        json_add_string(out, "directory", info.directory);
-    timestamp_add(out, "created", info.created_ms);
-    if (info.expires_ms != 0)
-        timestamp_add(out, "expires", info.expires_ms);
-    timestamp_add_or_null(out, "last_used", info.used_ms);
-    if (secret.len > 0)
-        json_add_string(out, "token", secret);
-    if (secret.len > 0 && role == TOKEN_SETUP) { /* A browser sends no fragment to any server. */
+    struct bytes secret = bytes_of(x->text, TOKENS_SECRET_BYTES);
+    json_add_string(out, "token", secret);
+    if (role == TOKEN_SETUP) { /* A browser sends no fragment to any server. */
         uint8_t store[OPTIONS_URL_BYTES_MAX + TOKENS_SECRET_BYTES + 16];
         struct writer url = writer_of(store, sizeof(store));
         put_raw(&url, public_url().len > 0 ? public_url() : x->request.origin);
@@ -39,49 +25,37 @@ static void put_json(struct writer *out, const struct exchange *x, struct token_
         put_raw(&url, secret);
         json_add_string(out, "url", writer_bytes(&url));
     }
-    json_end(out, '}');
 }
 
 /* --- reads ------------------------------------------------------------------------------------ */
 
-static void put_item(struct writer *out, const struct exchange *x, struct reader *in)
-{
-    put_json(out, x, get_token_info(in), bytes_of(NULL, 0));
-}
-
-static void put_after(struct writer *out, const struct exchange *x, struct reader *in)
-{
-    (void)x;
-    put_text(out, "&after=");
-    put_decimal(out, get_token_info(in).id);
-}
-
-static const struct listing_kind kind = {PATH, CALL_BY_TOKENS, put_item, put_after, NO_SUCH_TOKEN};
+static const struct listing_kind kind = {PATH, CALL_BY_FIELDS, objects_put, objects_put_after,
+                                         NO_SUCH_TOKEN};
 
 void tokens_get_all(struct exchange *x)
 {
     const char *fault = listing_begin(x, &kind);
     if (reading_number(&x->request, "after", 0, USER_ID_MAX, &x->call.ask.list.after) < 0)
         fault = "`after` must be the id of a token, given once";
+    objects_select(x, admin_empty(ADMIN_TOKEN));
     listing_ask(x, fault);
 }
 
 void tokens_get(struct exchange *x)
 {
-    listing_get_one(x, &kind);
+    objects_get(x, &kind, ADMIN_TOKEN);
 }
 
 /* --- writes ----------------------------------------------------------------------------------- */
 
 static bool on_written(struct exchange *x, const struct users_answer *answer)
 {
-    uint8_t body[LISTING_ITEM_BYTES_MAX], location[32];
-    struct writer out = writer_of(body, sizeof(body)), path = writer_of(location, sizeof(location));
-    if (answer->kind == USERS_TOKEN && x->request.method == METHOD_POST) {
-        put_json(&out, x, answer->token.info, bytes_of(x->text, TOKENS_SECRET_BYTES));
-        put_text(&path, PATH "/");
-        put_decimal(&path, answer->token.info.id);
-        writes_answer_json(x, answer, writer_bytes(&out), writer_bytes(&path));
+    uint8_t body[LISTING_ITEM_BYTES_MAX];
+    struct writer out = writer_of(body, sizeof(body));
+    if (answer->kind == USERS_OBJECT && x->request.method == METHOD_POST) {
+        fields_put(&out, x, &answer->object.now);
+        add_secret(&out, x, answer->object.now.token.role);
+        objects_answer(x, answer, PATH, &out);
     } else if (answer->kind == USERS_NOT_FOUND && answer->not_found.id == 0) {
         writes_answer_problem(x, answer, PROBLEM_INVALID_BODY, "directory: " NO_SUCH_DIRECTORY);
     } else if (answer->kind == USERS_NOT_FOUND) {
@@ -96,38 +70,15 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
     return true;
 }
 
-/* The form is closed, because a misspelt `directory` or `expires` would give a stronger token. */
-enum { NAME, ROLE, DIRECTORY, EXPIRES, MEMBERS };
-static const struct body_form form = {
-    MEMBERS, {"name", "role", "directory", "expires"}, .closed = true};
-
-/* Returns NULL, or what is wrong with the members. */
-static const char *read_token(const struct bytes values[MEMBERS], struct writer *store,
-                              struct users_add_token *token)
+/* Returns the first fault of the request. A misfit of role and directory precedes `expires`. */
+static const char *fault_of(const struct fields_request *r)
 {
-    char name[TOKEN_NAME_MAX + 1];
-    enum token_role role = TOKEN_SETUP;
-    token->name = body_string(values[NAME], store);
-    if (!token_name_read(token->name, name))
-        return "name: it must be a string of 1 to 64 letters, digits, '-', '_', '.' and '@'";
-    struct bytes role_text = body_string(values[ROLE], store);
-    if (!token_role_read(role_text, &role) &&
-        !bytes_equal(role_text, bytes_of_text(token_role_text(TOKEN_SETUP))))
-        return "role: it must be \"read\", \"write\", \"admin\" or \"setup\"";
-    token->role = (uint8_t)role;
-    token->directory = body_string(values[DIRECTORY], store);
-    if (body_has(values[DIRECTORY]) && !directory_name_valid(token->directory))
-        return "directory: it must be the name of a directory, or null for all";
-    if (token->directory.len > 0 && role == TOKEN_ADMIN)
-        return "role: a token that is bound to a directory has the role \"read\" or \"write\"";
-    if (token->directory.len == 0 && role == TOKEN_SETUP)
-        return "directory: a set-up link must be bound to one";
-    if (!body_has(values[EXPIRES]))
-        return NULL;
-    if (!timestamp_read(body_string(values[EXPIRES], store), &token->expires_ms))
-        return "expires: it must be a time as in RFC 3339, such as \"2040-01-31T12:00:00Z\", or "
-               "null";
-    return token->expires_ms > clock_wall_ms() ? NULL : "expires: this time has passed";
+    const struct admin_token *token = &r->command.admin.wanted.token;
+    bool expires = body_has(r->values[ADMIN_TOKEN_expires_ms]);
+    if ((r->fault == NULL || expires) && admin_token_fault(token) != NULL)
+        return admin_token_fault(token);
+    bool has_passed = r->fault == NULL && expires && token->expires_ms <= clock_wall_ms();
+    return has_passed ? "expires: this time has passed" : r->fault;
 }
 
 void tokens_make_secret(struct exchange *x, uint8_t ret_hash[static TOKEN_HASH_BYTES])
@@ -149,33 +100,27 @@ void tokens_make_secret(struct exchange *x, uint8_t ret_hash[static TOKEN_HASH_B
  */
 void tokens_post(struct exchange *x)
 {
-    struct users_command command = {.kind = USERS_ADD_TOKEN};
-    struct bytes values[MEMBERS];
-    uint8_t texts[256], hash[DIGEST_BYTES];
-    struct writer store = writer_of(texts, sizeof(texts));
-    if (!writes_read_object(x, &command, &form, values))
-        return;
-    const char *fault = read_token(values, &store, &command.add_token);
-    if (fault != NULL) {
-        respond_problem(x, PROBLEM_INVALID_BODY, fault);
-        return;
-    }
-    struct users_command wanted = {.kind = USERS_ADD_TOKEN, .add_token = command.add_token};
+    struct fields_request r;
+    uint8_t hash[DIGEST_BYTES];
     struct writer encoded = writer_of(x->command, sizeof(x->command));
+    if (!fields_read(x, ADMIN_TOKEN, ADMIN_CREATE, &r))
+        return;
+    r.fault = fault_of(&r);
+    struct users_command wanted = {.kind = USERS_ADMIN, .admin = r.command.admin};
+    released_downgrade(&wanted); /* The first try may have gone to a worker of 0.4.0. */
     users_command_put(&encoded, &wanted);
-    command.key.fingerprint = idempotency_digest(writer_bytes(&encoded));
-    if (!command.keyed)
-        command.key.id = idempotency_scoped(&x->request.id, x->scope.at);
-    command.keyed = true;
+    r.command.key.fingerprint = idempotency_digest(writer_bytes(&encoded));
+    if (!r.command.keyed)
+        r.command.key.id = idempotency_scoped(&x->request.id, x->scope.at);
+    r.command.keyed = true;
     tokens_make_secret(x, hash);
-    command.add_token.hash = bytes_of(hash, sizeof(hash));
-    writes_submit(x, &command, on_written);
+    r.command.admin.wanted.token.hash = bytes_of(hash, sizeof(hash));
+    objects_submit(x, &r, on_written);
 }
 
 void tokens_delete(struct exchange *x)
 {
-    struct users_command command = {.kind = USERS_REVOKE_TOKEN,
-                                    .revoke_token = {x->request.user_id}};
-    if (writes_read_fields(x, &command))
-        writes_submit(x, &command, on_written);
+    struct fields_request r;
+    if (fields_read(x, ADMIN_TOKEN, ADMIN_DELETE, &r))
+        objects_submit(x, &r, on_written);
 }

@@ -1,6 +1,7 @@
 /* The writes under /webhooks. */
 #include "app/api/admin/webhooks.h"
 
+#include "app/api/admin/admin.h"
 #include "app/api/writes.h"
 
 #include <arpa/inet.h>
@@ -65,32 +66,6 @@ const char *webhooks_url_fault(struct bytes url)
 
 /* --- bodies ----------------------------------------------------------------------------------- */
 
-/* The forms are closed, because a misspelt `directory` would send every customer's events. */
-enum { URL, TYPES, BATCH, PAUSED, HEADERS, DIRECTORY, SINCE, MEMBERS };
-#define MEMBER_NAMES                                                       \
-    {                                                                      \
-        "url", "types", "batch", "paused", "headers", "directory", "since" \
-    }
-
-static bool read_number(struct bytes value, uint64_t max, uint64_t *ret_number)
-{
-    struct reader in = reader_of(value);
-    *ret_number = json_get_u64(&in);
-    return reader_done(&in) && *ret_number >= 1 && *ret_number <= max;
-}
-
-static bool read_types(struct bytes value, uint64_t *types)
-{
-    struct reader in = reader_of(value);
-    struct bytes element;
-    for (bool is_array = json_open_array(&in); is_array && json_next_element(&in, &element);) {
-        uint8_t name[32];
-        struct writer store = writer_of(name, sizeof(name));
-        *types |= UINT64_C(1) << event_type_named(body_string(element, &store));
-    }
-    return *types != 0 && (*types & 1) == 0;
-}
-
 bool webhooks_read_headers(struct bytes value, struct writer *out, struct body_fault *ret_fault)
 {
     static uint8_t texts[USERS_ENTRY_BYTES_MAX];
@@ -123,55 +98,16 @@ bool webhooks_read_headers(struct bytes value, struct writer *out, struct body_f
     return true;
 }
 
-/* Returns false if the request has been answered. */
-static bool take_headers(struct exchange *x, struct bytes value)
-{
-    struct writer out = writer_of(x->webhooks.headers, sizeof(x->webhooks.headers));
-    struct body_fault fault;
-    if (!webhooks_read_headers(value, &out, &fault)) {
-        respond_problem(x, PROBLEM_INVALID_BODY, fault.what);
-        return false;
-    }
-    x->webhooks.command.webhook.headers = writer_bytes(&out);
-    return true;
-}
-
-/* Reads the members that a PATCH can set too. Returns NULL, or what is wrong. */
-static const char *read_settings(const struct bytes *values, struct writer *store,
-                                 struct users_webhook *wanted)
-{
-    static const uint8_t parts[] = {[URL] = WEBHOOK_URL,
-                                    [TYPES] = WEBHOOK_TYPES,
-                                    [BATCH] = WEBHOOK_BATCH,
-                                    [PAUSED] = WEBHOOK_PAUSED,
-                                    [HEADERS] = WEBHOOK_HEADERS};
-    uint64_t batch = 1;
-    for (size_t i = 0; i < ARRAY_LEN(parts); i++)
-        wanted->sets |= values[i].len > 0 ? parts[i] : 0;
-    wanted->paused = bytes_begin(values[PAUSED], "true");
-    if (body_has(values[PAUSED]) && wanted->paused == 0 && !bytes_begin(values[PAUSED], "false"))
-        return "paused: it must be true or false";
-    if (body_has(values[TYPES]) && !read_types(values[TYPES], &wanted->types))
-        return "types: it must be an array of one or more types of events, such as "
-               "[\"user.deactivated\"], or null for all";
-    if (body_has(values[BATCH]) && !read_number(values[BATCH], WEBHOOK_BATCH_MAX, &batch))
-        return "batch: it must be an integer from 1 to 1000";
-    wanted->batch = (uint32_t)batch;
-    wanted->url = body_string(values[URL], store);
-    return values[URL].len > 0 || wanted->verb == WEBHOOK_CREATE ? webhooks_url_fault(wanted->url)
-                                                                 : NULL;
-}
-
 /* --- answers ---------------------------------------------------------------------------------- */
 
 static bool on_written(struct exchange *x, const struct users_answer *answer)
 {
     char detail[128];
-    uint8_t verb = x->webhooks.command.webhook.verb;
-    if (answer->kind == USERS_WEBHOOK_DONE && (verb == WEBHOOK_TEST || verb == WEBHOOK_SEEK)) {
+    uint8_t verb = x->webhooks.asked.command.admin.verb;
+    if (answer->kind == USERS_WEBHOOK_DONE && (verb == ADMIN_TEST || verb == ADMIN_SEEK)) {
         respond(x,
-                &(struct response){.status = verb == WEBHOOK_TEST ? 202 : 204,
-                                   .length_is = verb == WEBHOOK_TEST ? LENGTH_OF_BODY : LENGTH_NONE,
+                &(struct response){.status = verb == ADMIN_TEST ? 202 : 204,
+                                   .length_is = verb == ADMIN_TEST ? LENGTH_OF_BODY : LENGTH_NONE,
                                    .at_index = true,
                                    .raft_index = answer->index,
                                    .replayed = answer->replayed});
@@ -181,10 +117,10 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
         writes_answer_problem(x, answer, PROBLEM_NOT_FOUND, NO_SUCH_WEBHOOK);
     } else if (answer->kind == USERS_NOT_FOUND) {
         writes_answer_problem(x, answer, PROBLEM_INVALID_BODY,
-                              verb == WEBHOOK_SEEK
+                              verb == ADMIN_SEEK
                                   ? "directory: this endpoint gets the events of no such directory"
                                   : "directory: " NO_SUCH_DIRECTORY);
-    } else if (answer->kind == USERS_OVER_LIMIT && verb == WEBHOOK_SEEK) {
+    } else if (answer->kind == USERS_OVER_LIMIT && verb == ADMIN_SEEK) {
         snprintf(detail, sizeof(detail),
                  "sequence: it must be at most %" PRIu64
                  ", which is that of the directory's next event",
@@ -201,29 +137,6 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
 
 /* --- requests --------------------------------------------------------------------------------- */
 
-/* Returns the request's command. It has a new secret if its verb takes one. */
-static struct users_command *begin(struct exchange *x, enum webhook_verb verb)
-{
-    struct webhooks_request *r = &x->webhooks;
-    r->command = (struct users_command){
-        .kind = USERS_WEBHOOK, .webhook = {.verb = (uint8_t)verb, .id = x->request.user_id}};
-    if (verb == WEBHOOK_CREATE || verb == WEBHOOK_ROTATE) {
-        ssize_t got = getrandom(r->secret, sizeof(r->secret), 0);
-        assert(got ==
-               (ssize_t)sizeof(r->secret)); /* getrandom(2) gives up to 256 bytes in one piece */
-        r->command.webhook.secret = bytes_of(r->secret, sizeof(r->secret));
-    }
-    return &r->command;
-}
-
-static void submit(struct exchange *x, const char *fault)
-{
-    if (fault != NULL)
-        respond_problem(x, PROBLEM_INVALID_BODY, fault);
-    else
-        writes_submit(x, &x->webhooks.command, on_written);
-}
-
 #define BAD_SINCE "since: it must be \"now\", or a cursor of this cluster's events, as in `next`"
 
 static void on_cursor_checked(struct node_call *call, const struct node_answer *answer)
@@ -233,21 +146,21 @@ static void on_cursor_checked(struct node_call *call, const struct node_answer *
         respond_refusal(x, answer->refused);
     else if (answer->kind == NODE_DENIED)
         respond_denial(x, answer->denied->index, answer->denied->denial);
+    else if (answer->changes->result == CALL_FEED_GOOD ||
+             answer->changes->result == CALL_FEED_NOT_YET)
+        objects_submit(x, &x->webhooks.asked, on_written);
     else
-        submit(x, answer->changes->result == CALL_FEED_GOOD ||
-                          answer->changes->result == CALL_FEED_NOT_YET
-                      ? NULL
-                      : BAD_SINCE);
+        respond_problem(x, PROBLEM_INVALID_BODY, BAD_SINCE);
 }
 
 /* Only the node knows which feeds are this cluster's. A cursor that names no newer state than its
  * place lies at the end of an entry, whatever its step. */
 static void check_cursor(struct exchange *x, const struct cursor *cursor)
 {
-    struct users_webhook *wanted = &x->webhooks.command.webhook;
-    wanted->sets |= WEBHOOK_SINCE;
-    wanted->since = cursor->after;
-    wanted->sequence =
+    struct admin_object *wanted = &x->webhooks.asked.command.admin.wanted;
+    wanted->sets |= ADMIN_BIT(ADMIN_WEBHOOK_since);
+    wanted->webhook.since = cursor->after;
+    wanted->webhook.step =
         cursor->step.kind == FEED_EVENT && cursor->seen != 0 ? cursor->step.first : 0;
     x->call.ask = (struct call){
         .kind = CALL_FOLLOW,
@@ -262,74 +175,53 @@ static void check_cursor(struct exchange *x, const struct cursor *cursor)
     exchange_ask(x, on_cursor_checked);
 }
 
+static void submit(struct exchange *x, enum admin_verb verb)
+{
+    struct webhooks_request *r = &x->webhooks;
+    struct writer store = writer_of(x->text, sizeof(x->text));
+    struct cursor cursor;
+    if (!fields_read(x, ADMIN_WEBHOOK, verb, &r->asked))
+        return;
+    if (verb == ADMIN_CREATE || verb == ADMIN_ROTATE) {
+        ssize_t got = getrandom(r->secret, sizeof(r->secret), 0);
+        assert(got == WEBHOOK_SECRET_BYTES); /* getrandom(2) gives up to 256 bytes in one piece */
+        r->asked.command.admin.wanted.webhook.secret = bytes_of(r->secret, sizeof(r->secret));
+    }
+    struct bytes value = r->asked.values[ADMIN_WEBHOOK_since], since = body_string(value, &store);
+    if (r->asked.fault != NULL || !body_has(value) || bytes_equal(since, bytes_of_text("now")))
+        objects_submit(x, &r->asked, on_written);
+    else if (changes_cursor_read(since, &cursor) != 0)
+        respond_problem(x, PROBLEM_INVALID_BODY, BAD_SINCE);
+    else
+        check_cursor(x, &cursor);
+}
+
 void webhooks_post(struct exchange *x)
 {
-    static const struct body_form form = {MEMBERS, MEMBER_NAMES, .closed = true};
-    struct users_command *command = begin(x, WEBHOOK_CREATE);
-    struct bytes values[MEMBERS];
-    struct writer store = writer_of(x->text, sizeof(x->text));
-    if (!writes_read_object(x, command, &form, values) || !take_headers(x, values[HEADERS]))
-        return;
-    const char *fault = read_settings(values, &store, &command->webhook);
-    command->webhook.directory = body_string(values[DIRECTORY], &store);
-    struct bytes since = body_string(values[SINCE], &store);
-    bool has_cursor = body_has(values[SINCE]) && !bytes_equal(since, bytes_of_text("now"));
-    struct cursor cursor;
-    if (fault == NULL && body_has(values[DIRECTORY]) &&
-        !directory_name_valid(command->webhook.directory))
-        fault = "directory: it must be the name of a directory, or null for all";
-    if (fault == NULL && has_cursor && changes_cursor_read(since, &cursor) != 0)
-        fault = BAD_SINCE;
-    if (fault == NULL && has_cursor)
-        check_cursor(x, &cursor);
-    else
-        submit(x, fault);
+    submit(x, ADMIN_CREATE);
 }
 
 void webhooks_patch(struct exchange *x)
 {
-    static const struct body_form form = {DIRECTORY, MEMBER_NAMES, .closed = true};
-    struct users_command *command = begin(x, WEBHOOK_CHANGE);
-    struct bytes values[MEMBERS];
-    struct writer store = writer_of(x->text, sizeof(x->text));
-    if (writes_read_object(x, command, &form, values) && take_headers(x, values[HEADERS]))
-        submit(x, read_settings(values, &store, &command->webhook));
+    submit(x, ADMIN_CHANGE);
 }
 
 void webhooks_seek(struct exchange *x)
 {
-    static const struct body_form form = {2, {"directory", "sequence"}, .closed = true};
-    struct users_command *command = begin(x, WEBHOOK_SEEK);
-    struct bytes values[2];
-    struct writer store = writer_of(x->text, sizeof(x->text));
-    if (!writes_read_object(x, command, &form, values))
-        return;
-    command->webhook.directory = body_string(values[0], &store);
-    submit(x, !directory_name_valid(command->webhook.directory)
-                  ? "directory: it must be the name of a directory"
-              : !read_number(values[1], USER_ID_MAX, &command->webhook.sequence)
-                  ? "sequence: it must be an integer from 1 on"
-                  : NULL);
-}
-
-static void submit_bare(struct exchange *x, enum webhook_verb verb)
-{
-    if ((verb == WEBHOOK_DELETE || exchange_knows_query(x, "")) &&
-        writes_read_fields(x, begin(x, verb)))
-        submit(x, NULL);
+    submit(x, ADMIN_SEEK);
 }
 
 void webhooks_delete(struct exchange *x)
 {
-    submit_bare(x, WEBHOOK_DELETE);
+    submit(x, ADMIN_DELETE);
 }
 
 void webhooks_test(struct exchange *x)
 {
-    submit_bare(x, WEBHOOK_TEST);
+    submit(x, ADMIN_TEST);
 }
 
 void webhooks_rotate(struct exchange *x)
 {
-    submit_bare(x, WEBHOOK_ROTATE);
+    submit(x, ADMIN_ROTATE);
 }

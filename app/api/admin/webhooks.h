@@ -2,8 +2,7 @@
 #ifndef ROLLCALL_APP_WEBHOOKS_H
 #define ROLLCALL_APP_WEBHOOKS_H
 
-#include "app/http/body.h"
-#include "raft/directory/language/command.h"
+#include "app/api/admin/fields.h"
 
 #define WEBHOOKS_PATH   "/webhooks"
 #define NO_SUCH_WEBHOOK "there is no endpoint with this id"
@@ -14,11 +13,10 @@ struct exchange;
 
 /* What an exchange keeps of it (exchange.h). */
 struct webhooks_request {
-    struct users_command command; /* while its cursor is checked; it borrows from x->text */
-    struct users_answer written;  /* of a write whose endpoint is being read; else its index is 0 */
+    struct fields_request asked; /* It lasts while its cursor is checked. */
+    struct users_answer written; /* of a write whose endpoint is being read; else its index is 0 */
     uint8_t secret[WEBHOOK_SECRET_BYTES];
-    uint8_t headers[WEBHOOK_HEADERS_BYTES_MAX]; /* of `command` */
-    struct writer text;                         /* It owns its memory, and grows. */
+    struct writer text; /* It owns its memory, and grows. */
     /* These are of the endpoint that is being written to `text`, if there is one. */
     bool is_open;
     uint64_t waiting, oldest_ms, failing;

@@ -32,42 +32,22 @@ static bool make_room(struct writer *text)
     return memory != NULL;
 }
 
-static void open_endpoint(struct webhooks_request *r, const struct webhook_endpoint *endpoint)
+static void open_endpoint(struct exchange *x, struct webhook_endpoint endpoint)
 {
     static const char *const causes[] = {[WEBHOOK_RUNS] = "",
                                          [WEBHOOK_BY_REQUEST] = "request",
                                          [WEBHOOK_BY_410] = "410",
                                          [WEBHOOK_BY_RESTORE] = "restore"};
-    struct writer *out = &r->text;
-    json_begin(out, NULL, '{');
-    json_add_u64(out, "id", endpoint->id);
-    json_add_string(out, "url", endpoint->url);
+    struct webhooks_request *r = &x->webhooks;
+    uint8_t store[2 * WEBHOOK_SECRET_BYTES];
+    struct writer secret = writer_of(store, sizeof(store));
     if (r->written.webhook_done.secret.len > 0) {
-        json_begin(out, "secret", '"');
-        put_text(out, "whsec_");
-        digest_put_base64(out, r->secret);
-        put_u8(out, '"');
+        put_text(&secret, "whsec_");
+        digest_put_base64(&secret, r->secret);
     }
-    if (endpoint->types == 0) {
-        json_add_null(out, "types");
-    } else {
-        json_begin(out, "types", '[');
-        for (unsigned type = 1; event_type_name(type) != NULL; type++)
-            if ((endpoint->types >> type & 1) != 0)
-                json_add_string(out, NULL, bytes_of_text(event_type_name(type)));
-        json_end(out, ']');
-    }
-    json_add_string_or_null(out, "directory", endpoint->directory);
-    json_add_u64(out, "batch", endpoint->batch);
-    json_begin(out, "headers", '[');
-    struct bytes headers = endpoint->headers;
-    for (struct webhook_header header; webhook_header_next(&headers, &header);)
-        json_add_string(out, NULL, header.name);
-    json_end(out, ']');
-    json_add_bool(out, "paused", endpoint->paused != WEBHOOK_RUNS);
-    json_add_string_or_null(out, "paused_by",
-                            bytes_of_text(causes[endpoint->paused % ARRAY_LEN(causes)]));
-    timestamp_add(out, "created", endpoint->created_ms);
+    endpoint.new_secret = writer_bytes(&secret);
+    endpoint.paused_by = bytes_of_text(causes[endpoint.paused % ARRAY_LEN(causes)]);
+    fields_put(&r->text, x, &(struct admin_object){ADMIN_WEBHOOK, .webhook = endpoint});
     r->is_open = true;
     r->waiting = r->failing = 0;
 }
@@ -189,7 +169,7 @@ static void on_items(struct exchange *x, const struct call_users *chunk)
             add_lane(r, &item.lane);
         } else {
             close_endpoint(r);
-            open_endpoint(r, &item.endpoint);
+            open_endpoint(x, item.endpoint);
         }
     }
     if (!has_room || in.bad || r->text.bad) {

@@ -38,29 +38,17 @@ bool directory_is_frozen(const struct state_view *view, bool global, const struc
            own.frozen != 0;
 }
 
-struct directory_info directory_describe(const struct state_view *view,
-                                         const struct directory_row *directory, bool details)
+struct admin_object directory_describe(const struct state_view *view, const struct row *row)
 {
-    struct directory_info info = {
-        .name = directory->name,
-        .users = search_count(view, directory->number),
-        .groups = links_count_groups(view, directory->number),
-        .bytes = directory->bytes,
-        .quota_bytes = directory->quota_bytes,
-        .created_ms = directory->created_ms,
-        .modified_ms = directory->modified_ms,
-    };
-    if (details) {
-        struct profile_row profile = directory_profile(view, directory->number);
-        info.display_name = profile.display_name;
-        info.customer_id = profile.customer_id;
-        info.request_ms = profile.request_ms;
-        info.refusal_ms = profile.refusal_ms;
-        info.frozen = directory->frozen != 0;
-        info.history_days = directory_history_days(directory);
-        info.history_bytes = view_retained_bytes(view, directory->number, TABLE_EVENTS);
-    }
-    return info;
+    uint64_t number = row->directory.number;
+    struct admin_object object = row_to_object(ADMIN_DIRECTORY, row);
+    row_get_fields(&(struct row){TABLE_PROFILES, .profile = directory_profile(view, number)},
+                   &object);
+    object.directory.users = search_count(view, number);
+    object.directory.groups = links_count_groups(view, number);
+    object.directory.history_days = directory_history_days(&row->directory);
+    object.directory.history_bytes = view_retained_bytes(view, number, TABLE_EVENTS);
+    return object;
 }
 
 static struct map_range all_of(const struct state_view *view, enum table table)
@@ -89,127 +77,72 @@ bool directory_has_garbage(const struct state_view *view)
            view_count(view, TABLE_DEAD_GROUPS) > 0 || view->counters.unscrubbed > 0;
 }
 
-static void put_info(struct writer *out, const struct state_view *view, const struct row *row)
-{
-    put_directory_info(out, directory_describe(view, &row->directory, false));
-}
-
-static void put_details(struct writer *out, const struct state_view *view, const struct row *row)
-{
-    put_directory_info(out, directory_describe(view, &row->directory, true));
-}
-
-uint32_t directory_list(const struct state_view *view, struct bytes after, uint32_t limit,
-                        bool details, struct writer *out, bool *ret_last)
-{
-    return view_list(view, &ROW(TABLE_DIRECTORIES, directory, .name = after), limit,
-                     details ? put_details : put_info, out, ret_last);
-}
-
 /* --- commands --------------------------------------------------------------------------------- */
 
-struct directory_row directory_successor(const struct applying *entry, struct bytes name,
-                                         uint64_t number)
+void directory_begin(const struct applying *entry, struct directory_row *directory, uint64_t number)
 {
-    const struct state_view *view = entry->view;
-    struct row predecessor = ROW(TABLE_REMOVED, removed, .name = name);
-    (void)view_get(view, &predecessor);
-    return (struct directory_row){
-        .name = name,
-        .number = number,
-        .created = view->index,
-        .created_ms = entry->time_ms,
-        .modified_ms = entry->time_ms,
-        .last_id = predecessor.removed.last_id,
-        .last_group = predecessor.removed.last_group,
-        .last_event = predecessor.removed.last_event,
-        .changed = view->index,
-        .floor = view->index,
-    };
+    struct row predecessor = ROW(TABLE_REMOVED, removed, .name = directory->name);
+    (void)view_get(entry->view, &predecessor);
+    directory->number = number;
+    directory->created = directory->changed = directory->floor = entry->view->index;
+    directory->last_id = predecessor.removed.last_id;
+    directory->last_group = predecessor.removed.last_group;
+    directory->last_event = predecessor.removed.last_event;
 }
 
-/* Returns true if a text has changed. */
-static bool set_profile(struct state_view *view, uint64_t directory,
-                        const struct users_configure *wanted)
-{
-    struct profile_row old = directory_profile(view, directory);
-    struct row row = {.table = TABLE_PROFILES, .profile = old};
-    if ((wanted->sets & CONFIGURE_DISPLAY_NAME) != 0)
-        row.profile.display_name = wanted->display_name;
-    if ((wanted->sets & CONFIGURE_CUSTOMER_ID) != 0)
-        row.profile.customer_id = wanted->customer_id;
-    if (bytes_equal(old.display_name, row.profile.display_name) &&
-        bytes_equal(old.customer_id, row.profile.customer_id))
-        return false;
-    view_put(view, &row);
-    return true;
-}
-
-struct users_answer directory_configure(struct applying *entry, struct users_configure wanted)
+static void leave_remains(struct applying *entry, const struct directory_row *directory)
 {
     struct state_view *view = entry->view;
-    struct directory_row other, *directory = &entry->directory;
-    bool creates = (wanted.sets & CONFIGURE_CREATE) != 0, exists = true;
-    if (!bytes_equal(wanted.name, directory->name))
-        exists = directory_find(view, wanted.name, directory = &other);
-    if (creates && exists)
-        return ANSWER(USERS_DIRECTORY_EXISTS, directory_exists, directory->created_ms);
-    if (!creates && !exists)
-        return ANSWER(USERS_NOT_FOUND, not_found, 0);
-    struct directory_row holder;
-    if (directory_find_customer(view, wanted.customer_id, &holder) &&
-        !bytes_equal(holder.name, wanted.name))
-        return ANSWER(USERS_CUSTOMER_TAKEN, customer_taken, holder.name);
-    if (creates) {
-        other = directory_successor(entry, wanted.name, ++view->counters.directories);
-        (void)view_delete(view, &ROW(TABLE_REMOVED, removed, .name = wanted.name));
-    }
-    struct directory_row old = *directory;
-    if ((wanted.sets & CONFIGURE_QUOTA) != 0)
-        directory->quota_bytes = wanted.quota_bytes;
-    if ((wanted.sets & CONFIGURE_HISTORY) != 0)
-        directory->history_days = wanted.history_days;
-    if ((wanted.sets & CONFIGURE_FROZEN) != 0)
-        directory->frozen = wanted.frozen != 0;
-    if (set_profile(view, directory->number, &wanted) ||
-        old.quota_bytes != directory->quota_bytes || old.history_days != directory->history_days)
-        directory->modified_ms = entry->time_ms;
-    directory_put(view, directory);
-    /* An earlier rollcallctl cannot read details. It sends ADD_DIRECTORY, which sets none. */
-    bool details =
-        view->counters.format >= STATE_FORMAT_BOUNDS && entry->command->kind != USERS_ADD_DIRECTORY;
-    return ANSWER(USERS_DIRECTORY, directory, directory_describe(view, directory, details));
-}
-
-struct users_answer directory_remove(struct applying *entry)
-{
-    struct state_view *view = entry->view;
-    struct bytes name = entry->command->remove_directory.name;
-    struct row row = {.table = TABLE_DIRECTORIES};
-    if (!directory_find(view, name, &row.directory))
-        return ANSWER(USERS_NOT_FOUND, not_found, 0);
+    struct bytes name = directory->name;
     tokens_revoke_bound(view, name);
     replies_begin_scrub(entry->state);
     webhooks_forget_answers(view, name);
-    (void)view_delete(view, &row);
     struct removal_row removal = {view->index, name, .time_ms = view->counters.time_ms};
     if (view->counters.format >= STATE_FORMAT_BOUNDS)
         removal = (struct removal_row){view->index,
                                        name,
                                        view->counters.time_ms,
-                                       events_next_sequence(entry, &row.directory),
+                                       events_next_sequence(entry, directory),
                                        entry->time_ms,
                                        entry->nonce,
                                        entry->actor,
-                                       directory_profile(view, row.directory.number).customer_id};
+                                       directory_profile(view, directory->number).customer_id};
     view_put(view, &(struct row){.table = TABLE_REMOVALS, .removal = removal});
-    view_put(view, &ROW(TABLE_REMOVED, removed, name, row.directory.last_id, view->index,
-                        row.directory.last_group, removal.sequence));
-    view_put(view, &ROW(TABLE_GARBAGE, garbage, row.directory.number));
-    (void)view_delete(view, &ROW(TABLE_PROFILES, profile, .directory = row.directory.number));
+    view_put(view, &ROW(TABLE_REMOVED, removed, name, directory->last_id, view->index,
+                        directory->last_group, removal.sequence));
+    view_put(view, &ROW(TABLE_GARBAGE, garbage, directory->number));
+    (void)view_delete(view, &ROW(TABLE_PROFILES, profile, .directory = directory->number));
     retention_expire_table(entry->state, &entry->directory, TABLE_REMOVALS, STATE_EXPIRE_AT_ONCE,
                            0);
-    return ANSWER(USERS_DONE, done, 0);
+}
+
+struct users_answer directory_prepare(struct applying *entry, struct admin_change *change)
+{
+    struct state_view *view = entry->view;
+    struct directory_row holder, *directory = &change->row.directory;
+    if (change->verb == ADMIN_DELETE) {
+        leave_remains(entry, directory);
+        return ADMIN_ACCEPTED;
+    }
+    if (change->verb == ADMIN_CREATE && change->before != NULL)
+        return ANSWER(USERS_DIRECTORY_EXISTS, directory_exists, directory->created_ms);
+    if (directory_find_customer(view, change->wanted->directory.customer_id, &holder) &&
+        !bytes_equal(holder.name, directory->name))
+        return ANSWER(USERS_CUSTOMER_TAKEN, customer_taken, holder.name);
+    if (change->verb == ADMIN_CREATE) {
+        directory_begin(entry, directory, ++view->counters.directories);
+        directory->created_ms = entry->time_ms;
+        (void)view_delete(view, &ROW(TABLE_REMOVED, removed, .name = directory->name));
+    }
+    struct row profile = {TABLE_PROFILES, .profile = directory_profile(view, directory->number)};
+    bool has_new_profile = row_set_fields(&profile, change->wanted);
+    if (has_new_profile)
+        view_put(view, &profile);
+    struct directory_row old; /* To freeze a directory does not modify it. */
+    if (has_new_profile || !directory_find(view, directory->name, &old) ||
+        old.quota_bytes != directory->quota_bytes || old.history_days != directory->history_days)
+        directory->modified_ms = entry->time_ms;
+    return ADMIN_ACCEPTED;
 }
 
 /* Returns the rows that this one counts as in a SWEEP. A document may have many index rows. */

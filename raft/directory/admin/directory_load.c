@@ -1,11 +1,11 @@
 /*
  * Loading one directory from a backup into a running cluster.
  *
- *  1. The first LOAD gives it a directory number. Until the second, that number is garbage which
+ *  1. BEGIN_LOAD gives it a directory number. Until the LOAD, that number is garbage which
  *     the sweep passes over, so no query sees its rows. A load that fails or expires is swept.
- *  2. LOAD_ROWS are not trusted. All get the index of the first LOAD as their version. A membership
+ *  2. LOAD_ROWS are not trusted. All get the index of BEGIN_LOAD as their version. A membership
  *     must follow its group and its member. Tokens wait in a table of their own.
- *  3. The second LOAD makes the directory and its tokens appear, if the rows have its digest.
+ *  3. LOAD makes the directory and its tokens appear, if the rows have its digest.
  *  4. The directory may have lived on after the backup, in any cluster. So ids and sequence numbers
  *     skip a large random amount, and ETags get a random base.
  */
@@ -54,7 +54,10 @@ static bool adopt(const struct state_view *view, struct load_row *load, struct r
                links_exists(view, link->directory, link->member);
     }
     row->guest.directory = load->directory;
-    return row->table == TABLE_GUESTS && valid_guest(&row->guest);
+    struct admin_object token = row_to_object(ADMIN_TOKEN, row);
+    return row->table == TABLE_GUESTS && valid_guest(&row->guest) &&
+           admin_values_valid(&token, 0) &&
+           (view->counters.format >= ADMIN_FORMAT || released_knows(&token));
 }
 
 static bool is_new(const struct state_view *view, struct row row)
@@ -103,15 +106,15 @@ static uint64_t highest_id(const struct state_view *view, enum table table, uint
 /* Rule 4. If this cluster has told later events under the name, the sequence simply goes on. */
 static void skip_numbers(const struct applying *entry, struct directory_row *directory)
 {
-    const struct users_load *file = &entry->command->load;
+    const struct admin_directory *file = &entry->command->admin.wanted.directory;
     const struct state_view *view = entry->view;
     uint64_t skip = SKIP + entry->nonce % SKIP, base = view->counters.id_base;
-    uint64_t users = highest_id(view, TABLE_USERS, directory->number, file->last_id);
-    uint64_t groups = highest_id(view, TABLE_GROUPS, directory->number, file->last_group);
+    uint64_t users = highest_id(view, TABLE_USERS, directory->number, file->given_id);
+    uint64_t groups = highest_id(view, TABLE_GROUPS, directory->number, file->given_group);
     directory->last_id = larger(larger(users, directory->last_id), base) + skip;
     directory->last_group = larger(larger(groups, directory->last_group), base) + skip;
-    if (directory->last_event <= file->last_event)
-        directory->last_event = larger(file->last_event, base) + skip;
+    if (directory->last_event <= file->given_event)
+        directory->last_event = larger(file->given_event, base) + skip;
     directory->etag_base = UINT64_C(1) << 62 | entry->nonce >> 3;
 }
 
@@ -121,18 +124,18 @@ static void admit_tokens(struct state_view *view, const struct directory_row *di
 {
     struct row row = ROW(TABLE_GUESTS, guest, .directory = directory->number);
     struct map_cursor cursor;
-    for (uint64_t last = 0; view_first_row(view, view_range(view, &row, 1), &cursor, &row);) {
+    for (uint64_t last = 0; view_first_row(view, view_range(view, &row, 1), &cursor, &row);
+         (void)view_delete(view, &row)) {
         struct guest_row guest = row.guest; /* Its hash borrows from the cursor. */
-        char name[TOKEN_NAME_MAX + 1];
-        (void)!token_name_read(guest.name, name);
-        (void)view_delete(view, &row);
         if (view_get(view, &ROW(TABLE_SECRETS, secret, .hash = guest.hash)))
             continue;
         if (guest.id != last) {
-            view->counters.tokens = view_next_id(view, view->counters.tokens);
-            view_put(view, &ROW(TABLE_TOKENS, token, view->counters.tokens, bytes_of_text(name),
-                                guest.role, directory->name, guest.created_ms, guest.expires_ms,
-                                guest.used_ms, guest.client != 0 ? guest.client : guest.id));
+            struct admin_object fields = row_to_object(ADMIN_TOKEN, &row);
+            struct row token = row_of_object(TABLE_TOKENS, &fields);
+            token.token.id = view->counters.tokens = view_next_id(view, view->counters.tokens);
+            token.token.directory = directory->name;
+            token.token.client = guest.client != 0 ? guest.client : guest.id;
+            view_put(view, &token);
         }
         last = guest.id;
         view_put(view,
@@ -140,15 +143,15 @@ static void admit_tokens(struct state_view *view, const struct directory_row *di
     }
 }
 
-static struct users_answer finish(struct applying *entry)
+static struct users_answer finish(struct applying *entry, struct admin_change *change)
 {
     struct state_view *view = entry->view;
-    const struct users_load *file = &entry->command->load;
-    const struct directory_info *info = &file->info;
+    const struct admin_directory *file = &entry->command->admin.wanted.directory;
     struct row load = ROW(TABLE_LOADS, load, .directory = file->load);
     if (!view_get(view, &load))
         return ANSWER(USERS_NOT_FOUND, not_found, 0);
-    struct directory_row directory = directory_successor(entry, info->name, file->load);
+    struct directory_row directory = change->row.directory;
+    directory_begin(entry, &directory, file->load);
     skip_numbers(entry, &directory);
     uint64_t highest =
         larger(larger(directory.last_id, directory.last_group), directory.last_event + 1);
@@ -161,38 +164,34 @@ static struct users_answer finish(struct applying *entry)
         return give_up(view, file->load, ANSWER(USERS_REJECTED, rejected, 0));
     view->counters.id_lead =
         larger(view->counters.id_lead, larger(highest, view->index) - view->index);
-    directory.created_ms = info->created_ms;
-    directory.modified_ms = info->modified_ms;
-    directory.quota_bytes = info->quota_bytes;
-    directory.history_days = info->history_days;
     directory.bytes = load.load.bytes;
     directory.loaded = load.load.version;
     (void)view_delete(view, &load);
     (void)view_delete(view, &ROW(TABLE_GARBAGE, garbage, file->load));
-    (void)view_delete(view, &ROW(TABLE_REMOVED, removed, .name = info->name));
-    view_put(view, &ROW(TABLE_PROFILES, profile, file->load, info->display_name, info->customer_id,
-                        .request_ms = info->request_ms));
+    (void)view_delete(view, &ROW(TABLE_REMOVED, removed, .name = file->name));
+    struct row profile = row_of_object(TABLE_PROFILES, change->wanted);
+    profile.profile.directory = file->load;
+    view_put(view, &profile);
     admit_tokens(view, &directory);
     struct applying of_directory = *entry;
     of_directory.directory = directory;
     events_add(&of_directory, (struct event_row){.type = EVENT_DIRECTORY_LOADED});
-    directory_put(view, &of_directory.directory);
-    return ANSWER(USERS_SCIM_DONE, scim_done, .ref = file->load);
+    change->row.directory = of_directory.directory;
+    return ADMIN_ACCEPTED;
 }
 
-struct users_answer directory_load(struct applying *entry)
+struct users_answer directory_load(struct applying *entry, struct admin_change *change)
 {
     struct state_view *view = entry->view;
-    const struct users_load *file = &entry->command->load;
+    const struct admin_directory *file = &entry->command->admin.wanted.directory;
     struct directory_row other;
-    if (directory_find(view, file->info.name, &other))
+    if (directory_find(view, file->name, &other))
         return give_up(view, file->load,
                        ANSWER(USERS_DIRECTORY_EXISTS, directory_exists, other.created_ms));
-    if (directory_find_customer(view, file->info.customer_id, &other))
-        return give_up(view, file->load,
-                       ANSWER(USERS_CUSTOMER_TAKEN, customer_taken, file->info.name));
-    if (file->finishes != 0)
-        return finish(entry);
+    if (directory_find_customer(view, file->customer_id, &other))
+        return give_up(view, file->load, ANSWER(USERS_CUSTOMER_TAKEN, customer_taken, file->name));
+    if (change->verb == ADMIN_LOAD)
+        return finish(entry, change);
     uint64_t number = ++view->counters.directories;
     view_put(view, &ROW(TABLE_GARBAGE, garbage, number));
     view_put(view, &ROW(TABLE_LOADS, load, number, view->index, .time_ms = view->counters.time_ms));

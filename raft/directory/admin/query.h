@@ -7,8 +7,8 @@
 /* Gives the directory with this customer_id. The row borrows from the view. */
 bool directory_find_customer(const struct state_view *view, struct bytes customer_id,
                              struct directory_row *ret_directory);
-struct directory_info directory_describe(const struct state_view *view,
-                                         const struct directory_row *directory, bool details);
+/* Takes a row of TABLE_DIRECTORIES. The object borrows from it and from the view. */
+struct admin_object directory_describe(const struct state_view *view, const struct row *row);
 /* Returns the number of directories, `default` included, and of users in all of them. Both take
  * O(log n), the second also for each removed directory that is still to be swept. */
 uint64_t directory_count(const struct state_view *view);
@@ -42,20 +42,21 @@ bool directory_is_frozen(const struct state_view *view, bool global, const struc
 enum denial tokens_authorize(const struct state_view *view, struct scope scope, struct need need,
                              uint64_t now_ms, struct grant *ret_grant);
 
-/*
- * Pack directories by name (put_directory_info) and tokens by id (put_token_info), after the one
- * given, as many as fit and at most `limit` (0: no limit). They return how many they packed, and
- * whether none is left.
- */
-uint32_t directory_list(const struct state_view *view, struct bytes after, uint32_t limit,
-                        bool details, struct writer *out, bool *ret_last);
-uint32_t tokens_list(const struct state_view *view, uint64_t after, uint32_t limit,
-                     struct writer *out, bool *ret_last);
+/* A walk over the objects that match `like` (admin_matches), in the order of their keys. It goes on
+ * after `id` or `name`, unless `like` has a key or a customer_id. */
+struct admin_walk {
+    struct admin_object like;
+    uint64_t id, steps;
+    uint8_t name[DIRECTORY_NAME_BYTES_MAX];
+    size_t name_bytes;
+};
+/* Copies the name to the walk, and returns that copy. */
+struct bytes admin_walk_after(struct admin_walk *walk, struct bytes name);
+/* Gives the next object, which borrows from the view and the walk, or returns false. */
+bool admin_next(const struct state_view *view, struct admin_walk *walk,
+                struct admin_object *object);
+uint64_t admin_count(const struct state_view *view, const struct admin_object *like);
 
-/* The same with the time of their last use. If `directory` is not empty, only its tokens with the
- * role `write` are packed, as for a set-up link. If `out` is NULL, it only counts them. */
-uint32_t tokens_list_details(const struct state_view *view, struct bytes directory, uint64_t after,
-                             uint32_t limit, struct writer *out, bool *ret_last);
 /* Returns the number of tokens that were used, and expire after the first time, up to the second.
  */
 uint64_t tokens_count_expiring(const struct state_view *view, uint64_t from_ms, uint64_t to_ms);

@@ -1,6 +1,5 @@
 /* Replicated tokens. A secret's hash leads to its token, and indexes lead back for revocation. */
 #include "raft/directory/admin/admin_private.h"
-#include "raft/directory/language/key.h"
 
 static struct token_info info_of(const struct token_row *token)
 {
@@ -57,68 +56,40 @@ enum denial tokens_authorize(const struct state_view *view, struct scope scope, 
     return DENIAL_NONE;
 }
 
+/* Returns true if a set-up link of this directory may create and revoke such a token. */
+static bool is_for_link(const struct admin_token *token, struct bytes directory)
+{
+    return token->role == TOKEN_WRITE && bytes_equal(token->directory, directory);
+}
+
 enum denial tokens_authorize_command(const struct state_view *view,
                                      const struct users_command *command, struct grant *ret_grant)
 {
-    struct users_traits traits = users_command_traits(command->kind);
-    enum denial denial = tokens_authorize(view, command->scope,
-                                          (struct need){traits.role, traits.global}, 0, ret_grant);
-    if (denial != DENIAL_NONE || ret_grant->token.role != TOKEN_SETUP ||
-        command->kind == USERS_REVOKE_TOKEN)
+    struct need need = {users_command_role(command), users_command_traits(command->kind).global};
+    enum denial denial = tokens_authorize(view, command->scope, need, 0, ret_grant);
+    if (denial != DENIAL_NONE || ret_grant->token.role != TOKEN_SETUP)
         return denial;
-    return command->kind == USERS_ADD_TOKEN && command->add_token.role == TOKEN_WRITE &&
-                   bytes_equal(command->add_token.directory, ret_grant->token.directory)
+    struct users_command asked = *command;
+    released_upgrade(&asked);
+    return asked.kind == USERS_ADMIN && asked.admin.wanted.type == ADMIN_TOKEN &&
+                   (asked.admin.verb == ADMIN_DELETE ||
+                    is_for_link(&asked.admin.wanted.token, ret_grant->token.directory))
                ? DENIAL_NONE
                : DENIAL_ROLE;
 }
 
-static void put_info(struct writer *out, const struct state_view *view, const struct row *row)
+struct admin_object tokens_describe(const struct state_view *view, const struct row *row)
 {
     (void)view;
-    put_token_info(out, info_of(&row->token));
+    return row_to_object(ADMIN_TOKEN, row);
 }
 
-uint32_t tokens_list(const struct state_view *view, uint64_t after, uint32_t limit,
-                     struct writer *out, bool *ret_last)
+uint64_t tokens_next_bound(const struct state_view *view, struct bytes directory, uint64_t after)
 {
-    return view_list(view, &ROW(TABLE_TOKENS, token, .id = after), limit, put_info, out, ret_last);
-}
-
-static void put_details(struct writer *out, const struct state_view *view, const struct row *row)
-{
-    struct token_info info = info_of(&row->token);
-    (void)view;
-    info.used_ms = row->token.used_ms;
-    put_token_info(out, info);
-}
-
-uint32_t tokens_list_details(const struct state_view *view, struct bytes directory, uint64_t after,
-                             uint32_t limit, struct writer *out, bool *ret_last)
-{
-    if (directory.len == 0)
-        return view_list(view, &ROW(TABLE_TOKENS, token, .id = after), limit, put_details, out,
-                         ret_last);
     uint8_t buffer[MAP_KEY_MAX];
     struct writer key = view_index_key(buffer, INDEX_TOKENS, directory.len);
     put_raw(&key, directory);
-    struct map_cursor cursor;
-    uint32_t count = 0;
-    map_seek(&cursor, &view->indexes, map_prefix(&view->indexes, writer_bytes(&key)));
-    *ret_last = false;
-    for (struct map_row found; map_next(&cursor, &found);) {
-        struct reader in = reader_of(bytes_from(found.key, writer_len(&key)));
-        struct row row = ROW(TABLE_TOKENS, token, .id = key_get_number(&in));
-        if (row.token.id <= after || !view_get(view, &row) || row.token.role != TOKEN_WRITE)
-            continue;
-        if (out != NULL &&
-            ((limit != 0 && count == limit) || writer_room(out) < SCOPE_INFO_BYTES_MAX))
-            return count;
-        if (out != NULL)
-            put_details(out, view, &row);
-        count++;
-    }
-    *ret_last = true;
-    return count;
+    return view_index_next(view, key, after);
 }
 
 uint64_t tokens_count_expiring(const struct state_view *view, uint64_t from_ms, uint64_t to_ms)
@@ -161,7 +132,8 @@ struct users_answer tokens_add_secret(struct applying *entry, uint64_t id)
 {
     struct state_view *view = entry->view;
     struct row token = ROW(TABLE_TOKENS, token, .id = id);
-    struct row secret = ROW(TABLE_SECRETS, secret, entry->command->add_token.hash, .token = id);
+    struct row secret =
+        ROW(TABLE_SECRETS, secret, entry->command->admin.wanted.token.hash, .token = id);
     struct indexed secrets;
     if (!view_get(view, &token))
         return ANSWER(USERS_NOT_FOUND, not_found, id);
@@ -174,31 +146,31 @@ struct users_answer tokens_add_secret(struct applying *entry, uint64_t id)
     }
     if (secret.secret.token != id)
         return ANSWER(USERS_REJECTED, rejected, 0);
-    return ANSWER(USERS_TOKEN, token, info_of(&token.token));
+    token.token.used_ms = 0; /* as in the first answer */
+    return ANSWER(USERS_OBJECT, object, tokens_describe(view, &token));
 }
 
-struct users_answer tokens_add(struct applying *entry)
+static struct users_answer create(struct applying *entry, struct token_row *add, struct bytes hash)
 {
     struct state_view *view = entry->view;
-    const struct users_add_token *add = &entry->command->add_token;
     uint64_t id = view_next_id(view, view->counters.tokens);
     struct directory_row directory;
     struct indexed bound;
     bool is_link = add->role == TOKEN_SETUP;
     if (id == 0 || (is_link && view->counters.format < STATE_FORMAT_BOUNDS) ||
-        view_get(view, &ROW(TABLE_SECRETS, secret, .hash = add->hash)))
+        view_get(view, &ROW(TABLE_SECRETS, secret, .hash = hash)))
         return ANSWER(USERS_REJECTED, rejected, 0);
     if (!directory_find(view, add->directory, &directory))
         return ANSWER(USERS_NOT_FOUND, not_found, 0);
     if (find_indexed(view, INDEX_TOKENS, add->directory.len, add->directory, &bound) &&
         bound.count >= DIRECTORY_TOKENS_MAX)
         return ANSWER(USERS_OVER_LIMIT, over_limit, bound.count, DIRECTORY_TOKENS_MAX);
-    view->counters.tokens = id;
-    view_put(view,
-             &ROW(TABLE_TOKENS, token, id, add->name, add->role, add->directory, entry->time_ms,
-                  .expires_ms = is_link && add->expires_ms == 0 ? entry->time_ms + TOKEN_SETUP_MS
-                                                                : add->expires_ms));
-    return tokens_add_secret(entry, id);
+    view->counters.tokens = add->id = id;
+    add->created_ms = entry->time_ms;
+    if (is_link && add->expires_ms == 0)
+        add->expires_ms = entry->time_ms + TOKEN_SETUP_MS;
+    view_put(view, &ROW(TABLE_SECRETS, secret, hash, .token = id));
+    return ADMIN_ACCEPTED;
 }
 
 /* Deletes a token's secrets in this index, those that expire first, until `left` are left. */
@@ -234,29 +206,27 @@ struct users_answer tokens_exchange(struct applying *entry)
     return ANSWER(USERS_TOKEN, token, info_of(&token.token));
 }
 
-static void revoke(struct state_view *view, uint64_t id)
+static void end_secrets(struct state_view *view, uint64_t id)
 {
-    (void)view_delete(view, &ROW(TABLE_TOKENS, token, .id = id));
     delete_secrets(view, INDEX_SECRETS, id, 0);
     delete_secrets(view, INDEX_ACCESS, id, 0);
 }
 
 /* For a set-up link, a token that it may not revoke does not exist. */
-struct users_answer tokens_revoke(struct applying *entry)
+struct users_answer tokens_prepare(struct applying *entry, struct admin_change *change)
 {
-    uint64_t id = entry->command->revoke_token.id;
-    struct row row = ROW(TABLE_TOKENS, token, .id = id);
-    if (!view_get(entry->view, &row) ||
-        (entry->is_of_link && (row.token.role != TOKEN_WRITE ||
-                               !bytes_equal(row.token.directory, entry->directory.name))))
-        return ANSWER(USERS_NOT_FOUND, not_found, id);
-    revoke(entry->view, id);
-    return ANSWER(USERS_DONE, done, id);
+    if (change->verb == ADMIN_CREATE)
+        return create(entry, &change->row.token, change->wanted->token.hash);
+    if (entry->is_of_link && !is_for_link(&change->before->token, entry->directory.name))
+        return ANSWER(USERS_NOT_FOUND, not_found, change->row.token.id);
+    end_secrets(entry->view, change->row.token.id);
+    return ADMIN_ACCEPTED;
 }
 
 void tokens_revoke_bound(struct state_view *view, struct bytes directory)
 {
-    struct indexed bound;
-    while (find_indexed(view, INDEX_TOKENS, directory.len, directory, &bound))
-        revoke(view, key_get_number(&bound.rest));
+    for (uint64_t id = 0; (id = tokens_next_bound(view, directory, id)) != 0;) {
+        (void)view_delete(view, &ROW(TABLE_TOKENS, token, .id = id));
+        end_secrets(view, id);
+    }
 }

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <string.h>
 
-#include "raft/base/json.h"
 #include "raft/base/siphash.h"
 #include "raft/base/work.h"
 #include "raft/map/fsm.h"
@@ -199,8 +198,12 @@ uint64_t users_command_digest(const struct users_command *command)
     struct writer out = writer_of(at, sizeof(at));
     struct users_command anonymous = *command;
     anonymous.actor.len = 0;
-    if (command->kind == USERS_WEBHOOK)
+    if (command->kind == USERS_ADMIN && users_command_valid(command))
+        released_downgrade(&anonymous);
+    if (anonymous.kind == USERS_WEBHOOK)
         anonymous.webhook.secret.len = 0;
+    if (anonymous.kind == USERS_ADMIN && anonymous.admin.wanted.type == ADMIN_WEBHOOK)
+        admin_keep(&anonymous.admin.wanted, ~ADMIN_BIT(ADMIN_WEBHOOK_secret));
     users_command_put(&out, &anonymous);
     assert(!out.bad);
     work_meter += writer_len(&out);
@@ -253,38 +256,12 @@ static bool is_user(uint64_t id)
     return id >= 1 && id <= USER_ID_MAX;
 }
 
-static bool is_token(const struct users_add_token *token)
+static bool is_admin(struct users_command command)
 {
-    char name[TOKEN_NAME_MAX + 1];
-    bool bound = token->directory.len > 0;
-    return token_name_read(token->name, name) && token->hash.len == TOKEN_HASH_BYTES &&
-           token->role >= TOKEN_READ && token->role <= TOKEN_SETUP &&
-           token->role != (bound ? TOKEN_ADMIN : TOKEN_SETUP) &&
-           (!bound || directory_name_valid(token->directory));
-}
-
-static bool is_webhook(const struct users_webhook *webhook)
-{
-    bool has_secret = webhook->verb == WEBHOOK_CREATE || webhook->verb == WEBHOOK_ROTATE;
-    bool seeks = webhook->verb == WEBHOOK_SEEK;
-    return webhook->verb >= WEBHOOK_CREATE && webhook->verb <= WEBHOOK_SEEK &&
-           webhook->secret.len == (has_secret ? WEBHOOK_SECRET_BYTES : 0) &&
-           json_utf8_fits(webhook->url, WEBHOOK_URL_BYTES_MAX) &&
-           webhook_headers_valid(webhook->headers) &&
-           (webhook->headers.len == 0 || (webhook->sets & WEBHOOK_HEADERS) != 0) &&
-           webhook->batch <= WEBHOOK_BATCH_MAX &&
-           ((webhook->sets & WEBHOOK_BATCH) == 0 || webhook->batch > 0) &&
-           (!seeks || webhook->sequence > 0) &&
-           ((webhook->directory.len == 0 && !seeks) || directory_name_valid(webhook->directory));
-}
-
-static bool is_load(const struct users_load *load)
-{
-    const struct directory_info *info = &load->info;
-    return directory_name_valid(info->name) && directory_text_valid(info->display_name) &&
-           directory_text_valid(info->customer_id) && info->quota_bytes <= USER_ID_MAX &&
-           info->history_days <= DIRECTORY_HISTORY_DAYS_MAX &&
-           (load->last_id | load->last_group | load->last_event) <= USER_ID_MAX;
+    const struct users_admin *admin = &command.admin;
+    released_upgrade(&command);
+    return admin_command_valid(admin->verb, &admin->wanted) &&
+           (command.keyed || admin->wanted.type != ADMIN_TOKEN || admin->verb != ADMIN_CREATE);
 }
 
 bool users_command_valid(const struct users_command *command)
@@ -300,32 +277,13 @@ bool users_command_valid(const struct users_command *command)
                user_texts_valid(&patch->texts);
     case USERS_DELETE:
         return is_user(command->delete.id);
-    case USERS_ADD_DIRECTORY:
-        return directory_name_valid(command->add_directory.name) &&
-               command->add_directory.quota_bytes <= USER_ID_MAX;
-    case USERS_SET_QUOTA:
-        return directory_name_valid(command->set_quota.name) &&
-               command->set_quota.quota_bytes <= USER_ID_MAX;
-    case USERS_CONFIGURE:
-        return directory_name_valid(command->configure.name) &&
-               directory_text_valid(command->configure.display_name) &&
-               directory_text_valid(command->configure.customer_id) &&
-               command->configure.quota_bytes <= USER_ID_MAX &&
-               command->configure.history_days <= DIRECTORY_HISTORY_DAYS_MAX;
-    case USERS_WEBHOOK:
-        return is_webhook(&command->webhook);
-    case USERS_LOAD:
-        return is_load(&command->load);
+    case USERS_ADMIN:
+        RELEASED_COMMANDS(RELEASED_CASE)
+        return is_admin(*command);
     case USERS_EXCHANGE:
         return command->exchange.hash.len == TOKEN_HASH_BYTES;
     case USERS_ERASE:
         return is_user(command->erase.id);
-    case USERS_REMOVE_DIRECTORY:
-        return directory_name_valid(command->remove_directory.name) &&
-               !bytes_equal(command->remove_directory.name, bytes_of_text(DIRECTORY_DEFAULT));
-    case USERS_ADD_TOKEN:
-        return command->keyed && is_token(&command->add_token);
-    case USERS_REVOKE_TOKEN:
     case USERS_SWEEP:
     case USERS_SCIM: /* See scim_command_valid, which only nodes have. */
     case USERS_STAGE:
@@ -349,4 +307,10 @@ struct users_traits users_command_traits(enum users_command_kind kind)
     static const struct users_traits traits[] = {USERS_COMMANDS(TRAITS_ROW)};
     assert(kind < ARRAY_LEN(traits) && traits[kind].format != 0);
     return traits[kind];
+}
+
+enum token_role users_command_role(const struct users_command *command)
+{
+    return command->kind == USERS_ADMIN ? admin_resource(command->admin.wanted.type)->role
+                                        : users_command_traits(command->kind).role;
 }

@@ -8,13 +8,14 @@
 #define ROLLCALL_DIRECTORY_COMMAND_H
 
 #include "raft/directory/language/condition.h"
+#include "raft/directory/language/released.h"
 #include "raft/directory/language/resource.h"
 #include "raft/directory/language/scope.h"
 #include "raft/directory/language/user.h"
 #include "raft/directory/language/webhook.h"
 
 /* Largest encoded command, and largest request: the command, its id and time. SCIM commands and
- * their stages are limited only by the size of a log entry. An endpoint's headers come on top. */
+ * their stages are limited only by the size of a log entry. The object of an ADMIN comes on top. */
 #define USERS_ENTRY_BYTES_MAX (64u << 10)
 #define USERS_COMMAND_BYTES_MAX \
     (USER_TEXTS_PUT_BYTES_MAX + 2 * CONDITION_BYTES_MAX + SCOPE_BYTES_MAX + TOKEN_NAME_MAX + 92u)
@@ -25,8 +26,8 @@
  * CREATE: a new user. REPLACE: PUT. PATCH: the texts that `sets` says, a bit 1 << enum user_text
  * each; the others stay. Tag 1 was CREATE before users had an email.
  *
- * ADD_TOKEN always has a key: a retry brings another secret, which is then added to the token that
- * the first try made. SWEEP removes some rows of deleted directories; the leader proposes it.
+ * ADMIN does an enum admin_verb to a directory, a token or an endpoint (admin.h). Its role is that
+ * of the type. SWEEP removes some rows of deleted directories; the leader proposes it.
  *
  * SCIM writes a user or a group (language/resource.h); `verb` is an enum scim_verb. `change` is the
  * document, or for a PATCH the operations (language/program.h); `members` is a change of members. A
@@ -36,25 +37,21 @@
  * and its SCIM_DONE has the last one that was given before. KEEP carries out the encoded creation
  * `create` under `id`; it gets CONDITION_FAILED if that id is in use.
  *
- * CONFIGURE creates a directory or changes it; `sets` has bits of enum configure_part. ERASE
- * deletes a user if it exists, and removes its attributes from all rows. EXPIRE removes rows of a
- * directory that are too old; the leader proposes it for directories that nobody writes to.
+ * ERASE deletes a user if it exists, and removes its attributes from all rows. EXPIRE removes rows
+ * of a directory that are too old; the leader proposes it for directories that nobody writes to.
  *
- * WEBHOOK does an enum webhook_verb to an endpoint; `sets` has bits of enum webhook_part. `since`
- * and `sequence` are a place among the events, and for a SEEK `sequence` is the next to be sent.
  * DELIVERED has packed reports (put_webhook_report) of the sender.
  *
  * NOTES has packed notes (put_note) of a worker. EXCHANGE gives the scope's token, whose id must be
  * `client`, an access token with this hash.
  *
- * LOAD begins or finishes the load of one directory (directory_load.c); the first SCIM_DONE has the
- * number `load` as its `ref`. The other fields are those of the directory in the backup, and
- * `digest` is the sum of map_row_hash over all rows that LOAD_ROWS have packed (map/fsm.h).
+ * LOAD_ROWS has packed rows (map/fsm.h) of a directory that is being loaded.
  *
  * The columns after the tag are those of struct users_traits: the role, whether the command is
  * global, its first format, the reads that it concerns, its usual work, and the answer to success.
  */
 #define USERS_COMMANDS(M) \
+    RELEASED_COMMANDS(M) \
     M(USERS_CREATE, users_create, create, 2, \
         WRITE, false, 1, LISTS,         10, CREATED) \
     M(USERS_REPLACE, users_replace, replace, 3, \
@@ -63,16 +60,6 @@
         WRITE, false, 1, DIRECTORY,     10, PATCHED) \
     M(USERS_DELETE, users_delete, delete, 5, \
         WRITE, false, 1, DIRECTORY,     10, DONE) \
-    M(USERS_ADD_DIRECTORY, users_add_directory, add_directory, 6, \
-        ADMIN, true,  4, ALL,           10, DIRECTORY) \
-    M(USERS_SET_QUOTA, users_set_quota, set_quota, 7, \
-        ADMIN, true,  4, ALL,           10, DIRECTORY) \
-    M(USERS_REMOVE_DIRECTORY, users_remove_directory, remove_directory, 8, \
-        ADMIN, true,  4, ALL,          100, DONE) \
-    M(USERS_ADD_TOKEN, users_add_token, add_token, 9, \
-        SETUP, true,  4, ALL,           10, TOKEN) \
-    M(USERS_REVOKE_TOKEN, users_revoke_token, revoke_token, 10, \
-        SETUP, true,  4, ALL,           10, DONE) \
     M(USERS_SWEEP, users_sweep, sweep, 11, \
         ADMIN, true,  4, NOTHING,     1000, DONE) \
     M(USERS_SCIM, users_scim, scim, 12, \
@@ -85,56 +72,37 @@
         ADMIN, false, 5, LISTS,         10, SCIM_DONE) \
     M(USERS_KEEP, users_keep, keep, 16, \
         ADMIN, false, 5, LISTS,         10, SCIM_DONE) \
-    M(USERS_CONFIGURE, users_configure, configure, 17, \
-        ADMIN, true,  5, ALL,           10, DIRECTORY) \
     M(USERS_ERASE, users_erase, erase, 18, \
         WRITE, false, 5, DIRECTORY,     10, DONE) \
     M(USERS_EXPIRE, users_expire, expire, 19, \
         ADMIN, false, 5, NOTHING,     1000, DONE) \
-    M(USERS_WEBHOOK, users_webhook, webhook, 20, \
-        ADMIN, true,  5, ALL,           10, DONE) \
     M(USERS_DELIVERED, users_delivered, delivered, 21, \
         ADMIN, true,  5, NOTHING,     1000, DONE) \
     M(USERS_NOTES, users_notes, notes, 22, \
         ADMIN, true,  5, NOTHING,     1000, DONE) \
     M(USERS_EXCHANGE, users_exchange, exchange, 23, \
         NONE,  true,  5, ALL,           10, TOKEN) \
-    M(USERS_LOAD, users_load, load, 24, \
-        ADMIN, true,  5, ALL,         1000, SCIM_DONE) \
     M(USERS_LOAD_ROWS, users_load_rows, load_rows, 25, \
-        ADMIN, true,  5, NOTHING,      200, SCIM_DONE)
+        ADMIN, true,  5, NOTHING,      200, SCIM_DONE) \
+    M(USERS_ADMIN, users_admin, admin, 26, \
+        ADMIN, true,  6, ALL,           10, DONE)
 
 #define USERS_CREATE_FIELDS(F)  F(texts, texts)
 #define USERS_REPLACE_FIELDS(F) F(u64, id) F(texts, texts)
 #define USERS_PATCH_FIELDS(F)   F(u64, id) F(u8, sets) F(texts, texts)
 #define USERS_DELETE_FIELDS(F)  F(u64, id)
-#define USERS_ADD_DIRECTORY_FIELDS(F)    F(bytes, name) F(u64, quota_bytes)
-#define USERS_SET_QUOTA_FIELDS(F)        F(bytes, name) F(u64, quota_bytes)
-#define USERS_REMOVE_DIRECTORY_FIELDS(F) F(bytes, name)
-#define USERS_ADD_TOKEN_FIELDS(F) \
-    F(bytes, name) F(u8, role) F(bytes, directory) F(u64, expires_ms) F(bytes, hash)
-#define USERS_REVOKE_TOKEN_FIELDS(F)     F(u64, id)
 #define USERS_SWEEP_FIELDS(F)            F(u32, rows)
 #define USERS_SCIM_FIELDS(F)   F(u8, verb) F(u8, type) F(u64, id) F(bytes, change) F(bytes, members)
 #define USERS_STAGE_FIELDS(F)  F(request_id, stage) F(u32, part) F(bytes, bytes)
 #define USERS_FINISH_FIELDS(F) F(request_id, stage) F(u32, parts) F(u64, digest)
 #define USERS_RESERVE_FIELDS(F) F(u64, ref)
 #define USERS_KEEP_FIELDS(F)    F(u64, id) F(bytes, create)
-#define USERS_CONFIGURE_FIELDS(F) \
-    F(bytes, name) F(u8, sets) F(u64, quota_bytes) F(u64, history_days) F(bytes, display_name) \
-    F(bytes, customer_id) F(u8, frozen)
 #define USERS_ERASE_FIELDS(F)   F(u64, id)
 #define USERS_EXPIRE_FIELDS(F)  F(u32, rounds)
-#define USERS_WEBHOOK_FIELDS(F) \
-    F(u8, verb) F(u64, id) F(u8, sets) F(bytes, url) F(u64, types) F(bytes, directory) \
-    F(u32, batch) F(u8, paused) F(u64, since) F(u64, sequence) F(bytes, secret) \
-    F(webhook_headers, headers)
 #define USERS_DELIVERED_FIELDS(F) F(bytes, reports)
 #define USERS_NOTES_FIELDS(F)     F(bytes, notes)
 #define USERS_EXCHANGE_FIELDS(F)  F(u64, client) F(bytes, hash)
-#define USERS_LOAD_FIELDS(F) \
-    F(u8, finishes) F(u64, load) F(u64, digest) F(u64, last_id) F(u64, last_group) \
-    F(u64, last_event) F(directory_info, info)
+#define USERS_ADMIN_FIELDS(F)     F(u8, verb) F(admin_object, wanted)
 #define USERS_LOAD_ROWS_FIELDS(F) F(u64, load) F(bytes, rows)
 #define USERS_LOAD_ROWS_MAX       48u
 
@@ -151,16 +119,16 @@
  * entry `first` came under the same key and was another one; ID_REUSED: under the same request id,
  * which is never remembered. REJECTED: what the state does not take
  * (too long a name, an email that is none, no id left); a worker that checks its input never sees
- * it. Nothing was changed but by the first four, and by DIRECTORY and TOKEN.
+ * it. Nothing was changed but by the first four, and by OBJECT, DIRECTORY and TOKEN.
  *
  * DENIED has an enum denial. A command that names a directory which does not exist gets NOT_FOUND
- * with id 0. DONE has the id of what was deleted, if it had one. OVER_LIMIT: the directory would
- * exceed its quota of bytes, or after ADD_TOKEN its number of tokens.
+ * with id 0. An ADMIN gets OBJECT. DONE has the id of what was deleted, if it had one.
+ * OVER_LIMIT: the directory would exceed its quota of bytes, or its number of tokens.
  *
  * A SCIM command gets SCIM_DONE, SCIM_REFUSED (an enum scim_refusal), NOT_FOUND, CONDITION_FAILED
  * or OVER_LIMIT. `skipped` counts the members that it did not add, because they do not exist.
  *
- * A WEBHOOK gets WEBHOOK_DONE with the new secret if there is one, or DONE. OVER_LIMIT: there
+ * An endpoint gets WEBHOOK_DONE with the new secret if there is one, or DONE. OVER_LIMIT: there
  * are too many endpoints, or a SEEK goes beyond the next event.
  *
  * FROZEN: the directory takes no writes now.
@@ -185,7 +153,8 @@
     M(USERS_SCIM_REFUSED,     users_scim_refused,     scim_refused,     17) \
     M(USERS_WEBHOOK_DONE,     users_webhook_done,     webhook_done,     18) \
     M(USERS_CUSTOMER_TAKEN,   users_customer_taken,   customer_taken,   19) \
-    M(USERS_FROZEN,           users_frozen,           frozen,           20)
+    M(USERS_FROZEN,           users_frozen,           frozen,           20) \
+    M(USERS_OBJECT,           users_object,           object,           21)
 
 #define USERS_CREATED_FIELDS(F)          F(u64, id) F(u64, etag)
 #define USERS_REJECTED_FIELDS(F)         F(u64, id)
@@ -207,20 +176,11 @@
 #define USERS_WEBHOOK_DONE_FIELDS(F)     F(u64, id) F(bytes, secret)
 #define USERS_CUSTOMER_TAKEN_FIELDS(F)   F(bytes, directory)
 #define USERS_FROZEN_FIELDS(F)           F(u64, id)
+#define USERS_OBJECT_FIELDS(F)           F(admin_object, now)
 /* clang-format on */
 
 /* A last field that takes no bytes if it is false, so that released readers still decode it. */
 #define SCHEMA_TYPE_mark bool
-
-/* The numbers are stored. */
-enum configure_part {
-    CONFIGURE_CREATE = 1,
-    CONFIGURE_QUOTA = 2,
-    CONFIGURE_HISTORY = 4,
-    CONFIGURE_DISPLAY_NAME = 8,
-    CONFIGURE_CUSTOMER_ID = 16,
-    CONFIGURE_FROZEN = 32
-};
 
 /* The last two create a user for an import. The numbers are stored. */
 enum scim_verb {
@@ -329,8 +289,12 @@ NODISCARD int users_request_decode(struct bytes bytes, struct users_request *ret
 
 /* What tells one command from another under the same request id. Part of the replicated state.
  * The actor does not count, because a try before format 5 has none. Nor does the secret of an
- * endpoint, because each try brings its own. */
+ * endpoint, because each try brings its own. A command counts in its released form if it has one,
+ * because the format may rise between two tries. */
 uint64_t users_command_digest(const struct users_command *command);
+
+/* Returns the role that the sender of this command needs. */
+enum token_role users_command_role(const struct users_command *command);
 
 /* One line for people: "USERS_CREATE name="Alice"". */
 void users_command_print(struct writer *out, const struct users_command *value);

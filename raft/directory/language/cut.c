@@ -5,8 +5,7 @@
 size_t cut_command_bytes(const struct users_command *command)
 {
     bool is_scim = command->kind == USERS_SCIM;
-    return USERS_COMMAND_BYTES_MAX +
-           (command->kind == USERS_WEBHOOK ? command->webhook.headers.len : 0) +
+    return USERS_COMMAND_BYTES_MAX + (command->kind == USERS_ADMIN ? ADMIN_BYTES_MAX : 0) +
            (is_scim ? command->scim.change.len + command->scim.members.len : 0);
 }
 

@@ -1,11 +1,12 @@
 #include "raft/directory/language/webhook.h"
 
 #include "raft/base/siphash.h"
+#include "raft/directory/language/released.h"
 
 #include <string.h>
 
 #define STATUS_HAS_DETAILS (UINT32_C(1) << 31)
-#define HEADERS_FOLLOW     0xffu /* No item has this tag. */
+#define ITEM_OBJECT        3u /* the tag of an endpoint that has no released form */
 
 /* --- failures --------------------------------------------------------------------------------- */
 
@@ -57,30 +58,6 @@ bool webhook_reports_have_details(struct bytes reports)
 }
 
 /* --- headers ---------------------------------------------------------------------------------- */
-
-void put_webhook_headers(struct writer *out, struct bytes headers)
-{
-    if (headers.len == 0)
-        return;
-    put_u8(out, HEADERS_FOLLOW);
-    put_bytes(out, headers);
-}
-
-struct bytes get_webhook_headers(struct reader *in)
-{
-    if (reader_left(in) == 0 || *in->at != HEADERS_FOLLOW)
-        return bytes_of_text("");
-    (void)get_u8(in);
-    struct bytes headers = get_bytes(in);
-    in->bad = in->bad || headers.len == 0;
-    return headers;
-}
-
-void print_webhook_headers(struct writer *out, const char *name, struct bytes headers)
-{
-    for (struct webhook_header header; webhook_header_next(&headers, &header);)
-        print_bytes(out, name, header.name);
-}
 
 bool webhook_header_next(struct bytes *headers, struct webhook_header *ret_header)
 {
@@ -172,7 +149,7 @@ bool webhook_headers_valid(struct bytes headers)
 /* --- reports and items ------------------------------------------------------------------------ */
 
 SCHEMA_FIELD_CODEC(webhook_report, WEBHOOK_REPORT_FIELDS)
-WEBHOOK_ITEMS(SCHEMA_FAMILY_CODEC)
+SCHEMA_CODEC(webhook_lane, WEBHOOK_LANE_FIELDS)
 
 uint64_t webhook_lane_mark(struct bytes name)
 {
@@ -181,18 +158,30 @@ uint64_t webhook_lane_mark(struct bytes name)
 
 void webhook_item_put(struct writer *out, const struct webhook_item *value)
 {
-    put_u8(out, (uint8_t)value->kind);
-    switch (value->kind) {
-        WEBHOOK_ITEMS(SCHEMA_CASE_PUT)
+    if (value->kind == WEBHOOK_LANE) {
+        put_u8(out, WEBHOOK_LANE);
+        webhook_lane_put(out, &value->lane);
+        return;
     }
-    UNREACHABLE();
+    struct admin_object object = {ADMIN_WEBHOOK, .webhook = value->endpoint};
+    put_u8(out, released_knows(&object) ? WEBHOOK_ENDPOINT : ITEM_OBJECT);
+    if (released_knows(&object))
+        released_item_put(out, &object, true);
+    else
+        put_admin_object(out, object);
 }
 
 void webhook_item_get(struct reader *in, struct webhook_item *value)
 {
-    switch (get_u8(in)) {
-        WEBHOOK_ITEMS(SCHEMA_CASE_GET)
-    default:
-        in->bad = true;
+    uint8_t tag = get_u8(in);
+    value->kind = tag == WEBHOOK_LANE ? WEBHOOK_LANE : WEBHOOK_ENDPOINT;
+    if (tag == WEBHOOK_LANE) {
+        webhook_lane_get(in, &value->lane);
+    } else if (tag == WEBHOOK_ENDPOINT) {
+        value->endpoint = released_endpoint_get(in);
+    } else {
+        struct admin_object object = get_admin_object(in);
+        in->bad |= tag != ITEM_OBJECT || object.type != ADMIN_WEBHOOK;
+        value->endpoint = object.webhook;
     }
 }

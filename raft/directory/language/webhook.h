@@ -7,7 +7,7 @@
 #ifndef ROLLCALL_DIRECTORY_WEBHOOK_H
 #define ROLLCALL_DIRECTORY_WEBHOOK_H
 
-#include "raft/base/schema.h"
+#include "raft/directory/language/admin.h"
 
 #define WEBHOOK_FORMAT           5u /* of the cluster, with which endpoints begin */
 #define WEBHOOKS_MAX             100u
@@ -26,25 +26,8 @@
 #define WEBHOOK_HEADERS_MAX            8u
 #define WEBHOOK_HEADERS_TEXT_BYTES_MAX 4096u
 #define WEBHOOK_HEADERS_BYTES_MAX      (WEBHOOK_HEADERS_TEXT_BYTES_MAX + 3 * WEBHOOK_HEADERS_MAX)
-#define SCHEMA_TYPE_webhook_headers    struct bytes
 
-/* The numbers of these three are stored. */
-enum webhook_verb {
-    WEBHOOK_CREATE = 1,
-    WEBHOOK_CHANGE,
-    WEBHOOK_DELETE,
-    WEBHOOK_ROTATE,
-    WEBHOOK_TEST,
-    WEBHOOK_SEEK
-};
-enum webhook_part {
-    WEBHOOK_URL = 1,
-    WEBHOOK_TYPES = 2,
-    WEBHOOK_BATCH = 4,
-    WEBHOOK_PAUSED = 8,
-    WEBHOOK_SINCE = 16,
-    WEBHOOK_HEADERS = 32
-};
+/* The numbers are stored. */
 enum webhook_pause { WEBHOOK_RUNS, WEBHOOK_BY_REQUEST, WEBHOOK_BY_410, WEBHOOK_BY_RESTORE };
 
 /* clang-format off */
@@ -62,19 +45,6 @@ enum webhook_pause { WEBHOOK_RUNS, WEBHOOK_BY_REQUEST, WEBHOOK_BY_410, WEBHOOK_B
 #define WEBHOOK_DETAIL_FIELDS(F) F(u64, through) F(u8, type) F(u64, subject) F(u64, group)
 #define SCHEMA_TYPE_webhook_failure struct webhook_failure
 
-/*
- * The items of a list, each after its tag. An ENDPOINT is followed by those of its LANEs that have
- * events to send or to pass over, or the result of a test. `types` is as in struct event_choice,
- * `paused` an enum webhook_pause, and `version` the entry that last changed it. `old_secret` signs
- * until `old_ms`.
- */
-#define WEBHOOK_ITEMS(M) \
-    M(WEBHOOK_ENDPOINT, webhook_endpoint, endpoint, 1) \
-    M(WEBHOOK_LANE,     webhook_lane,     lane,     2)
-#define WEBHOOK_ENDPOINT_FIELDS(F) \
-    F(u64, id) F(u64, version) F(u64, created_ms) F(bytes, url) F(u64, types) F(bytes, directory) \
-    F(u32, batch) F(u8, paused) F(bytes, secret) F(bytes, old_secret) F(u64, old_ms) \
-    F(webhook_headers, headers)
 #define WEBHOOK_LANE_FIELDS(F) \
     F(bytes, directory) F(u64, waiting) F(u64, oldest_ms) F(webhook_failure, failure)
 
@@ -86,17 +56,21 @@ enum webhook_pause { WEBHOOK_RUNS, WEBHOOK_BY_REQUEST, WEBHOOK_BY_410, WEBHOOK_B
 
 SCHEMA_STRUCT(webhook_failure, WEBHOOK_FAILURE_FIELDS)
 SCHEMA_STRUCT(webhook_report, WEBHOOK_REPORT_FIELDS)
-WEBHOOK_ITEMS(SCHEMA_FAMILY_STRUCT)
-enum webhook_item_kind { WEBHOOK_ITEMS(SCHEMA_FAMILY_ENUM) };
+SCHEMA_STRUCT(webhook_lane, WEBHOOK_LANE_FIELDS)
+
+/* The items of a list, each after its tag. An ENDPOINT is followed by those of its LANEs that have
+ * events to send or to pass over, or the result of a test. */
+enum webhook_item_kind { WEBHOOK_ENDPOINT = 1, WEBHOOK_LANE };
 struct webhook_item {
     enum webhook_item_kind kind;
     union {
-        WEBHOOK_ITEMS(SCHEMA_FAMILY_ARM)
+        struct webhook_endpoint endpoint;
+        struct webhook_lane lane;
     };
 };
 
 /* No packed item or report takes more. */
-#define WEBHOOK_ITEM_BYTES_MAX (WEBHOOK_URL_BYTES_MAX + WEBHOOK_HEADERS_BYTES_MAX + 264u)
+#define WEBHOOK_ITEM_BYTES_MAX (ADMIN_BYTES_MAX + 1u)
 
 /* A page of a lane has this number as `second` of its step, so that even one without events names
  * its lane. A node of release 0.4.0 has 0 there. */
@@ -112,11 +86,6 @@ struct webhook_report get_webhook_report(struct reader *in);
 void print_webhook_report(struct writer *out, const char *name, struct webhook_report report);
 /* Returns true if one of these packed reports needs WEBHOOK_FORMAT_LANES. */
 bool webhook_reports_have_details(struct bytes reports);
-
-/* Headers are the last field of an item or a command. The printer leaves out their values. */
-void put_webhook_headers(struct writer *out, struct bytes headers);
-struct bytes get_webhook_headers(struct reader *in);
-void print_webhook_headers(struct writer *out, const char *name, struct bytes headers);
 
 struct webhook_header {
     struct bytes name, value;

@@ -53,6 +53,19 @@ struct applying {
     uint64_t kept_id;   /* that a KEEP gives to the new user or group, or 0 */
 };
 
+/*
+ * A change of an administrative object (admin/objects.c). Its type has a function that prepares it.
+ * That one refuses, or it completes `row`, changes the rows that depend on it, and returns
+ * ADMIN_ACCEPTED or a WEBHOOK_DONE. Only then is `row` stored or deleted.
+ */
+struct admin_change {
+    enum admin_verb verb;
+    const struct admin_object *wanted;
+    const struct admin_object *before; /* NULL if there is no such object yet */
+    struct row row;                    /* It has the wanted fields already. */
+};
+#define ADMIN_ACCEPTED         ((struct users_answer){.kind = USERS_OBJECT})
+
 #define ANSWER(KIND, arm, ...) ((struct users_answer){.kind = (KIND), .arm = {__VA_ARGS__}})
 #define ROW(TABLE, arm, ...)   ((struct row){.table = (TABLE), .arm = {__VA_ARGS__}})
 

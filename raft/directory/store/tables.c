@@ -207,6 +207,65 @@ bool row_is_well_formed(const struct row *row)
     return true;
 }
 
+/* --- as administrative objects ---------------------------------------------------------------- */
+
+/* Returns the column that stores a field, or NULL. */
+static const struct table_column *column_for(enum table table, const struct admin_field *field)
+{
+    size_t len = strlen(field->member);
+    for (const struct table_column *c = columns_of(table); c->name != NULL; c++)
+        if (c->name[1] == field->member[0] && strlen(c->name) == len + 2 &&
+            memcmp(c->name + 1, field->member, len) == 0)
+            return field->is_number == (c->type == COLUMN_number) ? c : NULL;
+    return NULL;
+}
+
+void row_get_fields(const struct row *row, struct admin_object *object)
+{
+    const struct admin_resource *resource = admin_resource(object->type);
+    for (const uint8_t *tag = resource->order; *tag < ADMIN_TAGS; tag++) {
+        const struct admin_field *field = &resource->fields[*tag];
+        const struct table_column *c = column_for(row->table, field);
+        if (c != NULL && field->is_number)
+            ADMIN_NUMBER(object, field) = NUMBER(row, c);
+        else if (c != NULL)
+            ADMIN_BYTES(object, field) = BYTES(row, c);
+    }
+}
+
+bool row_set_fields(struct row *row, const struct admin_object *object)
+{
+    const struct admin_field *field = admin_resource(object->type)->fields;
+    bool changes = false;
+    for (uint64_t tags = admin_tags(object); tags != 0; tags >>= 1, field++) {
+        const struct table_column *c = (tags & 1) != 0 ? column_for(row->table, field) : NULL;
+        if (c != NULL && field->is_number) {
+            changes |= NUMBER(row, c) != ADMIN_NUMBER(object, field);
+            NUMBER(row, c) = ADMIN_NUMBER(object, field);
+        } else if (c != NULL) {
+            changes |= !bytes_equal(BYTES(row, c), ADMIN_BYTES(object, field));
+            BYTES(row, c) = ADMIN_BYTES(object, field);
+        }
+    }
+    return changes;
+}
+
+struct admin_object row_to_object(enum admin_type type, const struct row *row)
+{
+    struct admin_object object = admin_empty(type);
+    row_get_fields(row, &object);
+    return object;
+}
+
+struct row row_of_object(enum table table, const struct admin_object *object)
+{
+    struct row row;
+    memset(&row, 0, sizeof(row));
+    row.table = table;
+    row_set_fields(&row, object);
+    return row;
+}
+
 /* --- as text ---------------------------------------------------------------------------------- */
 
 static void put_plain(struct writer *out, const struct row *row, const struct table_column *column)

@@ -10,6 +10,7 @@
 #ifndef ROLLCALL_DIRECTORY_TABLES_H
 #define ROLLCALL_DIRECTORY_TABLES_H
 
+#include "raft/directory/language/admin.h"
 #include "raft/directory/language/note.h"
 #include "raft/directory/language/resource.h"
 #include "raft/map/map.h"
@@ -128,7 +129,7 @@
  * loaded, `client` is the id that it had in the cluster that made it. */
 #define TABLE_TOKENS_FIELDS(K, V) \
     K(number, id) V(text, name) V(number, role) V(text, directory) V(number, created_ms) \
-    V(number, expires_ms) V(number, used_ms) V(number, client)
+    V(number, expires_ms) V(number, used_ms) V(number, client) ADMIN_TOKEN_STORED(ADMIN_COLUMN, V)
 
 /* The SHA-256 of a secret. A token has several if the request that made it was retried. A secret
  * that expires is an access token of OAuth. */
@@ -219,7 +220,7 @@
     K(number, id) V(number, version) V(number, created_ms) V(text, url) V(number, types) \
     V(text, directory) V(number, batch) V(number, since) V(number, paused) V(number, id_base) \
     V(hex, secret) V(hex, old_secret) V(number, old_ms) V(number, tests) V(number, test_ms) \
-    V(number, test_nonce) V(text, headers)
+    V(number, test_nonce) ADMIN_WEBHOOK_STORED(ADMIN_COLUMN, V)
 
 /* A lane. `sought` is the entry of its last seek. The fields from `failed` on are those of struct
  * webhook_failure. */
@@ -231,7 +232,7 @@
  * and `erased` is the entry of its last erasure. */
 #define TABLE_PROFILES_FIELDS(K, V) \
     K(number, directory) V(text, display_name) V(text, customer_id) V(number, request_ms) \
-    V(number, refusal_ms) V(number, erased)
+    V(number, refusal_ms) V(number, erased) ADMIN_DIRECTORY_STORED(ADMIN_COLUMN, V)
 
 /* A struct refusal, with its refusal_kind. */
 #define TABLE_REFUSALS_FIELDS(K, V) \
@@ -247,7 +248,7 @@
 #define TABLE_GUESTS_FIELDS(K, V) \
     K(number, directory) K(number, id) K(hex, hash) V(text, name) V(number, role) \
     V(number, created_ms) V(number, expires_ms) V(number, used_ms) V(number, secret_ms) \
-    V(number, client)
+    V(number, client) ADMIN_TOKEN_STORED(ADMIN_COLUMN, V)
 
 #define ROW_TYPE_number uint64_t
 #define ROW_TYPE_text   struct bytes
@@ -303,6 +304,14 @@ NODISCARD int row_value_get(struct row *row, struct bytes value);
 struct row row_of(struct map_row stored);
 /* Returns true if each field of bytes is what its type says. */
 bool row_is_well_formed(const struct row *row);
+
+/* These copy between the fields of an object and the columns of the same name and type. Only the
+ * fields that the object has are set; row_set_fields returns true if that has changed the row. */
+void row_get_fields(const struct row *row, struct admin_object *object);
+bool row_set_fields(struct row *row, const struct admin_object *object);
+/* They do the same, but begin with zeros. */
+struct admin_object row_to_object(enum admin_type type, const struct row *row);
+struct row row_of_object(enum table table, const struct admin_object *object);
 
 /* As text, the field has the key fields between colons, without the directory `default`. The value
  * is a JSON object of all fields that are not 0 or empty. */

@@ -98,23 +98,6 @@ bool view_find_from(const struct state_view *view, struct row *row, unsigned fie
     return true;
 }
 
-uint32_t view_list(const struct state_view *view, const struct row *after, uint32_t limit,
-                   void (*put)(struct writer *, const struct state_view *, const struct row *),
-                   struct writer *out, bool *ret_last)
-{
-    struct map_range range = view_range_after(view, after, 0);
-    struct map_cursor cursor;
-    struct row row;
-    uint32_t count = 0;
-    map_seek(&cursor, &view->rows, range);
-    for (; (limit == 0 || count < limit) && writer_room(out) >= SCOPE_INFO_BYTES_MAX &&
-           view_next(&cursor, &row);
-         count++)
-        put(out, view, &row);
-    *ret_last = range.first + count == range.end;
-    return count;
-}
-
 /* --- indexes ---------------------------------------------------------------------------------- */
 
 struct writer view_index_key(uint8_t buffer[MAP_KEY_MAX], enum view_index index, uint64_t first)

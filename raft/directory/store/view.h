@@ -41,10 +41,6 @@ bool view_first_row(const struct state_view *view, struct map_range range,
 /* Moves `row` to the first one from its key on that shares the table and the first `fields` key
  * fields, or returns false. Bytes in its key are valid until the next call. */
 bool view_find_from(const struct state_view *view, struct row *row, unsigned fields);
-/* Packs the rows of a table that follow `after`, as directory_list and tokens_list do. */
-uint32_t view_list(const struct state_view *view, const struct row *after, uint32_t limit,
-                   void (*put)(struct writer *, const struct state_view *, const struct row *),
-                   struct writer *out, bool *ret_last);
 
 /* Both keep the indexes up to date. `row` may borrow from the view. view_delete needs the key only,
  * and returns false if there is no such row. */

@@ -329,6 +329,13 @@ static bool find_lane(const struct state_view *view, const struct webhook_row *e
     return true;
 }
 
+struct admin_object backlog_describe(const struct state_view *view, const struct row *row)
+{
+    struct admin_object object = row_to_object(ADMIN_WEBHOOK, row);
+    object.webhook.paused = backlog_pause(view, &row->webhook);
+    return object;
+}
+
 bool backlog_list(const struct state_view *view, struct backlog_walk *walk, struct writer *out)
 {
     struct map_cursor endpoints, lanes;
@@ -344,10 +351,7 @@ bool backlog_list(const struct state_view *view, struct backlog_walk *walk, stru
         walk->rank = e->id == walk->id ? walk->rank : 0;
         walk->id = e->id;
         if (walk->rank++ == 0) {
-            item.endpoint = (struct webhook_endpoint){
-                e->id,     e->version,    e->created_ms,      e->url,
-                e->types,  e->directory,  (uint32_t)e->batch, (uint8_t)backlog_pause(view, e),
-                e->secret, e->old_secret, e->old_ms,          e->headers};
+            item.endpoint = backlog_describe(view, &row).webhook;
             webhook_item_put(out, &item);
         } else if (find_lane(view, e, walk->rank - 2, &lanes, &name)) {
             put_lane(view, e, name, out);

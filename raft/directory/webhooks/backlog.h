@@ -54,6 +54,9 @@ bool backlog_find_seek(const struct state_view *view, uint64_t rank, struct map_
 NODISCARD bool backlog_read(const struct state_view *view, struct bytes name,
                             struct events_reader *reader, struct writer *out);
 
+/* Takes a row of TABLE_WEBHOOKS, from which the object borrows. */
+struct admin_object backlog_describe(const struct state_view *view, const struct row *row);
+
 /* A walk over the endpoints from `id` on, and over their lanes. It begins with zeros otherwise. */
 struct backlog_walk {
     uint64_t id;

@@ -10,17 +10,17 @@
 
 /* A cursor among the events of one entry gives that entry's directory a position of its own. */
 static void begin_within_entry(struct state_view *view, uint64_t id,
-                               const struct users_webhook *wanted)
+                               const struct webhook_endpoint *wanted)
 {
     uint8_t buffer[CHANGE_KEY_BYTES_MAX];
-    uint64_t key[3] = {wanted->since + 1, wanted->sequence};
+    uint64_t key[3] = {wanted->since + 1, wanted->step};
     struct map_range range =
         map_prefix(&view->indexes, change_index_key(buffer, INDEX_ALL_EVENTS, key, 2));
     if (range.first == range.end)
         return;
     view_index_numbers(view, range.first, key, ARRAY_LEN(key));
     struct row removal = ROW(TABLE_REMOVALS, removal, .version = key[0]);
-    struct row lane = ROW(TABLE_POSITIONS, position, id, .sequence = wanted->sequence);
+    struct row lane = ROW(TABLE_POSITIONS, position, id, .sequence = wanted->step);
     uint64_t directory = key[2] - 1;
     if (view_get(view, &removal))
         lane.position.name = removal.removal.name;
@@ -30,82 +30,54 @@ static void begin_within_entry(struct state_view *view, uint64_t id,
     view_put(view, &lane);
 }
 
-/* Returns false if the endpoint is refused, and `ret_answer` then says why. */
-static bool create(struct applying *entry, const struct users_webhook *wanted,
-                   struct webhook_row *endpoint, struct users_answer *ret_answer)
+static struct users_answer create(struct applying *entry, const struct admin_object *wanted,
+                                  struct webhook_row *endpoint)
 {
     struct state_view *view = entry->view;
     struct directory_row directory;
-    uint64_t id = view_next_id(view, view->counters.webhooks),
-             count = view_count(view, TABLE_WEBHOOKS);
-    uint64_t since = (wanted->sets & WEBHOOK_SINCE) != 0 ? wanted->since : view->index;
-    if (id == 0 || since > view->index)
-        *ret_answer = ANSWER(USERS_REJECTED, rejected, 0);
-    else if (!directory_find(view, wanted->directory, &directory))
-        *ret_answer = ANSWER(USERS_NOT_FOUND, not_found, 0);
-    else if (count >= WEBHOOKS_MAX)
-        *ret_answer = ANSWER(USERS_OVER_LIMIT, over_limit, count, WEBHOOKS_MAX);
-    else {
-        view->counters.webhooks = id;
-        *endpoint = (struct webhook_row){.id = id,
-                                         .created_ms = entry->time_ms,
-                                         .directory = wanted->directory,
-                                         .batch = 1,
-                                         .since = since,
-                                         .secret = wanted->secret,
-                                         .id_base = view->counters.id_base};
-        begin_within_entry(view, id, wanted);
-        return true;
-    }
-    return false;
-}
-
-static void change(const struct state_view *view, const struct users_webhook *wanted,
-                   struct webhook_row *endpoint)
-{
-    if ((wanted->sets & WEBHOOK_URL) != 0)
-        endpoint->url = wanted->url;
-    if ((wanted->sets & WEBHOOK_TYPES) != 0)
-        endpoint->types = wanted->types;
-    if ((wanted->sets & WEBHOOK_BATCH) != 0)
-        endpoint->batch = wanted->batch;
-    if ((wanted->sets & WEBHOOK_HEADERS) != 0)
-        endpoint->headers = wanted->headers;
-    if ((wanted->sets & WEBHOOK_PAUSED) != 0) {
-        endpoint->paused = wanted->paused != 0 ? WEBHOOK_BY_REQUEST : WEBHOOK_RUNS;
-        endpoint->id_base = view->counters.id_base;
-    }
+    uint64_t count = view_count(view, TABLE_WEBHOOKS);
+    endpoint->id = view_next_id(view, view->counters.webhooks);
+    if (endpoint->id == 0 || endpoint->since > view->index)
+        return ANSWER(USERS_REJECTED, rejected, 0);
+    if (!directory_find(view, endpoint->directory, &directory))
+        return ANSWER(USERS_NOT_FOUND, not_found, 0);
+    if (count >= WEBHOOKS_MAX)
+        return ANSWER(USERS_OVER_LIMIT, over_limit, count, WEBHOOKS_MAX);
+    view->counters.webhooks = endpoint->id;
+    endpoint->created_ms = entry->time_ms;
+    endpoint->batch = larger(endpoint->batch, 1);
+    if (!admin_has(wanted, ADMIN_WEBHOOK_since))
+        endpoint->since = view->index;
+    begin_within_entry(view, endpoint->id, &wanted->webhook);
+    return ADMIN_ACCEPTED;
 }
 
 /* A deleted directory has a lane too, because the receiver may refuse the event of its deletion. */
-static bool seek(struct applying *entry, const struct users_webhook *wanted,
-                 const struct webhook_row *endpoint, struct users_answer *ret_answer)
+static struct users_answer seek(struct applying *entry, const struct webhook_endpoint *wanted,
+                                const struct webhook_row *endpoint)
 {
     struct state_view *view = entry->view;
-    struct row removed = ROW(TABLE_REMOVED, removed, .name = wanted->directory);
+    struct row removed = ROW(TABLE_REMOVED, removed, .name = wanted->lane);
     struct directory_row directory = {.last_event = 0};
-    *ret_answer = ANSWER(USERS_NOT_FOUND, not_found, 0);
-    if ((endpoint->directory.len > 0 && !bytes_equal(endpoint->directory, wanted->directory)) ||
-        (!directory_find(view, wanted->directory, &directory) && !view_get(view, &removed)))
-        return false;
+    if ((endpoint->directory.len > 0 && !bytes_equal(endpoint->directory, wanted->lane)) ||
+        (!directory_find(view, wanted->lane, &directory) && !view_get(view, &removed)))
+        return ANSWER(USERS_NOT_FOUND, not_found, 0);
     directory.last_event = larger(directory.last_event, removed.removed.last_event);
     uint64_t next = events_next_sequence(entry, &directory);
-    *ret_answer = ANSWER(USERS_OVER_LIMIT, over_limit, wanted->sequence, next);
     if (wanted->sequence > next)
-        return false;
+        return ANSWER(USERS_OVER_LIMIT, over_limit, wanted->sequence, next);
     uint64_t sequence = wanted->sequence - 1;
     if (view->counters.format >= WEBHOOK_FORMAT_LANES && sequence > directory.last_event)
         sequence = directory.last_event; /* A restore has left a gap before the next event. */
-    view_put(view, &ROW(TABLE_POSITIONS, position, endpoint->id, wanted->directory, sequence,
+    view_put(view, &ROW(TABLE_POSITIONS, position, endpoint->id, wanted->lane, sequence,
                         .sought = view->index));
-    return true;
+    return ADMIN_ACCEPTED;
 }
 
-static void delete_endpoint(struct state_view *view, const struct row *endpoint)
+static void delete_lanes(struct state_view *view, uint64_t id)
 {
-    struct row lane = ROW(TABLE_POSITIONS, position, .webhook = endpoint->webhook.id);
+    struct row lane = ROW(TABLE_POSITIONS, position, .webhook = id);
     struct map_cursor cursor;
-    (void)view_delete(view, endpoint);
     while (view_first_row(view, view_range(view, &lane, 1), &cursor, &lane))
         (void)view_delete(view, &lane);
 }
@@ -124,38 +96,35 @@ static void retry_now(struct applying *entry, uint64_t id)
     }
 }
 
-struct users_answer webhooks_write(struct applying *entry)
+struct users_answer webhooks_prepare(struct applying *entry, struct admin_change *change)
 {
-    const struct users_webhook *wanted = &entry->command->webhook;
+    const struct admin_object *wanted = change->wanted;
     struct state_view *view = entry->view;
-    struct row row = ROW(TABLE_WEBHOOKS, webhook, .id = wanted->id);
-    struct webhook_row *endpoint = &row.webhook;
-    struct users_answer answer = ANSWER(USERS_NOT_FOUND, not_found, wanted->id);
-    if (wanted->verb == WEBHOOK_CREATE ? !create(entry, wanted, endpoint, &answer)
-                                       : !view_get(view, &row))
-        return answer;
-    if (wanted->verb == WEBHOOK_SEEK &&
-        !(seek(entry, wanted, endpoint, &answer) && view_get(view, &row)))
+    struct webhook_row *endpoint = &change->row.webhook;
+    struct users_answer answer = change->verb == ADMIN_CREATE ? create(entry, wanted, endpoint)
+                                 : change->verb == ADMIN_SEEK
+                                     ? seek(entry, &wanted->webhook, endpoint)
+                                     : ADMIN_ACCEPTED;
+    if (answer.kind != USERS_OBJECT)
         return answer;
     view->counters.webhooks_changed = endpoint->version = view->index;
-    if (wanted->verb == WEBHOOK_DELETE) {
-        delete_endpoint(view, &row);
-        return ANSWER(USERS_DONE, done, wanted->id);
+    if (change->verb == ADMIN_CREATE || admin_has(wanted, ADMIN_WEBHOOK_paused)) {
+        endpoint->paused = wanted->webhook.paused != 0 ? WEBHOOK_BY_REQUEST : WEBHOOK_RUNS;
+        endpoint->id_base = view->counters.id_base;
     }
-    if (wanted->verb == WEBHOOK_ROTATE) {
-        endpoint->old_secret = endpoint->secret;
+    if (change->verb == ADMIN_DELETE) {
+        delete_lanes(view, endpoint->id);
+    } else if (change->verb == ADMIN_ROTATE) {
+        endpoint->old_secret = change->before->webhook.secret;
         endpoint->old_ms = entry->time_ms + WEBHOOK_OLD_SECRET_MS;
-        endpoint->secret = wanted->secret;
-    } else if (wanted->verb == WEBHOOK_TEST) {
+    } else if (change->verb == ADMIN_TEST) {
         endpoint->tests++;
         endpoint->test_ms = entry->time_ms;
         endpoint->test_nonce = entry->nonce;
-    }
-    change(view, wanted, endpoint);
-    view_put(view, &row);
-    if (wanted->verb == WEBHOOK_CHANGE && view->counters.format >= WEBHOOK_FORMAT_LANES)
+    } else if (change->verb == ADMIN_CHANGE && view->counters.format >= WEBHOOK_FORMAT_LANES) {
         retry_now(entry, endpoint->id);
-    return ANSWER(USERS_WEBHOOK_DONE, webhook_done, endpoint->id, wanted->secret);
+    }
+    return ANSWER(USERS_WEBHOOK_DONE, webhook_done, endpoint->id, wanted->webhook.secret);
 }
 
 /* --- the sender's reports --------------------------------------------------------------------- */

@@ -4,7 +4,7 @@
 
 #include "raft/directory/store/store_private.h"
 
-struct users_answer webhooks_write(struct applying *entry);
+struct users_answer webhooks_prepare(struct applying *entry, struct admin_change *change);
 struct users_answer webhooks_save(struct applying *entry);
 /* Heals all positions that are beyond their lanes (webhooks/backlog.h). */
 void webhooks_heal(struct state_view *view);

@@ -48,15 +48,20 @@ static bool awaits_format(struct replica *replica, const struct open_call *open)
            replica_known_members(replica, NULL)->format >= STATE_FORMAT_BOUNDS;
 }
 
-/* Only the node knows whether the cluster's format lets a command have an actor. */
+/* Only the node knows whether the cluster's format lets a command have an actor, or be an ADMIN. */
 static void propose(struct replica *replica, struct replica_client client, struct call_write write)
 {
     static uint8_t encoded[USERS_ENTRY_BYTES_MAX];
     LENT struct writer out = writer_of(encoded, sizeof(encoded));
     struct users_command command;
-    if (write.actor.len > 0 && applied_format(replica) >= STATE_FORMAT_BOUNDS &&
+    uint32_t format = applied_format(replica);
+    bool has_actor = write.actor.len > 0 && format >= STATE_FORMAT_BOUNDS;
+    if ((has_actor || format < ADMIN_FORMAT) &&
         users_command_decode(write.command, &command) == 0) {
-        command.actor = write.actor;
+        if (has_actor)
+            command.actor = write.actor;
+        if (format < ADMIN_FORMAT && users_command_valid(&command))
+            released_downgrade(&command);
         users_command_put(&out, &command);
         write.command = out.bad ? write.command : writer_bytes(&out);
     }
@@ -231,14 +236,11 @@ void workers_advance(struct open_call *open)
 
 /* --- new calls -------------------------------------------------------------------------------- */
 
-/* A set-up link may read its directory's row and tokens: workers_users.c shows it no others. */
 static struct need need_of_list(const struct call_list *ask)
 {
     if (ask->by <= CALL_BY_BEGINNING || ask->by == CALL_BY_REFUSALS)
         return (struct need){ask->by == CALL_BY_REFUSALS ? TOKEN_NONE : TOKEN_READ, false};
-    bool is_own = ask->by == CALL_BY_TOKENS ||
-                  (ask->by == CALL_BY_DETAILS && ask->text.len > 0 && ask->count == 0);
-    return (struct need){is_own ? TOKEN_SETUP : TOKEN_ADMIN, true};
+    return (struct need){TOKEN_ADMIN, true};
 }
 
 /* These fill in what a call needs. They return false for what no worker asks. */
@@ -260,11 +262,13 @@ static bool describe_list(struct open_call *open, const struct call_list *ask)
     } else {
         open->kind = OPEN_LIST;
         open->list = (struct open_list){.ask = *ask};
+        if (open->need.global && !workers_select_objects(open))
+            return false;
     }
     if (ask->one &&
         (ask->by != CALL_BY_ID || ask->limit != 1 || ask->count != 0 || ask->after >= USER_ID_MAX))
         return false;
-    return ask->by <= CALL_BY_REFUSALS && ask->text.len <= USER_NAME_BYTES_MAX &&
+    return ask->by <= CALL_BY_FIELDS && ask->text.len <= USER_NAME_BYTES_MAX &&
            ask->after_by < USER_TEXTS_COUNT && ask->after_text.len <= USER_NAME_BYTES_MAX;
 }
 
@@ -319,7 +323,7 @@ static bool describe_write(struct open_call *open, const struct call_write *ask)
     }
     struct users_traits traits = users_command_traits(command.kind);
     open->scope = command.scope;
-    open->need = (struct need){traits.role, traits.global};
+    open->need = (struct need){users_command_role(&command), traits.global};
     return true;
 }
 

@@ -43,7 +43,7 @@ struct open_list {
     struct call_list ask; /* Its limit counts down. */
     uint64_t changed, total;
     struct search search, counted;
-    uint8_t name[DIRECTORY_NAME_BYTES_MAX]; /* the last directory that was listed */
+    struct admin_walk walk; /* of a global list */
 };
 
 struct open_query {
@@ -216,6 +216,8 @@ void workers_upkeep_applied(struct workers *workers, const struct users_command 
 
 /* --- workers_users.c: the next chunk of a LIST */
 
+/* Sets what a global list walks over, and who may read it. Returns false if it is malformed. */
+bool workers_select_objects(struct open_call *open);
 void workers_send_users(struct open_call *open, const struct directory_row *directory);
 void workers_send_refusals(struct open_call *open, const struct directory_row *directory);
 /* Sends a chunk that was read from workers_view, and closes or pauses the call. If `scans`, a call

@@ -7,6 +7,38 @@
 #define SILENT_CHUNKS 8u
 #define SILENT_MS     1000u
 
+/* The lists of released programs name their objects by `by`. */
+bool workers_select_objects(struct open_call *open)
+{
+    const struct call_list *ask = &open->list.ask;
+    struct admin_object *like = &open->list.walk.like;
+    struct reader in = reader_of(ask->text);
+    *like = admin_empty(ask->by == CALL_BY_TOKENS ? ADMIN_TOKEN : ADMIN_DIRECTORY);
+    if (ask->by == CALL_BY_FIELDS)
+        *like = get_admin_object(&in);
+    else if (ask->by == CALL_BY_CUSTOMER)
+        like->directory.customer_id = ask->text;
+    else if (ask->by != CALL_BY_TOKENS)
+        like->directory.name = ask->text;
+    open->list.walk.id = ask->after;
+    (void)admin_walk_after(&open->list.walk, ask->after_text);
+    if (like->type == ADMIN_TOKEN ||
+        (like->type == ADMIN_DIRECTORY && like->directory.name.len > 0))
+        open->need.role = TOKEN_SETUP;
+    return ask->by != CALL_BY_FIELDS || reader_done(&in);
+}
+
+/* A set-up link sees only its own directory, and the tokens that write there. */
+static void narrow_to_link(struct admin_object *like, struct bytes own)
+{
+    if (like->type == ADMIN_TOKEN) {
+        like->token.directory = own;
+        like->token.role = TOKEN_WRITE;
+    } else if (!bytes_equal(like->directory.name, own)) {
+        like->directory.name = bytes_of_text(DIRECTORY_ALL); /* No directory has this name. */
+    }
+}
+
 static void begin(struct open_call *open, const struct state_view *view,
                   const struct directory_row *directory)
 {
@@ -25,49 +57,33 @@ static void begin(struct open_call *open, const struct state_view *view,
         .etag_base = directory->etag_base,
     };
     open->list.search.id = ask->after;
+    if (open->need.global && open->is_of_link)
+        narrow_to_link(&open->list.walk.like, bytes_of_text(open->token_directory));
     if (ask->count == 0 || open->list.search.kind != SEARCH_ALL)
         return;
     ask->count = 0;
-    bool last;
-    struct directory_row one;
-    open->list.total =
-        ask->by == CALL_BY_ID ? search_count(view, directory->number)
-        : open->is_of_link
-            ? tokens_list_details(view, bytes_of_text(open->token_directory), 0, 0, NULL, &last)
-        : ask->by == CALL_BY_CUSTOMER ? directory_find_customer(view, ask->text, &one)
-        : ask->by == CALL_BY_TOKENS   ? view_count(view, TABLE_TOKENS)
-                                      : directory_count(view);
+    open->list.total = open->need.global ? admin_count(view, &open->list.walk.like)
+                                         : search_count(view, directory->number);
 }
 
-/* Packs the next directories or tokens, and moves the call past them. */
-static uint32_t next_infos(struct open_call *open, const struct state_view *view,
-                           struct writer *out, bool *ret_last)
+/* Packs the next administrative objects, and moves the call past them. */
+static uint32_t next_objects(struct open_call *open, const struct state_view *view,
+                             struct writer *out, bool *ret_last)
 {
-    struct call_list *ask = &open->list.ask;
-    struct directory_row one;
+    const struct call_list *ask = &open->list.ask;
+    bool details = ask->by == CALL_BY_TOKENS ? open->connection->version >= CALL_VERSION_WORKER
+                                             : ask->by != CALL_BY_DIRECTORIES;
     uint32_t packed = 0;
-    bool details = ask->by != CALL_BY_DIRECTORIES;
-    struct bytes own = bytes_of_text(open->is_of_link ? open->token_directory : "");
-    *ret_last = true;
-    if (ask->by == CALL_BY_TOKENS && open->connection->version < CALL_VERSION_WORKER &&
-        own.len == 0)
-        packed = tokens_list(view, ask->after, ask->limit, out, ret_last);
-    else if (ask->by == CALL_BY_TOKENS)
-        packed = tokens_list_details(view, own, ask->after, ask->limit, out, ret_last);
-    else if (ask->text.len == 0)
-        packed = directory_list(view, ask->after_text, ask->limit, details, out, ret_last);
-    else if ((ask->by == CALL_BY_CUSTOMER ? directory_find_customer
-                                          : directory_find)(view, ask->text, &one) &&
-             (own.len == 0 || bytes_equal(own, one.name)))
-        put_directory_info(out, directory_describe(view, &one, details));
-    struct reader in = reader_of(writer_bytes(out));
-    for (uint32_t i = 0; i < packed; i++) {
-        struct writer name = writer_of(open->list.name, sizeof(open->list.name));
-        if (ask->by == CALL_BY_TOKENS)
-            ask->after = get_token_info(&in).id;
+    for (; (ask->limit == 0 || packed < ask->limit) && writer_room(out) >= ADMIN_BYTES_MAX;
+         packed++) {
+        struct admin_object object;
+        *ret_last = !admin_next(view, &open->list.walk, &object);
+        if (*ret_last)
+            break;
+        if (ask->by == CALL_BY_FIELDS)
+            put_admin_object(out, object);
         else
-            put_raw(&name, get_directory_info(&in).name);
-        ask->after_text = writer_bytes(&name);
+            released_item_put(out, &object, details);
     }
     return packed;
 }
@@ -87,7 +103,7 @@ void workers_send_users(struct open_call *open, const struct directory_row *dire
     open->list.total += rows;
     ask->count = !counted;
     if (counted)
-        packed = open->need.global ? next_infos(open, view, &out, &last)
+        packed = open->need.global ? next_objects(open, view, &out, &last)
                                    : search_next(view, &open->list.search, ask->limit, &out, &last);
     bool scans = !open->need.global && (ask->limit == 0 || !counted);
     if (ask->limit > 0 && (ask->limit -= packed) == 0)

@@ -147,19 +147,12 @@ Test(directories, ten_thousand_are_listed_by_name_in_pages)
     }
     must(directory_count(s.view) == 10001 && directory_count_users(s.view) == 10000);
     uint64_t listed = 0;
-    for (bool last = false; !last;) {
-        uint8_t page[4096];
-        struct writer out = writer_of(page, sizeof(page));
-        uint32_t count = directory_list(s.view, T(after), listed == 0 ? 3 : 0, false, &out, &last);
-        must(count > 0 && (listed > 0 || count == 3));
-        struct reader in = reader_of(writer_bytes(&out));
-        for (; count > 0; count--, listed++) {
-            struct directory_info info = get_directory_info(&in);
-            (void)snprintf(name, sizeof(name), "%.*s", (int)info.name.len, info.name.at);
-            must(strcmp(name, after) > 0 && info.users == (name[0] == 'c'));
-            memcpy(after, name, sizeof(after));
-        }
-        must(reader_done(&in));
+    struct admin_walk walk = {.like = admin_empty(ADMIN_DIRECTORY)};
+    for (struct admin_object object; admin_next(s.view, &walk, &object); listed++) {
+        struct admin_directory info = object.directory;
+        (void)snprintf(name, sizeof(name), "%.*s", (int)info.name.len, info.name.at);
+        must(strcmp(name, after) > 0 && info.users == (name[0] == 'c'));
+        memcpy(after, name, sizeof(after));
     }
     must(listed == 10001);
     script_end(&s);

@@ -157,16 +157,9 @@ Test(tokens, a_directory_has_so_many_and_they_are_listed_by_id)
     must(add_token(&s, token).kind == USERS_OVER_LIMIT);
     must(issue(&s, 1, TOKEN_READ, "acme2").kind == USERS_TOKEN);
     uint64_t after = 0;
-    for (bool last = false; !last;) {
-        uint8_t page[4096];
-        struct writer out = writer_of(page, sizeof(page));
-        uint32_t count = tokens_list(s.view, after, after == 0 ? 3 : 0, &out, &last);
-        must(count > 0 && (after > 0 || count == 3));
-        struct reader in = reader_of(writer_bytes(&out));
-        for (; count > 0; count--)
-            must(get_token_info(&in).id == ++after);
-        must(reader_done(&in));
-    }
+    struct admin_walk walk = {.like = admin_empty(ADMIN_TOKEN)};
+    for (struct admin_object object; admin_next(s.view, &walk, &object);)
+        must(object.token.id == ++after);
     must(after == DIRECTORY_TOKENS_MAX + 1);
     script_end(&s);
 }
@@ -218,8 +211,12 @@ Test(tokens, a_link_is_denied_every_other_command)
     struct script s = with_a_link();
     s.directory = "acme";
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
-        must(is_denied(run(&s, (struct users_command){.kind = kinds[i]}), DENIAL_ROLE) ==
-             (kinds[i] != USERS_REVOKE_TOKEN));
+        must(kinds[i] == USERS_ADMIN || is_denied(run(&s, (struct users_command){.kind = kinds[i]}),
+                                                  DENIAL_ROLE) == (kinds[i] != USERS_REVOKE_TOKEN));
+    for (enum admin_type type = ADMIN_DIRECTORY; admin_resource(type) != NULL; type++)
+        for (unsigned verb = ADMIN_CREATE; verb < ADMIN_VERBS; verb++)
+            must(is_denied(RUN(&s, USERS_ADMIN, admin, (uint8_t)verb, admin_empty(type)),
+                           DENIAL_ROLE) == (type != ADMIN_TOKEN || verb != ADMIN_DELETE));
     script_end(&s);
 }
 

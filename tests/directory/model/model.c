@@ -256,6 +256,7 @@ static struct users_answer carry_out(struct model *m, struct model_directory *d,
     case USERS_EXCHANGE:
     case USERS_LOAD:
     case USERS_LOAD_ROWS:
+    case USERS_ADMIN:
         break;
     }
     UNREACHABLE();

@@ -191,7 +191,8 @@ static void compare(const struct members_model *m)
         groups += m->version[GROUP(id)] > 0;
     }
     must(directory_find(view, T(""), &directory) && directory.bytes == used(m));
-    must(directory_describe(view, &directory, false).groups == groups);
+    must(directory_describe(view, &(struct row){TABLE_DIRECTORIES, .directory = directory})
+             .directory.groups == groups);
     state_check(state_of(m->sliced));
 }
 

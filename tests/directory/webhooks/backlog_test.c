@@ -511,20 +511,29 @@ Test(backlog_5, a_change_ends_a_saved_pause_from_format_6)
     must(listed().lane.failure.next_ms == s.time_ms);
 }
 
+static struct users_command set_headers(const char *lines)
+{
+    struct admin_object wanted = {ADMIN_WEBHOOK, ADMIN_BIT(ADMIN_WEBHOOK_headers),
+                                  .webhook = {id, .headers = T(lines)}};
+    struct users_command command = {.kind = USERS_ADMIN, .admin = {ADMIN_CHANGE, wanted}};
+    released_downgrade(&command);
+    return command;
+}
+
 Test(backlog, headers_stay_until_they_are_set_and_their_values_are_not_shown)
 {
-    struct users_webhook hook = {WEBHOOK_CREATE, .sets = WEBHOOK_HEADERS,
-                                 .headers = T("Key: Bearer opensesame\n")};
+    DO(WEBHOOK_CREATE);
+    struct users_command hook = set_headers("Key: Bearer opensesame\n");
     struct writer out = room(1024);
-    users_command_print(&out, &(struct users_command){.kind = USERS_WEBHOOK, .webhook = hook});
+    users_command_print(&out, &hook);
     put_u8(&out, 0);
-    must(strstr((char *)out.start, "Key") != NULL && strstr((char *)out.start, "sesame") == NULL);
-    (void)write_endpoint(hook);
+    must(strstr((char *)out.start, "headers") != NULL &&
+         strstr((char *)out.start, "sesame") == NULL);
+    (void)run(&s, hook);
     DO(WEBHOOK_ROTATE);
-    must(bytes_equal(listed().endpoint.headers, hook.headers));
-    must(WRITE(WEBHOOK_CHANGE, .sets = WEBHOOK_HEADERS, .headers = T("A: b\r\n")) ==
-         USERS_REJECTED);
-    DO(WEBHOOK_CHANGE, .sets = WEBHOOK_HEADERS);
+    must(bytes_equal(listed().endpoint.headers, hook.admin.wanted.webhook.headers));
+    must(run(&s, set_headers("A: b\r\n")).kind == USERS_REJECTED);
+    (void)run(&s, set_headers(""));
     must(listed().endpoint.headers.len == 0);
 }
 
@@ -542,9 +551,7 @@ Test(backlog_5, only_commands_with_headers_or_details_have_new_bytes_and_need_fo
 {
     struct users_command change = {.kind = USERS_WEBHOOK, .webhook = {.verb = WEBHOOK_CHANGE}};
     expect_format(change, 5, 53);
-    change.webhook.sets = WEBHOOK_HEADERS;
-    change.webhook.headers = T("A: b\n");
-    expect_format(change, 6, 63);
+    expect_format(set_headers("A: b\n"), 6, 21);
     expect_format(delivered((struct webhook_report){.failure.sequence = 1}), 5, 66);
     expect_format(delivered((struct webhook_report){.failure.through = 2}), 6, 91);
 }

@@ -65,6 +65,7 @@ static void on_answer(struct node_call *call, const struct node_answer *answer)
                                                         : bytes_of_text("");
     if (answer->kind == NODE_WRITTEN && users_answer_decode(shown, &result) != 0)
         abort();
+    released_upgrade_answer(&result);
     RULE(world_now, !service_is_foreign(shown, c->name), "directory %u is shown another's text",
          c->name);
     RULE(world_now, !c->is_intruder || answer->kind >= NODE_DENIED,
@@ -73,7 +74,7 @@ static void on_answer(struct node_call *call, const struct node_answer *answer)
         (CHANCE(8) ? node_client_cancel : node_client_more)(c->node, call);
     void (*then)(struct customer *, const struct users_answer *) = c->then;
     c->then = NULL;
-    if (then != NULL && (result.kind == USERS_SCIM_DONE || result.kind == USERS_TOKEN ||
+    if (then != NULL && (result.kind == USERS_SCIM_DONE || result.kind == USERS_OBJECT ||
                          result.kind == USERS_WEBHOOK_DONE || result.kind == USERS_NOT_FOUND))
         then(c, &result);
     think(c);
@@ -107,9 +108,12 @@ static struct bytes encode(struct customer *c, struct users_command command)
     return writer_bytes(&out);
 }
 
+/* Half of all administration is sent as a released program does. */
 static void submit(struct customer *c, struct users_command command)
 {
     bool shows = command.kind == USERS_SCIM && CHANCE(2);
+    if (CHANCE(2))
+        released_upgrade(&command);
     ask(c, (struct call){CALL_WRITE, .write = {.request = new_id(),
                                                .command = encode(c, command),
                                                .shows = shows,
@@ -304,10 +308,10 @@ static void change_directory(struct customer *c)
 
 static void use_token(struct customer *c, const struct users_answer *answer)
 {
-    if (answer->kind != USERS_TOKEN ||
-        !bytes_equal(answer->token.info.directory, service_name(c->name)))
+    if (answer->kind != USERS_OBJECT ||
+        !bytes_equal(answer->object.now.token.directory, service_name(c->name)))
         return;
-    ALL->token[c->name] = answer->token.info.id;
+    ALL->token[c->name] = answer->object.now.token.id;
     memcpy(ALL->hash[c->name], c->fresh, TOKEN_HASH_BYTES);
 }
 
@@ -339,6 +343,19 @@ static void note_refusal(struct customer *c)
                                              .status = 409,
                                              .subject = bytes_of_text(c->mark)}});
     submit(c, COMMAND(USERS_NOTES, .notes = {writer_bytes(&out)}));
+}
+
+static void list_objects(struct customer *c)
+{
+    struct writer like = writer_of(c->whole, sizeof(c->whole));
+    struct bytes name = service_name(c->name);
+    put_admin_object(&like, CHANCE(2)
+                                ? (struct admin_object){ADMIN_TOKEN, .token.directory = name}
+                                : (struct admin_object){ADMIN_DIRECTORY, .directory.name = name});
+    c->is_intruder = false;
+    ask(c, (struct call){CALL_LIST, .list = {.consistency = CALL_STALE,
+                                             .by = CALL_BY_FIELDS,
+                                             .text = writer_bytes(&like)}});
 }
 
 static void scrape(struct customer *c)
@@ -415,7 +432,7 @@ static void operate(struct customer *c)
     } operations[] = {
         {write_user, 40},     {write_group, 8},      {write_plain, 8},  {import_user, 1},
         {read_directory, 20}, {change_directory, 2}, {change_token, 4}, {note_refusal, 1},
-        {scrape, 1},          {change_endpoint, 2},
+        {scrape, 1},          {change_endpoint, 2},  {list_objects, 1},
     };
     uint64_t sum = 0;
     size_t i = 0;

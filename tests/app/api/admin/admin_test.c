@@ -184,7 +184,8 @@ Test(admin, tries_of_a_new_token_share_their_key_and_send_only_the_hash_of_their
         digest_sha256(bytes_of(secret, strcspn(secret, "\"")), hash);
         struct fake_record record = fake_node_record(&stage->node);
         struct users_command command = command_in(&record);
-        cr_expect(command.keyed && bytes_equal(command.add_token.hash, bytes_of(hash, 32)));
+        cr_expect(command.keyed &&
+                  bytes_equal(command.admin.wanted.token.hash, bytes_of(hash, 32)));
         cr_expect_null(memmem(record.command, record.command_len, TOKEN_PREFIX, 4));
         keys[i] = command.key;
         ids[i] = record.last_write;
@@ -193,5 +194,10 @@ Test(admin, tries_of_a_new_token_share_their_key_and_send_only_the_hash_of_their
     cr_expect(memcmp(&keys[0], &keys[1], sizeof(keys[0])) == 0);
     cr_expect(!request_id_equal(&ids[0], &ids[1]));
     cr_expect(!request_id_equal(&keys[0].fingerprint, &keys[2].fingerprint));
+    static const uint8_t of_0_4_0[27] = {USERS_ADD_TOKEN, 0, 4, 0, 0, 0, 'o', 'k', 't', 'a',
+                                         TOKEN_WRITE};
+    uint8_t fingerprint[DIGEST_BYTES];
+    digest_sha256(bytes_of(of_0_4_0, sizeof(of_0_4_0)), fingerprint);
+    cr_expect(memcmp(keys[0].fingerprint.at, fingerprint, sizeof(struct request_id)) == 0);
     stage_stop(stage);
 }

@@ -1,0 +1,199 @@
+#include "app/api/admin/fields.h"
+
+#include "app/api/writes.h"
+#include "app/http/public_url.h"
+#include "app/http/timestamp.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* --- reading ---------------------------------------------------------------------------------- */
+
+static bool read_types(struct bytes value, uint64_t *types)
+{
+    struct reader in = reader_of(value);
+    struct bytes element;
+    for (bool is_array = json_open_array(&in); is_array && json_next_element(&in, &element);) {
+        uint8_t name[32];
+        struct writer store = writer_of(name, sizeof(name));
+        *types |= UINT64_C(1) << event_type_named(body_string(element, &store));
+    }
+    return *types != 0 && (*types & 1) == 0;
+}
+
+static bool read_number(enum admin_form form, struct bytes value, struct writer store,
+                        uint64_t *number)
+{
+    struct reader in = reader_of(value);
+    struct bytes text = body_string(value, &store);
+    if (form == AS_TIME)
+        return timestamp_read(text, number);
+    if (form == AS_TYPES)
+        return read_types(value, number);
+    if (form == AS_FLAG) {
+        *number = bytes_begin(value, "true");
+        return *number != 0 || bytes_begin(value, "false");
+    }
+    if (form == AS_ROLE) {
+        for (enum token_role role = TOKEN_READ; role <= TOKEN_SETUP; role++)
+            *number = bytes_equal(text, bytes_of_text(token_role_text(role))) ? role : *number;
+        return *number != TOKEN_NONE;
+    }
+    *number = json_get_u64(&in);
+    return reader_done(&in) && *number > 0;
+}
+
+/* Returns NULL, or what is wrong with the value. */
+static const char *read_field(struct fields_request *r, const struct admin_field *field,
+                              struct bytes value, struct writer *store)
+{
+    struct admin_object *wanted = &r->command.admin.wanted;
+    struct writer rest = writer_of(store->at, writer_room(store));
+    bool is_read = !body_has(value);
+    if ((field->use & IS_KEY) != 0 && r->command.admin.verb != ADMIN_CREATE) {
+        snprintf(r->detail.what, sizeof(r->detail.what),
+                 "%s: it must be the same as in the path; a %s cannot be renamed", field->label,
+                 admin_resource(wanted->type)->noun);
+        bool is_same = bytes_equal(body_string(value, &rest), ADMIN_BYTES(wanted, field));
+        return is_same ? NULL : r->detail.what;
+    }
+    if (field->form == AS_HEADERS) {
+        is_read = webhooks_read_headers(value, &rest, &r->detail);
+        ADMIN_BYTES(wanted, field) = writer_bytes(&rest);
+        store->at = rest.at;
+        return is_read ? NULL : r->detail.what;
+    }
+    if (field->is_number) {
+        ADMIN_NUMBER(wanted, field) = field->least;
+        is_read = is_read || read_number(field->form, value, rest, &ADMIN_NUMBER(wanted, field));
+    } else {
+        ADMIN_BYTES(wanted, field) = body_string(value, store);
+        is_read = is_read || !admin_is_empty(wanted, field);
+    }
+    if (field->form == AS_URL)
+        return webhooks_url_fault(ADMIN_BYTES(wanted, field));
+    snprintf(r->detail.what, sizeof(r->detail.what), "%s: it must be %s", field->label,
+             field->demand);
+    return is_read && admin_field_valid(wanted, field) ? NULL : r->detail.what;
+}
+
+struct admin_object fields_of_path(const struct exchange *x, enum admin_type type)
+{
+    const struct admin_field *key = admin_resource(type)->fields;
+    struct admin_object object = admin_empty(type);
+    if (key->is_number)
+        ADMIN_NUMBER(&object, key) = x->request.user_id;
+    else
+        ADMIN_BYTES(&object, key) = x->request.item;
+    return object;
+}
+
+bool fields_read(struct exchange *x, enum admin_type type, enum admin_verb verb,
+                 struct fields_request *r)
+{
+    const struct admin_field *fields = admin_resource(type)->fields;
+    struct body_form form = {.closed = admin_resource(type)->is_closed};
+    struct bytes values[ARRAY_LEN(form.names)];
+    unsigned tags[ARRAY_LEN(form.names)];
+    memset(r, 0, sizeof(*r));
+    r->command.kind = USERS_ADMIN;
+    r->command.admin = (struct users_admin){(uint8_t)verb, fields_of_path(x, type)};
+    for (unsigned tag = 0; tag < ADMIN_TAGS; tag++) {
+        if (fields[tag].label == NULL || (fields[tag].use >> verb & 1) == 0)
+            continue;
+        assert(form.count < ARRAY_LEN(form.names));
+        tags[form.count] = tag;
+        form.names[form.count++] = fields[tag].label;
+    }
+    if (form.count == 0)
+        return (verb == ADMIN_DELETE || exchange_knows_query(x, "")) &&
+               writes_read_fields(x, &r->command);
+    if (!writes_read_object(x, &r->command, &form, values))
+        return false;
+    struct writer store = writer_of(r->texts, sizeof(r->texts));
+    for (size_t i = 0; i < form.count && r->fault == NULL; i++) {
+        const struct admin_field *field = &fields[tags[i]];
+        bool is_needed = (field->use & IS_REQUIRED) != 0 && verb != ADMIN_CHANGE;
+        r->values[tags[i]] = values[i];
+        if (field->form == AS_CURSOR || (values[i].len == 0 && !is_needed))
+            continue; /* Only the node can check a cursor. */
+        r->command.admin.wanted.sets |= ADMIN_BIT(tags[i]);
+        r->fault = read_field(r, field, values[i], &store);
+    }
+    return true;
+}
+
+/* --- writing ---------------------------------------------------------------------------------- */
+
+static void add_scim_url(struct writer *out, const char *label, const struct exchange *x,
+                         struct bytes name)
+{
+    uint8_t store[OPTIONS_URL_BYTES_MAX + DIRECTORY_NAME_BYTES_MAX + 32];
+    struct writer url = writer_of(store, sizeof(store));
+    put_raw(&url, public_url().len > 0 ? public_url() : x->request.origin);
+    if (!bytes_equal(name, bytes_of_text(DIRECTORY_DEFAULT))) {
+        put_text(&url, "/directories/");
+        put_raw(&url, name);
+    }
+    put_text(&url, "/scim/v2");
+    json_add_string(out, label, writer_bytes(&url));
+}
+
+static void add_field(struct writer *out, const struct exchange *x,
+                      const struct admin_object *object, const struct admin_field *field)
+{
+    uint64_t number = field->is_number ? ADMIN_NUMBER(object, field) : 0;
+    struct bytes text = field->is_number ? bytes_of_text("") : ADMIN_BYTES(object, field);
+    switch (field->form) {
+    case AS_PLAIN:
+    case AS_URL:
+    case AS_CURSOR:
+        if (field->is_number)
+            json_add_u64(out, field->label, number);
+        else
+            json_add_string(out, field->label, text);
+        return;
+    case AS_FLAG:
+        json_add_bool(out, field->label, number != 0);
+        return;
+    case AS_TIME:
+        timestamp_add(out, field->label, number);
+        return;
+    case AS_ROLE:
+        number = number <= TOKEN_SETUP ? number : TOKEN_NONE;
+        json_add_string(out, field->label, bytes_of_text(token_role_text((enum token_role)number)));
+        return;
+    case AS_TYPES:
+        json_begin(out, field->label, '[');
+        for (unsigned type = 1; event_type_name(type) != NULL; type++)
+            if ((number >> type & 1) != 0)
+                json_add_string(out, NULL, bytes_of_text(event_type_name(type)));
+        json_end(out, ']');
+        return;
+    case AS_HEADERS:
+        json_begin(out, field->label, '[');
+        for (struct webhook_header header; webhook_header_next(&text, &header);)
+            json_add_string(out, NULL, header.name);
+        json_end(out, ']');
+        return;
+    case AS_SCIM_URL:
+        add_scim_url(out, field->label, x, object->directory.name);
+        return;
+    }
+    UNREACHABLE();
+}
+
+void fields_put(struct writer *out, const struct exchange *x, const struct admin_object *object)
+{
+    const struct admin_resource *resource = admin_resource(object->type);
+    json_begin(out, NULL, '{');
+    for (const uint8_t *tag = resource->order; *tag < ADMIN_TAGS; tag++) {
+        const struct admin_field *field = &resource->fields[*tag];
+        if (field->label == NULL || (field->use & IS_HIDDEN) != 0)
+            continue;
+        if (!admin_is_empty(object, field) || (field->use & (OR_NULL | OR_ABSENT)) == 0)
+            add_field(out, x, object, field);
+        else if ((field->use & OR_NULL) != 0)
+            json_add_null(out, field->label);
+    }
+}

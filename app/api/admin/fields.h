@@ -1,0 +1,27 @@
+/* Administrative objects as JSON, by their tables of fields (raft/directory/language/admin.h). */
+#ifndef ROLLCALL_APP_ADMIN_FIELDS_H
+#define ROLLCALL_APP_ADMIN_FIELDS_H
+
+#include "app/http/body.h"
+
+struct exchange;
+
+/* A USERS_ADMIN that is made of a request. */
+struct fields_request {
+    struct users_command command;    /* It borrows from `texts` and from the path. */
+    struct bytes values[ADMIN_TAGS]; /* the JSON of the body's members, by tag */
+    const char *fault;               /* NULL, or what is wrong with the first invalid one */
+    struct body_fault detail;
+    uint8_t texts[ADMIN_BYTES_MAX];
+};
+
+/* Returns the object that the path names, or one without fields if it names none. */
+struct admin_object fields_of_path(const struct exchange *x, enum admin_type type);
+/* Reads the path, the headers and, if the verb takes members, the body as a merge patch. Returns
+ * false if it has answered the request. */
+bool fields_read(struct exchange *x, enum admin_type type, enum admin_verb verb,
+                 struct fields_request *request);
+/* Begins a JSON object with all fields that are shown. The caller ends it. */
+void fields_put(struct writer *out, const struct exchange *x, const struct admin_object *object);
+
+#endif

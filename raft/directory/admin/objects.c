@@ -1,0 +1,128 @@
+/* What is the same for all administrative resources: finding, listing and changing an object. */
+#include "raft/directory/admin/admin_private.h"
+#include "raft/directory/webhooks/backlog.h"
+#include "raft/directory/webhooks/webhooks_private.h"
+
+static struct users_answer prepare_directory(struct applying *entry, struct admin_change *change)
+{
+    return ((ON_LOAD >> change->verb & 1) != 0 ? directory_load : directory_prepare)(entry, change);
+}
+
+static const struct {
+    enum table table;
+    struct admin_object (*describe)(const struct state_view *view, const struct row *row);
+    struct users_answer (*prepare)(struct applying *entry, struct admin_change *change);
+} types[] = {
+    [ADMIN_DIRECTORY] = {TABLE_DIRECTORIES, directory_describe, prepare_directory},
+    [ADMIN_TOKEN] = {TABLE_TOKENS, tokens_describe, tokens_prepare},
+    [ADMIN_WEBHOOK] = {TABLE_WEBHOOKS, backlog_describe, webhooks_prepare},
+};
+
+/* --- lists ------------------------------------------------------------------------------------ */
+
+/* Gives the next row that may match, by its key or an index if `like` allows that. */
+static bool next_row(const struct state_view *view, struct admin_walk *walk, struct row *row)
+{
+    const struct admin_object *like = &walk->like;
+    struct map_cursor cursor;
+    bool by_customer = like->type == ADMIN_DIRECTORY && like->directory.customer_id.len > 0;
+    *row = row_of_object(types[like->type].table, like);
+    if (by_customer || admin_has(like, 0))
+        return walk->steps++ == 0 &&
+               (by_customer
+                    ? directory_find_customer(view, like->directory.customer_id, &row->directory)
+                    : view_get(view, row));
+    if (like->type == ADMIN_TOKEN && like->token.directory.len > 0) {
+        row->token.id = walk->id = tokens_next_bound(view, like->token.directory, walk->id);
+        return view_get(view, row);
+    }
+    const struct admin_field *key = admin_resource(like->type)->fields;
+    struct admin_object last = admin_empty(like->type);
+    if (key->is_number)
+        ADMIN_NUMBER(&last, key) = walk->id;
+    else
+        ADMIN_BYTES(&last, key) = bytes_of(walk->name, walk->name_bytes);
+    row_set_fields(row, &last);
+    if (!view_first_row(view, view_range_after(view, row, 0), &cursor, row))
+        return false;
+    row_get_fields(row, &last);
+    if (key->is_number)
+        walk->id = ADMIN_NUMBER(&last, key);
+    else
+        ADMIN_BYTES(&last, key) = admin_walk_after(walk, ADMIN_BYTES(&last, key));
+    row_set_fields(row, &last); /* Its name borrowed from the cursor. */
+    return true;
+}
+
+struct bytes admin_walk_after(struct admin_walk *walk, struct bytes name)
+{
+    struct writer out = writer_of(walk->name, sizeof(walk->name));
+    walk->name_bytes = name.len < sizeof(walk->name) ? name.len : sizeof(walk->name);
+    put_raw(&out, bytes_of(name.at, walk->name_bytes));
+    return writer_bytes(&out);
+}
+
+bool admin_next(const struct state_view *view, struct admin_walk *walk, struct admin_object *object)
+{
+    for (struct row row; next_row(view, walk, &row);) {
+        *object = types[walk->like.type].describe(view, &row);
+        if (admin_matches(object, &walk->like))
+            return true;
+    }
+    return false;
+}
+
+uint64_t admin_count(const struct state_view *view, const struct admin_object *like)
+{
+    struct admin_walk walk = {.like = *like};
+    uint64_t count = 0;
+    if (admin_tags(like) == 0)
+        return view_count(view, types[like->type].table);
+    for (struct admin_object object; admin_next(view, &walk, &object);)
+        count++;
+    return count;
+}
+
+/* --- changes ---------------------------------------------------------------------------------- */
+
+/* Makes every change that a command asks for. The actor is that of the entry. `old` is a pin of the
+ * version before the change, so that `before` stays valid to the end. */
+static struct users_answer change_object(struct applying *entry, const struct state_view *old)
+{
+    const struct admin_object *wanted = &entry->command->admin.wanted;
+    const struct admin_field *key = admin_resource(wanted->type)->fields;
+    uint64_t id = key->is_number ? ADMIN_NUMBER(wanted, key) : 0;
+    struct admin_object before;
+    struct admin_change change = {(enum admin_verb)entry->command->admin.verb, wanted, NULL,
+                                  row_of_object(types[wanted->type].table, wanted)};
+    if (view_get(old, &change.row)) {
+        before = types[wanted->type].describe(old, &change.row);
+        change.before = &before;
+        row_set_fields(&change.row, wanted);
+    } else if (((ON_CREATE | ON_LOAD) >> change.verb & 1) == 0) {
+        return ANSWER(USERS_NOT_FOUND, not_found, id);
+    }
+    struct users_answer answer = types[wanted->type].prepare(entry, &change);
+    if (answer.kind != USERS_OBJECT && answer.kind != USERS_WEBHOOK_DONE)
+        return answer;
+    if (change.verb == ADMIN_DELETE) {
+        (void)view_delete(entry->view, &change.row);
+        return ANSWER(USERS_DONE, done, id);
+    }
+    view_put(entry->view, &change.row);
+    (void)view_get(entry->view, &change.row); /* The answer outlives the pin. */
+    struct admin_object after = types[wanted->type].describe(entry->view, &change.row);
+    return answer.kind == USERS_OBJECT ? ANSWER(USERS_OBJECT, object, after) : answer;
+}
+
+/* The entry has its own copy of a directory's row, and that may be the object. */
+struct users_answer admin_apply(struct applying *entry)
+{
+    directory_put(entry->view, &entry->directory);
+    struct state_view old = view_pin(entry->view);
+    struct users_answer answer = change_object(entry, &old);
+    view_unpin(&old);
+    if (entry->command->admin.wanted.type == ADMIN_DIRECTORY)
+        (void)directory_find(entry->view, entry->directory.name, &entry->directory);
+    return answer;
+}

@@ -1,0 +1,191 @@
+#include "raft/directory/language/admin.h"
+
+#include <string.h>
+
+#include "raft/base/json.h"
+#include "raft/directory/language/user.h"
+#include "raft/directory/language/webhook.h"
+
+static bool is_token_name(struct bytes name)
+{
+    return token_name_read(name, (char[TOKEN_NAME_MAX + 1]){0});
+}
+
+/* clang-format off */
+#define FIELD_number true, false
+#define FIELD_text   false, true
+#define FIELD_hex    false, false
+#define FIELD(of, tag, type, name, ...) \
+    [tag] = {#name, offsetof(struct of, name), FIELD_##type, .label = __VA_ARGS__},
+#define ORDER(of, tag, ...) (tag),
+#define RESOURCE(TYPE, of, arm, number, ...) \
+    [TYPE] = {#arm, {TYPE##_FIELDS(FIELD, of)}, {TYPE##_FIELDS(ORDER, of) ADMIN_TAGS}, __VA_ARGS__},
+/* clang-format on */
+
+static const struct admin_resource resources[] = {ADMIN_TYPES(RESOURCE)};
+
+const struct admin_resource *admin_resource(unsigned type)
+{
+    return type < ARRAY_LEN(resources) && resources[type].noun != NULL ? &resources[type] : NULL;
+}
+
+struct admin_object admin_empty(enum admin_type type)
+{
+    struct admin_object object;
+    memset(&object, 0, sizeof(object));
+    object.type = type;
+    return object;
+}
+
+/* --- sets of fields --------------------------------------------------------------------------- */
+
+/* Returns the field of the lowest tag in a set that is not empty. */
+static const struct admin_field *first_of(const struct admin_object *object, uint64_t tags)
+{
+    return &resources[object->type].fields[__builtin_ctzll(tags)];
+}
+
+bool admin_is_empty(const struct admin_object *object, const struct admin_field *field)
+{
+    return (field->is_number ? ADMIN_NUMBER(object, field) : ADMIN_BYTES(object, field).len) == 0;
+}
+
+bool admin_has(const struct admin_object *object, unsigned tag)
+{
+    return (object->sets & ADMIN_BIT(tag)) != 0 ||
+           !admin_is_empty(object, &resources[object->type].fields[tag]);
+}
+
+uint64_t admin_tags(const struct admin_object *object)
+{
+    uint64_t tags = 0;
+    for (const uint8_t *tag = resources[object->type].order; *tag < ADMIN_TAGS; tag++)
+        tags |= admin_has(object, *tag) ? ADMIN_BIT(*tag) : 0;
+    return tags;
+}
+
+uint64_t admin_tags_for(enum admin_type type, unsigned use)
+{
+    uint64_t tags = 0;
+    for (unsigned tag = 0; tag < ADMIN_TAGS; tag++)
+        tags |= (resources[type].fields[tag].use & use) != 0 ? ADMIN_BIT(tag) : 0;
+    return tags;
+}
+
+void admin_keep(struct admin_object *object, uint64_t tags)
+{
+    for (uint64_t others = admin_tags(object) & ~tags; others != 0; others &= others - 1) {
+        const struct admin_field *field = first_of(object, others);
+        if (field->is_number)
+            ADMIN_NUMBER(object, field) = 0;
+        else
+            ADMIN_BYTES(object, field).len = 0;
+    }
+    object->sets &= tags;
+}
+
+bool admin_matches(const struct admin_object *object, const struct admin_object *like)
+{
+    for (uint64_t tags = admin_tags(like); tags != 0; tags &= tags - 1) {
+        const struct admin_field *field = first_of(like, tags);
+        if (field->is_number ? ADMIN_NUMBER(object, field) != ADMIN_NUMBER(like, field)
+                             : !bytes_equal(ADMIN_BYTES(object, field), ADMIN_BYTES(like, field)))
+            return false;
+    }
+    return true;
+}
+
+/* --- validation ------------------------------------------------------------------------------- */
+
+bool admin_field_valid(const struct admin_object *object, const struct admin_field *field)
+{
+    bool is_required = (field->use & IS_REQUIRED) != 0;
+    if (field->is_number) {
+        uint64_t number = ADMIN_NUMBER(object, field);
+        return (number > 0 || !is_required) && number >= field->least &&
+               (field->max == 0 || number <= field->max);
+    }
+    struct bytes text = ADMIN_BYTES(object, field);
+    if (text.len == 0 && !is_required)
+        return true;
+    return (field->is_text ? json_utf8_fits(text, field->max) : text.len == field->max) &&
+           (field->valid == NULL || field->valid(text));
+}
+
+bool admin_values_valid(const struct admin_object *object, uint64_t needed)
+{
+    needed &= admin_tags_for(object->type, IS_REQUIRED);
+    for (uint64_t tags = admin_tags(object) | needed; tags != 0; tags &= tags - 1)
+        if (!admin_field_valid(object, first_of(object, tags)))
+            return false;
+    return true;
+}
+
+const char *admin_token_fault(const struct admin_token *token)
+{
+    if (token->directory.len > 0 && token->role == TOKEN_ADMIN)
+        return "role: a token that is bound to a directory has the role \"read\" or \"write\"";
+    if (token->directory.len == 0 && token->role == TOKEN_SETUP)
+        return "directory: a set-up link must be bound to one";
+    return NULL;
+}
+
+bool admin_command_valid(unsigned verb, const struct admin_object *wanted)
+{
+    if (verb >= ADMIN_VERBS || (resources[wanted->type].verbs >> verb & 1) == 0)
+        return false;
+    uint64_t key = verb != ADMIN_CREATE ? admin_tags_for(wanted->type, IS_KEY) : 0;
+    uint64_t taken = key | admin_tags_for(wanted->type, 1u << verb);
+    if ((admin_tags(wanted) & ~taken) != 0 ||
+        !admin_values_valid(wanted, verb == ADMIN_CHANGE ? key : taken))
+        return false;
+    if (wanted->type == ADMIN_DIRECTORY && verb == ADMIN_DELETE)
+        return !bytes_equal(wanted->directory.name, bytes_of_text(DIRECTORY_DEFAULT));
+    return wanted->type != ADMIN_TOKEN || admin_token_fault(&wanted->token) == NULL;
+}
+
+/* --- as bytes --------------------------------------------------------------------------------- */
+
+void put_admin_object(struct writer *out, struct admin_object object)
+{
+    uint64_t tags = admin_tags(&object);
+    put_u8(out, (uint8_t)object.type);
+    for (put_u64(out, tags); tags != 0; tags &= tags - 1) {
+        const struct admin_field *field = first_of(&object, tags);
+        if (field->is_number)
+            put_u64(out, ADMIN_NUMBER(&object, field));
+        else
+            put_bytes(out, ADMIN_BYTES(&object, field));
+    }
+}
+
+struct admin_object get_admin_object(struct reader *in)
+{
+    uint8_t type = get_u8(in);
+    in->bad |= admin_resource(type) == NULL;
+    struct admin_object object = admin_empty(in->bad ? ADMIN_DIRECTORY : (enum admin_type)type);
+    for (uint64_t tags = object.sets = get_u64(in); tags != 0; tags &= tags - 1) {
+        const struct admin_field *field = first_of(&object, tags);
+        if (field->member == NULL)
+            in->bad = true;
+        else if (field->is_number)
+            ADMIN_NUMBER(&object, field) = get_u64(in);
+        else
+            ADMIN_BYTES(&object, field) = get_bytes(in);
+    }
+    return object;
+}
+
+void print_admin_object(struct writer *out, const char *name, struct admin_object object)
+{
+    print_bytes(out, name, bytes_of_text(resources[object.type].noun));
+    for (uint64_t tags = admin_tags(&object); tags != 0; tags &= tags - 1) {
+        const struct admin_field *field = first_of(&object, tags);
+        if ((field->use & IS_SECRET) != 0)
+            print_bytes(out, field->member, bytes_of_text("***"));
+        else if (field->is_number)
+            print_u64(out, field->member, ADMIN_NUMBER(&object, field));
+        else
+            print_bytes(out, field->member, ADMIN_BYTES(&object, field));
+    }
+}

@@ -1,0 +1,241 @@
+/*
+ * The administrative resources, each as one table of fields. Its struct, its encoding in commands,
+ * answers and lists, its validation, its JSON and its merge patch all follow from that table.
+ *
+ * An object is encoded as its type, the set of the tags that it has, and their values in the order
+ * of the tags. So a new field changes no stored byte. Types, verbs and tags are never reused.
+ */
+#ifndef ROLLCALL_DIRECTORY_LANGUAGE_ADMIN_H
+#define ROLLCALL_DIRECTORY_LANGUAGE_ADMIN_H
+
+#include "raft/directory/language/scope.h"
+
+#define ADMIN_FORMAT    6u /* of the cluster, with which USERS_ADMIN begins */
+#define ADMIN_TAGS      64u
+#define ADMIN_BYTES_MAX 6144u /* of an encoded object whose values are valid */
+
+enum admin_verb {
+    ADMIN_CREATE = 1,
+    ADMIN_CHANGE,
+    ADMIN_DELETE,
+    ADMIN_ROTATE,
+    ADMIN_TEST,
+    ADMIN_SEEK,
+    ADMIN_BEGIN_LOAD, /* Its answer is a SCIM_DONE whose `ref` is the number `load`. */
+    ADMIN_LOAD,
+    ADMIN_VERBS
+};
+
+/* The low bits are the verbs that take a field. */
+enum admin_use {
+    ON_CREATE = 1 << ADMIN_CREATE,
+    ON_WRITE = ON_CREATE | 1 << ADMIN_CHANGE,
+    ON_DELETE = 1 << ADMIN_DELETE,
+    ON_ROTATE = 1 << ADMIN_ROTATE,
+    ON_TEST = 1 << ADMIN_TEST,
+    ON_SEEK = 1 << ADMIN_SEEK,
+    ON_LOAD = 1 << ADMIN_BEGIN_LOAD | 1 << ADMIN_LOAD,
+    IS_SETTING = ON_WRITE | ON_LOAD,
+    IS_KEY = 1 << 16,      /* Every verb takes it, except for a creation. */
+    IS_REQUIRED = 1 << 17, /* It cannot be null, and only a change can leave it out. */
+    IS_SECRET = 1 << 18,   /* Its value is never printed. */
+    IS_HIDDEN = 1 << 19,   /* Only requests have it. */
+    OR_NULL = 1 << 20,     /* These two say how JSON shows an empty value. */
+    OR_ABSENT = 1 << 21,
+};
+
+/* How JSON has a value (app/api/admin/fields.c). */
+enum admin_form {
+    AS_PLAIN, /* a string, or a positive integer */
+    AS_FLAG,
+    AS_TIME,
+    AS_ROLE,
+    AS_URL,
+    AS_TYPES,
+    AS_HEADERS,
+    AS_CURSOR,
+    AS_SCIM_URL,
+};
+
+struct admin_field {
+    const char *member; /* NULL if no field has this tag */
+    size_t offset;
+    bool is_number, is_text;
+    const char *label; /* its name in JSON, or NULL */
+    enum admin_form form;
+    unsigned use;
+    uint64_t max;       /* of a number, or of a length; 0 if any number is valid */
+    const char *demand; /* It continues "it must be" in an error. */
+    bool (*valid)(struct bytes text);
+    uint64_t least; /* of a number that is set. Null sets this one. */
+};
+
+/* clang-format off */
+/*
+ * A row has the tag, the type as in store/tables.h, the member, and then struct admin_field from
+ * `label` on. JSON has the order of the rows, and requests are checked in the order of the tags.
+ * The key has tag 0. Tags from 32 on need ADMIN_FORMAT.
+ *
+ * A field is stored in the column that has the name of its member. A row of a list *_STORED also
+ * adds that column, so these lists grow only at their ends.
+ */
+#define ADMIN_TEXT \
+    DIRECTORY_TEXT_BYTES_MAX, "a string of 1 to 255 bytes without control characters, or null", \
+    directory_text_valid
+#define ADMIN_NAME(demand) DIRECTORY_NAME_BYTES_MAX, demand, directory_name_valid
+#define ADMIN_BINDING      ADMIN_NAME("the name of a directory, or null for all")
+#define ADMIN_BOOLEAN      1, "true or false"
+
+/* A load has the last numbers that the backup's directory gave, and as `digest` the sum of
+ * map_row_hash over all rows that LOAD_ROWS have packed. */
+#define ADMIN_DIRECTORY_FIELDS(F, X) \
+    F(X,  0, text,   name,          "name",          AS_PLAIN, IS_KEY | ON_WRITE | IS_REQUIRED, \
+        ADMIN_NAME("a string of 1 to 63 lower-case letters, digits and hyphens that does not " \
+                   "begin with a hyphen")) \
+    F(X,  3, text,   display_name,  "display_name",  AS_PLAIN, IS_SETTING | OR_NULL, ADMIN_TEXT) \
+    F(X,  4, text,   customer_id,   "customer_id",   AS_PLAIN, IS_SETTING | OR_NULL, ADMIN_TEXT) \
+    F(X,  6, number, scim_url,      "scim_url",      AS_SCIM_URL) \
+    F(X,  7, number, users,         "users") \
+    F(X,  8, number, groups,        "groups") \
+    F(X,  9, number, bytes,         "bytes") \
+    F(X,  1, number, quota_bytes,   "quota_bytes",   AS_PLAIN, IS_SETTING | OR_NULL, \
+        USER_ID_MAX, "an integer from 1 to 9007199254740991, or null for none") \
+    F(X,  2, number, history_days,  "history_days",  AS_PLAIN, IS_SETTING, \
+        DIRECTORY_HISTORY_DAYS_MAX, "an integer from 1 to 400, or null for 30") \
+    F(X, 10, number, history_bytes, "history_bytes") \
+    F(X,  5, number, frozen,        "frozen",        AS_FLAG,  ON_WRITE, ADMIN_BOOLEAN) \
+    ADMIN_DIRECTORY_STORED(F, X) \
+    F(X, 11, number, created_ms,    "created",       AS_TIME,  ON_LOAD) \
+    F(X, 12, number, modified_ms,   "modified",      AS_TIME,  ON_LOAD) \
+    F(X, 13, number, request_ms,    "last_request",  AS_TIME,  ON_LOAD | OR_NULL) \
+    F(X, 14, number, refusal_ms,    "last_refusal",  AS_TIME,  OR_NULL) \
+    F(X, 15, number, load,          NULL,            AS_PLAIN, ON_LOAD) \
+    F(X, 16, number, digest,        NULL,            AS_PLAIN, ON_LOAD) \
+    F(X, 17, number, given_id,      NULL,            AS_PLAIN, ON_LOAD, USER_ID_MAX) \
+    F(X, 18, number, given_group,   NULL,            AS_PLAIN, ON_LOAD, USER_ID_MAX) \
+    F(X, 19, number, given_event,   NULL,            AS_PLAIN, ON_LOAD, USER_ID_MAX)
+#define ADMIN_DIRECTORY_STORED(F, X)
+
+/* A creation always has an Idempotency-Key: a retry brings the `hash` of another secret, which is
+ * then added to the token that the first try made. */
+#define ADMIN_TOKEN_FIELDS(F, X) \
+    F(X,  0, number, id,         "id",        AS_PLAIN, IS_KEY) \
+    F(X,  1, text,   name,       "name",      AS_PLAIN, ON_CREATE | IS_REQUIRED, TOKEN_NAME_MAX, \
+        "a string of 1 to 64 letters, digits, '-', '_', '.' and '@'", is_token_name) \
+    F(X,  2, number, role,       "role",      AS_ROLE,  ON_CREATE | IS_REQUIRED, TOKEN_SETUP, \
+        "\"read\", \"write\", \"admin\" or \"setup\"") \
+    F(X,  3, text,   directory,  "directory", AS_PLAIN, ON_CREATE | OR_ABSENT, ADMIN_BINDING) \
+    ADMIN_TOKEN_STORED(F, X) \
+    F(X,  5, number, created_ms, "created",   AS_TIME) \
+    F(X,  4, number, expires_ms, "expires",   AS_TIME,  ON_CREATE | OR_ABSENT, 0, \
+        "a time as in RFC 3339, such as \"2040-01-31T12:00:00Z\", or null") \
+    F(X,  6, number, used_ms,    "last_used", AS_TIME,  OR_NULL) \
+    F(X,  7, hex,    hash,       NULL,        AS_PLAIN, ON_CREATE | IS_REQUIRED | IS_SECRET, \
+        TOKEN_HASH_BYTES)
+#define ADMIN_TOKEN_STORED(F, X)
+
+/* `types` is as in struct event_choice, `paused` an enum webhook_pause, and `version` the entry
+ * that last changed it. `old_secret` signs until `old_ms`. `since` and `step` are a place among the
+ * events. A seek names the next event to be sent. The worker sets `new_secret` and `paused_by`. */
+#define ADMIN_WEBHOOK_FIELDS(F, X) \
+    F(X,  0, number, id,         "id",        AS_PLAIN, IS_KEY) \
+    F(X,  4, text,   url,        "url",       AS_URL,   ON_WRITE | IS_REQUIRED, \
+        WEBHOOK_URL_BYTES_MAX) \
+    F(X, 10, text,   new_secret, "secret",    AS_PLAIN, IS_SECRET | OR_ABSENT) \
+    F(X,  2, number, types,      "types",     AS_TYPES, ON_WRITE | OR_NULL, 0, \
+        "an array of one or more types of events, such as [\"user.deactivated\"], or null for all") \
+    F(X,  5, text,   directory,  "directory", AS_PLAIN, ON_CREATE | OR_NULL, ADMIN_BINDING) \
+    F(X,  3, number, batch,      "batch",     AS_PLAIN, ON_WRITE, WEBHOOK_BATCH_MAX, \
+        "an integer from 1 to 1000", .least = 1) \
+    ADMIN_WEBHOOK_STORED(F, X) \
+    F(X,  1, number, paused,     "paused",    AS_FLAG,  ON_WRITE, WEBHOOK_BY_410, "true or false") \
+    F(X, 11, text,   paused_by,  "paused_by", AS_PLAIN, OR_NULL) \
+    F(X, 12, number, created_ms, "created",   AS_TIME) \
+    F(X,  6, number, since,      "since",     AS_CURSOR, ON_CREATE | IS_HIDDEN) \
+    F(X,  7, number, step,       NULL,        AS_PLAIN, ON_CREATE) \
+    F(X,  8, text,   lane,       "directory", AS_PLAIN, ON_SEEK | IS_REQUIRED | IS_HIDDEN, \
+        ADMIN_NAME("the name of a directory")) \
+    F(X,  9, number, sequence,   "sequence",  AS_PLAIN, ON_SEEK | IS_REQUIRED | IS_HIDDEN, \
+        USER_ID_MAX, "an integer from 1 on") \
+    F(X, 13, hex,    secret,     NULL,        AS_PLAIN, \
+        ON_CREATE | ON_ROTATE | IS_REQUIRED | IS_SECRET, WEBHOOK_SECRET_BYTES) \
+    F(X, 14, hex,    old_secret, NULL,        AS_PLAIN, IS_SECRET, WEBHOOK_SECRET_BYTES) \
+    F(X, 15, number, old_ms,     NULL) \
+    F(X, 16, number, version,    NULL)
+#define ADMIN_WEBHOOK_STORED(F, X) \
+    F(X, 32, text,   headers,    "headers",   AS_HEADERS, ON_WRITE | IS_SECRET, \
+        WEBHOOK_HEADERS_BYTES_MAX, .valid = webhook_headers_valid)
+
+/* The columns after the number are those of struct admin_resource from `role` on. Two bodies are
+ * closed, because a misspelt `directory` would give access to every customer. */
+#define ADMIN_TYPES(M) \
+    M(ADMIN_DIRECTORY, admin_directory,  directory, 1, TOKEN_ADMIN, false, \
+        ON_WRITE | ON_DELETE | ON_LOAD) \
+    M(ADMIN_TOKEN,     admin_token,      token,     2, TOKEN_SETUP, true, ON_CREATE | ON_DELETE) \
+    M(ADMIN_WEBHOOK,   webhook_endpoint, webhook,   3, TOKEN_ADMIN, true, \
+        ON_WRITE | ON_DELETE | ON_ROTATE | ON_TEST | ON_SEEK)
+
+#define ADMIN_TYPE_number uint64_t
+#define ADMIN_TYPE_text   struct bytes
+#define ADMIN_TYPE_hex    struct bytes
+#define ADMIN_MEMBER(X, tag, type, name, ...)   ADMIN_TYPE_##type name;
+#define ADMIN_TAG(TYPE, tag, type, name, ...)   TYPE##_##name = (tag),
+#define ADMIN_COLUMN(V, tag, type, name, ...)   V(type, name)
+#define ADMIN_STRUCT(TYPE, tag, ...) \
+    struct tag { TYPE##_FIELDS(ADMIN_MEMBER, TYPE) }; enum { TYPE##_FIELDS(ADMIN_TAG, TYPE) };
+/* clang-format on */
+
+ADMIN_TYPES(ADMIN_STRUCT)
+enum admin_type { ADMIN_TYPES(SCHEMA_FAMILY_ENUM) };
+
+/* An object has the fields that are not 0 or empty, and those in `sets`. It borrows its bytes. */
+struct admin_object {
+    enum admin_type type;
+    uint64_t sets; /* for example ADMIN_BIT(ADMIN_DIRECTORY_frozen) */
+    union {
+        ADMIN_TYPES(SCHEMA_FAMILY_ARM)
+    };
+};
+#define ADMIN_BIT(tag) (UINT64_C(1) << (tag))
+/* All arms of the union begin where the first does. */
+#define ADMIN_CELL(type, object, field) \
+    (*(type *)(void *)((char *)&(object)->directory + (field)->offset))
+#define ADMIN_NUMBER(object, field) ADMIN_CELL(uint64_t, object, field)
+#define ADMIN_BYTES(object, field)  ADMIN_CELL(struct bytes, object, field)
+
+struct admin_resource {
+    const char *noun;
+    struct admin_field fields[ADMIN_TAGS]; /* by tag */
+    uint8_t order[ADMIN_TAGS + 1];         /* the tags of the rows, and then ADMIN_TAGS */
+    enum token_role role;                  /* that a command needs */
+    bool is_closed;                        /* A body with an unknown member is refused. */
+    unsigned verbs;
+};
+/* Returns NULL if there is no such type. */
+const struct admin_resource *admin_resource(unsigned type);
+/* Returns an object without fields. */
+struct admin_object admin_empty(enum admin_type type);
+
+/* These return sets of tags: those that the object has, and those with any bit of `use`. */
+uint64_t admin_tags(const struct admin_object *object);
+uint64_t admin_tags_for(enum admin_type type, unsigned use);
+bool admin_has(const struct admin_object *object, unsigned tag);
+/* Removes all other fields from the object. */
+void admin_keep(struct admin_object *object, uint64_t tags);
+bool admin_is_empty(const struct admin_object *object, const struct admin_field *field);
+/* Returns true if `object` has the same value in each field that `like` has. */
+bool admin_matches(const struct admin_object *object, const struct admin_object *like);
+
+bool admin_field_valid(const struct admin_object *object, const struct admin_field *field);
+/* Checks the fields that the object has, and those of `needed` that are required. */
+bool admin_values_valid(const struct admin_object *object, uint64_t needed);
+bool admin_command_valid(unsigned verb, const struct admin_object *wanted);
+/* Returns NULL, or why a token's role and directory do not go together. */
+const char *admin_token_fault(const struct admin_token *token);
+
+#define SCHEMA_TYPE_admin_object struct admin_object
+void put_admin_object(struct writer *out, struct admin_object object);
+struct admin_object get_admin_object(struct reader *in);
+void print_admin_object(struct writer *out, const char *name, struct admin_object object);
+
+#endif
