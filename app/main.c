@@ -13,6 +13,7 @@
 #include "app/http/route.h"
 #include "app/fastcgi/supervisor.h"
 #include "app/api/feeds/watchers.h"
+#include "raft/sys/clock.h"
 #include "raft/sys/log.h"
 #include "raft/sys/signals.h"
 #include "raft/sys/streams.h"
@@ -26,10 +27,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define LISTEN_FD            STDIN_FILENO /* FastCGI's contract: FCGI_LISTENSOCK_FILENO */
-#define DESCRIPTORS_WANTED   65536u
-#define BEAT_MS              1000u
-#define LIGHT_USER_BYTES_MAX (1u << 20)
+#define LISTEN_FD          STDIN_FILENO /* FastCGI's contract: FCGI_LISTENSOCK_FILENO */
+#define DESCRIPTORS_WANTED 65536u
+#define BEAT_MS            1000u
 
 static struct access who_may; /* the parent's, of which each worker begins with a copy */
 
@@ -107,9 +107,31 @@ static const char *detail_of_nothing(const struct route *route)
            "of the API at /openapi.json, and the console at /console/";
 }
 
-static void load_body(struct exchange *x)
+static bool is_long(const struct request *request)
 {
-    fastcgi_load_body(x->connection);
+    return request->body.len + request->query.len > PACING_LONG_BYTES;
+}
+
+static void on_turn(struct paced *paced, bool is_late)
+{
+    struct exchange *x = CONTAINER_OF(paced, struct exchange, paced);
+    if (is_late)
+        respond_refusal(x, node_refusal_of(CALL_LIMIT));
+    else if (paced->is_large)
+        fastcgi_load_body(x->connection);
+    else
+        route_find(x->request.method, x->request.path).handler(x);
+}
+
+/* An unchecked request is charged to no directory, because anybody can name one. */
+static void pace(struct exchange *x, bool is_large)
+{
+    x->paced.step = on_turn;
+    x->paced.is_large = is_large;
+    x->paced.item.since_ms = clock_ms();
+    pacing_run(&x->service->pacing,
+               x->unchecked ? bytes_of_text(FAIR_UNCHECKED) : exchange_account(x), &x->paced,
+               &x->request.body, clock_ms() + (is_large ? PACING_LARGE_WAIT_MS : FAIR_WAIT_MS));
 }
 
 /* Answers a request whose sender may ask. */
@@ -127,11 +149,15 @@ static void dispatch(struct exchange *x, struct route route)
     switch (route.kind) {
     case ROUTE_HANDLER:
         if (route.large && fastcgi_body_is_unread(x->connection))
-            pacing_run(x, load_body);
+            pace(x, true);
         else if (x->request.too_big && !reads_body(x->request.method))
             respond_too_big(x);
-        else if (reads_body(x->request.method) || exchange_knows_query(x, route.parameters))
-            pacing_run(x, route.handler);
+        else if (!reads_body(x->request.method) && !exchange_knows_query(x, route.parameters))
+            return;
+        else if (is_long(&x->request))
+            pace(x, false);
+        else
+            route.handler(x);
         return;
     case ROUTE_OPTIONS:
         if (exchange_knows_query(x, route.parameters))
@@ -171,14 +197,12 @@ static void on_authorized(struct node_call *call, const struct node_answer *answ
         respond_denial(x, answer->denied->index, answer->denied->denial);
 }
 
-/*
- * Returns true if a large body counts as the one that its directory may have under way. A user that
- * only its `groups` make large compiles to one small entry, so a provider may send several at once.
- * nginx limits how many bodies of a known length one token has under way.
- */
-static bool needs_seat(const struct request *request)
+/* A request that may have to wait is checked first, so that it waits in its own account. */
+static bool may_wait(const struct exchange *x)
 {
-    return request->types != 1u << ITEM_USER || request->length > LIGHT_USER_BYTES_MAX;
+    const struct pacing *pacing = &x->service->pacing;
+    return is_long(&x->request) && (pacing_would_wait(pacing, bytes_of_text(FAIR_UNCHECKED)) ||
+                                    pacing_would_wait(pacing, exchange_account(x)));
 }
 
 /* Lets the node decide about the request's replicated token and its directory. */
@@ -188,18 +212,17 @@ static void authorize(struct exchange *x, struct route route)
     bool asks =
         route.kind == ROUTE_HANDLER && !route.constant && (route.in_directory || route.guarded);
     bool loads = route.large && fastcgi_body_is_unread(x->connection);
-    if (asks && !loads && !x->request.probe && !pacing_needs_check(x)) {
+    if (asks && !loads && !x->request.probe && !may_wait(x)) {
         x->unchecked = true;
         dispatch(x, route);
         return;
     }
     if (!asks) /* The body ends with this call, and no such handler reads it. */
         x->request.body = bytes_of_text("");
-    if (!pacing_keep_body(x))
-        return;
-    if (loads && needs_seat(&x->request))
-        x->seat = node_client_seat(x->service->node);
-    exchange_authorize(x, !asks, on_authorized);
+    if (pacing_keep(&x->paced, &x->request.body))
+        exchange_authorize(x, !asks, on_authorized);
+    else
+        respond_refused(x, "the worker has no memory");
 }
 
 /* Every provider sends a token. A client without one keeps the errors of the plain API. */
@@ -227,6 +250,7 @@ static void serve(struct exchange *x)
     x->request.astray = route.astray && may_be_provider(&x->request);
     x->request.large = route.large;
     x->request.oauth = route.oauth;
+    x->in_directory = route.in_directory;
     x->takes_link = route.takes_link;
     if (route.scim &&
         !x->request.probe) /* A provider with a wrong token shows in the metrics of its endpoint. */
@@ -380,7 +404,7 @@ static int worker_init(struct worker *worker, const struct options *options)
                                           &worker->service.node);
     error = error != 0 ? error
                        : watchers_open(&worker->loop, worker->service.node, worker->service.slot,
-                                       &worker->service.watchers);
+                                       &worker->service.pacing, &worker->service.watchers);
     if (error == 0 &&
         (worker->service.notes = notes_open(&worker->loop, worker->service.node)) == NULL)
         error = -ENOMEM;

@@ -49,6 +49,7 @@ struct connection {
     int polled; /* what `poll` is armed for */
     enum connection_state state;
     bool too_big; /* the request's body is over the limit, and not all read */
+    bool has_written;
     FCGX_Request request;
     uint64_t give_up_ms; /* unless it is IDLE or SERVING: when the wait ends */
     uint8_t *part;       /* GATHERING, or while it is too_big: the request's bytes so far */
@@ -216,6 +217,7 @@ static void serve(struct connection *c, int source_fd, bool too_big)
     if (too_big)
         arm(c, UV_DISCONNECT);
     set_state(c, CONNECTION_SERVING);
+    c->has_written = false;
     f->events.on_request(c->exchange);
     loan_end(f->in, f->body.len);
 }
@@ -545,7 +547,13 @@ bool fastcgi_write(struct connection *c, struct bytes bytes)
 {
     assert(c->state == CONNECTION_SERVING && bytes.len <= FASTCGI_WRITE_BYTES_MAX);
     int len = (int)bytes.len;
+    c->has_written = true;
     return FCGX_PutStr((const char *)bytes.at, len, c->request.out) == len;
+}
+
+bool fastcgi_has_written(const struct connection *c)
+{
+    return c->has_written;
 }
 
 bool fastcgi_has_room(const struct connection *c)

@@ -81,6 +81,9 @@ char **fastcgi_environment(const struct connection *connection);
 /* The body, valid until on_request returns. -EMSGSIZE: it is over REQUEST_BODY_BYTES_MAX. */
 NODISCARD int fastcgi_body(const struct connection *connection, struct bytes *ret_body);
 
+/* Returns true if a part of the response has been written. */
+bool fastcgi_has_written(const struct connection *connection);
+
 /* Returns true if the server is sending a body over REQUEST_BODY_BYTES_MAX, which is not read. */
 bool fastcgi_body_is_unread(const struct connection *connection);
 /* Reads such a body, up to REQUEST_LARGE_BYTES_MAX. on_body or on_hangup is called later. */

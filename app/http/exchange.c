@@ -3,6 +3,7 @@
 #include "app/http/route.h"
 #include "app/http/unknown_parameters.h"
 #include "raft/base/loan.h"
+#include "raft/sys/clock.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -243,8 +244,7 @@ void exchange_authorize(struct exchange *x, bool fresh,
                                                                  : TOKEN_NONE),
                       .global = x->role == TOKEN_ADMIN || scope_is_all(x->target),
                       .fresh = fresh,
-                      .scope = x->target,
-                      .seat = x->seat},
+                      .scope = x->target},
     };
     exchange_ask(x, on_answer);
 }
@@ -261,6 +261,34 @@ static void on_checked(struct node_call *call, const struct token_info *token)
     put_u8(&directory, 0);
 }
 
+struct bytes exchange_account(const struct exchange *x)
+{
+    if (x->noted.directory[0] != '\0') /* Its token is a customer's. */
+        return bytes_of_text(x->noted.directory);
+    if (x->role == TOKEN_ADMIN || scope_is_all(x->target))
+        return bytes_of_text(FAIR_ADMIN);
+    if (!x->in_directory)
+        return bytes_of_text(FAIR_UNCHECKED);
+    return x->target.directory.len > 0 ? x->target.directory : bytes_of_text(DIRECTORY_DEFAULT);
+}
+
+/* Until a response has its head, the oldest request goes first, so that some of too many finish.
+ * A write, or a response that has begun, cannot be refused, so it is rendered when it is late. */
+static void on_items(struct node_call *call, const struct node_answer *answer)
+{
+    struct exchange *x = exchange_of(call);
+    bool has_head = fastcgi_has_written(x->connection);
+    uint64_t now_ms = clock_ms(), until_ms = now_ms + FAIR_WAIT_MS;
+    uint64_t since_ms = has_head ? now_ms : now_ms - (uv_hrtime() - x->began_ns) / 1000000;
+    if (!has_head && (x->has_items || until_ms > since_ms + REPLY_HEAD_MS))
+        until_ms = since_ms + REPLY_HEAD_MS;
+    x->has_items = true;
+    x->paced.call = call;
+    x->paced.refuser = has_head || call->ask.kind == CALL_WRITE ? NULL : x->service->node;
+    x->paced.item.since_ms = since_ms;
+    pacing_render(&x->service->pacing, exchange_account(x), &x->paced, answer, until_ms);
+}
+
 struct exchange *exchange_of(struct node_call *call)
 {
     return CONTAINER_OF(call, struct exchange, call);
@@ -275,6 +303,7 @@ struct exchange *exchange_open(struct service *service, struct connection *conne
         x->service = service;
         x->connection = connection;
         x->call.on_checked = on_checked;
+        x->call.on_items = on_items;
     }
     return x;
 }
@@ -298,6 +327,7 @@ void exchange_began(struct exchange *x)
     assert(x->sender == NULL);
     x->began_ns = uv_hrtime();
     x->route = ROUTE_ELSEWHERE;
+    x->has_items = false;
     x->noted.token = x->noted.status = 0;
     x->noted.directory[0] = x->noted.subject[0] = '\0';
     counts_begin(x->service->slot);
@@ -311,8 +341,6 @@ void exchange_ended(struct exchange *x, unsigned status)
         x->service->compiling = NULL;
     x->unchecked = false;
     pacing_leave(&x->service->pacing, &x->paced);
-    free(x->paced.body);
-    x->paced.body = NULL;
     free(x->held);
     x->held = NULL;
     free(x->long_command);
@@ -321,8 +349,6 @@ void exchange_ended(struct exchange *x, unsigned status)
         x->service->staged_bytes -= x->staged_bytes;
     free(x->staged);
     x->staged = NULL;
-    node_client_unseat(x->service->node, x->seat);
-    x->seat = 0;
     if (x->began_ns == 0)
         return;
     const struct counts_request request = {
@@ -332,6 +358,9 @@ void exchange_ended(struct exchange *x, unsigned status)
         .took_ns = uv_hrtime() - x->began_ns,
     };
     x->began_ns = 0;
+    bool was_served = status / 100 == 2 || status == 304 || (status == 404 && x->noted.token != 0);
+    if (was_served && (x->in_directory || x->role == TOKEN_ADMIN))
+        pacing_ask(&x->service->pacing, exchange_account(x));
     notes_take(x->service->notes, x, status);
     counts_end(x->service->slot, &request);
     loan_end(x->tags, sizeof(x->tags));

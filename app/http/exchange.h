@@ -58,11 +58,12 @@ struct exchange {
     uint8_t *long_command;      /* owned: a command that does not fit into `command`, or NULL */
     struct staged *staged;      /* owned: a command that does not fit into one entry, or NULL */
     size_t staged_bytes;        /* the size of that allocation */
-    uint64_t seat;              /* under which the node counts this large write, or 0 */
     struct access_scope scope;  /* whose request it is */
     struct scope target;        /* its directory and replicated token, for calls to the node */
     enum token_role role;       /* the role that it needs */
     bool takes_link;            /* A set-up link may ask too. */
+    bool in_directory;          /* Its route belongs to a directory. */
+    bool has_items;             /* The node has sent a first chunk. */
     struct noted noted;
     struct paced paced;
     struct preconditions conditions; /* borrowed from `tags` */
@@ -109,6 +110,8 @@ struct node_refusal exchange_try_ask(struct exchange *x,
 /* Asks the node whether x->target has x->role. See CALL_AUTHORIZE_FIELDS for `fresh`. */
 void exchange_authorize(struct exchange *x, bool fresh,
                         void (*on_answer)(struct node_call *, const struct node_answer *));
+/* Returns the name of the account that the request counts for: base/fair.h. */
+struct bytes exchange_account(const struct exchange *x);
 /* The exchange that a call belongs to. */
 struct exchange *exchange_of(struct node_call *call);
 

@@ -1,131 +1,163 @@
 #include "app/http/pacing.h"
 
-#include "app/fastcgi/fcgi_request.h"
-#include "app/http/exchange.h"
-#include "raft/base/siphash.h"
 #include "raft/sys/clock.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define MS_NS UINT64_C(1000000)
-/* How often the requests that wait are considered. */
-#define TICK_MS 5u
-/* Requests that came together are refused this far apart, so that they do not return together. */
-#define SPREAD_MS 12u
+static void on_idle(uv_idle_t *idle);
 
 int pacing_init(struct pacing *pacing, uv_loop_t *loop)
 {
-    TAILQ_INIT(&pacing->waiting);
-    return uv_timer_init(loop, &pacing->timer);
+    fair_init(&pacing->steps, sizeof(struct fair_account));
+    fair_init(&pacing->bodies, sizeof(struct fair_account));
+    return uv_idle_init(loop, &pacing->idle) | uv_timer_init(loop, &pacing->timer);
 }
 
-static bool is_large(const struct request *request)
+void pacing_ask(struct pacing *pacing, struct bytes name)
 {
-    return request->large && (request->too_big || request->body.len > REQUEST_BODY_BYTES_MAX);
+    uint64_t now_ms = clock_ms();
+    fair_ask_as(&pacing->steps, name, now_ms);
+    fair_ask_as(&pacing->bodies, name, now_ms);
 }
 
-static bool is_long(const struct request *request)
+void pacing_charge_body(struct pacing *pacing, struct bytes name, uint64_t spent_ns)
 {
-    return request->body.len + request->query.len > PACING_LONG_BYTES || is_large(request);
-}
-
-struct pacing_account *pacing_account_of(const struct exchange *x)
-{
-    struct bytes name = x->target.directory;
-    uint64_t hash =
-        siphash((struct siphash_key){0}, name.len > 0 ? name : bytes_of_text(DIRECTORY_DEFAULT));
-    return &x->service->pacing.accounts[is_large(&x->request)][hash % PACING_ACCOUNTS];
-}
-
-static bool is_in_debt(const struct pacing_account *account)
-{
-    return account->paid_ns > clock_ns() + PACING_BURST_MS * MS_NS;
-}
-
-static bool must_wait(const struct pacing_account *account)
-{
-    return account->waiting > 0 || is_in_debt(account);
-}
-
-void pacing_charge(struct pacing_account *account, uint64_t spent_ns)
-{
-    if (spent_ns <= PACING_FREE_NS)
+    struct fair_account *account = fair_open(&pacing->bodies, name, clock_ms());
+    if (account == NULL)
         return;
-    uint64_t now_ns = clock_ns(), most_ns = now_ns + PACING_DEBT_MS * MS_NS;
-    uint64_t paid_ns = account->paid_ns > now_ns ? account->paid_ns : now_ns;
-    paid_ns += (PACING_PART + account->waiting) * (spent_ns - PACING_FREE_NS);
-    account->paid_ns = paid_ns < most_ns ? paid_ns : most_ns;
+    fair_charge(&pacing->bodies, account, spent_ns, clock_ms());
+    fair_close(&pacing->bodies, account);
 }
 
-bool pacing_needs_check(const struct exchange *x)
+bool pacing_would_wait(const struct pacing *pacing, struct bytes name)
 {
-    return is_long(&x->request) &&
-           (is_in_debt(&x->service->pacing.unchecked) || must_wait(pacing_account_of(x)));
+    const struct fair_account *account = fair_find(&pacing->steps, name);
+    return pacing->yields ||
+           (account != NULL && (account->queued > 0 || fair_held_ms(account, clock_ms()) > 0));
 }
 
-bool pacing_keep_body(struct exchange *x)
+bool pacing_keep(struct paced *paced, struct bytes *input)
 {
-    struct bytes *body = &x->request.body;
-    if (x->paced.body != NULL || body->len == 0)
+    if (input->len == 0 || input->at == paced->input)
         return true;
-    if ((x->paced.body = malloc(body->len)) == NULL) {
-        respond_refused(x, "the worker has no memory");
-        return false;
-    }
-    body->at = memcpy(x->paced.body, body->at, body->len);
-    return true;
+    free(paced->input);
+    if ((paced->input = malloc(input->len)) != NULL)
+        input->at = memcpy(paced->input, input->at, input->len);
+    return paced->input != NULL;
 }
 
-/* The handler may end the request, so `x` is not used after it. */
-static void run(struct exchange *x, struct pacing_account *account)
+/* Takes over the open account. The step may end the request, so `paced` is not used after it. */
+static void run(struct pacing *pacing, struct fair_account *account, struct paced *paced,
+                bool is_late)
 {
-    uint8_t *body = x->paced.body;
-    x->paced.body = NULL;
-    uint64_t began_ns = clock_thread_ns();
-    x->paced.handler(x);
-    pacing_charge(account, clock_thread_ns() - began_ns);
-    free(body);
-}
-
-static void on_tick(uv_timer_t *timer)
-{
-    struct pacing *pacing = CONTAINER_OF(timer, struct pacing, timer);
-    for (struct paced *paced = TAILQ_FIRST(&pacing->waiting), *next; paced != NULL; paced = next) {
-        next = TAILQ_NEXT(paced, link);
-        struct exchange *x = CONTAINER_OF(paced, struct exchange, paced);
-        struct pacing_account *account = paced->account;
-        if (!is_in_debt(account)) {
-            pacing_leave(pacing, paced);
-            run(x, account);
-        } else if (uv_now(timer->loop) >= paced->until_ms) {
-            respond_refusal(x, node_refusal_of(CALL_LIMIT));
-        }
-    }
-    if (TAILQ_EMPTY(&pacing->waiting))
-        (void)uv_timer_stop(timer);
-}
-
-void pacing_run(struct exchange *x, void (*handler)(struct exchange *x))
-{
-    struct pacing *pacing = &x->service->pacing;
-    if (!is_long(&x->request)) {
-        handler(x);
+    if (paced->is_large && !is_late) { /* rule 3 */
+        paced->blocked = account;
+        account->is_blocked = true;
+        paced->step(paced, false);
         return;
     }
-    struct pacing_account *account = x->unchecked ? &pacing->unchecked : pacing_account_of(x);
-    x->paced.handler = handler;
-    if (x->unchecked || !must_wait(account)) {
-        run(x, account);
-    } else if (account->waiting == PACING_WAITING_MAX) {
-        respond_refusal(x, node_refusal_of(CALL_LIMIT));
-    } else if (pacing_keep_body(x)) {
-        x->paced.account = account;
-        x->paced.until_ms = uv_now(x->service->loop) + account->waiting * SPREAD_MS +
-                            (is_large(&x->request) ? PACING_LARGE_WAIT_MS : PACING_WAIT_MS);
-        account->waiting++;
-        TAILQ_INSERT_TAIL(&pacing->waiting, &x->paced, link);
-        if (!uv_is_active((uv_handle_t *)&pacing->timer))
-            (void)uv_timer_start(&pacing->timer, on_tick, TICK_MS, TICK_MS);
+    struct fair *fair = paced->is_large ? &pacing->bodies : &pacing->steps;
+    uint8_t *input = paced->input;
+    paced->input = NULL;
+    uint64_t began_ns = clock_thread_ns();
+    paced->step(paced, is_late);
+    uint64_t spent_ns = clock_thread_ns() - began_ns;
+    free(input);
+    fair_charge(fair, account, spent_ns, clock_ms());
+    fair_close(fair, account);
+    if (spent_ns > FAIR_TURN_WORK) {
+        pacing->yields = true;
+        (void)uv_idle_start(&pacing->idle, on_idle);
     }
+}
+
+static void serve(struct pacing *pacing, struct fair *fair)
+{
+    for (struct fair_item *item; !pacing->yields && (item = fair_next(fair, clock_ms())) != NULL;) {
+        struct fair_account *account = fair_open(fair, item->account->name, clock_ms());
+        fair_remove(fair, item);
+        run(pacing, account, CONTAINER_OF(item, struct paced, item), clock_ms() >= item->until_ms);
+    }
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    (void)uv_idle_start(&CONTAINER_OF(timer, struct pacing, timer)->idle, on_idle);
+}
+
+static void on_idle(uv_idle_t *idle)
+{
+    struct pacing *pacing = CONTAINER_OF(idle, struct pacing, idle);
+    pacing->yields = false;
+    serve(pacing, &pacing->bodies);
+    serve(pacing, &pacing->steps);
+    if (pacing->yields)
+        return;
+    uint64_t steps_ms = fair_wait_ms(&pacing->steps, clock_ms());
+    uint64_t bodies_ms = fair_wait_ms(&pacing->bodies, clock_ms());
+    (void)uv_idle_stop(idle);
+    (void)uv_timer_start(&pacing->timer, on_timer, steps_ms < bodies_ms ? steps_ms : bodies_ms, 0);
+}
+
+void pacing_run(struct pacing *pacing, struct bytes name, struct paced *paced, struct bytes *input,
+                uint64_t until_ms)
+{
+    struct fair *fair = paced->is_large ? &pacing->bodies : &pacing->steps;
+    struct fair_account *account = fair_open(fair, name, clock_ms());
+    if (account == NULL) {
+        paced->step(paced, true);
+    } else if (!paced->is_large && !pacing_would_wait(pacing, name)) {
+        run(pacing, account, paced, false);
+    } else if (account->queued == PACING_WAITING_MAX || !pacing_keep(paced, input)) {
+        run(pacing, account, paced, true);
+    } else {
+        fair_push(fair, account, &paced->item, until_ms);
+        fair_close(fair, account);
+        (void)uv_idle_start(&pacing->idle, on_idle);
+    }
+}
+
+static void render(struct paced *paced, bool is_late)
+{
+    if (is_late && paced->refuser != NULL) {
+        node_client_cancel(paced->refuser, paced->call);
+        paced->answer = (struct node_answer){NODE_REFUSED, .refused = node_refusal_of(CALL_LIMIT)};
+    }
+    struct paced copy = *paced; /* on_answer may free `paced`. */
+    if (copy.answer.kind == NODE_USERS)
+        copy.answer.users = &copy.users;
+    else if (copy.answer.kind == NODE_CHANGES)
+        copy.answer.changes = &copy.changes;
+    copy.call->on_answer(copy.call, &copy.answer);
+}
+
+void pacing_render(struct pacing *pacing, struct bytes name, struct paced *paced,
+                   const struct node_answer *answer, uint64_t until_ms)
+{
+    bool of_users = answer->kind == NODE_USERS;
+    if (of_users)
+        paced->users = *answer->users;
+    else
+        paced->changes = *answer->changes;
+    struct bytes *input = of_users ? &paced->users.users : &paced->changes.changes;
+    paced->answer.kind = answer->kind;
+    paced->step = render;
+    paced->is_large = false;
+    if (input->len > PACING_LONG_BYTES)
+        pacing_run(pacing, name, paced, input, until_ms);
+    else
+        paced->call->on_answer(paced->call, answer);
+}
+
+void pacing_leave(struct pacing *pacing, struct paced *paced)
+{
+    fair_remove(paced->is_large ? &pacing->bodies : &pacing->steps, &paced->item);
+    if (paced->blocked != NULL) {
+        paced->blocked->is_blocked = false;
+        fair_close(&pacing->bodies, paced->blocked);
+        (void)uv_idle_start(&pacing->idle, on_idle);
+    }
+    free(paced->input);
+    *paced = (struct paced){0};
 }

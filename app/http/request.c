@@ -202,7 +202,6 @@ const char *request_read(char **environment, struct bytes body, bool too_big,
     if (!too_big)
         request.body = body;
     request.too_big = too_big;
-    request.length = declared_length(values[CONTENT_LENGTH], SIZE_MAX);
     request.probe = values[HTTP_ROLLCALL_PROBE] != NULL;
     request.crowded = value_of(values[REQUEST_CROWDED]).len > 0;
     request.elsewhere = value_of(values[REQUEST_ELSEWHERE]).len > 0;

@@ -48,7 +48,6 @@ struct request {
     const char *last_event_id;   /* of a client whose event stream was interrupted; NULL for none */
     const char *idempotency_key; /* as it was sent; NULL for none */
     struct bytes body;
-    size_t length;  /* its Content-Length; SIZE_MAX if it has none */
     bool too_big;   /* the body, or its Content-Length, is over the limit; `body` is empty */
     bool forwarded; /* with Forwarded or X-Forwarded-*: it came through a proxy */
     bool partial;   /* with Content-Range */

@@ -90,10 +90,16 @@ static void close_call(struct node_client *client, struct node_call *call)
     client->free_slots[client->open] = slot;
 }
 
+static void deliver(struct node_call *call, const struct node_answer *answer)
+{
+    bool has_items = answer->kind == NODE_USERS || answer->kind == NODE_CHANGES;
+    (has_items && call->on_items != NULL ? call->on_items : call->on_answer)(call, answer);
+}
+
 static void end_call(struct node_client *client, struct node_call *call, struct node_answer answer)
 {
     close_call(client, call);
-    call->on_answer(call, &answer);
+    deliver(call, &answer);
 }
 
 struct node_refusal node_refusal_of(uint8_t reason)
@@ -283,7 +289,7 @@ static void on_users(struct node_client *client, const struct call_users *users)
     call->state = NODE_CALL_PAUSED;
     set_waiting(client, call, false);
     call->in_stream = true;
-    call->on_answer(call, &answer);
+    deliver(call, &answer);
 }
 
 /* An answer that ends its call, if the call is open and of the kind that is so answered. */
@@ -310,7 +316,7 @@ static void on_written(struct node_client *client, const struct call_written *wr
     } else {
         call->in_doubt = false;
         call->in_stream = true;
-        call->on_answer(call, &answer);
+        deliver(call, &answer);
     }
 }
 

@@ -238,7 +238,8 @@ struct compiling {
     uv_work_t work;
     struct service *service;
     struct fastcgi *lender;
-    struct pacing_account *account;
+    uint8_t account[DIRECTORY_NAME_BYTES_MAX];
+    struct writer name; /* of that account */
     uint64_t spent_ns;
 };
 
@@ -278,7 +279,7 @@ static void on_compiled(uv_work_t *work, int status)
 {
     struct compiling *c = CONTAINER_OF(work, struct compiling, work);
     assert(status == 0); /* It is never cancelled. */
-    pacing_charge(c->account, c->spent_ns);
+    pacing_charge_body(&c->service->pacing, writer_bytes(&c->name), c->spent_ns);
     submit(c->service->compiling, c);
     c->service->compiling = NULL;
     fastcgi_return_body(c->lender);
@@ -289,7 +290,8 @@ static void compile_aside(struct exchange *x, const struct compiling *write)
     static struct compiling aside; /* A worker has one large body at a time. */
     aside = *write;
     aside.service = x->service;
-    aside.account = pacing_account_of(x);
+    aside.name = writer_of(aside.account, sizeof(aside.account));
+    put_raw(&aside.name, exchange_account(x));
     aside.lender = fastcgi_borrow_body(x->connection);
     x->service->compiling = x;
     int error = uv_queue_work(x->service->loop, &aside.work, compile_on_thread, on_compiled);

@@ -272,7 +272,7 @@ static bool fill(struct exchange *x)
 }
 
 /* Returns true if the head of a read's reply would come after nginx has given up, provided that the
- * next chunk takes as long as the last. A directory's rests at the node cause that. */
+ * next chunk takes as long as the last. A directory's holds cause that. */
 static bool is_too_late(struct exchange *x)
 {
     struct scim_reply *r = x->scim;

@@ -17,8 +17,6 @@
 #define REPLY_PARAMETERS_BYTES_MAX (16u << 10)
 /* Text is sent when there is this much. */
 #define REPLY_PIECE_BYTES (32u << 10)
-/* A read that has nothing to send by then gets 429. nginx waits 6 s, and would answer 504. */
-#define REPLY_HEAD_MS 5500u
 
 /* The request owns it, as x->scim, from reply_open until it ends. */
 struct scim_reply {

@@ -199,8 +199,8 @@
 /*
  * May this scope do what needs `role` (enum token_role), in its directory or, if `global`, outside
  * all? A node denies only in a state as fresh as a linearizable LIST asks for. It grants from what
- * it has applied, unless `fresh` is 1. The answer is GRANTED, DENIED or REFUSED. With a
- * `seat` (see FOLLOW), the node counts one large write in the directory until a DROP of the seat.
+ * it has applied, unless `fresh` is 1. The answer is GRANTED, DENIED or REFUSED.
+ * Only older workers send `seat`, and the node ignores it.
  */
 #define CALL_AUTHORIZE_FIELDS(F) \
     F(u64, call) F(u8, role) F(u8, global) F(u8, fresh) F(scope, scope) F(seat, seat)

@@ -2,6 +2,7 @@
 
 #include "app/http/exchange.h"
 #include "raft/base/loan.h"
+#include "raft/sys/clock.h"
 #include "raft/sys/log.h"
 
 #include <errno.h>
@@ -74,6 +75,7 @@ struct audience {
     uint64_t index;       /* the newest state heard of */
     uint64_t seat;
     struct node_call call;
+    struct paced paced;
     uv_timer_t again;
     struct scope scope; /* borrows from `packed` */
     uint8_t packed[SCOPE_BYTES_MAX];
@@ -83,6 +85,7 @@ struct watchers {
     uv_loop_t *loop;
     struct node_client *node;
     struct counts_slot *slot;
+    struct pacing *pacing;
     TAILQ_HEAD(, audience) audiences; /* those without a seat come first */
     uint32_t count;
     bool stopped;
@@ -155,6 +158,7 @@ static void dissolve(struct audience *a)
     TAILQ_REMOVE(&a->all->audiences, a, link);
     uv_close((uv_handle_t *)&a->again, on_audience_closed);
     node_client_cancel(a->all->node, &a->call);
+    pacing_leave(a->all->pacing, &a->paced);
     node_client_unseat(a->all->node, a->seat);
 }
 
@@ -435,6 +439,14 @@ static void on_answer(struct node_call *call, const struct node_answer *given)
         uv_timer_start(&a->again, on_again, pause_ms, 0);
 }
 
+/* A customer's watchers share no audience, so a change is rendered for each of them. */
+static void on_items(struct node_call *call, const struct node_answer *given)
+{
+    struct audience *a = CONTAINER_OF(call, struct audience, call);
+    a->paced = (struct paced){.item.since_ms = clock_ms(), .call = call};
+    pacing_render(a->all->pacing, a->scope.directory, &a->paced, given, UINT64_MAX);
+}
+
 static void ask(struct audience *a)
 {
     if (a->call.state != NODE_CALL_CLOSED)
@@ -454,6 +466,7 @@ static void ask(struct audience *a)
                    .seat = a->seat},
     };
     a->call.on_answer = on_answer;
+    a->call.on_items = a->seat != 0 && !scope_is_all(a->scope) ? on_items : NULL;
     if (node_client_ask(a->all->node, &a->call) != 0)
         uv_timer_start(&a->again, on_again, AGAIN_MS, 0);
 }
@@ -503,7 +516,7 @@ static struct audience *audience_for(struct watchers *all, struct bytes packed, 
 /* --- the calls of this module ----------------------------------------------------------------- */
 
 int watchers_open(uv_loop_t *loop, struct node_client *node, struct counts_slot *slot,
-                  struct watchers **ret_watchers)
+                  struct pacing *pacing, struct watchers **ret_watchers)
 {
     struct watchers *all = calloc(1, sizeof(*all));
     if (all == NULL)
@@ -511,6 +524,7 @@ int watchers_open(uv_loop_t *loop, struct node_client *node, struct counts_slot 
     all->loop = loop;
     all->node = node;
     all->slot = slot;
+    all->pacing = pacing;
     TAILQ_INIT(&all->audiences);
     int error = uv_timer_init(loop, &all->tick);
     assert(error == 0);

@@ -23,7 +23,7 @@
 
 #include "app/api/feeds/changes.h"
 #include "app/http/counts.h"
-#include "app/node/node_client.h"
+#include "app/http/pacing.h"
 #include "raft/base/token.h"
 
 /* Of one worker. */
@@ -33,7 +33,7 @@ struct watchers;
 
 /* −errno. */
 NODISCARD int watchers_open(uv_loop_t *loop, struct node_client *node, struct counts_slot *slot,
-                            struct watchers **ret_watchers);
+                            struct pacing *pacing, struct watchers **ret_watchers);
 
 /* False if there are too many, or the worker is stopping. */
 bool watchers_have_room(const struct watchers *watchers);

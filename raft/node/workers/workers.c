@@ -9,8 +9,7 @@ struct workers *workers_new(const struct workers_options *options)
     if (workers == NULL)
         return NULL;
     workers->options = *options;
-    TAILQ_INIT(&workers->turns);
-    TAILQ_INIT(&workers->resting);
+    fair_init(&workers->fair, sizeof(struct share));
     TAILQ_INIT(&workers->scrapes);
     return workers;
 }
@@ -19,7 +18,7 @@ void workers_free(struct workers *workers)
 {
     if (workers == NULL)
         return;
-    workers_end_rests(workers, UINT64_MAX);
+    fair_done(&workers->fair);
     for (uint32_t i = 0; i < WORKERS_MAX; i++)
         free(workers->connection[i]);
     free(workers);

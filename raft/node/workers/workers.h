@@ -23,12 +23,8 @@
 #define WORKERS_REQUESTS_MAX 64u
 #define WORKERS_STREAMS_MAX  64u
 #define WORKERS_SCANS_MAX    4u
-#define WORKERS_LARGE_MAX    1u /* writes whose body is over 64 KiB */
-/* A read waits so long for a scan or a rest to end, which is less than a worker's deadline. */
-#define WORKERS_WAIT_MS 2000u
 
-/* All queries of a turn together stop once they have done so much work, or sent so many bytes. */
-#define WORKERS_TURN_WORK  (256 * WORK_US)
+/* All queries of a turn together stop once they have done FAIR_TURN_WORK, or sent this. */
 #define WORKERS_TURN_BYTES (512u << 10)
 
 /* After so long without a leader, a node no longer accepts replicated tokens by its own state. */

@@ -115,16 +115,23 @@ static void deny(struct open_call *open, uint64_t index, enum denial denial,
 /* Counts a call that is granted for the first time. Returns false if a limit is reached. */
 static bool admit(struct open_call *open)
 {
-    bool authorizes = open->kind == OPEN_AUTHORIZE;
-    if (open->need.global && !authorizes && open->token_directory[0] != '\0') /* A customer asks. */
-        return workers_change_share(open, bytes_of_text(open->token_directory)) &&
-               workers_load(open, LOAD_REQUESTS);
-    if (open->need.global && (open->kind != OPEN_FOLLOW || open->follow.events.revision != 0))
+    if (open->kind == OPEN_AUTHORIZE)
         return true;
-    if (!open->lasts && !authorizes && !workers_load(open, LOAD_REQUESTS))
+    bool is_sender = open->kind == OPEN_FOLLOW && open->follow.events.revision != 0;
+    struct bytes name = workers_account(open->scope.directory);
+    if (open->token_directory[0] != '\0')
+        name = bytes_of_text(open->token_directory);
+    else if (is_sender && open->lasts) /* It waits where entries rouse it. */
+        return workers_change_share(open, name);
+    else if (is_sender || open->kind == OPEN_BACKUP ||
+             (open->need.global && open->kind != OPEN_FOLLOW))
+        return workers_change_share(open, bytes_of_text(FAIR_ADMIN));
+    if (!workers_change_share(open, name) || (!open->lasts && !workers_load(open, LOAD_REQUESTS)))
         return false;
+    if (!open->lasts &&
+        open->kind != OPEN_WRITE) /* Every node counts a write when it is applied. */
+        fair_ask(&open->connection->workers->fair, &open->share->account, clock_ms());
     uint64_t number = open->kind == OPEN_FOLLOW ? open->follow.seat : 0;
-    number = authorizes ? open->authorize.seat : number;
     if (number == 0 || workers_find_call(open->connection, number) != NULL)
         return true;
     struct open_call *seat = malloc(sizeof(*seat));
@@ -132,9 +139,9 @@ static bool admit(struct open_call *open)
         return false;
     *seat =
         (struct open_call){open->connection, .number = number, .lasts = true, .kind = OPEN_SEAT};
-    if (!workers_add_call(seat, open->scope.directory))
+    if (!workers_add_call(seat, name))
         return false;
-    if (workers_load(seat, authorizes ? LOAD_LARGE : LOAD_STREAMS))
+    if (workers_load(seat, LOAD_STREAMS))
         return true;
     workers_close_call(seat);
     return false;
@@ -368,12 +375,14 @@ bool workers_open_call(struct worker_connection *connection, struct frame frame)
         !awaits_format(replica, open)) {
         propose(replica, workers_client(connection, number), open->write);
         free(open);
-    } else if (!workers_add_call(open, open->scope.directory)) {
+    } else if (!workers_add_call(open, bytes_of_text(FAIR_UNCHECKED))) {
         workers_refuse(connection, number, CALL_BUSY);
-    } else if (open->granted) {
+    } else if (!open->granted) {
+        workers_advance(open);
+    } else if (admit(open)) {
         await_state(open, open->stale, open->min_index);
     } else {
-        workers_advance(open);
+        workers_refuse_call(open, CALL_BUSY);
     }
     return true;
 }

@@ -1,8 +1,6 @@
 /* Who asked, and the way back to them. */
 #include "raft/node/workers/workers_state.h"
 
-#define RENDER_FREE_WORK (100 * WORK_US)
-
 struct replica_client workers_client(const struct worker_connection *connection, uint64_t call)
 {
     return (struct replica_client){
@@ -38,24 +36,8 @@ void workers_refuse(struct worker_connection *connection, uint64_t call, enum ca
     workers_send(connection, &answer, 0);
 }
 
-/* Estimates the work of turning packed items into an answer, beyond that of an ordinary request.
- * It depends much more on the number of JSON values and escapes than on their length. */
-static uint64_t render_work(struct bytes items)
-{
-    static const uint8_t extra[256] = {[','] = 100, [':'] = 50, ['['] = 50, ['\\'] = 20};
-    uint64_t work = 0;
-    for (size_t i = 0; i < items.len; i++)
-        work += 2u + extra[items.at[i]] + (items.at[i] >= 0x80 ? 8u : 0u);
-    return work > RENDER_FREE_WORK ? work - RENDER_FREE_WORK : 0;
-}
-
 void workers_answer(struct open_call *open, const struct call *call, size_t variable_bytes)
 {
-    const struct workers *workers = open->connection->workers;
-    if ((call->kind == CALL_USERS || call->kind == CALL_CHANGES) && !open->need.global &&
-        clock_ms() < workers->shared_until_ms)
-        open->share->rendering +=
-            render_work(call->kind == CALL_USERS ? call->users.users : call->changes.changes);
     if (open->owes_grant) {
         struct call grant = {.kind = CALL_GRANTED, .granted = {.call = open->number}};
         grant.granted.token =

@@ -1,46 +1,25 @@
 /* The open calls of all connections, and the shares of their directories: limits and queues. */
 #include "raft/node/workers/workers_state.h"
 
-#include "raft/base/siphash.h"
-
 #include <stdlib.h>
 
 /* --- shares ----------------------------------------------------------------------------------- */
 
-struct share *workers_share(struct workers *workers, struct bytes name, bool make)
+struct bytes workers_account(struct bytes directory)
 {
-    if (bytes_equal(name, bytes_of_text(DIRECTORY_DEFAULT)))
-        name.len = 0;
-    size_t bucket = name.len > 0 ? siphash((struct siphash_key){0}, name) % WORKERS_BUCKETS : 0;
-    struct share *share = LIST_FIRST(&workers->by_name[bucket]);
-    while (share != NULL && !bytes_equal(bytes_of(share->name, share->name_len), name))
-        share = LIST_NEXT(share, by_name);
-    if (share != NULL || !make || (share = malloc(sizeof(*share))) == NULL)
-        return share;
-    *share = (struct share){.name_len = name.len};
-    struct writer out = writer_of(share->name, sizeof(share->name));
-    put_raw(&out, name);
-    TAILQ_INIT(&share->queued);
-    TAILQ_INIT(&share->waiting);
-    LIST_INSERT_HEAD(&workers->by_name[bucket], share, by_name);
-    return share;
-}
-
-void workers_release_share(struct share *share)
-{
-    if (--share->calls > 0)
-        return;
-    LIST_REMOVE(share, by_name);
-    free(share);
+    return directory.len > 0 ? directory : bytes_of_text(DIRECTORY_DEFAULT);
 }
 
 bool workers_change_share(struct open_call *open, struct bytes name)
 {
-    struct share *share = workers_share(open->connection->workers, name, true);
+    struct fair *fair = &open->connection->workers->fair;
+    struct share *share = (struct share *)fair_open(fair, name, clock_ms());
     if (share == NULL)
         return false;
-    share->calls++;
-    workers_release_share(open->share);
+    if (share->account.opened == 1)
+        TAILQ_INIT(&share->waiting);
+    if (open->share != NULL)
+        fair_close(fair, &open->share->account);
     open->share = share;
     return true;
 }
@@ -49,10 +28,10 @@ bool workers_load(struct open_call *open, enum share_load load)
 {
     static const uint32_t most[LOAD_COUNT] = {[LOAD_REQUESTS] = WORKERS_REQUESTS_MAX,
                                               [LOAD_STREAMS] = WORKERS_STREAMS_MAX,
-                                              [LOAD_SCANS] = WORKERS_SCANS_MAX,
-                                              [LOAD_LARGE] = WORKERS_LARGE_MAX};
+                                              [LOAD_SCANS] = WORKERS_SCANS_MAX};
     assert(!open->loads[load]);
-    if (open->share->name_len > 0 && open->share->load[load] == most[load])
+    if (open->share->load[load] == most[load] &&
+        !bytes_equal(open->share->account.name, bytes_of_text(DIRECTORY_DEFAULT)))
         return false;
     open->share->load[load]++;
     open->loads[load] = true;
@@ -65,13 +44,7 @@ void workers_move(struct open_call *open, enum open_state state)
     struct share *share = open->share;
     if (open->state == OPEN_WAITS)
         TAILQ_REMOVE(&share->waiting, open, queue);
-    if (open->state == OPEN_QUEUED)
-        TAILQ_REMOVE(&share->queued, open, queue);
-    if (open->state == OPEN_QUEUED && share->rests_until_ms == 0) {
-        TAILQ_REMOVE(&workers->turns, share, turn);
-        if (!TAILQ_EMPTY(&share->queued))
-            TAILQ_INSERT_TAIL(&workers->turns, share, turn);
-    }
+    fair_remove(&workers->fair, &open->item);
     if (open->state == OPEN_SUMS)
         TAILQ_REMOVE(&workers->scrapes, open, queue);
     open->state = state;
@@ -79,11 +52,9 @@ void workers_move(struct open_call *open, enum open_state state)
         TAILQ_INSERT_TAIL(&workers->scrapes, open, queue);
     if (state == OPEN_WAITS)
         TAILQ_INSERT_TAIL(&share->waiting, open, queue);
-    if (state == OPEN_QUEUED) {
-        if (TAILQ_EMPTY(&share->queued) && share->rests_until_ms == 0)
-            TAILQ_INSERT_TAIL(&workers->turns, share, turn);
-        TAILQ_INSERT_TAIL(&share->queued, open, queue);
-    }
+    if (state == OPEN_QUEUED)
+        fair_push(&workers->fair, &share->account, &open->item,
+                  open->pinned || open->lasts ? UINT64_MAX : clock_ms() + FAIR_WAIT_MS);
 }
 
 /* --- calls ------------------------------------------------------------------------------------ */
@@ -96,17 +67,16 @@ struct open_call *workers_find_call(struct worker_connection *connection, uint64
     return open;
 }
 
-bool workers_add_call(struct open_call *take_open, struct bytes directory)
+bool workers_add_call(struct open_call *take_open, struct bytes account)
 {
     struct open_call *open = take_open;
     struct worker_connection *connection = open->connection;
     if (connection->calls[open->lasts] == (open->lasts ? WORKERS_WAITS_MAX : WORKERS_CALLS_MAX) ||
-        (open->share = workers_share(connection->workers, directory, true)) == NULL) {
+        !workers_change_share(open, account)) {
         free(open);
         return false;
     }
     open->opened_ms = clock_ms();
-    open->share->calls++;
     LIST_INSERT_HEAD(&connection->by_call[open->number % WORKERS_BUCKETS], open, by_call);
     connection->calls[open->lasts]++;
     return true;
@@ -134,7 +104,7 @@ void workers_close_call(struct open_call *open)
         rouse_next_scan(open->share);
     for (unsigned i = 0; i < LOAD_COUNT; i++)
         open->share->load[i] -= open->loads[i];
-    workers_release_share(open->share);
+    fair_close(&open->connection->workers->fair, &open->share->account);
     LIST_REMOVE(open, by_call);
     open->connection->calls[open->lasts]--;
     free(open);

@@ -45,8 +45,7 @@ void workers_send_resources(struct open_call *open, const struct directory_row *
 /*
  * The replica calls this between two entries, so the current version is the one that the write
  * made. It is read at once, within the entries' budget of work, because a pin makes the next entry
- * copy pages of the map. Beyond the bytes of a turn, or if its directory is due for a rest, it is
- * pinned, and the call waits like any other.
+ * copy pages of the map. Beyond the bytes of a turn, it is pinned, and the call waits.
  */
 void workers_show_written(struct open_call *open, struct call_written written)
 {
@@ -70,7 +69,7 @@ void workers_show_written(struct open_call *open, struct call_written written)
                                .limit = 1};
     open->kind = OPEN_QUERY;
     open->query = (struct open_query){.ask = query};
-    if (workers->bytes < WORKERS_TURN_BYTES && open->share->rendering < WORKERS_LONG_WORK) {
+    if (workers->bytes < WORKERS_TURN_BYTES) {
         workers_send_resources(open, &directory);
         return;
     }

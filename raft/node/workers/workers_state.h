@@ -2,6 +2,7 @@
 #ifndef ROLLCALL_NODE_WORKERS_STATE_H
 #define ROLLCALL_NODE_WORKERS_STATE_H
 
+#include "raft/base/fair.h"
 #include "raft/base/loan.h"
 #include "raft/directory/admin/query.h"
 #include "raft/directory/scim/select.h"
@@ -11,13 +12,12 @@
 
 #include <sys/queue.h>
 
-#define WORKERS_BUCKETS   2048u
-#define WORKERS_LONG_WORK (2 * WORK_MS) /* A directory rests after this: workers_turns.c. */
+#define WORKERS_BUCKETS 2048u
 
 enum open_state {
     OPEN_RUNS,     /* It is being worked on now, or it is a seat. */
     OPEN_READS,    /* It waits in the replica for a state that is fresh enough. */
-    OPEN_QUEUED,   /* It waits in its share's `queued` for the budget of a turn. */
+    OPEN_QUEUED,   /* It waits in the fair queue. */
     OPEN_PAUSED,   /* It waits for the worker's MORE. */
     OPEN_WAITS,    /* in its share's `waiting`: a FOLLOW for a change, a QUERY for its scan */
     OPEN_SUMS,     /* a METRICS that waits in `scrapes` for the sums of the backlog */
@@ -34,10 +34,10 @@ enum open_kind {
     OPEN_AUTHORIZE,
     OPEN_BACKUP,
     OPEN_METRICS,
-    OPEN_SEAT, /* It counts a stream or a large write until the worker's DROP. */
+    OPEN_SEAT, /* It counts a stream until the worker's DROP. */
 };
 
-enum share_load { LOAD_REQUESTS, LOAD_STREAMS, LOAD_SCANS, LOAD_LARGE, LOAD_COUNT };
+enum share_load { LOAD_REQUESTS, LOAD_STREAMS, LOAD_SCANS, LOAD_COUNT };
 
 struct open_list {
     struct call_list ask; /* Its limit counts down. */
@@ -60,6 +60,7 @@ struct open_call {
     struct share *share;
     LIST_ENTRY(open_call) by_call;
     TAILQ_ENTRY(open_call) queue;
+    struct fair_item item;
     uint64_t number;
     enum open_state state;
     bool lasts;             /* a seat, or a FOLLOW with `wait_ms` */
@@ -100,17 +101,11 @@ struct open_call {
     uint8_t frame[];
 };
 
-/* The open calls of one directory, over all connections. It exists while there are any. */
+/* The open calls of one account, over all connections. Each keeps the account open. */
 struct share {
-    LIST_ENTRY(share) by_name;
-    /* The share is in `resting` while it rests, and else in `turns` while `queued` has a call. */
-    TAILQ_ENTRY(share) turn;
-    TAILQ_HEAD(, open_call) queued, waiting;
-    uint32_t calls, load[LOAD_COUNT]; /* `calls` includes 1 while it is served or rests. */
-    uint64_t rests_until_ms; /* 0, or until when it is not served, because a step took long */
-    uint64_t rendering; /* the work that its answers have given the workers since its last rest */
-    size_t name_len;    /* 0 for `default` */
-    uint8_t name[DIRECTORY_NAME_BYTES_MAX];
+    struct fair_account account;
+    TAILQ_HEAD(, open_call) waiting;
+    uint32_t load[LOAD_COUNT];
 };
 
 struct worker_connection {
@@ -127,16 +122,12 @@ struct worker_connection {
 struct workers {
     struct workers_options options;
     struct worker_connection *connection[WORKERS_MAX];
-    LIST_HEAD(, share) by_name[WORKERS_BUCKETS];
-    TAILQ_HEAD(, share) turns, resting;
-    uint64_t bytes;           /* what the queries of this turn have sent */
-    bool asked;               /* one of them has given the replica work for another turn */
-    uint64_t served;          /* the hash of the name of the directory that read or wrote last */
-    uint64_t served_ms;       /* when that was */
-    uint64_t shared_until_ms; /* Until then, a directory other than that one counts as active. */
-    bool ready;               /* the replica was, at the end of the last turn */
-    uint64_t ready_ms;        /* when it last was */
-    uint64_t scan_ms;         /* when the FOLLOWs that wait are next checked for their time */
+    struct fair fair;
+    uint64_t bytes;    /* what the queries of this turn have sent */
+    bool asked;        /* one of them has given the replica work for another turn */
+    bool ready;        /* the replica was, at the end of the last turn */
+    uint64_t ready_ms; /* when it last was */
+    uint64_t scan_ms;  /* when the FOLLOWs that wait are next checked for their time */
     struct upkeep {
         uint64_t next_ms;   /* when the next entry may be proposed */
         uint64_t stages_ms; /* when there were last no parts of staged commands, or a SWEEP */
@@ -170,15 +161,13 @@ void workers_answer(struct open_call *open, const struct call *call, size_t vari
 
 /* --- workers_open.c. A function that is given a call may close it, which frees it. */
 
-/* Returns the share of a directory. If there is none, it makes one or returns NULL. */
-struct share *workers_share(struct workers *workers, struct bytes name, bool make);
-/* Makes a running call count for another directory. Returns false if there is no memory. */
+/* Returns the name of a directory's account. */
+struct bytes workers_account(struct bytes directory);
+/* Makes a running call count for another account. Returns false if there is no memory. */
 NODISCARD bool workers_change_share(struct open_call *open, struct bytes name);
-/* Takes back one of `calls`, and frees the share with the last. */
-void workers_release_share(struct share *share);
 /* Files a call that comes from malloc. Returns false, after freeing it, if there are too many
  * calls or there is no memory. */
-NODISCARD bool workers_add_call(struct open_call *take_open, struct bytes directory);
+NODISCARD bool workers_add_call(struct open_call *take_open, struct bytes account);
 /* Returns the version that the call has pinned, or else the current one. */
 const struct state_view *workers_view(const struct open_call *open);
 /* Sets the state, and moves the call to the queue of that state. */
@@ -202,11 +191,6 @@ NODISCARD bool workers_open_call(struct worker_connection *connection, struct fr
 /* Takes the next step of a call that is new, or whose turn has come. */
 void workers_advance(struct open_call *open);
 
-/* --- workers_turns.c: the steps that the budget allows */
-
-/* Lets the shares be served again whose rest is over at `now_ms`. */
-void workers_end_rests(struct workers *workers, uint64_t now_ms);
-
 /* --- workers_upkeep.c */
 
 #define WORKERS_UPKEEP_PAUSE_MS 10u
@@ -228,7 +212,7 @@ void workers_send_chunk(struct open_call *open, struct call_users chunk, bool sc
 /* --- workers_webhooks.c */
 
 void workers_send_webhooks(struct open_call *open);
-/* Answers a METRICS once the backlog is summed up, and after WORKERS_WAIT_MS with the last sums. */
+/* Answers a METRICS once the backlog is summed up, and after FAIR_WAIT_MS with the last sums. */
 void workers_open_metrics(struct worker_connection *connection, uint64_t call);
 /* Takes the next step of that. */
 void workers_sum_backlog(struct workers *workers);

@@ -133,7 +133,7 @@ void workers_send_refusals(struct open_call *open, const struct directory_row *d
 static void wait_or_refuse(struct open_call *open)
 {
     uint64_t now_ms = clock_ms();
-    open->until_ms = open->opened_ms + WORKERS_WAIT_MS;
+    open->until_ms = open->opened_ms + FAIR_WAIT_MS;
     if (open->kind == OPEN_QUERY && now_ms < open->until_ms)
         workers_move(open, OPEN_WAITS);
     else

@@ -64,7 +64,7 @@ void workers_sum_backlog(struct workers *workers)
         workers->walk = (struct backlog_walk){0};
     }
     for (struct open_call *open; (open = TAILQ_FIRST(&workers->scrapes)) != NULL &&
-                                 (last || clock_ms() >= open->opened_ms + WORKERS_WAIT_MS);)
+                                 (last || clock_ms() >= open->opened_ms + FAIR_WAIT_MS);)
         send_metrics(open);
 }
 
@@ -73,7 +73,7 @@ void workers_open_metrics(struct worker_connection *connection, uint64_t call)
     struct open_call *open = malloc(sizeof(*open));
     if (open != NULL)
         *open = (struct open_call){connection, .number = call, .kind = OPEN_METRICS};
-    if (open == NULL || !workers_add_call(open, (struct bytes){0})) {
+    if (open == NULL || !workers_add_call(open, bytes_of_text(FAIR_ADMIN))) {
         workers_refuse(connection, call, CALL_BUSY);
         return;
     }

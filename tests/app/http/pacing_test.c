@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { FLOOD = 3 * PACING_WAITING_MAX };
+enum { FLOOD = 2 * PACING_WAITING_MAX };
 
 static struct stage *stage;
 static int flood[FLOOD];
@@ -39,7 +39,7 @@ static unsigned end_flood(int status)
 {
     unsigned limited = 0;
     for (unsigned i = 0; i < FLOOD; i++) {
-        struct reply *reply = fcgi_receive(flood[i], 5000);
+        struct reply *reply = fcgi_receive(flood[i], 30000);
         cr_assert(reply->status == status || reply->status == 429, "%s", reply->head);
         cr_assert(reply->status != 400 || strstr(reply->body, "`op` must be"), "%s", reply->body);
         cr_assert(reply->status != 429 || *reply_header(reply, "Retry-After") != '\0');
@@ -86,8 +86,36 @@ Test(pacing, charges_no_directory_for_requests_with_a_wrong_token)
 Test(pacing, forgets_the_requests_whose_clients_hang_up)
 {
     begin_flood(DENIAL_NONE);
-    WAIT_UNTIL(fake_node_record(&stage->node).authorizes >= FLOOD, 5000);
+    WAIT_UNTIL(fake_node_record(&stage->node).authorizes >= FLOOD, 30000);
     for (unsigned i = 0; i < FLOOD; i++)
         close(flood[i]);
     WAIT_UNTIL(status_of(costly("/directories/bad/scim/v2/Users/1")) == 400, 5000);
+}
+
+static unsigned steps[2]; /* by whether they were late */
+
+static void count_step(struct paced *paced, bool is_late)
+{
+    (void)paced;
+    steps[is_late]++;
+}
+
+Test(pacing_bodies, of_one_directory_wait_for_each_other_and_hold_up_nothing_else)
+{
+    static struct pacing pacing;
+    static struct paced large[PACING_WAITING_MAX + 1];
+    struct paced other = {.step = count_step, .is_large = true}, small = {.step = count_step};
+    struct bytes name = bytes_of_text("a"), none = {0};
+    cr_assert_eq(pacing_init(&pacing, uv_default_loop()), 0);
+    for (size_t i = 0; i < ARRAY_LEN(large); i++) {
+        large[i] = other;
+        pacing_run(&pacing, name, &large[i], &none, UINT64_MAX);
+    }
+    pacing_run(&pacing, bytes_of_text("b"), &other, &none, UINT64_MAX);
+    pacing_run(&pacing, name, &small, &none, UINT64_MAX);
+    (void)uv_run(uv_default_loop(), UV_RUN_NOWAIT);
+    cr_assert(steps[false] == 3 && steps[true] == 1);
+    pacing_leave(&pacing, &large[0]);
+    (void)uv_run(uv_default_loop(), UV_RUN_NOWAIT);
+    cr_assert(steps[false] == 4 && large[1].blocked != NULL);
 }

@@ -54,17 +54,6 @@ Test(large, a_body_is_refused_before_it_is_sent, .timeout = 120)
     }
     operator_does(&stack, 0, "200 ", SHELL "ask $G/g1 -T - <body");
 
-    /* Without a quorum the first of two writes stays under way. */
-    operator_does(&stack, 0, "Retry-After",
-                  SHELL
-                  "G=localhost:$((P + 1))/directories/acme/scim/v2/Groups; "
-                  "ask $G -d '{\"displayName\":\"all\"}'; "
-                  "others=$(cat node-[23]/raft.pid); kill -STOP $others; "
-                  "for i in 1 2; do ask $G/g1 -T body -D head$i & done; "
-                  "wait -n; kill -CONT $others; wait; cat $(grep -l ' 429 ' head[12]) </dev/null");
-    operator_does(&stack, 0, "200 ",
-                  SHELL "ask localhost:$((P + 1))/directories/acme/scim/v2/Groups/g1 -T body");
-
     /* No worker is left to judge the token. */
     stack_kill(stack_pid(&stack, "app-master.pid"));
     operator_does(&stack, 0, "503 sent=0.",

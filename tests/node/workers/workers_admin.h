@@ -2,6 +2,7 @@
 #ifndef ROLLCALL_TESTS_NODE_WORKERS_ADMIN_H
 #define ROLLCALL_TESTS_NODE_WORKERS_ADMIN_H
 
+#include "raft/node/workers/workers_state.h"
 #include "tests/node/workers_rig.h"
 
 #define ACME   bytes_of_text("acme")
@@ -35,6 +36,14 @@ static inline uint64_t add_token(struct bytes hash, enum token_role role, uint64
         .add_token = {bytes_of_text("okta"), (uint8_t)role, ACME, expires_ms, hash}});
     must(answer.kind == USERS_TOKEN);
     return answer.token.info.id;
+}
+
+/* Holds an account for the rest of the test. */
+static inline void workers_hold(struct workers_rig *held, struct bytes name)
+{
+    struct fair_account *account = fair_open(&held->workers->fair, name, clock_ms());
+    account->due_ns = account->kept_ms = UINT64_MAX;
+    fair_close(&held->workers->fair, account);
 }
 
 #endif

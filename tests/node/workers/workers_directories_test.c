@@ -310,7 +310,7 @@ Test(workers_directories, a_query_reads_one_version_and_counts_as_a_scan_without
     struct call_users late = worker_expect(&worker, CALL_USERS).users;
     cr_assert(late.call == 10 && late.index > rest.index);
     query(13, writer_bytes(&filter));
-    expect_limit(); /* after WORKERS_WAIT_MS */
+    expect_limit(); /* after FAIR_WAIT_MS */
     query(12, bytes_of_text("no filter"));
     cr_assert(worker_is_dropped(&worker));
 }
@@ -344,9 +344,9 @@ Test(workers_directories, take_turns_at_the_budget)
     }
     must(!out.bad && worker_send_bytes(&worker, writer_bytes(&out)));
     cr_assert(lt(u64, rig->workers->bytes, WORKERS_TURN_BYTES + CALL_CHUNK_BYTES_MAX));
-    must(!TAILQ_EMPTY(&rig->workers->turns)); /* Some wait for the next turn. */
-    must(uv_timer_stop(&rig->tick) == 0);     /* It comes without any event. */
-    while (!TAILQ_EMPTY(&rig->workers->turns))
+    must(!TAILQ_EMPTY(&rig->workers->fair.turns)); /* Some wait for the next turn. */
+    must(uv_timer_stop(&rig->tick) == 0);          /* It comes without any event. */
+    while (!TAILQ_EMPTY(&rig->workers->fair.turns))
         (void)uv_run(&rig->loop, UV_RUN_ONCE);
     must(uv_timer_again(&rig->tick) == 0);
     cr_assert(eq(u64, worker_expect(&worker, CALL_USERS).users.call, 0));
@@ -355,64 +355,62 @@ Test(workers_directories, take_turns_at_the_budget)
         must(worker_expect(&worker, CALL_USERS).users.call == i);
 }
 
-/* Two such users fill a chunk, and take a worker long to render. */
-static void fill_with_many_values(void)
+static void keep_busy(bool is_acme)
 {
-    static uint8_t text[30000];
-    for (uint64_t i = 0; i < 2; i++) {
-        struct writer out = writer_of(text, sizeof(text));
-        put_text(&out, i == 0 ? "{\"userName\":\"a\",\"x\":[[" : "{\"userName\":\"b\",\"x\":[[");
-        while (writer_room(&out) > 10)
-            put_text(&out, "1,");
-        put_text(&out, "1]]}");
-        struct users_scim create = {SCIM_CREATE, ITEM_USER, .change = writer_bytes(&out)};
-        must(run((struct users_command){.scope = OPEN, .kind = USERS_SCIM, .scim = create}).kind ==
-             USERS_SCIM_DONE);
-    }
-}
-
-static void query_page(uint64_t call)
-{
-    struct call_query ask = {
-        .call = call, .consistency = CALL_STALE, .types = 1, .limit = 40, .scope = OPEN};
-    worker_send(&worker, (struct call){.kind = CALL_QUERY, .query = ask});
-}
-
-Test(workers_directories, rest_after_a_long_step_only_while_another_reads)
-{
-    fill_with_many_values();
-    for (uint64_t call = 0; call < 2; call++) {
-        rig->workers->served_ms = call == 0 ? 0 : UINT64_MAX / 2;
-        rig->workers->served = 0; /* This is no directory's. */
-        query_page(call);
-        must(TAILQ_EMPTY(&rig->workers->resting) == (call == 0));
+    for (unsigned i = 0; i < 200; i++) {
+        list(1, is_acme ? OPEN : (struct scope){0}, 1);
         (void)worker_expect(&worker, CALL_USERS);
     }
-    list(2, OPEN, 1);
-    cr_assert(eq(u64, worker_expect(&worker, CALL_USERS).users.call, 2));
 }
 
-Test(workers_directories, do_not_rest_after_an_ordinary_page)
+/* Returns true if a full chunk has cost acme a hold. Without one, it is due at a whole millisecond.
+ */
+static bool page_is_charged(void)
+{
+    list(2, OPEN, 60);
+    (void)worker_expect(&worker, CALL_USERS);
+    return fair_find(&rig->workers->fair, ACME)->due_ns % WORK_MS != 0;
+}
+
+Test(workers_directories, are_held_after_a_long_step_only_for_the_requests_of_others)
 {
     fill(OPEN, 70);
-    rig->workers->shared_until_ms = UINT64_MAX;
-    query_page(1);
-    must(TAILQ_EMPTY(&rig->workers->resting));
-    (void)worker_expect(&worker, CALL_USERS);
+    keep_busy(true);
+    cr_assert(not(page_is_charged()));
+    keep_busy(false);
+    cr_assert(page_is_charged());
 }
 
-Test(workers_directories, refuse_a_read_that_has_waited_for_a_long_rest)
+Test(workers_directories, are_held_for_the_writes_of_others)
 {
-    fill_with_many_values();
-    rig->workers->served_ms = UINT64_MAX / 2;
-    rig->workers->served = 0;
-    query_page(1);
-    struct share *share = TAILQ_FIRST(&rig->workers->resting);
-    share->rests_until_ms = UINT64_MAX;
-    (void)worker_expect(&worker, CALL_USERS);
-    list(2, OPEN, 1);
-    TAILQ_FIRST(&share->queued)->opened_ms -= 2000;
-    share->rests_until_ms = 1;
+    fill(OPEN, 70);
+    fill((struct scope){0}, 20);
+    cr_assert(page_is_charged());
+}
+
+static void list_globally(struct scope scope, enum call_by by)
+{
+    struct call_list ask = {.call = 3, .by = (uint8_t)by, .scope = scope};
+    worker_send(&worker, (struct call){.kind = CALL_LIST, .list = ask});
+}
+
+Test(workers_directories, a_held_default_holds_no_administration_and_no_check_of_a_token)
+{
+    workers_hold(rig, bytes_of_text(DIRECTORY_DEFAULT));
+    list(1, (struct scope){0}, 1);
+    list_globally((struct scope){0}, CALL_BY_DIRECTORIES);
+    cr_assert(eq(u64, worker_expect(&worker, CALL_USERS).users.call, 3));
+    worker_send(&worker, (struct call){CALL_AUTHORIZE, .authorize = {4, TOKEN_READ, .fresh = 1}});
+    (void)worker_expect(&worker, CALL_GRANTED);
+    expect_limit(); /* after FAIR_WAIT_MS */
+}
+
+Test(workers_directories, the_global_calls_of_a_link_count_for_its_directory)
+{
+    struct bytes link = bytes_of_text("the hash of a link has 32 bytes.");
+    (void)add_token(link, TOKEN_SETUP, clock_wall_ms() + 3600000);
+    workers_hold(rig, ACME);
+    list_globally((struct scope){.token = link}, CALL_BY_TOKENS);
     expect_limit();
 }
 

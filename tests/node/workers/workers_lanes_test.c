@@ -35,6 +35,7 @@ Test(workers_lanes, a_queued_read_keeps_its_directory_when_the_next_call_arrives
     struct users_answer endpoint = add_endpoint();
     add_user("north");
     add_user("south");
+    workers_hold(rig, bytes_of_text("north")); /* A customer's flood does not hold its webhooks. */
     rig->hold = true;
     for (uint64_t i = 0; i < 2; i++) {
         struct call_follow ask = {.call = i,

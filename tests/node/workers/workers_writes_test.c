@@ -98,7 +98,7 @@ Test(workers_writes, a_write_shows_its_own_version_with_or_without_budget)
             rig->workers->bytes = round * WORKERS_TURN_BYTES;
             replica_turn(rig->replica);
         }
-        must(TAILQ_EMPTY(&rig->workers->turns) == (round == 0));
+        must(TAILQ_EMPTY(&rig->workers->fair.turns) == (round == 0));
         struct call call;
         for (uint64_t i = 0; i < 4;) {
             must(worker_next(&worker, true, &call));
