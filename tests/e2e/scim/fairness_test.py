@@ -174,6 +174,7 @@ def a_busy_neighbour_holds_back_parsing_compiling_and_rendering(d):
     read = _sender(busy, "GET", path_of(busy.user()))
     same(_sender(d, "POST", "/Users", {"userName": "deep"} | costly.nested())().status, 201)
     large = costly.patch({"op": "add", "value": {"members": costly.members(20000)}}, {"op": "no"})
+    unheld = []
     for method, path, body in (("PATCH", "/Users/1", costly.invalid_patch()),
                                ("PATCH", "/Groups/g1", large),
                                ("POST", "/Users/.search", costly.projection())):
@@ -184,7 +185,9 @@ def a_busy_neighbour_holds_back_parsing_compiling_and_rendering(d):
             before, took = len(seen), _seconds(send, 6)
             rate = (len(seen) - before) / took
         hold = min(work * min(rate / 50, work / 128e-6, 64), 1.5)  # rule 3 of fair.h
-        assert took > 5 * hold / 4, f"{path}: {took} s for 6 x {work} s, beside {rate} a second"
+        if took < 5 * hold / 4:
+            unheld.append(f"{path}: {took:.3f} s for 6 x {work:.4f} s, beside {rate:.0f} a second")
+    assert not unheld, unheld
 
 
 def some_of_too_many_slow_pages_finish(d):
