@@ -178,6 +178,15 @@ static int receive_control(struct replica *replica, raft_node_id from, struct fr
     case PEER_FORWARD_REFUSED:
         writes_forward_refused(&replica->writes, driver, from, &control.forward_refused);
         return 0;
+    case PEER_OLD_FORWARD:
+        return writes_forwarded(&replica->writes, driver, from,
+                                &(struct peer_forward){.request = control.old_forward.request});
+    case PEER_OLD_REFUSAL:
+        writes_forward_refused(
+            &replica->writes, driver, from,
+            &(struct peer_forward_refused){.request = control.old_refusal.request,
+                                           .reason = control.old_refusal.reason});
+        return 0;
     case PEER_ENTRIES_REQUEST:
         return repair_requested(&replica->repair, driver, from, &control.entries_request);
     case PEER_DIGEST:
@@ -311,6 +320,8 @@ static void look_for_leader(struct replica *replica)
     replica->leader_known = status.leader_known;
     replica->leader = status.leader;
     replica->leader_term = status.term;
+    if (status.role == RAFT_LEADER)
+        forwards_lead(&replica->writes.forwards, status.term);
     writes_unsend(&replica->writes, NULL);
     reads_again(&replica->reads);
 }

@@ -21,6 +21,7 @@ int writes_init(struct writes *writes, uint64_t random)
     TAILQ_INIT(&writes->sent);
     shares_init(&writes->shares);
     writes->bucket = calloc(REPLICA_WAITING_MAX, sizeof(struct pending *));
+    writes->ticket.process = random;
     writes->key = (struct siphash_key){.low = random, .high = ~random};
     return writes->bucket != NULL ? 0 : -ENOMEM;
 }
@@ -38,6 +39,7 @@ void writes_done(struct writes *writes)
     free_list(&writes->unsent);
     free_list(&writes->sent);
     free(writes->bucket);
+    forwards_done(&writes->forwards);
     shares_done(&writes->shares);
 }
 
@@ -111,6 +113,7 @@ static void give_up(struct writes *writes, const struct driver *driver, struct p
     struct replica_client client = pending->client;
     enum call_reason reason = pending->reason;
     bool in_doubt = pending->in_doubt > 0;
+    assert(in_doubt || (!pending->sent && !pending->refusable)); /* forwards.h, rule 4 */
     end(writes, pending);
     if (in_doubt)
         hooks->unknown(driver->options.context, client);
@@ -220,17 +223,16 @@ void writes_ask(struct writes *writes, const struct driver *driver, struct repli
 
 /* --- forwarded to here ------------------------------------------------------------------------ */
 
-/* A refusal names only the request id, so the sender may take it for another copy of that request.
- * Therefore none is sent while a copy is in the log. */
 static void refuse_forwarded(const struct driver *driver, raft_node_id from,
-                             const struct request_id *id, uint8_t reason)
+                             const struct request_id *id, struct peer_ticket ticket, uint8_t reason)
 {
-    if (entries_have_request(driver->entries, driver->applied, id))
-        return;
-    struct peer_control control = {
-        .kind = PEER_FORWARD_REFUSED,
-        .forward_refused = {.request = *id, .reason = reason},
-    };
+    struct peer_control control = {PEER_FORWARD_REFUSED, .forward_refused = {*id, reason, ticket}};
+    if (ticket.serial == 0) {
+        /* Without a ticket, the sender could take the refusal for a copy that is in the log. */
+        if (entries_have_request(driver->entries, driver->applied, id))
+            return;
+        control = (struct peer_control){PEER_OLD_REFUSAL, .old_refusal = {*id, reason}};
+    }
     driver_send(driver, from, &control);
 }
 
@@ -245,6 +247,8 @@ int writes_forwarded(struct writes *writes, const struct driver *driver, raft_no
     int checked = check(driver, &entry);
     if (checked == -EBADMSG)
         return -EBADMSG;
+    if (forward->ticket.serial != 0 && !forwards_take(&writes->forwards, from, forward))
+        return 0;
     stamp(writes, driver, &entry);
     /* Where it is in the log, whoever sent it will apply it too. Under an id that another command
      * has it goes into the log as well: applying it says so to whoever sent it. */
@@ -257,10 +261,11 @@ int writes_forwarded(struct writes *writes, const struct driver *driver, raft_no
         writes->forwarded_bytes + entry_bytes(&entry) <= REPLICA_WAITING_BYTES_MAX)
         pending = new_pending(&entry, driver_now_ms(driver));
     if (pending == NULL) {
-        refuse_forwarded(driver, from, &entry.id, leads ? CALL_BUSY : 0);
+        refuse_forwarded(driver, from, &entry.id, forward->ticket, leads ? CALL_BUSY : 0);
         return 0;
     }
     pending->from = from;
+    pending->ticket = forward->ticket;
     writes->forwarded++;
     writes->forwarded_bytes += pending->len;
     TAILQ_INSERT_TAIL(&writes->unsent, pending, link);
@@ -275,31 +280,42 @@ static bool is_overdue(uint8_t reason, uint64_t waited_ms, uint64_t next_ms)
                                 : reason == CALL_BUSY && waited_ms + next_ms >= BUSY_WAIT_MS;
 }
 
+static bool is_refused_by(const struct pending *pending, raft_node_id from,
+                          const struct peer_forward_refused *refused)
+{
+    return pending->refusable && request_id_equal(&pending->id, &refused->request) &&
+           node_id_equal(pending->sent_to, from) &&
+           pending->ticket.process == refused->ticket.process &&
+           pending->ticket.serial == refused->ticket.serial;
+}
+
+static void mark_unsent(struct writes *writes, struct pending *pending)
+{
+    TAILQ_REMOVE(list_of(writes, pending), pending, link);
+    pending->sent = false;
+    TAILQ_INSERT_TAIL(&writes->unsent, pending, link);
+}
+
 void writes_forward_refused(struct writes *writes, const struct driver *driver, raft_node_id from,
                             const struct peer_forward_refused *refused)
 {
+    uint64_t now_ms = driver_now_ms(driver);
     struct pending *pending = *bucket_of(writes, &refused->request);
-    for (; pending != NULL; pending = pending->hash_next) {
-        if (!request_id_equal(&pending->id, &refused->request) || !pending->sent ||
-            !node_id_equal(pending->sent_to, from))
-            continue;
-        pending->in_doubt--;
-        if (call_reason_text(refused->reason) != NULL)
-            pending->reason = (enum call_reason)refused->reason;
-        bool is_limited = refused->reason == CALL_LIMIT;
-        if (is_overdue(refused->reason, driver_now_ms(driver) - pending->born_ms,
-                       FORWARDED_HOLD_MS)) {
-            if (pending->in_doubt == 0) /* Otherwise the leader still holds another sending. */
-                give_up(writes, driver, pending);
-            return;
-        }
-        TAILQ_REMOVE(&writes->sent, pending, link);
-        pending->sent = false;
-        TAILQ_INSERT_TAIL(&writes->unsent, pending, link);
-        if (!is_limited)
-            writes->forward_after_ms = driver_now_ms(driver) + REFUSED_PAUSE_MS;
+    while (pending != NULL && !is_refused_by(pending, from, refused))
+        pending = pending->hash_next;
+    if (pending == NULL)
         return;
-    }
+    assert(pending->in_doubt > 0);
+    pending->in_doubt--;
+    pending->refusable = false;
+    mark_unsent(writes, pending);
+    if (call_reason_text(refused->reason) != NULL)
+        pending->reason = (enum call_reason)refused->reason;
+    if (pending->in_doubt == 0 &&
+        is_overdue(refused->reason, now_ms - pending->born_ms, FORWARDED_HOLD_MS))
+        give_up(writes, driver, pending);
+    else if (refused->reason != CALL_LIMIT)
+        writes->forward_after_ms = now_ms + REFUSED_PAUSE_MS;
 }
 
 /* --- sending ---------------------------------------------------------------------------------- */
@@ -310,6 +326,7 @@ static void mark_sent(struct writes *writes, const struct driver *driver, struct
     TAILQ_REMOVE(&writes->unsent, pending, link);
     pending->sent = true;
     pending->sent_to = to;
+    pending->refusable = to.n != driver->options.node;
     pending->sent_ms = driver_now_ms(driver);
     pending->in_doubt++;
     TAILQ_INSERT_TAIL(&writes->sent, pending, link);
@@ -341,7 +358,7 @@ static void end_if_overdue(struct writes *writes, const struct driver *driver,
         give_up(writes, driver, pending);
     } else if (pending->from.n != 0 && (waited_ms >= FORWARDED_HOLD_MS ||
                                         waited_ms >= 2 * (uint64_t)driver->options.election_ms)) {
-        refuse_forwarded(driver, pending->from, &pending->id, reason);
+        refuse_forwarded(driver, pending->from, &pending->id, pending->ticket, reason);
         end(writes, pending);
     }
 }
@@ -419,16 +436,22 @@ void writes_proposed(struct writes *writes, const struct driver *driver, bool ac
     writes->proposed = 0;
 }
 
-static void forward_unsent(struct writes *writes, const struct driver *driver, raft_node_id leader)
+static void forward_unsent(struct writes *writes, const struct driver *driver, raft_node_id leader,
+                           raft_term term)
 {
     if (driver_now_ms(driver) < writes->forward_after_ms)
         return;
     while (!TAILQ_EMPTY(&writes->unsent)) {
         struct pending *pending = TAILQ_FIRST(&writes->unsent);
-        struct peer_control control = {
-            .kind = PEER_FORWARD,
-            .forward = {.request = bytes_of(pending->request, pending->len)},
-        };
+        struct bytes request = bytes_of(pending->request, pending->len);
+        struct peer_control control = {PEER_OLD_FORWARD, .old_forward = {request}};
+        if (membership_known(driver->membership, NULL)->format >= PEER_FORMAT_TICKETS &&
+            membership_format_of(driver, leader) >= PEER_FORMAT_TICKETS) {
+            writes->ticket.serial++;
+            pending->ticket = writes->ticket;
+            control =
+                (struct peer_control){PEER_FORWARD, .forward = {request, pending->ticket, term.n}};
+        }
         driver_send(driver, leader, &control);
         mark_sent(writes, driver, pending, leader);
     }
@@ -442,7 +465,7 @@ static void turn_away_forwarded(struct writes *writes, const struct driver *driv
         next = TAILQ_NEXT(p, link);
         if (p->from.n == 0)
             continue;
-        refuse_forwarded(driver, p->from, &p->id, reason);
+        refuse_forwarded(driver, p->from, &p->id, p->ticket, reason);
         end(writes, p);
     }
 }
@@ -455,10 +478,8 @@ static void refuse_for_full_disk(struct writes *writes, const struct driver *dri
     for (struct pending *p = TAILQ_FIRST(&writes->unsent); p != NULL; p = next) {
         next = TAILQ_NEXT(p, link);
         p->reason = CALL_DISK_FULL;
-        if (p->in_doubt > 0)
-            continue;
-        driver->options.hooks->refused(driver->options.context, p->client, CALL_DISK_FULL);
-        end(writes, p);
+        if (p->in_doubt == 0)
+            give_up(writes, driver, p);
     }
 }
 
@@ -485,7 +506,7 @@ bool writes_next(struct writes *writes, const struct driver *driver, struct raft
         if (writes->forwarded > 0)
             turn_away_forwarded(writes, driver, 0);
         if (status.leader_known)
-            forward_unsent(writes, driver, status.leader);
+            forward_unsent(writes, driver, status.leader, status.term);
         return false;
     }
     writes->gathers = is_gathering(writes, driver, &status);
@@ -584,8 +605,8 @@ void writes_tick(struct writes *writes, const struct driver *driver, uint64_t no
     give_up_old(writes, driver, &writes->sent, now_ms);
     /* What was forwarded may be lost under way: the oldest of the list was sent longest ago. */
     uint64_t lost_ms = 4 * (uint64_t)driver->options.election_ms;
-    const struct pending *oldest = TAILQ_FIRST(&writes->sent);
-    if (oldest != NULL && now_ms - oldest->sent_ms >= lost_ms &&
-        oldest->sent_to.n != driver->options.node)
-        writes_unsend(writes, &oldest->sent_to);
+    struct pending *oldest;
+    while ((oldest = TAILQ_FIRST(&writes->sent)) != NULL && now_ms - oldest->sent_ms >= lost_ms &&
+           oldest->sent_to.n != driver->options.node)
+        mark_unsent(writes, oldest);
 }

@@ -17,6 +17,7 @@
 
 #include "raft/base/siphash.h"
 #include "raft/replica/driver.h"
+#include "raft/replica/forwards.h"
 #include "raft/replica/shares.h"
 
 #include <sys/queue.h>
@@ -32,10 +33,12 @@ struct pending {
     bool sent;
     raft_node_id sent_to;
     uint64_t sent_ms;
-    uint32_t in_doubt;       /* sendings of which nobody said that they are in no log */
-    enum call_reason reason; /* of the last refusal */
-    bool held;               /* Its share did not admit it, */
-    struct fsm_cost cost;    /* at this cost. */
+    struct peer_ticket ticket; /* of the FORWARD that brought it, or of the last that sent it */
+    bool refusable;            /* No refusal was counted for that last one. */
+    uint32_t in_doubt;         /* sendings of which nobody said that they are in no log */
+    enum call_reason reason;   /* of the last refusal */
+    bool held;                 /* Its share did not admit it, */
+    struct fsm_cost cost;      /* at this cost. */
     uint32_t len;
     uint8_t request[]; /* an fsm_request */
 };
@@ -49,6 +52,8 @@ struct writes {
     uint32_t forwarded; /* of others */
     uint64_t bytes, forwarded_bytes;
     struct pending_list unsent, sent;
+    struct forwards forwards;
+    struct peer_ticket ticket; /* the last that this process used */
     struct shares shares;
     bool released; /* An entry was applied since the unsent writes were last considered. */
     uint64_t forward_after_ms;               /* the leader refused: not before */

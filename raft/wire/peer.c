@@ -64,6 +64,18 @@ static struct peer_numbers get_numbers(struct reader *in)
     return value;
 }
 
+static void put_ticket(struct writer *out, struct peer_ticket value)
+{
+    put_u64(out, value.process);
+    put_u64(out, value.serial);
+}
+
+static struct peer_ticket get_ticket(struct reader *in)
+{
+    uint64_t process = get_u64(in);
+    return (struct peer_ticket){process, get_u64(in)};
+}
+
 /* SCHEMA_CODEC also makes printers, which only tests need: see tests/wire/peer_print.h. */
 #undef SCHEMA_PRINT
 #define SCHEMA_PRINT(type, name) (void)out, (void)value;
@@ -258,6 +270,9 @@ static bool control_valid(const struct peer_control *control)
                is_place(control->log_position.last, control->log_position.term) &&
                control->log_position.last_term <= control->log_position.term;
     case PEER_FORWARD:
+        return control->forward.ticket.serial > 0;
+    case PEER_OLD_FORWARD:
+    case PEER_OLD_REFUSAL:
     case PEER_FORWARD_REFUSED:
         return true; /* a request is judged by who decodes it; any reason may be a later version's
                       */

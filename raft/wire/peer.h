@@ -74,6 +74,7 @@
  *
  * Versions before PEER_FORMAT_ROWS send OLD_OFFER, OLD_CHUNK and OLD_DIGEST, which this one only
  * receives. Their chunks have one position in the items (`after`) and one in the answers.
+ * Before PEER_FORMAT_TICKETS, all nodes send OLD_FORWARD and OLD_REFUSAL, which have no ticket.
  */
 /* clang-format on */
 #define PEER_HELLO 64u
@@ -90,6 +91,7 @@
  */
 #define PEER_FORMAT_LEAST   1u
 #define PEER_FORMAT         6u
+#define PEER_FORMAT_TICKETS 6u
 #define PEER_FORMAT_ROWS    4u
 #define PEER_FORMAT_MEMBERS 2u
 /* clang-format off */
@@ -99,8 +101,8 @@
 
 #define PEER_CONTROLS(M) \
     M(PEER_LOG_POSITION,            peer_log_position,            log_position,           65) \
-    M(PEER_FORWARD,                 peer_forward,                 forward,                66) \
-    M(PEER_FORWARD_REFUSED,         peer_forward_refused,         forward_refused,        67) \
+    M(PEER_OLD_FORWARD,             peer_old_forward,             old_forward,            66) \
+    M(PEER_OLD_REFUSAL,             peer_old_refusal,             old_refusal,            67) \
     M(PEER_SNAPSHOT_REQUEST,        peer_snapshot_request,        snapshot_request,       68) \
     M(PEER_OLD_OFFER,               peer_old_offer,               old_offer,              69) \
     M(PEER_SNAPSHOT_CHUNK_REQUEST,  peer_snapshot_chunk_request,  snapshot_chunk_request, 70) \
@@ -117,14 +119,19 @@
     M(PEER_LEADING,                 peer_leading,                 leading,                81) \
     M(PEER_SNAPSHOT_OFFER,          peer_snapshot_offer,          snapshot_offer,         82) \
     M(PEER_SNAPSHOT_CHUNK,          peer_snapshot_chunk,          snapshot_chunk,         83) \
-    M(PEER_DIGEST,                  peer_digest,                  digest,                 84)
+    M(PEER_DIGEST,                  peer_digest,                  digest,                 84) \
+    M(PEER_FORWARD,                 peer_forward,                 forward,                85) \
+    M(PEER_FORWARD_REFUSED,         peer_forward_refused,         forward_refused,        86)
 
 /* `asks`: the receiver is to say its own, with the same `question`. */
 #define PEER_LOG_POSITION_FIELDS(F)        F(u8, asks) F(u64, question) F(u64, term) F(u64, last) \
     F(u64, last_term) F(u64, cluster_high) F(u64, cluster_low) F(u64, disk)
-#define PEER_FORWARD_FIELDS(F)         F(bytes, request)
+#define PEER_OLD_FORWARD_FIELDS(F)     F(bytes, request)
+#define PEER_FORWARD_FIELDS(F)         PEER_OLD_FORWARD_FIELDS(F) F(ticket, ticket) F(u64, term)
+#define SCHEMA_TYPE_ticket             struct peer_ticket
 /* `reason`: enum call_reason, or 0 when the receiver does not lead. */
-#define PEER_FORWARD_REFUSED_FIELDS(F) F(request_id, request) F(u8, reason)
+#define PEER_OLD_REFUSAL_FIELDS(F)     F(request_id, request) F(u8, reason)
+#define PEER_FORWARD_REFUSED_FIELDS(F) PEER_OLD_REFUSAL_FIELDS(F) F(ticket, ticket)
 /* Wanted is a state at least as new as `least`. */
 #define PEER_SNAPSHOT_REQUEST_FIELDS(F) F(u64, least)
 #define PEER_SNAPSHOT_OFFER_FIELDS(F)  FSM_SUMMARY_FIELDS(F) F(u64, term) F(bytes, members)
@@ -212,6 +219,11 @@ SCHEMA_STRUCT(peer_refused, PEER_REFUSED_FIELDS)
 /* `address`: where other nodes call the sender. */
 #define PEER_JOIN_FIELDS(F) \
     F(u32, version) F(bytes, cluster) F(u64, id) F(u64, disk) F(bytes, address)
+
+/* Identifies one FORWARD (replica/forwards.h). Serial numbers begin at 1. */
+struct peer_ticket {
+    uint64_t process, serial;
+};
 
 struct peer_numbers {
     uint64_t at[FSM_LEGACY_NUMBERS];

@@ -110,6 +110,36 @@ static void on_lost(void *context, const char *text)
     ((struct counter_node *)context)->lost++;
 }
 
+/* The first FORWARDs and refusals since `kept_count` was 0. */
+static struct kept {
+    raft_node_id from, to;
+    uint16_t kind;
+    size_t len;
+    uint8_t payload[100];
+} kept[64];
+static size_t kept_count;
+
+static void keep(raft_node_id from, raft_node_id to, struct bytes bytes)
+{
+    struct frame frame;
+    if (frame_decode(bytes, &frame) <= 0 || kept_count == ARRAY_LEN(kept) ||
+        (frame.kind != PEER_FORWARD && frame.kind != PEER_FORWARD_REFUSED &&
+         frame.kind != PEER_OLD_REFUSAL))
+        return;
+    kept[kept_count] = (struct kept){from, to, frame.kind, frame.payload.len, {0}};
+    memcpy(kept[kept_count++].payload, frame.payload.at, frame.payload.len);
+}
+
+/* Delivers the kept frames of a kind again, newest first. */
+static void repeat(uint16_t kind)
+{
+    for (size_t i = kept_count; i-- > 0;) {
+        struct frame frame = {.kind = kind, .payload = bytes_of(kept[i].payload, kept[i].len)};
+        if (kept[i].kind == kind)
+            cr_assert(replica_receive(nodes[kept[i].to.n - 1].replica, kept[i].from, frame) == 0);
+    }
+}
+
 static void on_send(struct network *network, raft_node_id to, struct bytes frames)
 {
     struct counter_node *node = &nodes[to.n - 1];
@@ -117,6 +147,7 @@ static void on_send(struct network *network, raft_node_id to, struct bytes frame
         writer_of(node->inbox + node->inbox_bytes, sizeof(node->inbox) - node->inbox_bytes);
     put_u64(&out, ((struct counter_node *)network)->id);
     put_bytes(&out, frames);
+    keep((raft_node_id){((struct counter_node *)network)->id}, to, frames);
     if (node->replica != NULL && !out.bad)
         node->inbox_bytes += writer_len(&out);
 }
@@ -362,22 +393,109 @@ Test(replica_counter, keeps_writes_out_of_the_log_until_a_large_entry_is_applied
     }
 }
 
-Test(replica_counter, refuses_no_copy_of_a_forwarded_write_that_is_in_the_log)
+static struct counter_node *node_that(bool leads)
 {
-    struct replica *follower =
-        nodes[replica_status(nodes[0].replica).raft.role == RAFT_LEADER].replica;
-    uint64_t total = counter_total(replica_fsm(follower));
+    struct counter_node *node = nodes;
+    while ((replica_status(node->replica).raft.role == RAFT_LEADER) != leads)
+        node++;
+    return node;
+}
+
+/* Lets a large entry that adds 1 hold the log. */
+static void block_log(void)
+{
     counter_expected = 2 * SHARE_WORK;
     counter_is_slow = true;
-    for (uint32_t copy = 0; copy < 2; copy++)
-        replica_write(follower, (struct replica_client){0}, &(struct request_id){{1, 3}},
-                      bytes_of((const uint8_t[8]){1}, 8));
-    run(700); /* The leader has stopped holding the second copy. */
-    const struct pending *first = TAILQ_FIRST(&follower->writes.sent);
-    cr_assert(first->reason != CALL_LIMIT && TAILQ_NEXT(first, link)->reason != CALL_LIMIT);
+    unknowns_left = 1;
+    write_and_run(node_that(true), 1, 100);
+    kept_count = 0;
+}
+
+/* Returns what was added since the test began. */
+static uint64_t unblock_log(void)
+{
     counter_is_slow = false;
-    run(500);
-    cr_assert(refusal == 0 && answer == total + 1 && replica_status(follower).waiting == 0);
+    run(1000);
+    return counter_total(replica_fsm(nodes[0].replica)) - 210;
+}
+
+Test(replica_counter, counts_a_repeated_refusal_once)
+{
+    block_log();
+    write_and_run(node_that(false), 10, 0);
+    for (uint32_t ms = 0; ms < REPLICA_WAIT_MS && refusal == 0; ms += 10) {
+        run(10);
+        repeat(PEER_FORWARD_REFUSED);
+    }
+    cr_assert(refusal == CALL_BUSY);
+    cr_assert(eq(u64, unblock_log(), 1));
+}
+
+Test(replica_counter, takes_no_refused_write_again_even_after_a_restart)
+{
+    block_log();
+    write_and_run(node_that(false), 10, REPLICA_WAIT_MS);
+    cr_assert(refusal == CALL_BUSY && kept_count > 2);
+    repeat(PEER_FORWARD);
+    cr_assert(eq(u64, unblock_log(), 1));
+    const struct counter_node *first = node_that(true);
+    do {
+        struct counter_node *leader = node_that(true);
+        stop(leader);
+        start(leader);
+        run(2000);
+    } while (node_that(true) != first);
+    repeat(PEER_FORWARD);
+    cr_assert(eq(u64, unblock_log(), 1));
+}
+
+Test(replica_counter, counts_no_refusal_that_was_meant_for_an_earlier_process)
+{
+    struct counter_node *follower = node_that(false);
+    block_log();
+    for (uint32_t life = 0; life < 2; life++) {
+        stop(follower);
+        start(follower);
+        run(300);
+        replica_write(follower->replica, (struct replica_client){0}, &(struct request_id){{1, 3}},
+                      bytes_of((const uint8_t[8]){2}, 8));
+        run(life == 0 ? 300 : 50);
+    }
+    cr_assert(kept[1].kind == PEER_FORWARD_REFUSED);
+    repeat(PEER_FORWARD_REFUSED);
+    cr_assert(follower->replica->writes.unsent.tqh_first == NULL);
+    cr_assert(eq(u64, unblock_log(), 3));
+}
+
+Test(replica_counter, takes_each_ticket_once_in_any_order)
+{
+    static const uint64_t serials[] = {3, 1, 3, 1, 2, 66, 3, 2, 4, 200, 66, 199};
+    struct forwards forwards = {0};
+    forwards_lead(&forwards, (raft_term){1});
+    for (size_t i = 0; i < 2 * ARRAY_LEN(serials); i++) {
+        struct peer_forward forward = {.ticket = {i % 2, serials[i / 2]}, .term = 1};
+        bool is_taken = forwards_take(&forwards, (raft_node_id){2}, &forward);
+        cr_assert(is_taken == ("yynnyynnyyny"[i / 2] == 'y'), "%zu", i);
+    }
+    forwards_done(&forwards);
+}
+
+Test(replica_counter, refuses_without_a_ticket_only_what_has_no_copy_in_the_log)
+{
+    counter_expected = 2 * SHARE_WORK;
+    counter_is_slow = true;
+    kept_count = 0;
+    for (uint8_t i = 0; i < 3; i++) {
+        uint8_t request[64];
+        struct writer out = writer_of(request, sizeof(request));
+        fsm_request_put(&out, &(struct fsm_request){.id = {{i / 2, 3}},
+                                                    .command = bytes_of((const uint8_t[8]){1}, 8)});
+        driver_send(&node_that(false)->replica->driver, (raft_node_id){node_that(true)->id},
+                    &(struct peer_control){PEER_OLD_FORWARD, .old_forward = {writer_bytes(&out)}});
+        run(700);
+        cr_assert(eq(sz, kept_count, i / 2));
+    }
+    cr_assert(kept[0].kind == PEER_OLD_REFUSAL && unblock_log() == 1);
 }
 
 Test(replica_counter, charges_a_large_entry_for_the_time_that_it_held_the_log)

@@ -227,11 +227,16 @@ static bool refused_by_who_was_not_asked(void)
     l.control = (struct peer_control){
         .kind = PEER_FORWARD_REFUSED,
         .forward_refused = {clients_request_id(lie_below(l.world->clients.ops + 1)),
-                            (uint8_t)lie_below(8)}};
+                            (uint8_t)lie_below(8), l.victim->replica->writes.ticket}};
     const struct pending *p = TAILQ_FIRST(&l.victim->replica->writes.sent);
     for (; p != NULL; p = TAILQ_NEXT(p, link)) { /* it was asked before this leader was */
         if (request_id_equal(&p->id, &l.control.forward_refused.request) &&
             node_id_equal(p->sent_to, l.lie->from))
+            return false;
+    }
+    TAILQ_FOREACH(p, &l.victim->replica->writes.unsent, link)
+    {
+        if (p->refusable)
             return false;
     }
     return lie_note(false);
@@ -250,13 +255,13 @@ static bool is_of_earlier_disk(const struct packet *packet)
 }
 
 /*
- * What a node once said to this one, again. But no write: its client may know that it was refused.
+ * What a node once said to this one, again. But no write or refusal without a ticket.
  * And no disk that it had once: that one has come back, for all that anybody can tell.
  */
 static bool said_again(void)
 {
     const struct packet *packet = lie_kept(true);
-    if (packet == NULL || packet->kind == PEER_FORWARD || packet->kind == PEER_FORWARD_REFUSED ||
+    if (packet == NULL || packet->kind == PEER_OLD_FORWARD || packet->kind == PEER_OLD_REFUSAL ||
         is_of_earlier_disk(packet))
         return false;
     l.lie->from.n = packet->from;

@@ -342,8 +342,8 @@ static bool forward_that_cannot_be(void)
 {
     static uint8_t at[USERS_REQUEST_BYTES_MAX];
     struct users_request request;
-    l.control = (struct peer_control){.kind = PEER_FORWARD,
-                                      .forward = {.request = lie_text(lie_below(300))}};
+    l.control = (struct peer_control){
+        .kind = PEER_FORWARD, .forward = {lie_text(lie_below(300)), {1, 1}, l.status.term.n}};
     if (lie_below(2) == 0) {
         l.control.forward.request = lie_command(at);
         l.control.forward.request.len -= 1 + lie_below(l.control.forward.request.len - 1);
@@ -354,7 +354,7 @@ static bool forward_that_cannot_be(void)
 static bool kind_that_there_is_not(void)
 {
     uint64_t kind = lie_below(3) == 0 ? lie_below(65536) : lie_below(80);
-    if ((kind >= 1 && kind <= 10) || (kind >= PEER_LOG_POSITION && kind <= PEER_DIGEST))
+    if ((kind >= 1 && kind <= 10) || (kind >= PEER_LOG_POSITION && kind <= PEER_FORWARD_REFUSED))
         return false;
     return lie_frame((uint16_t)kind, lie_text(lie_below(200)), true);
 }

@@ -136,11 +136,14 @@ static bool forward(void)
 {
     static uint8_t at[USERS_REQUEST_BYTES_MAX];
     const struct pending *p = TAILQ_FIRST(&l.victim->replica->writes.sent);
-    l.control = (struct peer_control){.kind = PEER_FORWARD, .forward = {lie_command(at)}};
+    l.control = (struct peer_control){.kind = PEER_FORWARD,
+                                      .forward = {lie_command(at), {1, 1}, l.status.term.n}};
+    l.control.forward.ticket.process = lie_any();
     if (p != NULL && lie_below(2) == 0) {
         l.lie->from = p->sent_to;
-        l.control = (struct peer_control){.kind = PEER_FORWARD_REFUSED,
-                                          .forward_refused = {p->id, (uint8_t)lie_below(8)}};
+        l.control =
+            (struct peer_control){.kind = PEER_FORWARD_REFUSED,
+                                  .forward_refused = {p->id, (uint8_t)lie_below(8), p->ticket}};
     }
     return l.lie->from.n != l.victim->id && lie_note(false);
 }

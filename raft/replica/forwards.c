@@ -1,0 +1,63 @@
+#include "raft/replica/forwards.h"
+
+#include <stdlib.h>
+
+#define WINDOW 64u
+
+struct forward_sender {
+    struct forward_sender *next;
+    raft_node_id node;
+    uint64_t process, highest;
+    uint64_t taken; /* Bit i stands for the serial number `highest` - i. */
+};
+
+void forwards_done(struct forwards *forwards)
+{
+    while (forwards->senders != NULL) {
+        struct forward_sender *sender = forwards->senders;
+        forwards->senders = sender->next;
+        free(sender);
+    }
+}
+
+void forwards_lead(struct forwards *forwards, raft_term term)
+{
+    assert(term.n > forwards->term.n); /* The tickets of a term are never forgotten within it. */
+    forwards_done(forwards);
+    forwards->term = term;
+}
+
+/* Finds or adds a sender. Returns NULL without memory. */
+static struct forward_sender *sender_of(struct forwards *forwards, raft_node_id node,
+                                        uint64_t process)
+{
+    struct forward_sender *sender = forwards->senders;
+    while (sender != NULL && (!node_id_equal(sender->node, node) || sender->process != process))
+        sender = sender->next;
+    if (sender == NULL && (sender = malloc(sizeof(*sender))) != NULL) {
+        *sender =
+            (struct forward_sender){.next = forwards->senders, .node = node, .process = process};
+        forwards->senders = sender;
+    }
+    return sender;
+}
+
+bool forwards_take(struct forwards *forwards, raft_node_id from, const struct peer_forward *forward)
+{
+    if (forward->term != forwards->term.n)
+        return false;
+    struct forward_sender *sender = sender_of(forwards, from, forward->ticket.process);
+    if (sender == NULL)
+        return false;
+    uint64_t serial = forward->ticket.serial;
+    if (serial > sender->highest) {
+        uint64_t ahead = serial - sender->highest;
+        sender->taken = ahead < WINDOW ? sender->taken << ahead : 0;
+        sender->highest = serial;
+    }
+    uint64_t age = sender->highest - serial;
+    if (age >= WINDOW || (sender->taken >> age & 1) != 0)
+        return false;
+    sender->taken |= UINT64_C(1) << age;
+    return true;
+}

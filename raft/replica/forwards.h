@@ -1,0 +1,34 @@
+/*
+ * Which forwarded writes a leader has received. A write that was refused must never be executed,
+ * although frames may be repeated, late or out of order, and either node may restart:
+ *
+ *  1. Each FORWARD has a ticket: a random number of the sending process, and a serial number. A
+ *     write that is sent again gets a new ticket.
+ *  2. A FORWARD names a term. Only the process that leads or led in that term takes it, and takes
+ *     each ticket at most once. Any other FORWARD is dropped without an answer, as if it were lost.
+ *  3. What was taken is proposed or refused, never both. A refusal repeats the ticket.
+ *  4. The sender counts one refusal for a ticket. It refuses its client only if all tickets of the
+ *     write were refused; otherwise the outcome is unknown.
+ *
+ * This file has rule 2, and writes.c the others. Before PEER_FORMAT_TICKETS, tickets are zeros, and
+ * the promise relies on TCP, which repeats no frame.
+ */
+#ifndef ROLLCALL_REPLICA_FORWARDS_H
+#define ROLLCALL_REPLICA_FORWARDS_H
+
+#include "raft/wire/peer.h"
+
+/* It begins as zeros. */
+struct forwards {
+    raft_term term;                 /* the last in which this process led */
+    struct forward_sender *senders; /* each process that forwarded in that term, newest first */
+};
+
+void forwards_done(struct forwards *forwards);
+/* Begins a term in which this process leads. */
+void forwards_lead(struct forwards *forwards, raft_term term);
+/* Returns true if the FORWARD is taken. One that 64 later ones have overtaken is not. */
+bool forwards_take(struct forwards *forwards, raft_node_id from,
+                   const struct peer_forward *forward);
+
+#endif
