@@ -3,6 +3,8 @@
  * only decides when the leader proposes the command, so it may be wrong, and may change at any
  * time.
  */
+#include "raft/base/fair.h"
+#include "raft/directory/admin/query.h"
 #include "raft/directory/cost.h"
 #include "raft/directory/language/document.h"
 #include "raft/directory/scim/scim_private.h"
@@ -51,23 +53,39 @@ static uint64_t document_work(const struct users_command *command, uint64_t stor
     return BYTE_WORK * (stored + change) + (pairs < PATCH_WORK_MAX ? pairs : PATCH_WORK_MAX);
 }
 
+_Static_assert(DIRECTORY_NAME_BYTES_MAX <= FSM_ACCOUNT_BYTES_MAX, "a directory names an account");
+
+/* Returns the account of a command that changes no directory: that of its sender. */
+static struct bytes account_of_sender(const struct state_view *view, struct scope scope)
+{
+    struct grant grant;
+    if (tokens_authorize(view, scope, (struct need){TOKEN_NONE, true}, 0, &grant) != DENIAL_NONE)
+        return bytes_of_text(FAIR_UNCHECKED);
+    return grant.token.directory.len > 0 ? grant.token.directory : bytes_of_text(FAIR_ADMIN);
+}
+
 struct fsm_cost cost_of(const struct state_view *view, const struct users_command *command)
 {
     struct users_traits traits = users_command_traits(command->kind);
+    struct fsm_cost cost = {.work = traits.work_us * WORK_US};
+    struct writer account = writer_of(cost.account, FSM_ACCOUNT_BYTES_MAX);
     struct directory_row directory;
-    if (command->kind == USERS_LOAD_ROWS) {
-        uint64_t work = traits.work_us * WORK_US + BYTE_WORK * command->load_rows.rows.len;
-        return (struct fsm_cost){command->load_rows.load + 1, .work = work, .work_max = work};
+    if (command->kind == USERS_LOAD_ROWS) { /* Its directory has a number, but no name yet. */
+        put_text(&account, "#");
+        put_decimal(&account, command->load_rows.load);
+        cost.work += BYTE_WORK * command->load_rows.rows.len;
+        return cost;
     }
-    if (traits.global || !directory_find(view, command->scope.directory, &directory))
-        return (struct fsm_cost){0};
-    uint64_t ref = subject_of(command), work = traits.work_us * WORK_US;
+    if (traits.global || !directory_find(view, command->scope.directory, &directory)) {
+        put_raw(&account, account_of_sender(view, command->scope));
+        return cost;
+    }
+    put_raw(&account, directory.name);
+    uint64_t ref = subject_of(command);
     if (command->kind != USERS_FINISH) /* What that one changes is not known before it is joined. */
-        work += members_cost(view, command);
-    return (struct fsm_cost){
-        .share = directory.number + 1,
-        .subject = ref,
-        .work = work + document_work(command, stored_bytes(view, &directory, ref)),
-        .work_max = work + document_work(command, RESOURCE_DOCUMENT_BYTES_MAX),
-    };
+        cost.work += members_cost(view, command);
+    cost.subject = ref != 0 ? directory.number * 7919 + ref : 0;
+    cost.work_max = cost.work + document_work(command, RESOURCE_DOCUMENT_BYTES_MAX);
+    cost.work += document_work(command, stored_bytes(view, &directory, ref));
+    return cost;
 }

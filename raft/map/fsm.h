@@ -78,10 +78,12 @@ struct fsm_status {
     uint64_t erased;  /* the last entry after which no file may keep older rows or entries, or 0 */
 };
 
-/* What a command is expected to take (base/work.h), for the leader's shares (replica/shares.h). */
+#define FSM_ACCOUNT_BYTES_MAX 63u
+
+/* What a command is expected to take (base/work.h), for the leader (replica/admission.h). */
 struct fsm_cost {
-    uint64_t share;   /* whose it is; 0: nobody's, so that it never waits */
-    uint64_t subject; /* what it changes within that share, or 0 */
+    char account[FSM_ACCOUNT_BYTES_MAX + 1]; /* whose it is */
+    uint64_t subject;                        /* a hash of what it changes, or 0 */
     uint64_t work;
     uint64_t work_max; /* if an entry that is not applied yet may enlarge the subject */
 };

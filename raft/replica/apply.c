@@ -82,9 +82,7 @@ static int apply(void *context, raft_index index, raft_term term, enum raft_entr
             driver->fsm->ops->apply(driver->fsm, index.n, &request, replica->slice_work, &answer);
     uint64_t work = work_meter - before;
     replica->saves.work += work;
-    replica->spent.work += work;
-    if (work > replica->spent.longest)
-        replica->spent.longest = work;
+    replica->spent += work;
     driver->is_spent = result == -EAGAIN;
     if (result == -EAGAIN) {
         /* Nobody sees a part of an entry. The loop turns again at once (replica_deadline_ms). */
@@ -104,7 +102,7 @@ static int apply(void *context, raft_index index, raft_term term, enum raft_entr
     if (command)
         writes_applied(&replica->writes, driver, &request, index.n, replica->spent,
                        writer_bytes(&answer));
-    replica->spent = (struct share_spent){0};
+    replica->spent = 0;
     digests_applied(&replica->digests, driver);
     return 0;
 }

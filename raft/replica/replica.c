@@ -187,6 +187,9 @@ static int receive_control(struct replica *replica, raft_node_id from, struct fr
             &(struct peer_forward_refused){.request = control.old_refusal.request,
                                            .reason = control.old_refusal.reason});
         return 0;
+    case PEER_READS:
+        admission_count_reads(&replica->writes.admission, &control.reads, driver_now_ms(driver));
+        return 0;
     case PEER_ENTRIES_REQUEST:
         return repair_requested(&replica->repair, driver, from, &control.entries_request);
     case PEER_DIGEST:
@@ -242,8 +245,6 @@ static int receive_message(struct replica *replica, raft_node_id from, struct fr
     step(replica, &event);
     if (replica->output.impossible)
         return -EBADMSG;
-    if (message->kind == RAFT_READ_INDEX)
-        replica->writes.shares.others_ms = driver->stepped_ms;
     if (message->kind == RAFT_APPEND_ENTRIES_RESPONSE &&
         !message->append_entries_response.recovering)
         lives_acknowledged(&replica->lives, driver, from);
@@ -400,6 +401,7 @@ static void tick(struct replica *replica, uint64_t now_ms)
         replica->tick_ms = now_ms + TICK_MS;
         writes_tick(&replica->writes, driver, now_ms);
         reads_tick(&replica->reads, driver, now_ms);
+        readers_tick(&replica->readers, driver, &replica->writes.admission, now_ms);
         snapshot_send_tick(&replica->sends, driver, now_ms);
         snapshot_receive_tick(&replica->receive, driver, &replica->repair, now_ms);
         digests_tick(&replica->digests, driver, now_ms);
@@ -454,13 +456,13 @@ uint64_t replica_deadline_ms(const struct replica *replica)
 {
     const struct driver *driver = &replica->driver;
     uint64_t deadline_ms = replica->tick_ms;
-    if ((replica->flush.wanted && !wal_flushing(driver->wal)) || replica->writes.released)
+    if (replica->flush.wanted && !wal_flushing(driver->wal))
         return 0;
     if (driver->applied < driver->committed && !driver_lacks_state(driver) &&
         !repair_blocks_apply(driver))
         return 0;
-    if (replica->writes.gathers && replica->writes.gather_until_ms < deadline_ms)
-        deadline_ms = replica->writes.gather_until_ms;
+    if (replica->writes.wake_ms < deadline_ms)
+        deadline_ms = replica->writes.wake_ms;
     if (replica->wal_tick_ms < deadline_ms)
         deadline_ms = replica->wal_tick_ms;
     if (replica->deadline_ms < deadline_ms && may_tick(replica))
@@ -481,7 +483,7 @@ static void install(struct replica *replica)
     receive->fsm = NULL;
     driver->applied = receive->index.n;
     driver->is_spent = false;
-    replica->spent = (struct share_spent){0};
+    replica->spent = 0;
     digests_applied(&replica->digests, driver);
     saves_begin_with(&replica->saves, driver->applied);
     step(replica, &(struct raft_event){.kind = RAFT_SNAPSHOT_INSTALLED,
@@ -566,9 +568,13 @@ void replica_change(struct replica *replica, struct replica_client client,
 void replica_read(struct replica *replica, struct replica_client client, bool stale,
                   uint64_t min_index)
 {
-    replica->writes.shares.others_ms = replica->driver.stepped_ms;
     if (!refuse_if_gone(replica, client))
         reads_ask(&replica->reads, &replica->driver, client, stale, min_index);
+}
+
+void replica_count_read(struct replica *replica, struct bytes account)
+{
+    readers_count(&replica->readers, account);
 }
 
 void replica_forget_read(struct replica *replica, struct replica_client client)

@@ -158,6 +158,8 @@ void replica_write(struct replica *replica, struct replica_client client,
  */
 void replica_read(struct replica *replica, struct replica_client client, bool stale,
                   uint64_t min_index);
+/* Counts a read of this account (struct fsm_cost), for whose sake costly writes of others wait. */
+void replica_count_read(struct replica *replica, struct bytes account);
 /*
  * A membership command, or the question for the members (wire/change.h); its text is borrowed. Ends
  * in `changed`, within REPLICA_WAIT_MS.

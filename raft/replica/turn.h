@@ -11,6 +11,7 @@
 #include "raft/replica/recovery/lives.h"
 #include "raft/replica/members/membership.h"
 #include "raft/replica/messages.h"
+#include "raft/replica/readers.h"
 #include "raft/replica/reads.h"
 #include "raft/replica/recovery/rejoin.h"
 #include "raft/replica/snapshot/renewal.h"
@@ -47,9 +48,10 @@ struct replica {
     bool leader_known; /* when it last looked */
     raft_node_id leader;
     raft_term leader_term;
-    uint64_t work_until;      /* the reading of the meter at which this batch of entries ends */
-    struct share_spent spent; /* what the slices of the next entry have taken so far */
-    uint64_t slice_work;      /* the budget for one slice of an entry */
+    uint64_t work_until; /* the reading of the meter at which this batch of entries ends */
+    struct readers readers;
+    uint64_t spent;      /* the work that the slices of the next entry have taken so far */
+    uint64_t slice_work; /* the budget for one slice of an entry */
     raft_term measured_leader_term, measured_election_term;
 
     struct entries entries;

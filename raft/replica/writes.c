@@ -15,11 +15,15 @@
 /* How long a write waits for a large entry. The rest of its time is for its own commit. */
 #define BUSY_WAIT_MS (REPLICA_WAIT_MS - 100u)
 
+_Static_assert(FAIR_WAIT_MS + FORWARDED_HOLD_MS + TICK_MS < BUSY_WAIT_MS,
+               "a held write is refused before its outcome counts as unknown");
+
 int writes_init(struct writes *writes, uint64_t random)
 {
     TAILQ_INIT(&writes->unsent);
     TAILQ_INIT(&writes->sent);
-    shares_init(&writes->shares);
+    admission_init(&writes->admission);
+    writes->wake_ms = UINT64_MAX;
     writes->bucket = calloc(REPLICA_WAITING_MAX, sizeof(struct pending *));
     writes->ticket.process = random;
     writes->key = (struct siphash_key){.low = random, .high = ~random};
@@ -40,7 +44,7 @@ void writes_done(struct writes *writes)
     free_list(&writes->sent);
     free(writes->bucket);
     forwards_done(&writes->forwards);
-    shares_done(&writes->shares);
+    admission_done(&writes->admission);
 }
 
 /* --- lists and hash --------------------------------------------------------------------------- */
@@ -276,7 +280,7 @@ int writes_forwarded(struct writes *writes, const struct driver *driver, raft_no
  * chance of a refusal is `next_ms` away. */
 static bool is_overdue(uint8_t reason, uint64_t waited_ms, uint64_t next_ms)
 {
-    return reason == CALL_LIMIT ? waited_ms >= SHARE_WAIT_MS
+    return reason == CALL_LIMIT ? waited_ms >= FAIR_WAIT_MS
                                 : reason == CALL_BUSY && waited_ms + next_ms >= BUSY_WAIT_MS;
 }
 
@@ -332,27 +336,27 @@ static void mark_sent(struct writes *writes, const struct driver *driver, struct
     TAILQ_INSERT_TAIL(&writes->sent, pending, link);
 }
 
-/* Returns true if the write's share admits it. The cost of one that waits is estimated again only
+/* Returns from when on the write is admitted. The cost of one that waits is estimated again only
  * when its last cost would be admitted. */
-static bool is_admitted(const struct writes *writes, const struct driver *driver,
-                        struct pending *pending, uint64_t now_ms)
+static uint64_t due_ms_of(const struct writes *writes, const struct driver *driver,
+                          struct pending *pending, uint64_t now_ms)
 {
     const struct fsm *fsm = driver->fsm;
-    if (pending->held && !shares_admit(&writes->shares, &pending->cost, now_ms))
-        return false;
+    uint64_t due_ms = pending->held ? admission_due_ms(&writes->admission, &pending->cost) : 0;
+    if (due_ms > now_ms)
+        return due_ms;
     if (fsm->ops->cost != NULL)
         pending->cost = fsm->ops->cost(fsm, request_of(pending).command);
-    pending->held = !shares_admit(&writes->shares, &pending->cost, now_ms);
-    return !pending->held;
+    return admission_due_ms(&writes->admission, &pending->cost);
 }
 
-/* Ends a write that its share has not admitted in time. */
+/* Ends a write that was not admitted in time. */
 static void end_if_overdue(struct writes *writes, const struct driver *driver,
                            struct pending *pending, uint64_t now_ms)
 {
     uint64_t waited_ms = now_ms - pending->born_ms;
-    bool is_large = shares_expect(&writes->shares, &pending->cost) > SHARE_WORK;
-    uint8_t reason = writes->shares.large > 0 && !is_large ? CALL_BUSY : CALL_LIMIT;
+    bool is_large = admission_is_large(&writes->admission, &pending->cost);
+    uint8_t reason = writes->admission.has_large && !is_large ? CALL_BUSY : CALL_LIMIT;
     if (pending->from.n == 0 && is_overdue(reason, waited_ms, 0) && pending->in_doubt == 0) {
         pending->reason = (enum call_reason)reason;
         give_up(writes, driver, pending);
@@ -370,8 +374,8 @@ static bool gather(struct writes *writes, const struct driver *driver, struct pe
     size_t bytes = wal_entry_bytes(pending->len);
     if (writes->proposed == RAFT_APPEND_ENTRIES_MAX || bytes > *room ||
         !driver_make_room(driver, 1, pending->len) ||
-        !shares_charge(&writes->shares, &pending->cost, writes->proposed_first.n + writes->proposed,
-                       driver_now_ms(driver)))
+        !admission_add(&writes->admission, &pending->cost,
+                       writes->proposed_first.n + writes->proposed, driver_now_ms(driver)))
         return false;
     *room -= bytes;
     (void)entries_push(driver->entries, RAFT_COMMAND, bytes_of(pending->request, pending->len));
@@ -383,19 +387,21 @@ static bool gather(struct writes *writes, const struct driver *driver, struct pe
 /* Gathers the unsent writes that are admitted and fit. A large one comes last. */
 static void gather_proposal(struct writes *writes, const struct driver *driver)
 {
-    const struct shares *shares = &writes->shares;
-    uint64_t now_ms = driver_now_ms(driver);
+    uint64_t now_ms = driver_now_ms(driver), large_due_ms = UINT64_MAX;
     size_t room = driver_room(driver);
     struct pending *large = NULL;
     for (struct pending *p = TAILQ_FIRST(&writes->unsent), *next; p != NULL; p = next) {
         next = TAILQ_NEXT(p, link);
-        if (!is_admitted(writes, driver, p, now_ms)) {
+        uint64_t due_ms = due_ms_of(writes, driver, p, now_ms);
+        p->held = due_ms > now_ms;
+        if (p->held) {
+            writes->wake_ms = due_ms < writes->wake_ms ? due_ms : writes->wake_ms;
             end_if_overdue(writes, driver, p, now_ms);
-        } else if (shares_expect(shares, &p->cost) <= SHARE_WORK) {
+        } else if (!admission_is_large(&writes->admission, &p->cost)) {
             if (!gather(writes, driver, p, &room))
                 break;
-        } else if (large == NULL ||
-                   shares_debt(shares, p->cost.share) < shares_debt(shares, large->cost.share)) {
+        } else if (due_ms < large_due_ms) {
+            large_due_ms = due_ms;
             large = p;
         }
     }
@@ -424,7 +430,7 @@ void writes_proposed(struct writes *writes, const struct driver *driver, bool ac
     writes->gather_until_ms = accepted ? driver_now_ms(driver) + GATHER_MS : 0;
     if (!accepted) { /* the core is busy: they stay unsent */
         entries_drop_from(driver->entries, writes->proposed_first);
-        shares_cancel(&writes->shares, writes->proposed_first.n);
+        admission_cancel(&writes->admission, writes->proposed_first.n);
     }
     for (uint32_t i = 0; accepted && i < writes->proposed; i++) {
         struct pending *pending = writes->proposal[i];
@@ -498,7 +504,8 @@ static bool is_gathering(const struct writes *writes, const struct driver *drive
 bool writes_next(struct writes *writes, const struct driver *driver, struct raft_event *ret_event)
 {
     bool turned_away = writes->turned_away;
-    writes->turned_away = writes->gathers = writes->released = false;
+    writes->turned_away = false;
+    writes->wake_ms = UINT64_MAX;
     if (TAILQ_EMPTY(&writes->unsent))
         return false;
     struct raft_status status = raft_status(driver->raft);
@@ -509,9 +516,10 @@ bool writes_next(struct writes *writes, const struct driver *driver, struct raft
             forward_unsent(writes, driver, status.leader, status.term);
         return false;
     }
-    writes->gathers = is_gathering(writes, driver, &status);
-    if (writes->gathers)
+    if (is_gathering(writes, driver, &status)) {
+        writes->wake_ms = writes->gather_until_ms;
         return false;
+    }
     if (!turned_away && propose(writes, driver, ret_event))
         return true;
     if (wal_full(driver->wal))
@@ -533,19 +541,20 @@ void writes_unsend(struct writes *writes, const raft_node_id *to)
     }
     writes->forward_after_ms = 0;
     if (to == NULL)
-        shares_cancel(&writes->shares, 0);
+        admission_cancel(&writes->admission, 0);
 }
 
 /* --- the end ---------------------------------------------------------------------------------- */
 
 void writes_applied(struct writes *writes, const struct driver *driver,
-                    const struct fsm_request *request, uint64_t index, struct share_spent spent,
+                    const struct fsm_request *request, uint64_t index, uint64_t work,
                     struct bytes answer)
 {
     struct pending *next = NULL;
-    if (!TAILQ_EMPTY(&writes->shares.charges)) {
-        shares_settle(&writes->shares, index, spent, driver_now_ms(driver));
-        writes->released = !TAILQ_EMPTY(&writes->unsent);
+    if (!TAILQ_EMPTY(&writes->admission.entries)) {
+        admission_applied(&writes->admission, index, work, driver_now_ms(driver));
+        if (!TAILQ_EMPTY(&writes->unsent))
+            writes->wake_ms = 0;
     }
     if (writes->count == 0)
         return;
@@ -601,6 +610,11 @@ static void give_up_old(struct writes *writes, const struct driver *driver,
 
 void writes_tick(struct writes *writes, const struct driver *driver, uint64_t now_ms)
 {
+    for (const struct pending *p = TAILQ_FIRST(&writes->unsent); p != NULL;
+         p = TAILQ_NEXT(p, link)) {
+        if (p->held)
+            admission_count_wait(&writes->admission, &p->cost, now_ms);
+    }
     give_up_old(writes, driver, &writes->unsent, now_ms);
     give_up_old(writes, driver, &writes->sent, now_ms);
     /* What was forwarded may be lost under way: the oldest of the list was sent longest ago. */

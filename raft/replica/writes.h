@@ -9,16 +9,16 @@
  *                └──────────────┘
  *             another leader or term
  *
- * At the leader, a write stays UNSENT until its share admits it (shares.h). One that was forwarded
+ * At the leader, a write stays UNSENT until it is admitted (admission.h). One that was forwarded
  * is given back as CALL_LIMIT before its node would take it for lost, and that node sends it again.
  */
 #ifndef ROLLCALL_REPLICA_WRITES_H
 #define ROLLCALL_REPLICA_WRITES_H
 
 #include "raft/base/siphash.h"
+#include "raft/replica/admission.h"
 #include "raft/replica/driver.h"
 #include "raft/replica/forwards.h"
-#include "raft/replica/shares.h"
 
 #include <sys/queue.h>
 
@@ -37,7 +37,7 @@ struct pending {
     bool refusable;            /* No refusal was counted for that last one. */
     uint32_t in_doubt;         /* sendings of which nobody said that they are in no log */
     enum call_reason reason;   /* of the last refusal */
-    bool held;                 /* Its share did not admit it, */
+    bool held;                 /* It was not admitted, */
     struct fsm_cost cost;      /* at this cost. */
     uint32_t len;
     uint8_t request[]; /* an fsm_request */
@@ -54,11 +54,10 @@ struct writes {
     struct pending_list unsent, sent;
     struct forwards forwards;
     struct peer_ticket ticket; /* the last that this process used */
-    struct shares shares;
-    bool released; /* An entry was applied since the unsent writes were last considered. */
+    struct admission admission;
+    uint64_t wake_ms; /* when the unsent writes are to be considered again, or UINT64_MAX */
     uint64_t forward_after_ms;               /* the leader refused: not before */
-    bool gathers;                            /* Writes wait for the commit of the last proposal, */
-    uint64_t gather_until_ms;                /* but not beyond this time. */
+    uint64_t gather_until_ms;                /* Until then, writes wait for the last proposal. */
     uint64_t time_ms;                        /* that the state knows, of the clocks in the log, */
     uint64_t time_since_ms;                  /* and since when it knows no later one */
     raft_index proposed_first;               /* of the proposal that the core was given last */
@@ -88,7 +87,7 @@ void writes_proposed(struct writes *writes, const struct driver *driver, bool ac
 /* What was sent to this node may be lost. NULL: to any, because the leader or the term changed. */
 void writes_unsend(struct writes *writes, const raft_node_id *to);
 void writes_applied(struct writes *writes, const struct driver *driver,
-                    const struct fsm_request *request, uint64_t index, struct share_spent spent,
+                    const struct fsm_request *request, uint64_t index, uint64_t work,
                     struct bytes answer);
 /* The state is another: it may hold what waits. */
 void writes_installed(struct writes *writes, const struct driver *driver);

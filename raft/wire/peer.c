@@ -276,6 +276,8 @@ static bool control_valid(const struct peer_control *control)
     case PEER_FORWARD_REFUSED:
         return true; /* a request is judged by who decodes it; any reason may be a later version's
                       */
+    case PEER_READS:
+        return control->reads.account.len <= FSM_ACCOUNT_BYTES_MAX;
     case PEER_SNAPSHOT_REQUEST:
         return control->snapshot_request.least <= RAFT_INDEX_MAX;
     case PEER_SNAPSHOT_OFFER:

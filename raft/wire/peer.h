@@ -52,6 +52,7 @@
  *   FORWARD           a write for the leader: an fsm_request. The sender answers it when it is
  *                     applied there
  *   FORWARD_REFUSED   this FORWARD is in no log: try again, or another node
+ *   READS             for the leader: how often an account read at the sender since the last tick
  *   ENTRIES_REQUEST   indexes of entries that are damaged at the sender
  *   ENTRY             one of them, if the receiver has it. There is no answer for the others
  *   DIGEST            digest of the sender's state after an entry (fsm_status), to be compared
@@ -92,6 +93,7 @@
 #define PEER_FORMAT_LEAST   1u
 #define PEER_FORMAT         6u
 #define PEER_FORMAT_TICKETS 6u
+#define PEER_FORMAT_READS   6u
 #define PEER_FORMAT_ROWS    4u
 #define PEER_FORMAT_MEMBERS 2u
 /* clang-format off */
@@ -121,7 +123,8 @@
     M(PEER_SNAPSHOT_CHUNK,          peer_snapshot_chunk,          snapshot_chunk,         83) \
     M(PEER_DIGEST,                  peer_digest,                  digest,                 84) \
     M(PEER_FORWARD,                 peer_forward,                 forward,                85) \
-    M(PEER_FORWARD_REFUSED,         peer_forward_refused,         forward_refused,        86)
+    M(PEER_FORWARD_REFUSED,         peer_forward_refused,         forward_refused,        86) \
+    M(PEER_READS,                   peer_reads,                   reads,                  87)
 
 /* `asks`: the receiver is to say its own, with the same `question`. */
 #define PEER_LOG_POSITION_FIELDS(F)        F(u8, asks) F(u64, question) F(u64, term) F(u64, last) \
@@ -132,6 +135,7 @@
 /* `reason`: enum call_reason, or 0 when the receiver does not lead. */
 #define PEER_OLD_REFUSAL_FIELDS(F)     F(request_id, request) F(u8, reason)
 #define PEER_FORWARD_REFUSED_FIELDS(F) PEER_OLD_REFUSAL_FIELDS(F) F(ticket, ticket)
+#define PEER_READS_FIELDS(F)           F(bytes, account) F(u16, count)
 /* Wanted is a state at least as new as `least`. */
 #define PEER_SNAPSHOT_REQUEST_FIELDS(F) F(u64, least)
 #define PEER_SNAPSHOT_OFFER_FIELDS(F)  FSM_SUMMARY_FIELDS(F) F(u64, term) F(bytes, members)

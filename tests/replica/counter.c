@@ -127,12 +127,12 @@ static void skip(struct fsm *fsm, uint64_t index, uint32_t format)
     ((struct counter *)fsm)->index = index;
 }
 
-/* Odd amounts belong to one share, and even ones to nobody. */
+/* Odd and even amounts have an account each. */
 static struct fsm_cost cost(const struct fsm *fsm, struct bytes command)
 {
     (void)fsm;
-    uint64_t share = amount_of(command) % 2;
-    return (struct fsm_cost){.share = share, .work = share * counter_expected};
+    return amount_of(command) % 2 != 0 ? (struct fsm_cost){"odd", .work = counter_expected}
+                                       : (struct fsm_cost){.account = "even"};
 }
 
 static int apply(struct fsm *fsm, uint64_t index, const struct fsm_request *request,

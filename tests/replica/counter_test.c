@@ -248,9 +248,15 @@ static void turn(struct counter_node *node)
     fake_store_drain(&node->store);
 }
 
+/* This account reads 100 times a second at this node. */
+static const char *reading;
+static uint32_t reading_at;
+
 static void run(uint64_t ms)
 {
     for (uint64_t end_ms = clock_ms + ms; clock_ms < end_ms; clock_ms += 10) {
+        if (reading != NULL)
+            replica_count_read(nodes[reading_at].replica, bytes_of_text(reading));
         for (struct counter_node *node = nodes; node < nodes + NODES; node++) {
             if (node->replica != NULL)
                 turn(node);
@@ -339,9 +345,11 @@ Test(replica_counter, ends_a_turn_when_its_entries_did_much_work)
     cr_assert(eq(u64, counter_total(replica_fsm(node->replica)), 820));
 }
 
-Test(replica_counter, refuses_at_any_node_the_writes_that_their_share_does_not_admit_in_time)
+Test(replica_counter, refuses_at_any_node_the_writes_that_are_not_admitted_in_time)
 {
     counter_work = counter_expected = 2000 * WORK_MS;
+    reading = "even";
+    run(1000);
     for (uint8_t at = 0, amount = 21; at < NODES; at++) {
         uint64_t total = counter_total(replica_fsm(nodes[at].replica));
         refusal = 0;
@@ -353,7 +361,7 @@ Test(replica_counter, refuses_at_any_node_the_writes_that_their_share_does_not_a
         replica_write(nodes[at].replica, (struct replica_client){0},
                       &(struct request_id){{amount + 1, 1}}, bytes_of((const uint8_t[8]){2}, 8));
         run(50);
-        cr_assert(answer != 0 && refusal == 0, "another share's write does not wait");
+        cr_assert(answer != 0 && refusal == 0, "another account's write does not wait");
         run(REPLICA_WAIT_MS - 500);
         cr_assert(refusal == CALL_LIMIT && replica_status(nodes[at].replica).waiting == 0);
         run(10000);
@@ -362,7 +370,7 @@ Test(replica_counter, refuses_at_any_node_the_writes_that_their_share_does_not_a
     }
 }
 
-/* An odd amount is a write of the share with the expected work. */
+/* An odd amount is a write of the account with the expected work. */
 static void write_and_run(const struct counter_node *node, uint8_t amount, uint32_t ms)
 {
     static uint8_t serial;
@@ -373,7 +381,7 @@ static void write_and_run(const struct counter_node *node, uint8_t amount, uint3
 
 Test(replica_counter, keeps_writes_out_of_the_log_until_a_large_entry_is_applied)
 {
-    counter_expected = 2 * SHARE_WORK;
+    counter_expected = 2 * ADMISSION_WORK;
     for (uint32_t at = 0; at < NODES; at++) {
         const struct counter_node *node = &nodes[at];
         uint64_t total = counter_total(replica_fsm(node->replica));
@@ -404,7 +412,7 @@ static struct counter_node *node_that(bool leads)
 /* Lets a large entry that adds 1 hold the log. */
 static void block_log(void)
 {
-    counter_expected = 2 * SHARE_WORK;
+    counter_expected = 2 * ADMISSION_WORK;
     counter_is_slow = true;
     unknowns_left = 1;
     write_and_run(node_that(true), 1, 100);
@@ -482,7 +490,7 @@ Test(replica_counter, takes_each_ticket_once_in_any_order)
 
 Test(replica_counter, refuses_without_a_ticket_only_what_has_no_copy_in_the_log)
 {
-    counter_expected = 2 * SHARE_WORK;
+    counter_expected = 2 * ADMISSION_WORK;
     counter_is_slow = true;
     kept_count = 0;
     for (uint8_t i = 0; i < 3; i++) {
@@ -498,19 +506,50 @@ Test(replica_counter, refuses_without_a_ticket_only_what_has_no_copy_in_the_log)
     cr_assert(kept[0].kind == PEER_OLD_REFUSAL && unblock_log() == 1);
 }
 
-Test(replica_counter, charges_a_large_entry_for_the_time_that_it_held_the_log)
+/* Returns how long a write at the leader takes. */
+static uint64_t held_ms(uint8_t amount)
 {
-    uint64_t total = counter_total(replica_fsm(nodes[0].replica));
-    counter_work = counter_expected = SHARE_WORK + 1;
-    counter_is_slow = true;
-    for (uint32_t i = 0; i < NODES; i++)
-        nodes[i].replica->writes.shares.others_ms = clock_ms;
-    write_and_run(&nodes[0], 1, 2000);
+    uint64_t began_ms = clock_ms;
+    cr_assert(add(node_that(true), amount) != 0);
+    return clock_ms - began_ms;
+}
+
+Test(replica_counter, holds_an_account_for_the_reads_of_others_at_any_node_but_not_for_its_own)
+{
+    counter_work = 300 * WORK_MS;
+    for (uint8_t i = 0; i < 2 * NODES; i++) {
+        reading = i < NODES ? "odd" : "even";
+        reading_at = i % NODES;
+        run(2000);
+        write_and_run(node_that(true), 1, 50);
+        uint64_t ms = held_ms((uint8_t)(21 + 2 * i));
+        cr_assert(i < NODES ? ms < 50 : ms > 400 && ms < 800, "%u: %u ms", i, (unsigned)ms);
+    }
+}
+
+Test(replica_counter, holds_an_account_whose_large_entry_kept_another_from_asking)
+{
+    counter_work = 2000 * WORK_MS;
+    block_log();
+    for (uint32_t i = 0; i < 5; i++)
+        write_and_run(node_that(true), 2, 400);
     counter_is_slow = false;
-    write_and_run(&nodes[0], 3, SHARE_DEBT_MS - 200);
-    cr_assert(eq(u64, answer, total + 1));
-    run(600);
-    cr_assert(eq(u64, answer, total + 4));
+    run(10);
+    counter_work = 0;
+    run(50);
+    uint64_t ms = held_ms(21);
+    cr_assert(ms > 300 && ms < 600, "%u ms", (unsigned)ms);
+}
+
+Test(replica_counter, frees_idle_accounts)
+{
+    struct replica *leader = node_that(true)->replica;
+    for (uint8_t name = 1; name < 100; name++)
+        replica_count_read(leader, bytes_of(&name, 1));
+    run(2 * FAIR_HOLD_MS);
+    cr_assert(gt(sz, leader->writes.admission.fair.accounts, READERS_NAMED));
+    write_and_run(&nodes[0], 1, 100);
+    cr_assert(eq(sz, leader->writes.admission.fair.accounts, 1));
 }
 
 Test(replica_counter, saves_a_snapshot_after_costly_entries)

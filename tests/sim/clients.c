@@ -70,6 +70,7 @@ static void send_op(struct world *world, struct machine *machine, uint64_t numbe
     struct op *op = &world->clients.op[number];
     struct replica_client client = {.connection = op->client, .call = call};
     if (op->kind != OP_WRITE) {
+        replica_count_read(machine->replica, bytes_of_text("readers"));
         replica_read(machine->replica, client, op->kind == OP_READ_STALE, 0);
         return;
     }

@@ -128,9 +128,11 @@ static bool admit(struct open_call *open)
         return workers_change_share(open, bytes_of_text(FAIR_ADMIN));
     if (!workers_change_share(open, name) || (!open->lasts && !workers_load(open, LOAD_REQUESTS)))
         return false;
-    if (!open->lasts &&
-        open->kind != OPEN_WRITE) /* Every node counts a write when it is applied. */
+    /* Every node counts a write when it is applied. */
+    if (!open->lasts && open->kind != OPEN_WRITE) {
         fair_ask(&open->connection->workers->fair, &open->share->account, clock_ms());
+        replica_count_read(open->connection->workers->options.replica, open->share->account.name);
+    }
     uint64_t number = open->kind == OPEN_FOLLOW ? open->follow.seat : 0;
     if (number == 0 || workers_find_call(open->connection, number) != NULL)
         return true;

@@ -2,6 +2,7 @@
  * One node with a hostile and a quiet directory. Its clock advances by the counted work, so these
  * tests measure turns and waits without depending on the machine.
  */
+#include "raft/base/fair.h"
 #include "tests/directory/scim/members_support.h"
 #include "tests/directory/scim/programs.h"
 #include "tests/replica/rig.h"
@@ -194,9 +195,9 @@ static void end(void)
     fake_disk_done(&node.disk);
 }
 
-TestSuite(replica_shares, .init = begin, .fini = end, .timeout = 300);
+TestSuite(replica_admission, .init = begin, .fini = end, .timeout = 300);
 
-Test(replica_shares, a_hostile_directory_gets_a_small_part_of_the_time_in_short_turns)
+Test(replica_admission, a_hostile_directory_gets_a_small_part_of_the_time_in_short_turns)
 {
     struct chance chance = {1};
     uint64_t begun_ns = now_ns(), begun_work = work_meter, asked_ns = now_ns(), longest_wait = 0;
@@ -219,7 +220,52 @@ Test(replica_shares, a_hostile_directory_gets_a_small_part_of_the_time_in_short_
     cr_assert(node.limited > 0 && node.too_costly > 0);
 }
 
-Test(replica_shares, another_large_write_waits_for_one_of_many)
+Test(replica_admission, a_lone_directory_is_never_held)
+{
+    uint64_t idle_ns = node.idle_ns;
+    for (uint32_t i = 0; i < 20; i++)
+        insist("bad", costly_patch(1, 500));
+    cr_assert(lt(u64, node.idle_ns - idle_ns, 2 * PATCH_WORK_MAX));
+}
+
+Test(replica_admission, a_directory_has_little_work_in_the_log_at_a_time)
+{
+    for (uint64_t client = 0; client < CLIENTS; client++)
+        ask(client, "bad", large_user(100 + client, 0));
+    uint64_t last = replica_status(node.replica).raft.last.n;
+    turn();
+    cr_assert(le(u64, replica_status(node.replica).raft.last.n, last + 10));
+}
+
+static void expect_account(const char *name, struct users_command command)
+{
+    struct writer out = room(USERS_COMMAND_BYTES_MAX);
+    const struct fsm *fsm = replica_fsm(node.replica);
+    users_command_put(&out, &command);
+    struct fsm_cost cost = fsm->ops->cost(fsm, writer_bytes(&out));
+    cr_expect(bytes_equal(T(cost.account), T(name)) && cost.work > 0, "%s, not %s", cost.account,
+              name);
+}
+
+Test(replica_admission, every_command_has_one_account)
+{
+    struct bytes hash = T("0123456789abcdef0123456789abcdef");
+    struct users_command add = {.keyed = true,
+                                .kind = USERS_ADD_TOKEN,
+                                .add_token = {T("link"), TOKEN_SETUP, T("bad"), 0, hash}};
+    struct users_command exchange = {
+        .scope.token = hash, .kind = USERS_EXCHANGE, .exchange = {1, hash}};
+    expect_account(FAIR_ADMIN, add);
+    expect_account(FAIR_UNCHECKED, exchange);
+    insist("", add);
+    add.scope.token = hash;
+    expect_account("bad", add);
+    expect_account("bad", exchange);
+    expect_account("default", (struct users_command){.kind = USERS_CREATE});
+    expect_account("#7", (struct users_command){.kind = USERS_LOAD_ROWS, .load_rows.load = 7});
+}
+
+Test(replica_admission, another_large_write_waits_for_one_of_many)
 {
     for (uint64_t client = 0; client < CLIENTS; client++)
         ask(client, "bad", costly_patch(1, 500));
@@ -229,7 +275,7 @@ Test(replica_shares, another_large_write_waits_for_one_of_many)
     cr_assert(le(u64, node.too_costly, 1));
 }
 
-Test(replica_shares, a_change_that_follows_an_enlargement_is_expected_to_be_costly)
+Test(replica_admission, a_change_that_follows_an_enlargement_is_expected_to_be_costly)
 {
     ask(0, "bad", large_user(USERS, 0));
     for (uint64_t client = 1; client < CLIENTS; client++)
@@ -239,7 +285,7 @@ Test(replica_shares, a_change_that_follows_an_enlargement_is_expected_to_be_cost
     cr_assert(le(u64, replica_status(node.replica).raft.last.n, last + 2));
 }
 
-Test(replica_shares, a_costly_log_is_replayed_in_short_turns)
+Test(replica_admission, a_costly_log_is_replayed_in_short_turns)
 {
     while (node.too_costly < 10)
         insist("bad", costly_patch(1, 500));

@@ -1,0 +1,55 @@
+/*
+ * Which writes the leader proposes now. Entries are applied in order, so whatever one account
+ * (struct fsm_cost) has in the log holds up all others.
+ *
+ *  1. An applied entry is one step of its account (base/fair.h). A held account admits nothing.
+ *  2. An account admits a write while its entries that are not applied yet are expected to take
+ *     less than ADMISSION_WORK.
+ *  3. A write that is expected to take more is large. Until a large entry is applied, no write is
+ *     admitted: in the log it would wait as long, would hold up the reads that it concerns, and
+ *     could not be refused any more. Of large writes, that of the account due first goes first.
+ *  4. The requests of an account are its admitted writes and its reads at all nodes. An account
+ *     whose writes wait for a large entry cannot ask more, so each tick counts as one request.
+ *
+ * None of this is replicated: a new leader begins without holds.
+ */
+#ifndef ROLLCALL_REPLICA_ADMISSION_H
+#define ROLLCALL_REPLICA_ADMISSION_H
+
+#include "raft/base/fair.h"
+#include "raft/wire/peer.h"
+
+#define ADMISSION_WORK (16 * WORK_MS)
+/* Subjects are counted by their hash. Two with one hash only make an estimate too high. */
+#define ADMISSION_SUBJECTS 16384u
+
+TAILQ_HEAD(admitted_list, admitted);
+
+struct admission {
+    struct fair fair;
+    struct admitted_list entries;          /* that are not applied, in order */
+    bool has_large;                        /* One of them is large. */
+    uint32_t subjects[ADMISSION_SUBJECTS]; /* how many of them have a subject with this hash */
+};
+
+void admission_init(struct admission *admission);
+void admission_done(struct admission *admission);
+
+bool admission_is_large(const struct admission *admission, const struct fsm_cost *cost);
+/* Returns from when on the write is admitted, or UINT64_MAX if it waits for an entry. */
+uint64_t admission_due_ms(const struct admission *admission, const struct fsm_cost *cost);
+
+/* Counts an admitted write as entry `index`. Returns false if there is no memory. */
+NODISCARD bool admission_add(struct admission *admission, const struct fsm_cost *cost,
+                             uint64_t index, uint64_t now_ms);
+/* Forgets the entries from `index` on, which did not go into the log, or may be replaced. */
+void admission_cancel(struct admission *admission, uint64_t index);
+void admission_applied(struct admission *admission, uint64_t index, uint64_t work, uint64_t now_ms);
+
+/* Rule 4. The second is called at each tick for each write that is not admitted. */
+void admission_count_reads(struct admission *admission, const struct peer_reads *reads,
+                           uint64_t now_ms);
+void admission_count_wait(struct admission *admission, const struct fsm_cost *cost,
+                          uint64_t now_ms);
+
+#endif

@@ -1,0 +1,23 @@
+/* Counts a node's reads by account, and tells the leader at each tick (admission.h, rule 4). */
+#ifndef ROLLCALL_REPLICA_READERS_H
+#define ROLLCALL_REPLICA_READERS_H
+
+#include "raft/replica/admission.h"
+#include "raft/replica/driver.h"
+
+/* The reads of further accounts within one tick are counted together, under the empty name. */
+#define READERS_NAMED 16u
+
+/* It begins as zeros. */
+struct readers {
+    struct {
+        char account[FSM_ACCOUNT_BYTES_MAX + 1];
+        uint16_t count;
+    } at[READERS_NAMED + 1];
+};
+
+void readers_count(struct readers *readers, struct bytes account);
+void readers_tick(struct readers *readers, const struct driver *driver, struct admission *admission,
+                  uint64_t now_ms);
+
+#endif
