@@ -182,10 +182,13 @@ static void give_up_old(const struct driver *driver, struct waiting_read *list, 
     const struct replica_hooks *hooks = driver->options.hooks;
     uint32_t kept = 0;
     for (uint32_t i = 0; i < *count; i++) {
+        /* Waiting for a committed entry that takes long to apply is overload. */
+        bool is_busy =
+            reason == CALL_BEHIND && driver->is_spent && list[i].min_index <= driver->committed;
         if (now_ms - list[i].born_ms < REPLICA_WAIT_MS)
             list[kept++] = list[i];
         else
-            hooks->refused(driver->options.context, list[i].client, reason);
+            hooks->refused(driver->options.context, list[i].client, is_busy ? CALL_BUSY : reason);
     }
     *count = kept;
 }

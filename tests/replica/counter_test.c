@@ -427,6 +427,18 @@ static uint64_t unblock_log(void)
     return counter_total(replica_fsm(nodes[0].replica)) - 210;
 }
 
+Test(replica_counter, refuses_a_read_behind_a_large_entry_as_overload)
+{
+    struct replica *replica = node_that(false)->replica;
+    block_log();
+    for (uint64_t ahead = 1; ahead <= 2; ahead++) {
+        replica_read(replica, (struct replica_client){0}, true,
+                     replica_status(replica).applied + ahead);
+        run(REPLICA_WAIT_MS + 2 * TICK_MS);
+        cr_assert(refusal == (ahead == 1 ? CALL_BUSY : CALL_BEHIND));
+    }
+}
+
 Test(replica_counter, counts_a_repeated_refusal_once)
 {
     block_log();
