@@ -311,6 +311,22 @@ Test(front, and_a_node_let_a_burst_of_1000_scim_writes_from_one_address_wait, .t
     run_everywhere("burst");
 }
 
+/* A busy machine causes no election within two seconds. */
+Test(front, and_a_node_refuse_paced_writes_with_429_and_execute_none_of_them, .timeout = 300)
+{
+    setenv("ROLLCALL_ELECTION_MS", "2000", 1);
+    run_everywhere("paced");
+}
+
+Test(front, and_a_node_wait_longer_than_what_they_ask, .timeout = 120)
+{
+    int ports[FRONTS];
+    struct stack stack = start(ports);
+
+    operator_does(&stack, 0, NULL, "\"$ROOT\"/tests/e2e/edge/timeouts_test.py");
+    stop(&stack);
+}
+
 Test(front, and_a_node_count_large_bodies_by_token_however_it_is_spelt, .timeout = 120)
 {
     run_everywhere("spellings");

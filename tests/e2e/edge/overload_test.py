@@ -17,6 +17,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
+import costly
 from scim import FRONT, MESSAGES, PATIENCE_S, Directory, patch_body, request, same, wait_until
 
 STRANGER = "127.0.0.2"
@@ -77,6 +78,31 @@ def burst(port):
         results = [answer_of(one) for one in sockets]
     same(Counter(f"{status} {user.get('detail', user.get('active'))}"
                  for status, _, user in results), {"200 False": 1000})
+
+
+def paced(port):
+    """Costly writes beside a busy neighbour get 200 or 429, and only the former are executed."""
+    d, neighbour, statuses = Directory(f"p{port}"), Directory(f"n{port}"), {}
+    users = [d.user(f"u{number}", **costly.roles(1200)) for number in range(48)]
+    slow = [("replace", f'roles[value eq "r{number}"].display', "x") for number in range(25)]
+
+    def write(user):
+        title = 0
+        while set(statuses.values()) <= {200}:
+            title += 1
+            body = patch_body(*slow, ("replace", "title", str(title)))
+            statuses[user] = request("PATCH", f"{d.root}/scim/v2/Users/{user}?attributes=id",
+                                     body, d.bearer, port).status
+        return title - (statuses.get(user) == 429)
+
+    with ThreadPoolExecutor(len(users)) as pool:
+        titles = [pool.submit(write, user) for user in users]
+        while not all(title.done() for title in titles):
+            neighbour.send(200, "GET", "/Users", port=port)
+    same(sorted(set(statuses.values()) - {200}), [429])
+    d.user("last")  # It is queued behind any write that is left.
+    same([int(d.send(200, "GET", f"/Users/{user}?attributes=title").json.get("title", 0))
+          for user in users], [title.result() for title in titles])
 
 
 def spellings(port):

@@ -40,10 +40,10 @@ def _settle() -> None:
         wait_until(lambda: request("GET", "/users?limit=1", port=FRONT + node).status == 200)
 
 
-def _try(d: Directory, sent: Request, port: int = FRONT) -> Answer:
+def _try(d: Directory, sent: Request) -> Answer:
     method, path, body = sent
     answer = request(method, d.root + "/scim/v2" + path,
-                     json.dumps(body, separators=(",", ":")).encode(), d.bearer, port)
+                     json.dumps(body, separators=(",", ":")).encode(), d.bearer)
     assert answer.status != 429 or answer.headers["Retry-After"], "429 without Retry-After"
     return answer
 
@@ -62,12 +62,12 @@ def _users(d: Directory, count: int, attributes: Object) -> list[str]:
 
 
 def _at_once(d: Directory, requests: list[Request], *statuses: int) -> list[Answer]:
-    """Spreads the requests over the nodes. Returns the answers other than 429."""
+    """Sends the requests through the front. Returns the answers other than 429."""
     ready = Barrier(len(requests))
 
     def send(number: int) -> Answer:
         ready.wait()
-        return _try(d, requests[number], FRONT + NODES[number % len(NODES)])
+        return _try(d, requests[number])
 
     with ThreadPoolExecutor(len(requests)) as pool:
         answers = [one for one in pool.map(send, range(len(requests))) if one.status != 429]
