@@ -99,3 +99,65 @@ part_neighbour() {
     row ratio 'slowest write / slowest replacement' neighbour.replace.write.max_us neighbour.replace.us '<=' 1
     row limit 'elections' neighbour.elections '<=' 0 ''
 }
+
+# --- honest work, which must not be slowed for nothing ------------------------------------------------
+
+honest_page_requests() {
+    local i
+    for ((i = 0; i < 100; i++)); do
+        scim_request "honest.$1" GET default "Users?count=1000&startIndex=$((1 + i % 5 * 1000))"
+    done
+}
+
+# It records the mean, because a median would hide rare long waits.
+honest_pages() {
+    scim_send honest_page_requests "$1" && scim_expect "honest.$1" '.Resources | length == 1000' &&
+        result "honest.$1.ms" "$(awk '{ sum += $3 } END { print sum * 1000 / NR }' "$TMP/scim.times")"
+}
+
+honest_put_requests() {
+    local group
+    for group in "$@"; do scim_request put PUT default "Groups/$group" "\"@$TMP/honest.group\""; done
+}
+
+honest_round() {
+    local i light groups=()
+    honest_pages alone
+    curl -sf --fail-early --rate 10/s -H "Authorization: Bearer $scim_token" \
+        "$url/directories/few/scim/v2/Users/[1-$SCIM_FEW]" > /dev/null &
+    light=$!
+    sleep 1 # Requests are counted over the last second.
+    honest_pages light
+    for i in 1 2 3 4; do
+        scim_send scim_request created POST default Groups '{"displayName":"all"}'
+        groups+=("$(jq -r .id "$TMP/scim.answer.created")")
+    done
+    record honest.puts "$(honest_put_requests "${groups[@]}" | tail -n +2 |
+        curl --no-progress-meter --parallel --parallel-immediate --config - |
+        awk '{ ok += $2 == 200; if ($3 > s) s = $3 } END { print "failed=" 4 - ok, "ms=" s * 1000 }')"
+    kill $light || fail 'honest: the light neighbour ended early'
+    wait $light
+}
+
+part_honest() {
+    local scim_token round
+    row text ''
+    row text 'Ordinary work of a directory, alone and beside a neighbour with ten requests a second:'
+    three_up || return
+    curl -s -o /dev/null "$url/directories" -H 'Content-Type: application/json' -d '{"name":"few"}'
+    scim_import few "$SCIM_FEW" && scim_import default 5000 && leader_found || return
+    scim_token=$(token_for_scim)
+    printf '{"displayName":"all","members":[%s]}' "$(seq -s, -f '{"value":"%.0f"}' 5000)" > "$TMP/honest.group"
+    for ((round = 0; round < rounds; round++)); do
+        sleep 1 # The neighbour's last requests are forgotten.
+        honest_round
+    done
+    three_down
+    row head '' alone 'beside it'
+    row row 'a page of 1,000 users, ms' honest.{alone,light}.ms
+    row head '' 'slowest, ms' failed
+    row row 'four PUTs of 5,000 at once' honest.puts.{ms,failed}
+    row ratio 'a page beside a light neighbour / alone' honest.{light,alone}.ms '<=' 1.5
+    result honest.failed "$(awk '$1 == "honest.puts.failed" { sum += $2 } END { print sum }' "$results")"
+    row limit 'group PUTs that failed' honest.failed '<=' 0 ''
+}
