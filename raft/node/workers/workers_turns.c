@@ -43,10 +43,13 @@ void workers_applied(struct workers *workers, const struct fsm_request *request)
         return;
     if (!users_command_traits(command.kind).global)
         fair_ask_as(&workers->fair, workers_account(command.scope.directory), clock_ms());
-    if (command.kind == USERS_REVOKE_TOKEN)
-        rouse_all(workers, 0, command.revoke_token.id);
-    bool removes = command.kind == USERS_REMOVE_DIRECTORY;
-    struct bytes name = removes ? command.remove_directory.name : command.scope.directory;
+    released_upgrade(&command);
+    const struct admin_object *object = &command.admin.wanted;
+    bool deletes = command.kind == USERS_ADMIN && command.admin.verb == ADMIN_DELETE;
+    if (deletes && object->type == ADMIN_TOKEN)
+        rouse_all(workers, 0, object->token.id);
+    bool removes = deletes && object->type == ADMIN_DIRECTORY;
+    struct bytes name = removes ? object->directory.name : command.scope.directory;
     rouse(fair_find(&workers->fair, workers_account(name)), UINT64_MAX, 0);
     rouse(fair_find(&workers->fair, bytes_of_text(DIRECTORY_ALL)), UINT64_MAX, 0);
 }

@@ -13,12 +13,14 @@ static uint64_t token_id;
 static void remove_acme(void)
 {
     struct users_command command = {.kind = USERS_REMOVE_DIRECTORY, .remove_directory = {ACME}};
+    released_upgrade(&command); /* as a worker sends it */
     must(run(command).kind == USERS_DONE);
 }
 
 static void revoke_token(void)
 {
     struct users_command command = {.kind = USERS_REVOKE_TOKEN, .revoke_token = {token_id}};
+    released_upgrade(&command); /* as a worker sends it */
     must(run(command).kind == USERS_DONE);
 }
 
