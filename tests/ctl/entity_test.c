@@ -49,15 +49,15 @@ Test(profile, has_the_usual_columns_as_attributes)
 {
     open_text("Username;Title;First Name;Last Name;Job Title;Dept;Phone;Mobile;Mail;Status\n"
               "mh;Ms;Mira;Holt;Chef;Ops;+1 2;3;m@x.org;Suspended\n"
-              "user-9;Mr;Tao\n",
+              "user-9;Mr;Tao;;;;;;;\n",
               NULL);
     cr_expect(eq(str, shown(next_profile().document),
                  "{'userName':'mh','name':{'givenName':'Mira','familyName':'Holt'},'title':'Chef',"
                  "'phoneNumbers':[{'value':'+1 2','type':'work'},{'value':'3','type':'mobile'}],"
-                 "'" URN_ENTERPRISE "':{'department':'Ops'},'displayName':'Mira Holt',"
+                 "'" URN_ENTERPRISE "':{'department':'Ops'},"
                  "'emails':[{'value':'m@x.org','type':'work','primary':true}],'active':false}"));
-    cr_expect(eq(str, shown(next_profile().document),
-                 "{'name':{'givenName':'Tao'},'displayName':'Tao','active':true}"));
+    cr_expect(
+        eq(str, shown(next_profile().document), "{'name':{'givenName':'Tao'},'active':true}"));
     open_text("name,Job,title\nMira,Chef,Ms\n", "title=Job");
     cr_expect(eq(str, shown(next_profile().document),
                  "{'title':'Chef','displayName':'Mira','active':true}"));
@@ -74,12 +74,11 @@ Test(profile, is_inactive_if_any_status_says_so)
 {
     open_text("name,status,Block sign in\n"
               "0,ACTIVE,False\n1,DEPROVISIONED,\n0,LOCKED_OUT,no\n1,Active,Yes\n1,Block sign in,\n"
-              "1,FALSE,\n0,,Allowed\n1,,Blocked\n0,,\n?,gold,\n",
+              "1,FALSE,\n0,,Allowed\n1,,Blocked\n0,,\n1,gold,yes\n",
               NULL);
     for (uint64_t i = 0; i < lines.rows; i++) {
         struct profile profile = next_profile();
         cr_expect(profile.inactive == (texts.name.at[0] == '1'), "%s", shown(line.raw));
-        cr_expect(profile.unknown_status == (texts.name.at[0] == '?'), "%s", shown(line.raw));
     }
 }
 
@@ -101,6 +100,11 @@ Test(profile, is_inactive_in_the_spellings_of_other_directories)
         {"enabled", "'0,00'", "-1"},
         {"suspended", "1e0", "-0"},
         {"deleted_at", "'2024-01-02'", "'0000-00-00 00:00:00'"},
+        {"state", "'USER_STATE_INACTIVE'", "'USER_STATE_ACTIVE'"},
+        {"status", "'UserStatus.Locked'", "'STATUS_ACTIVE'"},
+        {"deleted at", "45730", "0"},
+        {"deleted at", "'45730,5'", "''"},
+        {"suspended_at", "'Mar 3, 2025'", "null"},
         {"Phase", "'Terminated'", "'Active'", "active=Phase"},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
@@ -109,12 +113,12 @@ Test(profile, is_inactive_in_the_spellings_of_other_directories)
                  cases[i][1], cases[i][0], cases[i][2]);
         open_text(text, cases[i][3]);
         struct profile first = next_profile(), second = next_profile();
-        cr_expect(first.inactive && !second.inactive && !second.unknown_status, "%s", text);
+        cr_expect(first.inactive && !second.inactive, "%s", text);
     }
     open_text("name,state\na,NO\nb,ON\nc,Texas\nd,06\n", NULL);
     for (uint64_t i = 0; i < lines.rows; i++) {
         struct profile profile = next_profile();
-        cr_expect(profile.inactive + profile.unknown_status == 0, "%s", shown(line.raw));
+        cr_expect(profile.inactive == false, "%s", shown(line.raw));
     }
 }
 
@@ -258,6 +262,9 @@ Test(memberships, are_found_wherever_a_file_states_them)
         {"name,groups\na,Admins|Sales\nb,'Sales, EMEA'\nc,\n", "Admins<1 Sales<1 Sales, EMEA<2 !0"},
         {"name,Group Names\na,'Admins, Sales'\nb,sales\n", "Admins<1 Sales<1 Sales<2 !0"},
         {"name,groups\na,'Admins; Sales\nOps;'\n", "Admins<1 Sales<1 Ops<1 !0"},
+        {"name,memberOf\na,System.Object[]\nb,System.Admins\nc,NULL\n", "System.Admins<2 !1"},
+        {"name,groups\na,'[object Object],[object Object]'\nb,#REF!\n", "!2"},
+        {"{'name':'a','groups':['System.Collections.Hashtable']}", "!1"},
         {"name,Group 1,Group 2\na,Admins,Sales\n", "Admins<1 Sales<1 !0"},
         {"name,groups\na,'[''Admins'',''A|B'']'\n", "Admins<1 A|B<1 !0"},
         {"name,memberOf\na,'CN=Admins,DC=x;cn=Sales\\, EMEA,OU=g,DC=x'\n",
@@ -277,6 +284,77 @@ Test(memberships, are_found_wherever_a_file_states_them)
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++)
         cr_expect(eq(str, memberships_of(cases[i][0]), (char *)cases[i][1]), "%s", cases[i][0]);
+}
+
+/* Returns the document of the first row, or the reason why it is refused. */
+static char *outcome_of(const char *text, const char *columns)
+{
+    struct users_command command = {.kind = USERS_CREATE};
+    open_text(text, columns);
+    cr_assert(lines_next(&lines, &line, &command.create.texts));
+    if (line.why[0] == '\0')
+        creation_complete(&(struct creation){0}, &(struct relink){0}, &lines.row, &line, &command);
+    return line.why[0] == '\0' && command.kind == USERS_SCIM ? shown(command.scim.change)
+                                                             : line.why;
+}
+
+Test(creation, is_refused_for_a_status_that_cannot_be_read)
+{
+    static const char *const files[] = {"name,status\na,-1",
+                                        "name,title,status\na,Co",
+                                        "name,status\na,gold",
+                                        "name,status\na,3 - left 2024",
+                                        "name,active\na,2024-01-02",
+                                        "name,deleted\na,maybe",
+                                        "name,state\na,USER_STATE_NEW",
+                                        "name,state\na,pending_deletion",
+                                        "{'name':'a','deleted_at':{'seconds':1700000000}}",
+                                        "{'userName':'a','status':'gone'}",
+                                        "{'status':'gone','raw':{'userName':'a'}}"};
+    for (size_t i = 0; i < ARRAY_LEN(files); i++)
+        cr_expect(strstr(outcome_of(files[i], NULL), "status is unknown") != NULL, "%s", files[i]);
+}
+
+Test(creation, makes_no_user_of_a_group)
+{
+    static const char *const files[] = {
+        "{'kind':'admin#directory#group','name':'g','email':'g@x.org'}",
+        "{'objectClass':['okta:user_group'],'profile':{'name':'g'}}",
+        "{'displayName':'g','securityEnabled':true}",
+        "{'displayName':'g','meta':{'resourceType':'Group'}}",
+        "{'@odata.context':'$metadata#groups','value':[{'displayName':'g'}]}",
+        "{'groups':[{'name':'g'}]}",
+        "{'name':'g','subGroups':[]}",
+        "cn,objectClass\ng,top;groupOfNames",
+        "Name,GroupScope\ng,Global"};
+    for (size_t i = 0; i < ARRAY_LEN(files); i++)
+        cr_expect(strstr(outcome_of(files[i], NULL), "to be a group") != NULL, "%s", files[i]);
+    cr_expect(eq(str, outcome_of("name,type,members\na,Group Leader,", NULL), ""));
+    cr_expect(eq(str, outcome_of("{'object':'directory_group','idp_id':'x','name':'g'}", NULL),
+                 "{'displayName':'g','externalId':'x'}"));
+    cr_expect(line.kind == ROW_GROUP);
+}
+
+#define EMAILS "'emails':[{'value':'a@x.org','type':'work','primary':true}],'active':true}"
+
+Test(creation, takes_nested_members)
+{
+    cr_expect(eq(str,
+                 outcome_of("{'email':'a@x.org','username':null,"
+                            "'custom_attributes':{'username':'a','job_title':'Cook'}}",
+                            NULL),
+                 "{'userName':'a','title':'Cook'," EMAILS));
+    cr_expect(eq(str, outcome_of("{'userName':'a','human':{'email':{'email':'a@x.org'}}}", NULL),
+                 "{'userName':'a'," EMAILS));
+    cr_expect(eq(str, outcome_of("{'a':{'b':{'c':[1,{'d':'a@x.org'}]}}}", "email=a.b.c.1.d"),
+                 "{" EMAILS));
+}
+
+Test(creation, needs_only_an_address)
+{
+    cr_expect(eq(str, outcome_of("{'email':'a@x.org','first_name':null,'last_name':null}", NULL),
+                 "{" EMAILS));
+    cr_expect(eq(str, outcome_of("primaryEmail,suspended\na@x.org,False", NULL), "{" EMAILS));
 }
 
 Test(creation, in_an_old_cluster_is_plain_and_enables_nobody)

@@ -67,6 +67,8 @@ Test(lines, of_csv_are_taken_by_their_columns)
         ROW("name,email\nAnn,nobody\n", "2!email:"), ROW("name", ""),
         ROW("Team | Full_Name | E-MAIL\nOps | Mira | m@x.org |\n", "2:Mira/m@x.org"),
         ROW("name,email,mail\nMira,m@x.org,M@x.org\nTao,,t@x.org", "2:Mira/m@x.org 3:Tao/t@x.org"),
+        {"primaryEmail\nm@x.org\n", "2:m@x.org/m@x.org", "name=primaryEmail"},
+        {"Post\nm@x.org\n", "2:m@x.org/m@x.org", "name=Post,email=Post"},
         {"Wer;Post;name\nMira;m@x.org;x\n", "2:Mira/m@x.org", "name=wer, email=Post"},
         {"Vorname;Name;Chef\nMira;Holt;c@x.org\n", "2:Mira Holt/", "family=Name,email="});
 }
@@ -97,6 +99,7 @@ Test(lines, go_on_if_no_status_is_lost_or_the_user_has_chosen)
 {
     EXPECT(
         ROW("name,mfa_enabled,LockedOut,lastActive,Phase\nMira,false,False,0,Active\n", "2:Mira/"),
+        ROW("name,status,2FA,Sync,Newsletter\nTao,Active,Disabled,disabled,inactive\n", "2:Tao/"),
         {"name,Phase\nTao,Suspended\n", "2:Tao/", "active="},
         {"name,status,MFA\nTao,Active,disabled\n", "2:Tao/", "active=status"});
 }
@@ -171,7 +174,7 @@ Test(lines, of_json_are_objects_in_any_usual_arrangement)
            ROW("[{\"name\":\"a\"},7,{\"name\":\"]\"}]\n[]\n[{\"name\":\"c\"}]",
                "1:a/ 1!it is  1:]/ 3:c/"),
            ROW("{\"count\":1,\"staff\":[{\"name\":\"a\"}]}", "1:a/"),
-           ROW("{\"name\":\"a\",\"members\":[{\"name\":\"b\"}]}", "1:a/"), ROW("", ""),
+           ROW("{\"name\":\"a\",\"members\":[{\"name\":\"b\"}]}", "1!it see"), ROW("", ""),
            ROW(" \n", ""));
 }
 
@@ -188,7 +191,8 @@ Test(lines, of_an_ambiguous_file_are_refused_as_a_whole)
             "line 4 follows other text, `# staff`"),
         ROW("```json\r\n[\r\n {\r\n  \"name\": \"a\"\r\n }\r\n]\r\n```\r\n",
             "line 2 follows other text, ````json`"),
-        ROW("email\na@b.c\n", "call one `name`"),
+        ROW("email,Rufname\na@b.c,A\n", "call one `name`"),
+        ROW("{\"email\":\"a@b.c\",\"more\":{\"full_name\":\"A\"}}", "the whole name"),
         ROW("surname,email\nHolt,a@b.c\n", "the whole name"),
         ROW("Vorname;Name\nMira;Holt\n", "the family name"),
         ROW("first,last\nMira,Holt\nlast,first\nLi,Tao\n", "line 3: a second header"),
@@ -198,7 +202,10 @@ Test(lines, of_an_ambiguous_file_are_refused_as_a_whole)
         ROW("{\n\"name\":\"a\"\n\"groups\":[\n{\"name\":\"Ops\"}\n]}", "malformed"),
         ROW("{\"realm\":\"r\",\"displayName\":\"R\",\"groups\":[]}", "has no `users`"),
         ROW("name,Phase\nMira,Active\nTao,Suspended\n", "disable users in `Phase`"),
-        ROW("name,status,MFA\nMira,Active,disabled\n", "also `status`"),
+        ROW("name,status,Account\nMira,Active,disabled\n", "also `status`"),
+        ROW("name,status,Phase\nMira,Active,Terminated\n", "`Phase`"),
+        ROW("name,Employment Status\nMira,Gone\n", "`Employment Status`"),
+        ROW("name,Leaving date\nMira,45730\n", "`Leaving date`"),
         ROW("name,login_enabled\nMira,1\nTao,0\n", "`login_enabled`"),
         ROW("name,Termination Date\nMira,\nTao,31.12.2024\n", "`Termination Date`"),
         ROW("{\"name\":\"a\",\"more\":{\"isSuspended\":true}}", "`more.isSuspended`"),

@@ -119,9 +119,12 @@ static bool for_each(struct import_batch *batch, bool (*step)(struct import *))
 static void report_pages(const struct import_batch *batch, enum item_type type)
 {
     uint64_t rows = 0, total = 0;
+    bool continued = false, ended = false;
     for (size_t i = 0; i < batch->count; i++) {
         const struct lines *lines = &batch->files[i].lines;
         rows += lines->paged[type];
+        continued |= lines->objects.continued[type];
+        ended |= lines->objects.ended[type];
         total = lines->total[type] > total ? lines->total[type] : total;
     }
     if (rows < total)
@@ -130,6 +133,11 @@ static void report_pages(const struct import_batch *batch, enum item_type type)
                   " %s are here, by the list's own total (totalResults): "
                   "name the files of all pages in one command\"",
                   rows, total, type == ITEM_USER ? "users" : "groups");
+    else if (continued && !ended)
+        log_event("import_incomplete",
+                  "text=\"a page of %s points to a next one, and no file is the last page: "
+                  "name the files of all pages in one command\"",
+                  type == ITEM_USER ? "users" : "groups");
 }
 
 /* A file that is done is read too, because a new file may have what its links lacked. */
@@ -141,14 +149,21 @@ static bool link_files(struct import_batch *batch)
                             .scope = caller_scope(first->arguments->directory),
                             .relink = &batch->relink,
                             .id = {~first->run}};
-    bool is_due = false;
-    for (struct import *import = first; import < end; import++)
+    bool is_due = false, is_new = true, has_groups = false;
+    for (struct import *import = first; import < end; import++) {
         is_due |= !import->file.done;
+        is_new &= !import->file.done;
+        has_groups |= import->lines.has_groups;
+    }
     for (struct import *import = first; is_due && import < end; import++) {
         import->journal.lost = 0;
         if (import->file.refs != NULL)
             linker_add(&linker, &import->file, import->path, &import->journal.lost);
     }
+    if (is_new && has_groups && linker.memberships.count == 0)
+        log_event("import_incomplete",
+                  "text=\"all groups are empty: some servers, such as Polis, leave out members "
+                  "and cut their lists short; see docs/import-export.md\"");
     return linker_finish(&linker) || import_fail(first, "members and managers", linker.why);
 }
 

@@ -16,25 +16,27 @@ static const struct {
     {COLUMN_FAMILY, 0, " lastname familyname surname last family sn nachname nom "},
     {COLUMN_EMAIL, 0,
      " email mail emailaddress mailaddress primaryemail primaryemailaddress primarysmtpaddress"
-     " emailadresse adresseemail courriel email1value email1address "},
+     " emailadresse adresseemail courriel email1value email1address emailemail "},
     {COLUMN_EMAIL, 1, " workemail email(work) businessemail useremail "},
-    {COLUMN_LOGIN, 0, " username login "},
+    {COLUMN_LOGIN, 0, " username login customattributesusername "},
     {COLUMN_LOGIN, 1, " nickname "},
     {COLUMN_PRINCIPAL, 0, " userprincipalname upn "},
     {COLUMN_TITLE, 0,
-     " jobtitle employeetitle businesstitle organizationtitle organization1title "},
+     " jobtitle employeetitle businesstitle organizationtitle organization1title"
+     " customattributesjobtitle "},
     {COLUMN_TITLE, 1, " title position "},
     {COLUMN_DEPARTMENT, 0,
      " department dept departmentname organizationdepartment organization1department abteilung"
-     " département "},
+     " département customattributesdepartment customattributesdepartmentname "},
     {COLUMN_PHONE, 0, " workphone businessphone officephone phone(work) "},
     {COLUMN_PHONE, 1,
      " phone phonenumber telephone telephonenumber tel primaryphone phone1value telefon "
-     "téléphone "},
+     "téléphone phonephone "},
     {COLUMN_MOBILE, 0, " mobile mobilephone mobilenumber cellphone mobiltelefon "},
     {COLUMN_EXTERNAL_ID, 0, " externalid scimexternalid "},
     {COLUMN_EXTERNAL_ID, 1, " idpid "},
-    {COLUMN_EMPLOYEE_NUMBER, 0, " employeenumber employeeno personalnummer "},
+    {COLUMN_EMPLOYEE_NUMBER, 0,
+     " employeenumber employeeno personalnummer customattributesemployeenumber "},
     {COLUMN_EMPLOYEE_NUMBER, 1, " employeeid "},
     {COLUMN_GROUPS, 0,
      " groups group group1 group2 group3 group4 group5 group6 group7 group8 group9 groupname"
@@ -54,8 +56,17 @@ static const struct {
     {COLUMN_NOTE, 0, " line reason "},
 };
 
+/* The columns that name the type of a row, and those that only groups have. */
+#define TYPES                                                                              \
+    " object type kind class objectclass objecttype objectcategory resourcetype"           \
+    " metaresourcetype @odatatype typename entitytype recordtype principaltype membertype" \
+    " recipienttype recipienttypedetails "
+#define OF_GROUPS                                                                           \
+    " members membercount memberscount directmemberscount uniquemember memberuid subgroups" \
+    " subgroupcount grouptype grouptypes groupcategory groupscope securityenabled "
+
 /* Nested members and remarks that do not change what a name means. */
-static const char *const prefixes[] = {"profile.", "user.", "name.", "'"};
+static const char *const prefixes[] = {"user.", "human.", "traits.", "profile.", "name.", "'"};
 static const char *const suffixes[] = {"(required)", "(optional)"};
 
 /* The fields that --columns can name. */
@@ -101,6 +112,17 @@ bool columns_is_among(struct bytes name, const char *words)
     char key[COLUMN_NAME_BYTES];
     columns_put_key(name, key);
     return key[1] != ' ' && strstr(words, key) != NULL;
+}
+
+bool columns_has_stem(struct bytes name, const char *stems)
+{
+    char key[COLUMN_NAME_BYTES];
+    columns_put_key(name, key);
+    for (size_t len; (len = strcspn(stems, " ")) > 0; stems += len + 1) {
+        if (memmem(key, strlen(key), stems, len) != NULL)
+            return true;
+    }
+    return false;
 }
 
 /* --- the option --columns FIELD=COLUMN,... ---------------------------------------------------- */
@@ -173,11 +195,17 @@ struct column columns_describe(const struct columns *columns, struct bytes name)
         len--;
     snprintf(column.name, sizeof(column.name), "%.*s", (int)len, (const char *)name.at);
     for (const char *at = columns->chosen; *at != '\0';) {
-        column.field = take_choice(&at, &wanted);
+        enum column_field field = take_choice(&at, &wanted);
         if (wanted.len > 0 && columns_same_name(name, wanted))
-            return column;
+            column.also |= 1u << field;
     }
-    column.field = COLUMN_UNKNOWN;
+    if (column.also != 0) { /* The last field leads, because groups, status and id go by `field`. */
+        column.field = (enum column_field)(31 - __builtin_clz(column.also));
+        column.also ^= 1u << column.field;
+        return column;
+    }
+    column.is_type = columns_is_among(name, TYPES);
+    column.is_of_groups = columns_is_among(name, OF_GROUPS);
     look_up(name, &column);
     /* A choice replaces the columns that would fill its field otherwise. */
     bool parts =
@@ -192,7 +220,7 @@ struct column columns_describe(const struct columns *columns, struct bytes name)
 const struct column *columns_find(const struct columns *columns, enum column_field field)
 {
     for (uint32_t i = 0; i < columns->count; i++) {
-        if (columns->at[i].field == field)
+        if (column_fills(&columns->at[i], field))
             return &columns->at[i];
     }
     return NULL;
@@ -226,8 +254,17 @@ static bool check_name(const struct columns *columns, bool csv, char why[static 
     if (name != NULL || (given != NULL && family != NULL) ||
         columns_find(columns, COLUMN_LOGIN) != NULL)
         return true;
+    /* The address stands in for the name, unless the file seems to have names. */
+    bool has_names = given != NULL || family != NULL;
+    for (const struct column *at = columns->at; at < columns->at + columns->count; at++)
+        has_names |=
+            at->field == COLUMN_UNKNOWN && columns_has_stem(bytes_of_text(at->name), "name ");
+    if (!has_names && (columns_find(columns, COLUMN_EMAIL) != NULL ||
+                       columns_find(columns, COLUMN_PRINCIPAL) != NULL))
+        return true;
     return WHY(why, "no column is known to hold the whole name: call one `name`, or add --columns "
-                    "'name=COLUMN' or --columns 'given=COLUMN,family=COLUMN'");
+                    "'name=COLUMN' or --columns 'given=COLUMN,family=COLUMN'; "
+                    "--columns 'name=' imports no names");
 }
 
 static bool settle_email(struct columns *columns, char why[static WHY_BYTES])
@@ -240,6 +277,13 @@ static bool settle_email(struct columns *columns, char why[static WHY_BYTES])
         size_t len = strlen(names);
         if (column->field == COLUMN_PRINCIPAL) {
             column->field = COLUMN_EMAIL;
+            return true;
+        }
+        struct column usual = {.field = COLUMN_UNKNOWN};
+        look_up(bytes_of_text(column->name), &usual);
+        if (usual.field == COLUMN_EMAIL ||
+            (usual.field == COLUMN_PRINCIPAL && column->field == COLUMN_NAME)) {
+            column->also |= 1u << COLUMN_EMAIL; /* It was chosen for another field. */
             return true;
         }
         if (column->holds_addresses)

@@ -42,12 +42,21 @@ static inline bool column_is_attribute(enum column_field field)
 struct column {
     char name[COLUMN_NAME_BYTES]; /* as in the file; it may be cut */
     enum column_field field;
-    uint8_t rank; /* among the columns of one field, the lowest rank with a value wins */
+    unsigned also;     /* a bit for each further field that it fills */
+    uint8_t rank;      /* among the columns of one field, the lowest rank with a value wins */
+    bool is_type;      /* Its value may say that the row is a group. */
+    bool is_of_groups; /* Only a group has a value in it. */
     bool holds_addresses;
     bool holds_status;          /* See status_survey(). */
+    bool may_hold_status;       /* This matters only in a file without a status column. */
     bool holds_lists;           /* of groups, with another separator than the comma */
     enum column_field likeness; /* the status that its name resembles; 0 until that is known */
 };
+
+static inline bool column_fills(const struct column *column, unsigned field)
+{
+    return column->field == field || (column->also >> field & 1) != 0;
+}
 
 struct columns {
     const char *chosen; /* the value of --columns, or NULL */
@@ -69,6 +78,8 @@ bool columns_is_chosen(const struct columns *columns, enum column_field field);
 bool columns_same_name(struct bytes a, struct bytes b);
 /* Returns true if the name is one of these words, each of which stands between blanks. */
 bool columns_is_among(struct bytes name, const char *words);
+/* Returns true if one of these stems, each of which a blank follows, is a part of the name. */
+bool columns_has_stem(struct bytes name, const char *stems);
 /* Returns the first column of this field, or NULL. */
 const struct column *columns_find(const struct columns *columns, enum column_field field);
 

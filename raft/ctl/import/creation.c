@@ -14,8 +14,6 @@ static void add_profile(struct creation *creation, const struct import_row *row,
     static uint8_t store[PERSON_BYTES_MAX - USER_TEXTS_BYTES_MAX]; /* The node may add a name. */
     struct writer out = writer_of(store, sizeof(store));
     struct profile profile = profile_of(row, command->create.texts, &out);
-    if (profile.unknown_status && creation->unclear++ == 0)
-        creation->unclear_line = line->number;
     if (profile.document.len == 0)
         return;
     if (out.bad) {
@@ -97,9 +95,4 @@ void creation_report(const struct creation *creation)
                   "rows=%" PRIu64
                   " text=\"these users get only name and email: " CREATION_OLD_FORMAT "\"",
                   creation->stripped);
-    if (creation->unclear > 0)
-        log_event("import_unknown_status",
-                  "rows=%" PRIu64 " line=%" PRIu64
-                  " text=\"the status of these users is no known word, and counts as active\"",
-                  creation->unclear, creation->unclear_line);
 }

@@ -10,9 +10,8 @@
     "users and groups together, as in `import users.json groups.json`"
 
 struct creation {
-    bool old_format;                /* The cluster cannot store attributes yet. */
-    uint64_t stripped;              /* rows that lost their attributes for that reason */
-    uint64_t unclear, unclear_line; /* rows with an unknown status, and the first of them */
+    bool old_format;   /* The cluster cannot store attributes yet. */
+    uint64_t stripped; /* rows that lost their attributes for that reason */
 };
 
 /* Turns the USERS_CREATE of a line into a SCIM command if its row has attributes, or sets

@@ -29,6 +29,11 @@ struct bytes entity_member(struct bytes object, const char *name)
     return (struct bytes){0};
 }
 
+static bool is_workos_group(struct bytes object)
+{
+    return is_string(entity_member(object, "object"), "directory_group");
+}
+
 static bool has_flat_columns(struct bytes object, const struct columns *columns)
 {
     struct reader in = reader_of(object);
@@ -38,7 +43,7 @@ static bool has_flat_columns(struct bytes object, const struct columns *columns)
         enum column_field field = columns_describe(columns, name).field;
         bool is_text = (field <= COLUMN_FAMILY || field == COLUMN_PRINCIPAL) &&
                        member.value.at[0] == '"' && !is_string(member.key, "displayName");
-        if (is_text || is_string(member.key, "profile"))
+        if (is_text || is_string(member.key, "profile") || is_string(member.key, "human"))
             return true;
     }
     return false;
@@ -50,6 +55,9 @@ enum row_kind entity_kind(struct bytes value, const struct columns *columns)
     struct json_member member;
     enum row_kind likely = ROW_FLAT;
     for (bool open = json_open_object(&in); open && json_next_member(&in, &member);) {
+        if (json_key_is(member.key, "object") && is_workos_group(value) &&
+            entity_member(entity_member(value, "raw_attributes"), "members").len <= strlen("null"))
+            return ROW_GROUP;
         if (json_key_is(member.key, "userName"))
             likely = ROW_USER;
         else if (likely == ROW_FLAT && json_key_is(member.key, "members") &&
@@ -120,27 +128,36 @@ static bool check_members(struct import_row *row, struct bytes members)
     return true;
 }
 
+static void add_value(struct writer *body, struct bytes key, struct bytes value)
+{
+    if (value.len == 0)
+        return;
+    put_text(body, writer_len(body) > 1 ? "," : "");
+    put_raw(body, key);
+    put_text(body, ":");
+    put_raw(body, value);
+}
+
 /* Leaves out the links, which have no bound, and what FILE.refused has put in front. */
 static bool put_body(struct import_row *row, struct writer *body)
 {
     struct reader in = reader_of(row->resource);
     struct json_member member;
-    const char *before = "";
+    bool is_foreign = row->kind == ROW_GROUP && is_workos_group(row->resource);
     put_text(body, "{");
     for (bool open = json_open_object(&in); open && json_next_member(&in, &member);) {
-        bool is_note = before[0] == '\0' && bytes_begin(row->resource, "{\"line\":") &&
+        bool is_note = writer_len(body) == 1 && bytes_begin(row->resource, "{\"line\":") &&
                        (is_string(member.key, "line") || is_string(member.key, "reason"));
         bool is_members = is_string(member.key, "members");
         if (is_members && row->kind == ROW_GROUP && !check_members(row, member.value))
             return false;
-        if (is_note || is_members || is_string(member.key, "groups"))
-            continue;
-        put_text(body, before);
-        put_raw(body, member.key);
-        put_text(body, ":");
-        put_raw(body, member.value);
-        before = ",";
+        if (!is_foreign && !is_note && !is_members && !is_string(member.key, "groups"))
+            add_value(body, member.key, member.value);
     }
+    if (is_foreign)
+        add_value(body, bytes_of_text("\"displayName\""), entity_member(row->raw, "name"));
+    if (row->kind == ROW_GROUP && !row->csv && entity_member(row->resource, "externalId").len == 0)
+        add_value(body, bytes_of_text("\"externalId\""), entity_member(row->raw, "idp_id"));
     put_text(body, "}");
     return !body->bad ||
            WHY(row->why, "the resource exceeds %u bytes", RESOURCE_DOCUMENT_BYTES_MAX);
@@ -158,24 +175,24 @@ static bool is_named_by_id(struct bytes raw, struct bytes document)
 
 /* The row around a resource may be newer than it. A resource without `active` may have its status
  * under another name. */
-static bool is_disabled(const struct import_row *row, struct bytes document)
+static enum import_status status_of(struct import_row *row, struct bytes document)
 {
     static struct columns usual;
     usual.chosen = "";
     struct reader in = reader_of(document);
     struct json_member member;
-    bool disabled = false;
+    enum import_status status = STATUS_SILENT;
     for (const struct cell *cell = row->cell; cell < row->cell + row->cells; cell++)
-        disabled |= status_read(cell->column, cell->text) == STATUS_DISABLED;
+        status_add(&status, cell->column, cell->text, row->why);
     for (bool open = person_active(document).len == 0 && json_open_object(&in);
          open && json_next_member(&in, &member);) {
         struct column column =
             columns_describe(&usual, bytes_of(member.key.at + 1, member.key.len - 2));
         status_survey(&column, member.value);
-        disabled |= (column.rank == 0 || column.holds_status) &&
-                    status_read(&column, member.value) == STATUS_DISABLED;
+        if (column.rank == 0 || column.holds_status)
+            status_add(&status, &column, member.value, row->why);
     }
-    return disabled;
+    return status;
 }
 
 bool entity_compile(struct import_row *row, struct writer *out, struct users_scim *ret_create)
@@ -190,11 +207,15 @@ bool entity_compile(struct import_row *row, struct writer *out, struct users_sci
         return false;
     if (!scim_compile(writer_bytes(&body), &create, &compiled, &fault))
         return WHY(row->why, "%s", fault.detail);
-    if (row->kind == ROW_USER && is_disabled(row, create.change))
+    enum import_status status =
+        row->kind == ROW_USER ? status_of(row, create.change) : STATUS_SILENT;
+    if (status == STATUS_DISABLED)
         (void)person_put_with(out, create.change, "active", bytes_of_text("false"));
     else
         put_raw(out, create.change);
     free(compiled.memory);
+    if (status == STATUS_UNKNOWN)
+        return false;
     if (out->bad)
         return WHY(row->why, "the resource exceeds %u bytes", RESOURCE_DOCUMENT_BYTES_MAX);
     *ret_create =

@@ -21,6 +21,8 @@ static bool next_row(struct lines *lines)
             entity_kind_within(bytes_of_text(cell->column->name), cell->text, &lines->columns);
         row->resource = cell->text;
     }
+    if (row->kind == ROW_FLAT && lines->objects.after_array != 0 && lines->objects.page.of_groups)
+        (void)WHY(row->why, ROW_IS_GROUP, "groups");
     return true;
 }
 
@@ -59,14 +61,14 @@ static void survey_cell(struct survey *survey, const struct cell *cell)
 static void survey_page(struct survey *survey, struct lines *lines)
 {
     const struct objects *objects = &lines->objects;
-    if (objects->after_array == 0 || objects->total == 0)
+    if (objects->after_array == 0)
         return;
     if (survey->page != objects->after_array)
         survey->of_groups = lines->row.kind == ROW_GROUP;
     survey->page = objects->after_array;
     lines->paged[survey->of_groups]++;
-    if (lines->total[survey->of_groups] < objects->total)
-        lines->total[survey->of_groups] = objects->total;
+    if (lines->total[survey->of_groups] < objects->page.total)
+        lines->total[survey->of_groups] = objects->page.total;
 }
 
 static bool survey_rows(struct lines *lines, char why[static WHY_BYTES])
@@ -76,6 +78,7 @@ static bool survey_rows(struct lines *lines, char why[static WHY_BYTES])
     lines->first = lines->sheet.at;
     for (lines->rows = lines->entities = 0; next_row(lines); lines->rows++) {
         lines->entities += row->kind != ROW_FLAT;
+        lines->has_groups |= row->kind == ROW_GROUP;
         survey_page(&survey, lines);
         for (uint32_t i = 0; i < row->cells; i++)
             survey_cell(&survey, &row->cell[i]);
@@ -113,6 +116,7 @@ bool lines_open(struct lines *lines, struct bytes text, const char *chosen, bool
 {
     lines->text = text;
     lines->exact = exact;
+    lines->has_groups = false;
     lines->paged[0] = lines->paged[1] = lines->total[0] = lines->total[1] = 0;
     lines->csv = !objects_recognize(text);
     lines->objects = (struct objects){.text = text};
@@ -170,6 +174,18 @@ static void check_escapes(const struct lines *lines, struct import_row *row)
     }
 }
 
+/* A row that was cut off may have lost the word that disables it. */
+static void check_status(const struct columns *columns, struct import_row *row)
+{
+    enum import_status status = STATUS_SILENT;
+    for (const struct cell *cell = row->cell; cell < row->cell + row->cells; cell++)
+        status_add(&status, cell->column, cell->text, row->why);
+    const struct column *active = row->is_short ? columns_find(columns, COLUMN_ACTIVE) : NULL;
+    if (status != STATUS_DISABLED && active != NULL && active - columns->at >= row->cells)
+        (void)WHY(row->why, "its status is unknown, because it ends before `%s`: complete the row",
+                  active->name);
+}
+
 bool lines_next(struct lines *lines, struct line *ret_line, struct user_texts *ret_texts)
 {
     struct import_row *row = &lines->row;
@@ -184,6 +200,8 @@ bool lines_next(struct lines *lines, struct line *ret_line, struct user_texts *r
         check_members(&lines->columns, row);
     if (row->kind == ROW_FLAT && !lines->exact)
         check_escapes(lines, row);
+    if (row->kind == ROW_FLAT && row->why[0] == '\0')
+        check_status(&lines->columns, row);
     advance(lines, (size_t)(row->raw.at - lines->text.at));
     lines->rank += lines->key >= KEY_ROW;
     *ret_line = (struct line){.offset = lines->at,

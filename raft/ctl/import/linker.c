@@ -113,12 +113,14 @@ void linker_add(struct linker *linker, const struct relink_file *file, const cha
         memberships_add_row(&linker->memberships, &links, &file->lines->row);
         *lost += links.dropped;
         if (links.dropped > 0)
-            log_event(
-                "import_links_dropped",
-                "line=%" PRIu64 " links=%" PRIu64
-                " first=%s file=%s text=\"these members, groups or this manager are in none of "
-                "the files, were refused, or share their id: name all files in one command\"",
-                line.number, links.dropped, links.first_dropped, path);
+            log_event("import_links_dropped",
+                      "line=%" PRIu64 " links=%" PRIu64 " first=%s file=%s text=\"%s\"",
+                      line.number, links.dropped, links.first_dropped, path,
+                      links.has_placeholder
+                          ? "the file has lost its memberships, and holds a placeholder: export it "
+                            "again with the names of the groups joined by `;`"
+                          : "these members, groups or this manager are in none of the files, were "
+                            "refused, or share their id: name all files in one command");
     }
 }
 
@@ -150,6 +152,8 @@ static void create_named(struct linker *linker, struct named_group *group)
     struct request_id id = next_id(linker);
     json_begin(&out, NULL, '{');
     json_add_string(&out, "displayName", group->name);
+    if (group->external_id.len > 0)
+        json_add_string(&out, "externalId", group->external_id);
     json_end(&out, '}');
     struct users_command command = {
         .scope = linker->scope,

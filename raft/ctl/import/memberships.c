@@ -65,14 +65,18 @@ struct named_group *memberships_find_group(const struct memberships *all, struct
     return found != NULL ? *found : NULL;
 }
 
-static struct named_group *add_group(struct memberships *all, struct bytes name, uint64_t *lost)
+static struct named_group *add_group(struct memberships *all, struct bytes name,
+                                     struct bytes external_id, uint64_t *lost)
 {
-    struct named_group *group = malloc(sizeof(*group) + name.len);
+    struct named_group *group = malloc(sizeof(*group) + name.len + external_id.len);
     if (group == NULL)
         return NULL;
     *group = (struct named_group){.hash = hash_of(name), .name = bytes_of(group + 1, name.len)};
     group->lost = lost;
-    memcpy(group + 1, name.at, name.len);
+    struct writer texts = writer_of((uint8_t *)(group + 1), name.len + external_id.len);
+    put_raw(&texts, name);
+    put_raw(&texts, external_id);
+    group->external_id = bytes_from(writer_bytes(&texts), name.len);
     if (tsearch(group, &all->by_name, compare_groups) == NULL) {
         free(group);
         return NULL;
@@ -83,10 +87,10 @@ static struct named_group *add_group(struct memberships *all, struct bytes name,
 
 /* Joins the group that has this id in the files, or else the one of this name. */
 static void join(struct memberships *all, struct row_links *links, struct bytes id,
-                 struct bytes name)
+                 struct bytes name, struct bytes external_id)
 {
     struct relink_target target = relink_find(links->relink, ITEM_GROUP, id);
-    if (target.ref != NULL || hash_of(name) == 0) {
+    if (target.ref != NULL || hash_of(name) == 0 || external_id.len > NAME_BYTES_MAX) {
         if (memberships_accept(links, target, id))
             add(all, target.ref, *links->ref);
         return;
@@ -94,7 +98,7 @@ static void join(struct memberships *all, struct row_links *links, struct bytes 
     if (links->done)
         return;
     struct named_group *group = memberships_find_group(all, name);
-    group = group != NULL ? group : add_group(all, name, links->lost);
+    group = group != NULL ? group : add_group(all, name, external_id, links->lost);
     all->no_memory |= group == NULL;
     if (group == NULL)
         return;
@@ -127,19 +131,59 @@ static size_t join_ldap(struct memberships *all, struct row_links *links, struct
         in_domain |= begins(text, at, "dc=");
     struct bytes whole = csv_trim(bytes_of(text.at, at));
     whole.len -= whole.at[whole.len - 1] == ',';
-    join(all, links, whole, name.bad ? (struct bytes){0} : csv_trim(writer_bytes(&name)));
+    join(all, links, whole, name.bad ? (struct bytes){0} : csv_trim(writer_bytes(&name)),
+         bytes_of_text(""));
     return at;
+}
+
+/* Counts a lost link if the text is what a program writes in the place of a list. */
+static bool drop_placeholder(struct row_links *links, struct bytes text)
+{
+    static const char *const starts[] = {"System.Object",
+                                         "System.String",
+                                         "System.Collections.",
+                                         "System.Linq.",
+                                         "System.DirectoryServices.",
+                                         "Microsoft.ActiveDirectory.",
+                                         "Microsoft.Graph.",
+                                         "Microsoft.Exchange.",
+                                         "Microsoft.Open.",
+                                         "Microsoft.Online.",
+                                         "[object ",
+                                         "[Object",
+                                         "[Array]",
+                                         "[List]",
+                                         "[Record]",
+                                         "[Table]",
+                                         "[Ljava.",
+                                         "java.util.",
+                                         "ARRAY(0x",
+                                         "#<",
+                                         "<",
+                                         "#N/A",
+                                         "#REF!",
+                                         "#VALUE!",
+                                         "#NAME?"};
+    bool found = bytes_equal(text, bytes_of_text("Array")) ||
+                 (text.len > 4 && (bytes_begin(bytes_from(text, text.len - 2), "[]") ||
+                                   bytes_begin(bytes_from(text, text.len - 4), "...}")));
+    for (size_t i = 0; i < ARRAY_LEN(starts); i++)
+        found |= bytes_begin(text, starts[i]);
+    links->has_placeholder |= found;
+    return found && !memberships_accept(links, (struct relink_target){.is_lost = true}, text);
 }
 
 /* Keycloak writes a group as a path. */
 static void join_text(struct memberships *all, struct row_links *links, struct bytes text)
 {
     text = csv_trim(text);
+    if (drop_placeholder(links, text))
+        return;
     while (begins(text, 0, "cn="))
         text = bytes_from(text, join_ldap(all, links, text));
     text = bytes_from(text, bytes_begin(text, "/"));
     if (text.len > 0)
-        join(all, links, text, text);
+        join(all, links, text, text, bytes_of_text(""));
 }
 
 /* The `display` of a SCIM link makes no group, because its resource may come in a later file. */
@@ -158,7 +202,8 @@ static void join_json(struct memberships *all, struct row_links *links, struct b
         if (element.at[0] == '"')
             join_text(all, links, id);
         else if (!attribute_name_is(entity_member(element, "type"), "\"indirect\""))
-            join(all, links, id, csv_trim(name));
+            join(all, links, id, csv_trim(name),
+                 entity_text(entity_member(element, "idp_id"), &texts));
     }
 }
 
@@ -170,6 +215,9 @@ static void join_cell(struct memberships *all, struct row_links *links, const st
         join_json(all, links, text, false);
         return;
     }
+    if (drop_placeholder(links, text) || bytes_equal(text, bytes_of_text("-")) ||
+        columns_is_among(text, " null \\n n/a nan undefined {} "))
+        return;
     bool has_commas = !cell->column->holds_lists && !begins(text, 0, "cn=");
     const char *separators = has_commas ? "," : LINES_GROUP_SEPARATORS;
     for (size_t begin = 0, end = 0; text.len > 0 && end <= text.len; end++) {

@@ -15,7 +15,7 @@ struct named_group {
     bool is_shared;           /* Different groups have this name, so nobody joins it. */
     uint64_t members;
     uint64_t *lost; /* the count of the first file that names it */
-    struct bytes name;
+    struct bytes name, external_id;
 };
 
 struct group_member {
@@ -39,6 +39,7 @@ struct row_links {
     bool done;           /* Links between two files that are done are not sent again. */
     uint64_t *lost;      /* of the row's file */
     uint64_t dropped;
+    bool has_placeholder; /* The program that wrote the file has lost a list. */
     char first_dropped[64];
 };
 

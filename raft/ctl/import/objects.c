@@ -2,17 +2,26 @@
 
 #include "raft/ctl/import/entity.h"
 #include "raft/ctl/import/source.h"
+#include "raft/ctl/import/status.h"
 
 #include <inttypes.h>
 #include <string.h>
 
 /* The members under which directories and APIs put their list of users, the likeliest first. */
-static const char *const lists[] = {"users",    "value",   "Resources", "data",
-                                    "items",    "results", "records",   "members",
-                                    "contacts", "people",  "entries",   "rows"};
+static const char *const lists[] = {"users",   "value",   "Resources", "data",     "items",
+                                    "results", "records", "members",   "contacts", "people",
+                                    "entries", "rows",    "result"};
 
 /* The members in which they say how many there are on all pages. */
-#define TOTALS " totalresults total totalcount @odatacount "
+#define TOTALS                                                                    \
+    " totalresults total totalcount @odatacount totalresult totalsize totalitems" \
+    " totalelements totalrecords totalentries count "
+/* The members that point to the next page, or say that there is one. */
+#define CURSORS                                                                              \
+    " after next nextlink @odatanextlink odatanextlink nexturl nexturi nextpage nextpageurl" \
+    " nextpageuri nextpagetoken nexttoken nextcursor nextmarker nextoffset nextrecordsurl"   \
+    " aftercursor cursor pagetoken paginationtoken continuationtoken skiptoken more hasmore" \
+    " hasnext hasnextpage istruncated "
 
 /* Returns the offset of the next byte that is neither a blank nor one of `also`. */
 static size_t skip_blanks(struct bytes text, size_t at, char also)
@@ -67,6 +76,10 @@ static void add_cell(struct columns *columns, struct import_row *row, struct byt
     struct cell cell = {column_of(columns, path, row->cells), value, value.at[0] == '"'};
     if (value.at[0] == 'n' && cell.column->field != COLUMN_EMAIL) /* null */
         return;
+    if (row->cells >= CSV_FIELDS_MAX / 2 && strcmp(cell.column->name, "...") == 0) {
+        status_survey(cell.column, value);
+        return;
+    }
     if (row->cells == CSV_FIELDS_MAX) {
         (void)WHY(row->why, "it has more than %u members", CSV_FIELDS_MAX);
         return;
@@ -88,33 +101,55 @@ static void put_name(struct writer *path, struct bytes key)
     json_get_string(&in, path);
 }
 
-/* The members of a nested object are columns with names such as `profile.email`. */
+/* A resource stays whole, and so does a status, which would otherwise be passed over. An array has
+ * columns only if --columns names one of them. */
+static bool has_columns(const struct columns *columns, struct bytes path, struct bytes value)
+{
+    if (value.at[0] == '[') {
+        char start[COLUMN_NAME_BYTES + 2];
+        snprintf(start, sizeof(start), "=%.*s.", (int)path.len, (const char *)path.at);
+        return strcasestr(columns->chosen, start) != NULL;
+    }
+    if (value.at[0] != '{' || entity_kind_within(path, value, columns) != ROW_FLAT)
+        return false;
+    struct column column = columns_describe(columns, path);
+    return column.rank > 0 || (column.field != COLUMN_ACTIVE && column.field != COLUMN_BLOCKED);
+}
+
+/* Nested values are columns with names such as `profile.email` and `emails.0.value`. The depth is
+ * at most JSON_DEPTH_MAX. */
+static void take_nested(struct columns *columns, struct import_row *row, struct writer around,
+                        struct bytes value, struct writer *store)
+{
+    struct reader in = reader_of(value);
+    struct json_member member = {0};
+    bool is_array = value.at[0] == '[';
+    bool open = is_array ? json_open_array(&in) : json_open_object(&in);
+    for (uint64_t i = 0; open && (is_array ? json_next_element(&in, &member.value)
+                                           : json_next_member(&in, &member));
+         i++) {
+        struct writer path = around;
+        if (is_array)
+            put_decimal(&path, i);
+        else
+            put_name(&path, member.key);
+        if (has_columns(columns, writer_bytes(&path), member.value)) {
+            put_text(&path, ".");
+            take_nested(columns, row, path, member.value, store);
+        } else {
+            add_cell(columns, row, writer_bytes(&path), member.value, store);
+        }
+    }
+}
+
 static void take_members(struct columns *columns, struct import_row *row)
 {
-    uint8_t path_store[COLUMN_NAME_BYTES - 1];
+    uint8_t path[COLUMN_NAME_BYTES - 1];
     struct writer store = writer_of(row->store, sizeof(row->store));
-    struct reader in = reader_of(row->raw);
-    struct json_member member, inner;
-    if (!json_open_object(&in)) {
+    if (bytes_begin(row->raw, "{"))
+        take_nested(columns, row, writer_of(path, sizeof(path)), row->raw, &store);
+    else
         (void)WHY(row->why, "it is not a JSON object");
-        return;
-    }
-    while (json_next_member(&in, &member)) {
-        struct writer path = writer_of(path_store, sizeof(path_store));
-        struct reader nested = reader_of(member.value);
-        put_name(&path, member.key);
-        if (!json_open_object(&nested) ||
-            entity_kind_within(writer_bytes(&path), member.value, columns) != ROW_FLAT) {
-            add_cell(columns, row, writer_bytes(&path), member.value, &store);
-            continue;
-        }
-        put_text(&path, ".");
-        while (json_next_member(&nested, &inner)) {
-            struct writer inner_path = path;
-            put_name(&inner_path, inner.key);
-            add_cell(columns, row, writer_bytes(&inner_path), inner.value, &store);
-        }
-    }
 }
 
 /* --- lists ------------------------------------------------------------------------------------ */
@@ -155,16 +190,46 @@ static const uint8_t *find_list(struct bytes value, const struct columns *column
     return best == 0 || (!named && !realm) ? list : NULL;
 }
 
-static uint64_t total_of(struct bytes list)
+static void read_page(struct objects_page *page, struct bytes object, const uint8_t *list)
 {
-    struct reader in = reader_of(list);
+    struct reader in = reader_of(object);
     struct json_member member;
     for (bool open = json_open_object(&in); open && json_next_member(&in, &member);) {
-        struct reader digits = reader_of(bytes_from(member.value, member.value.at[0] == '"'));
-        if (columns_is_among(bytes_of(member.key.at + 1, member.key.len - 2), TOTALS))
-            return json_get_u64(&digits);
+        struct bytes name = bytes_of(member.key.at + 1, member.key.len - 2), value = member.value;
+        struct reader digits = reader_of(bytes_from(value, value.at[0] == '"'));
+        uint64_t total = columns_is_among(name, TOTALS) ? json_get_u64(&digits) : 0;
+        page->total = total > page->total ? total : page->total;
+        page->is_first |= columns_is_among(name, " before previous ") && value.at[0] == 'n';
+        page->of_groups |= (value.at == list && columns_has_stem(name, "groups teams ")) ||
+                           (columns_is_among(name, " @odatacontext ") &&
+                            columns_has_stem(value, "#groups ") && !columns_has_stem(value, ")/ "));
+        if (columns_is_among(name, CURSORS)) {
+            page->has_next |= !columns_is_among(value, " null false 0 \"\" {} ");
+            page->is_last |= value.at[0] == 'f';
+        } else if (value.at[0] == '{') {
+            read_page(page, value, list);
+        }
     }
-    return 0;
+}
+
+/* An empty page does not show what it lists, so it may end the users or the groups. */
+static void note_page(struct objects *objects, struct bytes around, const uint8_t *list,
+                      const struct columns *columns)
+{
+    struct objects_page *page = &objects->page;
+    struct entity_list rows = entity_list_of(bytes_from(around, (size_t)(list - around.at)));
+    struct bytes first;
+    *page = (struct objects_page){0};
+    if (around.at == list)
+        return;
+    read_page(page, around, list);
+    bool *seen = page->has_next && !page->is_last ? objects->continued : objects->ended;
+    if (entity_next(&rows, &first))
+        seen[page->of_groups || entity_kind(first, columns) == ROW_GROUP] = true;
+    else if (seen == objects->continued)
+        seen[page->of_groups] = true;
+    else if (!page->is_first)
+        seen[ITEM_USER] = seen[ITEM_GROUP] = true;
 }
 
 static void refuse_malformed(struct objects *objects, const struct json_error *error,
@@ -231,7 +296,7 @@ bool objects_next(struct objects *objects, struct columns *columns, struct impor
             objects->after_array = objects->at + value.len;
             objects->at += (size_t)(list - value.at) + 1;
             objects->had_array = true;
-            objects->total = total_of(value);
+            note_page(objects, value, list, columns);
             continue;
         }
         objects->at += value.len;

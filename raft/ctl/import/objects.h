@@ -8,12 +8,22 @@
 
 #include "raft/ctl/import/row.h"
 
+/* What the object around an array says about it. */
+struct objects_page {
+    uint64_t total; /* the rows on all pages, or 0 */
+    bool has_next;  /* It points to a further page. */
+    bool is_last;   /* It denies that there is one, which overrules a cursor. */
+    bool is_first;
+    bool of_groups;
+};
+
 struct objects {
     struct bytes text;
     size_t at;          /* where the next value is searched */
     size_t after_array; /* inside an array: the end of the outermost value; else 0 */
     bool had_array;
-    uint64_t total; /* the rows on all pages, as the object around this array says; or 0 */
+    struct objects_page page;
+    bool continued[2], ended[2]; /* Of users and of groups: a page has a next one, or has none. */
 };
 
 bool objects_recognize(struct bytes text);

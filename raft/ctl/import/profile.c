@@ -59,18 +59,25 @@ static bool add_attributes(struct writer *out, const struct cell *at)
     return writer_len(out) > before || out->bad;
 }
 
+/* Returns true if the node derives the name from other attributes, so that it follows them. */
+static bool is_derived(const struct import_row *row, struct user_texts texts)
+{
+    const struct cell *at = row->fields.at;
+    return texts.name.at == row->name ||
+           (at[COLUMN_NAME].text.len == 0 && texts.name.len > 0 &&
+            (bytes_equal(texts.name, user_name(at)) || bytes_equal(texts.name, texts.email)));
+}
+
 struct profile profile_of(const struct import_row *row, struct user_texts texts, struct writer *out)
 {
     struct profile profile = {0};
-    for (const struct cell *cell = row->cell; cell < row->cell + row->cells; cell++) {
-        enum import_status status = status_read(cell->column, cell->text);
-        profile.inactive |= status == STATUS_DISABLED;
-        profile.unknown_status |= status == STATUS_UNKNOWN;
-    }
+    for (const struct cell *cell = row->cell; cell < row->cell + row->cells; cell++)
+        profile.inactive |= status_read(cell->column, cell->text) == STATUS_DISABLED;
     json_begin(out, NULL, '{');
-    if (!add_attributes(out, row->fields.at) && !profile.inactive)
+    if (!add_attributes(out, row->fields.at) && !profile.inactive && !is_derived(row, texts))
         return profile;
-    json_add_string(out, "displayName", texts.name);
+    if (!is_derived(row, texts))
+        json_add_string(out, "displayName", texts.name);
     if (texts.email.len > 0) {
         json_begin(out, "emails", '[');
         add_element(out, texts.email, "work", true);

@@ -7,7 +7,6 @@
 struct profile {
     struct bytes document; /* for SCIM_CREATE_SIMPLE; empty if the user is a plain one */
     bool inactive;
-    bool unknown_status; /* A status is no known word, and counts as active. */
 };
 
 /* Reads a row that row_user() has accepted. `out` holds the document, and is bad if it is full. */

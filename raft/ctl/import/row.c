@@ -27,22 +27,22 @@ bool row_holds_address(struct bytes text, const char *delimiters)
     return false;
 }
 
-static bool choose(struct import_row *row, struct cell cell, struct cell *best)
+static bool choose(struct import_row *row, struct cell cell, unsigned field, struct cell *best)
 {
     const struct column *column = cell.column;
-    if (column->field <= COLUMN_LOGIN && !cell.string)
+    if (field <= COLUMN_LOGIN && !cell.string)
         return WHY(row->why, "\"%s\": it must be a string", column->name);
-    if (column->field <= COLUMN_LOGIN && column == best->column)
+    if (field <= COLUMN_LOGIN && column == best->column)
         return WHY(row->why, "\"%s\": it is repeated", column->name);
-    if (!cell.string && column->field != COLUMN_ID && strchr("[{tf", cell.text.at[0]) != NULL)
+    if (!cell.string && field != COLUMN_ID && strchr("[{tf", cell.text.at[0]) != NULL)
         return true; /* Only a string or a number is the text of an attribute. */
-    if (column->field != COLUMN_NAME)
+    if (field != COLUMN_NAME)
         cell.text = csv_trim(cell.text);
     if (best->text.len == 0 || (cell.text.len > 0 && column->rank < best->column->rank)) {
         *best = cell;
         return true;
     }
-    if (column->field > COLUMN_FAMILY || cell.text.len == 0 || column->rank > best->column->rank ||
+    if (field > COLUMN_FAMILY || cell.text.len == 0 || column->rank > best->column->rank ||
         user_text_compare(cell.text, best->text) == 0)
         return true;
     row->fatal = true;
@@ -52,8 +52,8 @@ static bool choose(struct import_row *row, struct cell cell, struct cell *best)
                best->column->name, column->name);
 }
 
-/* Takes the full name, else its parts, else the login. Some directories fill an unknown name with
- * the email, so the parts replace such a name. */
+/* Takes the full name, else its parts, else the login or the email. Some directories fill an
+ * unknown name with the email, so the parts replace such a name. */
 static bool find_name(struct import_row *row, const struct row_fields *fields,
                       struct bytes *ret_name)
 {
@@ -71,6 +71,8 @@ static bool find_name(struct import_row *row, const struct row_fields *fields,
     }
     if (full.len == 0 && login.len > 0 && !row_holds_address(login, ""))
         *ret_name = login;
+    else if (fields->at[COLUMN_NAME].column == NULL)
+        *ret_name = email.len > 0 ? email : login;
     /* The name may be empty, but a CSV row must then show in another way that it is a user. */
     bool evident = !row->csv || email.len > 0 || fields->at[COLUMN_ID].text.len > 0;
     return ret_name->len > 0 || (fields->at[COLUMN_NAME].column != NULL && evident) ||
@@ -96,12 +98,28 @@ static bool check_guest(struct import_row *row, const struct cell *email)
            WHY(row->why, "email: this is the principal name of a guest: enter the guest's address");
 }
 
+/* Types of groups are `OKTA_GROUP`, `top;group` and `groupOfNames`, but not `Group Leader`. */
+static bool says_group(const struct cell *cell)
+{
+    char key[COLUMN_NAME_BYTES];
+    if (!cell->column->is_type)
+        return cell->column->is_of_groups && cell->text.len > 0;
+    columns_put_key(cell->text, key);
+    const char *word = strstr(key, "group");
+    return word != NULL &&
+           (strchr(" \",;|", word[strlen("group")]) != NULL || strstr(word, "groupof") != NULL);
+}
+
 struct user_texts row_user(struct import_row *row)
 {
     struct row_fields fields = {0};
     bool good = row->why[0] == '\0' && row->kind == ROW_FLAT;
-    for (uint32_t i = 0; i < row->cells && good; i++)
-        good = choose(row, row->cell[i], &fields.at[row->cell[i].column->field]);
+    for (const struct cell *cell = row->cell; cell < row->cell + row->cells && good; cell++) {
+        good = !says_group(cell) || WHY(row->why, ROW_IS_GROUP, cell->column->name);
+        for (unsigned field = 0; field <= COLUMN_ID && good; field++)
+            good =
+                !column_fills(cell->column, field) || choose(row, *cell, field, &fields.at[field]);
+    }
     struct user_texts texts = {fields.at[COLUMN_NAME].text, fields.at[COLUMN_EMAIL].text};
     if (good && find_name(row, &fields, &texts.name) && check_texts(row, &texts))
         (void)check_guest(row, &fields.at[COLUMN_EMAIL]);

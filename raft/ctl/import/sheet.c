@@ -34,8 +34,8 @@ static unsigned count_fields(const struct csv_record *record, const struct colum
 {
     unsigned seen = 0;
     for (uint32_t i = 0; i < record->fields && record->wrong == NULL; i++) {
-        enum column_field field = columns_describe(columns, record->field[i]).field;
-        seen |= field <= COLUMN_PRINCIPAL ? 1u << field : 0;
+        struct column column = columns_describe(columns, record->field[i]);
+        seen |= (1u << column.field | column.also) & ((2u << COLUMN_PRINCIPAL) - 1);
     }
     return (unsigned)__builtin_popcount(seen);
 }

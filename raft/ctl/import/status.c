@@ -10,21 +10,29 @@
 #define NOTHING " null \\n "
 #define ENABLED                                                                                  \
     " active enabled activated allowed allowsignin signinallowed unblocked provisioned recovery" \
-    " lockedout passwordexpired passwordreset pendinguseraction invited aktiv actif "
+    " lockedout passwordexpired passwordreset pendinguseraction invited confirmed aktiv actif "
 #define DISABLED                                                                                  \
     " inactive disabled deactivated suspended deprovisioned staged blocked blocksignin"           \
     " signinblocked archived deleted terminated notactive deactive locked banned revoked"         \
     " offboarded ldapblocked accountdisable accountdisabled inaktiv deaktiviert gesperrt inactif" \
     " désactivé suspendu inactivo suspendido "
+/* These stems show that `state` is no region, although they do not tell who has access. */
+#define UNCLEAR                                                                              \
+    "activ pending initial expired closed left leave retired resigned former frozen paused " \
+    "dormant cancel unspecified unknown "
 
 /* Active Directory's flags, of which this one disables the account. */
 #define FLAG_COLUMNS  " useraccountcontrol uac "
 #define FLAG_DISABLED 2u
 
 /* An unknown column looks like the opposite of `active` if its name holds one of these stems. */
-static const char *const blocked_stems[] = {"disabled", "suspend",  "deactivat", "blocked",
-                                            "locked",   "banned",   "deleted",   "terminat",
-                                            "inactive", "archived", "offboard",  "deprovision"};
+#define BLOCKED_STEMS                                                                      \
+    "disabled suspend deactivat blocked locked banned deleted terminat inactive archived " \
+    "offboard deprovision deletion removed revoked discarded leaver leaving lefton exitdate "
+/* These stems name a feature that a user may lack, and the account itself. */
+#define FEATURE_STEMS \
+    "2fa mfa 2sv factor twostep 2step otp newsletter notific subscri marketing licen "
+#define ACCOUNT_STEMS "account user login logon signin access employ "
 /* It looks like `active` if its name consists of these words, and ends with one of the first 8. */
 static const char *const active_words[] = {
     "active", "enabled", "activated", "status", "allowed",  "employed",   "flag",   "canlogin",
@@ -55,26 +63,50 @@ static bool read_number(struct bytes text, double *ret_number)
     return end == digits + text.len;
 }
 
-/* A time, as in `deleted_at`, says yes, unless it is one that programs write for none. */
 static enum yes_or_no answer_of(struct bytes text)
 {
     double number;
     if (read_number(text, &number))
-        return number == 0                                   ? ANSWER_NO
-               : number == 1 || number == -1 || number > 1e8 ? ANSWER_YES
-                                                             : ANSWER_NONE;
-    if (text.len >= strlen("1/1/20") && text.at[0] >= '0' && text.at[0] <= '9')
-        return bytes_begin(text, "000") ? ANSWER_NO : ANSWER_YES;
+        return number == 0 ? ANSWER_NO : number == 1 || number == -1 ? ANSWER_YES : ANSWER_NONE;
     return columns_is_among(text, YES)  ? ANSWER_YES
            : columns_is_among(text, NO) ? ANSWER_NO
                                         : ANSWER_NONE;
 }
 
+/* A time says yes, unless it is one that programs write for none. A spreadsheet counts days. */
+static enum yes_or_no answer_of_time(struct bytes text)
+{
+    double number;
+    size_t digits = 0;
+    if (read_number(text, &number))
+        return number >= 10000 ? ANSWER_YES : ANSWER_NONE;
+    for (size_t i = 0; i < text.len; i++)
+        digits += text.at[i] >= '0' && text.at[i] <= '9';
+    if (digits < 3 || text.len < strlen("1/1/20") || text.at[0] == '{')
+        return ANSWER_NONE;
+    return bytes_begin(text, "000") ? ANSWER_NO : ANSWER_YES;
+}
+
+/* Returns `INACTIVE` for a constant such as `USER_STATE_INACTIVE` or `UserStatus.INACTIVE`. */
+static struct bytes without_type(struct bytes text)
+{
+    for (size_t len = 1; len + 1 < text.len && len < 20; len++) {
+        if (strchr("_.:-", text.at[len]) != NULL &&
+            columns_is_among(bytes_of(text.at, len),
+                             " state status userstate userstatus accountstate accountstatus "))
+            return bytes_from(text, len + 1);
+    }
+    return text;
+}
+
 static enum import_status read_as(enum column_field field, struct bytes text)
 {
+    text = without_type(text);
     if (columns_is_among(text, DISABLED))
         return STATUS_DISABLED;
     enum yes_or_no answer = field != COLUMN_UNKNOWN ? answer_of(text) : ANSWER_NONE;
+    if (answer == ANSWER_NONE && field == COLUMN_BLOCKED)
+        answer = answer_of_time(text);
     if (answer != ANSWER_NONE)
         return (answer == ANSWER_YES) == (field == COLUMN_ACTIVE) ? STATUS_ENABLED
                                                                   : STATUS_DISABLED;
@@ -104,7 +136,28 @@ enum import_status status_read(const struct column *column, struct bytes text)
     text = unwrapped(csv_trim(text));
     if (text.len == 0 || columns_is_among(text, NOTHING))
         return STATUS_SILENT;
+    if (bytes_begin(text, "-1") && columns_has_stem(columns_last_part(column), "stat "))
+        return STATUS_UNKNOWN; /* As a code, it does not mean true. */
+    enum yes_or_no time = column->field == COLUMN_ACTIVE ? answer_of_time(text) : ANSWER_NONE;
+    if (time != ANSWER_NONE &&
+        columns_has_stem(columns_last_part(column), "activat confirmed verified "))
+        return time == ANSWER_YES ? STATUS_ENABLED : STATUS_DISABLED;
     return has_flags(column) ? read_flags(text) : read_as(column->field, text);
+}
+
+void status_add(enum import_status *status, const struct column *column, struct bytes text,
+                char why[static WHY_BYTES])
+{
+    enum import_status read = status_read(column, text);
+    if (read <= *status)
+        return;
+    *status = read;
+    why[0] = '\0';
+    if (read == STATUS_UNKNOWN)
+        (void)WHY(why,
+                  "%s: this status is unknown: change it to `active` or `inactive`, or name the "
+                  "right column with --columns 'active=COLUMN'",
+                  column->name);
 }
 
 /* --- columns that are passed over ------------------------------------------------------------- */
@@ -113,10 +166,8 @@ static enum column_field likeness_of(const struct column *column)
 {
     char key[COLUMN_NAME_BYTES];
     columns_put_key(columns_last_part(column), key);
-    for (size_t i = 0; i < ARRAY_LEN(blocked_stems); i++) {
-        if (strstr(key, blocked_stems[i]) != NULL)
-            return COLUMN_BLOCKED;
-    }
+    if (columns_has_stem(columns_last_part(column), BLOCKED_STEMS))
+        return COLUMN_BLOCKED;
     const char *rest = key + 1;
     for (size_t i = 0; i < ARRAY_LEN(active_words); i++) {
         if (!bytes_begin(bytes_of_text(rest), active_words[i]))
@@ -139,19 +190,30 @@ void status_survey(struct column *column, struct bytes text)
     if (column->holds_status || (column->field != COLUMN_UNKNOWN && !may_be_region(column)))
         return;
     text = unwrapped(csv_trim(text));
-    if (text.len == 0 || text.len > 40)
+    if (text.len == 0 || text.len > 80 || columns_is_among(text, NOTHING))
         return;
     if (may_be_region(column)) { /* `ON` and `NO` are regions, and so are most numbers. */
         column->holds_status = text.at[0] > '9'
                                    ? text.len > 2 && read_as(COLUMN_ACTIVE, text) != STATUS_UNKNOWN
                                    : text.len != 2 && answer_of(text) == ANSWER_NO;
+        column->holds_status |=
+            without_type(text).len < text.len || columns_has_stem(text, BLOCKED_STEMS UNCLEAR);
         return;
     }
     if (column->likeness == 0)
         column->likeness = likeness_of(column);
     enum import_status status =
         has_flags(column) ? read_flags(text) : read_as(column->likeness, text);
-    column->holds_status = status == STATUS_DISABLED;
+    if (status == STATUS_UNKNOWN && column->likeness != COLUMN_UNKNOWN)
+        column->may_hold_status |= text.at[0] != '{' && (column->likeness == COLUMN_BLOCKED ||
+                                                         strchr(column->name, '.') == NULL);
+    if (status != STATUS_DISABLED)
+        return;
+    struct bytes name = bytes_of_text(column->name);
+    bool is_switch = column->likeness == COLUMN_UNKNOWN && columns_is_among(text, " disabled ") &&
+                     !columns_has_stem(name, ACCOUNT_STEMS);
+    column->may_hold_status = true;
+    column->holds_status = !is_switch && !columns_has_stem(name, FEATURE_STEMS);
 }
 
 bool status_settle(struct columns *columns, char why[static WHY_BYTES])
@@ -159,14 +221,17 @@ bool status_settle(struct columns *columns, char why[static WHY_BYTES])
     char names[WHY_BYTES / 3] = "";
     const char *used = NULL;
     for (struct column *column = columns->at; column < columns->at + columns->count; column++) {
-        size_t len = strlen(names);
         if (may_be_region(column) && !column->holds_status)
             column->field = COLUMN_UNKNOWN;
-        else if (column->field == COLUMN_UNKNOWN && column->holds_status)
-            snprintf(names + len, sizeof(names) - len, "%s`%.95s`", len > 0 ? ", " : "",
-                     column->name);
         else if (column->field == COLUMN_ACTIVE || column->field == COLUMN_BLOCKED)
             used = column->name;
+    }
+    for (struct column *column = columns->at; column < columns->at + columns->count; column++) {
+        size_t len = strlen(names);
+        if (column->field == COLUMN_UNKNOWN &&
+            (column->holds_status || (column->may_hold_status && used == NULL)))
+            snprintf(names + len, sizeof(names) - len, "%s`%.95s`", len > 0 ? ", " : "",
+                     column->name);
     }
     return names[0] == '\0' || columns_is_chosen(columns, COLUMN_ACTIVE) ||
            columns_is_chosen(columns, COLUMN_BLOCKED) ||

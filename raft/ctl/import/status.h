@@ -4,10 +4,14 @@
 
 #include "raft/ctl/import/columns.h"
 
-enum import_status { STATUS_SILENT, STATUS_ENABLED, STATUS_DISABLED, STATUS_UNKNOWN };
+/* Among the cells of a row, the highest counts. */
+enum import_status { STATUS_SILENT, STATUS_ENABLED, STATUS_UNKNOWN, STATUS_DISABLED };
 
 /* Reads a text or a JSON value. A column that is no status is always silent. */
 enum import_status status_read(const struct column *column, struct bytes text);
+/* Adds a cell to the status of its row. `why` is empty unless that status is unknown. */
+void status_add(enum import_status *status, const struct column *column, struct bytes text,
+                char why[static WHY_BYTES]);
 /* Notes in the column what one of its values looks like. */
 void status_survey(struct column *column, struct bytes text);
 /* Fails if a column that is passed over seems to disable users. It follows the survey. */

@@ -347,6 +347,37 @@ Test(import, loses_no_membership_silently, .timeout = 120)
     stack_stop(&stack);
 }
 
+Test(import, says_what_its_files_lack, .timeout = 120)
+{
+    static const char *const cursors[] = {"'list_metadata':{'after':'u'}",
+                                          "'@odata.nextLink':'u'",
+                                          "'nextPageToken':'u'",
+                                          "'has_more':true",
+                                          "'_links':{'next':{'href':'u'}}",
+                                          "'details':{'totalResult':'2'}"};
+    struct stack stack = stack_start();
+    put_file(&stack, "last", "{'cursor':'v','has_more':false,'data':[{'name':'b'}]}");
+    put_file(&stack, "groups",
+             "{'data':[{'object':'directory_group','id':'G','idp_id':'x1','name':'Ops'}]}");
+    operator_does(&stack, 0, "all groups are empty", MOVING "anew; into --dry-run last groups");
+    for (size_t i = 0; i < sizeof(cursors) / sizeof(*cursors); i++) {
+        char page[256];
+        snprintf(page, sizeof(page),
+                 "{%s,'data':[{'username':'a','groups':[{'id':'G','name':'Ops'},"
+                 "{'id':'H','idp_id':'x2','name':'Dev'}]}]}",
+                 cursors[i]);
+        put_file(&stack, "first", page);
+        operator_does(&stack, 0, "of all pages", MOVING "into --dry-run first groups");
+        operator_does(&stack, 1, "0\n",
+                      MOVING "into --dry-run first last groups 2>&1 | grep -c incomplete");
+    }
+    operator_does(&stack, 0, "\nOps:a Dev:a\nx1\nx2\n",
+                  MOVING "into first last groups && groups && all '.[].externalId // empty'");
+    operator_does(&stack, 3, "has lost its memberships",
+                  MOVING "printf 'name,MemberOf\\nc,System.Object[]' | into -");
+    stack_stop(&stack);
+}
+
 Test(import, takes_the_lists_of_other_directory_services, .timeout = 120)
 {
     struct stack stack = stack_start();
