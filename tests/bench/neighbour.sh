@@ -117,11 +117,11 @@ honest_pages() {
 
 honest_put_requests() {
     local group
-    for group in "$@"; do scim_request put PUT default "Groups/$group" "\"@$TMP/honest.group\""; done
+    for group in "$@"; do scim_request put PUT default "Groups/$group" "\"@$TMP/honest.$group\""; done
 }
 
 honest_round() {
-    local i light groups=()
+    local i name light groups=()
     honest_pages alone
     curl -sf --fail-early --rate 10/s -H "Authorization: Bearer $scim_token" \
         "$url/directories/few/scim/v2/Users/[1-$SCIM_FEW]" > /dev/null &
@@ -129,8 +129,10 @@ honest_round() {
     sleep 1 # Requests are counted over the last second.
     honest_pages light
     for i in 1 2 3 4; do
-        scim_send scim_request created POST default Groups '{"displayName":"all"}'
+        name="\"displayName\":\"$round.$i\""
+        scim_send scim_request created POST default Groups "{$name}"
         groups+=("$(jq -r .id "$TMP/scim.answer.created")")
+        printf '{%s,"members":[%s]}' "$name" "$(seq -s, -f '{"value":"%.0f"}' 5000)" > "$TMP/honest.${groups[-1]}"
     done
     record honest.puts "$(honest_put_requests "${groups[@]}" | tail -n +2 |
         curl --no-progress-meter --parallel --parallel-immediate --config - |
@@ -147,7 +149,6 @@ part_honest() {
     curl -s -o /dev/null "$url/directories" -H 'Content-Type: application/json' -d '{"name":"few"}'
     scim_import few "$SCIM_FEW" && scim_import default 5000 && leader_found || return
     scim_token=$(token_for_scim)
-    printf '{"displayName":"all","members":[%s]}' "$(seq -s, -f '{"value":"%.0f"}' 5000)" > "$TMP/honest.group"
     for ((round = 0; round < rounds; round++)); do
         sleep 1 # The neighbour's last requests are forgotten.
         honest_round
