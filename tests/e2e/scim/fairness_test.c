@@ -9,6 +9,6 @@ Test(fairness, holds_back_only_the_directory_that_delays_others, .timeout = 600)
     setenv("ROLLCALL_WEBHOOK_NETWORKS", "127.0.0.1", 1);
     struct stack stack = stack_start_nodes(1);
 
-    operator_does(&stack, 0, "8 passed", "\"$ROOT\"/tests/e2e/scim/fairness_test.py");
+    operator_does(&stack, 0, "9 passed", "\"$ROOT\"/tests/e2e/scim/fairness_test.py");
     stack_stop(&stack);
 }

@@ -169,14 +169,12 @@ def a_light_neighbour_hardly_slows_large_pages(d):
     assert any(slowdown() < 1.5 for _ in range(8))
 
 
-def a_busy_neighbour_holds_back_parsing_compiling_and_rendering(d):
+def a_busy_neighbour_holds_back_parsing_and_rendering(d):
     busy = Directory("busy")
     read = _sender(busy, "GET", path_of(busy.user()))
     same(_sender(d, "POST", "/Users", {"userName": "deep"} | costly.nested())().status, 201)
-    large = costly.patch({"op": "add", "value": {"members": costly.members(20000)}}, {"op": "no"})
     unheld = []
     for method, path, body in (("PATCH", "/Users/1", costly.invalid_patch()),
-                               ("PATCH", "/Groups/g1", large),
                                ("POST", "/Users/.search", costly.projection())):
         send = _sender(d, method, path, body)
         work = _seconds(send, 3, _worker_seconds) / 3
@@ -188,6 +186,19 @@ def a_busy_neighbour_holds_back_parsing_compiling_and_rendering(d):
         if took < 5 * hold / 4:
             unheld.append(f"{path}: {took:.3f} s for 6 x {work:.4f} s, beside {rate:.0f} a second")
     assert not unheld, unheld
+
+
+def a_costly_large_body_holds_back_the_next(d):
+    busy = Directory("reader")
+    read = _sender(busy, "GET", path_of(busy.user()))
+    first = _sender(d, "PATCH", "/Groups/g1", costly.many_names())
+    cheap = _sender(d, "PATCH", "/Groups/g1", {"x": "x" * 70000})
+    work = _seconds(first, 1, _worker_seconds)
+    with _flood(read, 200, clients=8) as seen:
+        wait_until(lambda: len(seen) > 1000)
+        before, took = len(seen), _seconds(first, 1)
+        hold = min(work * (len(seen) - before) / took / 50, 1.5)
+        assert _seconds(cheap, 1) > hold / 4, hold
 
 
 def some_of_too_many_slow_pages_finish(d):
