@@ -12,6 +12,9 @@ struct patch_scope {
     struct bytes extension;
 };
 
+/* Gives the operation on an unknown name the shape PATCH_COMPLEX. */
+static const struct attribute any_object = {.name = "", .type = ATTRIBUTE_COMPLEX};
+
 /* --- the element that a filter describes ------------------------------------------------------ */
 
 /* Writes the members that the filters demand. Returns false unless all are equalities. Sets
@@ -89,7 +92,6 @@ static void put_operation(struct compiler *c, enum patch_verb verb, const struct
  */
 static void remove_misplaced(struct compiler *c, const struct scim_path *path, struct bytes listed)
 {
-    static const struct attribute complex = {.type = ATTRIBUTE_COMPLEX};
     struct bytes shortened = urn_of(path->extension);
     if (shortened.len == 0 || shortened.len == path->extension.len || path->filter.len > 0 ||
         path->sub.len > 0)
@@ -97,7 +99,7 @@ static void remove_misplaced(struct compiler *c, const struct scim_path *path, s
     struct scim_path misplaced = {.extension = shortened,
                                   .name = bytes_from(path->extension, shortened.len + 1),
                                   .sub = path->name,
-                                  .attribute = &complex};
+                                  .attribute = &any_object};
     if (misplaced.name.len > 0)
         put_operation(c, PATCH_REMOVE, &misplaced, listed, (struct bytes){0});
 }
@@ -179,8 +181,9 @@ static void put_assignment(struct compiler *c, enum patch_verb verb, struct scim
     struct writer template = writer_of(element, sizeof(element));
     if (path.spelled.len > 0)
         put_template(c, verb, &path, &template);
+    /* An `add` lists no element, so a misplaced list stays whole. */
     if (value.at[0] != '{' && (value.at[0] != '[' || verb == PATCH_REPLACE))
-        remove_misplaced(c, &path, (struct bytes){0});
+        remove_misplaced(c, &path, bytes_of_text(verb == PATCH_ADD ? "[]" : ""));
     if (quirk_is_reference(path.attribute))
         change_reference(c, &path, value);
     if (path.sub_attribute != NULL && value.at[0] == '{') { /* a role in JSON text */
@@ -234,6 +237,8 @@ static void change_attribute(struct compiler *c, enum patch_verb verb, struct sc
     if (writer_len(&out) == 0) {
         if (verb == PATCH_REPLACE && !merges(&path, value))
             remove_target(c, &path);
+    } else if (verb == PATCH_REMOVE && writer_len(&role_texts) > 0) {
+        put_operation(c, verb, &path, writer_bytes(&out), bytes_of_text("{}")); /* see `clear` */
     } else if (verb == PATCH_REMOVE) {
         put_removal(c, &path, writer_bytes(&out));
     } else {
@@ -322,8 +327,12 @@ static void change_path(struct compiler *c, enum patch_verb verb, struct bytes t
     }
     struct writer filter = writer_of(memory, SCIM_PATH_BYTES(text.len));
     if (scim_parse_path(c->type, text, &filter, &path, may_fail ? NULL : &fault)) {
-        if (path.name.len > 0 && bytes_begin(value, "{") && urn_is_whole(text, !is_member))
-            path = (struct scim_path){.extension = text};
+        /* Only the document tells an extension from an attribute: see edit_undivided in patch.c. */
+        bool is_likely_urn = is_member && !urn_ends_with_type(path.extension);
+        if (verb != PATCH_REMOVE && path.name.len > 0 && value.at[0] == '{' &&
+            urn_is_whole(text, !is_member))
+            path =
+                (struct scim_path){.name = text, .attribute = is_likely_urn ? &any_object : NULL};
         if (compile_charge(c, path.spelled.len))
             change_target(c, verb, &path, text, value, is_member);
     } else if (may_be_name) {

@@ -180,6 +180,19 @@ static struct json_object *unless_empty(struct compiler *c, struct json_object *
     return NULL;
 }
 
+/* Returns the member that has this name in any case, or NULL. */
+static struct lh_entry *find_member(struct compiler *c, struct json_object *object,
+                                    const char *name)
+{
+    struct lh_table *members = json_object_get_object(object);
+    struct lh_entry *at = members->head;
+    while (at != NULL && ((*(const char *)lh_entry_k(at) | 0x20) != (name[0] | 0x20) ||
+                          strcasecmp(lh_entry_k(at), name) != 0))
+        at = at->next;
+    compile_charge(c, (size_t)members->count / 8);
+    return at;
+}
+
 /* If an element's `value` is a role in JSON text, this puts the role in its place. */
 static void read_role(struct compiler *c, const struct tree_place *place,
                       struct json_object *element)
@@ -202,6 +215,15 @@ static void read_role(struct compiler *c, const struct tree_place *place,
     if (role.display.len > 0 && place->verb != PATCH_REMOVE &&
         json_object_object_get(element, "display") == NULL)
         put_member(c, element, "display", string_of(c, role.display));
+    for (const struct quirk_extra *at = role.extras; at < role.extras + role.count; at++) {
+        const struct attribute *known = attribute_find(place->attribute->sub, at->name);
+        const char *name = known != NULL ? known->name : (const char *)at->name.at;
+        if (!compile_is_password(at->name) && find_member(c, element, name) == NULL)
+            put_member(c, element, name,
+                       at->type == FILTER_EXACT || known != NULL
+                           ? string_of(c, at->text)
+                           : made(c, json_object_new_double_s(0, (const char *)at->text.at)));
+    }
 }
 
 static struct json_object *object_of(struct compiler *c, struct tree_place place,
@@ -402,12 +424,7 @@ static const char *terminated(struct compiler *c, struct bytes name)
 static void merge_member(struct compiler *c, struct json_object *object, const char *name,
                          struct json_object *value)
 {
-    struct lh_table *members = json_object_get_object(object);
-    struct lh_entry *at = members->head;
-    while (at != NULL && ((*(const char *)lh_entry_k(at) | 0x20) != (name[0] | 0x20) ||
-                          strcasecmp(lh_entry_k(at), name) != 0))
-        at = at->next;
-    compile_charge(c, (size_t)members->count / 8);
+    struct lh_entry *at = find_member(c, object, name);
     if (at == NULL) {
         put_member(c, object, name, value);
         return;

@@ -374,6 +374,29 @@ static bool put_not_primary(struct scim_parser *p, struct filter_node node)
            (node.sub.len == 0 || wrap(p, start, any));
 }
 
+/* Compares an element's `value` with that of a role, and in brackets also the extras that the
+ * element has. Release 0.4.0 stored none. */
+static bool put_role(struct scim_parser *p, struct filter_node node, const struct quirk_role *role)
+{
+    uint8_t *start = p->out->at;
+    if (!put_comparison(p, node, (struct scim_value){.text = role->value}))
+        return false;
+    if (p->outer == NULL || role->count == 0)
+        return true;
+    bool equals = node.kind == FILTER_EQ;
+    for (const struct quirk_extra *at = role->extras; at < role->extras + role->count; at++) {
+        uint8_t *pair = p->out->at;
+        put_filter_node(p->out, (struct filter_node){.kind = node.kind,
+                                                     .type = (uint8_t)at->type,
+                                                     .name = at->name,
+                                                     .operand = at->text});
+        if (!put_presence(p, (struct filter_node){.name = at->name}, !equals) ||
+            !wrap(p, pair, (struct filter_node){.kind = equals ? FILTER_OR : FILTER_AND}))
+            return false;
+    }
+    return wrap(p, start, (struct filter_node){.kind = equals ? FILTER_AND : FILTER_OR});
+}
+
 /* Writes a comparison as providers mean it. A role also matches its JSON text, stored by 0.3.0. */
 static bool put_meaning(struct scim_parser *p, const struct scim_path *path,
                         struct filter_node node, struct scim_value value)
@@ -391,8 +414,7 @@ static bool put_meaning(struct scim_parser *p, const struct scim_path *path,
     if (!attribute_name_is(sub, "value") || !quirk_role(plural, value.text, &texts, &role))
         return put_comparison(p, node, value);
     struct filter_node both = {.kind = node.kind == FILTER_EQ ? FILTER_OR : FILTER_AND};
-    return put_comparison(p, node, (struct scim_value){.text = role.value}) &&
-           put_comparison(p, node, value) && wrap(p, start, both);
+    return put_role(p, node, &role) && put_comparison(p, node, value) && wrap(p, start, both);
 }
 
 /* Parses the value after an operator, which stands at `operator_at`. */

@@ -70,6 +70,29 @@ static struct bytes text_of(struct bytes value, struct writer *texts)
     return writer_since(texts, start);
 }
 
+/* Notes a further member of a role. Returns false if a sub-attribute and a filter cannot stand for
+ * it. Entra ID's `id` follows from the `value`, and `primary` is the element's to say. */
+static bool take_extra(struct quirk_role *role, struct json_member member, struct writer *texts)
+{
+    uint8_t first = member.value.at[0];
+    bool is_flag = first == 't' || first == 'f';
+    if (first == 'n' || attribute_name_is(member.key, "\"id\"") ||
+        attribute_name_is(member.key, "\"primary\"") ||
+        attribute_name_is(member.key, "\"password\""))
+        return true;
+    if (role->count == ARRAY_LEN(role->extras) || !(is_flag || quirk_is_text(member.value)) ||
+        member.key.len == 2 || memchr(member.key.at, '\\', member.key.len) != NULL)
+        return false;
+    struct quirk_extra *extra = &role->extras[role->count++];
+    extra->type = is_flag ? FILTER_BOOLEAN : first == '"' ? FILTER_EXACT : FILTER_NUMBER;
+    extra->name = text_of(member.key, texts);
+    put_u8(texts, 0);
+    extra->text =
+        is_flag ? bytes_of_text(first == 't' ? "true" : "false") : text_of(member.value, texts);
+    put_u8(texts, 0);
+    return !texts->bad;
+}
+
 /* Without its flag, Entra ID sends a role as {"value":"{\"id\":…,\"value\":…}"} [attributes]. */
 bool quirk_role(const struct attribute *attribute, struct bytes text, struct writer *texts,
                 struct quirk_role *ret_role)
@@ -88,6 +111,8 @@ bool quirk_role(const struct attribute *attribute, struct bytes text, struct wri
         else if (attribute_name_is(member.key, "\"displayName\"") ||
                  attribute_name_is(member.key, "\"display\""))
             role.display = text_of(member.value, texts);
+        else if (!take_extra(&role, member, texts))
+            return false;
     /* A stored role must not change when it is sent back, so it cannot hold another. */
     in = reader_of(role.value);
     if (role.value.len == 0 || (json_check(role.value, &error) == 0 && json_open_object(&in)))
@@ -170,7 +195,8 @@ bool quirk_clears(const struct attribute *attribute, struct bytes value)
 bool quirk_removes_listed(const struct attribute *attribute, struct bytes value)
 {
     if (attribute == NULL)
-        return bytes_begin(value, "[") || quirk_is_text(value);
+        return bytes_begin(value, "[") || quirk_is_text(value) ||
+               (bytes_begin(value, "{") && memchr(value.at, '"', value.len) != NULL);
     return (attribute->flags & ATTRIBUTE_PLURAL) && value.len > 0 && !bytes_begin(value, "null");
 }
 

@@ -21,6 +21,11 @@ bool quirk_sub_follows(struct bytes rest);
 /* The texts of a role that was sent as JSON inside a string. `display` may be empty. */
 struct quirk_role {
     struct bytes value, display;
+    size_t count;
+    struct quirk_extra {
+        struct bytes name, text; /* A NUL follows each. */
+        enum filter_type type;
+    } extras[16];
 };
 /* Returns true if this text, as the `value` of an element of the attribute, holds a role. The role
  * lies in `texts`, which has as much room as the text. */

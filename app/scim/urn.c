@@ -57,3 +57,8 @@ bool urn_is_whole(struct bytes name, bool is_path)
     return !is_path || (memchr(last.at, '.', last.len) == NULL &&
                         !(isupper(initial(last_part(urn))) && islower(initial(last))));
 }
+
+bool urn_ends_with_type(struct bytes urn)
+{
+    return attribute_name_is(last_part(urn), "User") || attribute_name_is(last_part(urn), "Group");
+}

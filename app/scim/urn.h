@@ -13,5 +13,7 @@ struct bytes urn_of(struct bytes name);
 /* Returns true if a name whose value is an object is a URN as a whole. `is_path` is true for the
  * `path` of an operation, and false for the name of a member. */
 bool urn_is_whole(struct bytes name, bool is_path);
+/* Returns true if a URN ends with `:user` or `:group`, in any case. */
+bool urn_ends_with_type(struct bytes urn);
 
 #endif

@@ -40,7 +40,7 @@ static void check_patch(struct bytes operations)
     struct bytes stored = bytes_of_text("{\"userName\":\"u\",\"emails\":[{\"type\":\"work\"}]}");
     uint16_t position;
     assert(patch_valid(operations));
-    if (patch_apply(stored, operations, true, &out, &position) == PATCH_DONE)
+    if (patch_apply(stored, operations, PATCH_RULES_6, &out, &position) == PATCH_DONE)
         assert(document_valid(writer_bytes(&out)));
 }
 

@@ -48,7 +48,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct writer out = writer_of(patched, sizeof(patched));
     uint16_t position;
     if (!patch_valid(program) ||
-        patch_apply(document, program, true, &out, &position) != PATCH_DONE)
+        patch_apply(document, program, PATCH_RULES_6, &out, &position) != PATCH_DONE)
         return 0;
     struct bytes result = writer_bytes(&out);
     if (out.bad || !document_valid(result) ||

@@ -58,19 +58,27 @@ enum patch_result {
     PATCH_TOO_COSTLY
 };
 
+/* An entry keeps the rules of the cluster's format in which it was written. */
+enum patch_rules {
+    PATCH_RULES_4, /* Two elements are the same only if all their members are. */
+    PATCH_RULES_5, /* An operation leaves no two elements with one identity (elements.c). */
+    PATCH_RULES_6, /* The document tells where a URN ends. Extra members keep elements apart. */
+};
+
+static inline enum patch_rules patch_rules_of(uint64_t format)
+{
+    return format >= 6 ? PATCH_RULES_6 : format == 5 ? PATCH_RULES_5 : PATCH_RULES_4;
+}
+
 bool patch_valid(struct bytes operations);
 /*
  * Writes the patched document to `out`, which has room for RESOURCE_DOCUMENT_BYTES_MAX. Operations
  * that change nothing leave every byte as it is. After a failure, `*ret_position` is that of the
  * operation. The work of one call is bounded, so that no turn is long: see PATCH_TOO_COSTLY.
- *
- * If it `merges`, an operation leaves no two elements with one identity (elements.c) in the
- * attribute that it writes. Otherwise, as in entries of format 4, two elements are the same only if
- * all their members are.
  */
-enum patch_result patch_apply(struct bytes document, struct bytes operations, bool merges,
-                              struct writer *out, uint16_t *ret_position);
+enum patch_result patch_apply(struct bytes document, struct bytes operations,
+                              enum patch_rules rules, struct writer *out, uint16_t *ret_position);
 /* Writes the document with the elements of one identity merged, in all of its attributes. */
-enum patch_result patch_merge(struct bytes document, struct writer *out);
+enum patch_result patch_merge(struct bytes document, enum patch_rules rules, struct writer *out);
 
 #endif

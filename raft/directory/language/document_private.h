@@ -34,9 +34,13 @@ enum element_rule element_rule_of(struct bytes extension, struct bytes name);
 /* Hashes, which are 0 for what is missing. Without `value`, an element has no identity. */
 struct element_id {
     uint64_t value, type;
+    uint64_t extras; /* of the members outside the schema; it is also part of `value`, by XOR */
 };
 /* An element that is no object is its own `value`. */
-struct element_id element_id_of(enum element_rule rule, struct bytes element, uint64_t *work);
+struct element_id element_id_of(enum element_rule rule, enum patch_rules rules,
+                                struct bytes element, uint64_t *work);
+/* Returns true for a sub-attribute that is never part of an identity, such as `display`. */
+bool element_is_described_by(struct bytes name);
 
 /* Begins a set for the elements of an array of so many bytes, ELEMENTS_MAX of them at most. Either
  * the first function below fills it, or the second. Their `id` has a value. */

@@ -1,6 +1,7 @@
 /*
  * The identity of the elements of a multi-valued attribute (RFC 7643 §2.4). Two elements are the
  * same if they have one `value`, and their `type`s do not differ: a missing one matches any.
+ * From format 6 their members outside the schema, the extras, must be equal too.
  * Elements are compared by hashes of 64 bits, in a table that serves one array or list at a time.
  */
 #include "raft/base/siphash.h"
@@ -55,9 +56,34 @@ static uint64_t hash_of(struct bytes json, bool folds, uint64_t *work)
     return siphash((struct siphash_key){0}, folds ? writer_bytes(&out) : text) | UINT64_C(1) << 63;
 }
 
-struct element_id element_id_of(enum element_rule rule, struct bytes element, uint64_t *work)
+/* The order of an object's members and the case of their names do not count. */
+static uint64_t hash_of_item(struct json_member item, uint64_t *work)
+{
+    bool is_array = item.value.at[0] == '[', has_items = is_array || item.value.at[0] == '{';
+    uint64_t sum = 0;
+    struct json_member inner = {0};
+    for (struct reader in = reader_of(item.value);
+         has_items && document_next_item(&in, &inner, work);)
+        sum = sum * (is_array ? 31 : 1) + hash_of_item(inner, work);
+    uint64_t name = 0;
+    for (size_t i = 0; i < item.key.len; i++)
+        name = name * 257 +
+               (item.key.at[i] | (item.key.at[i] >= 'A' && item.key.at[i] <= 'Z' ? 0x20u : 0));
+    *work += 20 + item.key.len + item.value.len;
+    return siphash((struct siphash_key){name, sum},
+                   bytes_of(item.value.at, has_items ? 1 : item.value.len));
+}
+
+bool element_is_described_by(struct bytes name)
 {
     static const char *const usual[] = {"display", "primary", "$ref", NULL};
+    return is_among(name, usual);
+}
+
+struct element_id element_id_of(enum element_rule rule, enum patch_rules rules,
+                                struct bytes element, uint64_t *work)
+{
+    uint64_t extras = 0;
     struct bytes value = element.at[0] != '{' ? element : (struct bytes){0}, type = {0};
     struct json_member member;
     for (struct reader in = reader_of(element);
@@ -66,11 +92,13 @@ struct element_id element_id_of(enum element_rule rule, struct bytes element, ui
             value = member.value;
         else if (document_same_name(member.key, NAME_OF("type")))
             type = member.value;
-        else if (rule == ELEMENTS_CUSTOM && !is_among(member.key, usual))
+        else if (rule == ELEMENTS_CUSTOM && !element_is_described_by(member.key))
             return (struct element_id){0};
+        else if (rules >= PATCH_RULES_6 && !element_is_described_by(member.key))
+            extras ^= hash_of_item(member, work) >> 1;
     }
-    return (struct element_id){hash_of(value, rule != ELEMENTS_EXACT, work),
-                               hash_of(type, true, work)};
+    uint64_t hash = hash_of(value, rule != ELEMENTS_EXACT, work);
+    return (struct element_id){hash != 0 ? hash ^ extras : 0, hash_of(type, true, work), extras};
 }
 
 /* --- the table -------------------------------------------------------------------------------- */

@@ -15,7 +15,8 @@
 struct patching {
     struct patch_operation op; /* with its names escaped as in the text */
     enum patch_result result;  /* After a failure the text no longer changes. */
-    bool merges;               /* Elements have an identity (elements.c). */
+    enum patch_rules rules;
+    bool merges; /* Elements have an identity (elements.c). */
     bool defers; /* The next operation adds to the same attribute, and merges for this one too. */
     uint64_t work;
     unsigned depth; /* the number of objects and arrays around the slot that is being edited */
@@ -261,8 +262,8 @@ static bool is_repeated(struct patching *p, const uint8_t *array, const uint8_t 
 
 static struct element_id id_at(struct patching *p, const uint8_t *element)
 {
-    return element_id_of(element_rule_of(p->op.extension, p->op.name), value_at(p, element),
-                         &p->work);
+    return element_id_of(element_rule_of(p->op.extension, p->op.name), p->rules,
+                         value_at(p, element), &p->work);
 }
 
 /* Appends the given elements, or a single value, to the array. */
@@ -308,23 +309,27 @@ static void assign(struct patching *p, uint8_t *slot, const struct patch_step *s
     }
 }
 
-/* Makes a set of the elements that a REMOVE lists. Returns true if all have an identity. */
-static bool list_ids(struct patching *p, struct bytes list)
+/* Makes a set of the elements that a REMOVE lists. Returns true if all have an identity, and
+ * none has extras, which may be only some of those of a stored element. */
+static bool list_ids(struct patching *p, struct bytes list, bool without_extras)
 {
     enum element_rule rule = element_rule_of(p->op.extension, p->op.name);
     size_t count = 0, known = 0;
+    bool has_extras = false;
     struct bytes item;
     elements_begin(list.len, &p->work);
     p->work += 3 * list.len;
     for (struct reader in = reader_of(list); is_going(p) && document_next_element(&in, list, &item);
          count++) {
-        struct element_id id = element_id_of(rule, item, &p->work);
+        struct element_id id = element_id_of(rule, p->rules, item, &p->work);
+        has_extras |= id.extras != 0;
+        id.value ^= without_extras ? id.extras : 0;
         if (id.value != 0 && ++known > ELEMENTS_MAX)
             fail(p, PATCH_TOO_COSTLY);
         else if (id.value != 0)
             elements_list(id, &p->work);
     }
-    return known == count;
+    return known == count && !has_extras;
 }
 
 /* Does REMOVE at the end of a path. A value selects elements of an array. */
@@ -334,13 +339,26 @@ static void clear(struct patching *p, uint8_t *slot, const struct patch_step *st
         set(p, slot, NAME_OF("null"));
         return;
     }
-    bool by_id = p->merges && step->is_attribute, only_by_id = by_id && list_ids(p, step->value);
+    bool by_id = p->merges && step->is_attribute,
+         only_by_id = by_id && list_ids(p, step->value, false);
+    bool has_removed_extras = false;
     for (uint8_t *at = slot + 1; is_going(p) && *at != ']'; at = leave(p, at)) {
         struct element_id id = by_id ? id_at(p, at) : (struct element_id){0};
+        struct element_id plain = {id.value ^ id.extras, id.type, 0};
         if ((id.value != 0 && elements_is_listed(id, &p->work)) ||
-            ((id.value == 0 || !only_by_id) && is_listed(p, value_at(p, at))))
+            (id.extras != 0 && elements_is_listed(plain, &p->work)) ||
+            ((id.value == 0 || !only_by_id) && is_listed(p, value_at(p, at)))) {
             set(p, at, NAME_OF("null"));
+            has_removed_extras |= id.extras != 0;
+        }
     }
+    /* A template marks roles in JSON text, which release 0.4.0 stored without their extras. */
+    if (p->rules < PATCH_RULES_6 || p->op.template.len == 0 || only_by_id || has_removed_extras)
+        return;
+    (void)list_ids(p, step->value, true);
+    for (uint8_t *at = slot + 1; is_going(p) && *at != ']'; at = leave(p, at))
+        if (elements_is_listed(id_at(p, at), &p->work))
+            set(p, at, NAME_OF("null"));
 }
 
 /* --- merging elements ------------------------------------------------------------------------- */
@@ -476,6 +494,9 @@ static void edit_attribute(struct patching *p, uint8_t *slot, const struct patch
 {
     const struct patch_operation *op = &p->op;
     bool has_filter = op->filter.len > 0;
+    if (p->rules >= PATCH_RULES_6 && op->verb == PATCH_REMOVE && op->shape == PATCH_COMPLEX &&
+        *slot != '{')
+        return; /* A misplaced extension is an object, so this is another attribute. */
     if (*slot == 'n' && ((op->shape & PATCH_PLURAL) != 0 || (has_filter && op->shape == 0)))
         set(p, slot, NAME_OF("[]"));
     if (!has_filter && op->sub.len == 0) {
@@ -495,6 +516,9 @@ static void edit_attribute(struct patching *p, uint8_t *slot, const struct patch
     bool may_repeat = op->sub.len == 0 ? op->verb != PATCH_REMOVE
                                        : document_same_name(op->sub, NAME_OF("value")) ||
                                              document_same_name(op->sub, NAME_OF("type"));
+    if (p->rules >= PATCH_RULES_6 && op->sub.len > 0 &&
+        element_rule_of(op->extension, op->name) != ELEMENTS_CUSTOM)
+        may_repeat = !element_is_described_by(op->sub);
     bool may_wait = p->defers && text_from(p, p->text).len <= RESOURCE_DOCUMENT_BYTES_MAX;
     if (p->merges && may_repeat && !may_wait)
         merge(p, slot);
@@ -505,6 +529,120 @@ static void edit_schema(struct patching *p, uint8_t *object, const struct patch_
     edit_member(p, object, p->op.name,
                 &(struct patch_step){edit_attribute, step->value, step->verb, true});
 }
+
+static void edit_extension(struct patching *p, uint8_t *object, const struct patch_step *step)
+{
+    edit_member(p, object, p->op.extension,
+                &(struct patch_step){edit_schema, step->value, step->verb, false});
+}
+
+static void edit_document(struct patching *p, struct patch_operation op)
+{
+    p->op = op;
+    (op.extension.len > 0 ? edit_extension : edit_schema)(
+        p, p->text, &(struct patch_step){.value = op.value, .verb = op.verb});
+}
+
+/* --- where a URN ends ------------------------------------------------------------------------- */
+
+/* Returns what precedes the last colon, or nothing. */
+static struct bytes before_colon(struct bytes name)
+{
+    while (name.len > 0 && name.at[--name.len] != ':')
+        continue;
+    return name;
+}
+
+static struct bytes outermost(struct patching *p, struct bytes name)
+{
+    return document_lookup(text_from(p, p->text), name, &p->work);
+}
+
+/* Returns the attribute B of the extension A, for the name `A:B`. */
+static struct bytes attribute_at(struct patching *p, struct bytes name)
+{
+    struct bytes urn = before_colon(name);
+    return urn.len > 0 ? document_lookup(outermost(p, urn), bytes_from(name, urn.len + 1), &p->work)
+                       : urn;
+}
+
+/* Release 0.4.0 stored an element for the list `A:B` as an extension. This moves it to the list. */
+static void restore_element(struct patching *p, struct patch_operation op, struct bytes whole)
+{
+    static uint8_t copy[sizeof(p->text)];
+    struct writer element = writer_of(copy, sizeof(copy));
+    put_raw(&element, outermost(p, whole));
+    edit_document(p, (struct patch_operation){.verb = PATCH_REMOVE, .name = whole});
+    edit_document(p, (struct patch_operation){.verb = PATCH_ADD,
+                                              .shape = PATCH_PLURAL,
+                                              .extension = op.extension,
+                                              .name = op.name,
+                                              .value = writer_bytes(&element)});
+}
+
+/* Edits `A:B:c` where the document has it: as {"A:B:c":…}, {"A:B":{"c":…}} or {"A":{"B":{"c":…}}}.
+ * In `p->names`, a colon and the name follow the extension. */
+static void edit_unknown(struct patching *p, struct patch_operation op)
+{
+    struct bytes whole = bytes_of(op.extension.at, op.extension.len + 1 + op.name.len);
+    struct bytes flat = outermost(p, whole), outer = before_colon(op.extension);
+    bool gives_list =
+        op.verb != PATCH_REMOVE && op.filter.len + op.sub.len == 0 && op.value.at[0] == '[';
+    if (p->rules >= PATCH_RULES_6 && bytes_begin(flat, "{") &&
+        (gives_list || bytes_begin(attribute_at(p, whole), "["))) {
+        restore_element(p, op, whole);
+    } else if (flat.len > 0) {
+        if (p->rules >= PATCH_RULES_6 && op.verb == PATCH_REMOVE)
+            edit_document(p, op); /* The extension may have a part of the value. */
+        op.name = whole;
+        op.extension.len = 0;
+    } else if (p->rules >= PATCH_RULES_6 &&
+               document_lookup(attribute_at(p, op.extension), op.name, &p->work).len > 0 &&
+               attribute_at(p, whole).len == 0) {
+        p->op = op;
+        p->op.extension = bytes_from(op.extension, outer.len + 1);
+        edit_member(p, p->text, outer,
+                    &(struct patch_step){edit_extension, op.value, op.verb, false});
+        return;
+    }
+    edit_document(p, op);
+}
+
+/*
+ * Assigns an object to the name `A:B`, which is an attribute if the document has the extension A,
+ * and otherwise an extension. With PATCH_COMPLEX, A must also have that attribute already.
+ */
+static void edit_undivided(struct patching *p, struct patch_operation op)
+{
+    struct bytes whole = op.name, urn = before_colon(whole);
+    struct bytes flat = outermost(p, whole), attribute = attribute_at(p, whole);
+    bool continues = attribute.len > 0 || (op.shape == 0 && bytes_begin(outermost(p, urn), "{"));
+    op.shape = 0;
+    if (flat.len == 0 ? continues : flat.at[0] != '{' || bytes_begin(attribute, "[")) {
+        op.extension = urn;
+        op.name = bytes_from(whole, urn.len + 1);
+        edit_unknown(p, op);
+        return;
+    }
+    size_t used = (size_t)(whole.at - p->names) + whole.len + 1;
+    struct json_member member;
+    for (struct reader in = reader_of(op.value); next_item(p, &in, &member);) {
+        struct writer name = writer_of(p->names + used, sizeof(p->names) - used);
+        put_raw(&name, member.key);
+        if (name.bad)
+            fail(p, PATCH_TOO_LARGE);
+        bool removes = member.value.at[0] == 'n';
+        struct patch_operation part = {.verb = removes ? PATCH_REMOVE : op.verb,
+                                       .position = op.position,
+                                       .extension = whole,
+                                       .name = writer_bytes(&name),
+                                       .value = removes ? (struct bytes){0} : member.value};
+        for (unsigned places = removes ? 2 : 1; places > 0 && is_going(p); places--)
+            edit_unknown(p, part);
+    }
+}
+
+/* --- operations ------------------------------------------------------------------------------- */
 
 /* Writes the name as it stands between the quotes of a key, and a colon. */
 static struct bytes escape(struct writer *out, struct bytes name)
@@ -527,24 +665,22 @@ static void apply_operation(struct patching *p)
     op->name = escape(&names, op->name);
     op->sub = escape(&names, op->sub);
     p->work += 200 + 3 * writer_len(&names);
-    if (names.bad)
+    if (names.bad) {
         fail(p, PATCH_TOO_LARGE);
+        return;
+    }
     if (bytes_equal(op->value, NAME_OF("null"))) {
         op->verb = PATCH_REMOVE;
         op->value.len = 0;
     }
-    /* Without a schema, the worker cannot tell the URN of an extension from URN:name. */
-    struct bytes urn = bytes_of(p->names, op->extension.len + 1 + op->name.len);
-    if (op->extension.len > 0 && op->shape == 0 &&
-        document_lookup(text_from(p, p->text), urn, &p->work).len > 0) {
-        op->name = urn;
-        op->extension.len = 0;
-    }
-    const struct patch_step step = {edit_schema, op->value, op->verb, false};
-    if (op->extension.len > 0)
-        edit_member(p, p->text, op->extension, &step);
+    if (op->extension.len > 0 && op->shape == 0)
+        edit_unknown(p, *op);
+    else if (p->rules >= PATCH_RULES_6 && op->verb != PATCH_REMOVE && op->value.at[0] == '{' &&
+             op->extension.len + op->filter.len + op->sub.len == 0 &&
+             before_colon(op->name).len > 0)
+        edit_undivided(p, *op);
     else
-        edit_schema(p, p->text, &step);
+        edit_document(p, *op);
     if (text_from(p, p->text).len > RESOURCE_DOCUMENT_BYTES_MAX)
         fail(p, PATCH_TOO_LARGE);
 }
@@ -557,21 +693,22 @@ static bool adds_list(struct patch_operation op, struct patch_operation other)
 }
 
 /* An initialiser would clear the large buffers. */
-static void begin(struct patching *p, struct bytes document, bool merges)
+static void begin(struct patching *p, struct bytes document, enum patch_rules rules)
 {
     assert(document.len <= RESOURCE_DOCUMENT_BYTES_MAX);
     memcpy(p->text, document.at, document.len);
     p->end = p->text + document.len;
     p->result = PATCH_DONE;
     p->work = p->depth = 0;
-    p->merges = merges;
+    p->rules = rules;
+    p->merges = rules >= PATCH_RULES_5;
 }
 
-enum patch_result patch_merge(struct bytes document, struct writer *out)
+enum patch_result patch_merge(struct bytes document, enum patch_rules rules, struct writer *out)
 {
     struct patching p;
     uint64_t before = work_meter;
-    begin(&p, document, true);
+    begin(&p, document, rules);
     for (uint8_t *at = p.text + 1; is_going(&p) && *at != '}'; at = after(&p, at)) {
         struct bytes key = value_at(&p, at);
         p.op = (struct patch_operation){.verb = PATCH_REPLACE, .name = {at + 1, key.len - 2}};
@@ -584,11 +721,11 @@ enum patch_result patch_merge(struct bytes document, struct writer *out)
     return p.result;
 }
 
-enum patch_result patch_apply(struct bytes document, struct bytes operations, bool merges,
-                              struct writer *out, uint16_t *ret_position)
+enum patch_result patch_apply(struct bytes document, struct bytes operations,
+                              enum patch_rules rules, struct writer *out, uint16_t *ret_position)
 {
     struct patching p;
-    begin(&p, document, merges);
+    begin(&p, document, rules);
     uint64_t before = work_meter;
     enum patch_result result = PATCH_DONE;
     for (struct reader in = reader_of(operations); result == PATCH_DONE && !reader_done(&in);) {

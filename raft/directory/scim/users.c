@@ -107,11 +107,11 @@ static uint64_t plain_flags(const struct state_view *view, const struct user_row
 }
 
 /* A new email may be one that the user has already, so the two elements become one. */
-static void merge_emails(struct user_row *user)
+static void merge_emails(struct user_row *user, uint64_t format)
 {
     static uint8_t merged[RESOURCE_DOCUMENT_BYTES_MAX], texts[USER_TEXTS_BYTES_MAX];
     struct writer out = writer_of(merged, sizeof(merged));
-    if (patch_merge(user->document, &out) != PATCH_DONE || out.bad ||
+    if (patch_merge(user->document, patch_rules_of(format), &out) != PATCH_DONE || out.bad ||
         writer_len(&out) == user->document.len)
         return;
     user->document = writer_bytes(&out);
@@ -126,6 +126,7 @@ static bool store(struct applying *entry, struct row *row, const struct row *old
     static uint8_t edited[2 * RESOURCE_DOCUMENT_BYTES_MAX];
     struct writer out = writer_of(edited, sizeof(edited));
     struct user_row *user = &row->user;
+    uint64_t format = entry->view->counters.format;
     if (old == NULL || old->document.len == 0)
         user->flags = plain_flags(entry->view, user);
     else
@@ -135,8 +136,8 @@ static bool store(struct applying *entry, struct row *row, const struct row *old
         return refuse(ret_answer,
                       ANSWER(USERS_SCIM_REFUSED, scim_refused, .refusal = SCIM_TOO_LARGE));
     if (size > 0 && old != NULL && !bytes_equal(old->email, user->email) &&
-        entry->view->counters.format >= STATE_FORMAT_BOUNDS)
-        merge_emails(user);
+        format >= STATE_FORMAT_BOUNDS)
+        merge_emails(user, format);
     uint64_t old_bytes = old != NULL ? change_user_bytes(old) : 0;
     if (!users_check_quota(entry, user, old_bytes, ret_answer))
         return false;

@@ -144,14 +144,15 @@ static bool make_document(struct writing *w)
     struct writer edit = writer_of(edited, sizeof(edited)), out = writer_of(made, sizeof(made));
     const struct users_scim *command = w->command;
     enum patch_result result = PATCH_DONE;
+    enum patch_rules rules = patch_rules_of(w->entry->view->counters.format);
     uint16_t position = 0;
     w->now = command->change;
     if (is_import(command) && !adopt(w))
         return false;
     if (command->verb == SCIM_PATCH)
-        result = patch_apply(w->old, command->change, has_bounds(w), &edit, &position);
+        result = patch_apply(w->old, command->change, rules, &edit, &position);
     else if (has_bounds(w))
-        result = patch_merge(w->now, &edit);
+        result = patch_merge(w->now, rules, &edit);
     else
         put_raw(&edit, w->now);
     if (result != PATCH_DONE)

@@ -17,7 +17,8 @@
 
 static char body[BODY_BYTES], result[3u << 20];
 static struct writer sent;
-static unsigned counter; /* what # stands for */
+static bool needs_format_6; /* Older formats give another result. */
+static unsigned counter;    /* what # stands for */
 
 static inline void put_spelled(struct writer *out, const char *text)
 {
@@ -84,13 +85,13 @@ static inline const char *outcome(enum item_type type, const char *stored)
         put_spelled(&document, stored);
         cr_assert(patch_valid(write.change));
         enum patch_result done =
-            patch_apply(writer_bytes(&document), write.change, true, &out, &position);
+            patch_apply(writer_bytes(&document), write.change, PATCH_RULES_6, &out, &position);
         /* A worker does not know the cluster's format, so the result must not depend on it. */
         static char before[sizeof(result)];
         struct writer older = writer_of(before, sizeof(before));
-        cr_expect(patch_apply(writer_bytes(&document), write.change, false, &older, &position) ==
-                          done &&
-                      bytes_equal(writer_bytes(&older), writer_bytes(&out)),
+        cr_expect(needs_format_6 || (patch_apply(writer_bytes(&document), write.change,
+                                                 PATCH_RULES_4, &older, &position) == done &&
+                                     bytes_equal(writer_bytes(&older), writer_bytes(&out))),
                   "%s", stored);
         if (done != PATCH_DONE) {
             put_text(&out, done == PATCH_NO_TARGET ? "no target in " : "refused in ");

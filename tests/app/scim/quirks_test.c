@@ -95,7 +95,7 @@ Test(quirks, an_extension_that_a_release_misplaced_is_found_changed_and_removed)
     cr_expect_not(finds(shortened, "urn:x:custom:Space:badge ne '7'"));
     cr_expect_not(finds(flat, "urn:x:custom:Space:badge ne '6'"));
     cr_expect(finds("{}", "urn:x:custom:Space:badge ne '6'"));
-    patch(shortened, OP("replace", "urn:x:custom:Space", "{'badge':'8','tags':['c']}"),
+    patch(shortened, MERGE("{'urn:x:custom:Space:badge':'8','urn:x:custom:Space:tags':['c']}"),
           "{'urn:x:custom:Space':{'badge':'8','tags':['c']}}");
     patch(shortened, OP("remove", "urn:x:custom:Space:tags", "['a']"),
           "{'urn:x:custom':{'Space':{'badge':'7','tags':['b']}}}");

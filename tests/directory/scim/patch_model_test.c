@@ -309,7 +309,8 @@ static void compare_random_operations(void)
         }
         must(patch_valid(writer_bytes(&program)));
         enum patch_result result =
-            patch_apply(document, writer_bytes(&program), merges, &out, &position);
+            patch_apply(document, writer_bytes(&program), merges ? PATCH_RULES_5 : PATCH_RULES_4,
+                        &out, &position);
         must(result == (failed != 0 ? PATCH_NO_TARGET : PATCH_DONE) && position == failed);
         if (result == PATCH_DONE) {
             struct bytes patched = writer_bytes(&out);

@@ -17,7 +17,8 @@ static enum patch_result apply(struct bytes document, struct bytes operations)
 {
     must(document_valid(document) && patch_valid(operations));
     result = writer_of(patched, sizeof(patched));
-    enum patch_result outcome = patch_apply(document, operations, merges, &result, &position);
+    enum patch_result outcome = patch_apply(
+        document, operations, merges ? PATCH_RULES_5 : PATCH_RULES_4, &result, &position);
     must(outcome != PATCH_DONE || document_valid(writer_bytes(&result)));
     return outcome;
 }
