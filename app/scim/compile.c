@@ -53,7 +53,14 @@ bool scim_compile(struct bytes body, struct users_scim *write, struct compiled *
         c.change = writer_of(memory, room);
         c.texts = writer_of(memory + room, body.len);
         c.scratch = memory + room + body.len;
+        struct compiler fresh = c;
         read_body(&c, body, is_patch);
+        if (c.has_conflict) { /* Both values have room if `URN:name` stays beside its extension. */
+            free(c.members.at);
+            c = fresh;
+            c.keeps_flat = true;
+            read_body(&c, body, is_patch);
+        }
     } else {
         compile_lack_memory(&c);
     }

@@ -276,7 +276,8 @@ static void change_schema(struct compiler *c, enum patch_verb verb, struct bytes
 static void change_target(struct compiler *c, enum patch_verb verb, const struct scim_path *path,
                           struct bytes text, struct bytes value, bool is_member)
 {
-    if (compile_is_password(path->name) || compile_is_password(path->sub))
+    if (compile_is_password(path->name) || compile_is_password(path->sub) ||
+        (is_member && quirk_is_ignored(path->attribute, path->sub_attribute, value)))
         return;
     if (compile_has(path->attribute, ATTRIBUTE_READ_ONLY) ||
         compile_has(path->sub_attribute, ATTRIBUTE_READ_ONLY)) {

@@ -52,7 +52,9 @@ struct compiler {
     struct bytes attribute;    /* that is being read, for details */
     struct writer *role_texts; /* if not NULL, gets ,{"value":TEXT} for each role in JSON text */
     unsigned manager_parts;    /* Bit i is set once the PATCH has given sub-attribute i. */
-    bool failed;               /* It stays set, and `fault` keeps the first refusal. */
+    bool keeps_flat;           /* An unknown `URN:name` stays a member of the resource. */
+    bool has_conflict; /* Two members of the resource gave one attribute different values. */
+    bool failed;       /* It stays set, and `fault` keeps the first refusal. */
     struct scim_fault fault;
 };
 

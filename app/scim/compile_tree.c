@@ -158,7 +158,8 @@ static void add_member(struct compiler *c, struct bytes name, struct bytes value
     struct tree_object *into = context;
     struct tree_place place = into->place;
     place.attribute = attribute_find(into->attributes, name);
-    if (compile_has(place.attribute, ATTRIBUTE_READ_ONLY))
+    if (compile_has(place.attribute, ATTRIBUTE_READ_ONLY) ||
+        quirk_is_ignored(place.parent, place.attribute, value))
         return;
     struct json_object *member = value_of(c, place, value);
     if (member == NULL && (place.verb != PATCH_REPLACE || value.at[0] == '{'))
@@ -420,6 +421,13 @@ static const char *terminated(struct compiler *c, struct bytes name)
     return c->scratch;
 }
 
+/* json_object_equal would take all numbers for equal, because only their texts are set. */
+static bool is_same(struct json_object *a, struct json_object *b)
+{
+    const char *first = json_object_to_json_string(a), *second = json_object_to_json_string(b);
+    return first != NULL && second != NULL && strcmp(first, second) == 0;
+}
+
 /* Like put_member, for a name that the object may have in any case. Two objects merge. */
 static void merge_member(struct compiler *c, struct json_object *object, const char *name,
                          struct json_object *value)
@@ -433,8 +441,8 @@ static void merge_member(struct compiler *c, struct json_object *object, const c
     if (json_object_is_type(old, json_type_object) && json_object_is_type(value, json_type_object))
         for (at = json_object_get_object(value)->head; at != NULL && !c->failed; at = at->next)
             merge_member(c, old, lh_entry_k(at), json_object_get(lh_entry_v(at)));
-    else
-        compile_refuse(c, "invalidSyntax", "`%.160s` is given twice", name);
+    else if (!c->failed && !is_same(old, value))
+        c->has_conflict = !compile_refuse(c, "invalidSyntax", "`%.160s` is given twice", name);
     json_object_put(value);
 }
 
@@ -462,7 +470,7 @@ static bool is_path(const struct compiler *c, struct bytes name, const struct sc
     if (path->attribute != NULL)
         return path->sub.len == 0 ||
                (path->sub_attribute != NULL && !(path->attribute->flags & ATTRIBUTE_PLURAL));
-    return urn_is_whole(urn, false) && !compile_is_password(urn) &&
+    return !c->keeps_flat && urn_is_whole(urn, false) && !compile_is_password(urn) &&
            !(value.at[0] == '{' && urn_is_whole(name, false));
 }
 
@@ -476,7 +484,8 @@ static void add_attribute(struct compiler *c, struct bytes name, struct bytes va
         !scim_parse_path(c->type, name, &no_filter, &path, NULL) || !is_path(c, name, &path, value))
         path = (struct scim_path){.name = name};
     if (compile_has(path.attribute, ATTRIBUTE_READ_ONLY) ||
-        compile_has(path.sub_attribute, ATTRIBUTE_READ_ONLY) || compile_is_reserved(&path))
+        compile_has(path.sub_attribute, ATTRIBUTE_READ_ONLY) || compile_is_reserved(&path) ||
+        quirk_is_ignored(path.attribute, path.sub_attribute, value))
         return;
     if (compile_is_members(c, &path)) {
         compile_members(c, PATCH_ADD, &path, value);

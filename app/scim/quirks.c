@@ -155,6 +155,14 @@ bool quirk_is_reference(const struct attribute *attribute)
     return quirk_compared(attribute) != NULL && !(attribute->flags & ATTRIBUTE_PLURAL);
 }
 
+/* RFC 7643 §4.3 makes `manager.displayName` read-only, so a client may expect any to be ignored. */
+bool quirk_is_ignored(const struct attribute *parent, const struct attribute *sub,
+                      struct bytes value)
+{
+    return sub != NULL && strcmp(sub->name, "displayName") == 0 && quirk_is_reference(parent) &&
+           value.at[0] != 'n' && !quirk_is_text(value);
+}
+
 /* Entra ID sends `manager` as `[{"value":"7"}]` [tutorial]. */
 struct bytes quirk_unwrapped(const struct attribute *attribute, struct bytes value)
 {

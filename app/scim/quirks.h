@@ -58,5 +58,8 @@ bool quirk_stays(const struct attribute *attribute);
  * `is_member` is true if the attribute is named in the value of the operation, not in its path. */
 bool quirk_echoes(enum patch_verb verb, const struct attribute *attribute, struct bytes value,
                   bool is_member, uint64_t ref);
+/* Returns true if this value of a sub-attribute is dropped, and not refused. */
+bool quirk_is_ignored(const struct attribute *parent, const struct attribute *sub,
+                      struct bytes value);
 
 #endif
