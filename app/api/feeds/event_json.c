@@ -3,6 +3,7 @@
 #include "app/http/public_url.h"
 #include "app/http/timestamp.h"
 #include "raft/directory/language/document.h"
+#include "raft/directory/language/guest.h"
 #include "raft/directory/language/scope.h"
 #include "raft/directory/language/user.h"
 
@@ -65,7 +66,7 @@ static void add_user(struct writer *out, const struct event *event)
     event_json_add_ref(out, "id", event->subject.ref);
     if (document.len > 0) {
         struct bytes login = document_text(document_member(document, "userName"), &texts);
-        bool stands_in = event->email.len == 0 && user_email_valid(login);
+        bool stands_in = event->email.len == 0 && user_email_valid(login) && !guest_is_name(login);
         add_attribute(out, document, "userName");
         add_attribute(out, document, "externalId");
         json_add_string(out, "name", event->name);

@@ -22,8 +22,11 @@ export const resourcePath = (directory, type, id) =>
 /** Returns the name that /users would show. @param {any} resource @returns {string} */
 export const nameOf = ({displayName, name, userName}) =>
   displayName || name?.formatted || [name?.givenName, name?.familyName].filter(Boolean).join(' ') || userName || '(no name)';
-/** @param {{emails?: {value?: string, primary?: boolean}[]}} user */
-export const emailOf = ({emails}) => (emails?.find(({primary}) => primary) ?? emails?.[0])?.value;
+/** @param {{emails?: {value?: string, type?: string, primary?: boolean}[]}} user */
+export function emailOf({emails}) {
+  const real = emails?.filter(({value}) => !/#EXT#/i.test(value ?? '')) ?? [];
+  return (real.find(({primary}) => primary) ?? real.find(({value, type}) => value && /^work$/i.test(type ?? '')) ?? real[0])?.value;
+}
 
 /** @param {{id: number, name: string, email?: string, active?: boolean}} user @param {string | null} [version] */
 const fromPlain = ({id, name, email, active = true}, version) =>

@@ -34,7 +34,9 @@ static bool adopt(const struct state_view *view, struct load_row *load, struct r
     if (row->table == TABLE_USERS) {
         row->user.directory = load->directory;
         row->user.version = load->version;
-        if (!valid_user(&row->user))
+        if (!valid_user(&row->user) ||
+            (view->counters.format < PERSON_FORMAT_WORK && row->user.document.len > 0 &&
+             !person_agrees(view->counters.format, &row->user)))
             return false;
         load->bytes += change_user_bytes(&row->user);
         return true;

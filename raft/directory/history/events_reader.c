@@ -111,7 +111,7 @@ static void describe(const struct state_view *view, const struct event_row *row,
     }
     if (ref_type(row->ref) == ITEM_USER && event->subject.document.len > 0) {
         struct user_row user = {.document = event->subject.document};
-        person_derive(&user, texts);
+        person_derive_in(view->counters.format, &user, texts);
         event->name = user.name;
         event->email = user.email;
         event->inactive = (user.flags & PERSON_INACTIVE) != 0;

@@ -106,16 +106,18 @@ static uint64_t plain_flags(const struct state_view *view, const struct user_row
     return owner != 0 && owner != user->id ? PERSON_NAMED_BY_ID : 0;
 }
 
-/* A new email may be one that the user has already, so the two elements become one. */
+/* A new email may be one that the user has already, so the two elements become one. It may
+ * also be a guest's name, so that another element is shown. */
 static void merge_emails(struct user_row *user, uint64_t format)
 {
     static uint8_t merged[RESOURCE_DOCUMENT_BYTES_MAX], texts[USER_TEXTS_BYTES_MAX];
     struct writer out = writer_of(merged, sizeof(merged));
-    if (patch_merge(user->document, patch_rules_of(format), &out) != PATCH_DONE || out.bad ||
-        writer_len(&out) == user->document.len)
-        return;
-    user->document = writer_bytes(&out);
-    person_derive(user, texts);
+    bool merges = patch_merge(user->document, patch_rules_of(format), &out) == PATCH_DONE &&
+                  !out.bad && writer_len(&out) != user->document.len;
+    if (merges)
+        user->document = writer_bytes(&out);
+    if (merges || (format >= PERSON_FORMAT_WORK && !person_valid(user)))
+        person_derive_in(format, user, texts);
 }
 
 /* Stores a user that has new texts, if the limits allow it. `old_row` is NULL for a new one. */
@@ -130,7 +132,7 @@ static bool store(struct applying *entry, struct row *row, const struct row *old
     if (old == NULL || old->document.len == 0)
         user->flags = plain_flags(entry->view, user);
     else
-        user->document = person_put_edited(&out, old, texts_of(user));
+        user->document = person_put_edited(&out, old, texts_of(user), format);
     size_t size = user->document.len > 0 ? person_bytes(user->document) : 0;
     if (size > PERSON_BYTES_MAX)
         return refuse(ret_answer,

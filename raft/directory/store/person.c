@@ -1,21 +1,9 @@
 #include "raft/directory/store/person.h"
 
 #include "raft/directory/language/document.h"
+#include "raft/directory/language/guest.h"
 
 /* --- reading ---------------------------------------------------------------------------------- */
-
-/* Returns the primary element of `emails`, or else the first. */
-static struct bytes shown_email(struct bytes emails)
-{
-    struct bytes first = {0}, element;
-    for (struct reader in = reader_of(emails); document_next_element(&in, emails, &element);) {
-        if (bytes_begin(document_member(element, "primary"), "true"))
-            return element;
-        if (first.len == 0)
-            first = element;
-    }
-    return first;
-}
 
 /* Appends the text of a JSON string, or as many whole characters of it as fit. */
 static void put_cut(struct writer *out, struct bytes string)
@@ -64,6 +52,38 @@ static struct bytes address_of(struct bytes element, uint8_t buffer[USER_EMAIL_B
     return bytes_of(buffer, in.bad ? 0 : writer_len(&out));
 }
 
+enum email_rank { RANK_NONE, RANK_GUEST, RANK_OTHER, RANK_WORK, RANK_PRIMARY };
+
+static enum email_rank rank_of(struct bytes element, uint64_t format)
+{
+    uint8_t buffer[USER_EMAIL_BYTES_MAX];
+    struct bytes address =
+        format >= PERSON_FORMAT_WORK ? address_of(element, buffer) : bytes_of_text("");
+    if (guest_is_name(address))
+        return RANK_GUEST;
+    if (bytes_begin(document_member(element, "primary"), "true"))
+        return RANK_PRIMARY;
+    bool is_work = user_email_valid(address) && user_text_compare(document_member(element, "type"),
+                                                                  bytes_of_text("\"work\"")) == 0;
+    return is_work ? RANK_WORK : RANK_OTHER;
+}
+
+/* Returns the first element of `emails` that has the highest rank. */
+static struct bytes shown_email(struct bytes emails, uint64_t format)
+{
+    struct bytes shown = {0}, element;
+    enum email_rank best = RANK_NONE;
+    for (struct reader in = reader_of(emails);
+         best != RANK_PRIMARY && document_next_element(&in, emails, &element);) {
+        enum email_rank rank = rank_of(element, format);
+        if (rank > best) {
+            best = rank;
+            shown = element;
+        }
+    }
+    return shown;
+}
+
 struct user person_simple(const struct user_row *user)
 {
     return (struct user){.id = user->id,
@@ -93,29 +113,40 @@ size_t person_bytes(struct bytes document)
     return document.len - (is_boolean ? sizeof(",\"active\":") - 1 + len : 0);
 }
 
-void person_derive(struct user_row *user, uint8_t texts[USER_TEXTS_BYTES_MAX])
+void person_derive_in(uint64_t format, struct user_row *user, uint8_t texts[USER_TEXTS_BYTES_MAX])
 {
     struct writer name = writer_of(texts, USER_NAME_BYTES_MAX);
     put_name(&name, user->document);
     user->name = writer_bytes(&name);
-    struct bytes shown = shown_email(document_member(user->document, "emails"));
+    struct bytes shown = shown_email(document_member(user->document, "emails"), format);
     user->email = address_of(shown, texts + USER_NAME_BYTES_MAX);
-    if (!user_email_valid(user->email))
+    if (!user_email_valid(user->email) ||
+        (format >= PERSON_FORMAT_WORK && guest_is_name(user->email)))
         user->email.len = 0;
     user->flags = bytes_begin(person_active(user->document), "false") ? PERSON_INACTIVE : 0;
 }
 
-bool person_valid(const struct user_row *user)
+void person_derive(struct user_row *user, uint8_t texts[USER_TEXTS_BYTES_MAX])
+{
+    person_derive_in(PERSON_FORMAT_WORK - 1, user, texts);
+}
+
+bool person_agrees(uint64_t format, const struct user_row *user)
 {
     uint8_t texts[USER_TEXTS_BYTES_MAX];
     struct user_row derived = *user;
+    person_derive_in(format, &derived, texts);
+    return bytes_equal(derived.name, user->name) && bytes_equal(derived.email, user->email) &&
+           derived.flags == user->flags;
+}
+
+bool person_valid(const struct user_row *user)
+{
     if (user->document.len == 0)
         return user->flags == 0 || user->flags == PERSON_NAMED_BY_ID;
     if (!document_valid(user->document) || !has_text(document_member(user->document, "userName")))
         return false;
-    person_derive(&derived, texts);
-    return bytes_equal(derived.name, user->name) && bytes_equal(derived.email, user->email) &&
-           derived.flags == user->flags;
+    return person_agrees(PERSON_FORMAT_WORK - 1, user) || person_agrees(PERSON_FORMAT_WORK, user);
 }
 
 bool person_has_email(const struct user_row *user, struct bytes email)
@@ -196,9 +227,9 @@ struct bytes person_put_with_text(struct writer *out, struct bytes object, const
 }
 
 /* Writes `emails` with another address in the element that is shown. */
-static void put_emails(struct writer *out, struct bytes emails, struct bytes email)
+static void put_emails(struct writer *out, struct bytes emails, struct bytes email, uint64_t format)
 {
-    struct bytes shown = shown_email(emails);
+    struct bytes shown = shown_email(emails, format);
     if (shown.len == 0) {
         put_new_emails(out, email);
         return;
@@ -210,14 +241,16 @@ static void put_emails(struct writer *out, struct bytes emails, struct bytes ema
 }
 
 struct bytes person_put_edited(struct writer *out, const struct user_row *user,
-                               struct user_texts texts)
+                               struct user_texts texts, uint64_t format)
 {
     uint8_t buffer[3 * RESOURCE_DOCUMENT_BYTES_MAX]; /* for the emails, and a document with them */
     struct writer steps = writer_of(buffer, sizeof(buffer));
     struct bytes document = user->document;
     if (!bytes_equal(texts.email, user->email)) {
+        if (format >= PERSON_FORMAT_WORK && !person_agrees(format, user))
+            format = PERSON_FORMAT_WORK - 1; /* The row shows the address of an older format. */
         if (texts.email.len > 0)
-            put_emails(&steps, document_member(document, "emails"), texts.email);
+            put_emails(&steps, document_member(document, "emails"), texts.email, format);
         document = person_put_with(&steps, document, "emails", writer_bytes(&steps));
         assert(!steps.bad);
     }

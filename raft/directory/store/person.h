@@ -16,6 +16,10 @@ enum person_flag {
     PERSON_NAMED_BY_ID = 2, /* The email of this plain user is another user's userName. */
 };
 
+/* From this format of the cluster a write prefers the work address, and shows no guest's name; and
+ * a plain user gets a document only within the quota. Older rows keep their email until a write. */
+#define PERSON_FORMAT_WORK 6u
+
 /* With its id, this is the userName of a plain user that is not named by its email. */
 #define PERSON_NAME_PREFIX "user-"
 /* No document of a plain user is larger. */
@@ -27,9 +31,13 @@ enum person_flag {
 /* Returns the user as /users shows it. */
 struct user person_simple(const struct user_row *user);
 /* Sets the name, the email and the flags from the document. They borrow from `texts`. */
+void person_derive_in(uint64_t format, struct user_row *user, uint8_t texts[USER_TEXTS_BYTES_MAX]);
+/* The same, as before PERSON_FORMAT_WORK. */
 void person_derive(struct user_row *user, uint8_t texts[USER_TEXTS_BYTES_MAX]);
 /* Returns true if the flags are possible, and a document is valid and agrees with the row. */
 bool person_valid(const struct user_row *user);
+/* Returns true if a write in this format derives the row's texts and flags from its document. */
+bool person_agrees(uint64_t format, const struct user_row *user);
 /* Returns true if any email of the user is this one, apart from ASCII case. */
 bool person_has_email(const struct user_row *user, struct bytes email);
 /* Returns N if the name is "user-N", apart from ASCII case, and otherwise 0. */
@@ -48,6 +56,6 @@ struct bytes person_put_with_text(struct writer *out, struct bytes object, const
                                   struct bytes text);
 /* Writes the user's document as it is after /users has set these texts. */
 struct bytes person_put_edited(struct writer *out, const struct user_row *user,
-                               struct user_texts texts);
+                               struct user_texts texts, uint64_t format);
 
 #endif

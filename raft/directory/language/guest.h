@@ -1,0 +1,17 @@
+/* Entra ID names a guest like bo_home.example#EXT#@acme.example, which receives no mail. */
+#ifndef ROLLCALL_DIRECTORY_GUEST_H
+#define ROLLCALL_DIRECTORY_GUEST_H
+
+#include "raft/directory/language/user.h"
+
+static inline bool guest_is_name(struct bytes address)
+{
+    struct bytes mark = bytes_of_text("#EXT#");
+    for (size_t i = 0; i + mark.len <= address.len; i++)
+        if (address.at[i] == '#' &&
+            user_text_compare(bytes_of(address.at + i, mark.len), mark) == 0)
+            return true;
+    return false;
+}
+
+#endif
