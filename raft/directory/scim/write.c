@@ -234,6 +234,9 @@ static struct users_answer store_user(struct writing *w)
     bool is_same = bytes_equal(w->now, w->old) && bytes_equal(user->email, old.email);
     uint64_t old_bytes = old.version != 0 ? change_user_bytes(&old) : 0;
     if (is_same && old.document.len == 0) {
+        if (entry->view->counters.format >= PERSON_FORMAT_WORK &&
+            !users_check_quota(entry, user, old_bytes, &w->refusal))
+            return w->refusal;
         /* Nobody sees a change, but from now on the userName no longer follows the email. */
         entry->directory.bytes += change_user_bytes(user) - old_bytes;
         view_put(entry->view, &w->row);
