@@ -34,8 +34,10 @@ static void hand_over(struct compiler *c, struct users_scim *write, struct compi
     write->change = writer_bytes(&out);
     compile_members_put(&c->members, &out);
     assert(!out.bad);
-    write->members = bytes_from(writer_bytes(&out), write->change.len);
     *ret_compiled = (struct compiled){.memory = memory, .skipped = c->members.skipped};
+    write->members = bytes_of_text("");
+    *(c->type == ITEM_GROUP ? &write->members : &ret_compiled->groups) =
+        bytes_from(writer_bytes(&out), write->change.len);
 }
 
 bool scim_compile(struct bytes body, struct users_scim *write, struct compiled *ret_compiled,

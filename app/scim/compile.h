@@ -5,9 +5,14 @@
 #include "app/scim/fault.h"
 #include "raft/directory/language/command.h"
 
+/* So many of the `groups` of a user are read. */
+#define COMPILE_GROUPS_MAX 8192u
+
 struct compiled {
     void *memory;     /* The caller frees it. */
     uint32_t skipped; /* members to add whose ids are of a shape that no resource has */
+    /* The ignored `groups` of a user, as a change of members. `skipped` counts them likewise. */
+    struct bytes groups;
 };
 
 /*

@@ -140,6 +140,25 @@ void compile_members(struct compiler *c, enum patch_verb verb, const struct scim
         compile_refuse(c, "invalidValue", "`members` has only strings that are no ids");
 }
 
+void compile_groups(struct compiler *c, struct bytes value)
+{
+    struct reader in = reader_of(value);
+    bool is_array = json_open_array(&in);
+    for (bool more = !is_array || json_next_element(&in, &value);
+         more && c->members.seen < COMPILE_GROUPS_MAX;
+         more = is_array && json_next_element(&in, &value)) {
+        struct reader object = reader_of(value);
+        struct json_member member;
+        for (bool open = json_open_object(&object); open && json_next_member(&object, &member);)
+            if (attribute_name_is(member.key, "\"value\""))
+                value = member.value;
+        if (compile_is_empty(value) || bytes_equal(value, bytes_of_text("\"\"")))
+            c->members.seen++;
+        else
+            list_id(c, value, false);
+    }
+}
+
 static int compare_members(const void *left, const void *right)
 {
     const struct listed_member *a = left, *b = right;

@@ -115,6 +115,8 @@ bool compile_is_reserved(const struct scim_path *path);
 /* Notes an operation on members. `value` is empty if there is none. */
 void compile_members(struct compiler *c, enum patch_verb verb, const struct scim_path *path,
                      struct bytes value);
+/* Lists the `groups` of a user like members. They are ignored, so no form of them is refused. */
+void compile_groups(struct compiler *c, struct bytes value);
 /* Writes what all operations amount to, in at most 1 + 9 bytes for each listed member. */
 void compile_members_put(struct member_list *members, struct writer *out);
 

@@ -483,6 +483,8 @@ static void add_attribute(struct compiler *c, struct bytes name, struct bytes va
     if (memchr(name.at, '[', name.len) != NULL ||
         !scim_parse_path(c->type, name, &no_filter, &path, NULL) || !is_path(c, name, &path, value))
         path = (struct scim_path){.name = name};
+    if (path.attribute != NULL && attribute_name_is(path.name, "groups"))
+        compile_groups(c, value);
     if (compile_has(path.attribute, ATTRIBUTE_READ_ONLY) ||
         compile_has(path.sub_attribute, ATTRIBUTE_READ_ONLY) || compile_is_reserved(&path) ||
         quirk_is_ignored(path.attribute, path.sub_attribute, value))

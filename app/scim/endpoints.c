@@ -256,6 +256,17 @@ static void compile_on_thread(uv_work_t *work)
     c->spent_ns = clock_thread_ns() - began_ns;
 }
 
+/* Gives the reply what it needs to note skipped members and ignored groups. */
+static void keep_ignored(struct scim_reply *r, enum item_type type, const struct compiled *compiled)
+{
+    _Static_assert(9 * COMPILE_GROUPS_MAX < 2 * FILTER_BYTES_MAX, "they fit in place of filters");
+    const uint8_t *start = r->store.at;
+    if (compiled->groups.len > 0)
+        put_raw(&r->store, bytes_from(compiled->groups, 1));
+    r->groups = reader_of(writer_since(&r->store, start));
+    *(type == ITEM_GROUP ? &r->skipped : &r->unjoined) = compiled->skipped;
+}
+
 /* `x` is NULL if the request has ended meanwhile. */
 static void submit(struct exchange *x, struct compiling *c)
 {
@@ -269,7 +280,7 @@ static void submit(struct exchange *x, struct compiling *c)
     if (x != NULL && !c->is_valid) {
         reply_fault(x, &c->fault);
     } else if (x != NULL) {
-        x->scim->skipped = c->compiled.skipped;
+        keep_ignored(x->scim, type_of(x), &c->compiled);
         writes_submit_showing(x, &c->command, reply_wants(x, type_of(x)), on_written);
     }
     free(c->compiled.memory);

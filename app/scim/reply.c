@@ -120,6 +120,17 @@ static bool is_inside_resource(const struct scim_reply *r)
     return r->seen > 0 && r->seen <= r->count;
 }
 
+/* Counts the ignored groups that precede the user's next link. Both come in ascending order. */
+static void pass_groups(struct scim_reply *r, uint64_t link)
+{
+    uint64_t previous = r->last_group;
+    for (struct reader in = r->groups;
+         reader_left(&in) > 0 && member_change_get(&in, &previous).ref <= link; r->groups = in) {
+        r->unjoined += previous != link;
+        r->last_group = previous;
+    }
+}
+
 /* Renders the next item of the chunk. Returns false if it is invalid. */
 static bool put_item(struct scim_reply *r)
 {
@@ -129,7 +140,9 @@ static bool put_item(struct scim_reply *r)
     if (r->chunk.bad)
         return false;
     if (item.kind == RESOURCE_LINK) {
-        if (is_inside_resource(r))
+        pass_groups(r, item.link.ref);
+        if (is_inside_resource(r) &&
+            (!r->of_write || projection_shows_links(&r->rendering.projection, ref_type(r->ref))))
             render_link(&r->text, &r->rendering, &item.link);
         return !r->text.bad;
     }
@@ -151,6 +164,11 @@ static void put_end(struct exchange *x)
     struct scim_reply *r = x->scim;
     struct writer *out = &r->text;
     r->ended = true;
+    pass_groups(r, UINT64_MAX);
+    if (r->unjoined > 0 && !r->replayed)
+        notes_explain(&x->noted, r->status, NULL,
+                      "groups: ignored, and the user is not in all of them; have the provider send "
+                      "memberships as `members` of /Groups");
     if (is_inside_resource(r))
         render_close(out, &r->rendering);
     if (!is_list(x))
@@ -370,7 +388,8 @@ struct call_write reply_wants(const struct exchange *x, enum item_type type)
     bool shows = x->request.method != METHOD_DELETE &&
                  (x->request.method != METHOD_PATCH || type == ITEM_USER || projection->count > 0);
     return (struct call_write){.shows = shows,
-                               .links = shows && projection_shows_links(projection, type)};
+                               .links = shows && (projection_shows_links(projection, type) ||
+                                                  reader_left(&x->scim->groups) > 0)};
 }
 
 void reply_after_write(struct exchange *x, const struct users_answer *answer)

@@ -27,6 +27,9 @@ struct scim_reply {
     uint64_t start_index; /* 0 if the list is paged by cursor */
     uint64_t cursor_salt; /* binds a cursor to its query */
     uint32_t skipped;     /* members of a write whose ids have a foreign shape */
+    struct reader groups; /* the ignored `groups` of a user that no link has been compared with */
+    uint64_t last_group;  /* the one before these */
+    uint32_t unjoined;    /* ignored groups that the user is not in */
 
     unsigned status;
     bool of_write, replayed;
