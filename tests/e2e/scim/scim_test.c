@@ -15,6 +15,7 @@ Test(scim, answers_what_providers_send_and_stores_no_password, .timeout = 120)
 
     operator_does(&stack, 0, "81 passed", TESTS "scim_cases_test.py");
     operator_does(&stack, 0, "20 passed", TESTS "scim_reports_test.py");
+    operator_does(&stack, 0, "13 passed", TESTS "scim_values_test.py");
     operator_does(&stack, 0, NULL, "PASSWORD=" PASSWORD " " TESTS "scim_choices_test.py");
     stack_down(&stack); /* nginx flushes its logs */
     operator_does(&stack, 1, NULL, "grep -rl " PASSWORD " $D");

@@ -38,6 +38,19 @@ def toggle_user(a: Actor, d: Directory) -> None:
         d.change(user, active=not d.rows[user]["active"])
 
 
+@operation("provider", 6)
+def change_extension_and_roles(a: Actor, d: Directory) -> None:
+    user, urn = a.user(d), a.choice(["urn:acme:hr", "urn:acme:1.0", "urn:acme:2.0:user"])
+    east, west = ({"value": "editor", "site": site} for site in ("east", "west"))
+    city = d.text()
+    d.change(user, roles=[east], **{urn: {"badges": refs("gate"), "home": {"zip": 1, "city": "A"}}})
+    d.scim("PATCH", path_of(user), patch_body(
+        ("add", f"{urn}:badges", {"value": "lab"}), ("replace", f"{urn}:home", {"city": city}),
+        ("add", "roles", [west])))
+    extension = {"badges": refs("gate", "lab"), "home": {"zip": 1, "city": city}}
+    d.commit({user: d.rows[user] | {"roles": [east, west], urn: extension}})
+
+
 @operation("provider", 4)
 def delete_user(a: Actor, d: Directory) -> None:
     d.delete(a.user(d))
