@@ -173,7 +173,13 @@ static bool add_lost_type(struct state *state, const struct lost_type_row *row)
            add_sequence(state, row->directory, row->sequence, row->version);
 }
 
-/* Like a profile, a refusal gives its directory a tally, so that it must exist. */
+/* These two give their directory a tally, so that it must exist. */
+static bool add_profile(struct state *state, const struct row *row)
+{
+    return has_valid_fields(ADMIN_DIRECTORY, row) &&
+           add_sequence(state, row->profile.directory, 0, row->profile.erased);
+}
+
 static bool add_refusal(struct state *state, const struct refusal_row *row)
 {
     struct refusal refusal = refusals_of_row(row);
@@ -289,8 +295,7 @@ static bool add(struct state *state, const struct row *row)
     case TABLE_POSITIONS:
         return webhooks_lane_valid(row->position.name, row->position.text);
     case TABLE_PROFILES:
-        return has_valid_fields(ADMIN_DIRECTORY, row) &&
-               add_sequence(state, row->profile.directory, 0, row->profile.erased);
+        return add_profile(state, row);
     case TABLE_REFUSALS:
         return add_refusal(state, &row->refusal);
     case TABLE_LOADS:

@@ -143,7 +143,8 @@ struct admin_field {
         WEBHOOK_URL_BYTES_MAX) \
     F(X, 10, text,   new_secret, "secret",    AS_PLAIN, IS_SECRET | OR_ABSENT) \
     F(X,  2, number, types,      "types",     AS_TYPES, ON_WRITE | OR_NULL, 0, \
-        "an array of one or more types of events, such as [\"user.deactivated\"], or null for all") \
+        "an array of one or more types of events, such as [\"user.deactivated\"], or null " \
+        "for all") \
     F(X,  5, text,   directory,  "directory", AS_PLAIN, ON_CREATE | OR_NULL, ADMIN_BINDING) \
     F(X,  3, number, batch,      "batch",     AS_PLAIN, ON_WRITE, WEBHOOK_BATCH_MAX, \
         "an integer from 1 to 1000", .least = 1) \

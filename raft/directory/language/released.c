@@ -9,7 +9,8 @@
     F(u64, id) F(u64, version) F(u64, created_ms) F(bytes, url) F(u64, types) F(bytes, directory) \
     F(u32, batch) F(u8, paused) F(bytes, secret) F(bytes, old_secret) F(u64, old_ms)
 #define HOOK_FIELDS(F) \
-    F(u64, id) F(bytes, url) F(u64, types) F(u32, batch) F(u8, paused) F(u64, since) F(bytes, secret)
+    F(u64, id) F(bytes, url) F(u64, types) F(u32, batch) F(u8, paused) F(u64, since) \
+    F(bytes, secret)
 
 /* COPY initializes a member with the one of the same name in `from`. */
 #define NARROW_u8  (uint8_t)

@@ -10,7 +10,8 @@
 /* clang-format off */
 /* These are rows of USERS_COMMANDS. */
 #define RELEASED_COMMANDS(M) \
-    M(USERS_ADD_DIRECTORY, users_add_directory, add_directory, 6, ADMIN, true, 4, ALL, 10, DIRECTORY) \
+    M(USERS_ADD_DIRECTORY, users_add_directory, add_directory, 6, \
+        ADMIN, true, 4, ALL, 10, DIRECTORY) \
     M(USERS_SET_QUOTA, users_set_quota, set_quota, 7, ADMIN, true, 4, ALL, 10, DIRECTORY) \
     M(USERS_REMOVE_DIRECTORY, users_remove_directory, remove_directory, 8, \
         ADMIN, true, 4, ALL, 100, DONE) \
