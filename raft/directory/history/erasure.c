@@ -8,6 +8,8 @@
 
 #include "raft/directory/history/history_private.h"
 #include "raft/directory/store/change_index.h"
+#include "raft/directory/language/document.h"
+#include "raft/directory/store/person.h"
 
 static struct map_range traces_of(const struct state_view *view, uint64_t directory, uint64_t id)
 {
@@ -50,6 +52,37 @@ static void erase_key(struct applying *entry, struct row *row, uint64_t id)
     view_put(entry->view, row);
 }
 
+/* Deletes the refusals that name a user by its id, or whose subject is one of its main names. */
+static void erase_refusals(struct applying *entry, uint64_t id, struct bytes document)
+{
+    static uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX], texts[USER_TEXTS_BYTES_MAX];
+    uint8_t copy[NOTE_SUBJECT_BYTES_MAX];
+    struct state_view *view = entry->view;
+    struct writer scratch = writer_of(buffer, sizeof(buffer));
+    struct row row = ROW(TABLE_REFUSALS, refusal, .directory = entry->directory.number);
+    struct map_range range = view_range(view, &row, 1);
+    struct user_row user = {.document = document};
+    struct map_cursor cursor;
+    if (range.first == range.end)
+        return;
+    person_derive(&user, texts);
+    struct writer login = writer_of(copy, sizeof(copy)); /* The document moves with the rows. */
+    put_raw(&login, json_utf8_cut(document_text(document_member(document, "userName"), &scratch),
+                                  sizeof(copy)));
+    const struct bytes names[] = {writer_bytes(&login), user.name, user.email};
+    while (view_first_row(view, range, &cursor, &row)) {
+        bool is_named = row.refusal.ref == ref_of(ITEM_USER, id);
+        for (size_t i = 0; i < ARRAY_LEN(names); i++)
+            is_named |= names[i].len > 0 &&
+                        user_text_compare(row.refusal.subject,
+                                          json_utf8_cut(names[i], NOTE_SUBJECT_BYTES_MAX)) == 0;
+        if (is_named)
+            range.end -= view_delete(view, &row);
+        else
+            range.first++;
+    }
+}
+
 bool erasure_next(struct applying *entry, uint64_t id)
 {
     struct state_view *view = entry->view;
@@ -61,7 +94,7 @@ bool erasure_next(struct applying *entry, uint64_t id)
                               .profile = directory_profile(view, directory)};
         profile.profile.erased = view->index;
         view_store(view, &profile);
-        refusals_erase(entry, id, (struct bytes){0});
+        erase_refusals(entry, id, (struct bytes){0});
         return false;
     }
     uint64_t key[4]; /* directory, reference, table and number */
@@ -70,7 +103,7 @@ bool erasure_next(struct applying *entry, uint64_t id)
     bool found = view_get(view, &row);
     assert(found);
     if (row.table == TABLE_EVENTS) {
-        refusals_erase(entry, id, row.event.document);
+        erase_refusals(entry, id, row.event.document);
         (void)view_get(view, &row); /* That may have moved what the row borrowed. */
     }
     if (row.table == TABLE_KEYS) {

@@ -18,8 +18,6 @@ void events_add(struct applying *entry, struct event_row event);
 
 struct users_answer refusals_take_notes(struct applying *entry);
 struct refusal refusals_of_row(const struct refusal_row *row);
-/* Deletes the refusals that name a user by its id, or by a name that it has in this document. */
-void refusals_erase(struct applying *entry, uint64_t id, struct bytes document);
 
 /* Returns the number of rows, beside its own, that have attributes of a user. */
 uint64_t erasure_count(const struct state_view *view, uint64_t directory, uint64_t id);

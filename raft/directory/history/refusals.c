@@ -117,33 +117,3 @@ struct users_answer refusals_take_notes(struct applying *entry)
     }
     return ANSWER(USERS_DONE, done, 0);
 }
-
-void refusals_erase(struct applying *entry, uint64_t id, struct bytes document)
-{
-    static uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX], texts[USER_TEXTS_BYTES_MAX];
-    uint8_t copy[NOTE_SUBJECT_BYTES_MAX];
-    struct state_view *view = entry->view;
-    struct writer scratch = writer_of(buffer, sizeof(buffer));
-    struct row row = ROW(TABLE_REFUSALS, refusal, .directory = entry->directory.number);
-    struct map_range range = view_range(view, &row, 1);
-    struct user_row user = {.document = document};
-    struct map_cursor cursor;
-    if (range.first == range.end)
-        return;
-    person_derive(&user, texts);
-    struct writer login = writer_of(copy, sizeof(copy)); /* The document moves with the rows. */
-    put_raw(&login, json_utf8_cut(document_text(document_member(document, "userName"), &scratch),
-                                  sizeof(copy)));
-    const struct bytes names[] = {writer_bytes(&login), user.name, user.email};
-    while (view_first_row(view, range, &cursor, &row)) {
-        bool is_named = row.refusal.ref == ref_of(ITEM_USER, id);
-        for (size_t i = 0; i < ARRAY_LEN(names); i++)
-            is_named |= names[i].len > 0 &&
-                        user_text_compare(row.refusal.subject,
-                                          json_utf8_cut(names[i], NOTE_SUBJECT_BYTES_MAX)) == 0;
-        if (is_named)
-            range.end -= view_delete(view, &row);
-        else
-            range.first++;
-    }
-}
