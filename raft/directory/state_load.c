@@ -312,6 +312,8 @@ static bool add(struct state *state, const struct row *row)
 /* Indexing reads the document of a row. */
 static bool has_valid_document(const struct row *row)
 {
+    if (row->table == TABLE_EVENTS)
+        return row->event.document.len == 0 || document_valid(row->event.document);
     return row->table == TABLE_USERS
                ? person_valid(&row->user)
                : row->table != TABLE_GROUPS || document_valid(row->group.document);

@@ -1,5 +1,7 @@
 /*
  * Erasing a user's attributes from the rows that outlive it. INDEX_TRACES leads to them.
+ * From STATE_FORMAT_MENTIONS, refusals are searched for its names, and it loses its name as a
+ * manager.
  *
  * Older copies of these rows are in logs and snapshots. `erased` in the counters tells each node
  * from which entry on its files may stay.
@@ -21,14 +23,33 @@ static struct map_range traces_of(const struct state_view *view, uint64_t direct
     return (struct map_range){first, end};
 }
 
+static bool erases_mentions(const struct state_view *view)
+{
+    return view->counters.format >= STATE_FORMAT_MENTIONS;
+}
+
+static struct map_range managed_by(const struct state_view *view, uint64_t directory, uint64_t id)
+{
+    uint8_t buffer[CHANGE_KEY_BYTES_MAX];
+    return map_prefix(&view->indexes,
+                      change_index_key(buffer, INDEX_MANAGERS, NUMBERS(directory, id)));
+}
+
+/* A managed user counts twice, because its change adds an event. */
 uint64_t erasure_count(const struct state_view *view, uint64_t directory, uint64_t id)
 {
-    struct map_range range = traces_of(view, directory, id);
-    return range.end - range.first;
+    struct map_range range = traces_of(view, directory, id),
+                     managed = managed_by(view, directory, id),
+                     refusals =
+                         view_range(view, &ROW(TABLE_REFUSALS, refusal, .directory = directory), 1);
+    return range.end - range.first + 2 * (managed.end - managed.first) + refusals.end -
+           refusals.first;
 }
 
 static struct row key_of_trace(enum table table, uint64_t directory, uint64_t number, uint64_t id)
 {
+    if (table == TABLE_USERS)
+        return ROW(table, user, directory, .id = number);
     if (table == TABLE_EVENTS)
         return ROW(table, event, directory, .sequence = number);
     if (table == TABLE_KEYS)
@@ -83,13 +104,48 @@ static void erase_refusals(struct applying *entry, uint64_t id, struct bytes doc
     }
 }
 
-bool erasure_next(struct applying *entry, uint64_t id)
+/* Returns the row that this rank of INDEX_TRACES or INDEX_MANAGERS leads to. */
+static struct row row_at(const struct state_view *view, uint64_t rank, uint64_t id)
+{
+    uint64_t key[4]; /* directory, user, table and number */
+    view_index_numbers(view, rank, key, ARRAY_LEN(key));
+    struct row row = key_of_trace((enum table)key[2], key[0], key[3], id);
+    bool found = view_get(view, &row);
+    assert(found);
+    return row;
+}
+
+/* A present user changes as by any write, so that applications replace their copies. A later step
+ * finds the name in the event of that change. Returns false if no row was left. */
+static bool erase_manager(struct applying *entry, uint64_t id)
+{
+    static uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX];
+    struct writer out = writer_of(buffer, sizeof(buffer));
+    struct map_range range = managed_by(entry->view, entry->directory.number, id);
+    if (range.first == range.end)
+        return false;
+    struct row old = row_at(entry->view, range.first, id), row = old;
+    struct bytes *document = row.table == TABLE_USERS ? &row.user.document : &row.event.document;
+    *document = person_put_without_manager_name(&out, *document);
+    if (row.table == TABLE_USERS)
+        change_apply(entry, &old, &row);
+    else
+        view_put(entry->view, &row);
+    return true;
+}
+
+bool erasure_next(struct applying *entry, uint64_t id, struct mentions *mentions)
 {
     struct state_view *view = entry->view;
     uint64_t directory = entry->directory.number;
     struct map_range range = traces_of(view, directory, id);
     view->counters.erased = view->index;
+    if (erases_mentions(view) && mentions_index_next(mentions, entry))
+        return true;
     if (range.first == range.end) {
+        /* This comes last, because its events may expire those that have the user's names. */
+        if (erases_mentions(view) && erase_manager(entry, id))
+            return true;
         struct row profile = {.table = TABLE_PROFILES,
                               .profile = directory_profile(view, directory)};
         profile.profile.erased = view->index;
@@ -97,12 +153,10 @@ bool erasure_next(struct applying *entry, uint64_t id)
         erase_refusals(entry, id, (struct bytes){0});
         return false;
     }
-    uint64_t key[4]; /* directory, reference, table and number */
-    view_index_numbers(view, range.first, key, ARRAY_LEN(key));
-    struct row row = key_of_trace((enum table)key[2], directory, key[3], id);
-    bool found = view_get(view, &row);
-    assert(found);
+    struct row row = row_at(view, range.first, id);
     if (row.table == TABLE_EVENTS) {
+        if (mentions_erase(mentions, entry, row.event.document))
+            return true;
         erase_refusals(entry, id, row.event.document);
         (void)view_get(view, &row); /* That may have moved what the row borrowed. */
     }
@@ -116,4 +170,13 @@ bool erasure_next(struct applying *entry, uint64_t id)
         view_put(view, &row);
     }
     return true;
+}
+
+void erasure_redact(const struct state_view *view, struct refusal *refusal)
+{
+    refusal->subject.len = 0;
+    if (!erases_mentions(view))
+        return;
+    refusal->path = bytes_of_text("/…");
+    refusal->detail = bytes_of_text("The details were removed, because a user was just erased.");
 }

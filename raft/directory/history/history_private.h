@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_DIRECTORY_HISTORY_PRIVATE_H
 #define ROLLCALL_DIRECTORY_HISTORY_PRIVATE_H
 
-#include "raft/directory/store/store_private.h"
+#include "raft/directory/history/mentions.h"
 
 /*
  * Replaces a row of TABLE_USERS, TABLE_GROUPS or TABLE_MEMBERS. `old` is NULL if the row is new,
@@ -19,9 +19,11 @@ void events_add(struct applying *entry, struct event_row event);
 struct users_answer refusals_take_notes(struct applying *entry);
 struct refusal refusals_of_row(const struct refusal_row *row);
 
-/* Returns the number of rows, beside its own, that have attributes of a user. */
+/* Returns the number of rows, beside its own, that may have attributes of a user. */
 uint64_t erasure_count(const struct state_view *view, uint64_t directory, uint64_t id);
-/* Removes the attributes from one such row. Returns false if there was none. */
-bool erasure_next(struct applying *entry, uint64_t id);
+/* Takes one step of removing them. Returns false if it was the last. */
+bool erasure_next(struct applying *entry, uint64_t id, struct mentions *mentions);
+/* Removes the texts of a refusal that happened before an erasure, and is noted after it. */
+void erasure_redact(const struct state_view *view, struct refusal *refusal);
 
 #endif

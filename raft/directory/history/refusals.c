@@ -99,7 +99,7 @@ static void take_note(struct applying *entry, struct note note)
                           .profile = directory_profile(view, directory.number)};
     bool is_kept = note.refusal.status != 0 && refusal_fits(&note.refusal);
     if (note.index < profile.profile.erased)
-        note.refusal.subject.len = 0;
+        erasure_redact(view, &note.refusal);
     profile.profile.request_ms = larger(profile.profile.request_ms, is_provider ? time_ms : 0);
     profile.profile.refusal_ms = larger(profile.profile.refusal_ms, is_kept ? time_ms : 0);
     view_store(view, &profile);

@@ -26,6 +26,7 @@ enum members_step { STEP_COMPARE, STEP_WRITE, STEP_EMPTY, STEP_LEAVE, STEP_ERASE
 struct members_work {
     enum members_step step;
     struct users_answer answer; /* It borrows nothing. */
+    struct mentions mentions;   /* for STEP_ERASE */
     uint64_t leaver;            /* for the steps from STEP_EMPTY on, which need nothing below */
 
     struct group_row group; /* with its new document, and with version 0 if it is new */
@@ -50,6 +51,7 @@ void members_work_free(struct members_work *work)
     if (work == NULL)
         return;
     map_drop(&work->pin);
+    map_drop(&work->mentions.phrases);
     free(work->differences);
     free(work);
 }
@@ -269,7 +271,7 @@ static enum members_step step(struct applying *entry, struct members_work *work)
     case STEP_LEAVE:
         return leave_next(entry, work->leaver);
     case STEP_ERASE:
-        return erasure_next(entry, ref_id(work->leaver)) ? STEP_ERASE : STEP_DONE;
+        return erasure_next(entry, ref_id(work->leaver), &work->mentions) ? STEP_ERASE : STEP_DONE;
     case STEP_DONE:
         break;
     }

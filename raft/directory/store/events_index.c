@@ -4,6 +4,7 @@
 #include "raft/directory/language/event.h"
 #include "raft/directory/language/key.h"
 #include "raft/directory/store/change_index.h"
+#include "raft/directory/store/person.h"
 
 static void set(struct map *indexes, bool add, enum view_index index, const uint64_t *numbers,
                 size_t count)
@@ -44,14 +45,27 @@ static void index_removal(struct map *indexes, bool add, const struct removal_ro
 static void index_trace(struct map *indexes, bool add, const struct row *row, uint64_t user,
                         uint64_t number)
 {
+    assert(table_erasure(row->table) == ERASURE_BY_TRACE);
     set(indexes, add, INDEX_TRACES,
         NUMBERS(row_directory(row), ref_of(ITEM_USER, user), row->table, number));
+}
+
+static void index_manager(struct map *indexes, bool add, const struct row *row)
+{
+    bool is_user = row->table == TABLE_USERS;
+    uint64_t manager = person_named_manager(is_user ? row->user.document : row->event.document);
+    if (manager != 0)
+        set(indexes, add, INDEX_MANAGERS,
+            NUMBERS(row_directory(row), manager, row->table,
+                    is_user ? row->user.id : row->event.sequence));
 }
 
 void events_index(struct map *indexes, bool add, const struct row *row)
 {
     const struct tombstone_row *tombstone = &row->tombstone;
     struct users_answer answer;
+    if (row->table == TABLE_USERS || row->table == TABLE_EVENTS)
+        index_manager(indexes, add, row);
     if (row->table == TABLE_EVENTS)
         index_event(indexes, add, &row->event);
     else if (row->table == TABLE_REMOVALS && row->removal.sequence != 0)

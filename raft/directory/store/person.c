@@ -159,6 +159,21 @@ bool person_has_email(const struct user_row *user, struct bytes email)
     return user_text_compare(user->email, email) == 0;
 }
 
+static struct bytes manager_of(struct bytes document)
+{
+    static const char extension[] = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User";
+    return document_member(document_member(document, extension), "manager");
+}
+
+uint64_t person_named_manager(struct bytes document)
+{
+    struct bytes manager = manager_of(document), id = document_member(manager, "value");
+    if (id.len == 0 || document_member(manager, "displayName").len == 0)
+        return 0;
+    uint64_t ref = ref_read(has_text(id) ? bytes_of(id.at + 1, id.len - 2) : id);
+    return ref_type(ref) == ITEM_USER ? ref_id(ref) : 0;
+}
+
 /* --- writing ---------------------------------------------------------------------------------- */
 
 static void put_new_emails(struct writer *out, struct bytes email)
@@ -258,5 +273,16 @@ struct bytes person_put_edited(struct writer *out, const struct user_row *user,
         return person_put_with_text(out, document, "displayName", texts.name);
     const uint8_t *start = out->at;
     put_raw(out, document);
+    return writer_since(out, start);
+}
+
+struct bytes person_put_without_manager_name(struct writer *out, struct bytes document)
+{
+    const uint8_t *start = out->at;
+    struct bytes manager = manager_of(document);
+    size_t offset = (size_t)(manager.at - document.at);
+    put_raw(out, bytes_of(document.at, offset));
+    (void)person_put_with(out, manager, "displayName", (struct bytes){0});
+    put_raw(out, bytes_from(document, offset + manager.len));
     return writer_since(out, start);
 }

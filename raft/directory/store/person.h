@@ -46,6 +46,8 @@ uint64_t person_reserved_for(struct bytes name);
 struct bytes person_active(struct bytes document);
 /* Returns the size of a document without `active`, to be compared with PERSON_BYTES_MAX. */
 size_t person_bytes(struct bytes document);
+/* Returns the id of the user who is the `manager`, if that has a `displayName`; otherwise 0. */
+uint64_t person_named_manager(struct bytes document);
 
 /* These write a document and return it. If it does not fit, the writer becomes bad. */
 struct bytes person_put_plain(struct writer *out, const struct user_row *user, bool named_by_email);
@@ -57,5 +59,7 @@ struct bytes person_put_with_text(struct writer *out, struct bytes object, const
 /* Writes the user's document as it is after /users has set these texts. */
 struct bytes person_put_edited(struct writer *out, const struct user_row *user,
                                struct user_texts texts, uint64_t format);
+/* Writes a document that has a named manager without that name. */
+struct bytes person_put_without_manager_name(struct writer *out, struct bytes document);
 
 #endif

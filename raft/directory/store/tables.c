@@ -29,7 +29,8 @@ struct table_column {
         return columns;                                                                           \
     }
 #define NAME_OF(TABLE, tag, arm, number, hash, ...)      [TABLE] = (hash),
-#define RETENTION_OF(TABLE, tag, arm, number, hash, ...) [TABLE] = {__VA_ARGS__},
+#define RETENTION_OF(TABLE, tag, arm, number, hash, retention, erasure) [TABLE] = {retention},
+#define ERASURE_OF(TABLE, tag, arm, number, hash, retention, erasure)   [TABLE] = ERASURE_##erasure,
 #define LASTS(ms, rows) (ms), (rows)
 #define STAYS           0, 0
 /* clang-format on */
@@ -97,6 +98,12 @@ struct retention table_retention(enum table table)
 {
     static const struct retention retentions[] = {TABLES(RETENTION_OF)};
     return retentions[table];
+}
+
+enum table_erasure table_erasure(enum table table)
+{
+    static const enum table_erasure erasures[] = {TABLES(ERASURE_OF)};
+    return erasures[table];
 }
 
 uint64_t row_retained_bytes(const struct row *row)

@@ -28,46 +28,46 @@
 /* clang-format off */
 /*
  * The columns are the table, the struct of its rows, the arm in struct row, its number, the name of
- * its hash in Redis, and its retention. Tables are numbered from 1, without gaps.
+ * its hash in Redis, its retention, and its erasure. Tables are numbered from 1, without gaps.
  *
  * A row that STAYS goes only by a command or by its own module's rule. With LASTS(ms, rows), a
  * directory keeps so many rows for so long, and within its bytes (retention.c). Such a table has a
  * field `time_ms`.
  */
 #define TABLES(T) \
-    T(TABLE_COUNTERS,    counters_row,   counters,    1, "counters",    STAYS) \
-    T(TABLE_DIRECTORIES, directory_row,  directory,   2, "directories", STAYS) \
-    T(TABLE_TOKENS,      token_row,      token,       3, "tokens",      STAYS) \
-    T(TABLE_SECRETS,     secret_row,     secret,      4, "secrets",     STAYS) \
-    T(TABLE_GARBAGE,     garbage_row,    garbage,     5, "garbage",     STAYS) \
-    T(TABLE_USERS,       user_row,       user,        6, "users",       STAYS) \
+    T(TABLE_COUNTERS,    counters_row,   counters,    1, "counters",    STAYS, IMPERSONAL) \
+    T(TABLE_DIRECTORIES, directory_row,  directory,   2, "directories", STAYS, IMPERSONAL) \
+    T(TABLE_TOKENS,      token_row,      token,       3, "tokens",      STAYS, IMPERSONAL) \
+    T(TABLE_SECRETS,     secret_row,     secret,      4, "secrets",     STAYS, IMPERSONAL) \
+    T(TABLE_GARBAGE,     garbage_row,    garbage,     5, "garbage",     STAYS, IMPERSONAL) \
+    T(TABLE_USERS,       user_row,       user,        6, "users",       STAYS, BY_DELETION) \
     T(TABLE_TOMBSTONES,  tombstone_row,  tombstone,   7, "tombstones", \
-        LASTS(STATE_TOMBSTONES_MS, STATE_TOMBSTONES_MAX)) \
+        LASTS(STATE_TOMBSTONES_MS, STATE_TOMBSTONES_MAX), BY_TRACE) \
     T(TABLE_KEYS,        keyed_row,      keyed,       8, "keys", \
-        LASTS(STATE_KEYS_MS, STATE_KEYS_MAX)) \
-    T(TABLE_ANSWERS,     answer_row,     answer,      9, "replies",     STAYS) \
-    T(TABLE_REMOVED,     removed_row,    removed,    10, "removed",     STAYS) \
-    T(TABLE_GROUPS,      group_row,      group,      11, "groups",      STAYS) \
-    T(TABLE_MEMBERS,     member_row,     member,     12, "memberships", STAYS) \
+        LASTS(STATE_KEYS_MS, STATE_KEYS_MAX), BY_TRACE) \
+    T(TABLE_ANSWERS,     answer_row,     answer,      9, "replies",     STAYS, BY_CLEARING) \
+    T(TABLE_REMOVED,     removed_row,    removed,    10, "removed",     STAYS, IMPERSONAL) \
+    T(TABLE_GROUPS,      group_row,      group,      11, "groups",      STAYS, BY_OWNER) \
+    T(TABLE_MEMBERS,     member_row,     member,     12, "memberships", STAYS, IMPERSONAL) \
     T(TABLE_DEPARTURES,  departure_row,  departure,  13, "departures", \
-        LASTS(STATE_TOMBSTONES_MS, STATE_TOMBSTONES_MAX)) \
-    T(TABLE_DEAD_GROUPS, dead_group_row, dead_group, 14, "dead_groups", STAYS) \
-    T(TABLE_STAGES,      stage_row,      stage,      15, "stages",      STAYS) \
+        LASTS(STATE_TOMBSTONES_MS, STATE_TOMBSTONES_MAX), IMPERSONAL) \
+    T(TABLE_DEAD_GROUPS, dead_group_row, dead_group, 14, "dead_groups", STAYS, IMPERSONAL) \
+    T(TABLE_STAGES,      stage_row,      stage,      15, "stages",      STAYS, BY_EXPIRY) \
     T(TABLE_REMOVALS,    removal_row,    removal,    16, "removals", \
-        LASTS(STATE_TOMBSTONES_MS, STATE_TOMBSTONES_MAX)) \
+        LASTS(STATE_TOMBSTONES_MS, STATE_TOMBSTONES_MAX), IMPERSONAL) \
     T(TABLE_TEXTS,       text_row,       text,       17, "texts", \
-        LASTS(STATE_KEYS_MS, STATE_KEYS_MAX)) \
+        LASTS(STATE_KEYS_MS, STATE_KEYS_MAX), BY_TRACE) \
     T(TABLE_EVENTS,      event_row,      event,      18, "events", \
-        LASTS(DIRECTORY_DAYS, ANY_ROWS)) \
-    T(TABLE_EXPIRED,     expired_row,    expired,    19, "expired",     STAYS) \
-    T(TABLE_WEBHOOKS,    webhook_row,    webhook,    20, "webhooks",    STAYS) \
-    T(TABLE_POSITIONS,   position_row,   position,   21, "positions",   STAYS) \
-    T(TABLE_PROFILES,    profile_row,    profile,    22, "profiles",    STAYS) \
+        LASTS(DIRECTORY_DAYS, ANY_ROWS), BY_TRACE) \
+    T(TABLE_EXPIRED,     expired_row,    expired,    19, "expired",     STAYS, IMPERSONAL) \
+    T(TABLE_WEBHOOKS,    webhook_row,    webhook,    20, "webhooks",    STAYS, IMPERSONAL) \
+    T(TABLE_POSITIONS,   position_row,   position,   21, "positions",   STAYS, BY_CLEARING) \
+    T(TABLE_PROFILES,    profile_row,    profile,    22, "profiles",    STAYS, IMPERSONAL) \
     T(TABLE_REFUSALS,    refusal_row,    refusal,    23, "refusals", \
-        LASTS(STATE_TOMBSTONES_MS, NOTE_REFUSALS_MAX)) \
-    T(TABLE_LOADS,       load_row,       load,       24, "loads",       STAYS) \
-    T(TABLE_GUESTS,      guest_row,      guest,      25, "guests",      STAYS) \
-    T(TABLE_LOST_TYPES,  lost_type_row,  lost_type,  26, "lost_types",  STAYS)
+        LASTS(STATE_TOMBSTONES_MS, NOTE_REFUSALS_MAX), BY_SEARCH) \
+    T(TABLE_LOADS,       load_row,       load,       24, "loads",       STAYS, IMPERSONAL) \
+    T(TABLE_GUESTS,      guest_row,      guest,      25, "guests",      STAYS, IMPERSONAL) \
+    T(TABLE_LOST_TYPES,  lost_type_row,  lost_type,  26, "lost_types",  STAYS, IMPERSONAL)
 
 /*
  * The one row of this table has id 0. It is part of pinned versions only; the running state has it
@@ -279,6 +279,18 @@ bool table_is_per_directory(unsigned table);
 /* These two take such a table, or TABLE_PROFILES. The other fields of the new row are empty. */
 struct row row_of_directory(enum table table, uint64_t directory);
 uint64_t row_directory(const struct row *row);
+
+/* Whether a table can hold a user's text, and how that goes when the user is erased. */
+enum table_erasure {
+    ERASURE_IMPERSONAL,  /* It has only numbers, secrets, and what administrators have named. */
+    ERASURE_BY_DELETION, /* The user's row is deleted. INDEX_MANAGERS leads to the others. */
+    ERASURE_BY_TRACE,    /* INDEX_TRACES leads history/erasure.c to the user's rows. */
+    ERASURE_BY_SEARCH,   /* The rows are searched for the user's names (history/mentions.h). */
+    ERASURE_BY_CLEARING, /* Nothing tells whose a text is, so users_erase has all cleared. */
+    ERASURE_BY_EXPIRY,   /* The rows last only a minute. */
+    ERASURE_BY_OWNER,    /* The text is another resource's own, and its provider must change it. */
+};
+enum table_erasure table_erasure(enum table table);
 
 /* How long a table keeps its rows. `rows` is 0 if they stay. */
 struct retention {

@@ -94,6 +94,8 @@ enum view_index {
     INDEX_EXPIRIES,  /* expiry, id: of tokens that were used, except set-up links */
     INDEX_TRACES,    /* directory, reference, table, second number of the row's key: of a resource's
                         events, and of the other rows that have attributes of a user */
+    INDEX_MANAGERS,  /* directory, id, table, id or sequence: of users and events whose document has
+                        that user's name as their manager's */
 };
 
 /* Begins the key of an index with its first number. `buffer` backs the writer. */

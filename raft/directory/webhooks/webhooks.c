@@ -135,6 +135,16 @@ bool webhooks_lane_valid(struct bytes name, struct bytes text)
            json_utf8_fits(text, WEBHOOK_ANSWER_BYTES_MAX);
 }
 
+/* Returns the last entry that erased a user of the lane, or all of them with their directory. */
+static uint64_t last_erasure(const struct state_view *view, struct bytes lane)
+{
+    struct row removed = ROW(TABLE_REMOVED, removed, .name = lane);
+    struct directory_row directory;
+    if (directory_find(view, lane, &directory))
+        return larger(directory.created, directory_profile(view, directory.number).erased);
+    return view_get(view, &removed) ? removed.removed.version : 0;
+}
+
 /* A position never goes back, so a report of a sender that has been replaced does no harm. */
 static void save(struct state_view *view, const struct webhook_report *report)
 {
@@ -157,11 +167,14 @@ static void save(struct state_view *view, const struct webhook_report *report)
     }
     if (report->position < old.sequence)
         return;
-    view_put(view,
-             &ROW(TABLE_POSITIONS, position, report->webhook, report->directory, report->position,
-                  old.sought, failure->sequence, failure->status, failure->text,
-                  old.failed == failure->sequence ? old.since_ms : failure->since_ms,
-                  failure->next_ms, failure->through));
+    struct bytes text = failure->text;
+    if (view->counters.format >= STATE_FORMAT_MENTIONS && failure->status != 0 &&
+        report->basis < last_erasure(view, report->directory))
+        text.len = 0; /* The receiver may have quoted what is erased now. */
+    view_put(view, &ROW(TABLE_POSITIONS, position, report->webhook, report->directory,
+                        report->position, old.sought, failure->sequence, failure->status, text,
+                        old.failed == failure->sequence ? old.since_ms : failure->since_ms,
+                        failure->next_ms, failure->through));
 }
 
 struct users_answer webhooks_save(struct applying *entry)

@@ -1,4 +1,6 @@
 /* After an erasure, no row has an attribute of the person. */
+#include <stdio.h>
+
 #include "tests/directory/history/events_support.h"
 
 TestSuite(erasure, .fini = end, .timeout = 120);
@@ -134,4 +136,58 @@ Test(erasure, slices_are_bounded_and_give_the_same_state)
         digests[sliced] = s.view->rows.digest;
     }
     must(digests[0] == digests[1] && slices > 3);
+}
+
+Test(erasure, the_tables_that_hold_a_deleted_user_are_those_that_declare_a_trace)
+{
+    begin(STATE_FORMAT_MENTIONS, 0);
+    write_people();
+    (void)delete_user(&s, 1);
+    for (enum table table = TABLE_COUNTERS; table_name(table) != NULL; table++)
+        cr_assert(
+            eq(u64, tables_with("zora") >> table & 1, table_erasure(table) == ERASURE_BY_TRACE),
+            "%s", table_name(table));
+}
+
+static const char *managed(unsigned number, const char *manager)
+{
+    static char document[256];
+    snprintf(document, sizeof(document),
+             "{'userName':'kim%u','urn:ietf:params:scim:schemas:extension:enterprise:2.0:User':"
+             "{'manager':%s},'active':true}",
+             number, manager);
+    return document;
+}
+
+#define ZORA "{'displayName':'zora','value':'1'}"
+
+Test(erasure, a_manager_loses_its_name_in_users_and_events_from_format_6)
+{
+    begin(STATE_FORMAT_BOUNDS, 0);
+    for (unsigned id = 1; id <= 4; id++)
+        (void)post_user(&s, managed(id, ZORA));
+    (void)put_user(&s, 3, managed(3, "{'value':'11','displayName':'bert'}"));
+    (void)delete_user(&s, 4);
+    erase(1);
+    cr_assert(eq(u64, tables_with("zora"), 1u << TABLE_USERS | 1u << TABLE_EVENTS));
+    state_skip(s.state, s.view->index + 1, STATE_FORMAT_MENTIONS);
+    struct follower f = {"acme", .reader.place.after = s.view->index};
+    erase(1);
+    cr_assert(eq(u64, tables_with("zora"), 0));
+    cr_assert(eq(u64, tables_with("bert"), 1u << TABLE_USERS));
+    expect_told(&f, "8 user.updated u2");
+    (void)put_user(&s, 2, managed(2, "{'value':'1'}")); /* Nothing else has changed. */
+    expect_told(&f, "");
+    state_check(s.state);
+}
+
+Test(erasure, a_manager_of_many_is_erased_in_bounded_slices)
+{
+    uint64_t slices;
+    begin(STATE_FORMAT_MENTIONS, 0);
+    for (unsigned id = 1; id <= 2000; id++)
+        (void)post_user(&s, managed(id, ZORA));
+    struct users_command command = {.kind = USERS_ERASE, .erase = {1}};
+    cr_assert(lt(u64, run_in_slices(command, &slices), 2 * WORK_MS));
+    must(tables_with("zora") == 0 && slices > 3);
 }

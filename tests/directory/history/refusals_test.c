@@ -1,4 +1,6 @@
 /* Which refusals a directory keeps when notes arrive late, and when a user is erased. */
+#include <stdio.h>
+
 #include "raft/directory/history/refusals.h"
 #include "raft/directory/language/note.h"
 #include "tests/directory/history/events_support.h"
@@ -12,11 +14,15 @@ static void setup(void)
 
 TestSuite(refusals, .init = setup, .fini = end, .timeout = 60);
 
+static const char *path = "", *detail = ""; /* of the next refusals */
+
 /* Notes a refusal of a request whose worker looked `acme` up at this index. */
 static void refuse(uint64_t index, uint64_t ref, const char *subject)
 {
     struct writer out = room(NOTE_BYTES_MAX);
-    struct refusal refusal = {++s.time_ms * 1000, 1, 400, ref, T("PUT"), .subject = T(subject)};
+    struct refusal refusal = {
+        ++s.time_ms * 1000,   1, 400, ref, T("PUT"), .path = T(path), .detail = T(detail),
+        .subject = T(subject)};
     put_note(&out, (struct note){0, T("acme"), index, refusal});
     must(RUN(&s, USERS_NOTES, notes, writer_bytes(&out)).kind == USERS_DONE);
 }
@@ -75,4 +81,79 @@ Test(refusals, an_erasure_finds_them_by_id_and_by_past_and_present_names_and_ema
     must(rows_in(&s, TABLE_REFUSALS) == ARRAY_LEN(names) + 2);
     erase_zora();
     cr_assert(eq(str, subjects(), "[Sales][zoran]"));
+}
+
+static void raise_format(void)
+{
+    state_skip(s.state, s.view->index + 1, STATE_FORMAT_MENTIONS);
+}
+
+/* Adds 15 refusals that mention former names of user 1, and three that only look so. */
+static void mention(void)
+{
+    static const char *const names[] = {"Åsa.Lund",    "A\xcc\x8asa.lund", "ＴＷＯ@x.org",
+                                        " two@x.org ", "Al <two@x.org>",   "STRASSE, Åsa",
+                                        "åsa straße",  "Dr \"Å\"",         "Sassa",
+                                        "ZORA Z!",     "åsa.lundh",        "b.two@x.org"};
+    static const char *const details[] = {"“two@x.org” is taken", "It is Åsa.Lund.", "'zora'",
+                                          "emails[value eq \"z@x.org\"]"};
+    (void)put_user(&s, 1,
+                   "{'userName':'åsa.lund','displayName':'-','externalId':'0a1b-2c3d',"
+                   "'name':{'givenName':'Åsa','familyName':'Straße','formatted':'Dr \\'Å\\''},"
+                   "'nickName':'sassa','emails':[{'value':'one@x.org'},{'value':'two@x.org'}]}");
+    (void)put_user(&s, 1, "{'userName':'zed','externalId':'2'}");
+    for (size_t i = 0; i < ARRAY_LEN(names); i++)
+        refuse(s.view->index, 0, names[i]);
+    path = "/Users/0A1B-2C3D";
+    refuse(s.view->index, 0, "path");
+    path = "/Users/2";
+    refuse(s.view->index, 0, "bert");
+    for (size_t i = 0; i < ARRAY_LEN(details); i++) {
+        detail = details[i];
+        refuse(s.view->index, 0, "detail");
+    }
+}
+
+Test(refusals, every_name_is_erased_in_any_spelling_and_field)
+{
+    raise_format();
+    mention();
+    erase_zora();
+    cr_assert(eq(str, subjects(), "[bert][b.two@x.org][åsa.lundh]"));
+}
+
+Test(refusals, an_entry_of_format_5_leaves_the_other_spellings)
+{
+    mention();
+    erase_zora();
+    cr_assert(eq(u64, rows_in(&s, TABLE_REFUSALS), 18));
+}
+
+Test(refusals, a_late_note_loses_its_path_and_detail_from_format_6)
+{
+    path = detail = "zora";
+    for (unsigned raised = 0; raised < 2; raised++) {
+        struct row row = {.table = TABLE_REFUSALS};
+        erase_zora();
+        refuse(s.view->index - 1, USER(1), "");
+        must(rows_in(&s, TABLE_REFUSALS) == 1 && view_find_from(s.view, &row, 0));
+        must(bytes_equal(row.refusal.path, T("zora")) == !raised);
+        must(bytes_equal(row.refusal.detail, T("zora")) == !raised);
+        raise_format();
+    }
+}
+
+Test(refusals, many_mentions_are_erased_in_bounded_slices)
+{
+    char text[NOTE_DETAIL_BYTES_MAX] = "";
+    uint64_t slices;
+    raise_format();
+    for (size_t i = 0; i < 49; i++)
+        snprintf(text + 8 * i, 9, "zora %02zu ", i);
+    detail = text;
+    for (unsigned i = 0; i < NOTE_REFUSALS_MAX; i++)
+        refuse(s.view->index, USER(2 + i), "");
+    struct users_command command = {.kind = USERS_ERASE, .erase = {1}};
+    cr_assert(lt(u64, run_in_slices(command, &slices), 2 * WORK_MS));
+    must(rows_in(&s, TABLE_REFUSALS) == 0 && slices > 3);
 }

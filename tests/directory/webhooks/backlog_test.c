@@ -213,6 +213,31 @@ Test(backlog, a_failure_keeps_its_first_time_and_loses_its_answer_at_an_erasure)
     must(listed().lane.failure.text.len == 0);
 }
 
+/* Reports a failure, and returns true if the receiver's answer is stored with it. */
+static bool keeps_answer(uint64_t basis, uint32_t status)
+{
+    struct row lane = {.table = TABLE_POSITIONS, .position = {id, .name = T("acme")}};
+    report(basis, 0, status);
+    must(view_get(s.view, &lane) && lane.position.status == status);
+    return lane.position.text.len > 0;
+}
+
+Test(backlog_5, an_answer_to_what_was_read_before_an_erasure_is_dropped_from_format_6)
+{
+    DO(WEBHOOK_CREATE);
+    add(1);
+    uint64_t basis = s.view->index;
+    (void)RUN(&s, USERS_ERASE, erase, 1);
+    must(keeps_answer(basis, 500));
+    raise_format();
+    must(!keeps_answer(basis, 501) && keeps_answer(basis + 1, 502));
+    basis = s.view->index;
+    (void)remove_directory(&s, "acme");
+    must(!keeps_answer(basis, 503) && keeps_answer(basis + 1, 504));
+    (void)add_directory(&s, "acme");
+    must(!keeps_answer(basis, 410));
+}
+
 Test(backlog, a_restore_pauses_and_voids_what_the_old_sender_knew)
 {
     DO(WEBHOOK_CREATE);
