@@ -2,12 +2,15 @@
  * Making Redis replace its files, which hold the rows of earlier snapshots too.
  *
  * Each poll reads INFO. When Redis has no child process, the result of the last command is judged
- * and the next is sent: BGREWRITEAOF if Redis has an append-only file, then BGSAVE if it has dumps.
+ * and the next is sent: BGREWRITEAOF if Redis has an append-only file, then BGSAVE. Nothing
+ * tells whether an earlier process has left a dump, so one is always made. Last, SCAN looks for
+ * snapshots that no member renews. They may be a running cluster's, so they are only reported.
  * No command is sent during a save, whose transaction it would join.
  */
 #include "raft/snapshots/state.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -15,6 +18,14 @@ static void fail(struct snapshots_rewrite *rewrite, const char *text)
 {
     snprintf(rewrite->text, sizeof(rewrite->text), "%s", text);
     rewrite->step = REWRITE_FAILED;
+}
+
+static void warn(struct snapshots_rewrite *rewrite, const char *text)
+{
+    size_t len = strlen(rewrite->text);
+    if (strstr(rewrite->text, text) == NULL && len + 2 + strlen(text) < sizeof(rewrite->text))
+        snprintf(rewrite->text + len, sizeof(rewrite->text) - len, "%s%s", len > 0 ? "; " : "",
+                 text);
 }
 
 static void on_reply(void *context, const struct store_reply *reply)
@@ -55,6 +66,71 @@ static bool differs(struct bytes info, const char *name, const char *value)
     return found[0] != '\0' && strcmp(found, value) != 0;
 }
 
+/* Returns true if the server does not allow the command, and then notes what may be left. */
+static bool is_forbidden(struct snapshots_rewrite *rewrite, const struct store_reply *reply,
+                         const char *warning)
+{
+    if (reply == NULL || reply->kind != STORE_ERROR ||
+        !(bytes_begin(reply->text, "NOPERM") || bytes_begin(reply->text, "ERR unknown command")))
+        return false;
+    warn(rewrite, warning);
+    rewrite->open--;
+    return true;
+}
+
+static void on_optional_dump(void *context, const struct store_reply *reply)
+{
+    struct snapshots_rewrite *rewrite = &((struct snapshots *)context)->rewrite;
+    if (is_forbidden(rewrite, reply, "Redis refuses BGSAVE: delete its dump, if it has one"))
+        rewrite->step = REWRITE_SCAN;
+    else
+        on_reply(context, reply);
+}
+
+/* Warns once of each prefix "rollcall:CLUSTER:ID:" that is not a member's. */
+static void check_key(struct snapshots *snapshots, struct bytes key)
+{
+    char name[SNAPSHOTS_KEY_BYTES], cluster[SNAPSHOTS_KEY_BYTES], id[21],
+        warning[2 * SNAPSHOTS_KEY_BYTES];
+    snprintf(name, sizeof(name), "%.*s", (int)key.len, (const char *)key.at);
+    if (sscanf(name, "rollcall:%127[A-Za-z0-9._-]:%20[0-9]", cluster, id) != 2)
+        return;
+    raft_node_id node = {strtoull(id, NULL, 10)};
+    if (strcmp(cluster, snapshots->cluster) == 0 &&
+        (node.n == snapshots->node || members_find(&snapshots->held.members, node) != NULL))
+        return;
+    snprintf(warning, sizeof(warning), "delete rollcall:%s:%s:* unless that node still runs",
+             cluster, id);
+    warn(&snapshots->rewrite, warning);
+}
+
+static void on_keys(void *context, const struct store_reply *reply)
+{
+    struct snapshots_rewrite *rewrite = &((struct snapshots *)context)->rewrite;
+    rewrite->step = REWRITE_DONE;
+    if (is_forbidden(rewrite, reply, "Redis refuses SCAN: allow it, or look for old keys yourself"))
+        return;
+    on_reply(context, reply);
+    if (reply == NULL || reply->kind != STORE_LIST || reply->count != 2)
+        return;
+    struct store_reply cursor = store_reply_at(reply, 0), keys = store_reply_at(reply, 1);
+    for (size_t i = 0; keys.kind == STORE_LIST && i < keys.count; i++)
+        check_key(context, store_reply_at(&keys, i).text);
+    snprintf(rewrite->cursor, sizeof(rewrite->cursor), "%.*s", (int)cursor.text.len,
+             (const char *)cursor.text.at);
+    if (strcmp(rewrite->cursor, "0") != 0)
+        rewrite->step = REWRITE_SCAN;
+}
+
+static void scan(struct snapshots *snapshots)
+{
+    const struct bytes words[] = {bytes_of_text("SCAN"),  bytes_of_text(snapshots->rewrite.cursor),
+                                  bytes_of_text("MATCH"), bytes_of_text("rollcall:*"),
+                                  bytes_of_text("COUNT"), bytes_of_text("5000")};
+    snapshots->rewrite.open++;
+    snapshots->store->command(snapshots->store, ARRAY_LEN(words), words, on_keys, snapshots);
+}
+
 static void go_on(struct snapshots *snapshots, struct bytes info)
 {
     struct snapshots_rewrite *rewrite = &snapshots->rewrite;
@@ -65,22 +141,24 @@ static void go_on(struct snapshots *snapshots, struct bytes info)
     if (rewrite->step == REWRITE_NEW || differs(info, "run_id:", rewrite->run_id)) {
         snapshots_info(info, "run_id:", rewrite->run_id, sizeof(rewrite->run_id));
         rewrite->step = REWRITE_APPEND_FILE;
+        rewrite->text[0] = '\0';
+        memcpy(rewrite->cursor, "0", 2);
         remove_new(snapshots);
         if (appends)
             send_word(snapshots, "BGREWRITEAOF", on_reply);
     } else if (appends && differs(info, "aof_last_bgrewrite_status:", "ok")) {
         fail(rewrite, "BGREWRITEAOF failed: see the log of Redis");
-    } else if (rewrite->step == REWRITE_APPEND_FILE && dumps) {
+    } else if (rewrite->step == REWRITE_APPEND_FILE) {
         snapshots_info(info, "rdb_last_save_time:", rewrite->dumped, sizeof(rewrite->dumped));
         rewrite->step = REWRITE_DUMP;
-        send_word(snapshots, "BGSAVE", on_reply);
+        send_word(snapshots, "BGSAVE", dumps ? on_reply : on_optional_dump);
     } else if (rewrite->step == REWRITE_DUMP && differs(info, "rdb_last_bgsave_status:", "ok")) {
         fail(rewrite, "BGSAVE failed: see the log of Redis");
     } else if (rewrite->step == REWRITE_DUMP &&
                !differs(info, "rdb_last_save_time:", rewrite->dumped)) {
         rewrite->step = REWRITE_APPEND_FILE; /* Only a new time proves a dump (confirm.c). */
     } else {
-        rewrite->step = REWRITE_DONE;
+        scan(snapshots);
     }
 }
 

@@ -60,7 +60,7 @@
  */
 #define SNAPSHOTS_ACL                                                                              \
     "~rollcall:* +@connection +@transaction +@hash -@dangerous +unlink +rename +info +config|get " \
-    "+bgsave +bgrewriteaof"
+    "+bgsave +bgrewriteaof +scan"
 
 struct snapshots;
 
@@ -131,6 +131,7 @@ void snapshots_look(struct snapshots *snapshots);
  * Makes Redis replace its files, once it holds a snapshot of entry `index` or later. Call it with
  * the same index until it returns 0, or -EIO with the reason in `ret_text`; the next call begins
  * anew. -EAGAIN: call again after SNAPSHOTS_REWRITE_MS. -EBUSY: nothing was sent, call at any time.
+ * With 0, `ret_text` is empty, or tells of copies that it could not reach.
  */
 #define SNAPSHOTS_REWRITE_MS 50u
 NODISCARD int snapshots_rewrite(struct snapshots *snapshots, uint64_t index, const char **ret_text);

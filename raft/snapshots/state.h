@@ -98,6 +98,7 @@ enum snapshots_rewrite_step {
     REWRITE_NEW,
     REWRITE_APPEND_FILE,
     REWRITE_DUMP,
+    REWRITE_SCAN,
     REWRITE_DONE,
     REWRITE_FAILED
 };
@@ -107,7 +108,8 @@ struct snapshots_rewrite {
     uint32_t open;
     char run_id[SNAPSHOTS_RUN_ID_BYTES]; /* of the Redis process that was asked */
     char dumped[24];                     /* rdb_last_save_time before our BGSAVE */
-    char text[SNAPSHOTS_TEXT_BYTES];     /* why it failed */
+    char cursor[24];                     /* of SCAN */
+    char text[SNAPSHOTS_TEXT_BYTES];     /* why it failed, or what it could not reach */
 };
 
 struct snapshots {

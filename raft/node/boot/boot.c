@@ -256,6 +256,8 @@ static void renew_redis(struct node *node, uint64_t now_ms)
     if (result == -EAGAIN)
         node->rewrite_ms = now_ms + SNAPSHOTS_REWRITE_MS;
     if (result == 0) {
+        if (text[0] != '\0')
+            log_event("erasure_incomplete", "text=\"Redis may hold other copies: %s\"", text);
         replica_store_renewed(node->replica);
         node->rewrite_failed = false;
     } else if (result == -EIO) {

@@ -129,3 +129,31 @@ Test(erasure, renews_the_dump_of_a_redis_without_an_append_only_file, .timeout =
                 "renewed 1 2 3 && ! holders quixote && holders sancho | grep dump.rdb");
     stack_stop(&stack);
 }
+
+Test(erasure, renews_a_dump_that_an_earlier_redis_has_left, .timeout = 120)
+{
+    struct stack stack = start_with_a_person("");
+    run(&stack, "redis-cli -s $N/redis.sock SAVE");
+    stack_kill(stack_pid(&stack, "redis.pid"));
+    stack_up(&stack);
+    run(&stack, "plain 1 && holders quixote | grep dump.rdb && "
+                "ask DELETE /users/$(cat $D/id)?erase=true && renewed 1 2 3 && "
+                "! holders quixote && ! grep erasure_incomplete $D/node-*/log/raft.log");
+    stack_stop(&stack);
+}
+
+Test(erasure, reports_the_copies_that_it_cannot_reach, .timeout = 120)
+{
+    struct stack stack = start_with_a_person("");
+    run(&stack, "cli() { redis-cli -s $N/redis.sock \"$@\"; }; "
+                "told() { grep erasure_incomplete $D/node-$1/log/raft.log | grep -F \"$2\"; }; "
+                "own=$(cli KEYS '*:meta' | cut -d: -f2); "
+                "cli EVAL 'for i = 1, 40000 do redis.call(\"SET\", i, i) end' 0; "
+                "for key in old:1:users $own:11:new:users $own:2:users; do "
+                "cli HSET rollcall:$key 1 quixote; done; "
+                "redis-cli -s $D/node-2/redis.sock ACL SETUSER default -scan -bgsave && "
+                "ask DELETE /users/$(cat $D/id)?erase=true && renewed 1 2 3 && "
+                "told 1 rollcall:old:1: && told 1 rollcall:$own:11: && ! told 1 $own:2: && "
+                "told 2 SCAN && told 2 BGSAVE && cli HGET rollcall:old:1:users 1 | grep quixote");
+    stack_stop(&stack);
+}
