@@ -8,6 +8,7 @@ from typing import Any, Callable, Iterable, Iterator
 
 import costly
 import journal
+import remains
 from client import Client
 from directory import Directory
 from receiver import Receiver
@@ -79,10 +80,11 @@ class Fleet:
             d.add_user()
 
     def check_end(self) -> None:
-        """The server and all receivers must end equal to the model."""
+        """The server and all receivers must end equal to the model, and the erased be gone."""
         for receiver in self.receivers:
             receiver.drain()
         at_once(Directory.check, self.directories)
+        remains.check(self.stack, self.honest)
 
 
 class Actor(random.Random):

@@ -71,7 +71,9 @@ class Lane:
 
     def take(self, sequence: int, event: model.Event) -> None:
         true = self.d.history.get(sequence)
-        is_erased = true and true.key in self.d.erased and event == true._replace(value=None)
+        is_erased = true and (
+            (true.key in self.d.erased and event == true._replace(value=None)) or
+            event == true._replace(value=model.without_managers(true.value, self.d.erased)))
         assert event == true or is_erased, \
             f"{self.name}: event {sequence} is {event!s:.600}, in the model {true!s:.600}"
         assert self.wants(sequence), f"{self.name}: {event.type} is not among its types"

@@ -1,7 +1,7 @@
 """The plain model: a directory is a dict of rows, and its events follow from their changes."""
 from typing import NamedTuple
 
-from scim import Object
+from scim import ENTERPRISE, Object
 
 # The key of a user or group is its id, and the value its attributes. A membership is "g1/7": {}.
 Rows = dict[str, Object]
@@ -21,6 +21,12 @@ def kind_of(key: str) -> str:
 def attributes_of(resource: Object) -> Object:
     return {name: value for name, value in resource.items()
             if name not in ("schemas", "id", "meta", "groups", "members")}
+
+
+def without_managers(row: Object | None, erased: dict[str, str]) -> Object | None:
+    """Returns the row as it is once these users are erased."""
+    manager = (row or {}).get(ENTERPRISE, {}).get("manager", {}).get("value")
+    return row | {ENTERPRISE: {"manager": {"value": manager}}} if manager in erased else row
 
 
 def store(rows: Rows, key: str, value: Object | None) -> None:

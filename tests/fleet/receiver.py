@@ -85,7 +85,7 @@ class Receiver:
             self.accepted += len(events)
         else:
             self.refused.add(post.directory)
-        return status, post.directory
+        return status, f"{post.directory} {events[0]['data'].get('resource', {}).get('userName')!a}"
 
     @contextmanager
     def answering(self, status_for: Callable[[Post], int]) -> Iterator[None]:

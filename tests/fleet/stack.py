@@ -27,7 +27,7 @@ ENVIRONMENT = {
     "ROLLCALL_ERASE_S": "20",
     "ASAN_OPTIONS": "abort_on_error=1:detect_leaks=1:strict_string_checks=1",
     "UBSAN_OPTIONS": "abort_on_error=1:print_stacktrace=1",
-} | dict(os.environ)
+} | dict(os.environ) | {"PATH": f"{ROOT}/tests/fleet/bin:{os.environ['PATH']}"}
 
 
 def reserve_ports() -> tuple[int, socket.socket]:

@@ -56,15 +56,6 @@ def delete_user(a: Actor, d: Directory) -> None:
     d.delete(a.user(d))
 
 
-@operation("provider", 3)
-def erase_user(a: Actor, d: Directory) -> None:
-    user = a.user(d)
-    d.erased[user] = stem = d.rows[user]["userName"]
-    d.delete(user, "?erase=true")
-    for path in (f"/events?user={user}", "/changes?view=scim"):
-        assert stem not in str(d.follow(path)), f"{d.root}{path} still has the erased {stem}"
-
-
 @operation("provider", 4)
 def create_group(a: Actor, d: Directory) -> None:
     attributes, members = {"displayName": d.text()}, a.some(d.ids("user") + d.ids("group"), 8)
