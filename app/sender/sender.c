@@ -192,7 +192,9 @@ static struct receiver *take_endpoint(struct sender *s, struct bytes packed, uin
     struct reader in = reader_of(bytes_of(memcpy(r->packed, packed.at, packed.len), packed.len));
     webhook_item_get(&in, &item);
     if (item.endpoint.version != r->settings.version) {
-        r->schedule.is_paused = item.endpoint.paused != WEBHOOK_RUNS;
+        /* The node withholds the events of a successor, and a deletion may still be owed. */
+        r->schedule.is_paused =
+            item.endpoint.paused != WEBHOOK_RUNS && item.endpoint.paused != WEBHOOK_BY_SUCCESSOR;
         r->is_changed = r->settings.version != 0;
     }
     r->settings = item.endpoint;

@@ -58,9 +58,9 @@ class Directory:
         self.client.ask("DELETE", f"/tokens/{token['id']}", None, (204,), owner=self.name)
         self.scim("GET", "/Users", None, (401,), token=token["token"])
 
-    def create(self) -> None:
-        body = {"name": self.name, "display_name": self.text(), "customer_id": self.text(),
-                "quota_bytes": self.quota_bytes}
+    def create(self, customer_id: str = "") -> None:
+        body = {"name": self.name, "display_name": self.text(),
+                "customer_id": customer_id or self.text(), "quota_bytes": self.quota_bytes}
         self.client.ask("POST", "/directories", body, (201,), owner=self.name)
         self.token = self.issue("write")
 

@@ -37,7 +37,8 @@ static void open_endpoint(struct exchange *x, struct webhook_endpoint endpoint)
     static const char *const causes[] = {[WEBHOOK_RUNS] = "",
                                          [WEBHOOK_BY_REQUEST] = "request",
                                          [WEBHOOK_BY_410] = "410",
-                                         [WEBHOOK_BY_RESTORE] = "restore"};
+                                         [WEBHOOK_BY_RESTORE] = "restore",
+                                         [WEBHOOK_BY_SUCCESSOR] = "name_reused"};
     struct webhooks_request *r = &x->webhooks;
     uint8_t store[2 * WEBHOOK_SECRET_BYTES];
     struct writer secret = writer_of(store, sizeof(store));

@@ -18,7 +18,7 @@ import {button, copyable, make, toast} from '../page.js';
  * @property {number} batch
  * @property {string[]} [headers] has only their names.
  * @property {boolean} paused
- * @property {'request' | '410' | 'restore' | null} paused_by
+ * @property {'request' | '410' | 'restore' | 'name_reused' | null} paused_by
  * @property {Outcome & {time: string}} [last_test]
  * @property {Failure[]} failing
  * @property {number} failing_directories
@@ -131,9 +131,10 @@ export const rotate = ({id}, reload) => writeDialog({
 });
 
 /** @type {Action} */
-export const pauseOrResume = ({id, paused}, reload) => writeDialog({
+export const pauseOrResume = ({id, paused, paused_by: cause}, reload) => writeDialog({
   title: [`${paused ? 'Resume' : 'Pause'} endpoint ${id}?`], action: `${paused ? 'Resume' : 'Pause'} delivery`,
-  content: [paragraph(paused ? 'The events that wait are sent, oldest first.' : 'Events wait until you resume it, or until they expire.')],
+  content: [paragraph(cause === 'name_reused' ? 'This receiver then gets all events of the new directory, which may be another customer’s.'
+    : paused ? 'The events that wait are sent, oldest first.' : 'Events wait until you resume it, or until they expire.')],
   call: () => ({path: `/webhooks/${id}`, method: 'PATCH', body: {paused: !paused}}),
   done: report(`${paused ? 'Resumed' : 'Paused'} endpoint ${id}.`, reload),
 });

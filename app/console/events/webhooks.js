@@ -20,6 +20,7 @@ const WHY_PAUSED = {
   request: 'An administrator paused it.',
   410: 'The receiver answered 410 Gone.',
   restore: 'The cluster was restored from a backup.',
+  name_reused: 'Its directory was deleted, and another one got the name. Resume it only if this receiver may have that customer’s data.',
 };
 
 /** @param {number} ms */

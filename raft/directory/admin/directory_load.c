@@ -15,6 +15,7 @@
 #include "raft/directory/language/event.h"
 #include "raft/directory/store/links.h"
 #include "raft/directory/store/valid.h"
+#include "raft/directory/webhooks/webhooks_private.h"
 
 /* Rule 4: the skip is at least this, and less than twice as much. */
 #define SKIP (UINT64_C(1) << 36)
@@ -175,6 +176,7 @@ static struct users_answer finish(struct applying *entry, struct admin_change *c
     profile.profile.directory = file->load;
     view_put(view, &profile);
     admit_tokens(view, &directory);
+    webhooks_follow_directory(view, ADMIN_LOAD, &directory);
     struct applying of_directory = *entry;
     of_directory.directory = directory;
     events_add(&of_directory, (struct event_row){.type = EVENT_DIRECTORY_LOADED});

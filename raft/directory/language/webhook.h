@@ -28,7 +28,13 @@
 #define WEBHOOK_HEADERS_BYTES_MAX      (WEBHOOK_HEADERS_TEXT_BYTES_MAX + 3 * WEBHOOK_HEADERS_MAX)
 
 /* The numbers are stored. */
-enum webhook_pause { WEBHOOK_RUNS, WEBHOOK_BY_REQUEST, WEBHOOK_BY_410, WEBHOOK_BY_RESTORE };
+enum webhook_pause {
+    WEBHOOK_RUNS,
+    WEBHOOK_BY_REQUEST,
+    WEBHOOK_BY_410,
+    WEBHOOK_BY_RESTORE,
+    WEBHOOK_BY_SUCCESSOR
+};
 
 /* clang-format off */
 /*

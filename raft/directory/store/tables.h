@@ -215,12 +215,15 @@
 /*
  * An endpoint (language/webhook.h). It gets the events of the entries after `since`. `id_base` is
  * that of the counters when it was created or resumed. `tests` counts the test events asked for.
+ * When its directory is deleted, `owner_ms` keeps that one's time of creation, and `owner_id` a hash
+ * of its customer_id. `succeeded` is the entry that gave the name to another customer, or 0.
  */
 #define TABLE_WEBHOOKS_FIELDS(K, V) \
     K(number, id) V(number, version) V(number, created_ms) V(text, url) V(number, types) \
     V(text, directory) V(number, batch) V(number, since) V(number, paused) V(number, id_base) \
     V(hex, secret) V(hex, old_secret) V(number, old_ms) V(number, tests) V(number, test_ms) \
-    V(number, test_nonce) ADMIN_WEBHOOK_STORED(ADMIN_COLUMN, V)
+    V(number, test_nonce) V(number, owner_ms) V(number, owner_id) V(number, succeeded) \
+    ADMIN_WEBHOOK_STORED(ADMIN_COLUMN, V)
 
 /* A lane. `sought` is the entry of its last seek. The fields from `failed` on are those of struct
  * webhook_failure. */

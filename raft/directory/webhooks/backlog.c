@@ -213,7 +213,8 @@ bool backlog_read(const struct state_view *view, struct bytes name, struct event
                                .nonce = endpoint->test_nonce,
                                .sequence = lane.sequence + 1,
                                .time_ms = endpoint->test_ms};
-    } else if (find_deletions(view, endpoint, &lane, &removal) > 0) {
+    } else if (find_deletions(view, endpoint, &lane, &removal) > 0 &&
+               (endpoint->succeeded == 0 || removal.version < endpoint->succeeded)) {
         event = (struct event){.type = EVENT_DIRECTORY_DELETED,
                                .nonce = removal.nonce,
                                .sequence = removal.sequence,
@@ -222,7 +223,7 @@ bool backlog_read(const struct state_view *view, struct bytes name, struct event
                                .directory = name,
                                .actor = removal.actor,
                                .customer_id = removal.customer_id};
-    } else if (directory_find(view, name, &directory)) {
+    } else if (endpoint->succeeded == 0 && directory_find(view, name, &directory)) {
         reader->directory = &directory;
         reader->place.step.first = pass_unwanted_loss(view, endpoint, &lane, directory.number);
         bool is_read = events_next(view, reader, out);

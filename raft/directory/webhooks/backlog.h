@@ -8,6 +8,8 @@
  * true positions are unknown. Such a lane is read from the oldest kept event that the endpoint may
  *     lack. Its row is healed when the format rises, or earlier by a seek that the leader proposes.
  *  3. An EVENT_LOST is passed over if it is certain that the endpoint wanted none of its events.
+ *  4. When another customer gets the name of its directory, a bound endpoint is paused by
+ *     WEBHOOK_BY_SUCCESSOR. The sender goes on, but the lane has only the deletions before that.
  */
 #ifndef ROLLCALL_DIRECTORY_WEBHOOKS_BACKLOG_H
 #define ROLLCALL_DIRECTORY_WEBHOOKS_BACKLOG_H
@@ -20,8 +22,11 @@
 static inline enum webhook_pause backlog_pause(const struct state_view *view,
                                                const struct webhook_row *endpoint)
 {
-    return endpoint->id_base != view->counters.id_base ? WEBHOOK_BY_RESTORE
-                                                       : (enum webhook_pause)endpoint->paused;
+    if (endpoint->id_base != view->counters.id_base)
+        return WEBHOOK_BY_RESTORE;
+    return endpoint->paused == WEBHOOK_RUNS && endpoint->succeeded != 0
+               ? WEBHOOK_BY_SUCCESSOR
+               : (enum webhook_pause)endpoint->paused;
 }
 
 /* Returns true if a position that was read at index `basis` still counts for this lane. */

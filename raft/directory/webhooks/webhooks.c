@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "raft/base/json.h"
+#include "raft/base/siphash.h"
 #include "raft/directory/history/history_private.h"
 #include "raft/directory/store/change_index.h"
 #include "raft/directory/webhooks/webhooks_private.h"
@@ -111,6 +112,9 @@ struct users_answer webhooks_prepare(struct applying *entry, struct admin_change
     if (change->verb == ADMIN_CREATE || admin_has(wanted, ADMIN_WEBHOOK_paused)) {
         endpoint->paused = wanted->webhook.paused != 0 ? WEBHOOK_BY_REQUEST : WEBHOOK_RUNS;
         endpoint->id_base = view->counters.id_base;
+        if (endpoint->paused == WEBHOOK_RUNS && change->before != NULL &&
+            change->before->webhook.paused == WEBHOOK_BY_SUCCESSOR)
+            endpoint->succeeded = 0; /* To end another pause hands nothing over. */
     }
     if (change->verb == ADMIN_DELETE) {
         delete_lanes(view, endpoint->id);
@@ -125,6 +129,33 @@ struct users_answer webhooks_prepare(struct applying *entry, struct admin_change
         retry_now(entry, endpoint->id);
     }
     return ANSWER(USERS_WEBHOOK_DONE, webhook_done, endpoint->id, wanted->webhook.secret);
+}
+
+/* A load keeps a directory's time of creation. A deletion before format 6 has left no owner. */
+void webhooks_follow_directory(struct state_view *view, enum admin_verb verb,
+                               const struct directory_row *directory)
+{
+    struct bytes customer = directory_profile(view, directory->number).customer_id;
+    uint64_t id = customer.len > 0 ? siphash((struct siphash_key){0}, customer) : 0;
+    struct map_cursor cursor;
+    if (view->counters.format < WEBHOOK_FORMAT_LANES)
+        return;
+    for (struct row row = {.table = TABLE_WEBHOOKS};
+         view_first_row(view, view_range_after(view, &row, 0), &cursor, &row);) {
+        struct webhook_row *e = &row.webhook;
+        bool is_owner =
+            (id != 0 && id == e->owner_id) ||
+            (verb == ADMIN_LOAD && (e->owner_ms == 0 || e->owner_ms == directory->created_ms));
+        if (!bytes_equal(e->directory, directory->name) || e->succeeded != 0)
+            continue;
+        if (verb == ADMIN_DELETE) {
+            e->owner_ms = directory->created_ms;
+            e->owner_id = id;
+        } else if (!is_owner) {
+            view->counters.webhooks_changed = e->succeeded = view->index;
+        }
+        view_put(view, &row);
+    }
 }
 
 /* --- the sender's reports --------------------------------------------------------------------- */

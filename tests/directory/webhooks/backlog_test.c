@@ -296,6 +296,46 @@ Test(backlog, a_lane_goes_on_over_deletions_and_re_creations)
     expect_sent("acme", "6");
 }
 
+Test(backlog, a_bound_endpoint_gets_its_deletion_and_nothing_of_a_successor_until_it_is_resumed)
+{
+    DO(WEBHOOK_CREATE, .directory = T("acme"));
+    for (int round = 0; round < 2; round++) {
+        (void)remove_directory(&s, "acme");
+        (void)add_directory(&s, "acme");
+        add(1);
+        expect_sent("acme", "1directory.deleted");
+    }
+    DO(WEBHOOK_CHANGE, .sets = WEBHOOK_PAUSED, .paused = 1);
+    DO(WEBHOOK_CHANGE, .sets = WEBHOOK_PAUSED);
+    DO(WEBHOOK_CHANGE);
+    must(listed().endpoint.paused == WEBHOOK_BY_SUCCESSOR);
+    DO(WEBHOOK_CHANGE, .sets = WEBHOOK_PAUSED);
+    expect_sent("acme", "1directory.deleted 3directory.deleted 4");
+}
+
+Test(backlog, a_bound_endpoint_follows_the_load_of_its_own_directory_only)
+{
+    DO(WEBHOOK_CREATE, .directory = T("acme"));
+    for (uint64_t other = 0; other < 2; other++) {
+        struct users_load file = {
+            .info = {.name = T("acme"), .created_ms = directory_of(&s, "acme").created_ms + other}};
+        s.directory = "";
+        (void)remove_directory(&s, "acme");
+        file.load = run(&s, (struct users_command){.kind = USERS_LOAD, .load = file}).scim_done.ref;
+        file.finishes = true;
+        (void)run(&s, (struct users_command){.kind = USERS_LOAD, .load = file});
+        must(listed().endpoint.paused == (other ? WEBHOOK_BY_SUCCESSOR : WEBHOOK_RUNS));
+    }
+}
+
+Test(backlog_5, a_bound_endpoint_passes_to_a_successor)
+{
+    DO(WEBHOOK_CREATE, .directory = T("acme"));
+    (void)remove_directory(&s, "acme");
+    (void)add_directory(&s, "acme");
+    must(listed().endpoint.paused == WEBHOOK_RUNS);
+}
+
 Test(backlog, what_expires_before_it_is_sent_becomes_events_lost_whatever_the_types)
 {
     add(1);

@@ -65,6 +65,23 @@ def a_pause_and_a_rotation_hold_for_the_very_next_event(d):
              [1, 1, 1, 2])
 
 
+def a_name_passes_only_to_the_same_customer(d):
+    receiver, name = Receiver(), request("PATCH", d.root, {"customer_id": "first"})["name"]
+    with Endpoint(receiver.url, d) as endpoint:
+        for customer, cause, posts in (("first", None, 2), ("second", "name_reused", 3)):
+            endpoint.patch(paused=True)
+            request("DELETE", f"{d.root}?confirm={name}", status=204)
+            request("POST", "/directories", {"name": name, "customer_id": customer}, 201)
+            request("POST", d.root + "/users", {"name": customer}, 201)
+            same(endpoint.patch(paused=False)["paused_by"], cause)
+            receiver.got(posts)
+        endpoint.test()
+        same(receiver.sequences(d), [1, 2, 3])
+        endpoint.patch(paused=False)
+        endpoint.drain()
+        same(receiver.sequences(d), [1, 2, 3, 4])
+
+
 def a_410_pauses_until_a_patch(d):
     receiver = Receiver(lambda _: head(410))
     with Endpoint(receiver.url, d) as endpoint:

@@ -46,8 +46,17 @@ def freeze(a: Actor, d: Directory) -> None:
 
 @operation("provider")
 def delete_and_create(a: Actor, d: Directory) -> None:
+    """Another customer gets the name, unless an endpoint of the directory is being changed."""
+    bound = [r for r in a.fleet.receivers if r.owner == d.name]
+    held = [r for r in bound if r.lock.acquire(blocking=False)]
+    customer_id = "" if held == bound else d.ask("GET", "").json["customer_id"]
     d.remove()
-    d.create()
+    d.create(customer_id)
+    for r in held:
+        cause = r.ask("GET")["paused_by"]
+        assert cause == (None if customer_id else "name_reused"), f"{r.name} is paused by {cause}"
+        r.ask("PATCH", "", {"paused": False})
+        r.lock.release()
     a.fleet.fill(d)
 
 

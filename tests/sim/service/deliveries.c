@@ -33,6 +33,7 @@ struct endpoint {
     uint64_t since, version, changed_us;
     uint64_t always, ever; /* the types that it has always wanted, and at some time */
     uint32_t bound;        /* a name, or SERVICE_NAMES */
+    uint64_t succeeded;    /* the entry that gave that name to another customer, or 0 */
     bool exists, is_paused;
     uint64_t answers_us; /* since when its receiver answers; UINT64_MAX while it is away */
     struct track track[SERVICE_NAMES];
@@ -79,6 +80,7 @@ static size_t next_due(const struct endpoint *endpoint, uint32_t name, size_t pl
     for (; place < history->count; place++) {
         const struct recorded *event = &history->at[place];
         if ((endpoint->bound == name || endpoint->bound == SERVICE_NAMES) &&
+            (endpoint->succeeded == 0 || event->index < endpoint->succeeded) &&
             event->index > endpoint->since && (endpoint->always >> event->type & 1) != 0 &&
             (place >= history->deleted || event->type == EVENT_DIRECTORY_DELETED))
             break;
@@ -137,6 +139,7 @@ static void record_endpoint(struct deliveries *all, const struct state_view *vie
     endpoint->always &= types;
     endpoint->ever |= types;
     endpoint->is_paused = row->paused != WEBHOOK_RUNS;
+    endpoint->succeeded = row->succeeded;
     for (uint32_t name = 0; name < SERVICE_NAMES; name++) {
         struct row lane = {TABLE_POSITIONS,
                            .position = {.webhook = row->id, .name = service_name(name)}};
@@ -203,6 +206,8 @@ static const char *add_event(const struct deliveries *all, struct delivery *deli
     for (size_t i = first; i < end; i++)
         is_wanted |= (endpoint->ever >> history->at[i].type & 1) != 0 &&
                      (history->at[i].index > endpoint->since || track->is_sought);
+    if (endpoint->succeeded != 0 && end > 0 && history->at[end - 1].index >= endpoint->succeeded)
+        return "is of a successor";
     if (type == EVENT_LOST && (last > history->expired || !(is_wanted || all->may_overstate)))
         return "is a false loss";
     if (type != EVENT_LOST && (!is_wanted || history->at[first].type != type))
