@@ -150,6 +150,19 @@ struct users_answer tokens_add_secret(struct applying *entry, uint64_t id)
     return ANSWER(USERS_OBJECT, object, tokens_describe(view, &token));
 }
 
+/* A token that a set-up link creates ends within the link's `token_days`. */
+static void limit_lifetime(const struct applying *entry, struct token_row *add)
+{
+    struct row secret = ROW(TABLE_SECRETS, secret, .hash = entry->command->scope.token);
+    (void)view_get(entry->view, &secret);
+    struct row link = ROW(TABLE_TOKENS, token, .id = secret.secret.token);
+    if (!view_get(entry->view, &link) || link.token.token_days == 0)
+        return;
+    uint64_t end_ms = entry->time_ms + link.token.token_days * 24 * 3600 * 1000;
+    if (!has_expired(add->expires_ms, end_ms))
+        add->expires_ms = end_ms;
+}
+
 static struct users_answer create(struct applying *entry, struct token_row *add, struct bytes hash)
 {
     struct state_view *view = entry->view;
@@ -160,6 +173,8 @@ static struct users_answer create(struct applying *entry, struct token_row *add,
     if (id == 0 || (is_link && view->counters.format < STATE_FORMAT_BOUNDS) ||
         view_get(view, &ROW(TABLE_SECRETS, secret, .hash = hash)))
         return ANSWER(USERS_REJECTED, rejected, 0);
+    if (entry->is_of_link && view->counters.format >= ADMIN_FORMAT && admin_is_own_actor(add->name))
+        return ANSWER(USERS_REJECTED, rejected, 0);
     if (!directory_find(view, add->directory, &directory))
         return ANSWER(USERS_NOT_FOUND, not_found, 0);
     if (find_indexed(view, INDEX_TOKENS, add->directory.len, add->directory, &bound) &&
@@ -167,6 +182,8 @@ static struct users_answer create(struct applying *entry, struct token_row *add,
         return ANSWER(USERS_OVER_LIMIT, over_limit, bound.count, DIRECTORY_TOKENS_MAX);
     view->counters.tokens = add->id = id;
     add->created_ms = entry->time_ms;
+    if (entry->is_of_link)
+        limit_lifetime(entry, add);
     if (is_link && add->expires_ms == 0)
         add->expires_ms = entry->time_ms + TOKEN_SETUP_MS;
     view_put(view, &ROW(TABLE_SECRETS, secret, hash, .token = id));

@@ -127,7 +127,15 @@ const char *admin_token_fault(const struct admin_token *token)
         return "role: a token that is bound to a directory has the role \"read\" or \"write\"";
     if (token->directory.len == 0 && token->role == TOKEN_SETUP)
         return "directory: a set-up link must be bound to one";
+    if (token->token_days != 0 && token->role != TOKEN_SETUP)
+        return "token_days: only a set-up link has it; give this token `expires`";
     return NULL;
+}
+
+bool admin_is_own_actor(struct bytes name)
+{
+    return user_text_compare(name, bytes_of_text("rollcallctl")) == 0 ||
+           user_text_compare(name, bytes_of_text(TOKEN_OF_CONSOLE)) == 0;
 }
 
 bool admin_command_valid(unsigned verb, const struct admin_object *wanted)

@@ -132,7 +132,9 @@ struct admin_field {
     F(X,  6, number, used_ms,    "last_used", AS_TIME,  OR_NULL) \
     F(X,  7, hex,    hash,       NULL,        AS_PLAIN, ON_CREATE | IS_REQUIRED | IS_SECRET, \
         TOKEN_HASH_BYTES)
-#define ADMIN_TOKEN_STORED(F, X)
+#define ADMIN_TOKEN_STORED(F, X) \
+    F(X, 32, number, token_days, "token_days", AS_PLAIN, ON_CREATE | OR_ABSENT, TOKEN_DAYS_MAX, \
+        "an integer from 1 to 36500, or null")
 
 /* `types` is as in struct event_choice, `paused` an enum webhook_pause, and `version` the entry
  * that last changed it. `old_secret` signs until `old_ms`. `since` and `step` are a place among the
@@ -233,6 +235,8 @@ bool admin_values_valid(const struct admin_object *object, uint64_t needed);
 bool admin_command_valid(unsigned verb, const struct admin_object *wanted);
 /* Returns NULL, or why a token's role and directory do not go together. */
 const char *admin_token_fault(const struct admin_token *token);
+/* Returns true if Rollcall's own programs act under this name, in any case. */
+bool admin_is_own_actor(struct bytes name);
 
 #define SCHEMA_TYPE_admin_object struct admin_object
 void put_admin_object(struct writer *out, struct admin_object object);

@@ -15,8 +15,10 @@
 #define DIRECTORY_TEXT_BYTES_MAX   255u  /* of its display_name, and of its customer_id */
 #define TOKEN_SETUP_MS             (UINT64_C(7) * 24 * 3600 * 1000) /* unless it is set */
 #define TOKEN_ACCESS_MS            (UINT64_C(3600) * 1000) /* the life of an access token */
-#define TOKEN_ACCESS_MAX           16u    /* of one token; a further one ends the oldest */
-#define TOKEN_PREFIX               "rcd_" /* of the secret of a replicated token */
+#define TOKEN_ACCESS_MAX           16u /* of one token; a further one ends the oldest */
+#define TOKEN_DAYS_MAX             36500u
+#define TOKEN_OF_CONSOLE           "console-session" /* OWN_TOKEN in app/console/api.js */
+#define TOKEN_PREFIX               "rcd_"            /* of the secret of a replicated token */
 
 /* Returns true if the name matches [a-z0-9][a-z0-9-]{0,62}. */
 bool directory_name_valid(struct bytes name);

@@ -135,6 +135,25 @@ def a_link_manages_only_the_write_tokens_of_its_directory(d: Directory) -> None:
     d.send(401, "GET", "/Users", headers=_bearer(made["token"]))
 
 
+def a_link_limits_the_lives_and_names_of_its_tokens(d: Directory) -> None:
+    link, body = _issue("setup", d, token_days=400), {"role": "write", "directory": _name(d)}
+
+    def create(**members: Any) -> Answer:
+        return request("POST", "/tokens", body | members, _bearer(link["token"]))
+
+    same(request("GET", f"/tokens/{link['id']}").json["token_days"], 400)
+    for expires, days in ((None, 400), (_in(days=900), 400), (_in(days=5.5), 5)):
+        made = create(name="x", expires=expires).json
+        life = datetime.fromisoformat(made["expires"]) - datetime.fromisoformat(made["created"])
+        same(life.days, days)
+    for name in ("rollcallctl", "RollcallCtl", "console-session"):
+        answer = create(name=name)
+        same([answer.status, answer.json["detail"][:5]], [422, "name:"])
+    for role, days in (("write", 1), ("setup", 0), ("setup", 36501), ("setup", "1")):
+        wrong = body | {"name": "x", "role": role, "token_days": days}
+        same(request("POST", "/tokens", wrong).status, 422)
+
+
 def a_customer_id_is_unique_and_comes_with_events(d: Directory) -> None:
     texts = {"display_name": "Bäckerei", "customer_id": "c 1"}
     same(request("PATCH", d.root, texts).status, 200)
