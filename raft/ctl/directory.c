@@ -152,6 +152,10 @@ static void put_base_url(struct writer *out, const struct ctl_arguments *argumen
         if (base[0] == '\0' && !setting(arguments, "ROLLCALL_HTTP", base))
             snprintf(base, sizeof(base), "127.0.0.1:8080");
         put_text(out, tls ? "https://" : "http://");
+        if (strncmp(base, "0.0.0.0:", 8) == 0 || strncmp(base, "[::]:", 5) == 0) {
+            put_text(out, "localhost"); /* No client can open a wildcard address. */
+            memmove(base, strrchr(base, ':'), strlen(strrchr(base, ':')) + 1);
+        }
         log_event("no_public_url", "text=\"the URL has the address that this host listens on; set "
                                    "ROLLCALL_PUBLIC_URL to the one that providers reach\"");
     }
