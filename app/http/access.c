@@ -254,6 +254,7 @@ enum access_verdict access_judge(const struct access *access, enum token_role ne
     if (token == NULL)
         return ACCESS_REPLICATED;
     memcpy(ret_scope->name, token->name, sizeof(ret_scope->name));
+    ret_scope->role = token->role;
     if (token->role < needed)
         return ACCESS_TOO_SMALL;
     return ACCESS_GRANTED;

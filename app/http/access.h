@@ -37,6 +37,7 @@ struct access_scope {
                        zeros if no token was needed */
     uint8_t hash[TOKEN_HASH_BYTES]; /* of its token */
     char name[TOKEN_NAME_MAX + 1];  /* for the access log: a known token's, "" without one */
+    enum token_role role;           /* of that token; TOKEN_NONE if the node has denied it */
 };
 
 /* What is wrong with a file. `line` is 0 if it is not a single line. */

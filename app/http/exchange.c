@@ -85,8 +85,11 @@ void respond(struct exchange *x, const struct response *response)
     answer.weak |= x->request.scim;
     if ((x->request.scim || x->request.astray) && answer.status >= 400)
         make_scim_error(x, &answer);
-    if (x->request.oauth && answer.status >= 400)
+    if (x->request.oauth && answer.status >= 400) {
         response_make_oauth_error(&answer);
+        notes_explain(&x->noted, answer.status, NULL, answer.detail);
+    }
+    answer.pragma = x->request.oauth ? "no-cache" : NULL; /* RFC 6749 §5.1 */
     if (x->request.probe && answer.status / 100 == 4 && answer.status != 429)
         answer.status = 403; /* nginx' auth_request takes this as a refusal, and adds no header. */
     exchange_set_raft_headers(x, &answer);
@@ -165,6 +168,20 @@ struct response response_of_denial(uint8_t denial)
     return response;
 }
 
+/* Returns what is known about a token that was not accepted, or NULL. */
+static const char *token_fault(const struct exchange *x, uint8_t denial)
+{
+    if (denial == DENIAL_REVOKED)
+        return "this token was revoked";
+    if (denial == DENIAL_RENEW)
+        return "this access token has expired; request a new one";
+    if (x->target.token.len == 0) /* It is not in the token file. */
+        return "this token is unknown";
+    if (x->noted.token != 0) /* The node had accepted its secret. */
+        return x->request.oauth ? WRONG_CLIENT : NULL;
+    return x->scope.name[0] != '\0' ? "this token has expired" : NULL;
+}
+
 void respond_denial(struct exchange *x, uint64_t index, uint8_t denial)
 {
     char detail[96], challenge[96];
@@ -183,14 +200,13 @@ void respond_denial(struct exchange *x, uint64_t index, uint8_t denial)
         response.www_authenticate = challenge;
     } else if (denial == DENIAL_DIRECTORY && (x->request.scim || x->request.astray)) {
         response.detail = NO_SUCH_DIRECTORY ", or the token is for another; " ROUTE_SCIM_ADVICE;
-    } else if (denial == DENIAL_TOKEN && x->scope.name[0] != '\0' && x->target.token.len > 0 &&
-               x->noted.token == 0) {
-        response.detail = "this token has expired";
-        response.body = response_of_problem(PROBLEM_UNAUTHORIZED, response.detail).body;
-    } else if (denial == DENIAL_TOKEN && x->target.token.len == 0) { /* not of the token file */
-        response.detail = "this token is unknown";
+    } else if (response.status == 401 && token_fault(x, denial) != NULL) {
+        response.detail = token_fault(x, denial);
         response.body = response_of_problem(PROBLEM_UNAUTHORIZED, response.detail).body;
     }
+    /* If a token ends while its write is in the log, only the next request can tell why. */
+    x->noted.is_routine = !x->request.oauth && (denial == DENIAL_RENEW ||
+                                                (denial == DENIAL_TOKEN && x->noted.token != 0));
     response.at_index = index != 0;
     response.raft_index = index;
     respond(x, &response);
@@ -255,6 +271,7 @@ static void on_checked(struct node_call *call, const struct token_info *token)
     x->unchecked = false;
     (void)!token_name_read(token->name, x->scope.name);
     x->noted.token = token->id;
+    x->scope.role = x->target.token.len > 0 ? (enum token_role)token->role : x->scope.role;
     struct writer directory = writer_of(x->noted.directory, sizeof(x->noted.directory));
     put_raw(&directory,
             directory_name_valid(token->directory) ? token->directory : bytes_of_text(""));
@@ -329,6 +346,7 @@ void exchange_began(struct exchange *x)
     x->route = ROUTE_ELSEWHERE;
     x->has_items = false;
     x->noted.token = x->noted.status = 0;
+    x->noted.is_routine = false;
     x->noted.directory[0] = x->noted.subject[0] = '\0';
     counts_begin(x->service->slot);
 }

@@ -65,6 +65,11 @@ struct exchange {
     bool in_directory;          /* Its route belongs to a directory. */
     bool has_items;             /* The node has sent a first chunk. */
     struct noted noted;
+    struct oauth_request {
+        bool has_scope;
+        unsigned status; /* of a refusal that waits for the node; its texts are constants */
+        const char *code, *detail;
+    } oauth;
     struct paced paced;
     struct preconditions conditions; /* borrowed from `tags` */
     uint8_t tags[PRECONDITIONS_BYTES];
@@ -131,6 +136,7 @@ bool exchange_knows_query(struct exchange *x, const char *known);
 void respond_too_big(struct exchange *x);
 /* The details of 404 and 412. respond_not_found answers as of the state at `index`. */
 #define NO_SUCH_USER      "there is no user with this id"
+#define WRONG_CLIENT      "client_id does not belong to this client_secret"
 #define NO_SUCH_DIRECTORY "there is no such directory"
 #define IS_ANOTHER        "If-Match or If-None-Match does not hold; ETag has the current tag"
 void respond_not_found(struct exchange *x, uint64_t index, const char *detail);

@@ -179,6 +179,8 @@ static bool is_harmless(struct bytes segment)
 {
     static const char *const words[] = {"",
                                         "scim",
+                                        "oauth",
+                                        "token",
                                         "v1",
                                         "v2",
                                         "directories",
@@ -216,17 +218,34 @@ static struct bytes put_path(struct writer *out, struct bytes path, struct bytes
     return writer_bytes(out);
 }
 
+/* Returns the directory whose provider may have sent the request, or nothing. */
+static struct bytes directory_of(const struct exchange *x)
+{
+    const struct request *request = &x->request;
+    if (!request->scim && !request->astray && !request->oauth)
+        return (struct bytes){0};
+    if (x->noted.directory[0] != '\0')
+        return bytes_of_text(x->noted.directory);
+    bool is_of_file = x->target.token.len == 0; /* The state knows the role of any other token. */
+    bool only_looks = x->scope.role == TOKEN_ADMIN || (x->scope.role == TOKEN_READ && is_of_file);
+    if ((only_looks && x->role == TOKEN_READ) || strcmp(x->scope.name, TOKEN_OF_CONSOLE) == 0)
+        return (struct bytes){0};
+    if (request->oauth && request->prefix.len > 0)
+        return bytes_from(request->prefix, strlen("/directories/"));
+    return x->target.directory.len > 0 ? x->target.directory : bytes_of_text(DIRECTORY_DEFAULT);
+}
+
 void notes_take(struct notes *notes, const struct exchange *x, unsigned status)
 {
     const struct noted *noted = &x->noted;
     const struct request *request = &x->request;
-    struct note note = {.token = noted->token};
-    if (x->scope.name[0] == '\0' || request->probe)
+    if (x->scope.name[0] == '\0' || request->probe || noted->is_routine)
         return;
-    if (request->scim || request->astray)
-        note.directory = noted->directory[0] != '\0'   ? bytes_of_text(noted->directory)
-                         : x->target.directory.len > 0 ? x->target.directory
-                                                       : bytes_of_text(DIRECTORY_DEFAULT);
+    /* An exchange that fails is no use of its token, and one that succeeds is no request of SCIM.
+     */
+    struct note note = {.token = request->oauth && status != 200 ? 0 : noted->token};
+    if (!request->oauth || status != 200)
+        note.directory = directory_of(x);
     uint64_t hash = siphash((struct siphash_key){note.token, 0}, note.directory),
              now_ms = uv_now(notes->timer.loop);
     if ((note.token != 0 || note.directory.len > 0) &&

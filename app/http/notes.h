@@ -1,8 +1,8 @@
 /*
  * What a worker tells the cluster about its requests (raft/directory/language/note.h): why SCIM
- * requests failed, and which tokens and directories are in use. It is best effort. No request waits
- * for it, and a worker sends at most one entry of NOTES_ENTRY_BYTES a second, in which directories
- * take turns. A token that the cluster does not know causes no note.
+ * and OAuth requests failed, and which tokens and directories are in use. It is best effort. No
+ * request waits for it, and a worker sends at most one entry of NOTES_ENTRY_BYTES a second, in
+ * which directories take turns. A token that the cluster does not know causes no note.
  */
 #ifndef ROLLCALL_APP_NOTES_H
 #define ROLLCALL_APP_NOTES_H
@@ -23,6 +23,7 @@ struct notes;
 struct noted {
     uint64_t token;  /* the id of its replicated token, once that is granted */
     unsigned status; /* of the answer that `detail` explains, or 0 */
+    bool is_routine; /* Its failure is an access token's end, after which the client renews it. */
     char directory[DIRECTORY_NAME_BYTES_MAX + 1]; /* that its token is bound to */
     char scim_type[NOTE_WORD_BYTES_MAX + 1];
     char detail[NOTE_DETAIL_BYTES_MAX + 1];

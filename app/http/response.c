@@ -96,6 +96,7 @@ void response_put(struct writer *out, const struct response *r)
     else if (r->length_is == LENGTH_GIVEN)
         put_number_header(out, "Content-Length", "", r->length, "");
     put_text_header(out, "Cache-Control", r->cache_control);
+    put_text_header(out, "Pragma", r->pragma);
     put_text_header(out, "Vary", r->vary);
     put_text_header(out, "Allow", r->allow);
     put_text_header(out, "Accept", r->accept);
@@ -206,6 +207,7 @@ void response_make_oauth_error(struct response *response)
     json_end(&body, '}');
     assert(!body.bad);
     lent_error = body;
+    response->detail = status == 403 ? detail : response->detail;
     response->status = status == 403 ? 400 : status;
     response->www_authenticate = status == 401 ? "Basic realm=\"rollcall\"" : NULL;
     response->content_type = "application/json";

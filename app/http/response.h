@@ -74,6 +74,7 @@ struct response {
     const char *content_type;
     bool hides_type; /* the type is sent as Rollcall-Type, so that nginx does not compress */
     const char *cache_control;
+    const char *pragma;
     const char *vary;
     const char *allow;
     const char *accept;       /* the types that POST and PUT accept */

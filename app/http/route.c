@@ -237,6 +237,7 @@ static const struct endpoint *resource_at(struct bytes path, bool in_directory,
         return scim_resource_at(path, ret_item);
     }
     *ret_access = FOR_ROLES;
+    path.len -= bytes_equal(path, bytes_of_text("/oauth/token/"));
     for (const struct endpoint *it = resources; it < resources + ARRAY_LEN(resources); it++) {
         size_t len = strcspn(it->path, "{");
         bool many = it->path[len] != '\0';

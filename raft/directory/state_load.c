@@ -186,6 +186,12 @@ static bool add_refusal(struct state *state, const struct refusal_row *row)
     return refusal_fits(&refusal) && add_sequence(state, row->directory, 0, 0);
 }
 
+static bool add_revoked(struct state *state, const struct revoked_row *row)
+{
+    return row->hash.len == TOKEN_HASH_BYTES && valid_token(row->name, TOKEN_READ, row->bound) &&
+           add_sequence(state, row->directory, 0, row->version);
+}
+
 static bool is_endpoint(const struct row *row)
 {
     return valid_id(row->webhook.id) && row->webhook.batch >= 1 && row->webhook.secret.len > 0 &&
@@ -256,8 +262,8 @@ static bool add(struct state *state, const struct row *row)
     case TABLE_SECRETS:
         state->load.tokens = larger(state->load.tokens, row->secret.token);
         return row->secret.hash.len == TOKEN_HASH_BYTES;
-    case TABLE_GARBAGE:
-        return true;
+    case TABLE_REVOKED:
+        return add_revoked(state, &row->revoked);
     case TABLE_USERS:
         return add_user(state, &row->user);
     case TABLE_TOMBSTONES:
@@ -303,6 +309,7 @@ static bool add(struct state *state, const struct row *row)
                add_sequence(state, row->load.directory, 0, row->load.version);
     case TABLE_GUESTS:
         return valid_guest(&row->guest) && add_sequence(state, row->guest.directory, 0, 0);
+    case TABLE_GARBAGE:
     case TABLE_STAGES:
         break;
     }

@@ -39,7 +39,7 @@
  *
  * CALL_VERSION_WORKER lets one call serve a request, without an AUTHORIZE before it:
  *
- *   - If a call has a scope and does not wait for changes, a GRANTED with the id, name and
+ *   - If a call has a scope and does not wait for changes, a GRANTED with the id, name, role and
  *     directory of its token precedes its first answer, unless it was denied, or refused before it
  *     was authorized.
  *   - A WRITE is denied before it is proposed whenever an AUTHORIZE would be, and then gets DENIED.
@@ -207,7 +207,7 @@
 /* `token.id` is 0 if the scope has no token. */
 #define CALL_GRANTED_FIELDS(F) F(u64, call) F(u64, index) F(token_info, token)
 /* It also ends other calls with a scope. `denial`: enum denial. `name`: of a token that is valid or
- * has expired. In CALL_VERSION_WORKER, `directory` is the one that this token is bound to. */
+ * has ended. In CALL_VERSION_WORKER, `directory` is the one that this token is bound to. */
 #define CALL_DENIED_FIELDS(F) \
     F(u64, call) F(u64, index) F(u8, denial) F(bytes, name) F(actor, directory)
 /*

@@ -8,9 +8,31 @@
 
 #define VALUE_BYTES_MAX 256u
 
+static void on_identified(struct node_call *call, const struct node_answer *answer)
+{
+    struct exchange *x = exchange_of(call);
+    (void)answer;
+    respond(x, &(struct response){.status = x->oauth.status,
+                                  .scim_type = x->oauth.code,
+                                  .detail = x->oauth.detail});
+}
+
+/* The node first says whose secret it is, so that the refusal is noted in that directory. */
 static void refuse(struct exchange *x, unsigned status, const char *code, const char *detail)
 {
-    respond(x, &(struct response){.status = status, .scim_type = code, .detail = detail});
+    x->oauth = (struct oauth_request){.status = status, .code = code, .detail = detail};
+    x->call.ask = (struct call){.kind = CALL_AUTHORIZE,
+                                .authorize = {.role = TOKEN_NONE, .global = 1, .scope = x->target}};
+    if (x->target.token.len == 0 || exchange_try_ask(x, on_identified).why != NULL)
+        on_identified(&x->call, NULL);
+}
+
+/* A parameter without a value counts as omitted (§3.2). */
+static bool has_value(const struct request *form, const char *name)
+{
+    uint8_t first;
+    struct writer value = writer_of(&first, 1);
+    return request_parameter(form, name, &value) < 0 || writer_len(&value) > 0;
 }
 
 /* An access token ends with its client's token, if that comes first. */
@@ -30,6 +52,8 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
                   : end_ms > now_ms ? end_ms - now_ms
                                     : 0) /
                      1000);
+    if (x->oauth.has_scope) /* The scope is the token's role, whatever was asked for (§3.3). */
+        json_add_string(&out, "scope", bytes_of_text(token_role_text(x->scope.role)));
     json_end(&out, '}');
     writes_answer_json(x, answer, writer_bytes(&out), bytes_of_text(""));
     return true;
@@ -43,15 +67,15 @@ static const char *read_client(const struct request *form, struct writer *id, st
     struct writer user = writer_of(halves[0], sizeof(halves[0])),
                   password = writer_of(halves[1], sizeof(halves[1]));
     if (!access_read_basic(form, &user, &password))
-        return request_parameter(form, "client_id", id) < 0 ||
-                       request_parameter(form, "client_secret", secret) < 0
+        return request_parameter(form, "client_secret", secret) < 0 ||
+                       request_parameter(form, "client_id", id) < 0
                    ? "client_id and client_secret must each be given once, and be form-encoded"
                    : NULL;
-    if (request_has_parameter(form, "client_secret"))
-        return "send client_secret either by Basic or in the form, not in both";
-    return request_decode(writer_bytes(&user), id) != 0 ||
-                   request_decode(writer_bytes(&password), secret) != 0
-               ? "both halves of Basic must be form-encoded"
+    if (request_decode(writer_bytes(&password), secret) != 0 ||
+        request_decode(writer_bytes(&user), id) != 0)
+        return "both halves of Basic must be form-encoded";
+    return has_value(form, "client_secret")
+               ? "send client_secret either by Basic or in the form, not in both"
                : NULL;
 }
 
@@ -63,23 +87,25 @@ void oauth_post(struct exchange *x)
                   secret = writer_of(values[2], VALUE_BYTES_MAX);
     struct request form = x->request;
     form.query = form.body;
-    const char *fault =
-        !request_is_form(&form) || request_is_coded(&form) || form.too_big
-            ? "send a short, uncompressed body of the type application/x-www-form-urlencoded"
-        : request_parameter(&form, "grant_type", &grant) <= 0 ? "grant_type must be given once"
-                                                              : read_client(&form, &id, &secret);
+    x->oauth.has_scope = has_value(&form, "scope");
+    const char *fault = read_client(&form, &id, &secret);
+    if (!request_is_form(&form) || request_is_coded(&form) || form.too_big)
+        fault = "send a short, uncompressed body of the type application/x-www-form-urlencoded";
+    else if (request_parameter(&form, "grant_type", &grant) <= 0 || writer_len(&grant) == 0)
+        fault = "grant_type must be given once";
+    digest_sha256(writer_bytes(&secret), x->scope.hash);
+    if (bytes_begin(writer_bytes(&secret), TOKEN_PREFIX))
+        x->target = (struct scope){.token = bytes_of(x->scope.hash, sizeof(x->scope.hash))};
     struct reader in = reader_of(writer_bytes(&id));
     struct users_command command = {.kind = USERS_EXCHANGE,
                                     .exchange = {json_get_u64(&in), bytes_of(hash, sizeof(hash))}};
     if (fault != NULL) {
-        refuse(x, 400, NULL, fault);
+        refuse(x, 400, "invalid_request", fault);
     } else if (!bytes_equal(writer_bytes(&grant), bytes_of_text("client_credentials"))) {
         refuse(x, 400, "unsupported_grant_type", "grant_type must be client_credentials");
-    } else if (!reader_done(&in) || !bytes_begin(writer_bytes(&secret), TOKEN_PREFIX)) {
-        refuse(x, 401, NULL, NULL);
+    } else if (!reader_done(&in) || x->target.token.len == 0) {
+        refuse(x, 401, "invalid_client", WRONG_CLIENT);
     } else {
-        digest_sha256(writer_bytes(&secret), x->scope.hash);
-        x->target = (struct scope){.token = bytes_of(x->scope.hash, sizeof(x->scope.hash))};
         x->call.patient = true;
         tokens_make_secret(x, hash);
         writes_submit(x, &command, on_written);

@@ -20,6 +20,8 @@ static void put_item(struct writer *out, const struct exchange *x, struct reader
     json_add_string(out, "detail", refusal.detail);
     json_add_string(out, "token", refusal.token);
     json_add_string_or_null(out, "subject", refusal.subject);
+    if (refusal.ref != 0)
+        json_add_bool(out, "changed_since", true);
     json_end(out, '}');
 }
 

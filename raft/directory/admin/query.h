@@ -24,11 +24,12 @@ struct need {
     bool global;
 };
 
-/* What a request may use. `token.id` is 0 if the scope has no token. A token that has expired has
- * only its name and its directory. */
+/* What a request may use. `token.id` is 0 if the scope has no token. A token that has expired or
+ * was revoked lately has only its name and its directory. */
 struct grant {
     struct token_info token;
     struct directory_row directory; /* unless the need is global */
+    enum denial cause;              /* of a DENIAL_TOKEN, if there is a more exact one */
 };
 
 /* Returns true if a write with this grant belongs to a frozen directory. A global one belongs to

@@ -1,5 +1,6 @@
 /* Replicated tokens. A secret's hash leads to its token, and indexes lead back for revocation. */
 #include "raft/directory/admin/admin_private.h"
+#include "raft/directory/language/key.h"
 
 static struct token_info info_of(const struct token_row *token)
 {
@@ -18,18 +19,65 @@ static bool has_expired(uint64_t expires_ms, uint64_t now_ms)
     return expires_ms != 0 && expires_ms <= now_ms;
 }
 
+/* The rows of an index whose keys begin with a number and a text. */
+struct indexed {
+    uint64_t count;
+    struct reader rest; /* of the first row's key; it borrows from `cursor` */
+    struct map_cursor cursor;
+};
+
+/* Returns false if there are none. */
+static bool find_indexed(const struct state_view *view, enum view_index index, uint64_t number,
+                         struct bytes text, struct indexed *ret_rows)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer prefix = view_index_key(buffer, index, number);
+    put_raw(&prefix, text);
+    struct map_range range = map_prefix(&view->indexes, writer_bytes(&prefix));
+    struct map_row first;
+    ret_rows->count = range.end - range.first;
+    map_seek(&ret_rows->cursor, &view->indexes, range);
+    if (!map_next(&ret_rows->cursor, &first))
+        return false;
+    ret_rows->rest = reader_of(first.key);
+    (void)get_raw(&ret_rows->rest, writer_len(&prefix));
+    return true;
+}
+
+/* A load can bring a secret back, so its latest revocation counts. */
+static void find_revoked(const struct state_view *view, struct bytes hash, uint64_t now_ms,
+                         struct grant *grant)
+{
+    struct row row = ROW(TABLE_REVOKED, revoked, .hash = hash);
+    struct directory_row home;
+    struct indexed found;
+    if (!find_indexed(view, INDEX_REVOKED, 0, hash, &found))
+        return;
+    row.revoked.version = UINT64_MAX - key_get_number(&found.rest);
+    row.revoked.directory = key_get_number(&found.rest);
+    if (view_get(view, &row) &&
+        now_ms < row.revoked.time_ms + table_retention(TABLE_REVOKED).age_ms &&
+        directory_find(view, row.revoked.bound, &home) && home.number == row.revoked.directory)
+        *grant = (struct grant){{.name = row.revoked.name, .directory = row.revoked.bound},
+                                .cause = DENIAL_REVOKED};
+}
+
 static bool find_token(const struct state_view *view, struct bytes hash, uint64_t now_ms,
-                       struct token_info *ret_token)
+                       struct grant *grant)
 {
     struct row secret = ROW(TABLE_SECRETS, secret, .hash = hash);
-    if (!view_get(view, &secret))
+    if (!view_get(view, &secret)) {
+        find_revoked(view, hash, now_ms, grant);
         return false;
+    }
     struct row row = ROW(TABLE_TOKENS, token, .id = secret.secret.token);
     if (!view_get(view, &row))
         return false;
     bool is_valid = !has_expired(row.token.expires_ms, now_ms) &&
                     !has_expired(secret.secret.expires_ms, now_ms);
-    *ret_token =
+    if (!is_valid && !has_expired(row.token.expires_ms, now_ms))
+        grant->cause = DENIAL_RENEW;
+    grant->token =
         is_valid ? info_of(&row.token)
                  : (struct token_info){.name = row.token.name, .directory = row.token.directory};
     return is_valid;
@@ -41,7 +89,7 @@ enum denial tokens_authorize(const struct state_view *view, struct scope scope, 
     struct token_info *token = &ret_grant->token;
     *ret_grant = (struct grant){0};
     now_ms = larger(now_ms, view->counters.time_ms);
-    if (scope.token.len > 0 && !find_token(view, scope.token, now_ms, token))
+    if (scope.token.len > 0 && !find_token(view, scope.token, now_ms, ret_grant))
         return DENIAL_TOKEN;
     bool is_bound = token->directory.len > 0, is_link = token->role == TOKEN_SETUP;
     if (is_link && need.role != TOKEN_NONE && need.role != TOKEN_SETUP)
@@ -102,31 +150,6 @@ uint64_t tokens_count_expiring(const struct state_view *view, uint64_t from_ms, 
 }
 
 /* --- commands --------------------------------------------------------------------------------- */
-
-/* The rows of an index whose keys begin with a number and a text. */
-struct indexed {
-    uint64_t count;
-    struct reader rest; /* of the first row's key; it borrows from `cursor` */
-    struct map_cursor cursor;
-};
-
-/* Returns false if there are none. */
-static bool find_indexed(const struct state_view *view, enum view_index index, uint64_t number,
-                         struct bytes text, struct indexed *ret_rows)
-{
-    uint8_t buffer[MAP_KEY_MAX];
-    struct writer prefix = view_index_key(buffer, index, number);
-    put_raw(&prefix, text);
-    struct map_range range = map_prefix(&view->indexes, writer_bytes(&prefix));
-    struct map_row first;
-    ret_rows->count = range.end - range.first;
-    map_seek(&ret_rows->cursor, &view->indexes, range);
-    if (!map_next(&ret_rows->cursor, &first))
-        return false;
-    ret_rows->rest = reader_of(first.key);
-    (void)get_raw(&ret_rows->rest, writer_len(&prefix));
-    return true;
-}
 
 struct users_answer tokens_add_secret(struct applying *entry, uint64_t id)
 {
@@ -190,15 +213,21 @@ static struct users_answer create(struct applying *entry, struct token_row *add,
     return ADMIN_ACCEPTED;
 }
 
-/* Deletes a token's secrets in this index, those that expire first, until `left` are left. */
+/* Deletes a token's secrets in this index, those that expire first, until `left` are left. Each
+ * leaves a row like `trace`, unless that is NULL. */
 static void delete_secrets(struct state_view *view, enum view_index index, uint64_t id,
-                           uint64_t left)
+                           uint64_t left, const struct row *trace)
 {
     struct indexed secrets;
     while (find_indexed(view, index, id, (struct bytes){0}, &secrets) && secrets.count > left) {
         (void)get_raw(&secrets.rest, reader_left(&secrets.rest) - TOKEN_HASH_BYTES);
-        (void)view_delete(
-            view, &ROW(TABLE_SECRETS, secret, .hash = get_raw(&secrets.rest, TOKEN_HASH_BYTES)));
+        struct bytes hash = get_raw(&secrets.rest, TOKEN_HASH_BYTES);
+        (void)view_delete(view, &ROW(TABLE_SECRETS, secret, .hash = hash));
+        if (trace != NULL) {
+            struct row row = *trace;
+            row.revoked.hash = hash;
+            view_put(view, &row);
+        }
     }
 }
 
@@ -216,17 +245,32 @@ struct users_answer tokens_exchange(struct applying *entry)
         return ANSWER(USERS_DENIED, denied, DENIAL_TOKEN);
     if (view_get(view, &ROW(TABLE_SECRETS, secret, .hash = exchange->hash)))
         return ANSWER(USERS_REJECTED, rejected, 0);
-    delete_secrets(view, INDEX_ACCESS, token.token.id, TOKEN_ACCESS_MAX - 1);
+    delete_secrets(view, INDEX_ACCESS, token.token.id, TOKEN_ACCESS_MAX - 1, NULL);
     view_put(view, &ROW(TABLE_SECRETS, secret, exchange->hash, token.token.id,
                         entry->time_ms + TOKEN_ACCESS_MS));
     (void)view_get(view, &token);
     return ANSWER(USERS_TOKEN, token, info_of(&token.token));
 }
 
-static void end_secrets(struct state_view *view, uint64_t id)
+static void end_secrets(struct state_view *view, uint64_t id, const struct row *trace)
 {
-    delete_secrets(view, INDEX_SECRETS, id, 0);
-    delete_secrets(view, INDEX_ACCESS, id, 0);
+    delete_secrets(view, INDEX_SECRETS, id, 0, trace);
+    delete_secrets(view, INDEX_ACCESS, id, 0, trace);
+}
+
+static void revoke_secrets(struct applying *entry, const struct admin_token *token)
+{
+    struct state_view *view = entry->view;
+    struct directory_row home = {.number = 0};
+    bool is_kept = view->counters.format >= ADMIN_FORMAT && token->role <= TOKEN_WRITE &&
+                   directory_find(view, token->directory, &home);
+    struct row trace =
+        ROW(TABLE_REVOKED, revoked, home.number, view->index, .time_ms = entry->time_ms,
+            .name = token->name, .bound = token->directory);
+    end_secrets(view, token->id, is_kept ? &trace : NULL);
+    if (is_kept)
+        retention_expire_table(entry->state, &home, TABLE_REVOKED,
+                               STATE_SECRETS_MAX + TOKEN_ACCESS_MAX, 0);
 }
 
 /* For a set-up link, a token that it may not revoke does not exist. */
@@ -236,7 +280,7 @@ struct users_answer tokens_prepare(struct applying *entry, struct admin_change *
         return create(entry, &change->row.token, change->wanted->token.hash);
     if (entry->is_of_link && !is_for_link(&change->before->token, entry->directory.name))
         return ANSWER(USERS_NOT_FOUND, not_found, change->row.token.id);
-    end_secrets(entry->view, change->row.token.id);
+    revoke_secrets(entry, &change->before->token);
     return ADMIN_ACCEPTED;
 }
 
@@ -244,6 +288,6 @@ void tokens_revoke_bound(struct state_view *view, struct bytes directory)
 {
     for (uint64_t id = 0; (id = tokens_next_bound(view, directory, id)) != 0;) {
         (void)view_delete(view, &ROW(TABLE_TOKENS, token, .id = id));
-        end_secrets(view, id);
+        end_secrets(view, id, NULL);
     }
 }

@@ -7,6 +7,7 @@
 #include "raft/directory/language/key.h"
 #include "raft/directory/store/change_index.h"
 #include "raft/directory/store/person.h"
+#include "raft/directory/store/value_index.h"
 #include "raft/directory/store/values.h"
 
 struct refusal refusals_of_row(const struct refusal_row *row)
@@ -14,6 +15,41 @@ struct refusal refusals_of_row(const struct refusal_row *row)
     return (struct refusal){row->time_us, row->count,  (uint16_t)row->status, row->ref,
                             row->method,  row->path,   row->scim_type,        row->detail,
                             row->token,   row->subject};
+}
+
+/* Returns the first user or group that has the refusal's subject as its name, or 0. */
+static uint64_t find_subject(const struct state_view *view, const struct refusal_row *r)
+{
+    static uint8_t folded[VALUE_FOLDED_BYTES_MAX];
+    uint8_t buffer[MAP_KEY_MAX];
+    struct bytes path = r->path; /* That of a creation ends in "Users" or "Groups". */
+    path.len -= path.len > 0 && path.at[path.len - 1] == '/';
+    bool is_group = r->ref != 0 ? ref_type(r->ref) == ITEM_GROUP
+                                : path.len > 6 && user_text_compare(bytes_from(path, path.len - 6),
+                                                                    bytes_of_text("groups")) == 0;
+    struct writer key =
+        value_key(buffer, r->directory, is_group ? VALUE_GROUP_NAME : VALUE_USER_NAME,
+                  value_fold(folded, r->subject));
+    uint64_t id = view_index_next(view, key, 0);
+    if (id == 0 && !is_group) { /* Without a userName, the subject was the displayName. */
+        key = view_index_key(buffer, INDEX_NAMES, r->directory);
+        key_put_text(&key, r->subject);
+        id = view_index_next(view, key, 0);
+    }
+    return id != 0 ? ref_of(is_group ? ITEM_GROUP : ITEM_USER, id) : 0;
+}
+
+/* Returns the refusal's user or group if that was written or deleted since, or else 0. */
+static uint64_t find_changed(const struct state_view *view, const struct refusal_row *r)
+{
+    uint64_t ref = r->status != 404 ? r->ref : 0;
+    ref = ref == 0 && r->subject.len > 0 ? find_subject(view, r) : ref;
+    struct row row = row_of_ref(r->directory, ref);
+    if (!view_get(view, &row))
+        return ref;
+    return (row.table == TABLE_USERS ? row.user.modified_ms : row.group.modified_ms) > r->time_ms
+               ? ref
+               : 0;
 }
 
 bool refusals_list(const struct state_view *view, uint64_t directory, uint64_t *given,
@@ -24,8 +60,10 @@ bool refusals_list(const struct state_view *view, uint64_t directory, uint64_t *
     struct map_cursor cursor;
     for (; *given < range.end - range.first && writer_room(out) >= NOTE_BYTES_MAX; ++*given)
         if (view_first_row(view, (struct map_range){range.end - 1 - *given, range.end}, &cursor,
-                           &row))
+                           &row)) {
+            row.refusal.ref = find_changed(view, &row.refusal);
             put_refusal(out, refusals_of_row(&row.refusal));
+        }
     return *given == range.end - range.first;
 }
 

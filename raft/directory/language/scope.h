@@ -48,6 +48,9 @@ enum denial {
     DENIAL_TOKEN,     /* 401: the token is unknown, revoked or expired */
     DENIAL_DIRECTORY, /* 404: there is no such directory, or the token is bound to another */
     DENIAL_ROLE,      /* 403: the token's role, or that it is bound, does not allow this */
+    /* These are kinds of DENIAL_TOKEN that a node tells its workers. They are never stored. */
+    DENIAL_REVOKED,
+    DENIAL_RENEW, /* An access token has ended, and its client's token is valid. */
 };
 
 /* clang-format off */

@@ -67,7 +67,9 @@
         LASTS(STATE_TOMBSTONES_MS, NOTE_REFUSALS_MAX), BY_SEARCH) \
     T(TABLE_LOADS,       load_row,       load,       24, "loads",       STAYS, IMPERSONAL) \
     T(TABLE_GUESTS,      guest_row,      guest,      25, "guests",      STAYS, IMPERSONAL) \
-    T(TABLE_LOST_TYPES,  lost_type_row,  lost_type,  26, "lost_types",  STAYS, IMPERSONAL)
+    T(TABLE_LOST_TYPES,  lost_type_row,  lost_type,  26, "lost_types",  STAYS, IMPERSONAL) \
+    T(TABLE_REVOKED,     revoked_row,    revoked,    27, "revoked", \
+        LASTS(STATE_TOMBSTONES_MS, DIRECTORY_TOKENS_MAX), IMPERSONAL)
 
 /*
  * The one row of this table has id 0. It is part of pinned versions only; the running state has it
@@ -134,6 +136,12 @@
 /* The SHA-256 of a secret. A token has several if the request that made it was retried. A secret
  * that expires is an access token of OAuth. */
 #define TABLE_SECRETS_FIELDS(K, V) K(hex, hash) V(number, token) V(number, expires_ms)
+
+/* From format 6, a secret of a token that entry `version` revoked, so that its use can be reported.
+ * `bound` is the token's directory; without one, the row belongs to `default`. */
+#define TABLE_REVOKED_FIELDS(K, V) \
+    K(number, directory) K(number, version) K(hex, hash) V(number, time_ms) V(text, name) \
+    V(text, bound)
 
 /* A deleted directory whose rows are still to be swept, or one that is being loaded. */
 #define TABLE_GARBAGE_FIELDS(K, V) K(number, directory)

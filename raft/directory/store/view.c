@@ -241,6 +241,12 @@ static void index_row(struct map *indexes, bool add, const struct row *row, bool
         index_one(indexes, add, &key, &row->profile.directory);
     } else if (row->table == TABLE_TOKENS) {
         index_token(indexes, add, &row->token);
+    } else if (row->table == TABLE_REVOKED) {
+        key = view_index_key(buffer, INDEX_REVOKED, 0);
+        put_raw(&key, row->revoked.hash);
+        key_put_number(&key, UINT64_MAX - row->revoked.version);
+        key_put_number(&key, row->revoked.directory);
+        index_one(indexes, add, &key, NULL);
     } else if (row->table == TABLE_SECRETS) {
         bool expires = row->secret.expires_ms != 0;
         key = view_index_key(buffer, expires ? INDEX_ACCESS : INDEX_SECRETS, row->secret.token);

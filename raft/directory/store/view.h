@@ -91,6 +91,7 @@ enum view_index {
     INDEX_REFUSALS, /* directory, kind, time */
     INDEX_CUSTOMERS, /* length of the customer_id, the customer_id → directory */
     INDEX_ACCESS,    /* token, expiry, the 32 bytes of the hash: of access tokens */
+    INDEX_REVOKED,   /* 0, the 32 bytes of the hash, UINT64_MAX - version, directory */
     INDEX_EXPIRIES,  /* expiry, id: of tokens that were used, except set-up links */
     INDEX_TRACES,    /* directory, reference, table, second number of the row's key: of a resource's
                         events, and of the other rows that have attributes of a user */

@@ -92,12 +92,14 @@ static void await_state(struct open_call *open, bool stale, uint64_t min_index)
 /* --- deciding --------------------------------------------------------------------------------- */
 
 static void deny(struct open_call *open, uint64_t index, enum denial denial,
-                 const struct token_info *token)
+                 const struct grant *grant)
 {
+    const struct token_info *token = &grant->token;
+    enum denial cause = grant->cause != DENIAL_NONE ? grant->cause : denial;
     uint8_t encoded[USERS_ANSWER_BYTES_MAX];
     struct writer out = writer_of(encoded, sizeof(encoded));
     struct call call = {.kind = CALL_DENIED,
-                        .denied = {open->number, index, (uint8_t)denial, .name = token->name}};
+                        .denied = {open->number, index, (uint8_t)cause, .name = token->name}};
     if (open->connection->version >= CALL_VERSION_WORKER)
         call.denied.directory = token->directory;
     if (is_left_to_log(open)) {
@@ -156,7 +158,7 @@ static void note_grant(struct open_call *open, const struct grant *grant)
     (void)!token_name_read(grant->token.name, open->token_name);
     struct writer directory = writer_of(open->token_directory, DIRECTORY_NAME_BYTES_MAX);
     put_raw(&directory, grant->token.directory);
-    open->is_of_link = grant->token.role == TOKEN_SETUP;
+    open->token_role = grant->token.role;
     open->token = grant->token.id;
 }
 
@@ -224,7 +226,7 @@ void workers_advance(struct open_call *open)
     if (doubted && first && !open->fresh) { /* rule 1 */
         await_state(open, false, 0);
     } else if (denial != DENIAL_NONE && !(lenient && denial == DENIAL_DIRECTORY)) {
-        deny(open, view->index, denial, &grant.token);
+        deny(open, view->index, denial, &grant);
     } else if (frozen) {
         workers_refuse_call(open, CALL_FROZEN);
     } else if (open->pinned && is_leaderless(open)) {

@@ -41,7 +41,7 @@ void workers_answer(struct open_call *open, const struct call *call, size_t vari
     if (open->owes_grant) {
         struct call grant = {.kind = CALL_GRANTED, .granted = {.call = open->number}};
         grant.granted.token =
-            (struct token_info){open->token, bytes_of_text(open->token_name),
+            (struct token_info){open->token, bytes_of_text(open->token_name), open->token_role,
                                 .directory = bytes_of_text(open->token_directory)};
         workers_send(open->connection, &grant, SCOPE_INFO_BYTES_MAX);
         open->owes_grant = false;

@@ -71,10 +71,10 @@ struct open_call {
     /* Who asks: workers_access.c. */
     struct scope scope;
     struct need need;
-    bool granted;    /* Some version has allowed it, so a later denial is certain. */
-    bool owes_grant; /* A GRANTED with `token_name` is still to precede its first answer. */
-    bool is_of_link; /* Its token is a set-up link, which sees only `token_directory`. */
-    uint64_t token;  /* the id of its replicated token, once it is granted */
+    bool granted;       /* Some version has allowed it, so a later denial is certain. */
+    bool owes_grant;    /* A GRANTED with `token_name` is still to precede its first answer. */
+    uint8_t token_role; /* A set-up link sees only `token_directory`. */
+    uint64_t token;     /* the id of its replicated token, once it is granted */
     char token_name[TOKEN_NAME_MAX + 1];
     char token_directory[DIRECTORY_NAME_BYTES_MAX + 1]; /* that its token is bound to */
 

@@ -57,7 +57,7 @@ static void begin(struct open_call *open, const struct state_view *view,
         .etag_base = directory->etag_base,
     };
     open->list.search.id = ask->after;
-    if (open->need.global && open->is_of_link)
+    if (open->need.global && open->token_role == TOKEN_SETUP)
         narrow_to_link(&open->list.walk.like, bytes_of_text(open->token_directory));
     if (ask->count == 0 || open->list.search.kind != SEARCH_ALL)
         return;

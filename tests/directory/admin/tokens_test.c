@@ -237,3 +237,52 @@ Test(tokens, an_access_token_lasts_an_hour_and_gets_no_other)
     must(ask(&s, 2, TOKEN_WRITE, "acme") == DENIAL_NONE);
     script_end(&s);
 }
+
+static enum denial cause_at(const struct script *s, uint8_t secret, uint64_t now_ms)
+{
+    struct grant grant;
+    struct scope scope = {.token = hash_of(secret)};
+    must(tokens_authorize(s->view, scope, (struct need){TOKEN_NONE, true}, now_ms, &grant) ==
+         DENIAL_TOKEN);
+    return grant.cause;
+}
+
+static void issue_and_revoke(struct script *s, uint8_t secret)
+{
+    uint64_t id = issue(s, secret, TOKEN_WRITE, "acme").token.info.id;
+    must(RUN(s, USERS_REVOKE_TOKEN, revoke_token, id).kind == USERS_DONE);
+}
+
+Test(tokens, revoked_secrets_are_known_from_format_6_within_bounds_and_not_to_a_successor)
+{
+    struct script s = script_begin(64, STATE_FORMAT_BOUNDS);
+    add_directory(&s, "acme");
+    issue_and_revoke(&s, 1);
+    must(rows_in(&s, TABLE_REVOKED) == 0);
+    state_skip(s.state, s.view->index + 1, ADMIN_FORMAT);
+    for (uint8_t secret = 1; secret <= 100; secret++) {
+        issue_and_revoke(&s, secret);
+        must(rows_in(&s, TABLE_REVOKED) <= 64);
+    }
+    must(cause_at(&s, 1, 0) == DENIAL_NONE);
+    must(cause_at(&s, 100, s.time_ms + STATE_TOMBSTONES_MS - 1) == DENIAL_REVOKED);
+    must(cause_at(&s, 100, s.time_ms + STATE_TOMBSTONES_MS) == DENIAL_NONE);
+    remove_directory(&s, "acme");
+    add_directory(&s, "acme");
+    must(cause_at(&s, 100, 0) == DENIAL_NONE);
+    issue_and_revoke(&s, 100);
+    must(cause_at(&s, 100, 0) == DENIAL_REVOKED);
+    script_end(&s);
+}
+
+Test(tokens, the_end_of_an_access_token_differs_from_that_of_its_token)
+{
+    struct script s = script_begin(64, ADMIN_FORMAT);
+    add_token(&s, (struct users_add_token){
+                      .role = TOKEN_WRITE, .expires_ms = 2 * TOKEN_ACCESS_MS, .hash = hash_of(1)});
+    s.token = 1;
+    must(RUN(&s, USERS_EXCHANGE, exchange, 1, hash_of(2)).kind == USERS_TOKEN);
+    must(cause_at(&s, 2, s.time_ms + TOKEN_ACCESS_MS) == DENIAL_RENEW);
+    must(cause_at(&s, 2, 2 * TOKEN_ACCESS_MS) == DENIAL_NONE);
+    script_end(&s);
+}

@@ -307,4 +307,77 @@ def access_tokens_are_few_and_end_with_their_token(d: Directory) -> None:
     assert _grant(_issue("read", d, expires=_in(minutes=30))).json["expires_in"] <= 1800
 
 
+def oauth_follows_the_details_of_rfc_6749(d: Directory) -> None:
+    token = _issue("write", d)
+    basic = "Basic " + base64.b64encode(f"{token['id']}:{token['token']}".encode()).decode()
+    for path, scope, named in (("/oauth/token", "", None), ("/oauth/token/", "read", "write"),
+                               (d.root + "/oauth/token/", "x" * 999, "write")):
+        body = f"grant_type=client_credentials&client_secret=&scope={scope}".encode()
+        answer = request("POST", path, body, FORM | {"Authorization": basic})
+        same([answer.status, answer.json.get("scope"), answer.headers["Pragma"]],
+             [200, named, "no-cache"])
+
+
+def _reasons(d: Directory, count: int) -> list[list[Any]]:
+    wait_until(lambda: len(request("GET", d.root + "/refusals").json) >= count)
+    return sorted([one["token"], one["status"], one["detail"].split(";")[0]]
+                  for one in request("GET", d.root + "/refusals").json)
+
+
+def a_failed_exchange_is_a_refusal_and_no_use(d: Directory) -> None:
+    forms = [*({"client_id": one} for one in (99999, "idp", "", 0)), {"grant_type": "password"}]
+    tokens = [_issue("write", d, name=f"t{number}") for number in range(len(forms))]
+    for token, form in zip(tokens, forms):
+        _grant(token, **form)
+    _grant(_issue("setup", d))
+    same(_reasons(d, 6), [
+        ["setup", 400, "a set-up link is no client: create a token on its page"],
+        *([f"t{n}", 401, "client_id does not belong to this client_secret"] for n in range(4)),
+        ["t4", 400, "grant_type must be client_credentials"]])
+    assert not any(request("GET", f"/tokens/{one['id']}").json["last_used"] for one in tokens)
+
+
+def a_revoked_token_is_reported_in_each_form(d: Directory) -> None:
+    token, unbound = _issue("write", d), _issue("write", None)
+    access = _grant(token).json["access_token"]
+    for one in (token, unbound):
+        request("DELETE", f"/tokens/{one['id']}")
+    d.send(401, "DELETE", "/Users/1", headers=_bearer(token["token"]))
+    d.send(401, "GET", "/Users", headers=_bearer(access))
+    d.send(401, "GET", "/Groups", headers=_bearer(unbound["token"]))
+    same(_grant(token).status, 401)
+    same(_reasons(d, 4), [["write", 401, "this token was revoked"]] * 4)
+
+
+def looking_is_no_request_of_the_provider(d: Directory) -> None:
+    for token in (_issue("write", None, name="console-session"), _issue("admin", None)):
+        bearer = _bearer(token["token"])
+        d.send(400, "GET", "/Users?filter=x", headers=bearer)
+        d.send(200, "GET", "/Users", headers=bearer)
+        d.send(200, "POST", "/Users/.search", {}, bearer)
+        wait_until(lambda: request("GET", f"/tokens/{token['id']}").json["last_used"])
+    same(request("GET", d.root).json["last_request"], None)
+    d.send(201, "POST", "/Users", {"userName": "ann"}, bearer)
+    wait_until(lambda: request("GET", d.root).json["last_request"])
+
+
+def a_refusal_tells_whether_its_subject_has_changed(d: Directory) -> None:
+    def changed() -> list[str]:
+        return sorted(one["subject"] + one["method"] for one in _refusals(d, "bakers")
+                      if one.get("changed_since"))
+
+    ann, cy = d.user("ann"), d.user("cy")
+    for user in (ann, cy):
+        d.send(400, "PATCH", f"/Users/{user}", patch_body(("replace", "active", "?")))
+    _refuse(d, "Bob")
+    d.send(400, "POST", "/Groups", {"displayName": "bakers", "externalId": {"a": 1}})
+    _reasons(d, 4)
+    d.user("bakers")
+    same(changed(), [])
+    d.send(200, "PUT", f"/Users/{ann}", {"userName": "ann", "active": False})
+    d.send(204, "DELETE", f"/Users/{cy}")
+    d.group(d.user("bob"))
+    same(changed(), ["BobPOST", "annPATCH", "bakersPOST", "cyPATCH"])
+
+
 run(globals())
