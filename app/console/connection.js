@@ -1,19 +1,25 @@
 // What the facts about a directory's connection mean, in words for a customer's administrator.
 
+import {counted, when} from './page.js';
+
 /**
  * @typedef {{id: number, name: string, role: string, directory?: string, created: string, expires?: string,
- *   last_used: string | null, token?: string, url?: string}} Token
+ *   last_used: string | null, token?: string, url?: string, token_days?: number}} Token
  * @typedef {{time: string, count: number, method: string, path: string, status: number, scimType: string | null,
- *   detail: string, token: string, subject: string | null}} Refusal
+ *   detail: string, token: string, subject: string | null, changed_since?: boolean}} Refusal
+ * @typedef {{info: any, tokens: Token[], refusals?: Refusal[]}} Facts are those of one directory.
+ * @typedef {{kind: string, mark: string, headline: string, remark: string}} Finding `mark` is for lists, and may be empty.
  */
 
 export const DAY_MS = 86400e3;
 /** A refusal needs attention for this long, which outlasts a weekend. */
-export const RECENT_MS = 3 * DAY_MS;
+const RECENT_MS = 3 * DAY_MS;
 const SOON_MS = 14 * DAY_MS;
+/** A token's last use is exact to this. */
+const USE_MS = 300e3;
 
 /** Returns 0 for no time. @param {string | null} [time] */
-export const msOf = time => Date.parse(time ?? '') || 0;
+const msOf = time => Date.parse(time ?? '') || 0;
 /** @param {Token} token */
 const endOf = ({expires}) => msOf(expires) || Number.MAX_SAFE_INTEGER;
 /** @param {Token} token @param {number} now */
@@ -21,18 +27,86 @@ export const hasExpired = (token, now) => endOf(token) <= now;
 /** @param {Token} token @param {number} now */
 export const expiresSoon = (token, now) => endOf(token) <= now + SOON_MS;
 
+/** Returns the expiry of a token's replacement: the same lifetime, but time enough to enter it. @param {Token} token @param {number} now */
+export const renewedExpiry = ({created, expires}, now) => expires && new Date(now + Math.max(msOf(expires) - msOf(created), USE_MS));
+
+/** @param {Refusal} refusal */
+const isOAuth = ({path}) => /\/oauth\/token\/?$/.test(path);
+/** @param {Refusal} refusal */
+const isAstray = ({detail}) => /base URL/.test(detail);
+/** Returns true if the credentials were refused. @param {Refusal} refusal */
+const isLockout = refusal => refusal.status === 401 || refusal.status === 400 && isOAuth(refusal);
+/** Returns true if a change to a user or group was refused. @param {Refusal} refusal */
+const isChange = refusal => /^(P|DELETE)/.test(refusal.method) && /\/(users|groups)(\/[^.]*)?$/i.test(refusal.path) &&
+  !isAstray(refusal) && (Boolean(refusal.subject) || refusal.status === 400 || refusal.status === 413);
+
+/** Returns true if something has arrived since, and after a lockout that a valid token has. @param {Refusal} refusal @param {Facts} facts @param {number} now */
+function hasWorkedSince(refusal, {info, tokens}, now) {
+  const time = msOf(refusal.time), hasChanged = msOf(info.modified) > time;
+  return !isLockout(refusal) ? hasChanged : tokens.some(token => token.role === 'write' && !hasExpired(token, now) &&
+    msOf(token.last_used) > (hasChanged ? Math.min(time, msOf(info.modified) - USE_MS) : time));
+}
+
+/** Returns true if the refusal's cause still keeps every request out. @param {Refusal} refusal @param {Facts} facts @param {number} now */
+const blocks = (refusal, facts, now) => (isLockout(refusal) || isAstray(refusal)) && !hasWorkedSince(refusal, facts, now);
+
+/** Returns true if a refusal still needs attention. @param {Refusal} refusal @param {Facts} facts @param {number} now */
+export const isOpen = (refusal, facts, now) => blocks(refusal, facts, now) ||
+  msOf(refusal.time) > now - RECENT_MS && !(isChange(refusal) ? refusal.changed_since : hasWorkedSince(refusal, facts, now));
+
+/** @param {Refusal} refusal */
+const headlineOf = refusal => isAstray(refusal) ? 'Check the URL in your provider'
+  : /has expired/.test(refusal.detail) ? 'Your provider uses an expired token'
+    : /was revoked/.test(refusal.detail) ? 'Your provider uses a revoked token'
+      : refusal.status === 401 && isOAuth(refusal) ? 'Check the client ID in your provider' : 'Your provider cannot sign in';
+
 /**
- * Returns the token that the provider has: the one that was used last, or else the one that lasts longest.
- * @param {Token[]} tokens of one directory @returns {Token | undefined}
+ * Decides the state of a connection. Returns all that holds, the most urgent first, and never nothing. Without `refusals`,
+ * any recent one counts.
+ * @param {Facts} facts @param {number} now @returns {Finding[]}
  */
-export const tokenInUse = tokens => tokens.filter(({role}) => role === 'write')
-  .sort((a, b) => msOf(b.last_used) - msOf(a.last_used) || endOf(b) - endOf(a))[0];
+export function stateOf(facts, now) {
+  const {info, refusals} = facts, textOf = (/** @type {string | undefined} */ time) => (when(time) || null)?.textContent;
+  // The provider has the token that was used last, or else the one that lasts longest.
+  const tokens = facts.tokens.filter(({role}) => role === 'write').sort((a, b) => msOf(b.last_used) - msOf(a.last_used) || endOf(b) - endOf(a));
+  const valid = tokens.find(token => !hasExpired(token, now)), totals = `${counted(info.users, 'user')}, ${counted(info.groups, 'group')}`;
+  const open = (refusals ?? []).filter(it => it.status >= 400 && isOpen(it, facts, now)), block = open.find(it => blocks(it, facts, now));
+  const names = [...new Set(open.filter(isChange).flatMap(({subject}) => subject ? `“\u2068${subject}\u2069”` : []))];
+  /** @type {Finding[]} */
+  const found = [];
+  const add = (kind = '', mark = '', headline = '', remark = '') => found.push({kind, mark, headline, remark});
+  const isExpected = info.name !== 'default';   // `default` often has no provider, or one with a token of the file.
+
+  if (info.frozen)
+    add('warn', 'frozen', 'Paused for maintenance', 'For now, users, groups and tokens cannot be changed. Your provider is told to try again later.');
+  if (tokens.length === 0 && info.last_request)
+    add('bad', isExpected ? 'no token' : '', 'Not connected', 'This directory has no token of its own. Create one, and enter it in your provider.');
+  if (block && (valid || tokens.length === 0))
+    add('bad', 'refused recently', headlineOf(block), `${inPlainWords(block).advice} This notice ends with the next change that arrives.`);
+  if (tokens.length > 0 && hasExpired(tokens[0], now))
+    add('bad', 'token expired', 'Your token has expired', `No changes arrive. ${valid ? 'Enter a valid token' : 'Create a new token, and enter it'} in your provider.`);
+  if (!info.last_request)   // Users without a request were imported, or came before an upgrade.
+    add('waiting', !isExpected ? '' : info.users > 0 ? 'no request yet' : 'never connected', 'Waiting for your provider',
+      valid?.last_used ? 'It has used its token, but has not asked for users or groups. If its test failed, check the URL.'
+        : 'Follow the steps. This page shows by itself when the first request arrives.');
+  else if (!valid?.last_used)
+    add('waiting', '', 'Waiting for your provider', 'It has not used a valid token yet. Enter one there, and test the connection.');
+  if (refusals ? open.length > 0 : msOf(info.last_refusal) > now - RECENT_MS)
+    add('warn', 'refused recently', `Connected, but ${open.some(isChange) ? 'a change' : 'a request'} failed`, `So far: ${totals}. ` +
+      (names.length > 0 ? `Nothing has arrived since for ${names.slice(0, 3).join(', ')}${names.length > 3 ? ' and others' : ''}. ` : '') + 'The reason is below.');
+  if (valid && expiresSoon(valid, now))
+    add('warn', 'token expires soon', `Connected: ${totals}`, `Your token expires on ${textOf(valid.expires)}. Rotate it before then.`);
+  add('good', '', `Connected: ${totals}`, info.users + info.groups > 0 ? `The last change was on ${textOf(info.modified)}.`
+    : 'Your provider has used its token. Now assign people to the application. If its test failed, check the URL.');
+  return found;
+}
 
 /**
  * Says what failed, for whom, and what to do. `isTechnical` is true if the refusal's own detail tells the customer more.
  * @param {Refusal} refusal @returns {{what: string, advice: string, isTechnical?: boolean}}
  */
-export function inPlainWords({method, path, status, scimType, detail, token, subject}) {
+export function inPlainWords(refusal) {
+  const {method, path, status, scimType, detail, token, subject} = refusal;
   const kind = /\/groups(\/|$)/i.test(path) ? 'group' : 'user';
   const named = subject ? `${kind === 'group' ? 'The group ' : ''}“\u2068${subject}\u2069”` : `A ${kind}`;
   const verb = path.endsWith('.search') ? '' : {POST: 'added', PUT: 'changed', PATCH: 'changed', DELETE: 'removed'}[method];
@@ -40,17 +114,24 @@ export function inPlainWords({method, path, status, scimType, detail, token, sub
   const attribute = /`([^`]+)`/.exec(detail)?.[1] ?? /^(\w+): /.exec(detail)?.[1];
   const mapping = 'Correct the attribute mapping in your provider, and send it again.';
 
+  if (status < 300 && detail.startsWith('groups:'))
+    return {what: `${named} was not added to its groups`, advice: 'Groups that are sent with a user are ignored. Have your provider send each group with its members.'};
   if (status < 300)
     return {what: `${named} lacks some of its members`,
       advice: 'They were not sent as users first. Assign them to the application, and send the group again.'};
+  if (status === 401 && detail.startsWith('client_id'))
+    return {what: `The secret of the token “${token}” came with a wrong client ID`,
+      advice: 'Each token has its own client ID, which is listed under Tokens. Enter it in your provider.'};
   if (status === 401)
-    return {what: `The token “${token}” ${/has expired/.test(detail) ? 'has expired' : 'was not accepted'}`,
-      advice: 'Nothing that is sent with it arrives. Create a new token, and enter it in your provider.'};
+    return {what: `The token “${token}” ${/has expired|was revoked/.exec(detail)?.[0] ?? 'was not accepted'}`,
+      advice: 'Nothing that is sent with it arrives. Save a valid token in your provider, and retry what has failed.'};
+  if (isLockout(refusal))
+    return {what: `Signing in with the token “${token}” failed`, advice: 'Compare the OAuth settings in your provider with the steps.', isTechnical: true};
   if (/quota/.test(detail))
     return {what: `${failed}: there is no room for more`, advice: 'Remove users that you no longer need, or ask support for more room.'};
   if (status === 403)
     return {what: `The token “${token}” may not do this`, advice: 'Create a new token, and enter it in your provider.'};
-  if (/base URL/.test(detail))
+  if (isAstray(refusal))
     return {what: 'Your provider uses a wrong URL', advice: 'Copy the URL from the steps again, and enter it unchanged.'};
   if (status === 404)
     return {what: `${failed}: it does not exist here`, advice: 'It may have been deleted. If it should exist, have your provider send it anew.'};

@@ -3,7 +3,7 @@
 import {copyable, make} from './page.js';
 
 /**
- * @typedef {'url' | 'entraUrl' | 'tokenUrl' | 'id' | 'secret'} Value
+ * @typedef {'url' | 'entraUrl' | 'tokenUrl' | 'id' | 'secret' | 'roles'} Value
  * @typedef {object} Step
  * @property {string} text has the provider's own words between asterisks.
  * @property {Record<string, Value>} [fields] has the value for each field of the provider's form.
@@ -20,13 +20,14 @@ const OAUTH = {
 /** @type {Provider[]} */
 export const PROVIDERS = [
   {id: 'okta', name: 'Okta', steps: [
-    {text: 'Create a SAML or SWA app integration. Under *General*, edit *App Settings* and set *Provisioning* to *SCIM*.'},
+    {text: 'Create a SAML or SWA app integration. Under *General*, edit *App Settings* and set *Provisioning* to *SCIM*. ' +
+      'If that option is missing, ask Okta’s support to enable it.'},
     {text: 'Under *Provisioning*, edit the connection. Enter *userName* as the unique identifier, and this URL:',
       fields: {'SCIM connector base URL': 'url'}},
     {text: 'Choose *Push New Users*, *Push Profile Updates* and *Push Groups*.'},
     {text: 'Choose the authentication mode *HTTP Header*, and enter the token. Test the connection, and save.',
       fields: {Authorization: 'secret'}},
-    {text: 'Under *To App*, enable *Create Users*, *Update User Attributes* and *Deactivate Users*.'},
+    {text: 'Under *To App*, enable *Create Users*, *Update User Attributes* and *Deactivate Users*. Without the last, people who leave keep their access.'},
     {text: 'Assign people under *Assignments*. Then choose groups under *Push Groups*; use other groups than those that you assigned.'},
   ]},
   {id: 'entra-id', name: 'Entra ID', steps: [
@@ -34,18 +35,26 @@ export const PROVIDERS = [
     {text: 'Under *Provisioning*, choose *New configuration*, and enter these:',
       fields: {'Tenant URL': 'entraUrl', 'Secret Token': 'secret'}, instead: OAUTH},
     {text: 'Choose *Test Connection*, and then *Create*.'},
+    {text: 'Under *Attribute mapping*, for groups, map *objectId* to *externalId*, and make it the only matching attribute. ' +
+      'Otherwise groups of one name become one, and their members get each other’s rights.'},
+    {text: 'For users, keep the mapping of *active*. If you map *roles*, use this expression; otherwise a role is never removed.',
+      fields: {Expression: 'roles'}},
     {text: 'Assign people under *Users and groups*, and try one with *Provision on-demand*.'},
     {text: 'Choose *Start provisioning*. Entra ID then sends changes about every 40 minutes.'},
   ]},
   {id: 'authentik', name: 'authentik', steps: [
     {text: 'Under *Applications* > *Providers*, choose *New Provider* and the type *SCIM*.'},
     {text: 'Keep the authentication mode *Static token*, and enter these:', fields: {URL: 'url', Token: 'secret'}},
+    {text: 'Choose the groups to send under *Group filters*. Without a filter, authentik sends all groups.'},
+    {text: 'Bind the people or groups who should have access to your application. Without a binding, authentik sends all users.'},
     {text: 'Under *Applications* > *Applications*, edit your application, and add the provider to its *Backchannel providers*.'},
   ]},
   {id: 'scim', name: 'another provider', steps: [
     {text: 'In your provider, add an application that is provisioned by *SCIM 2.0*.'},
     {text: 'Enter these:', fields: {'Base URL': 'url', 'Bearer token': 'secret'}, instead: OAUTH},
     {text: 'Map *userName* to a value that each person has and nobody shares, such as the email address.'},
+    {text: 'Have groups matched by *externalId*, or give them different names. Otherwise groups of one name may share their rights.'},
+    {text: 'Have people who leave deactivated or deleted. Otherwise they keep their access.'},
     {text: 'Assign people and groups, and start provisioning.'},
   ]},
 ];
@@ -59,7 +68,7 @@ export const PROVIDERS = [
 export function stepsOf({steps}, url, token, missing) {
   const values = {
     url, entraUrl: `${url}?aadOptscim062020`, tokenUrl: url.replace(/scim\/v2$/, 'oauth/token'),
-    id: token && `${token.id}`, secret: token?.token,
+    id: token && `${token.id}`, secret: token?.token, roles: 'AssertiveAppRoleAssignmentsComplex([appRoleAssignments])',
   };
   /** @param {Step} step @returns {import('./page.js').Child[]} */
   const parts = ({text, fields = {}, instead}) => [

@@ -1,9 +1,9 @@
 // The set-up page, on which a customer's administrator connects a provider. The URL's fragment is its token.
 
 import {allowed, ask, askAll, hold, mayRetry, serverNow, sleep, useToken} from './api.js';
-import {expiresSoon, hasExpired, inPlainWords, msOf, RECENT_MS, tokenInUse} from './connection.js';
+import {hasExpired, inPlainWords, isOpen, renewedExpiry, stateOf} from './connection.js';
 import {openDialog} from './dialog.js';
-import {$, badge, button, count, counted, fill, make, say, toast, when} from './page.js';
+import {$, badge, button, count, fill, make, say, toast, when} from './page.js';
 import {PROVIDERS, stepsOf} from './providers.js';
 
 /**
@@ -22,11 +22,11 @@ let brand;
 let provider;
 /** The token that was created on this page, with its secret. @type {Token | undefined} */
 let fresh;
-let directory = '', showsAll = false, isOver = false, isWriting = false, loads = 0, creationKey = '';
+let directory = '', showsAll = false, isOver = false, isWriting = false, loads = 0;
+/** The creation whose outcome is not known yet. @type {{of: string, key: string, body: object} | undefined} */
+let creation;
 
 const vendor = () => brand ?? 'whoever sent you the link';
-/** @param {string} [time] */
-const textOfTime = time => (when(time) || null)?.textContent;
 
 /** Rebuilds an element only if its data changed, so that focus and selection survive. @param {string} id @param {unknown} data @param {() => Node[]} build */
 function update(id, data, build) {
@@ -36,39 +36,6 @@ function update(id, data, build) {
 }
 
 // --- whether it works ---
-
-/**
- * A token's last use is exact only to minutes, and a refused request is a use too. So a failure is over when a user or
- * group has changed since, or, if it was the token's, when a token was accepted since.
- * @param {Refusal} refusal
- */
-const isPast = ({time, status}) => msOf(state.info.modified) > msOf(time) || msOf(time) < serverNow() - RECENT_MS ||
-  status === 401 && state.tokens.some(token => !hasExpired(token, serverNow()) && msOf(token.last_used) >= msOf(time));
-
-/** Returns the class, the headline and the remark of the status. @returns {string[]} */
-function status() {
-  const {info, tokens, refusals} = state, now = serverNow();
-  const valid = tokens.filter(token => !hasExpired(token, now)), used = tokenInUse(valid), failure = refusals.find(it => it.status >= 400);
-  const totals = `${counted(info.users, 'user')}, ${counted(info.groups, 'group')}`;
-  if (info.frozen)
-    return ['warn', 'Paused for maintenance', 'For now, users, groups and tokens cannot be changed. Your provider is told to try again later.'];
-  if (valid.length === 0 && tokens.length > 0)
-    return ['bad', 'Your token has expired', 'No changes arrive. Create a new token, and enter it in your provider.'];
-  if (valid.length === 0 && info.last_request)
-    return ['bad', 'Not connected', 'There is no token, so no changes arrive. Create one, and enter it in your provider.'];
-  if (failure && !isPast(failure) && /base URL/.test(failure.detail))
-    return ['bad', 'Check the URL in your provider', 'When it is right, this notice ends with the next user or group that arrives.'];
-  if (failure && !isPast(failure))
-    return failure.status === 401 ? ['bad', 'Your provider uses an expired token', 'No changes arrive. Enter a valid token in your provider.']
-      : ['warn', 'Connected, but the last change failed', `So far: ${totals}. The reason is below.`];
-  if (!used?.last_used)
-    return ['waiting', 'Waiting for your provider', info.last_request ? 'It has not used a valid token yet. Enter one there, and test the connection.'
-      : 'Follow the steps. This page shows by itself when the first request arrives.'];
-  if (expiresSoon(used, now))
-    return ['warn', `Connected: ${totals}`, `Your token expires on ${textOfTime(used.expires)}. Rotate it before then.`];
-  return ['good', `Connected: ${totals}`, info.users + info.groups > 0 ? `The last change was on ${textOfTime(info.modified)}.`
-    : 'Your provider has used its token. Now assign people to the application. If its test failed, check the URL.'];
-}
 
 /** @param {Refusal} refusal */
 function failureItem(refusal) {
@@ -87,7 +54,7 @@ function showFailures() {
   }
   const all = [...merged.values()], shown = showsAll ? all : all.slice(0, FAILURES_SHOWN);
   $('failures').hidden = all.length === 0;
-  say($('failures-title'), all.every(isPast) ? 'Earlier failures' : 'Last failures');
+  say($('failures-title'), state.refusals.some(it => isOpen(it, state, serverNow())) ? 'Last failures' : 'Earlier failures');
   update('failure-list', shown, () => shown.map(failureItem));
   $('more').hidden = all.length <= FAILURES_SHOWN;
   say($('more'), showsAll ? 'Show fewer' : `Show all ${all.length}`);
@@ -108,12 +75,15 @@ async function write(path, options) {
   return answer;
 }
 
-/** @param {string} name */
-async function createToken(name) {
-  creationKey ||= crypto.getRandomValues(new Uint32Array(4)).join('-');   // It stays until the outcome is known.
-  const answer = await write('/tokens', {method: 'POST', body: {name, role: 'write', directory}, headers: {'Idempotency-Key': `"${creationKey}"`}});
+/** @param {string} name @param {Token} [old] is the token that it replaces. */
+async function createToken(name, old) {
+  const of = `${name} ${old?.id}`;
+  if (creation?.of !== of)
+    creation = {of, key: crypto.getRandomValues(new Uint32Array(4)).join('-'),
+      body: {name, role: 'write', directory, expires: old && renewedExpiry(old, serverNow())}};
+  const answer = await write('/tokens', {method: 'POST', body: creation.body, headers: {'Idempotency-Key': `"${creation.key}"`}});
   if (answer && !mayRetry(answer))
-    creationKey = '';
+    creation = undefined;
   if (!answer?.ok)
     return;
   fresh = answer.body;
@@ -150,9 +120,9 @@ function tokenItem(token) {
     button(verb, event => event.detail < 2 && action(), {class: 'small', 'aria-label': `${verb} token ${id}, ${name}`});
   return make('li', null,
     make('div', null, make('b', null, name), isExpired ? badge('expired') : id === fresh?.id && badge('new'),
-      make('small', null, 'Created ', when(created), ' · ', ...last_used ? ['last used ', when(last_used)] : ['not used yet'],
+      make('small', null, `Client ID ${id} · created `, when(created), ' · ', ...last_used ? ['last used ', when(last_used)] : ['not used yet'],
         expires && ` · ${isExpired ? 'expired' : 'expires'} `, when(expires))),
-    make('span', {class: 'actions'}, act('Rotate', () => createToken(name)), act('Revoke', () => revoke(token))));
+    make('span', {class: 'actions'}, act('Rotate', () => createToken(name, token)), act('Revoke', () => revoke(token))));
 }
 
 // --- the steps ---
@@ -197,7 +167,7 @@ function end(title) {
 }
 
 function show() {
-  const {info, tokens} = state, [kind, headline, remark] = status(), customer = info.display_name ?? info.name;
+  const {info, tokens} = state, [{kind, headline, remark}] = stateOf(state, serverNow()), customer = info.display_name ?? info.name;
   document.title = ['Connect your identity provider', customer, brand].filter(Boolean).join(' · ');
   say($('customer'), customer);
   say($('lead'), `Your provider then keeps your users and groups up to date${brand ? ` in ${brand}` : ''}. ` +

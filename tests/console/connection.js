@@ -43,11 +43,18 @@ export async function setupLink() {
   await has(status(page), 'Waiting for your provider');
   await isForCustomers(page, 'setup-fresh');
 
-  await page.getByLabel('Okta').check();
+  await send('GET', '/directories/acme/scim/v2/Users', undefined, admin);
+  for (const [name, ...texts] of [['Entra ID', 'objectId', 'AssertiveAppRoleAssignmentsComplex'], ['authentik', 'all users', 'Group filters'],
+    ['Other', 'externalId'], ['Okta', 'support']]) {
+    await page.getByLabel(name, {exact: true}).check();
+    for (const text of texts)
+      await has(page.locator('#steps'), text);
+  }
   await button(page, 'Create a token').click();
   const url = await copy(page, 'SCIM connector base URL'), token = await copy(page, 'Authorization');
   await has(page, 'not used yet');
   await isForCustomers(page, 'setup-okta');
+  assert.equal((await send('GET', '/directories/acme', undefined, admin)).last_request, null);
   await refused(404, `${url}/Users/Users`, {userName: 'bob@acme.example'}, token);
   await has(status(page), 'Check the URL in your provider');
   await has(page, 'Your provider uses a wrong URL');
@@ -58,13 +65,15 @@ export async function setupLink() {
 
   await refused(400, `${url}/Users`, {displayName: 'Ann Lee'}, token);
   await refused(400, `${url}/Users`, {userName: 'cy@acme.example', active: 'perhaps'}, token);
-  await has(status(page), 'the last change failed');
+  await has(status(page), 'a change failed');
   await has(page, /Ann Lee.” could not be added: userName is missing/);
   await has(page, /cy@acme.example.” could not be added: an attribute is mapped wrongly/);
   await has(page, 'active must be true or false');
   await isForCustomers(page, 'setup-mapping');
   await send('POST', `${url}/Users`, {userName: 'ann@acme.example', displayName: 'Ann Lee'}, token);
-  await has(status(page), 'Connected: 2 users, 1 group');
+  await has(status(page), /2 users, 1 group. Nothing has arrived since for “.cy@acme.example.”\./);
+  await send('POST', `${url}/Users`, {userName: 'cy@acme.example'}, token);
+  await has(status(page), 'Connected: 3 users, 1 group');
 
   await send('PATCH', '/directories/acme', {frozen: true}, admin);
   await refused(429, `${url}/Users`, {userName: 'eve@acme.example'}, token);
@@ -73,8 +82,8 @@ export async function setupLink() {
   await page.getByRole('button', {name: /^Rotate token \d+, okta/}).click();
   await has(page, 'Changes are paused for maintenance. Please try again later.');
   await send('PATCH', '/directories/acme', {frozen: false}, admin);
-  await send('PUT', `${url}/Groups/g1`, {displayName: 'Sales team'}, token);
-  await has(status(page), 'Connected: 2 users, 1 group');
+  await send('POST', `${url}/Users`, {userName: 'eve@acme.example'}, token);
+  await has(status(page), 'Connected: 4 users, 1 group');
 
   await page.getByRole('button', {name: /^Revoke token \d+, okta/}).click();
   await isForCustomers(page, 'dialog-setup-revoke');
@@ -95,8 +104,8 @@ export async function setupLink() {
     grant_type: 'client_credentials', client_id: await copy(page, 'Client ID'), client_secret: await copy(page, 'Client secret')});
   const {access_token} = await (await fetch(await copy(page, 'Token endpoint'), {method: 'POST', body})).json();
   assert.equal(await copy(page, 'Tenant URL'), `${url}?aadOptscim062020`);
-  await send('GET', `${url}/Users`, undefined, access_token);
-  await has(status(page), 'Connected: 2 users, 1 group');
+  await send('POST', `${url}/Users`, {userName: 'dee'}, access_token);
+  await has(status(page), 'Connected: 5 users, 1 group');
   await isForCustomers(page, 'setup-entra');
 
   await page.route('**/refusals', route => route.abort());
@@ -115,6 +124,59 @@ export async function setupLink() {
     await titled(await openLink(`${at}/setup/#${secret}`), 'This link does not work');
   const logs = shell('find $D -name "*.log" -exec cat {} +');
   assert.ok(logs.includes('"path":"/brand"') && ![made.token, short.token, token, old].some(secret => logs.includes(secret)));
+}
+
+const grant = (client_id, client_secret) => fetch(`${at}/directories/acme/oauth/token`, {
+  method: 'POST', body: new URLSearchParams({grant_type: 'client_credentials', client_id, client_secret})});
+
+// Restarts the cluster, with the node's clock so many hours behind.
+const restart = hours => shell(`"$ROOT/deploy/local" down --dir $D; mkdir -p $D/bin && cd $D/bin &&
+  ln -sf "$ROLLCALL_BIN"/rollcall{-app,-sender,ctl} . &&
+  printf '#!/bin/bash\\nASAN_OPTIONS+=:verify_asan_link_order=0 LD_PRELOAD=%q FAKETIME=-${hours}h FAKETIME_DONT_FAKE_MONOTONIC=1 exec %q "$@"' \
+    /usr/lib/*/faketime/libfaketimeMT.so.1 "$ROLLCALL_BIN/rollcall-node" >rollcall-node && chmod +x rollcall-node &&
+  ${hours ? 'ROLLCALL_BIN=$D/bin' : ''} "$ROOT/deploy/local" up --nodes 1 --dir $D --port $P`);
+
+export async function credentials() {
+  const url = `${at}/directories/acme/scim/v2`, accessBy = async (...client) => (await (await grant(...client)).json()).access_token;
+  restart(2);
+  await send('POST', '/directories', {name: 'acme'});
+  const old = await send('POST', '/tokens', {name: 'entra-id', role: 'write', directory: 'acme', expires: inSeconds(100 * 86400)});
+  const ended = await accessBy(old.id, old.token);
+  restart(0);
+  const support = await open({hash: 'directories/acme'});
+  await button(support, 'Create set-up link').click();
+  await support.getByLabel('Its tokens last').selectOption('A year');
+  await button(support, 'Create the link').click();
+  const page = await openLink(await copy(support, 'the link'));
+  assert.ok((await get('/tokens')).some(token => token.token_days === 366));
+  await refused(401, `${url}/Users`, {userName: 'ann'}, ended);
+  await send('POST', `${url}/Users`, {userName: 'ann'}, await accessBy(old.id, old.token));
+  await has(status(page), 'Connected: 1 user');
+  assert.ok(await page.locator('#failures').isHidden());
+
+  await page.getByRole('button', {name: /^Rotate token/}).click();
+  const secret = await copy(page, 'Secret Token'), fresh = (await get('/tokens')).findLast(({name}) => name === old.name);
+  assert.equal(Math.round((Date.parse(fresh.expires) - Date.now()) / 86400e3), 100);
+  assert.equal((await grant(old.id, secret)).status, 401);
+  await has(status(page), 'Check the client ID');
+  await has(page, 'The secret of the token “entra-id” came with a wrong client ID');
+  await has(page, new RegExp(`Client ID ${fresh.id} .* not used yet`));
+  await isForCustomers(page, 'setup-client-id');
+  const access = await accessBy(fresh.id, secret);
+  await send('GET', `${url}/Users`, undefined, access);
+  await has(status(page), 'Connected: 1 user');
+
+  await send('DELETE', `/tokens/${old.id}`);
+  await assert.rejects(send('DELETE', `${url}/Users/1`, undefined, old.token), /revoked/);
+  await has(status(page), 'Your provider uses a revoked token');
+  await has(page, 'The token “entra-id” was revoked');
+  await has(support.locator('dl'), 'Your provider uses a revoked token');
+  await send('POST', `${url}/Users`, {userName: 'bob'}, access);
+  await has(status(page), /Nothing has arrived since for “.ann.”/);
+  await isForCustomers(page, 'setup-revoked');
+  await send('DELETE', `${url}/Users/1`, undefined, access);
+  await has(status(page), 'Connected: 1 user');
+  assert.equal((await get('/directories/acme/refusals')).length, 2);
 }
 
 export async function annIsMissing() {

@@ -88,7 +88,7 @@ export async function webhooks() {
   await has(dialog(other), 'This event no longer holds up delivery.');
   await other.close();
 
-  await button(card, 'Pause').click();
+  await button(page, 'Pause').click();
   await button(page, 'Pause delivery').click();
   await has(card, 'An administrator paused it.');
   await addUser('cy');

@@ -1,13 +1,14 @@
 // The pages Directories, and one directory, where a provider is connected.
 
-import {ask, askAll, base, explain} from '../api.js';
+import {ask, askAll, base, explain, serverNow} from '../api.js';
+import {stateOf} from '../connection.js';
 import {labelled, writeDialog} from '../dialog.js';
 import {keepLoaded} from '../feed.js';
 import {eventList} from '../events/history.js';
 import {failure, hasWords, list} from '../list.js';
 import {badge, button, copyable, count, counted, facts, fill, heading, href, link, make, say, size, toast, when} from '../page.js';
 import {PROVIDERS, stepsOf} from '../providers.js';
-import {attention, refusalList} from './refusals.js';
+import {refusalList} from './refusals.js';
 import {hasScim, isAdmin} from '../session.js';
 import {askWebhooks, heldUp, heldUpNotes, stuckEvents} from '../events/stuck.js';
 import {SHOWN_ONCE, tokenList} from './tokens.js';
@@ -144,7 +145,9 @@ async function findDirectories(text, skip, limit) {
   const bound = new Map();
   for (const token of tokens.body)
     bound.set(token.directory, [...bound.get(token.directory) ?? [], token]);
-  const items = /** @type {any[]} */ (answer.body).map(info => ({...info, reasons: attention(info, bound.get(info.name) ?? [], held.has(info.name))}))
+  const reasonsOf = (/** @type {any} */ info) => [...held.has(info.name) ? ['events held up'] : [],
+    ...stateOf({info, tokens: bound.get(info.name) ?? []}, serverNow()).flatMap(({mark}) => mark || [])];
+  const items = /** @type {any[]} */ (answer.body).map(info => ({...info, reasons: reasonsOf(info)}))
     .filter(info => hasWords([info.name, info.display_name, info.customer_id, ...info.reasons].join(' '), text))
     .sort((a, b) => Math.sign(b.reasons.length) - Math.sign(a.reasons.length));
   return {answer, items: items.slice(skip, skip + limit), total: items.length};
@@ -181,6 +184,13 @@ const connection = (url, token) => [
   ...PROVIDERS.map(provider => make('details', null, make('summary', null, `Steps for ${provider.name}`),
     stepsOf(provider, url, token, () => make('p', {class: 'quiet'}, 'From a token with the role write.')))),
 ];
+
+/** Returns the headline of the directory's set-up page, or nothing if that cannot be read. @param {any} info */
+async function askHeadline(info) {
+  const [tokens, refusals] = await Promise.all([askAll('/tokens'), ask(`/directories/${info.name}/refusals`)]);
+  const isOwn = (/** @type {Token} */ {directory}) => directory === info.name;
+  return tokens.ok && refusals.ok && stateOf({info, tokens: tokens.body.filter(isOwn), refusals: refusals.body}, serverNow())[0].headline;
+}
 
 /** @param {View} view */
 export function directoryPage(view) {
@@ -228,7 +238,7 @@ export function directoryPage(view) {
     say(freeze, info.frozen ? 'Thaw' : 'Freeze');
     say(users, counted(info.users, 'user'));
     say(groups, counted(info.groups, 'group'));
-    fill(used, facts([['Name', info.display_name && directory], ['Customer id', info.customer_id],
+    fill(used, facts([['Name', info.display_name && directory], ['Customer id', info.customer_id], ['Set-up page', await askHeadline(info)],
       ['Last request', when(info.last_request) || 'never'], ['Last refusal', when(info.last_refusal)],
       ['Size', size(info.bytes) + (info.quota_bytes ? ` of ${size(info.quota_bytes)}` : '')],
       ['History', `${size(info.history_bytes)}, kept for ${counted(info.history_days, 'day')}`]]));

@@ -1,25 +1,9 @@
-// The failed requests of a directory's provider, and the signs that a directory needs attention.
+// The failed requests of a directory's provider.
 
-import {ask, pathOf, serverNow} from '../api.js';
-import {expiresSoon, hasExpired, inPlainWords, msOf, RECENT_MS, tokenInUse} from '../connection.js';
+import {ask, pathOf} from '../api.js';
+import {inPlainWords} from '../connection.js';
 import {hasWords, list} from '../list.js';
 import {count, href, link, make, when} from '../page.js';
-
-/**
- * Returns the reasons why a directory needs attention.
- * @param {any} info @param {import('../connection.js').Token[]} tokens of this directory @param {boolean} isHeldUp
- */
-export function attention({name, users, frozen, last_request, last_refusal}, tokens, isHeldUp) {
-  const now = serverNow(), token = tokenInUse(tokens);
-  return [
-    frozen && 'frozen',
-    isHeldUp && 'events held up',
-    // Users without a request were imported, or came before an upgrade. `default` often has no provider.
-    !last_request && name !== 'default' && (users > 0 ? 'no request yet' : 'never connected'),
-    msOf(last_refusal) > now - RECENT_MS && 'refused recently',
-    token && expiresSoon(token, now) && (hasExpired(token, now) ? 'token expired' : 'token expires soon'),
-  ].flatMap(reason => reason || []);
-}
 
 /** @param {string} directory @param {import('../connection.js').Refusal} refusal */
 function refusalCell(directory, refusal) {

@@ -1,7 +1,7 @@
 // The page Tokens: creating, rotating and revoking replicated tokens.
 
 import {OWN_TOKEN, serverNow} from '../api.js';
-import {DAY_MS, expiresSoon, hasExpired} from '../connection.js';
+import {DAY_MS, expiresSoon, hasExpired, renewedExpiry} from '../connection.js';
 import {labelled, openDialog, writeDialog} from '../dialog.js';
 import {findInAll, list} from '../list.js';
 import {badge, button, copyable, fill, heading, make, toast, when} from '../page.js';
@@ -35,8 +35,8 @@ function showSecret({name, token = '', url}, reload, old) {
 
 /** Creates a second token with the same rights and lifetime. @param {Token} old @param {() => void} reload */
 function rotate(old, reload) {
-  const {name, role, directory, created, expires} = old;
-  const body = {name, role, directory, expires: expires && new Date(Date.now() + Date.parse(expires) - Date.parse(created))};
+  const {name, role, directory, token_days} = old;
+  const body = {name, role, directory, token_days, expires: renewedExpiry(old, serverNow())};
   writeDialog({
     title: [`Rotate token ${old.id}, ${name}?`], action: 'Create the new token',
     content: [make('p', null, 'This creates a second token with the same rights. Both work until you revoke the old one.')],
@@ -51,13 +51,15 @@ const select = (...options) => make('select', null, ...options.map(([value, text
 /** @param {string} directory @param {() => void} reload */
 function createLink(directory, reload) {
   const days = select(['1', 'In a day'], ['7', 'In 7 days'], ['30', 'In 30 days']), now = serverNow();
+  const life = select(['', 'For ever'], ['90', '90 days'], ['366', 'A year'], ['731', 'Two years']);
   days.value = '7';
   writeDialog({
     title: ['Create a set-up link'], action: 'Create the link',
     content: [make('p', null, 'With it, the customer’s administrator connects a provider and sees why requests fail. ' +
-      'Whoever has it can create and revoke this directory’s write tokens.'), labelled('Expires', days)],
+      'Whoever has it can create and revoke this directory’s write tokens.'),
+    make('div', {class: 'fields'}, labelled('Expires', days), labelled('Its tokens last', life))],
     call: () => ({path: '/tokens', method: 'POST', body: {
-      name: 'setup-link', role: 'setup', directory, expires: new Date(now + Number(days.value) * DAY_MS)}}),
+      name: 'setup-link', role: 'setup', directory, token_days: Number(life.value) || undefined, expires: new Date(now + Number(days.value) * DAY_MS)}}),
     done: answer => showSecret(answer.body, reload),
   });
 }

@@ -131,6 +131,13 @@ Test(console, leads_a_customer_from_a_link_to_a_connection_and_explains_failures
     tell(&stack, "setupLink");
 }
 
+Test(console, explains_wrong_credentials_but_not_the_end_of_an_access_token, .timeout = 300)
+{
+    struct stack stack = prepare(1);
+
+    tell(&stack, "credentials");
+}
+
 Test(console, shows_who_needs_attention_and_why_ann_is_missing, .timeout = 300)
 {
     tell_of(1, "annIsMissing");
