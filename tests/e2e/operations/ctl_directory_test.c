@@ -33,6 +33,13 @@ Test(ctl_directory, has_texts_and_a_link, .timeout = 120)
     operator_does(&stack, 0, "days=2",
                   "end=$(" CTL "directory list" AT_NODE "| sed -n 's/.*role=setup.*_ms=//p') && "
                   "echo days=$(((end / 1000 - $(date +%s) + 43200) / 86400))");
+    operator_does(&stack, 0, "\"token_days\":731",
+                  CTL "directory link acme --token-days 731" AT_NODE
+                      "&& curl -s localhost:$P/tokens");
+    operator_does(&stack, 0, NULL,
+                  "mkdir $D/far && ln -s $N/raft.sock $D/far && for at in 0.0.0.0 '[::]'; do "
+                  "ROLLCALL_HTTP=$at:81 " CTL "directory link acme --socket $D/far/raft.sock | "
+                                              "grep ^http://localhost:81/setup/ || exit; done");
     stack_stop(&stack);
 }
 
