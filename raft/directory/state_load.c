@@ -186,6 +186,13 @@ static bool add_refusal(struct state *state, const struct refusal_row *row)
     return refusal_fits(&refusal) && add_sequence(state, row->directory, 0, 0);
 }
 
+static bool add_token(struct state *state, const struct row *row)
+{
+    state->load.tokens = larger(state->load.tokens, row->token.id);
+    return valid_id(row->token.id) && has_valid_fields(ADMIN_TOKEN, row) &&
+           valid_token(row->token.name, row->token.role, row->token.directory);
+}
+
 static bool add_revoked(struct state *state, const struct revoked_row *row)
 {
     return row->hash.len == TOKEN_HASH_BYTES && valid_token(row->name, TOKEN_READ, row->bound) &&
@@ -256,9 +263,7 @@ static bool add(struct state *state, const struct row *row)
     case TABLE_REMOVALS:
         return add_removal(state, &row->removal);
     case TABLE_TOKENS:
-        state->load.tokens = larger(state->load.tokens, row->token.id);
-        return valid_id(row->token.id) && has_valid_fields(ADMIN_TOKEN, row) &&
-               valid_token(row->token.name, row->token.role, row->token.directory);
+        return add_token(state, row);
     case TABLE_SECRETS:
         state->load.tokens = larger(state->load.tokens, row->secret.token);
         return row->secret.hash.len == TOKEN_HASH_BYTES;

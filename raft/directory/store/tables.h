@@ -223,8 +223,8 @@
 /*
  * An endpoint (language/webhook.h). It gets the events of the entries after `since`. `id_base` is
  * that of the counters when it was created or resumed. `tests` counts the test events asked for.
- * When its directory is deleted, `owner_ms` keeps that one's time of creation, and `owner_id` a hash
- * of its customer_id. `succeeded` is the entry that gave the name to another customer, or 0.
+ * When its directory is deleted, `owner_ms` keeps that one's time of creation, and `owner_id` a
+ * hash of its customer_id. `succeeded` is the entry that gave the name to another customer, or 0.
  */
 #define TABLE_WEBHOOKS_FIELDS(K, V) \
     K(number, id) V(number, version) V(number, created_ms) V(text, url) V(number, types) \
