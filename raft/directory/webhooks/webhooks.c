@@ -112,7 +112,7 @@ struct users_answer webhooks_prepare(struct applying *entry, struct admin_change
     if (change->verb == ADMIN_CREATE || admin_has(wanted, ADMIN_WEBHOOK_paused)) {
         endpoint->paused = wanted->webhook.paused != 0 ? WEBHOOK_BY_REQUEST : WEBHOOK_RUNS;
         endpoint->id_base = view->counters.id_base;
-        if (endpoint->paused == WEBHOOK_RUNS && change->before != NULL &&
+        if (endpoint->paused == WEBHOOK_RUNS && change->verb == ADMIN_CHANGE &&
             change->before->webhook.paused == WEBHOOK_BY_SUCCESSOR)
             endpoint->succeeded = 0; /* To end another pause hands nothing over. */
     }
