@@ -83,7 +83,7 @@ CTL  := $(filter-out raft/ctl/main.c,$(call src,raft/ctl)) app/options.c app/htt
         app/sender/authorities.c app/sender/networks.c app/sender/sender_options.c
 APP  := $(filter-out app/main.c app/sender/%,$(call src,app))
 # The parts of the sender that need neither a node nor libcurl, and all of it.
-SENDER_PURE := $(addprefix app/sender/,networks.c schedule.c sender_options.c)
+SENDER_PURE := $(addprefix app/sender/,networks.c schedule.c sender_options.c sync_json.c)
 SENDER := $(call src,app/sender app/node) app/api/feeds/event_json.c app/options.c app/scim/attributes.c app/scim/render.c \
           $(addprefix app/http/,digest.c public_url.c timestamp.c)
 OURS := $(PURE) $(call src,$(addprefix raft/,sys wal snapshots replica node ctl) app)
@@ -94,7 +94,7 @@ E2E_TESTS  := $(call src,tests/e2e)
 SIM        := $(call src,tests/sim) tests/wal/fake_disk.c tests/snapshots/fake_store.c tests/snapshots/fake_db.c \
               $(call src,tests/directory/model) tests/wal/newer.c raft/node/backup.c raft/sys/frames.c \
               $(filter-out %_socket.c,$(call src,raft/node/workers)) \
-              $(filter-out app/node/% app/sender/% app/options.c,$(SENDER)) $(addprefix app/sender/,attempt.c schedule.c sender.c)
+              $(filter-out app/node/% app/sender/% app/options.c,$(SENDER)) $(addprefix app/sender/,attempt.c schedule.c sender.c sync_json.c)
 CRASH      := $(call src,tests/crash) tests/wal/fake_disk.c
 FUZZERS    := $(patsubst tests/fuzz/%_fuzz.c,%,$(wildcard tests/fuzz/*_fuzz.c))
 C_FILES     = $(shell find app raft tests -name '*.[ch]')

@@ -75,6 +75,7 @@ static const struct endpoint resources[] = {
      webhooks_patch, webhooks_delete},
     {"/webhooks/{id}/seek", FOR_MANAGERS, "POST", "", NULL, webhooks_seek, NULL, NULL, NULL},
     {"/webhooks/{id}/test", FOR_MANAGERS, "POST", "", NULL, webhooks_test, NULL, NULL, NULL},
+    {"/webhooks/{id}/sync", FOR_MANAGERS, "POST", "", NULL, webhooks_sync, NULL, NULL, NULL},
     {"/webhooks/{id}/rotate", FOR_MANAGERS, "POST", "", NULL, webhooks_rotate, NULL, NULL, NULL},
     {"/whoami", FOR_ROLES, "GET,HEAD", "", whoami_get, NULL, NULL, NULL, NULL},
     {"/brand", FOR_ALL, "GET,HEAD", "", brand_get, NULL, NULL, NULL, NULL},

@@ -3,7 +3,9 @@
 #include "app/api/feeds/event_json.h"
 #include "app/http/digest.h"
 #include "app/http/timestamp.h"
+#include "app/sender/sync_json.h"
 #include "raft/base/json.h"
+#include "raft/base/siphash.h"
 #include "raft/base/loan.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"
@@ -29,6 +31,11 @@ struct attempt {
     struct event first; /* Only its numbers are valid. */
     uint8_t *body;
     size_t len;
+    struct {
+        uint32_t count;    /* of its items; 0 if there is no such message */
+        size_t offset;     /* It follows the events in `body`. */
+        struct event last; /* Only its numbers are valid. */
+    } sync;
     size_t headers_len;
     uint8_t headers[WEBHOOK_HEADERS_BYTES_MAX]; /* that were sent; the endpoint's may change */
 };
@@ -77,6 +84,8 @@ static struct bytes mask(struct bytes text, struct bytes headers, uint8_t *buffe
     return writer_bytes(&copy);
 }
 
+static void post_next(struct attempt *a, bool is_sync);
+
 /* The log has neither the URL nor the answer, which may hold secrets or a user's attributes. */
 static void on_posted(struct post *post)
 {
@@ -84,6 +93,15 @@ static void on_posted(struct post *post)
     struct attempt_outcome *outcome = &a->outcome;
     bool is_delivered = post->status / 100 == 2;
     uint8_t masked[WEBHOOK_ANSWER_BYTES_MAX];
+    if (is_delivered && a->sync.count > 0 && outcome->sync_type == 0) {
+        post_next(a, true);
+        return;
+    }
+    if (is_delivered && a->sync.count > 0) {
+        outcome->scan.stage = a->sync.last.step.kind;
+        outcome->scan.first = a->sync.last.step.first;
+        outcome->scan.second = a->sync.last.step.second;
+    }
     outcome->status = post->status;
     outcome->text = mask(post->text, bytes_of(a->headers, a->headers_len), masked);
     outcome->retry_after_ms = post->retry_after_ms;
@@ -122,14 +140,13 @@ static void put_signature(struct writer *out, struct bytes secret, struct bytes 
     digest_put_base64(out, digest);
 }
 
-static bool post_signed(struct attempt *a)
+static bool post_signed(struct attempt *a, struct bytes body)
 {
     const struct webhook_endpoint *settings = &a->receiver->settings;
     char url[WEBHOOK_URL_BYTES_MAX + 1], id[96], timestamp[48], signature[128] = "";
     uint8_t signed_bytes[96];
     struct writer head = writer_of(signed_bytes, sizeof(signed_bytes));
     struct writer signatures = writer_of(signature, sizeof(signature) - 1);
-    struct bytes body = bytes_of(a->body, a->len);
     uint64_t now_ms = clock_wall_ms();
     put_id(&head, a);
     snprintf(id, sizeof(id), "webhook-id: %.*s", (int)writer_len(&head), signed_bytes);
@@ -152,6 +169,25 @@ static bool post_signed(struct attempt *a)
     for (size_t i = 0; i < WEBHOOK_HEADERS_MAX; i++)
         headers[3 + i] = strtok_r(i == 0 ? lines : NULL, "\n", &rest);
     return post_begin(&a->post, url, headers, body);
+}
+
+/* Posts the events, or the message of a sync. That has the same id only in a repeat. */
+static void post_next(struct attempt *a, bool is_sync)
+{
+    struct attempt_outcome *outcome = &a->outcome;
+    struct bytes body = bytes_of(a->body, a->sync.count > 0 && !is_sync ? a->sync.offset : a->len);
+    if (is_sync) {
+        body = bytes_from(body, a->sync.offset);
+        a->is_batch = false;
+        a->first.nonce = siphash((struct siphash_key){0}, body);
+        a->first.sequence = outcome->scan.begun;
+        outcome->sync_type = (uint8_t)a->sync.last.type;
+        outcome->count = a->sync.count;
+        outcome->before = outcome->after;
+        outcome->sequence = outcome->through = outcome->after + 1;
+    }
+    if (!post_signed(a, body))
+        finish(a, ATTEMPT_UNREAD, false);
 }
 
 /* --- reading ---------------------------------------------------------------------------------- */
@@ -184,10 +220,34 @@ static void begin_body(struct attempt *a, const struct event *first)
 static bool belongs(const struct attempt *a, const struct event *event)
 {
     struct bytes bound = a->receiver->settings.directory;
+    if (event->type == SYNC_DIRECTORIES)
+        return strcmp(a->lane->name, SYNC_NAMES_LANE) == 0;
     if (event->type == EVENT_WEBHOOK_TEST)
         return strcmp(a->lane->name, WEBHOOK_TEST_LANE) == 0;
     return bytes_equal(event->directory, bytes_of_text(a->lane->name)) &&
            (bound.len == 0 || bytes_equal(event->directory, bound));
+}
+
+static void end_events(struct attempt *a)
+{
+    if (a->is_batch && a->outcome.count > 0)
+        append(a, bytes_of_text(BATCH_END));
+}
+
+static bool add_sync(struct attempt *a, struct reader items)
+{
+    static uint8_t text[SYNC_JSON_BYTES_MAX];
+    LENT struct writer out = writer_of(text, sizeof(text));
+    a->sync.count = sync_json_put(&out, items, a->lane->limit, &a->sync.last);
+    end_events(a);
+    a->sync.offset = a->len;
+    append(a, writer_bytes(&out));
+    return a->sync.count > 0 && belongs(a, &a->sync.last);
+}
+
+static bool is_sync_next(struct reader in)
+{
+    return sync_type_name(get_event(&in).type) != NULL;
 }
 
 /* Adds the events of a chunk to the body, as many as fit. Returns false if one cannot be read, or
@@ -199,7 +259,8 @@ static bool add_events(struct attempt *a, const struct call_changes *changes)
     if (changes->step.second != 0 &&
         changes->step.second != webhook_lane_mark(bytes_of_text(a->lane->name)))
         return false;
-    for (struct reader in = reader_of(changes->changes); reader_left(&in) > 0; a->outcome.count++) {
+    struct reader in = reader_of(changes->changes);
+    for (; reader_left(&in) > 0 && !is_sync_next(in); a->outcome.count++) {
         LENT struct writer out = writer_of(text, sizeof(text));
         put_text(&out, a->outcome.count > 0 ? "," : "");
         struct event event = event_json_put(&out, &in);
@@ -217,7 +278,7 @@ static bool add_events(struct attempt *a, const struct call_changes *changes)
     a->outcome.after = changes->step.first;
     a->outcome.more = changes->last == 0;
     a->is_full = a->outcome.count == a->limit || a->all->bytes > ATTEMPTS_BYTES_MAX;
-    return true;
+    return reader_left(&in) == 0 || add_sync(a, in);
 }
 
 /* The attempt ends first, because the loss of the connection may end its receiver. */
@@ -244,16 +305,15 @@ static void on_events(struct node_call *call, const struct node_answer *answer)
         return;
     }
     a->outcome.basis = answer->changes->index;
-    if (a->outcome.count == 0) {
+    a->outcome.scan = answer->changes->scan;
+    if (a->sync.count > 0) {
+        post_next(a, a->outcome.count == 0);
+    } else if (a->outcome.count == 0) {
         finish(a, ATTEMPT_EMPTY, false);
-        return;
+    } else if (!a->outcome.more || a->is_full || !ask(a)) {
+        end_events(a);
+        post_next(a, false);
     }
-    if (a->outcome.more && !a->is_full && ask(a))
-        return;
-    if (a->is_batch)
-        append(a, bytes_of_text(BATCH_END));
-    if (!post_signed(a))
-        finish(a, ATTEMPT_UNREAD, false);
 }
 
 /* Every chunk has the revision of the first, so none follows a seek or a change of the endpoint. */
@@ -261,6 +321,10 @@ static bool ask(struct attempt *a)
 {
     const struct attempt_outcome *at = &a->outcome;
     struct call_follow *follow = &a->call.ask.follow;
+    follow->scan = at->scan;
+    follow->consistency = at->scan.stage == SYNC_SCANNED && a->receiver->settings.sync != 0
+                              ? CALL_LINEARIZABLE
+                              : CALL_STALE;
     follow->begin = at->basis;
     follow->step = (struct feed_step){at->basis != 0 ? FEED_EVENT : 0, at->after, 0};
     follow->limit = a->limit - at->count;
@@ -273,17 +337,19 @@ bool attempt_begin(struct attempts *all, struct receiver *receiver, struct lane 
     struct attempt *a = malloc(sizeof(*a));
     if (a == NULL)
         abort();
-    *a = (struct attempt){
-        .all = all,
-        .receiver = receiver,
-        .lane = lane,
-        .call = {.elsewhere = true, .patient = true, .on_answer = on_events},
-        .outcome = {.result = ATTEMPT_UNREAD, .basis = lane->basis, .after = lane->position},
-        .limit = lane->limit < settings->batch ? lane->limit : (uint32_t)settings->batch,
-        .is_batch = settings->batch > 1};
+    *a = (struct attempt){.all = all,
+                          .receiver = receiver,
+                          .lane = lane,
+                          .call = {.elsewhere = true, .patient = true, .on_answer = on_events},
+                          .outcome = {.result = ATTEMPT_UNREAD,
+                                      .basis = lane->basis,
+                                      .after = lane->position,
+                                      .scan = lane->scan},
+                          .limit = lane->limit < settings->batch ? lane->limit
+                                                                 : (uint32_t)settings->batch,
+                          .is_batch = settings->batch > 1};
     a->call.ask = (struct call){.kind = CALL_FOLLOW,
-                                .follow = {.consistency = CALL_STALE,
-                                           .scim = true,
+                                .follow = {.scim = true,
                                            .scope = {.directory = bytes_of_text(lane->name)},
                                            .events = {.order = EVENTS_ASCENDING,
                                                       .revision = receiver->revision,

@@ -2,6 +2,9 @@
  * An attempt: it reads a lane's next events from the node, signs them, and posts them. Nothing is
  * kept between attempts, so the sender's memory does not depend on the backlog, and a repeat shows
  * an erased user as erased.
+ *
+ * A message of a sync is read with the lane's last event, and posted after those events in a
+ * request of its own. So a sync goes on although there are always new events.
  */
 #ifndef ROLLCALL_APP_SENDER_ATTEMPT_H
 #define ROLLCALL_APP_SENDER_ATTEMPT_H

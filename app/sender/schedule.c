@@ -109,6 +109,10 @@ void schedule_wake(struct schedule *s, struct bytes name)
 {
     struct lane *lane = find_or_add(s, name);
     lane->is_woken = true;
+    if (lane->state == LANE_RESTS && lane->rests_for_sync) {
+        TAILQ_REMOVE(&s->resting, lane, queue);
+        lane->state = LANE_IDLE;
+    }
     if (lane->state == LANE_IDLE)
         make_ready(s, lane);
 }
@@ -236,7 +240,7 @@ struct lane *schedule_next(struct schedule *s, uint64_t now_ms)
     TAILQ_REMOVE(&s->ready[health], lane, queue);
     lane->state = LANE_BUSY;
     lane->begun_ms = now_ms;
-    lane->is_woken = false;
+    lane->is_woken = lane->rests_for_sync = false;
     lane->is_probe = s->probes > 0 && !is_test(lane);
     if (lane->is_probe)
         s->probe_ms = now_ms + pause_ms(s->probes, SCHEDULE_PROBE_MAX_MS, 0);
@@ -307,6 +311,7 @@ static void note_failure(struct lane *lane, const struct attempt_outcome *outcom
     keep_failure(lane,
                  (struct webhook_failure){.sequence = outcome->sequence,
                                           .through = outcome->through,
+                                          .type = outcome->sync_type,
                                           .status = outcome->status,
                                           .text = outcome->text,
                                           .since_ms = is_same ? lane->failure.since_ms : wall_ms});
@@ -336,7 +341,8 @@ static void fail(struct schedule *s, struct lane *lane, const struct attempt_out
         lane->is_doubtful = is_unanswered(outcome) && !lane->was_excused &&
                             (s->answered_ms == 0 || s->answered_ms + SCHEDULE_STALL_MS < now.ms);
         halve(lane, outcome->count);
-        if (outcome->count <= 1)
+        lane->rests_for_sync = outcome->sync_type != 0 && outcome->retry_after_ms == 0;
+        if (outcome->count <= 1 && !(lane->rests_for_sync && lane->is_woken))
             ms = pause_ms(++lane->failures, SCHEDULE_PAUSE_MAX_MS, random);
         ms = most(ms, least(outcome->retry_after_ms, SCHEDULE_RETRY_AFTER_MS));
     }
@@ -383,6 +389,7 @@ void schedule_finish(struct schedule *s, struct lane *lane, const struct attempt
         return;
     }
     lane->basis = outcome->basis;
+    lane->scan = outcome->scan;
     if (is_sent || !is_test(lane))
         mark_unsaved(s, lane);
     if (is_sent && outcome->result != ATTEMPT_DELIVERED && !is_test(lane)) {
@@ -407,8 +414,9 @@ bool schedule_save(struct schedule *s, uint64_t format, struct writer *out)
         struct webhook_failure failure = lane->failure;
         if (format < WEBHOOK_FORMAT_LANES)
             failure.through = 0;
-        put_webhook_report(out, (struct webhook_report){s->id, bytes_of_text(lane->name),
-                                                        lane->basis, lane->position, failure});
+        put_webhook_report(out,
+                           (struct webhook_report){s->id, bytes_of_text(lane->name), lane->basis,
+                                                   lane->position, failure, lane->scan});
         lane->is_saving = true;
     }
     return true;

@@ -58,8 +58,9 @@ struct lane {
     TAILQ_ENTRY(lane) queue, unsaved;
     enum lane_state state;
     enum lane_health health;
-    bool is_woken;                 /* Events may have come since its attempt began. */
-    bool is_probe;                 /* Its attempt began while the endpoint was down. */
+    bool is_woken;       /* Events may have come since its attempt began. */
+    bool rests_for_sync; /* Only a message of a sync has failed, so an event ends its pause. */
+    bool is_probe;       /* Its attempt began while the endpoint was down. */
     bool is_doubtful, was_excused; /* before and after the answer of rule 4 */
     bool is_unsaved;               /* It is in `unsaved`. */
     bool is_saving;                /* It is unchanged since schedule_save wrote it. */
@@ -69,6 +70,7 @@ struct lane {
     uint64_t begun_ms, due_ms;
     uint64_t listed;          /* the index of the last list that had its failure */
     uint64_t position, basis; /* see struct webhook_report; `basis` is 0 until the first attempt */
+    struct sync_scan scan;
     struct webhook_failure failure; /* Its text borrows from `text`. */
     uint8_t text[WEBHOOK_ANSWER_BYTES_MAX];
 };
@@ -111,7 +113,9 @@ struct attempt_outcome {
     uint32_t status;            /* 0: there was no answer */
     struct bytes text;          /* UTF-8 of at most WEBHOOK_ANSWER_BYTES_MAX */
     uint64_t retry_after_ms;
-    bool is_outdated; /* The endpoint has changed since the read. */
+    struct sync_scan scan; /* as far as the receiver has taken it */
+    uint8_t sync_type;     /* Unless it is 0, the last request was a message of a sync. */
+    bool is_outdated;      /* The endpoint has changed since the read. */
 };
 
 /* A time by both clocks. Pauses follow the first, and reports show the second. */

@@ -126,10 +126,16 @@ static bool save(struct sender *s)
 /* --- new events ------------------------------------------------------------------------------- */
 
 static void follow(struct sender *s, uint64_t after);
+static void on_status(struct node_call *call, const struct node_answer *answer);
 
 static void on_heads(struct node_call *call, const struct node_answer *answer)
 {
     struct sender *s = CONTAINER_OF(call, struct sender, heads);
+    /* If the connection has broken, the node may have another sender by now. */
+    if (answer->kind != NODE_CHANGES && !node_client_connected(s->host.node)) {
+        on_status(&s->status, NULL);
+        return;
+    }
     if (answer->kind != NODE_CHANGES || answer->changes->result != CALL_FEED_GOOD) {
         list_receivers(s);
         return;

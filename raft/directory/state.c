@@ -51,6 +51,8 @@ void state_skip(struct state *state, uint64_t index, uint32_t format)
         view->counters.fence_6 = 1;
         webhooks_heal(view);
     }
+    if (view->counters.fence_6 != 0 && view_count(view, TABLE_WEBHOOKS) > 0)
+        view->counters.led = index;
     if (format >= STATE_FORMAT_ROWS)
         view->counters.format = larger(view->counters.format, format);
     if (view->counters.format >= STATE_FORMAT_BOUNDS && view->counters.fence == 0) {

@@ -16,8 +16,14 @@ static uint64_t get_seat(struct reader *in)
 #define print_seat print_u64
 
 /* An optional field before a scope begins with a byte with which no scope begins. */
-enum { MARK_ACTOR = 0xfc, MARK_CHOICE = 0xfd, MARK_FLAG = 0xfe, MARK_STEP = 0xff };
-_Static_assert(DIRECTORY_NAME_BYTES_MAX < MARK_ACTOR, "a scope begins with the length of a name");
+enum {
+    MARK_SCAN = 0xfa,
+    MARK_ACTOR = 0xfc,
+    MARK_CHOICE = 0xfd,
+    MARK_FLAG = 0xfe,
+    MARK_STEP = 0xff
+};
+_Static_assert(DIRECTORY_NAME_BYTES_MAX < MARK_SCAN, "a scope begins with the length of a name");
 
 static bool get_mark(struct reader *in, uint8_t mark)
 {
@@ -78,6 +84,29 @@ static void print_choice(struct writer *out, const char *name, struct event_choi
 {
     if (choice.order != 0)
         print_event_choice(out, name, choice);
+}
+
+static void put_scan(struct writer *out, struct sync_scan scan)
+{
+    if (sync_scan_is_empty(scan))
+        return;
+    put_u8(out, MARK_SCAN);
+    put_sync_scan(out, scan);
+}
+
+static struct sync_scan get_scan(struct reader *in)
+{
+    if (!get_mark(in, MARK_SCAN))
+        return (struct sync_scan){0};
+    struct sync_scan scan = get_sync_scan(in);
+    in->bad |= sync_scan_is_empty(scan);
+    return scan;
+}
+
+static void print_scan(struct writer *out, const char *name, struct sync_scan scan)
+{
+    if (!sync_scan_is_empty(scan))
+        print_sync_scan(out, name, scan);
 }
 
 static void put_actor(struct writer *out, struct bytes actor)

@@ -186,7 +186,8 @@
 #define CALL_FOLLOW_FIELDS(F) \
     F(u64, call) F(u64, cluster) F(u64, after) F(u64, begin) F(u32, limit) F(u8, consistency) \
     F(u64, min_index) F(u32, wait_ms) F(flag, scim) F(step, step) F(choice, events) \
-    F(scope, scope) F(seat, seat)
+    F(scan, scan) F(scope, scope) F(seat, seat)
+#define SCHEMA_TYPE_scan struct sync_scan /* of a lane; it takes no bytes if it is empty */
 #define SCHEMA_TYPE_choice struct event_choice
 #define SCHEMA_TYPE_seat uint64_t
 #define SCHEMA_TYPE_flag bool
@@ -195,7 +196,7 @@
  * `next` and `step`: where to go on; `last`: nothing has changed after that yet. */
 #define CALL_CHANGES_FIELDS(F) \
     F(u64, call) F(u8, result) F(u64, cluster) F(u64, index) F(u64, next) F(u8, last) \
-    F(bytes, changes) F(step, step)
+    F(bytes, changes) F(step, step) F(scan, scan)
 /*
  * May this scope do what needs `role` (enum token_role), in its directory or, if `global`, outside
  * all? A node denies only in a state as fresh as a linearizable LIST asks for. It grants from what

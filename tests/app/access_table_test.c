@@ -73,6 +73,7 @@ static const struct row rows[] = {
     {"/webhooks/7", "AAAAAAAAA", "hhxxhhoxx"},
     {"/webhooks/7/seek", "AAAAAAAAA", "xxhxxxoxx"},
     {"/webhooks/7/test", "AAAAAAAAA", "xxhxxxoxx"},
+    {"/webhooks/7/sync", "AAAAAAAAA", "xxhxxxoxx"},
     {"/webhooks/7/rotate", "AAAAAAAAA", "xxhxxxoxx"},
     {"/webhooks/seek", "AAAAAAAAA", "444444444"},
     {"/webhooks//seek", "AAAAAAAAA", "444444444"},

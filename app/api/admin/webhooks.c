@@ -14,10 +14,11 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
 {
     char detail[128];
     uint8_t verb = x->webhooks.asked.command.admin.verb;
-    if (answer->kind == USERS_WEBHOOK_DONE && (verb == ADMIN_TEST || verb == ADMIN_SEEK)) {
+    bool names_lane = verb == ADMIN_SEEK || verb == ADMIN_SYNC;
+    if (answer->kind == USERS_WEBHOOK_DONE && (verb == ADMIN_TEST || names_lane)) {
         respond(x,
-                &(struct response){.status = verb == ADMIN_TEST ? 202 : 204,
-                                   .length_is = verb == ADMIN_TEST ? LENGTH_OF_BODY : LENGTH_NONE,
+                &(struct response){.status = verb != ADMIN_SEEK ? 202 : 204,
+                                   .length_is = verb != ADMIN_SEEK ? LENGTH_OF_BODY : LENGTH_NONE,
                                    .at_index = true,
                                    .raft_index = answer->index,
                                    .replayed = answer->replayed});
@@ -27,9 +28,17 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
         writes_answer_problem(x, answer, PROBLEM_NOT_FOUND, NO_SUCH_WEBHOOK);
     } else if (answer->kind == USERS_NOT_FOUND) {
         writes_answer_problem(x, answer, PROBLEM_INVALID_BODY,
-                              verb == ADMIN_SEEK
+                              names_lane
                                   ? "directory: this endpoint gets the events of no such directory"
                                   : "directory: " NO_SUCH_DIRECTORY);
+    } else if (answer->kind == USERS_CONDITION_FAILED && verb == ADMIN_SYNC) {
+        writes_answer_problem(
+            x, answer, PROBLEM_CONFLICT,
+            "this endpoint gets no sync: PATCH it with {\"sync\":true}, which begins one");
+    } else if (answer->kind == USERS_CONDITION_FAILED) {
+        writes_answer_problem(x, answer, PROBLEM_INVALID_BODY,
+                              "types: an endpoint with `sync` needs all events; set `types` to "
+                              "null, or `sync` to false");
     } else if (answer->kind == USERS_OVER_LIMIT && verb == ADMIN_SEEK) {
         snprintf(detail, sizeof(detail),
                  "sequence: it must be at most %" PRIu64
@@ -119,6 +128,11 @@ void webhooks_patch(struct exchange *x)
 void webhooks_seek(struct exchange *x)
 {
     submit(x, ADMIN_SEEK);
+}
+
+void webhooks_sync(struct exchange *x)
+{
+    submit(x, ADMIN_SYNC);
 }
 
 void webhooks_delete(struct exchange *x)

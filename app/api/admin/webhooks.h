@@ -19,7 +19,7 @@ struct webhooks_request {
     struct writer text; /* It owns its memory, and grows. */
     /* These are of the endpoint that is being written to `text`, if there is one. */
     bool is_open;
-    uint64_t waiting, oldest_ms, failing;
+    uint64_t waiting, oldest_ms, failing, syncing;
 };
 
 void webhooks_get(struct exchange *x); /* of one endpoint, or of all */
@@ -27,6 +27,7 @@ void webhooks_post(struct exchange *x);
 void webhooks_patch(struct exchange *x);
 void webhooks_delete(struct exchange *x);
 void webhooks_seek(struct exchange *x);
+void webhooks_sync(struct exchange *x);
 void webhooks_test(struct exchange *x);
 void webhooks_rotate(struct exchange *x);
 

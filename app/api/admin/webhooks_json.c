@@ -50,7 +50,7 @@ static void open_endpoint(struct exchange *x, struct webhook_endpoint endpoint)
     endpoint.paused_by = bytes_of_text(causes[endpoint.paused % ARRAY_LEN(causes)]);
     fields_put(&r->text, x, &(struct admin_object){ADMIN_WEBHOOK, .webhook = endpoint});
     r->is_open = true;
-    r->waiting = r->failing = 0;
+    r->waiting = r->failing = r->syncing = 0;
 }
 
 static void add_outcome(struct writer *out, const struct webhook_failure *failure)
@@ -64,8 +64,10 @@ static void add_details(struct writer *out, const struct webhook_failure *failur
 {
     if (failure->through > failure->sequence)
         json_add_u64(out, "through", failure->through);
-    if (event_type_name(failure->type) != NULL)
-        json_add_string(out, "type", bytes_of_text(event_type_name(failure->type)));
+    const char *type =
+        (failure->type < SYNC_PAGE ? event_type_name : sync_type_name)(failure->type);
+    if (type != NULL)
+        json_add_string(out, "type", bytes_of_text(type));
     if (failure->subject != 0)
         event_json_add_ref(out, "subject", failure->subject);
     if (failure->group != 0)
@@ -86,9 +88,10 @@ static void add_lane(struct webhooks_request *r, const struct webhook_lane *lane
         json_end(out, '}');
         return;
     }
-    if (lane->waiting == 0)
+    r->syncing += lane->is_syncing && !sync_is_names_lane(lane->directory);
+    if (lane->waiting == 0 && !lane->is_syncing)
         return;
-    if (r->waiting == 0 || lane->oldest_ms < r->oldest_ms)
+    if (lane->waiting > 0 && (r->waiting == 0 || lane->oldest_ms < r->oldest_ms))
         r->oldest_ms = lane->oldest_ms;
     r->waiting += lane->waiting;
     if (failure->sequence == 0 || ++r->failing > WEBHOOKS_FAILING_MAX)
@@ -97,7 +100,7 @@ static void add_lane(struct webhooks_request *r, const struct webhook_lane *lane
         json_begin(out, "failing", '[');
     json_begin(out, NULL, '{');
     json_add_string(out, "directory", lane->directory);
-    json_add_u64(out, "sequence", failure->sequence);
+    json_add_u64(out, "sequence", failure->sequence - (failure->type >= SYNC_PAGE));
     add_details(out, failure);
     add_outcome(out, failure);
     timestamp_add(out, "since", failure->since_ms);
@@ -114,6 +117,7 @@ static void close_endpoint(struct webhooks_request *r)
         json_begin(out, "failing", '[');
     json_end(out, ']');
     json_add_u64(out, "failing_directories", r->failing);
+    json_add_u64(out, "syncing", r->syncing);
     json_add_u64(out, "waiting", r->waiting);
     if (r->waiting > 0)
         timestamp_add(out, "oldest_waiting", r->oldest_ms);

@@ -127,7 +127,7 @@ static void add_previous(struct writer *out, const struct event *event)
 
 /* --- the event -------------------------------------------------------------------------------- */
 
-static void add_data(struct writer *out, const struct event *event)
+void event_json_add_data(struct writer *out, const struct event *event)
 {
     const struct resource *subject = &event->subject;
     if (event->type == EVENT_LOST) {
@@ -175,7 +175,7 @@ struct event event_json_put(struct writer *out, struct reader *packed)
         json_add_string_or_null(out, "actor", event.actor);
     }
     json_begin(out, "data", '{');
-    add_data(out, &event);
+    event_json_add_data(out, &event);
     put_text(out, "}}");
     return event;
 }

@@ -135,6 +135,9 @@ struct users_answer directory_prepare(struct applying *entry, struct admin_chang
         directory->created_ms = entry->time_ms;
         (void)view_delete(view, &ROW(TABLE_REMOVED, removed, .name = directory->name));
     }
+    if (change->before != NULL && change->before->directory.frozen > directory->frozen &&
+        view->counters.format >= WEBHOOK_FORMAT_LANES)
+        view->counters.webhooks_changed = view->index; /* A sync may have waited for the thaw. */
     struct row profile = {TABLE_PROFILES, .profile = directory_profile(view, directory->number)};
     bool has_new_profile = row_set_fields(&profile, change->wanted);
     if (has_new_profile)

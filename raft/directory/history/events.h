@@ -18,6 +18,9 @@
 /* Asserts the invariants of all histories. It walks over every event, so it is for tests. */
 void events_check(const struct state_view *view);
 
+/* Derives `name`, `email` and `inactive` from the subject. They are valid until the next call. */
+void events_describe_user(const struct state_view *view, struct event *event);
+
 /* Returns the sequence number that a directory had reached with entry `version`. */
 uint64_t events_sequence_at(const struct state_view *view, const struct directory_row *directory,
                             uint64_t version);
@@ -36,6 +39,10 @@ struct events_reader {
     struct feed_place place;
     uint64_t begin; /* It began with the oldest event at this index, or it is 0. */
     uint32_t limit; /* 0: EVENTS_PAGE_MAX */
+
+    /* Only the reader of a lane has these (webhooks/sync.h). */
+    struct sync_scan scan;
+    bool is_linearizable;
 
     /* A call sets these. */
     bool last;     /* No event follows `place`. */

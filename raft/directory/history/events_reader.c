@@ -95,12 +95,21 @@ static struct bytes put_names(struct writer *out, struct resource resource)
     return writer_bytes(&names_only);
 }
 
+void events_describe_user(const struct state_view *view, struct event *event)
+{
+    static uint8_t texts[USER_TEXTS_BYTES_MAX];
+    struct user_row user = {.document = event->subject.document};
+    person_derive_in(view->counters.format, &user, texts);
+    event->name = user.name;
+    event->email = user.email;
+    event->inactive = (user.flags & PERSON_INACTIVE) != 0;
+}
+
 /* Fills in the resources of an event. They are valid until the next call. */
 static void describe(const struct state_view *view, const struct event_row *row,
                      struct event *event)
 {
     static uint8_t buffer[PERSON_PLAIN_BYTES_MAX + 2 * RESOURCE_DOCUMENT_BYTES_MAX];
-    static uint8_t texts[USER_TEXTS_BYTES_MAX];
     struct writer scratch = writer_of(buffer, sizeof(buffer));
     if (row->type == EVENT_USER_DELETED || row->type == EVENT_GROUP_DELETED) {
         event->subject = (struct resource){row->ref, row->last_version, row->created_ms,
@@ -109,13 +118,8 @@ static void describe(const struct state_view *view, const struct event_row *row,
         event->subject = resource_after(view, row, row->ref, &scratch);
         event->other = row->document;
     }
-    if (ref_type(row->ref) == ITEM_USER && event->subject.document.len > 0) {
-        struct user_row user = {.document = event->subject.document};
-        person_derive_in(view->counters.format, &user, texts);
-        event->name = user.name;
-        event->email = user.email;
-        event->inactive = (user.flags & PERSON_INACTIVE) != 0;
-    }
+    if (ref_type(row->ref) == ITEM_USER && event->subject.document.len > 0)
+        events_describe_user(view, event);
     if (row->group != 0) {
         event->group = row->group;
         event->subject.document = put_names(&scratch, event->subject);

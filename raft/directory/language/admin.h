@@ -23,6 +23,7 @@ enum admin_verb {
     ADMIN_SEEK,
     ADMIN_BEGIN_LOAD, /* Its answer is a SCIM_DONE whose `ref` is the number `load`. */
     ADMIN_LOAD,
+    ADMIN_SYNC,
     ADMIN_VERBS
 };
 
@@ -34,6 +35,7 @@ enum admin_use {
     ON_ROTATE = 1 << ADMIN_ROTATE,
     ON_TEST = 1 << ADMIN_TEST,
     ON_SEEK = 1 << ADMIN_SEEK,
+    ON_SYNC = 1 << ADMIN_SYNC,
     ON_LOAD = 1 << ADMIN_BEGIN_LOAD | 1 << ADMIN_LOAD,
     IS_SETTING = ON_WRITE | ON_LOAD,
     IS_KEY = 1 << 16,      /* Every verb takes it, except for a creation. */
@@ -160,6 +162,7 @@ struct admin_field {
         ADMIN_NAME("the name of a directory")) \
     F(X,  9, number, sequence,   "sequence",  AS_PLAIN, ON_SEEK | IS_REQUIRED | IS_HIDDEN, \
         USER_ID_MAX, "an integer from 1 on") \
+    F(X, 34, text,   sync_lane,  "directory", AS_PLAIN, ON_SYNC | IS_HIDDEN, ADMIN_BINDING) \
     F(X, 13, hex,    secret,     NULL,        AS_PLAIN, \
         ON_CREATE | ON_ROTATE | IS_REQUIRED | IS_SECRET, WEBHOOK_SECRET_BYTES) \
     F(X, 14, hex,    old_secret, NULL,        AS_PLAIN, IS_SECRET, WEBHOOK_SECRET_BYTES) \
@@ -167,7 +170,8 @@ struct admin_field {
     F(X, 16, number, version,    NULL)
 #define ADMIN_WEBHOOK_STORED(F, X) \
     F(X, 32, text,   headers,    "headers",   AS_HEADERS, ON_WRITE | IS_SECRET, \
-        WEBHOOK_HEADERS_BYTES_MAX, .valid = webhook_headers_valid)
+        WEBHOOK_HEADERS_BYTES_MAX, .valid = webhook_headers_valid) \
+    F(X, 33, number, sync,       "sync",      AS_FLAG,  ON_WRITE, ADMIN_BOOLEAN)
 
 /* The columns after the number are those of struct admin_resource from `role` on. Two bodies are
  * closed, because a misspelt `directory` would give access to every customer. */
@@ -176,7 +180,7 @@ struct admin_field {
         ON_WRITE | ON_DELETE | ON_LOAD) \
     M(ADMIN_TOKEN,     admin_token,      token,     2, TOKEN_SETUP, true, ON_CREATE | ON_DELETE) \
     M(ADMIN_WEBHOOK,   webhook_endpoint, webhook,   3, TOKEN_ADMIN, true, \
-        ON_WRITE | ON_DELETE | ON_ROTATE | ON_TEST | ON_SEEK)
+        ON_WRITE | ON_DELETE | ON_ROTATE | ON_TEST | ON_SEEK | ON_SYNC)
 
 #define ADMIN_TYPE_number uint64_t
 #define ADMIN_TYPE_text   struct bytes

@@ -5,6 +5,8 @@
 
 #define STATUS_HAS_DETAILS (UINT32_C(1) << 31)
 #define ITEM_OBJECT        3u /* the tag of an endpoint that has no released form */
+#define ITEM_SYNCING       4u /* the tag of a lane that `is_syncing` */
+#define ID_HAS_SCAN        (UINT64_C(1) << 63)
 
 /* --- failures --------------------------------------------------------------------------------- */
 
@@ -49,16 +51,37 @@ void print_webhook_failure(struct writer *out, const char *name, struct webhook_
 
 bool webhook_reports_have_details(struct bytes reports)
 {
-    for (struct reader in = reader_of(reports); !in.bad && reader_left(&in) > 0;)
-        if (has_details(get_webhook_report(&in).failure))
+    for (struct reader in = reader_of(reports); !in.bad && reader_left(&in) > 0;) {
+        struct webhook_report report = get_webhook_report(&in);
+        if (has_details(report.failure) || !sync_scan_is_empty(report.scan))
             return true;
+    }
     return false;
 }
 
 /* --- reports and items ------------------------------------------------------------------------ */
 
-SCHEMA_FIELD_CODEC(webhook_report, WEBHOOK_REPORT_FIELDS)
+SCHEMA_CODEC(webhook_report, WEBHOOK_REPORT_FIELDS)
 SCHEMA_CODEC(webhook_lane, WEBHOOK_LANE_FIELDS)
+
+void put_webhook_report(struct writer *out, struct webhook_report report)
+{
+    bool has_scan = !sync_scan_is_empty(report.scan);
+    report.webhook |= has_scan ? ID_HAS_SCAN : 0;
+    webhook_report_put(out, &report);
+    if (has_scan)
+        put_sync_scan(out, report.scan);
+}
+
+struct webhook_report get_webhook_report(struct reader *in)
+{
+    struct webhook_report report = {0};
+    webhook_report_get(in, &report);
+    if ((report.webhook & ID_HAS_SCAN) != 0)
+        report.scan = get_sync_scan(in);
+    report.webhook &= ~ID_HAS_SCAN;
+    return report;
+}
 
 uint64_t webhook_lane_mark(struct bytes name)
 {
@@ -68,7 +91,7 @@ uint64_t webhook_lane_mark(struct bytes name)
 void webhook_item_put(struct writer *out, const struct webhook_item *value)
 {
     if (value->kind == WEBHOOK_LANE) {
-        put_u8(out, WEBHOOK_LANE);
+        put_u8(out, value->lane.is_syncing ? ITEM_SYNCING : WEBHOOK_LANE);
         webhook_lane_put(out, &value->lane);
         return;
     }
@@ -83,8 +106,9 @@ void webhook_item_put(struct writer *out, const struct webhook_item *value)
 void webhook_item_get(struct reader *in, struct webhook_item *value)
 {
     uint8_t tag = get_u8(in);
-    value->kind = tag == WEBHOOK_LANE ? WEBHOOK_LANE : WEBHOOK_ENDPOINT;
-    if (tag == WEBHOOK_LANE) {
+    value->kind = tag == WEBHOOK_LANE || tag == ITEM_SYNCING ? WEBHOOK_LANE : WEBHOOK_ENDPOINT;
+    if (value->kind == WEBHOOK_LANE) {
+        value->lane.is_syncing = tag == ITEM_SYNCING;
         webhook_lane_get(in, &value->lane);
     } else if (tag == WEBHOOK_ENDPOINT) {
         value->endpoint = released_endpoint_get(in);

@@ -8,6 +8,7 @@
 #define ROLLCALL_DIRECTORY_WEBHOOK_H
 
 #include "raft/directory/language/admin.h"
+#include "raft/directory/language/sync_scan.h"
 
 #define WEBHOOK_FORMAT           5u /* of the cluster, with which endpoints begin */
 #define WEBHOOKS_MAX             100u
@@ -44,6 +45,7 @@ enum webhook_pause {
  *
  * The details are 0 before WEBHOOK_FORMAT_LANES. `through` is the last event of a failed batch. The
  * node adds the others to a list: the event's type, and the references of its subject and group.
+ * For a message of a sync, the sender gives the type, and `sequence` follows the position.
  */
 #define WEBHOOK_FAILURE_FIELDS(F) \
     F(u64, sequence) F(u32, status) F(bytes, text) F(u64, since_ms) F(u64, next_ms) \
@@ -61,11 +63,17 @@ enum webhook_pause {
 /* clang-format on */
 
 SCHEMA_STRUCT(webhook_failure, WEBHOOK_FAILURE_FIELDS)
-SCHEMA_STRUCT(webhook_report, WEBHOOK_REPORT_FIELDS)
-SCHEMA_STRUCT(webhook_lane, WEBHOOK_LANE_FIELDS)
+struct webhook_report {
+    WEBHOOK_REPORT_FIELDS(SCHEMA_MEMBER)
+    struct sync_scan scan;
+};
+struct webhook_lane {
+    WEBHOOK_LANE_FIELDS(SCHEMA_MEMBER)
+    bool is_syncing;
+};
 
 /* The items of a list, each after its tag. An ENDPOINT is followed by those of its LANEs that have
- * events to send or to pass over, or the result of a test. */
+ * events to send or to pass over, a sync, or the result of a test. */
 enum webhook_item_kind { WEBHOOK_ENDPOINT = 1, WEBHOOK_LANE };
 struct webhook_item {
     enum webhook_item_kind kind;
@@ -89,7 +97,6 @@ struct webhook_failure get_webhook_failure(struct reader *in);
 void print_webhook_failure(struct writer *out, const char *name, struct webhook_failure failure);
 void put_webhook_report(struct writer *out, struct webhook_report report);
 struct webhook_report get_webhook_report(struct reader *in);
-void print_webhook_report(struct writer *out, const char *name, struct webhook_report report);
 /* Returns true if one of these packed reports needs WEBHOOK_FORMAT_LANES. */
 bool webhook_reports_have_details(struct bytes reports);
 

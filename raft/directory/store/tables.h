@@ -13,6 +13,7 @@
 #include "raft/directory/language/admin.h"
 #include "raft/directory/language/note.h"
 #include "raft/directory/language/resource.h"
+#include "raft/directory/language/sync_scan.h"
 #include "raft/map/map.h"
 
 /* How many Idempotency-Keys and tombstones each directory keeps, and how long in the log's time. */
@@ -89,12 +90,14 @@
  *   unscrubbed   answers with a lower sequence number may still have texts of their own
  *   webhooks, webhooks_changed   the last id of an endpoint, and the last entry that changed one
  *   fence_6      1 from format 6 on. It does for release 0.4.0 what `fence` does for 0.3.0
+ *   led          from format 6, while there are endpoints: the last entry without a request. Every
+ *                leader begins with one
  */
 #define TABLE_COUNTERS_FIELDS(K, V) \
     K(number, id) V(number, format) V(number, time_ms) V(number, id_base) V(number, directories) \
     V(number, tokens) V(number, answers) V(number, removals_floor) V(number, fence) \
     V(number, id_lead) V(number, history) V(number, erased) V(number, unscrubbed) \
-    V(number, webhooks) V(number, webhooks_changed) V(number, fence_6)
+    V(number, webhooks) V(number, webhooks_changed) V(number, fence_6) V(number, led)
 
 /*
  * A directory.
@@ -225,19 +228,21 @@
  * that of the counters when it was created or resumed. `tests` counts the test events asked for.
  * When its directory is deleted, `owner_ms` keeps that one's time of creation, and `owner_id` a
  * hash of its customer_id. `succeeded` is the entry that gave the name to another customer, or 0.
+ * Entry `sync_due` asked for a sync of all directories, and `restored` resumed it after a restore.
  */
 #define TABLE_WEBHOOKS_FIELDS(K, V) \
     K(number, id) V(number, version) V(number, created_ms) V(text, url) V(number, types) \
     V(text, directory) V(number, batch) V(number, since) V(number, paused) V(number, id_base) \
     V(hex, secret) V(hex, old_secret) V(number, old_ms) V(number, tests) V(number, test_ms) \
     V(number, test_nonce) V(number, owner_ms) V(number, owner_id) V(number, succeeded) \
-    ADMIN_WEBHOOK_STORED(ADMIN_COLUMN, V)
+    V(number, sync_due) V(number, restored) ADMIN_WEBHOOK_STORED(ADMIN_COLUMN, V)
 
 /* A lane. `sought` is the entry of its last seek. The fields from `failed` on are those of struct
- * webhook_failure. */
+ * webhook_failure, with a `type` only for a message of a sync, and of struct sync_scan. */
 #define TABLE_POSITIONS_FIELDS(K, V) \
     K(number, webhook) K(text, name) V(number, sequence) V(number, sought) V(number, failed) \
-    V(number, status) V(text, text) V(number, since_ms) V(number, next_ms) V(number, through)
+    V(number, status) V(text, text) V(number, since_ms) V(number, next_ms) V(number, through) \
+    V(number, type) SYNC_SCAN_COLUMNS(V, number)
 
 /* What a directory has for people. The times are of its last SCIM request and of its last refusal,
  * and `erased` is the entry of its last erasure. */

@@ -4,6 +4,7 @@
 #include "raft/directory/store/change_index.h"
 #include "raft/directory/store/lost_events.h"
 #include "raft/directory/store/store_private.h"
+#include "raft/directory/webhooks/sync.h"
 
 static bool is_test(struct bytes name)
 {
@@ -17,7 +18,8 @@ static bool wants(const struct webhook_row *endpoint, enum event_type type)
 
 static bool has_lane(const struct webhook_row *endpoint, struct bytes name)
 {
-    return endpoint->directory.len == 0 || is_test(name) || bytes_equal(endpoint->directory, name);
+    return endpoint->directory.len == 0 || is_test(name) || sync_is_names_lane(name) ||
+           bytes_equal(endpoint->directory, name);
 }
 
 /* Returns the position of a lane without a row. */
@@ -185,9 +187,11 @@ static struct position_row lane_to_read(const struct state_view *view,
     struct position_row lane = backlog_position(view, endpoint, name);
     uint64_t claimed = reader->place.step.first;
     (void)backlog_heal(view, endpoint, &lane);
-    if (reader->place.step.kind != 0 && backlog_is_current(view, &lane, reader->begin) &&
-        backlog_admits(view, endpoint, name, claimed) &&
-        (claimed > lane.sequence || view->counters.format < WEBHOOK_FORMAT_LANES))
+    if (reader->place.step.kind == 0 || !backlog_is_current(view, &lane, reader->begin) ||
+        !backlog_admits(view, endpoint, name, claimed))
+        return lane;
+    sync_merge(view, &lane, reader->scan, reader->begin);
+    if (claimed > lane.sequence || view->counters.format < WEBHOOK_FORMAT_LANES)
         lane.sequence = claimed;
     return lane;
 }
@@ -207,8 +211,14 @@ bool backlog_read(const struct state_view *view, struct bytes name, struct event
         (struct events_reader){.choice = {.order = EVENTS_ASCENDING, .types = endpoint->types},
                                .place.step = {FEED_EVENT, lane.sequence, 0},
                                .limit = reader->limit,
+                               .scan = sync_saved(&lane),
+                               .is_linearizable = reader->is_linearizable,
                                .last = true};
-    if (is_test(name) && lane.sequence < endpoint->tests) {
+    if (sync_is_names_lane(name)) {
+        sync_read(view, endpoint, lane, reader, out);
+    } else if (!is_test(name) && sync_awaits_names(view, endpoint)) {
+        return true;
+    } else if (is_test(name) && lane.sequence < endpoint->tests) {
         event = (struct event){.type = EVENT_WEBHOOK_TEST,
                                .nonce = endpoint->test_nonce,
                                .sequence = lane.sequence + 1,
@@ -228,6 +238,7 @@ bool backlog_read(const struct state_view *view, struct bytes name, struct event
         reader->place.step.first = pass_unwanted_loss(view, endpoint, &lane, directory.number);
         bool is_read = events_next(view, reader, out);
         reader->directory = NULL;
+        sync_read(view, endpoint, lane, reader, out);
         return is_read;
     }
     if (event.type != 0) {
@@ -288,16 +299,18 @@ static void put_lane(const struct state_view *view, const struct webhook_row *en
     struct directory_row directory;
     struct removal_row removal;
     (void)backlog_heal(view, endpoint, &row);
-    if (row.failed > row.sequence || is_test(name))
-        lane.failure =
-            (struct webhook_failure){row.failed,   (uint32_t)row.status, row.text,
-                                     row.since_ms, row.next_ms,          .through = row.through};
+    lane.is_syncing = sync_is_due(view, endpoint, &row);
+    if ((row.failed > row.sequence && (row.type == 0 || lane.is_syncing)) || is_test(name))
+        lane.failure = (struct webhook_failure){
+            row.failed,  (uint32_t)row.status,     row.text, row.since_ms, row.next_ms,
+            row.through, .type = (uint8_t)row.type};
     if (is_test(name) && endpoint->tests > row.sequence)
         count(&lane, endpoint->tests - row.sequence, endpoint->test_ms);
     uint64_t deletions = find_deletions(view, endpoint, &row, &removal);
     if (deletions > 0)
         count(&lane, deletions, removal.wall_ms);
-    if (lane.failure.sequence != 0 && view->counters.format >= WEBHOOK_FORMAT_LANES)
+    if (lane.failure.sequence != 0 && row.type == 0 &&
+        view->counters.format >= WEBHOOK_FORMAT_LANES)
         describe_failure(view, name, deletions > 0, &lane.failure);
     bool is_behind = directory_find(view, name, &directory) && directory.last_event > row.sequence;
     if (is_behind)
@@ -305,18 +318,21 @@ static void put_lane(const struct state_view *view, const struct webhook_row *en
     for (enum event_type type = EVENT_USER_CREATED; is_behind && type <= EVENT_LOST; type++)
         if (type == EVENT_LOST || wants(endpoint, type))
             count_type(view, directory.number, type, row.sequence, &lane);
-    if (is_behind || lane.waiting > 0 || (is_test(name) && lane.failure.sequence != 0))
+    if (is_behind || lane.waiting > 0 || lane.is_syncing ||
+        (is_test(name) && lane.failure.sequence != 0))
         webhook_item_put(out, &(struct webhook_item){WEBHOOK_LANE, .lane = lane});
 }
 
-/* Gives the name of a lane: that of tests, and then those of all directories that exist or did. */
+/* Gives the name of a lane: those of tests and of names, and then those of all directories that
+ * exist or did. */
 static bool find_lane(const struct state_view *view, const struct webhook_row *endpoint,
                       uint64_t rank, struct map_cursor *cursor, struct bytes *ret_name)
 {
-    *ret_name = rank == 0 ? bytes_of_text(WEBHOOK_TEST_LANE) : endpoint->directory;
-    if (rank == 0 || endpoint->directory.len > 0)
-        return rank <= 1;
-    rank--;
+    *ret_name = rank < 2 ? bytes_of_text(rank == 0 ? WEBHOOK_TEST_LANE : SYNC_NAMES_LANE)
+                         : endpoint->directory;
+    if (rank < 2 || endpoint->directory.len > 0)
+        return rank <= 2;
+    rank -= 2;
     struct row row = {.table = TABLE_DIRECTORIES};
     struct map_range range = view_range(view, &row, 0);
     if (rank >= range.end - range.first) {

@@ -3,7 +3,7 @@
  * directory after its position. A lane without a row in TABLE_POSITIONS is where its directory was
  * when the endpoint began. A directory's name keeps its lane over a deletion and a re-creation.
  *
- *  1. A bound endpoint has only the lane of its directory, and that of tests.
+ *  1. A bound endpoint has only the lane of its directory, and those of tests and of names.
  *  2. No position is beyond its lane's last event. Release 0.4.0 saved some that are, and their
  * true positions are unknown. Such a lane is read from the oldest kept event that the endpoint may
  *     lack. Its row is healed when the format rises, or earlier by a seek that the leader proposes.

@@ -7,6 +7,7 @@
 #include "raft/base/siphash.h"
 #include "raft/directory/history/history_private.h"
 #include "raft/directory/store/change_index.h"
+#include "raft/directory/webhooks/sync.h"
 #include "raft/directory/webhooks/webhooks_private.h"
 
 /* A cursor among the events of one entry gives that entry's directory a position of its own. */
@@ -70,8 +71,29 @@ static struct users_answer seek(struct applying *entry, const struct webhook_end
     uint64_t sequence = wanted->sequence - 1;
     if (view->counters.format >= WEBHOOK_FORMAT_LANES && sequence > directory.last_event)
         sequence = directory.last_event; /* A restore has left a gap before the next event. */
-    view_put(view, &ROW(TABLE_POSITIONS, position, endpoint->id, wanted->lane, sequence,
-                        .sought = view->index));
+    struct position_row old = backlog_position(view, endpoint, wanted->lane);
+    struct row lane =
+        ROW(TABLE_POSITIONS, position, endpoint->id, wanted->lane, sequence, .sought = view->index);
+    if (endpoint->sync != 0 && (sequence > old.sequence || sync_is_due(view, endpoint, &old)))
+        old.due = view->index;
+    sync_store(&lane.position, sync_saved(&old));
+    view_put(view, &lane);
+    return ADMIN_ACCEPTED;
+}
+
+static struct users_answer ask_for_sync(struct state_view *view, struct bytes name,
+                                        struct webhook_row *endpoint)
+{
+    struct directory_row directory;
+    if (name.len == 0) {
+        endpoint->sync_due = view->index;
+        return ADMIN_ACCEPTED;
+    }
+    if (!backlog_admits(view, endpoint, name, 0) || !directory_find(view, name, &directory))
+        return ANSWER(USERS_NOT_FOUND, not_found, 0);
+    struct row lane = {TABLE_POSITIONS, .position = backlog_position(view, endpoint, name)};
+    lane.position.due = view->index;
+    view_put(view, &lane);
     return ADMIN_ACCEPTED;
 }
 
@@ -102,14 +124,24 @@ struct users_answer webhooks_prepare(struct applying *entry, struct admin_change
     const struct admin_object *wanted = change->wanted;
     struct state_view *view = entry->view;
     struct webhook_row *endpoint = &change->row.webhook;
-    struct users_answer answer = change->verb == ADMIN_CREATE ? create(entry, wanted, endpoint)
-                                 : change->verb == ADMIN_SEEK
-                                     ? seek(entry, &wanted->webhook, endpoint)
-                                     : ADMIN_ACCEPTED;
+    struct users_answer answer = ADMIN_ACCEPTED;
+    if (endpoint->sync != 0 ? endpoint->types != 0 : change->verb == ADMIN_SYNC)
+        answer = ANSWER(USERS_CONDITION_FAILED, condition_failed, endpoint->id, 0);
+    else if (change->verb == ADMIN_CREATE)
+        answer = create(entry, wanted, endpoint);
+    else if (change->verb == ADMIN_SEEK)
+        answer = seek(entry, &wanted->webhook, endpoint);
+    else if (change->verb == ADMIN_SYNC)
+        answer = ask_for_sync(view, wanted->webhook.sync_lane, endpoint);
     if (answer.kind != USERS_OBJECT)
         return answer;
     view->counters.webhooks_changed = endpoint->version = view->index;
+    if (endpoint->sync != 0 && (change->before == NULL || change->before->webhook.sync == 0))
+        endpoint->sync_due = view->index;
     if (change->verb == ADMIN_CREATE || admin_has(wanted, ADMIN_WEBHOOK_paused)) {
+        if (change->verb != ADMIN_CREATE && endpoint->id_base != view->counters.id_base &&
+            view->counters.format >= WEBHOOK_FORMAT_LANES)
+            endpoint->restored = endpoint->sync_due = view->index;
         endpoint->paused = wanted->webhook.paused != 0 ? WEBHOOK_BY_REQUEST : WEBHOOK_RUNS;
         endpoint->id_base = view->counters.id_base;
         if (endpoint->paused == WEBHOOK_RUNS && change->verb == ADMIN_CHANGE &&
@@ -162,7 +194,8 @@ void webhooks_follow_directory(struct state_view *view, enum admin_verb verb,
 
 bool webhooks_lane_valid(struct bytes name, struct bytes text)
 {
-    return (directory_name_valid(name) || bytes_equal(name, bytes_of_text(WEBHOOK_TEST_LANE))) &&
+    return (directory_name_valid(name) || sync_is_names_lane(name) ||
+            bytes_equal(name, bytes_of_text(WEBHOOK_TEST_LANE))) &&
            json_utf8_fits(text, WEBHOOK_ANSWER_BYTES_MAX);
 }
 
@@ -202,10 +235,20 @@ static void save(struct state_view *view, const struct webhook_report *report)
     if (view->counters.format >= STATE_FORMAT_MENTIONS && failure->status != 0 &&
         report->basis < last_erasure(view, report->directory))
         text.len = 0; /* The receiver may have quoted what is erased now. */
-    view_put(view, &ROW(TABLE_POSITIONS, position, report->webhook, report->directory,
-                        report->position, old.sought, failure->sequence, failure->status, text,
-                        old.failed == failure->sequence ? old.since_ms : failure->since_ms,
-                        failure->next_ms, failure->through));
+    struct row lane =
+        ROW(TABLE_POSITIONS, position, report->webhook, report->directory, report->position,
+            old.sought, failure->sequence, failure->status, text,
+            old.failed == failure->sequence ? old.since_ms : failure->since_ms, failure->next_ms,
+            failure->through, .type = sync_type_name(failure->type) != NULL ? failure->type : 0);
+    sync_store(&lane.position, sync_saved(&old));
+    sync_merge(view, &lane.position, report->scan, report->basis);
+    /* The sender lists the lanes again if its scan did not count, or if they waited for names. */
+    bool is_done = lane.position.stage == SYNC_DONE && lane.position.begun >= report->scan.begun;
+    if (is_done ? sync_is_names_lane(report->directory) &&
+                      (old.stage != SYNC_DONE || old.begun != lane.position.begun)
+                : report->scan.stage == SYNC_DONE)
+        view->counters.webhooks_changed = view->index;
+    view_put(view, &lane);
 }
 
 struct users_answer webhooks_save(struct applying *entry)

@@ -47,6 +47,8 @@ void workers_disconnect(struct worker_connection *connection)
 {
     struct replica *replica = connection->workers->options.replica;
     connection->sink = NULL;
+    if (connection->workers->sender == connection)
+        connection->workers->sender = NULL;
     for (uint32_t i = 0; i < WORKERS_BUCKETS; i++)
         while (!LIST_EMPTY(&connection->by_call[i]))
             workers_close_call(LIST_FIRST(&connection->by_call[i]));

@@ -100,6 +100,9 @@ static void on_status(struct worker_connection *connection, const struct call_st
                             .draining = status.draining,
                             .format = replica_members(options->replica)->format},
     };
+    const struct worker_connection *sender = connection->workers->sender;
+    if (connection->wants_to_send && sender != NULL && sender != connection)
+        call.status_response.role = CALL_FOLLOWER; /* A second sender stands by. */
     size_t variable_bytes =
         sizeof(id) + strlen(options->cluster) + strlen(options->address) + writer_len(&out);
     workers_send(connection, &call, variable_bytes);

@@ -80,7 +80,9 @@ static void read_events(const struct open_call *open, const struct state_view *v
                                    .choice = ask->events,
                                    .place = {ask->after, ask->step},
                                    .begin = ask->begin,
-                                   .limit = ask->limit};
+                                   .limit = ask->limit,
+                                   .scan = ask->scan,
+                                   .is_linearizable = open->fresh};
     struct bytes lane = open->scope.directory;
     if (ask->events.webhook != 0 ? !backlog_read(view, lane, &reader, out)
                                  : !events_next(view, &reader, out))
@@ -95,6 +97,7 @@ static void read_events(const struct open_call *open, const struct state_view *v
     changes->step = reader.place.step;
     if (ask->events.webhook != 0)
         changes->step.second = webhook_lane_mark(lane);
+    changes->scan = reader.scan;
     changes->last = reader.last;
     open->connection->workers->measures.lost += reader.lost;
 }
@@ -108,12 +111,19 @@ static bool has_begun(const struct state_view *view, const struct call_follow *a
     return directory_find(view, (struct bytes){0}, &directory) && directory.floor != 0;
 }
 
-/* So no event that follows a pause, a rotation or a change of leader is sent as before it. */
-static bool is_outdated(struct replica *replica, const struct call_follow *ask)
+/* So no event that follows a pause, a rotation or a change of leader is sent as before it. The
+ * first connection that asks becomes the node's one sender. */
+static bool is_outdated(struct worker_connection *connection, const struct call_follow *ask)
 {
-    return ask->events.revision != 0 &&
-           (replica_view(replica)->counters.webhooks_changed > ask->events.revision ||
-            replica_status(replica).raft.role != RAFT_LEADER);
+    struct workers *workers = connection->workers;
+    struct replica *replica = workers->options.replica;
+    if (ask->events.revision == 0)
+        return false;
+    connection->wants_to_send = true;
+    workers->sender = workers->sender != NULL ? workers->sender : connection;
+    return workers->sender != connection ||
+           replica_view(replica)->counters.webhooks_changed > ask->events.revision ||
+           replica_status(replica).raft.role != RAFT_LEADER;
 }
 
 void workers_follow(struct open_call *open, const struct directory_row *directory)
@@ -147,7 +157,7 @@ void workers_follow(struct open_call *open, const struct directory_row *director
     };
     if (foreign)
         call.changes.result = CALL_FEED_OTHER_CLUSTER;
-    else if (is_outdated(options->replica, ask))
+    else if (is_outdated(open->connection, ask))
         call.changes.result = CALL_FEED_OUTDATED;
     else if (!has_begun(view, ask))
         call.changes.result = CALL_FEED_NOT_YET;

@@ -115,13 +115,15 @@ struct worker_connection {
     uint32_t version;    /* of its HELLO; 0 before that */
     workers_sink *sink;  /* NULL: the place is free */
     void *context;
-    uint32_t calls[2]; /* how many are open, by `lasts` */
+    bool wants_to_send; /* It has read events as a sender of webhooks. */
+    uint32_t calls[2];  /* how many are open, by `lasts` */
     LIST_HEAD(, open_call) by_call[WORKERS_BUCKETS];
 };
 
 struct workers {
     struct workers_options options;
     struct worker_connection *connection[WORKERS_MAX];
+    struct worker_connection *sender; /* the one that may send webhooks, or NULL */
     struct fair fair;
     uint64_t bytes;    /* what the queries of this turn have sent */
     bool asked;        /* one of them has given the replica work for another turn */

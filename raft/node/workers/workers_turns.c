@@ -39,7 +39,9 @@ void workers_applied(struct workers *workers, const struct fsm_request *request)
     if (request == NULL || users_command_decode(request->command, &command) != 0)
         return;
     workers_upkeep_applied(workers, &command);
-    if (users_command_traits(command.kind).concerns == CONCERNS_NOTHING)
+    const struct state_view *view = replica_view(workers->options.replica);
+    if (users_command_traits(command.kind).concerns == CONCERNS_NOTHING &&
+        view->counters.webhooks_changed != view->index)
         return;
     if (!users_command_traits(command.kind).global)
         fair_ask_as(&workers->fair, workers_account(command.scope.directory), clock_ms());

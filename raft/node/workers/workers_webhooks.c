@@ -24,9 +24,9 @@ static void add_item(struct workers_backlog *sums, const struct webhook_item *it
     if (item->kind == WEBHOOK_ENDPOINT) {
         sums->endpoints++;
         sums->paused += item->endpoint.paused != WEBHOOK_RUNS;
-    } else if (lane->waiting > 0 &&
+    } else if ((lane->waiting > 0 || lane->is_syncing) &&
                !bytes_equal(lane->directory, bytes_of_text(WEBHOOK_TEST_LANE))) {
-        if (sums->waiting == 0 || lane->oldest_ms < sums->oldest_ms)
+        if (lane->waiting > 0 && (sums->waiting == 0 || lane->oldest_ms < sums->oldest_ms))
             sums->oldest_ms = lane->oldest_ms;
         sums->waiting += lane->waiting;
         sums->failing += lane->failure.sequence != 0;

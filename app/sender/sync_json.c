@@ -1,0 +1,85 @@
+#include "app/sender/sync_json.h"
+
+#include "raft/directory/language/document.h"
+
+#define END_BYTES_MAX 256u /* of what follows the last item */
+
+/* Moves on from the array of one stage to that of another. */
+static void change_stage(struct writer *out, unsigned from, unsigned to)
+{
+    for (; from < to; from++)
+        put_text(out, from == SYNC_USERS ? "],\"groups\":[" : "],\"members\":[");
+}
+
+static void put_head(struct writer *out, const struct event *first)
+{
+    json_begin(out, NULL, '{');
+    json_add_string(out, "type", bytes_of_text(sync_type_name(first->type)));
+    if (first->type != SYNC_DIRECTORIES) {
+        json_add_string(out, "directory", first->directory);
+        json_add_string_or_null(out, "customer_id", first->customer_id);
+        json_add_u64(out, "sequence", first->sequence);
+    }
+    json_begin(out, "data", '{');
+    if (first->type != SYNC_FINISHED)
+        json_begin(out, first->type == SYNC_PAGE ? "users" : "names", '[');
+}
+
+static void put_item(struct writer *out, const struct event *item, unsigned stage)
+{
+    if (item->type == SYNC_DIRECTORIES && item->name.len > 0)
+        json_add_string(out, NULL, item->name);
+    if (item->type != SYNC_PAGE)
+        return;
+    change_stage(out, stage, (unsigned)item->step.kind);
+    json_begin(out, NULL, '{');
+    if (item->step.kind == SYNC_MEMBERS) {
+        event_json_add_ref(out, "group", item->group);
+        event_json_add_ref(out, "member", item->subject.ref);
+    } else if (document_valid(item->subject.document) && item->other.len == 0) {
+        event_json_add_data(out, item);
+    } else {
+        out->bad = true;
+    }
+    if (item->step.kind == SYNC_USERS)
+        json_add_null(out, "roles");
+    json_end(out, '}');
+}
+
+static void put_end(struct writer *out, const struct event *last)
+{
+    if (last->type == SYNC_PAGE)
+        change_stage(out, (unsigned)last->step.kind, SYNC_MEMBERS);
+    if (last->type != SYNC_FINISHED)
+        json_end(out, ']');
+    if (last->type == SYNC_DIRECTORIES) {
+        json_add_string_or_null(out, "after", last->other);
+        json_add_string_or_null(out, "through", last->name);
+    }
+    if (last->type != SYNC_PAGE)
+        json_add_u64(out, "from", last->first);
+    put_text(out, "}}");
+}
+
+uint32_t sync_json_put(struct writer *out, struct reader items, uint32_t limit,
+                       struct event *ret_last)
+{
+    struct reader peek = items;
+    struct event last = get_event(&peek);
+    uint32_t count = 0;
+    put_head(out, &last);
+    for (last.step.kind = SYNC_USERS; count < limit && reader_left(&items) > 0; count++) {
+        struct writer trial = *out;
+        struct event item = get_event(&items);
+        if (items.bad || item.type != last.type || !bytes_equal(item.directory, last.directory))
+            return 0;
+        put_item(&trial, &item, (unsigned)last.step.kind);
+        if (count > 0 && writer_len(&trial) + END_BYTES_MAX > SYNC_PAGE_BYTES)
+            break;
+        *out = trial;
+        last = item;
+    }
+    put_end(out, &last);
+    *ret_last = last;
+    return out->bad ? 0 : count;
+}

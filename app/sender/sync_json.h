@@ -1,0 +1,15 @@
+/* The messages of a sync as JSON. raft/directory/webhooks/sync.h says how the node packs them. */
+#ifndef ROLLCALL_APP_SENDER_SYNC_JSON_H
+#define ROLLCALL_APP_SENDER_SYNC_JSON_H
+
+#include "app/api/feeds/event_json.h"
+#include "raft/directory/language/sync_scan.h"
+
+#define SYNC_JSON_BYTES_MAX (SYNC_PAGE_BYTES + EVENT_JSON_BYTES_MAX)
+
+/* Writes one message with at most `limit` of the packed items. Returns their number and gives the
+ * last, or returns 0 if an item is invalid or of another directory than the first. */
+uint32_t sync_json_put(struct writer *out, struct reader items, uint32_t limit,
+                       struct event *ret_last);
+
+#endif

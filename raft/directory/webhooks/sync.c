@@ -1,0 +1,209 @@
+#include "raft/directory/webhooks/sync.h"
+
+#include "raft/directory/store/change_index.h"
+#include "raft/directory/store/links.h"
+#include "raft/directory/store/person.h"
+#include "raft/directory/store/store_private.h"
+#include "raft/directory/store/values.h"
+
+/* About what JSON adds to a document, and what a membership or a name takes. The sender makes the
+ * exact cut. */
+#define RESOURCE_BYTES 320u
+#define ITEM_BYTES     64u
+
+/* --- which scan a lane has -------------------------------------------------------------------- */
+
+#define FROM_LANE(type, name) .name = lane->name,
+#define TO_LANE(type, name)   lane->name = scan.name;
+
+struct sync_scan sync_saved(const struct position_row *lane)
+{
+    return (struct sync_scan){SYNC_SCAN_FIELDS(FROM_LANE)};
+}
+
+void sync_store(struct position_row *lane, struct sync_scan scan)
+{
+    SYNC_SCAN_FIELDS(TO_LANE)
+}
+
+void sync_merge(const struct state_view *view, struct position_row *lane, struct sync_scan claimed,
+                uint64_t basis)
+{
+    lane->due = claimed.due = larger(lane->due, claimed.due);
+    if (basis >= view->counters.led && claimed.begun >= lane->begun)
+        sync_store(lane, claimed);
+}
+
+/* Returns the index from which on a scan must have begun, or 0 if the lane needs none. A directory
+ * that began later needs none, unless the receiver may know its name from before a restore. */
+static uint64_t due_index(const struct state_view *view, const struct webhook_row *endpoint,
+                          const struct position_row *lane)
+{
+    struct directory_row directory;
+    if (endpoint->sync == 0)
+        return 0;
+    if (sync_is_names_lane(lane->name))
+        return endpoint->restored;
+    if (endpoint->succeeded != 0 || !directory_find(view, lane->name, &directory))
+        return 0;
+    uint64_t due = larger(endpoint->sync_due, lane->due);
+    if (directory.created <= due)
+        return due;
+    return directory.loaded != 0 || endpoint->restored != 0 ? directory.created : 0;
+}
+
+bool sync_is_due(const struct state_view *view, const struct webhook_row *endpoint,
+                 const struct position_row *lane)
+{
+    uint64_t due = due_index(view, endpoint, lane);
+    return due != 0 && (lane->begun < due || lane->stage < SYNC_DONE);
+}
+
+bool sync_awaits_names(const struct state_view *view, const struct webhook_row *endpoint)
+{
+    struct row row =
+        ROW(TABLE_POSITIONS, position, endpoint->id, .name = bytes_of_text(SYNC_NAMES_LANE));
+    if (endpoint->restored == 0)
+        return false;
+    (void)view_get(view, &row);
+    return sync_is_due(view, endpoint, &row.position);
+}
+
+/* --- messages --------------------------------------------------------------------------------- */
+
+struct sync_packer {
+    struct writer *out;
+    struct event head; /* what all items share */
+    size_t bytes;
+    uint64_t until_work;
+};
+
+/* Returns false if the message takes no further item, or had no room for this one. */
+static bool pack(struct sync_packer *packer, struct event item)
+{
+    struct writer trial = *packer->out;
+    size_t len = item.subject.document.len;
+    put_event(&trial, item);
+    if (trial.bad)
+        return false;
+    *packer->out = trial;
+    packer->bytes += len > 0 ? RESOURCE_BYTES + len : ITEM_BYTES;
+    return packer->bytes < SYNC_PAGE_BYTES && work_meter < packer->until_work;
+}
+
+static bool pack_row(const struct state_view *view, const struct directory_row *directory,
+                     const struct row *row, struct sync_packer *packer)
+{
+    uint8_t plain[PERSON_PLAIN_BYTES_MAX];
+    struct writer scratch = writer_of(plain, sizeof(plain));
+    struct event item = packer->head;
+    if (row->table == TABLE_USERS) {
+        const struct user_row *user = &row->user;
+        item.step = (struct feed_step){SYNC_USERS, user->id, 0};
+        item.subject = (struct resource){ref_of(ITEM_USER, user->id),
+                                         user->version + directory->etag_base, user->created_ms,
+                                         user->modified_ms, values_document(view, user, &scratch)};
+        events_describe_user(view, &item);
+    } else if (row->table == TABLE_GROUPS) {
+        const struct group_row *group = &row->group;
+        item.step = (struct feed_step){SYNC_GROUPS, group->id, 0};
+        item.subject =
+            (struct resource){ref_of(ITEM_GROUP, group->id), group->version + directory->etag_base,
+                              group->created_ms, group->modified_ms, group->document};
+    } else {
+        item.step = (struct feed_step){SYNC_MEMBERS, row->member.group, row->member.member};
+        item.group = ref_of(ITEM_GROUP, row->member.group);
+        item.subject.ref = row->member.member;
+    }
+    return pack(packer, item);
+}
+
+/* Returns true if no row follows the place. */
+static bool pack_page(const struct state_view *view, const struct directory_row *directory,
+                      struct sync_scan at, struct sync_packer *packer)
+{
+    struct map_cursor cursor;
+    for (; at.stage < SYNC_SCANNED; at = (struct sync_scan){.stage = at.stage + 1}) {
+        struct row row =
+            at.stage == SYNC_MEMBERS
+                ? ROW(TABLE_MEMBERS, member, directory->number, at.first, .member = at.second)
+                : row_of_ref(directory->number,
+                             ref_of(at.stage == SYNC_USERS ? ITEM_USER : ITEM_GROUP, at.first));
+        map_seek(&cursor, &view->rows, view_range_after(view, &row, 1));
+        while (view_next(&cursor, &row)) {
+            if (at.stage == SYNC_MEMBERS &&
+                !links_group_exists(view, directory->number, row.member.group)) {
+                row.member.member = UINT64_MAX; /* The group's rows only wait for the sweep. */
+                map_seek(&cursor, &view->rows, view_range_after(view, &row, 1));
+            } else if (!pack_row(view, directory, &row, packer)) {
+                return false;
+            }
+        }
+    }
+    return packer->bytes == 0;
+}
+
+/* The place is the number of the last directory, plus 1. If that is gone, the names begin again. */
+static void pack_names(const struct state_view *view, const struct webhook_row *endpoint,
+                       uint64_t place, struct sync_packer *packer)
+{
+    uint8_t key[CHANGE_KEY_BYTES_MAX];
+    struct event item = packer->head;
+    struct map_cursor cursor;
+    item.type = SYNC_DIRECTORIES;
+    if (place-- != 0)
+        (void)!map_get(&view->indexes, change_index_key(key, INDEX_DIRECTORIES, &place, 1),
+                       &item.other);
+    bool is_bound = endpoint->directory.len > 0;
+    struct row row =
+        ROW(TABLE_DIRECTORIES, directory, .name = is_bound ? endpoint->directory : item.other);
+    struct map_range range = view_range_after(view, &row, 0);
+    if (is_bound)
+        range = (struct map_range){range.first - (item.other.len == 0 && view_get(view, &row)),
+                                   range.first};
+    for (map_seek(&cursor, &view->rows, range); view_next(&cursor, &row);) {
+        item.name = row.directory.name;
+        item.step = (struct feed_step){.first = row.directory.number + 1};
+        if (!pack(packer, item))
+            return;
+    }
+    item.name.len = 0;
+    item.step = (struct feed_step){.kind = SYNC_DONE};
+    (void)pack(packer, item);
+}
+
+void sync_read(const struct state_view *view, const struct webhook_row *endpoint,
+               struct position_row lane, struct events_reader *reader, struct writer *out)
+{
+    struct sync_scan *scan = &reader->scan;
+    struct directory_row directory = {.last_event = 0};
+    if (reader->lost > 0 && endpoint->sync != 0)
+        lane.due = view->index;
+    *scan = sync_saved(&lane);
+    if (!reader->last || !sync_is_due(view, endpoint, &lane))
+        return;
+    bool is_directory = directory_find(view, lane.name, &directory);
+    uint64_t sequence = larger(directory.last_event, view->counters.id_base);
+    assert(reader->place.step.first == directory.last_event);
+    if (scan->begun < due_index(view, endpoint, &lane))
+        *scan = (struct sync_scan){scan->due, view->index, .from = sequence};
+    struct sync_packer packer = {
+        out,
+        {.type = SYNC_PAGE, .sequence = sequence, .first = scan->from, .directory = lane.name},
+        .until_work = work_meter + EVENTS_WORK};
+    reader->last = false;
+    if (!is_directory) {
+        pack_names(view, endpoint, scan->first, &packer);
+        return;
+    }
+    packer.head.customer_id = directory_profile(view, directory.number).customer_id;
+    if (!pack_page(view, &directory, *scan, &packer))
+        return;
+    scan->stage = SYNC_SCANNED;
+    packer.head.type = SYNC_FINISHED;
+    packer.head.step.kind = SYNC_DONE;
+    if (directory.frozen != 0)
+        reader->last = true;
+    else if (reader->is_linearizable)
+        (void)pack(&packer, packer.head);
+}
