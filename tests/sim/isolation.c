@@ -45,6 +45,19 @@ static bool is_garbage(const struct reach *reach, const struct row *row)
                        row->dead_group.id) == NULL;
 }
 
+/* Returns true if the entry revokes a token of this directory. Unbound ones count for `default`. */
+static bool revokes_in(const struct reach *reach, uint64_t number)
+{
+    for (uint32_t i = 0; i < reach->ledger->secrets; i++) {
+        const struct ledger_secret *secret = &reach->ledger->secret[i];
+        uint32_t name = secret->name != LEDGER_NONE ? secret->name : 0;
+        if (secret->token == reach->command->revoke_token.id &&
+            ledger_directory(reach->ledger, name, reach->index) == number)
+            return true;
+    }
+    return false;
+}
+
 static bool may_change(const struct reach *reach, const struct row *row, enum map_step step)
 {
     if (row->table == TABLE_DIRECTORIES)
@@ -59,6 +72,8 @@ static bool may_change(const struct reach *reach, const struct row *row, enum ma
     if (reach->command->kind == USERS_SWEEP)
         return step == MAP_STEP_REMOVED && number < reach->ledger->directories &&
                is_garbage(reach, row);
+    if (row->table == TABLE_REVOKED)
+        return reach->command->kind == USERS_REVOKE_TOKEN && revokes_in(reach, number);
     return number == reach->directory && (!reach->global || row->table == TABLE_KEYS);
 }
 

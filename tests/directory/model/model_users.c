@@ -234,6 +234,8 @@ static struct users_answer store_document(const struct model *m, struct model_di
             return RESULT(USERS_OVER_LIMIT, over_limit, d->bytes, d->quota_bytes);
         note_change(m, d, bytes);
         now.index = m->index;
+    } else if (m->format > STATE_FORMAT_BOUNDS && is_over_quota(d, bytes)) {
+        return RESULT(USERS_OVER_LIMIT, over_limit, d->bytes, d->quota_bytes);
     }
     d->bytes = bytes;
     if (old == NULL) {
