@@ -180,3 +180,12 @@ void erasure_redact(const struct state_view *view, struct refusal *refusal)
     refusal->path = bytes_of_text("/…");
     refusal->detail = bytes_of_text("The details were removed, because a user was just erased.");
 }
+
+void erasure_cover_entry(struct state_view *view, struct bytes name, uint64_t basis)
+{
+    struct directory_row directory;
+    if (erases_mentions(view) && basis < view->counters.erased &&
+        (!directory_find(view, name, &directory) ||
+         basis < larger(directory.created, directory_profile(view, directory.number).erased)))
+        view->counters.erased = view->index;
+}

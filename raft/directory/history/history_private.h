@@ -25,5 +25,8 @@ uint64_t erasure_count(const struct state_view *view, uint64_t directory, uint64
 bool erasure_next(struct applying *entry, uint64_t id, struct mentions *mentions);
 /* Removes the texts of a refusal that happened before an erasure, and is noted after it. */
 void erasure_redact(const struct state_view *view, struct refusal *refusal);
+/* The entry has a text about this directory as of index `basis`. If an erasure came between, the
+ * files are renewed again, because the log has the text even if no row takes it. */
+void erasure_cover_entry(struct state_view *view, struct bytes name, uint64_t basis);
 
 #endif

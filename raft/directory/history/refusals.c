@@ -130,6 +130,8 @@ static void take_note(struct applying *entry, struct note note)
         note.refusal.time_us = entry->time_ms * 1000 + 999;
     uint64_t time_ms = note.refusal.time_us / 1000;
     bool is_provider = note_use(view, note.token, time_ms);
+    if (note.refusal.status != 0)
+        erasure_cover_entry(view, note.directory, note.index);
     if (note.directory.len == 0 || !directory_find(view, note.directory, &directory) ||
         note.index < directory.created)
         return;

@@ -214,6 +214,8 @@ static void save(struct state_view *view, const struct webhook_report *report)
 {
     const struct webhook_failure *failure = &report->failure;
     struct row endpoint = ROW(TABLE_WEBHOOKS, webhook, .id = report->webhook);
+    if (failure->status != 0 && failure->text.len > 0 && directory_name_valid(report->directory))
+        erasure_cover_entry(view, report->directory, report->basis);
     if (!webhooks_lane_valid(report->directory, failure->text) || !view_get(view, &endpoint))
         return;
     if (view->counters.format >= WEBHOOK_FORMAT_LANES &&

@@ -143,6 +143,28 @@ Test(refusals, a_late_note_loses_its_path_and_detail_from_format_6)
     }
 }
 
+static bool renews_files(uint64_t index)
+{
+    refuse(index, 0, "zora");
+    return s.view->counters.erased == s.view->index;
+}
+
+Test(refusals, a_late_note_renews_the_files_from_format_6)
+{
+    erase_zora();
+    uint64_t index = s.view->index - 1;
+    must(!renews_files(index));
+    raise_format();
+    must(renews_files(index) && !renews_files(index + 1));
+    index = s.view->index;
+    (void)remove_directory(&s, "acme");
+    while (directory_has_garbage(s.view))
+        (void)RUN(&s, USERS_SWEEP, sweep, 100);
+    must(renews_files(index) && !renews_files(s.view->index));
+    (void)add_directory(&s, "acme");
+    must(renews_files(index) && !renews_files(s.view->index));
+}
+
 Test(refusals, many_mentions_are_erased_in_bounded_slices)
 {
     char text[NOTE_DETAIL_BYTES_MAX] = "";

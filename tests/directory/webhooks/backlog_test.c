@@ -51,8 +51,8 @@ static struct users_command delivered(struct webhook_report report)
 
 static void save(const char *lane, uint64_t position, struct webhook_failure failure)
 {
-    (void)run(&s,
-              delivered((struct webhook_report){id, T(lane), s.view->index, position, failure}));
+    (void)run(&s, delivered((struct webhook_report){id, T(lane), s.view->index, position,
+                                                    .failure = failure}));
 }
 
 static void raise_format(void)
@@ -75,7 +75,8 @@ static void report(uint64_t basis, uint64_t position, uint32_t status)
     struct writer out = room(WEBHOOK_ITEM_BYTES_MAX);
     struct webhook_failure failure = {status != 0 ? position + 1 : 0, status, T("no"),
                                       .since_ms = s.time_ms};
-    put_webhook_report(&out, (struct webhook_report){id, T("acme"), basis, position, failure});
+    put_webhook_report(&out,
+                       (struct webhook_report){id, T("acme"), basis, position, .failure = failure});
     must(RUN(&s, USERS_DELIVERED, delivered, writer_bytes(&out)).kind == USERS_DONE);
 }
 
@@ -236,6 +237,30 @@ Test(backlog_5, an_answer_to_what_was_read_before_an_erasure_is_dropped_from_for
     must(!keeps_answer(basis, 503) && keeps_answer(basis + 1, 504));
     (void)add_directory(&s, "acme");
     must(!keeps_answer(basis, 410));
+}
+
+static bool renews_files(uint64_t basis)
+{
+    report(basis, 0, 500);
+    return s.view->counters.erased == s.view->index;
+}
+
+Test(backlog_5, a_late_answer_renews_the_files_from_format_6)
+{
+    DO(WEBHOOK_CREATE);
+    add(1);
+    uint64_t basis = s.view->index;
+    (void)RUN(&s, USERS_ERASE, erase, 1);
+    must(!renews_files(basis));
+    raise_format();
+    must(renews_files(basis) && !renews_files(basis + 1));
+    must(WRITE(WEBHOOK_DELETE, .id = id) == USERS_DONE);
+    must(renews_files(basis));
+    basis = s.view->index;
+    (void)remove_directory(&s, "acme");
+    while (directory_has_garbage(s.view))
+        (void)RUN(&s, USERS_SWEEP, sweep, 100);
+    must(renews_files(basis) && !renews_files(s.view->index));
 }
 
 Test(backlog, a_restore_pauses_and_voids_what_the_old_sender_knew)
