@@ -144,6 +144,19 @@ static void save_history(struct snapshots_rig *rig, uint64_t saved[FSM_TABLES_MA
     save_and_count(rig, false, saved);
 }
 
+static void save_revoked(struct snapshots_rig *rig, uint64_t saved[FSM_TABLES_MAX])
+{
+    static const uint8_t hash[TOKEN_HASH_BYTES] = "revoked";
+    struct users_add_token token = {
+        .hash = bytes_of(hash, sizeof(hash)), .name = bytes_of_text("old"), .role = TOKEN_WRITE};
+    struct users_answer added = run(
+        rig, (struct users_command){.keyed = true, .kind = USERS_ADD_TOKEN, .add_token = token});
+    must(added.kind == USERS_TOKEN);
+    (void)run(rig, (struct users_command){.kind = USERS_REVOKE_TOKEN,
+                                          .revoke_token = {added.token.info.id}});
+    save_and_count(rig, false, saved);
+}
+
 /* Random commands in several directories add, change and remove rows of every table. */
 Test(snapshots, hold_the_rows_of_every_table)
 {
@@ -166,6 +179,7 @@ Test(snapshots, hold_the_rows_of_every_table)
     }
     save_groups(rig, saved);
     save_history(rig, saved);
+    save_revoked(rig, saved);
     for (unsigned table = 1; table <= table_count(); table++)
         cr_assert(saved[table] > 0, "no snapshot had a row in %s", table_name(table));
     model_done(&model);
