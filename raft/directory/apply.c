@@ -236,6 +236,9 @@ static struct bytes apply_to_view(struct state *state, const struct users_reques
     bool migrated = request->time_ms >> 56 == USERS_TIME_MIGRATED;
     uint64_t clock_ms = migrated ? request->time_ms << 8 >> 8 : request->time_ms;
     view->counters.time_ms = larger(view->counters.time_ms, clock_ms);
+    uint64_t wall_ms = larger(view->counters.time_ms, clock_ms + request->lag_ms);
+    if (view->counters.undated != 0)
+        events_date_restored(view, wall_ms);
 
     struct grant grant;
     enum denial denial = tokens_authorize_command(view, command, &grant);
@@ -249,7 +252,6 @@ static struct bytes apply_to_view(struct state *state, const struct users_reques
         put_raw(&name, grant.token.directory);
     if (denial != DENIAL_NONE || is_global)
         (void)directory_find(view, writer_bytes(&name), &grant.directory);
-    uint64_t wall_ms = larger(view->counters.time_ms, clock_ms + request->lag_ms);
     uint64_t time_ms = view->counters.format >= STATE_FORMAT_ROWS ? wall_ms : 0;
     char actor[TOKEN_NAME_MAX + 1] = "";
     (void)!token_name_read(grant.token.id != 0 ? grant.token.name : command->actor, actor);

@@ -1,4 +1,5 @@
 #include "raft/directory/admin/admin_private.h"
+#include "raft/directory/history/history_private.h"
 #include "raft/directory/scim/scim_private.h"
 #include "raft/directory/state.h"
 #include "raft/directory/webhooks/webhooks_private.h"
@@ -46,6 +47,7 @@ void state_skip(struct state *state, uint64_t index, uint32_t format)
 {
     struct state_view *view = &state->view;
     assert(index > view->index && state->work == NULL);
+    bool follows_restore = view->index != 0 && view->index == view->counters.id_base;
     view->index = index;
     if (format >= WEBHOOK_FORMAT_LANES && view->counters.format < WEBHOOK_FORMAT_LANES) {
         view->counters.fence_6 = 1;
@@ -59,6 +61,8 @@ void state_skip(struct state *state, uint64_t index, uint32_t format)
         view->counters.fence = 1;
         view->counters.history = index;
     }
+    if (follows_restore && view->counters.format >= STATE_FORMAT_NOTICES)
+        events_add_restored(view);
     if (format < STATE_FORMAT_TOMBSTONES)
         return;
     struct directory_row directory = default_of(state);

@@ -142,6 +142,8 @@ void event_json_add_data(struct writer *out, const struct event *event)
         add_user(out, event);
     else
         add_group(out, event->group != 0 ? "member" : "group", subject->ref, subject->document);
+    if (event->type == EVENT_USER_DELETED && event->first != 0)
+        json_add_bool(out, "erased", true);
     if (event->group != 0 || subject->document.len == 0)
         return;
     put_text(out, ",\"resource\":");

@@ -112,6 +112,7 @@ static struct event_row event_of_resource(const struct applying *entry, const st
         is_user ? values_document(entry->view, &old->user, &scratch) : old->group.document;
     if (now == NULL) {
         event.type = is_user ? EVENT_USER_DELETED : EVENT_GROUP_DELETED;
+        event.erases = erasure_has_event(entry);
         event.last_version = is_user ? old->user.version : old->group.version;
         event.last_ms = is_user ? old->user.modified_ms : old->group.modified_ms;
     } else if (document_same(before, is_user ? now->user.document : now->group.document,

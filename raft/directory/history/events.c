@@ -14,11 +14,44 @@ void events_add(struct applying *entry, struct event_row event)
     assert(event.type != 0 && event.type != EVENT_LOST);
     event.directory = directory->number;
     event.sequence = directory->last_event = events_next_sequence(entry, directory);
-    event.version = entry->view->index;
+    event.version = event.version != 0 ? event.version : entry->view->index;
     event.time_ms = entry->time_ms;
     event.nonce = entry->nonce;
     event.actor = entry->actor;
     view_add(entry->view, &(struct row){.table = TABLE_EVENTS, .event = event});
+}
+
+void events_add_restored(struct state_view *view)
+{
+    struct row row = {.table = TABLE_DIRECTORIES};
+    struct map_cursor cursor;
+    uint64_t version = view->counters.id_base - view_count(view, TABLE_DIRECTORIES);
+    while (view_first_row(view, view_range_after(view, &row, 0), &cursor, &row)) {
+        struct siphash_key key = {++version, view->counters.time_ms};
+        struct applying entry = {view, .time_ms = view->counters.time_ms,
+                                 .directory = row.directory, .actor = bytes_of_text("rollcallctl"),
+                                 .nonce = siphash(key, row.directory.name)};
+        events_add(&entry,
+                   (struct event_row){.version = version, .type = EVENT_DIRECTORY_RESTORED});
+        row.directory = entry.directory;
+        view_store(view, &row);
+    }
+    view->counters.undated = 1;
+}
+
+void events_date_restored(struct state_view *view, uint64_t time_ms)
+{
+    struct row row = {.table = TABLE_DIRECTORIES};
+    struct map_cursor cursor;
+    while (view_first_row(view, view_range_after(view, &row, 0), &cursor, &row)) {
+        struct row last =
+            ROW(TABLE_EVENTS, event, row.directory.number, .sequence = row.directory.last_event);
+        if (!view_get(view, &last))
+            continue;
+        last.event.time_ms = time_ms;
+        view_store(view, &last);
+    }
+    view->counters.undated = 0;
 }
 
 static void check_history(const struct state_view *view, const struct directory_row *directory)

@@ -8,6 +8,8 @@
  *  3. Events expire oldest first, so rule 2 always finds what it needs. The last one that expired
  *     stays as an EVENT_LOST, which readers meet in its place.
  *  4. An erased user has neither a row nor an event with a document.
+ *  5. All events of an entry belong to one directory. So each EVENT_DIRECTORY_RESTORED takes an
+ *     index of its own, among those that the restore has skipped.
  */
 #ifndef ROLLCALL_DIRECTORY_HISTORY_EVENTS_H
 #define ROLLCALL_DIRECTORY_HISTORY_EVENTS_H

@@ -114,6 +114,7 @@ static void describe(const struct state_view *view, const struct event_row *row,
     if (row->type == EVENT_USER_DELETED || row->type == EVENT_GROUP_DELETED) {
         event->subject = (struct resource){row->ref, row->last_version, row->created_ms,
                                            row->last_ms, row->document};
+        event->first = row->erases;
     } else {
         event->subject = resource_after(view, row, row->ref, &scratch);
         event->other = row->document;

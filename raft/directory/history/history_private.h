@@ -15,13 +15,19 @@ uint64_t change_user_bytes(const struct user_row *user);
 uint64_t events_next_sequence(const struct applying *entry, const struct directory_row *directory);
 /* Adds an event to the entry's directory, and fills in the fields that follow from the entry. */
 void events_add(struct applying *entry, struct event_row event);
+/* Gives each directory its EVENT_DIRECTORY_RESTORED, with the first entry after a restore. That
+ * entry has no time, so the first request calls the second function, before anything expires. */
+void events_add_restored(struct state_view *view);
+void events_date_restored(struct state_view *view, uint64_t time_ms);
 
 struct users_answer refusals_take_notes(struct applying *entry);
 struct refusal refusals_of_row(const struct refusal_row *row);
 
 /* Returns the number of rows, beside its own, that may have attributes of a user. */
 uint64_t erasure_count(const struct state_view *view, uint64_t directory, uint64_t id);
-/* Takes one step of removing them. Returns false if it was the last. */
+/* Returns true if the entry is an erasure whose event says so. */
+bool erasure_has_event(const struct applying *entry);
+/* Takes one step of removing those rows. Returns false if it was the last. */
 bool erasure_next(struct applying *entry, uint64_t id, struct mentions *mentions);
 /* Removes the texts of a refusal that happened before an erasure, and is noted after it. */
 void erasure_redact(const struct state_view *view, struct refusal *refusal);

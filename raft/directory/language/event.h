@@ -20,9 +20,10 @@
     T(EVENT_DIRECTORY_DELETED, 11, "directory.deleted") \
     T(EVENT_DIRECTORY_LOADED,  12, "directory.loaded") \
     T(EVENT_LOST,              13, "events.lost") \
-    T(EVENT_WEBHOOK_TEST,      14, "webhook.test")
+    T(EVENT_WEBHOOK_TEST,      14, "webhook.test") \
+    T(EVENT_DIRECTORY_RESTORED, 15, "directory.restored")
 #define EVENT_ENUM(TYPE, number, name) TYPE = (number),
-enum event_type { EVENT_TYPES(EVENT_ENUM) };
+enum event_type { EVENT_TYPES(EVENT_ENUM) EVENT_TYPES_END };
 
 /*
  * Which events a reader wants. `order` is an enum event_order. `types` has the bit 1 << type for
@@ -37,7 +38,8 @@ enum event_type { EVENT_TYPES(EVENT_ENUM) };
 
 /*
  * An event. `after` and `step` are the reader's place once it has this one. `nonce` and `sequence`
- * make up its id. EVENT_LOST stands for the sequence numbers from `first` to `sequence`.
+ * make up its id. EVENT_LOST stands for the sequence numbers from `first` to `sequence`. In an
+ * EVENT_USER_DELETED, `first` is 1 if an erasure made it.
  *
  * `subject` is the user or group that changed, or the member, as of the event; after a deletion,
  * as it was last. Its document is empty if it was erased. `name`, `email` and `inactive` are those

@@ -11,6 +11,8 @@
 #define STATE_FORMAT_BOUNDS     5u
 /* From this one on, an erasure also reaches what other rows say about the user. */
 #define STATE_FORMAT_MENTIONS 6u
+/* From this one on, restores and erasures have events, and undelivered events get more room. */
+#define STATE_FORMAT_NOTICES 6u
 
 /* How many answers are remembered: over a minute of writes at 30,000 a second. */
 #define STATE_ANSWERS_MAX (UINT64_C(1) << 21)

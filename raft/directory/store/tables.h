@@ -92,12 +92,14 @@
  *   fence_6      1 from format 6 on. It does for release 0.4.0 what `fence` does for 0.3.0
  *   led          from format 6, while there are endpoints: the last entry without a request. Every
  *                leader begins with one
+ *   undated      1 while the events of a restore wait for a request to bring the time
  */
 #define TABLE_COUNTERS_FIELDS(K, V) \
     K(number, id) V(number, format) V(number, time_ms) V(number, id_base) V(number, directories) \
     V(number, tokens) V(number, answers) V(number, removals_floor) V(number, fence) \
     V(number, id_lead) V(number, history) V(number, erased) V(number, unscrubbed) \
-    V(number, webhooks) V(number, webhooks_changed) V(number, fence_6) V(number, led)
+    V(number, webhooks) V(number, webhooks_changed) V(number, fence_6) V(number, led) \
+    V(number, undated)
 
 /*
  * A directory.
@@ -208,12 +210,13 @@
  *   document     for an update or a deletion: the one before it, with its `created_ms`, and for a
  *                deletion with its version and time
  *   expired      for EVENT_LOST: the entry that expired the event
+ *   erases       1 for the EVENT_USER_DELETED of an erasure
  */
 #define TABLE_EVENTS_FIELDS(K, V) \
     K(number, directory) K(number, sequence) V(number, version) V(number, time_ms) \
     V(number, nonce) V(number, type) V(number, ref) V(text, actor) V(number, group) \
     V(number, created_ms) V(json, document) V(number, last_version) V(number, last_ms) \
-    V(number, expired)
+    V(number, expired) V(number, erases)
 
 /* The first sequence number of an entry whose events have begun to expire. */
 #define TABLE_EXPIRED_FIELDS(K, V) K(number, directory) K(number, version) V(number, sequence)

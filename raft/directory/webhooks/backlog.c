@@ -4,6 +4,7 @@
 #include "raft/directory/store/change_index.h"
 #include "raft/directory/store/lost_events.h"
 #include "raft/directory/store/store_private.h"
+#include "raft/directory/store/undelivered.h"
 #include "raft/directory/webhooks/sync.h"
 
 static bool is_test(struct bytes name)
@@ -11,9 +12,10 @@ static bool is_test(struct bytes name)
     return bytes_equal(name, bytes_of_text(WEBHOOK_TEST_LANE));
 }
 
-static bool wants(const struct webhook_row *endpoint, enum event_type type)
+static bool wants(const struct state_view *view, const struct webhook_row *endpoint,
+                  enum event_type type)
 {
-    return endpoint->types == 0 || (endpoint->types >> type & 1) != 0;
+    return (undelivered_types(view, endpoint) >> type & 1) != 0;
 }
 
 static bool has_lane(const struct webhook_row *endpoint, struct bytes name)
@@ -74,7 +76,8 @@ static uint64_t find_deletions(const struct state_view *view, const struct webho
     struct map_cursor cursor;
     map_seek(&cursor, &view->indexes, range);
     for (struct map_row found;
-         wants(endpoint, EVENT_DIRECTORY_DELETED) && map_next(&cursor, &found); range.first++) {
+         wants(view, endpoint, EVENT_DIRECTORY_DELETED) && map_next(&cursor, &found);
+         range.first++) {
         struct reader in = reader_of(bytes_from(found.key, prefix));
         (void)key_get_number(&in);
         struct row row = ROW(TABLE_REMOVALS, removal, .version = key_get_number(&in));
@@ -171,7 +174,7 @@ static uint64_t pass_unwanted_loss(const struct state_view *view,
         /* A lane's first position may be too low, because TABLE_EXPIRED is bounded. */
         bool is_owed = lost->sequence > lane->sequence &&
                        (lost->version > endpoint->since || lane->sought != 0);
-        if (is_owed && (lost->type == EVENT_LOST || wants(endpoint, (enum event_type)lost->type)))
+        if (is_owed && wants(view, endpoint, (enum event_type)lost->type))
             return lane->sequence;
         position = larger(position, lost->sequence);
     }
@@ -207,13 +210,13 @@ bool backlog_read(const struct state_view *view, struct bytes name, struct event
     struct event event = {.type = 0};
     struct removal_row removal;
     struct directory_row directory;
-    *reader =
-        (struct events_reader){.choice = {.order = EVENTS_ASCENDING, .types = endpoint->types},
-                               .place.step = {FEED_EVENT, lane.sequence, 0},
-                               .limit = reader->limit,
-                               .scan = sync_saved(&lane),
-                               .is_linearizable = reader->is_linearizable,
-                               .last = true};
+    *reader = (struct events_reader){
+        .choice = {.order = EVENTS_ASCENDING, .types = undelivered_types(view, endpoint)},
+        .place.step = {FEED_EVENT, lane.sequence, 0},
+        .limit = reader->limit,
+        .scan = sync_saved(&lane),
+        .is_linearizable = reader->is_linearizable,
+        .last = true};
     if (sync_is_names_lane(name)) {
         sync_read(view, endpoint, lane, reader, out);
     } else if (!is_test(name) && sync_awaits_names(view, endpoint)) {
@@ -315,8 +318,8 @@ static void put_lane(const struct state_view *view, const struct webhook_row *en
     bool is_behind = directory_find(view, name, &directory) && directory.last_event > row.sequence;
     if (is_behind)
         row.sequence = pass_unwanted_loss(view, endpoint, &row, directory.number);
-    for (enum event_type type = EVENT_USER_CREATED; is_behind && type <= EVENT_LOST; type++)
-        if (type == EVENT_LOST || wants(endpoint, type))
+    for (enum event_type type = EVENT_USER_CREATED; is_behind && type < EVENT_TYPES_END; type++)
+        if (wants(view, endpoint, type))
             count_type(view, directory.number, type, row.sequence, &lane);
     if (is_behind || lane.waiting > 0 || lane.is_syncing ||
         (is_test(name) && lane.failure.sequence != 0))

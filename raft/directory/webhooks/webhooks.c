@@ -269,12 +269,14 @@ void webhooks_heal(struct state_view *view)
 {
     struct row lane = {.table = TABLE_POSITIONS};
     struct map_cursor cursor;
+    if (view_count(view, TABLE_WEBHOOKS) > 0) /* Deletions that `types` left out are due now. */
+        view->counters.webhooks_changed = view->index;
     for (struct map_range range = view_range(view, &lane, 0);
          view_first_row(view, range, &cursor, &lane); range.first++) {
         struct row endpoint = ROW(TABLE_WEBHOOKS, webhook, .id = lane.position.webhook);
         if (!view_get(view, &endpoint) || !backlog_heal(view, &endpoint.webhook, &lane.position))
             continue;
-        view->counters.webhooks_changed = lane.position.sought = view->index;
+        lane.position.sought = view->index;
         view_put(view, &lane);
     }
 }
