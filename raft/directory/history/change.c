@@ -144,6 +144,7 @@ void change_apply(struct applying *entry, const struct row *old, struct row *now
     if (entry->view->counters.format >= STATE_FORMAT_BOUNDS)
         event = is_link ? event_of_membership(&either->member, old == NULL)
                         : event_of_resource(entry, old, now);
+    uint64_t old_bytes = entry->directory.bytes, growth = 0;
     entry->directory.bytes += bytes_of_row(now) - bytes_of_row(old);
     if (is_link)
         change_membership(entry, either->member, old == NULL);
@@ -152,7 +153,10 @@ void change_apply(struct applying *entry, const struct row *old, struct row *now
     if (event.type == 0)
         return;
     events_add(entry, event);
+    if (entry->view->counters.format >= STATE_FORMAT_NOTICES && entry->directory.bytes > old_bytes)
+        growth =
+            entry->directory.bytes - old_bytes; /* Undelivered events may have had this room. */
     /* The new event makes room for itself, so even one large entry stays within the bound. */
     retention_expire_table(entry->state, &entry->directory, TABLE_EVENTS, 0,
-                           ROW_BYTES + entry->actor.len + event.document.len);
+                           ROW_BYTES + entry->actor.len + event.document.len + growth);
 }

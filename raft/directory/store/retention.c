@@ -1,6 +1,7 @@
 /*
  * Expiry in the tables that LAST (tables.h). The oldest rows of a directory go first, while they
- * are too old, too many, or from STATE_FORMAT_BOUNDS on, too large together.
+ * are too old, too many, or from STATE_FORMAT_BOUNDS on, too large together. Events that an
+ * endpoint has not passed may also take the unused part of the quota.
  *
  * An entry removes STATE_EXPIRE_AT_ONCE rows of a table, and beyond its bound in bytes as many as
  * make up EXPIRE_BYTES. That is more than it can add, so a backlog shrinks. Departures and events
@@ -20,6 +21,20 @@ static uint64_t bytes_max(const struct state_view *view, const struct directory_
     return directory->quota_bytes == 0
                ? STATE_RETAINED_BYTES_UNLIMITED
                : larger(directory->quota_bytes / STATE_RETAINED_PART, STATE_RETAINED_BYTES_MIN);
+}
+
+/* `held` is the size of the directory's rows in the table of `oldest`. */
+static bool is_too_large(const struct state_view *view, const struct directory_row *directory,
+                         const struct row *oldest, uint64_t held, struct undelivered *summary)
+{
+    uint64_t most = bytes_max(view, directory);
+    uint64_t quota = directory->quota_bytes != 0
+                         ? directory->quota_bytes
+                         : STATE_RETAINED_PART * STATE_RETAINED_BYTES_UNLIMITED;
+    if (held <= most)
+        return false;
+    return oldest->table != TABLE_EVENTS || directory->bytes + (held - most) > quota ||
+           !undelivered_has(summary, view, directory, &oldest->event, EVENT_LOST);
 }
 
 /* Gives the oldest of a directory's rows in the table, if it has any. */
@@ -87,11 +102,13 @@ bool retention_is_due(const struct state_view *view, const struct directory_row 
                       uint64_t now_ms)
 {
     struct row oldest;
+    struct undelivered summary = {0};
     uint64_t tables = view_retained_tables(view, directory->number);
     for (enum table table = TABLE_COUNTERS; tables >> table != 0; table++)
         if ((tables >> table & 1) != 0 && find_oldest(view, table, directory->number, &oldest) &&
             (is_too_old(directory, &oldest, now_ms) ||
-             view_retained_bytes(view, directory->number, table) > bytes_max(view, directory)))
+             is_too_large(view, directory, &oldest,
+                          view_retained_bytes(view, directory->number, table), &summary)))
             return true;
     return false;
 }
@@ -109,9 +126,13 @@ void retention_expire_table(struct state *state, struct directory_row *directory
         if ((done >= rows && !(is_over && freed < bytes)) ||
             !find_oldest(view, table, directory->number, &oldest))
             return;
-        if (!is_over && !has_too_many(state, &oldest, held) &&
+        if (!is_too_large(view, directory, &oldest, held, &state->undelivered) &&
+            !has_too_many(state, &oldest, held) &&
             !is_too_old(directory, &oldest, view->counters.time_ms))
             return;
+        if (table == TABLE_EVENTS &&
+            undelivered_has(&state->undelivered, view, directory, &oldest.event, oldest.event.type))
+            view->counters.lost_ms = view->counters.time_ms;
         freed += row_retained_bytes(&oldest);
         raise_floor(view, directory, &oldest);
         if (table == TABLE_EVENTS)

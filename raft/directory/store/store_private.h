@@ -5,6 +5,7 @@
 #include "raft/directory/store/bounds.h"
 #include "raft/directory/store/lookup.h"
 #include "raft/directory/store/search.h"
+#include "raft/directory/store/undelivered.h"
 #include "raft/map/batch.h"
 #include "raft/map/fsm.h"
 
@@ -24,6 +25,8 @@ struct state {
      * version before it and `aside` the one that it is making; during a slice they are swapped. */
     struct members_work *work;
     struct state_view aside;
+
+    struct undelivered undelivered; /* It is valid for one entry. */
 
     /* What state_load.c has seen so far. */
     struct {

@@ -93,13 +93,14 @@
  *   led          from format 6, while there are endpoints: the last entry without a request. Every
  *                leader begins with one
  *   undated      1 while the events of a restore wait for a request to bring the time
+ *   lost_ms      from format 6: when an event last expired that an endpoint had yet to get
  */
 #define TABLE_COUNTERS_FIELDS(K, V) \
     K(number, id) V(number, format) V(number, time_ms) V(number, id_base) V(number, directories) \
     V(number, tokens) V(number, answers) V(number, removals_floor) V(number, fence) \
     V(number, id_lead) V(number, history) V(number, erased) V(number, unscrubbed) \
     V(number, webhooks) V(number, webhooks_changed) V(number, fence_6) V(number, led) \
-    V(number, undated)
+    V(number, undated) V(number, lost_ms)
 
 /*
  * A directory.

@@ -1,5 +1,7 @@
 #include "raft/directory/store/undelivered.h"
 
+#include "raft/directory/store/store_private.h"
+
 #define DIRECTORY_TYPES \
     (1u << EVENT_DIRECTORY_DELETED | 1u << EVENT_DIRECTORY_LOADED | 1u << EVENT_DIRECTORY_RESTORED)
 
@@ -8,4 +10,41 @@ uint64_t undelivered_types(const struct state_view *view, const struct webhook_r
     if (endpoint->types == 0)
         return UINT64_MAX;
     return endpoint->types | 1u << EVENT_LOST | (view->counters.fence_6 != 0 ? DIRECTORY_TYPES : 0);
+}
+
+static void summarize(struct undelivered *summary, const struct state_view *view,
+                      const struct directory_row *directory)
+{
+    struct row row = {.table = TABLE_WEBHOOKS};
+    const struct webhook_row *endpoint = &row.webhook;
+    struct map_cursor cursor;
+    summary->index = view->index;
+    summary->directory = directory->number;
+    for (unsigned type = 0; type < EVENT_TYPES_END; type++)
+        summary->position[type] = summary->since[type] = UINT64_MAX;
+    for (map_seek(&cursor, &view->rows, view_range(view, &row, 0)); view_next(&cursor, &row);) {
+        if (endpoint->succeeded != 0 ||
+            (endpoint->directory.len > 0 && !bytes_equal(endpoint->directory, directory->name)))
+            continue;
+        struct row lane = ROW(TABLE_POSITIONS, position, endpoint->id, .name = directory->name);
+        bool has_row = view_get(view, &lane);
+        uint64_t *lowest = has_row ? summary->position : summary->since;
+        uint64_t own = has_row ? lane.position.sequence : endpoint->since;
+        uint64_t types = undelivered_types(view, endpoint);
+        for (unsigned type = 0; type < EVENT_TYPES_END; type++)
+            if ((types >> type & 1) != 0 && own < lowest[type])
+                lowest[type] = own;
+    }
+}
+
+bool undelivered_has(struct undelivered *summary, const struct state_view *view,
+                     const struct directory_row *directory, const struct event_row *event,
+                     uint64_t type)
+{
+    assert(type < EVENT_TYPES_END);
+    if (view->counters.format < STATE_FORMAT_NOTICES)
+        return false;
+    if (summary->index != view->index || summary->directory != directory->number)
+        summarize(summary, view, directory);
+    return event->sequence > summary->position[type] || event->version > summary->since[type];
 }

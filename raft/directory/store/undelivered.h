@@ -9,4 +9,18 @@
  */
 uint64_t undelivered_types(const struct state_view *view, const struct webhook_row *endpoint);
 
+/* A summary of a directory's lanes, so that an entry reads them once however many events it
+ * expires. It begins as zeros. For each type it has the lowest position, and the lowest `since` of
+ * the endpoints whose lane has no row. */
+struct undelivered {
+    uint64_t index, directory;
+    uint64_t position[EVENT_TYPES_END], since[EVENT_TYPES_END];
+};
+
+/* Returns true if an endpoint that gets `type` has not passed this event. Before
+ * STATE_FORMAT_NOTICES it returns false. */
+bool undelivered_has(struct undelivered *summary, const struct state_view *view,
+                     const struct directory_row *directory, const struct event_row *event,
+                     uint64_t type);
+
 #endif
