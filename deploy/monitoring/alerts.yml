@@ -134,6 +134,19 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: an event has waited {{ $value | humanizeDuration }} for delivery"
           description: "A receiver fails, an endpoint is paused, or the leader's sender is down. GET /webhooks tells which."
+      - alert: RollcallWebhookEventsLost
+        expr: time() - max by (job) (rollcall_webhook_last_loss_timestamp_seconds > 0) < 3600
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.job }}: events have expired before their delivery"
+          description: "The receiver gets events.lost. Without sync, it must copy that directory again."
+      - alert: RollcallSyncFailing
+        expr: min by (job) (rollcall_webhook_failing_syncs) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.job }}: a sync keeps failing"
+          description: "The receiver's copy is incomplete. GET /webhooks shows its answer in `failing`."
 
       # --- what keeps data ---------------------------------------------------------------------
       - alert: RollcallRedisDown

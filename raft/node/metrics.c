@@ -283,7 +283,8 @@ static uint64_t count_garbage(const struct state_view *view)
     return count;
 }
 
-static void put_webhooks(struct writer *out, const struct workers_backlog *backlog)
+static void put_webhooks(struct writer *out, const struct workers_backlog *backlog,
+                         uint64_t lost_ms)
 {
     uint64_t now_ms = clock_wall_ms();
     metric_gauge(out, "rollcall_webhooks", "Endpoints of webhooks.", backlog->endpoints);
@@ -292,6 +293,10 @@ static void put_webhooks(struct writer *out, const struct workers_backlog *backl
                  "Events that are not delivered yet, over all endpoints.", backlog->waiting);
     metric_gauge(out, "rollcall_webhook_failing_directories",
                  "Directories whose last delivery failed, over all endpoints.", backlog->failing);
+    metric_gauge(out, "rollcall_webhook_failing_syncs",
+                 "Syncs whose last message failed, over all endpoints.", backlog->failing_syncs);
+    metric_gauge(out, "rollcall_webhook_last_loss_timestamp_seconds",
+                 "When an event last expired before an endpoint got it, or 0.", lost_ms / 1000);
     metric_gauge(out, "rollcall_webhook_oldest_waiting_seconds",
                  "Age of the oldest event that is not delivered yet.",
                  backlog->waiting > 0 && now_ms > backlog->oldest_ms
@@ -318,7 +323,7 @@ static void put_state_and_queues(struct writer *out, const struct metrics_source
     metric_counter(out, "rollcall_events_lost_total",
                    "Times that a reader at this node was told that it had lost events.",
                    source->calls.lost);
-    put_webhooks(out, &source->calls.backlog);
+    put_webhooks(out, &source->calls.backlog, view->counters.lost_ms);
     metric_counter(out, "rollcall_denied_calls_total",
                    "Calls that this node denied for their token or directory.",
                    source->calls.denied);

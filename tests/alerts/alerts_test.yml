@@ -238,6 +238,38 @@ tests:
               description: "The log or the files of Redis were not renewed within ROLLCALL_ERASE_S."
       - {eval_time: 8m, alertname: RollcallErasureOverdue, exp_alerts: []}
 
+  - name: one loss is a ticket for an hour
+    interval: 1m
+    input_series:
+      - {series: 'rollcall_webhook_last_loss_timestamp_seconds{job="rollcall",instance="a"}', values: '0x4 300x70'}
+      - {series: 'rollcall_webhook_last_loss_timestamp_seconds{job="rollcall",instance="b"}', values: '0x75'}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: RollcallWebhookEventsLost, exp_alerts: []}
+      - eval_time: 64m
+        alertname: RollcallWebhookEventsLost
+        exp_alerts:
+          - exp_labels: {job: rollcall, severity: ticket}
+            exp_annotations:
+              summary: "rollcall: events have expired before their delivery"
+              description: "The receiver gets events.lost. Without sync, it must copy that directory again."
+      - {eval_time: 66m, alertname: RollcallWebhookEventsLost, exp_alerts: []}
+
+  - name: a sync that fails for 15 minutes is a ticket
+    interval: 1m
+    input_series:
+      - {series: 'rollcall_webhook_failing_syncs{job="rollcall",instance="a"}', values: '1x16 0 0'}
+      - {series: 'rollcall_webhook_failing_syncs{job="rollcall",instance="b"}', values: '1x18'}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: RollcallSyncFailing, exp_alerts: []}
+      - eval_time: 16m
+        alertname: RollcallSyncFailing
+        exp_alerts:
+          - exp_labels: {job: rollcall, severity: ticket}
+            exp_annotations:
+              summary: "rollcall: a sync keeps failing"
+              description: "The receiver's copy is incomplete. GET /webhooks shows its answer in `failing`."
+      - {eval_time: 18m, alertname: RollcallSyncFailing, exp_alerts: []}
+
   - name: a late webhook is one ticket for the cluster, and a node that is cut off does not prolong it
     interval: 1m
     input_series:

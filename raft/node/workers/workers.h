@@ -80,7 +80,7 @@ struct workers_measures {
     uint64_t denied, limited;
     uint64_t lost;           /* how often a reader was told that events have expired */
     struct workers_backlog { /* of all endpoints of webhooks */
-        uint64_t endpoints, paused, failing, waiting, oldest_ms;
+        uint64_t endpoints, paused, failing, failing_syncs, waiting, oldest_ms;
     } backlog;
 };
 struct workers_measures workers_measures(const struct workers *workers);

@@ -30,6 +30,7 @@ static void add_item(struct workers_backlog *sums, const struct webhook_item *it
             sums->oldest_ms = lane->oldest_ms;
         sums->waiting += lane->waiting;
         sums->failing += lane->failure.sequence != 0;
+        sums->failing_syncs += sync_type_name(lane->failure.type) != NULL;
     }
 }
 
