@@ -250,6 +250,7 @@ static void serve(struct exchange *x)
     x->request.astray = route.astray && may_be_provider(&x->request);
     x->request.large = route.large;
     x->request.oauth = route.oauth;
+    x->is_global = route.is_global;
     x->in_directory = route.in_directory;
     x->takes_link = route.takes_link;
     if (route.scim &&

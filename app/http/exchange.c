@@ -258,7 +258,7 @@ void exchange_authorize(struct exchange *x, bool fresh,
         .authorize = {.role = (uint8_t)(!x->takes_link           ? x->role
                                         : x->role == TOKEN_ADMIN ? TOKEN_SETUP
                                                                  : TOKEN_NONE),
-                      .global = x->role == TOKEN_ADMIN || scope_is_all(x->target),
+                      .global = x->is_global || scope_is_all(x->target),
                       .fresh = fresh,
                       .scope = x->target},
     };
@@ -282,7 +282,7 @@ struct bytes exchange_account(const struct exchange *x)
 {
     if (x->noted.directory[0] != '\0') /* Its token is a customer's. */
         return bytes_of_text(x->noted.directory);
-    if (x->role == TOKEN_ADMIN || scope_is_all(x->target))
+    if (x->is_global || scope_is_all(x->target))
         return bytes_of_text(FAIR_ADMIN);
     if (!x->in_directory)
         return bytes_of_text(FAIR_UNCHECKED);
@@ -377,7 +377,7 @@ void exchange_ended(struct exchange *x, unsigned status)
     };
     x->began_ns = 0;
     bool was_served = status / 100 == 2 || status == 304 || (status == 404 && x->noted.token != 0);
-    if (was_served && (x->in_directory || x->role == TOKEN_ADMIN))
+    if (was_served && (x->in_directory || x->is_global))
         pacing_ask(&x->service->pacing, exchange_account(x));
     notes_take(x->service->notes, x, status);
     counts_end(x->service->slot, &request);

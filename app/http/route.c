@@ -298,6 +298,9 @@ struct route route_find(enum method method, struct bytes path)
                        : route.handler == writes_delete ? "erase"
                                                         : "";
     route.role = role_for(access, reads || route.handler == endpoints_list);
+    route.is_global = route.role == TOKEN_ADMIN;
+    if (route.handler == directories_get_all)
+        route.role = TOKEN_READ;
     route.scim = is_scim(bytes_from(path, prefix.len));
     route.astray = resource == NULL && !route.scim && resembles_scim(bytes_from(path, prefix.len));
     route.constant = route.handler == endpoints_discover || route.handler == endpoints_other;

@@ -31,6 +31,7 @@ struct route {
     struct bytes item;      /* the last segment, where the resource's path has a placeholder */
     uint64_t user_id;       /* the number that stands for {id}; else 0 */
     bool guarded;           /* it is under /directories or /tokens: see access.h */
+    bool is_global;         /* it administers the cluster, or lists its directories */
     bool in_directory;      /* it shows or changes the contents of a directory */
     bool scim;              /* it is under /scim/v2, whatever the kind */
     bool astray;            /* it is not found and not under /scim/v2, but was meant for SCIM */

@@ -25,6 +25,8 @@ bool workers_select_objects(struct open_call *open)
     if (like->type == ADMIN_TOKEN ||
         (like->type == ADMIN_DIRECTORY && like->directory.name.len > 0))
         open->need.role = TOKEN_SETUP;
+    else if (like->type == ADMIN_DIRECTORY)
+        open->need.role = TOKEN_READ;
     return ask->by != CALL_BY_FIELDS || reader_done(&in);
 }
 
