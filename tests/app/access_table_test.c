@@ -60,7 +60,7 @@ static const struct row rows[] = {
     {"/problems", "---------", "hhxxxxoxx"},
     {"/problems/forbidden", "---------", "hhxxxxoxx"},
     {"/problems/not-found", "---------", "hhxxxxoxx"},
-    {"/directories", "AAAAAAAAA", "hhhxxxoxx"},
+    {"/directories", "RRAAAAAAA", "hhhxxxoxx"},
     {"/directories/acme", "AAAAAAAAA", "hhxxhhoxx"},
     {"/directories/acme/users", "RRWWWWRWW", "hhhxxxoxx"},
     {"/directories/default/users/7", "RRWWWWRWW", "hhxhhhoxx"},

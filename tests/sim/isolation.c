@@ -101,6 +101,8 @@ void isolation_check_entry(struct world *world, const struct map *before,
         if (step == MAP_STEP_SAME || changed.key.at[0] == TABLE_ANSWERS)
             continue;
         struct row row = row_of(changed);
+        if (row.table == TABLE_EVENTS && row.event.type == EVENT_DIRECTORY_RESTORED)
+            continue; /* The first request gives them their time. */
         RULE(world, denial == DENIAL_NONE && !remembered && may_change(&reach, &row, step),
              "entry %" PRIu64 ", of kind %u, changes a row in %s that it must leave alone",
              after->index, command->kind, table_name(row.table));

@@ -17,21 +17,36 @@ static struct reader next_page(const struct state_view *view, struct events_read
     return reader_of(writer_bytes(&out));
 }
 
+static bool existed_at(const struct world *world, struct bytes name, uint64_t index)
+{
+    return ledger_directory(&world->rules.ledger, ledger_name_of(name), index) != LEDGER_NONE;
+}
+
 void replays_check_entry(struct world *world, const struct state_view *view)
 {
-    struct events_reader reader = {.place = {.after = view->index - 1}};
+    uint64_t base = world->rules.base, restored = 0;
+    bool follows_restore = base != 0 && view->index == base + 1;
+    struct events_reader reader = {
+        .place = {.after = follows_restore ? base - STATE_LIFE / 2 : view->index - 1}};
     while (!reader.last && !world->may_diverge) {
         for (struct reader in = next_page(view, &reader); reader_left(&in) > 0;) {
             struct event event = get_event(&in);
             uint64_t *last = &world->rules.ledger.last_event[ledger_name_of(event.directory)];
             RULE(world,
                  view->counters.format >= STATE_FORMAT_BOUNDS && event.sequence > *last &&
-                     (event.sequence == *last + 1 || event.sequence == world->rules.base + 1),
+                     (event.sequence ==
+                          (event.type == EVENT_DIRECTORY_RESTORED ? base : *last) + 1 ||
+                      (event.sequence == base + 1 && !existed_at(world, event.directory, base))),
                  "entry %" PRIu64 " has event %" PRIu64 ", and the last was %" PRIu64, view->index,
                  event.sequence, *last);
             *last = event.sequence;
+            restored += event.type == EVENT_DIRECTORY_RESTORED;
         }
     }
+    RULE(world,
+         world->may_diverge ||
+             restored == (follows_restore ? view_count(view, TABLE_DIRECTORIES) : 0),
+         "entry %" PRIu64 " tells %" PRIu64 " directories of a restore", view->index, restored);
 }
 
 /* --- one event -------------------------------------------------------------------------------- */
@@ -169,6 +184,14 @@ static bool take(const struct ledger *ledger, struct mirror *replay, const struc
     if (event->type == EVENT_DIRECTORY_DELETED) {
         mirror_forget(replay, t.subject, 1);
         return ledger->directory[directory].span.until == event->index;
+    }
+    if (event->type == EVENT_DIRECTORY_RESTORED)
+        return true;
+    if (event->type == EVENT_USER_DELETED && event->first != 0) {
+        if (!ledger_is_erased(ledger, directory, ref_id(ref), event->index))
+            return false;
+        if (index_of(replay, t.subject) == 0) /* It was deleted before. */
+            return event->subject.document.len == 0;
     }
     if (event->type == EVENT_USER_DELETED || event->type == EVENT_GROUP_DELETED)
         return take_deletion(&t);

@@ -175,7 +175,7 @@ Test(erasure, a_manager_loses_its_name_in_users_and_events_from_format_6)
     erase(1);
     cr_assert(eq(u64, tables_with("zora"), 0));
     cr_assert(eq(u64, tables_with("bert"), 1u << TABLE_USERS));
-    expect_told(&f, "8 user.updated u2");
+    expect_told(&f, "8 user.deleted u1, 9 user.updated u2");
     (void)put_user(&s, 2, managed(2, "{'value':'1'}")); /* Nothing else has changed. */
     expect_told(&f, "");
     state_check(s.state);

@@ -274,7 +274,7 @@ Test(backlog, a_restore_pauses_and_voids_what_the_old_sender_knew)
     must(listed().endpoint.paused == WEBHOOK_BY_RESTORE);
     DO(WEBHOOK_CHANGE, .sets = WEBHOOK_PAUSED);
     add(1);
-    must(listed().endpoint.paused == WEBHOOK_RUNS && listed().waiting == 3);
+    must(listed().endpoint.paused == WEBHOOK_RUNS && listed().waiting == 3 + 2);
 }
 
 Test(backlog, only_the_chosen_types_and_directory_wait_but_others_are_to_be_passed_over)
@@ -644,4 +644,147 @@ Test(backlog_5, only_commands_with_headers_or_details_have_new_bytes_and_need_fo
     expect_format(set_headers("A: b\n"), 6, 21);
     expect_format(delivered((struct webhook_report){.failure.sequence = 1}), 5, 66);
     expect_format(delivered((struct webhook_report){.failure.through = 2}), 6, 91);
+}
+
+/* --- what every endpoint is told -------------------------------------------------------------- */
+
+Test(backlog_5, a_restore_is_each_directorys_next_event_however_old_the_backup_is)
+{
+    DO(WEBHOOK_CREATE, .sets = WEBHOOK_TYPES, .types = 1u << EVENT_GROUP_CREATED);
+    (void)add_directory(&s, "quiet");
+    must(state_begin_life(s.state, 1));
+    state_move_to_base(s.state, 2);
+    raise_format();
+    s.time_ms += 40 * DAY_MS;
+    add(1);
+    state_skip(s.state, s.view->index + 1, WEBHOOK_FORMAT_LANES);
+    for (unsigned order = EVENTS_ASCENDING; order <= EVENTS_HEADS; order++)
+        must(count_events((struct follower){.reader = {.choice.order = order, .limit = 1}}) == 4);
+    struct event event = event_at(s.view->counters.id_base + 1);
+    must(event.type == EVENT_DIRECTORY_RESTORED && event.time_ms == s.time_ms);
+    struct follower quiet = {.name = "quiet"};
+    struct event other;
+    must(next_event(&quiet, &other) && other.nonce != event.nonce);
+    must(listed().waiting == 3 && strstr(sent("quiet", 0, 0), "directory.restored") != NULL);
+}
+
+Test(backlog_5, a_deletion_is_sent_whatever_the_types_once_the_format_rises)
+{
+    DO(WEBHOOK_CREATE, .sets = WEBHOOK_TYPES, .types = 1u << EVENT_GROUP_CREATED);
+    (void)remove_directory(&s, "acme");
+    expect_sent("acme", "");
+    raise_format();
+    expect_sent("acme", "1directory.deleted");
+    must(listed().waiting == 1 && s.view->counters.webhooks_changed == s.view->index);
+}
+
+Test(backlog_5, an_erasure_has_a_marked_event_once_the_format_rises)
+{
+    add(3);
+    (void)RUN(&s, USERS_ERASE, erase, 1);
+    (void)RUN(&s, USERS_ERASE, erase, 1);
+    raise_format();
+    (void)delete_user(&s, 2);
+    for (uint64_t user = 2; user <= 4; user++)
+        (void)RUN(&s, USERS_ERASE, erase, user);
+    struct follower f = {"acme", .reader.choice.types = 1u << EVENT_USER_DELETED};
+    expect_told(&f, "4 user.deleted u1, 5 user.deleted u2, 6 user.deleted u2, 7 user.deleted u3");
+    for (uint64_t i = 4; i <= 7; i++)
+        must(event_at(i).first == (i >= 6) && event_at(i).subject.document.len == 0);
+}
+
+/* --- room for undelivered events -------------------------------------------------------------- */
+
+TestSuite(backlog_room, .fini = end, .timeout = 60);
+
+static uint64_t history_bytes(void)
+{
+    return view_retained_bytes(s.view, directory_of(&s, "acme").number, TABLE_EVENTS);
+}
+
+/* Adds a little more than so many MiB of events. */
+static void churn(unsigned mib)
+{
+    add(1);
+    for (unsigned i = 0; i <= 64 * mib; i++)
+        must(put_user(&s, 1, padded("{'userName':'u','title':'", MIB / 64, "ab"[i % 2])).kind ==
+             USERS_SCIM_DONE);
+}
+
+static bool is_expiry_due(void)
+{
+    struct directory_row directory = directory_of(&s, "acme");
+    return retention_is_due(s.view, &directory, s.time_ms);
+}
+
+Test(backlog_room, is_the_unused_quota_until_the_slowest_endpoint_has_them)
+{
+    begin(WEBHOOK_FORMAT_LANES, 4 * MIB);
+    DO(WEBHOOK_CREATE);
+    DO(WEBHOOK_CREATE);
+    churn(4);
+    uint64_t last = directory_of(&s, "acme").last_event;
+    report(s.view->index, last, 0);
+    must(history_bytes() > 4 * MIB && !is_expiry_due());
+    id--;
+    report(s.view->index, 100, 0);
+    must(is_expiry_due());
+    (void)RUN(&s, USERS_EXPIRE, expire, STATE_EXPIRE_ROUNDS);
+    must(event_at(100).type == EVENT_LOST && !is_expiry_due());
+    report(s.view->index, last, 0);
+    (void)RUN(&s, USERS_EXPIRE, expire, STATE_EXPIRE_ROUNDS);
+    must(history_bytes() <= MIB && s.view->counters.lost_ms == 0);
+}
+
+Test(backlog_room, goes_back_to_users_and_that_loss_is_noted)
+{
+    begin(WEBHOOK_FORMAT_LANES, 4 * MIB);
+    DO(WEBHOOK_CREATE);
+    add(2000);
+    churn(4);
+    must(s.view->counters.lost_ms == 0);
+    for (unsigned user = 2; user < 100; user++) {
+        char start[64];
+        snprintf(start, sizeof(start), "{'userName':'u%u','title':'", user);
+        must(post_user(&s, padded(start, MIB / 64, 'a')).kind == USERS_SCIM_DONE);
+        must(history_bytes() + directory_of(&s, "acme").bytes <= 5 * MIB);
+    }
+    must(s.view->counters.lost_ms == s.time_ms && s.time_ms != 0);
+}
+
+Test(backlog_room, is_not_given_in_format_5_or_for_another_directory)
+{
+    begin(WEBHOOK_FORMAT, 4 * MIB);
+    DO(WEBHOOK_CREATE, .directory = T("default"));
+    DO(WEBHOOK_CREATE);
+    churn(2);
+    must(history_bytes() <= MIB && WRITE(WEBHOOK_DELETE) == USERS_DONE);
+    raise_format();
+    churn(1);
+    must(history_bytes() <= MIB && s.view->counters.lost_ms == 0);
+}
+
+Test(backlog, only_the_loss_of_a_wanted_event_is_noted)
+{
+    DO(WEBHOOK_CREATE, .sets = WEBHOOK_TYPES, .types = 1u << EVENT_USER_DELETED);
+    add(1);
+    expire_all();
+    must(s.view->counters.lost_ms == 0);
+    (void)delete_user(&s, 1);
+    expire_all();
+    must(s.view->counters.lost_ms == s.time_ms);
+}
+
+Test(backlog, an_entry_reads_the_lanes_once_however_many_events_it_expires)
+{
+    uint64_t work[2];
+    for (unsigned round = 0; round < 2; round++) {
+        add(250);
+        uint64_t before = work_meter;
+        expire_all();
+        work[round] = work_meter - before;
+        while (WRITE(WEBHOOK_CREATE) == USERS_WEBHOOK_DONE)
+            continue;
+    }
+    must(work[1] < 2 * work[0]);
 }

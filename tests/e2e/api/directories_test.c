@@ -73,7 +73,7 @@ static void expect_confined(const struct sender *bound)
         GLOBEX "/users",    GLOBEX "/users/1", GLOBEX "/changes",          GLOBEX "/users?q=a",
         GLOBEX "/whatever", "/users",          "/directories/nobody/users"};
     static const char *const methods[] = {"GET", "POST", "PUT", "DELETE", "OPTIONS"};
-    static const char *const global[] = {"/directories", ACME, "/tokens", "/cluster", "/metrics"};
+    static const char *const global[] = {ACME, "/tokens", "/cluster", "/metrics"};
     expect_get(bound, others[0], 404, "no such directory");
     char *first = strdup(last.body);
     for (size_t i = 0; i < ARRAY_LEN(others); i++)
@@ -82,6 +82,8 @@ static void expect_confined(const struct sender *bound)
     free(first);
     for (size_t i = 0; i < ARRAY_LEN(global); i++)
         expect_get(bound, global[i], 403, "admin");
+    expect_get(bound, "/directories", 403, "bound to no directory");
+    expect_get(bound, "/directories?limit=x", 403, "bound to no directory");
     expect(bound, "POST", "/tokens", "{\"name\":\"a\",\"role\":\"admin\"}", 403, "admin");
     expect_get(bound, "/openapi.json", 200, "openapi");
 }
@@ -122,6 +124,13 @@ Test(directories, are_isolated_and_a_revocation_holds_at_every_node, .timeout = 
     expect_get(&reader, "/users/2", 404, "no user");
     expect(&reader, "DELETE", "/users/1", "", 403, "write");
     expect_confined(&new);
+    expect_get(&reader, "/directories", 403, "bound to no directory");
+
+    struct sender unbound = new_token(&admin, "\"role\":\"read\"");
+    expect_get(&unbound, "/directories", 200, "globex");
+    expect_get(&unbound, "/webhooks", 403, "admin");
+    expect(&unbound, "POST", "/directories", "{\"name\":\"a\"}", 403, "admin");
+    expect(&admin, "DELETE", "/tokens/4", "", 204, "");
 
     /* Rotation. Not even the remembered answer is left to the old token. */
     expect(&admin, "DELETE", "/tokens/1", "", 204, "");

@@ -137,10 +137,11 @@ def an_erased_user_keeps_only_its_id(d):
     d.send(204, "DELETE", f"/Users/{ann}?erase=true")
     for status, query in ((204, f"{bob}?erase=true"), (404, "99?erase=true"), (400, "1?erase=1")):
         same(request("DELETE", f"{d.root}/users/{query}").status, status)
-    for user in ann, bob:
-        found = events(d.root, user=user)[0]
-        same([event["data"].keys() - {"group"} == {"user"} for event in found], [True] * 4)
-        same([event["data"]["user"] for event in found], [{"id": user}] * 4)
+    for user, count in (ann, 3), (bob, 4):
+        *found, last = events(d.root, user=user)[0]
+        same((last["type"], last["data"]), ("user.deleted", {"user": {"id": user}, "erased": True}))
+        same([event["data"].keys() - {"group"} == {"user"} for event in found], [True] * count)
+        same([event["data"]["user"] for event in found], [{"id": user}] * count)
 
 
 def an_import_names_rollcallctl_and_a_request_without_a_token_nobody(d):

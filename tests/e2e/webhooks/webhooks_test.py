@@ -179,10 +179,10 @@ def the_example_acts_once_and_notices_gaps(d):
         same(rows("users"), [[name, ann, "ann@acme.example", 0], [name, cy, None, 1]])
         same(rows("gaps"), [[name, 5, 6]])
 
-        # A quota of 1 MiB keeps 1 MiB of history, and each update stores the old document.
+        # A quota of 1 MiB keeps 2 MiB of undelivered events, and each update stores a document.
         endpoint.patch(paused=True, types=None)
         request("PATCH", d.root, {"quota_bytes": 1 << 20})
-        for number in range(50):
+        for number in range(80):
             d.patch(cy, ("replace", "title", f"{number:30000}"))
         endpoint.patch(paused=False)
         endpoint.drain()
