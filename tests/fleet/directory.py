@@ -25,6 +25,7 @@ class Directory:
         self.serial = itertools.count()
         self.rows: Rows = {}
         self.history: dict[int, Event] = {}  # by sequence number, also from before a deletion
+        self.bases: dict[int, Rows] = {0: {}}  # the rows from which the events since a number go on
         self.first = self.last = 0  # `first` is 0 until the first event after a creation or load.
         self.cursor = ""  # after the event `last`
         self.erased: dict[str, str] = {}  # by id, the text with which all of the user's began
@@ -37,6 +38,19 @@ class Directory:
 
     def ids(self, kind: str) -> list[str]:
         return [key for key in self.rows if model.kind_of(key) == kind]
+
+    def rows_at(self, sequence: int) -> Rows:
+        base = max(one for one in self.bases if one <= sequence)
+        rows = dict(self.bases[base])
+        for number, event in self.history.items():
+            if base <= number <= sequence:
+                model.store(rows, event.key, event.value)
+        return rows
+
+    def begin_with(self, rows: Rows) -> None:
+        """Tells the model of a deletion, a load or a restore, before its event."""
+        self.bases[self.last + 1] = dict(rows)
+        self.rows, self.first, self.cursor = rows, 0, ""
 
     def ask(self, method: str, path: str, *arguments: Any, **options: Any) -> Answer:
         """Asks below the directory's root, as an administrator unless a token is given."""
@@ -72,9 +86,9 @@ class Directory:
         self.scim("GET", "/Users", None, (401,))
         told = [one for one in self.client.follow(deletions, cursor)[0]
                 if one["directory"] == self.name]
-        self.first = 0
+        self.begin_with({})
         self.record(told, [Event("directory.deleted")])
-        self.rows, self.first, self.cursor = {}, 0, ""
+        self.first = 0
 
     def reload(self, stack: Stack, node: Callable[[], str]) -> None:
         """Saves the directory, changes it, removes it, and loads it from the backup.
@@ -91,10 +105,24 @@ class Directory:
         wait_until(lambda: stack.ctl(node(), "directory", "load", name, backup) is not None or
                    self.ask("GET", "", None, (200, 404)).status == 200, f"the load of {name}")
         os.remove(backup)
-        self.rows = saved
+        self.begin_with(saved)
         self.token["id"], = (one["id"] for one in self.client.ask("GET", "/tokens?limit=1000").json
                              if one.get("directory") == name)
         self.commit({}, Event("directory.loaded"))
+
+    def await_restore(self, rows: Rows, token: Object) -> None:
+        """The number of its event must be above all that the old cluster has given."""
+        self.begin_with(rows)
+        self.token = token
+
+        def new_events() -> list[Object]:
+            told, _ = self.follow("/events?type=directory.restored")
+            return [one for one in told if one["type"] != "events.lost" and
+                    self.history.get(one["sequence"]) != model.event_of(one)]
+
+        self.record(wait_until(new_events, f"directory.restored of {self.name}"),
+                    [Event("directory.restored")])
+        self.cursor = self.follow("/events?limit=1000", "now")[1]
 
     def record(self, told: list[Object], expected: list[Event]) -> None:
         """The server's new events must be the model's, which takes only their numbers from it."""

@@ -1,4 +1,5 @@
 """The directories and receivers of a run, and the actors that do operations on them."""
+import itertools
 import random
 import time
 from collections import Counter
@@ -8,7 +9,6 @@ from typing import Any, Callable, Iterable, Iterator
 
 import costly
 import journal
-import remains
 from client import Client
 from directory import Directory
 from receiver import Receiver
@@ -16,10 +16,10 @@ from stack import NODES, Stack
 
 # For each role: the number of its actors, and their mean pause in seconds after an operation.
 ROLES = {"provider": (4, 0.02), "reader": (3, 0.03), "hostile": (1, 0.5), "application": (3, 0.2),
-         "fault": (1, 1.5)}
+         "syncing": (1, 0.3), "fault": (1, 1.5)}
 USERS_MAX = 40  # Providers delete users beyond this, so that no quota is reached by chance.
 SMALL_QUOTA_BYTES = 1 << 20
-TYPES = ["user.deactivated", "user.reactivated", "directory.deleted", "directory.loaded"]
+TYPES = ["user.deactivated", "user.reactivated"]
 
 Operation = Callable[..., None]
 operations: dict[Operation, tuple[str, int]] = {}
@@ -36,6 +36,7 @@ def operation(role: str, weight: int = 1) -> Callable[[Operation], Operation]:
     reader       a directory that others are changing, or deleting
     hostile      the hostile customer's directory, locked
     application  a receiver, locked, and one of its directories, not locked
+    syncing      the same, of the receivers with sync
     fault        the stack
     """
     def register(function: Operation) -> Operation:
@@ -57,7 +58,8 @@ class Fleet:
         self.large = [Directory(self.client, number, 1 << 30, 3000) for number in (30, 31, 32)]
         small = at_once(lambda number: Directory(self.client, number, SMALL_QUOTA_BYTES),
                         range(10, 30))
-        self.honest = self.large + small
+        self.small, self.honest = small, self.large + small
+        self.numbers = itertools.count(40)  # of further directories
         self.directories = [self.hostile, *self.honest]
         self.receivers = [Receiver(self.client, name, self.directories, **settings)
                           for name, settings in {
@@ -74,17 +76,25 @@ class Fleet:
         at_once(lambda d: d.reload(stack, lambda: NODES[0]), small[4:])
         for attributes in (costly.many_roles(), costly.nested(), costly.slow_text("a")):
             self.hostile.add_user(self.hostile.person() | attributes)
+        # These start late and empty, and their first syncs meet the actors.
+        self.syncing = [Receiver(self.client, name, self.directories, sync=True, **settings)
+                        for name, settings in {
+            "syncing": {"batch": 100},
+            "bound-syncing": {"directory": self.large[2].name}}.items()]
+        self.receivers += self.syncing
 
     def fill(self, d: Directory) -> None:
         for _ in range(USERS_MAX if d in self.large else 3):
             d.add_user()
 
-    def check_end(self) -> None:
-        """The server and all receivers must end equal to the model, and the erased be gone."""
+    def drain(self) -> None:
         for receiver in self.receivers:
             receiver.drain()
+
+    def check(self) -> None:
+        """The server and all receivers must become equal to the model."""
+        self.drain()
         at_once(Directory.check, self.directories)
-        remains.check(self.stack, self.honest)
 
 
 class Actor(random.Random):
@@ -121,8 +131,8 @@ class Actor(random.Random):
             function(self, fleet.stack)
         elif self.role == "reader":
             function(self, self.choice(self.choice([fleet.large, fleet.directories])))
-        elif self.role == "application":
-            with self.one_locked(fleet.receivers) as r:
+        elif self.role in ("application", "syncing"):
+            with self.one_locked(fleet.syncing if self.role == "syncing" else fleet.receivers) as r:
                 function(self, r, self.choice([d for d in fleet.honest if d.name in r.lanes]))
         else:
             own = [fleet.hostile] if self.role == "hostile" else fleet.honest + 3 * fleet.large

@@ -20,9 +20,10 @@ class Lane:
     """A webhook may overtake the answer to its write. So it waits in `inbox` until somebody holds
     the directory's lock, which all methods need."""
 
-    def __init__(self, receiver: str, d: "Directory", types: list[str] | None) -> None:
+    def __init__(self, receiver: str, d: "Directory", types: list[str] | None,
+                 inbox: deque[Object]) -> None:
         self.name, self.d, self.types = f"{d.name} at receiver {receiver}", d, types
-        self.inbox: deque[Object] = deque()
+        self.inbox = inbox
         self.owed: set[int] = set()
         self.position = d.last  # the highest number that has come or was skipped
         self.rows, self.applied = dict(d.rows), d.last  # the receiver's copy, and its last event
@@ -30,7 +31,8 @@ class Lane:
         d.lanes.append(self)
 
     def wants(self, sequence: int) -> bool:
-        return self.types is None or self.d.history[sequence].type in self.types
+        name = self.d.history[sequence].type
+        return self.types is None or name in self.types or name.startswith("directory.")
 
     def expect(self, sequence: int) -> None:
         history = self.d.history
@@ -51,9 +53,18 @@ class Lane:
         if self.types is None:
             self.rows, self.applied = self.d.copy(), self.d.last
 
-    def advance(self, first: int, last: int) -> None:
+    def is_complete(self) -> bool:
+        return self.types is None and not self.owed
+
+    def store(self, key: str, value: Object | None) -> None:
+        model.store(self.rows, key, value)
+
+    def check_order(self, first: int, what: str) -> None:
         skipped = sorted(one for one in self.owed if self.position < one < first)
-        assert not skipped, f"{self.name}: event {first} came, but {skipped[:10]} did not"
+        assert not skipped, f"{self.name}: {what} came, but {skipped[:10]} did not"
+
+    def advance(self, first: int, last: int) -> None:
+        self.check_order(first, f"event {first}")
         self.owed = {one for one in self.owed if not first <= one <= last}
         self.position = max(self.position, last)
 
@@ -83,17 +94,19 @@ class Lane:
         self.applied = sequence
         if event.type == "directory.deleted":
             self.rows = {}
-        elif event.type == "directory.loaded":
+        elif event.type in ("directory.loaded", "directory.restored"):
             self.copy_again()
         else:
-            model.store(self.rows, event.key, event.value)
+            self.store(event.key, event.value)
+
+    def take_message(self, message: Object) -> None:
+        if message["type"] == "events.lost":
+            self.take_loss(message["data"]["first"], message["data"]["last"])
+        else:
+            self.take(message["sequence"], model.event_of(message))
 
     def check(self) -> None:
         while self.inbox:
-            message = self.inbox.popleft()
-            if message["type"] == "events.lost":
-                self.take_loss(message["data"]["first"], message["data"]["last"])
-            else:
-                self.take(message["sequence"], model.event_of(message))
-        if self.types is None and not self.owed:
+            self.take_message(self.inbox.popleft())
+        if self.is_complete():
             model.check_rows(self.rows, self.d.rows, self.name)

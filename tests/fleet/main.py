@@ -15,7 +15,9 @@ HERE = Path(__file__).resolve().parent
 sys.path.append(str(HERE.parent / "e2e"))
 os.environ["P"] = "0"  # scim.py wants a port, but only its types and bodies are used here.
 import journal  # noqa: E402
+import remains  # noqa: E402
 from fleet import ROLES, Actor, Fleet, operations  # noqa: E402
+from restore import restore  # noqa: E402
 from stack import Stack  # noqa: E402
 
 
@@ -25,17 +27,26 @@ def start(name: str, function: Callable[..., None], *arguments: Any) -> threadin
     return thread
 
 
-def run(stack: Stack, seed: int, seconds: int) -> None:
-    fleet = Fleet(stack)
+def act(fleet: Fleet, seed: str, seconds: float) -> None:
     end = time.monotonic() + seconds
     for thread in [start(f"{role}-{number}", Actor(f"{seed} {role} {number}", fleet, role).run, end)
                    for role, (count, _) in ROLES.items() for number in range(count)]:
         thread.join()
-    if not journal.failures:
-        fleet.check_end()
-        print(", ".join(f"{one.__name__} {fleet.successes[one]}" for one in operations))
-        print(f"{sum(len(d.history) for d in fleet.directories)} events written, "
-              f"{sum(receiver.accepted for receiver in fleet.receivers)} received")
+    assert not journal.failures
+    fleet.check()
+
+
+def run(stack: Stack, seed: int, seconds: int) -> None:
+    fleet = Fleet(stack)
+    act(fleet, str(seed), 0.8 * seconds)
+    remains.check(stack, fleet.honest)
+    restores = 1 + seconds // 300
+    for number in range(restores):
+        restore(Actor(f"{seed} {number}", fleet, "provider"))
+        act(fleet, f"{seed} {number}", 0.2 * seconds / restores)
+    print(", ".join(f"{one.__name__} {fleet.successes[one]}" for one in operations))
+    print(f"{sum(len(d.history) for d in fleet.directories)} events written, "
+          f"{sum(receiver.accepted for receiver in fleet.receivers)} received")
 
 
 def main() -> int:

@@ -5,15 +5,19 @@ import json
 import socket
 import threading
 import time
+from collections import deque
 from contextlib import contextmanager, suppress
 from email.message import Message
 from http.server import BaseHTTPRequestHandler
 from typing import Any, Callable, Iterator, NamedTuple
 
+import model
 from client import Client
 from directory import Directory
 from journal import check_marks, note, reporting, wait_until
 from lane import Lane
+from mirror import Mirror
+from scim import Object
 
 HANG_UP = 0  # in place of a status
 
@@ -39,11 +43,14 @@ class Receiver:
         self.client, self.name, self.batch = client, name, settings.get("batch", 1)
         self.owner = settings.get("directory", "")
         self.lock = threading.RLock()
-        self.lanes = {d.name: Lane(name, d, settings.get("types"))
-                      for d in directories if self.owner in ("", d.name)}
+        self.types, self.has_sync = settings.get("types"), settings.get("sync", False)
+        self.inboxes: dict[str, deque[Object]] = {}  # also of directories that have no lane
+        self.lanes: dict[str, Lane] = {}
+        for d in directories:
+            self.follow(d)
         self.status_for: Callable[[Post], int] = lambda _: 200
         self.refused: set[str] = set()  # the directories that `status_for` has refused
-        self.accepted = 0  # events
+        self.accepted = 0  # events and messages of syncs
         self.reservation = socket.socket()  # It keeps the port while the receiver is away.
         self.reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         self.reservation.bind(("127.0.0.1", 0))
@@ -51,6 +58,14 @@ class Receiver:
         created = client.ask("POST", "/webhooks", {"url": url} | settings, (201,)).json
         self.path, self.secrets = f"/webhooks/{created['id']}", [created["secret"]]
         self.listen()
+
+    def inbox(self, directory: str) -> deque[Object]:
+        return self.inboxes.setdefault(directory, deque())
+
+    def follow(self, d: Directory) -> None:
+        if self.owner in ("", d.name):
+            kind = Mirror if self.has_sync else Lane
+            self.lanes[d.name] = kind(self.name, d, self.types, self.inbox(d.name))
 
     def ask(self, method: str, path: str = "", *arguments: Any) -> Any:
         return self.client.ask(method, self.path + path, *arguments, owner=self.owner).json
@@ -71,17 +86,22 @@ class Receiver:
     def receive(self, headers: Message, body: bytes) -> tuple[int, str]:
         """Returns the answer's status and body. A refused request must be a right one too."""
         message = json.loads(body)
-        events = message["data"] if self.batch > 1 else [message]
-        post, numbers = Post(headers, body, events[0]["directory"]), [e["sequence"] for e in events]
+        is_sync = message["type"].startswith("sync.")
+        events = message["data"] if self.batch > 1 and not is_sync else [message]
+        post = Post(headers, body, events[0].get("directory", ""))  # sync.directories has none.
+        numbers = [one.get("sequence") for one in events]
         where = f"a webhook to receiver {self.name}"
-        check_marks(body.decode(), self.owner or post.directory, where)
+        assert self.has_sync or not is_sync, f"{where} is a {message['type']}"
+        if self.owner or post.directory:
+            check_marks(body.decode(), self.owner or post.directory, where)
         assert any(map(post.is_signed, self.secrets[::-1])), f"{where} is not signed: {headers}"
         assert numbers == sorted(set(numbers)) and len(numbers) <= self.batch, \
             f"{where} has these events of {post.directory}: {numbers}"
         status = self.status_for(post)
         note(f"{status} for {post.directory} {numbers[0]} to {numbers[-1]}, {events[0]['type']}")
         if status == 200:
-            self.lanes[post.directory].inbox.extend(events)
+            for name in [post.directory] if post.directory else list(self.lanes):
+                self.inbox(name).extend(events)
             self.accepted += len(events)
         else:
             self.refused.add(post.directory)
@@ -122,12 +142,27 @@ class Receiver:
             return True
 
         wait_until(have_come, lambda: f"events {missing()} of {lane.name}: {self.ask('GET')}")
+        if self.has_sync:
+            wait_until(lambda: self.is_synced(d),
+                       lambda: f"a sync of {lane.name}: {self.ask('GET')}")
+
+    def is_synced(self, d: Directory) -> bool:
+        lane = self.lanes[d.name]
+        with d.lock:
+            is_idle = lane.rows != d.rows and self.is_idle()
+            lane.check()
+            if is_idle:
+                model.check_rows(lane.rows, d.rows, f"{lane.name}, with nothing left to send")
+            return lane.rows == d.rows
+
+    def is_idle(self) -> bool:
+        return not any(map(self.ask("GET").get, ("waiting", "failing", "syncing")))
 
     def drain(self) -> None:
+        wait_until(self.is_idle,
+                   lambda: f"an empty backlog of receiver {self.name}: {self.ask('GET')}")
         for lane in self.lanes.values():
             self.await_events(lane.d)
-        wait_until(lambda: not any(map(self.ask("GET").get, ("waiting", "failing"))),
-                   lambda: f"an empty backlog of receiver {self.name}: {self.ask('GET')}")
 
 
 class _Handler(BaseHTTPRequestHandler):

@@ -1,7 +1,8 @@
-"""Three nodes and their front, started by deploy/local. Only `kill` may end a part of them."""
+"""Three nodes and their front, started by deploy/local. No part of them may end by itself."""
 import os
 import random
 import re
+import shutil
 import signal
 import socket
 import subprocess
@@ -28,6 +29,7 @@ ENVIRONMENT = {
     "ASAN_OPTIONS": "abort_on_error=1:detect_leaks=1:strict_string_checks=1",
     "UBSAN_OPTIONS": "abort_on_error=1:print_stacktrace=1",
 } | dict(os.environ) | {"PATH": f"{ROOT}/tests/fleet/bin:{os.environ['PATH']}"}
+CTL = ENVIRONMENT["ROLLCALL_BIN"] + "/rollcallctl"
 
 
 def reserve_ports() -> tuple[int, socket.socket]:
@@ -61,10 +63,10 @@ class Stack:
         self.deploying = threading.Lock()
         self.is_down = False
 
-    def deploy(self, verb: str) -> None:
+    def deploy(self, verb: str, is_last: bool = False) -> None:
         with self.deploying:
             assert not self.is_down
-            self.is_down = verb == "down"
+            self.is_down = is_last
             done = subprocess.run(
                 [ROOT / "deploy/local", verb, "--dir", self.folder, "--port", str(self.port)],
                 env=ENVIRONMENT, capture_output=True, text=True, start_new_session=True)
@@ -77,8 +79,24 @@ class Stack:
             self.pids.setdefault(part, int((self.folder / f"{part}.pid").read_text()))
 
     def down(self) -> None:
-        self.deploy("down")
+        self.deploy("down", is_last=True)
         self.pids.clear()
+
+    def restore(self, backup: Path) -> None:
+        """Replaces the cluster by a new one. The logs go on."""
+        note("signal SIGTERM to all parts, for a restore")
+        self.check_parts()
+        self.killed.update(self.pids.values())
+        self.pids.clear()
+        self.deploy("down")
+        for node in NODES:
+            shutil.rmtree(self.folder / node / "wal")
+            shutil.rmtree(self.folder / node / "redis")
+        done = subprocess.run([CTL, "restore", backup, "--dir", self.folder / NODES[0] / "wal",
+                               "--cluster", f"restored-{os.urandom(4).hex()}"],
+                              env=ENVIRONMENT, capture_output=True, text=True, timeout=PATIENCE_S)
+        assert done.returncode == 0, f"rollcallctl restore: {done.stderr[-2000:]}"
+        self.up()
 
     def kill(self, *parts: str, how: signal.Signals = signal.SIGKILL) -> None:
         """Ends the parts with their children, and starts them again."""
@@ -102,8 +120,8 @@ class Stack:
 
     def ctl(self, node: str, *words: str) -> str | None:
         """Returns the output of rollcallctl, or None if it failed as it may during a fault."""
-        done = subprocess.run([ENVIRONMENT["ROLLCALL_BIN"] + "/rollcallctl", *words, "--socket",
-                               self.folder / node / "raft.sock"], stdin=subprocess.DEVNULL,
+        done = subprocess.run([CTL, *words, "--socket", self.folder / node / "raft.sock"],
+                              stdin=subprocess.DEVNULL,
                               env=ENVIRONMENT, capture_output=True, text=True, timeout=PATIENCE_S)
         said = f"rollcallctl {' '.join(words)} at {node}: {done.returncode} {done.stderr.strip()}"
         note(said)

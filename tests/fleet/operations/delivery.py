@@ -15,6 +15,20 @@ def churn(d: Directory, count: int) -> None:
         d.delete(user)
 
 
+def expire_events(d: Directory) -> None:
+    """Writes until all events up to now have expired. They get little unused quota to wait in."""
+    def have_expired() -> bool:
+        churn(d, 13)
+        oldest = d.ask("GET", "/events?limit=2").json["events"]
+        return all(one["sequence"] > last for one in oldest if one["type"] != "events.lost")
+
+    with d.lock:
+        last = d.last
+        d.ask("PATCH", "", {"quota_bytes": d.ask("GET", "").json["bytes"] + 100_000})
+        wait_until(have_expired, f"the expiry of event {last} of {d.name}")
+        d.ask("PATCH", "", {"quota_bytes": d.quota_bytes})
+
+
 def seek(r: Receiver, d: Directory, sequence: int) -> None:
     r.lanes[d.name].seek(sequence)
     r.ask("POST", "/seek", {"directory": d.name, "sequence": sequence}, (204,))
@@ -110,7 +124,7 @@ def pause_until_events_expire(a: Actor, r: Receiver, d: Directory) -> None:
     losses = r.lanes[d.name].losses
     with r.paused():
         toggle_user(a, d)
-        churn(d, 45)
+        expire_events(d)
     r.await_events(d)
     if r.lanes[d.name].losses == losses:
         raise Skip
@@ -122,5 +136,5 @@ def pause_until_other_types_expire(a: Actor, r: Receiver, d: Directory) -> None:
         raise Skip
     r.await_events(d)
     with r.paused():
-        churn(d, 45)
+        expire_events(d)
     deliver(a, r, d)

@@ -9,11 +9,17 @@ from receiver import Post, Receiver
 from scim import ENTERPRISE, path_of
 
 
-def erase(d: Directory, user: str) -> None:
-    d.erased[user] = stem = d.rows[user]["userName"]
+def erase(d: Directory, user: str, is_late: bool = False) -> None:
+    stem = d.rows[user]["userName"]
+    if is_late:
+        d.delete(user)
+    d.erased[user] = stem
+    repeated = [model.Event("user.deleted", user)] if is_late else []
     d.scim("DELETE", path_of(user) + "?erase=true", None, (204,))
     d.commit({key: model.without_managers(row, d.erased) for key, row in d.rows.items()
-              if ENTERPRISE in row} | {user: None})
+              if ENTERPRISE in row} | {user: None}, *repeated)
+    last = d.follow(f"/events?user={user}&type=user.deleted")[0][-1]
+    assert last["data"].get("erased") is True, last
     for path in (f"/events?user={user}", "/changes?view=scim"):
         assert stem not in str(d.follow(path)), f"{d.root}{path} still has the erased {stem}"
 
@@ -21,6 +27,11 @@ def erase(d: Directory, user: str) -> None:
 @operation("provider", 3)
 def erase_user(a: Actor, d: Directory) -> None:
     erase(d, a.user(d))
+
+
+@operation("provider")
+def erase_deleted_user(a: Actor, d: Directory) -> None:
+    erase(d, a.user(d), is_late=True)
 
 
 @operation("provider")
