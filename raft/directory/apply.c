@@ -301,7 +301,9 @@ bool state_apply_slice(struct state *state, uint64_t index, const struct users_r
             state->aside = view_pin(&state->view);
         else
             budget = UINT64_MAX;
+        uint64_t led = state->view.counters.led;
         state_skip(state, index, 0);
+        state->view.counters.led = led; /* No leader begins with a request. */
     }
     struct bytes held = apply_to_view(state, request, budget);
     if (state->work != NULL) {
