@@ -35,7 +35,8 @@ void sync_merge(const struct state_view *view, struct position_row *lane, struct
 }
 
 /* Returns the index from which on a scan must have begun, or 0 if the lane needs none. A directory
- * that began later needs none, unless the receiver may know its name from before a restore. */
+ * that began later needs none, unless the receiver may have rows under its name: a restore or a
+ * seek may have hidden the deletion of its predecessor. */
 static uint64_t due_index(const struct state_view *view, const struct webhook_row *endpoint,
                           const struct position_row *lane)
 {
@@ -49,7 +50,8 @@ static uint64_t due_index(const struct state_view *view, const struct webhook_ro
     uint64_t due = larger(endpoint->sync_due, lane->due);
     if (directory.created <= due)
         return due;
-    return directory.loaded != 0 || endpoint->restored != 0 ? directory.created : 0;
+    bool may_be_stale = endpoint->restored != 0 || lane->sought != 0;
+    return directory.loaded != 0 || may_be_stale ? directory.created : 0;
 }
 
 bool sync_is_due(const struct state_view *view, const struct webhook_row *endpoint,

@@ -1,0 +1,145 @@
+/* The fences of a sync, one by one. The simulator checks the rows that receivers end with. */
+#include "raft/directory/webhooks/sync.h"
+
+#include "raft/directory/webhooks/backlog.h"
+#include "tests/directory/history/events_support.h"
+
+#define ADMIN(verb, ...) (void)RUN(&s, USERS_ADMIN, admin, verb, {__VA_ARGS__})
+
+static struct webhook_report sender; /* what it knows of its lane */
+
+static void begin_with_two_users(void)
+{
+    static const uint8_t secret[WEBHOOK_SECRET_BYTES];
+    begin(WEBHOOK_FORMAT_LANES, 0);
+    must(add_user(&s, "Ann", "").kind == USERS_CREATED);
+    must(add_user(&s, "Bob", "").kind == USERS_CREATED);
+    ADMIN(ADMIN_CREATE, ADMIN_WEBHOOK,
+          .webhook = {.url = T("https://app.example"),
+                      .sync = 1,
+                      .secret = bytes_of(secret, sizeof(secret))});
+    sender = (struct webhook_report){1, .directory = T("acme")};
+}
+
+TestSuite(sync, .init = begin_with_two_users, .fini = end, .timeout = 60);
+
+/* Delivers the lane's events and one item of its sync, and returns them as text. */
+static char *deliver(bool is_linearizable)
+{
+    static uint8_t page[EVENT_BYTES_MAX];
+    struct writer text = room(256), out = writer_of(page, sizeof(page));
+    struct events_reader reader = {
+        .choice.webhook = sender.webhook,
+        .place.step = {sender.basis != 0 ? FEED_EVENT : 0, sender.position, 0},
+        .begin = sender.basis,
+        .scan = sender.scan,
+        .is_linearizable = is_linearizable};
+    must(backlog_read(s.view, sender.directory, &reader, &out));
+    sender.basis = s.view->index;
+    sender.position = reader.place.step.first;
+    sender.scan = reader.scan;
+    for (struct reader in = reader_of(writer_bytes(&out)); reader_left(&in) > 0;) {
+        struct event item = get_event(&in);
+        bool is_sync = sync_type_name(item.type) != NULL;
+        put_text(&text, writer_len(&text) > 0 ? ", " : "");
+        put_text(&text, is_sync ? sync_type_name(item.type) : event_type_name(item.type));
+        put_ref(&text, item.subject.ref);
+        if (is_sync) {
+            sender.scan.stage = item.step.kind;
+            sender.scan.first = item.step.first;
+            break;
+        }
+    }
+    put_u8(&text, 0);
+    return (char *)text.start;
+}
+
+#define expect_next(text) cr_assert(eq(str, deliver(true), text))
+
+/* The sender saves its lane, and another one takes over. */
+static void hand_over(void)
+{
+    struct writer out = room(512);
+    put_webhook_report(&out, sender);
+    must(RUN(&s, USERS_DELIVERED, delivered, writer_bytes(&out)).kind == USERS_DONE);
+    sender = (struct webhook_report){1, .directory = T("acme")};
+}
+
+static void expect_both_pages(void)
+{
+    expect_next("sync.page u1");
+    expect_next("sync.page u2");
+}
+
+Test(sync, a_scan_goes_on_after_writes_and_from_its_saved_place)
+{
+    expect_next("sync.page u1");
+    must(add_user(&s, "Cy", "").kind == USERS_CREATED);
+    expect_next("user.created u3, sync.page u2");
+    hand_over();
+    expect_next("sync.page u3");
+    expect_next("sync.finished");
+    hand_over();
+    expect_next("");
+}
+
+Test(sync, a_page_from_before_a_new_leader_does_not_count)
+{
+    expect_next("sync.page u1");
+    state_skip(s.state, s.view->index + 1, 0);
+    expect_next("sync.page u1");
+    state_skip(s.state, s.view->index + 1, 0);
+    hand_over();
+    expect_both_pages();
+}
+
+Test(sync, only_a_linearizable_read_finishes)
+{
+    expect_both_pages();
+    cr_assert(eq(str, deliver(false), ""));
+    expect_next("sync.finished");
+}
+
+Test(sync, a_frozen_directory_finishes_after_the_thaw)
+{
+    ADMIN(ADMIN_CHANGE, ADMIN_DIRECTORY, .directory = {.name = T("acme"), .frozen = 1});
+    expect_both_pages();
+    expect_next("");
+    ADMIN(ADMIN_CHANGE, ADMIN_DIRECTORY, ADMIN_BIT(ADMIN_DIRECTORY_frozen),
+          .directory.name = T("acme"));
+    cr_assert(eq(u64, s.view->counters.webhooks_changed, s.view->index));
+    expect_next("sync.finished");
+}
+
+Test(sync, a_loss_begins_the_scan_again)
+{
+    expect_both_pages();
+    must(RUN(&s, USERS_DELETE, delete, 2).kind == USERS_DONE);
+    s.time_ms += 31 * DAY_MS;
+    (void)RUN(&s, USERS_EXPIRE, expire, STATE_EXPIRE_ROUNDS);
+    expect_next("events.lost, sync.page u1");
+    cr_assert(eq(u64, sender.scan.from, 3));
+}
+
+Test(sync, a_directory_is_synced_if_the_deletion_of_its_predecessor_was_skipped)
+{
+    expect_both_pages();
+    expect_next("sync.finished");
+    hand_over();
+    ADMIN(ADMIN_DELETE, ADMIN_DIRECTORY, .directory.name = T("acme"));
+    ADMIN(ADMIN_SEEK, ADMIN_WEBHOOK, .webhook = {.id = 1, .lane = T("acme"), .sequence = 4});
+    ADMIN(ADMIN_CREATE, ADMIN_DIRECTORY, .directory.name = T("acme"));
+    expect_next("sync.finished");
+}
+
+Test(sync, after_a_restore_the_names_come_first)
+{
+    must(state_begin_life(s.state, 1));
+    ADMIN(ADMIN_CHANGE, ADMIN_WEBHOOK, ADMIN_BIT(ADMIN_WEBHOOK_paused), .webhook.id = 1);
+    expect_next("");
+    sender = (struct webhook_report){1, .directory = T(SYNC_NAMES_LANE)};
+    while (sender.scan.stage != SYNC_DONE)
+        expect_next("sync.directories");
+    hand_over();
+    cr_assert(strstr(deliver(true), "sync.page u1") != NULL);
+}
