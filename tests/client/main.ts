@@ -1,12 +1,49 @@
 // Uses the API through the types that openapi-typescript generates. It must compile without casts.
 import createClient from 'openapi-fetch';
 import type {components, paths} from './api.js';
+import {Receiver} from './receiver.js';
 
 type User = components['schemas']['User'];
 
 function expect(got: unknown, wanted: unknown): void {
   if (JSON.stringify(got) !== JSON.stringify(wanted))
     throw new Error(`got ${JSON.stringify(got)}, wanted ${JSON.stringify(wanted)}`);
+}
+
+// Looks Dee up, and lets a receiver begin late. The directory has one user so far.
+async function integrate(baseUrl: string, headers: Record<string, string>): Promise<void> {
+  const api = createClient<paths>({baseUrl}), path = {directory: 'acme'}, receiver = new Receiver();
+  const provide = (kind: string, body: object) => fetch(`${baseUrl}/directories/acme/scim/v2/${kind}`,
+    {method: 'POST', headers: {...headers, 'Content-Type': 'application/scim+json'}, body: JSON.stringify(body)});
+  await provide('Users', {userName: 'dee'});
+  await provide('Groups', {displayName: 'Sales', members: [{value: '2'}]});
+
+  const found = await api.GET('/directories/{directory}/scim/v2/Users', {headers, params: {path, query: {filter: 'userName eq "Dee"'}}});
+  expect(found.data?.Resources[0].groups?.map(group => group.value), ['g1']);
+  const feed = await api.GET('/directories/{directory}/changes', {params: {path, query: {view: 'scim'}}});
+  expect(feed.data?.changes.map(change => 'type' in change && change.type), ['User', 'User', 'Group', 'Member']);
+
+  const hook = await api.POST('/webhooks', {body: {url: await receiver.listen(), sync: true, batch: 10}});
+  if (!hook.data?.secret) throw new Error(hook.error?.detail);
+  receiver.secret = hook.data.secret;
+  const params = {path: {id: hook.data.id}};
+
+  async function received(): Promise<string[]> {
+    for (;;) {
+      const {data} = await api.GET('/webhooks/{id}', {params});
+      if (data?.waiting === 0 && data.syncing === 0) return [...receiver.copyOf('acme').rows.keys()].sort();
+      await new Promise(done => setTimeout(done, 50));
+    }
+  }
+
+  expect(await received(), ['1', '2', 'g1', 'g1/2']);
+  await provide('Groups', {displayName: 'All', members: [{value: 'g1'}]});
+  await api.DELETE('/directories/{directory}/users/{id}', {params: {path: {...path, id: 2}}});
+  expect(await received(), ['1', 'g1', 'g2', 'g2/g1']);
+  receiver.copyOf('acme').rows.set('99', {stamp: 1, value: {}});
+  await api.POST('/webhooks/{id}/sync', {params});
+  expect(await received(), ['1', 'g1', 'g2', 'g2/g1']);
+  receiver.close();
 }
 
 export async function tour(baseUrl: string): Promise<void> {
@@ -60,5 +97,6 @@ export async function tour(baseUrl: string): Promise<void> {
     body: {name: 'Cid'},
   });
   expect(cid.data, {id: 1, name: 'Cid'});
+  await integrate(baseUrl, {Authorization: `Bearer ${okta.data?.token}`});
   console.log(copy.get(ann.id)?.name);
 }

@@ -147,6 +147,7 @@ ROWS += [
     ("createDirectory", "/directories", JSON, '{"name":"acme"}', 201),
     *[(name + "InDirectory", ACME + path, *rest) for name, path, *rest in ROWS
       if path.startswith(("/users", "/changes", "/events", "/refusals"))],
+    ("getChangesInDirectory", ACME + "/changes?view=scim", {}, None, 200),
     ("patchDirectory", ACME, MERGE, '{"display_name":"Acme","customer_id":"c-1"}', 200),
     ("patchDirectory", "/directories/default", MERGE, '{"customer_id":"c-1"}', 409),
     ("listDirectories", "/directories?customer_id=c-1", {}, None, 200),
@@ -173,6 +174,10 @@ ROWS += [
     ("getWebhook", "/webhooks/1", {}, None, 200),
     ("headWebhook", "/webhooks/1", {}, None, 200),
     ("patchWebhook", "/webhooks/1", MERGE, '{"types":["user.deleted"],"batch":9}', 200),
+    ("syncWebhook", "/webhooks/1/sync", {}, None, 409),
+    ("patchWebhook", "/webhooks/1", MERGE, '{"types":null,"sync":true}', 200),
+    ("syncWebhook", "/webhooks/1/sync", JSON, '{"directory":"acme"}', 202),
+    ("syncWebhook", "/webhooks/2/sync", {}, None, 404),
     ("seekWebhook", "/webhooks/1/seek", JSON, SEEK, 204),
     ("testWebhook", "/webhooks/1/test", {}, None, 202),
     ("rotateWebhook", "/webhooks/1/rotate", {}, None, 200),
@@ -183,10 +188,10 @@ ROWS += [
     ("createWebhook", "/webhooks", JSON, HOOK, 409),
     *[(name, path, headers, body, status)
       for name, path in (("createWebhook", "/webhooks"), ("patchWebhook", "/webhooks/2"),
-                         ("seekWebhook", "/webhooks/2/seek"))
+                         ("seekWebhook", "/webhooks/2/seek"), ("syncWebhook", "/webhooks/2/sync"))
       for headers, body, status in ((JSON, LONG, 413), (TEXT, "{}", 415))],
     *[("optionsWebhook" + verb.title(), f"/webhooks/0/{verb}".rstrip("/"), {}, None, 404)
-      for verb in ("", "seek", "test", "rotate")],
+      for verb in ("", "seek", "sync", "test", "rotate")],
 
     *[row for there, suffix in (("", ""), (ACME, "InDirectory")) for row in (
         ("patchDirectory", there or "/directories/default", MERGE, '{"quota_bytes":1}', 200),
@@ -252,6 +257,8 @@ def path_of(path):
 def ask_all(document, seen, headers, status_of, port=NODE, unix=None, query=""):
     """Every operation, with a body that it takes and these header fields."""
     for operation in document.operations.values():
+        if "/scim/" in operation.path:
+            continue  # SCIM has its own rules for tokens and parameters.
         body = EVE if operation.content else None
         answer = send(port, operation.method, path_of(operation.path) + query,
                       {"Content-Type": type for type in operation.content} | headers, body, unix)
@@ -273,7 +280,7 @@ def refused(status):
 
 def bound_elsewhere(operation: Operation, answer: Answer) -> int:
     """The status for a token that is bound to another directory than `default`."""
-    if operation.role == "admin" or "/-/" in operation.path:
+    if operation.role == "admin" or "/-/" in operation.path or operation.path == "/directories":
         return 403
     return 404 if re.search("/users|/changes|/events|/refusals", operation.path) else answer.status
 
@@ -298,7 +305,12 @@ def ask_as_a_customer(document: Document, seen: set[tuple[str, str]]) -> None:
     ask_rows(document, [("createAccessToken" + suffix, there + "/oauth/token", form, body, status)
                         for there, suffix in (("", ""), (ACME, "InDirectory"))
                         for body, status in ((grant + token["token"], 200), (grant, 401))], seen)
-    send(NODE, "POST", "/scim/v2/Users", {"Authorization": "Bearer " + token["token"]} | JSON, "{}")
+    bearer = {"Authorization": "Bearer " + token["token"]}
+    send(NODE, "POST", "/scim/v2/Users", bearer | JSON, "{}")
+    lookup = "/directories/default/scim/v2/Users?filter="
+    ask_rows(document, [
+        ("findScimUsers", lookup + text, bearer, None, status)
+        for text, status in (("userName+pr", 200), ("title+pr", 200), ("(", 400))], seen)
     while not document.call(NODE, "getRefusals").json:
         time.sleep(0.05)
     ask_all(document, seen, {"Authorization": "Bearer " + link["token"]},
@@ -318,6 +330,8 @@ def opened_by(role):
 def ask_other_methods(document):
     """What a path is not described to take it refuses, and Allow says what is described."""
     for path, item in document.paths.items():
+        if "/scim/" in path:
+            continue  # Only the lookup is described.
         allow = [method.upper() for method in METHODS if method in item and method != "options"]
         expect("options" in item, path, "has no OPTIONS")
         for method in {method.upper() for method in METHODS} - {*allow, "OPTIONS"} | {"BREW"}:
