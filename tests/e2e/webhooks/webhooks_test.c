@@ -15,6 +15,14 @@ Test(webhooks, are_delivered_as_asked_and_to_the_example, .timeout = 400)
     stack_stop(&stack);
 }
 
+Test(webhooks, with_sync_make_the_example_equal_to_the_server, .timeout = 400)
+{
+    struct stack stack = stack_start();
+
+    operator_does(&stack, 0, "6 passed", TESTS "webhooks_sync_test.py");
+    stack_stop(&stack);
+}
+
 /* The sender starts again with proxy variables. They name the front, which is no proxy. */
 Test(webhooks, of_bad_receivers_harm_nobody_else, .timeout = 600)
 {

@@ -1,0 +1,197 @@
+#!/usr/bin/python3 -B
+"""Sync over HTTP, and the example receivers of this release and of 0.4.0."""
+import base64
+import hmac
+import json
+import os
+import socket
+import sqlite3
+import subprocess
+import time
+from contextlib import contextmanager
+
+import openapi
+from scim import FRONT, events, same, wait_until
+from webhooks import ROOT, STACK, Endpoint, Receiver, head, name_of, request, reserve_port, run
+
+NEW, OLD = "deploy/examples", "tests/formats/bf994858"
+DOCUMENT = openapi.Document(FRONT)
+
+
+def _settle(endpoint):
+    wait_until(lambda: endpoint.get()["syncing"] == 0)
+    endpoint.drain()
+
+
+def _check_schema(body):
+    DOCUMENT.expect_fit({"$ref": "#/components/schemas/WebhookBody"}, body)
+    same(openapi.faults, 0)
+
+
+@contextmanager
+def _example(d, folder, paused=False, **settings):
+    """Gives an endpoint with a running receiver, whose database is named after the directory."""
+    reserved = reserve_port()
+    address = reserved.getsockname()
+    with Endpoint("http://%s:%d/" % address, d, paused=True, **settings) as endpoint:
+        example = subprocess.Popen(
+            [f"{ROOT}/{folder}/receiver.py", STACK / name_of(d), str(address[1])],
+            env=os.environ | {"WEBHOOK_SECRET": endpoint.secret}, stderr=subprocess.DEVNULL)
+        try:
+            wait_until(lambda: socket.socket().connect_ex(address) == 0)
+            endpoint.port = address[1]
+            endpoint.patch(paused=paused)
+            yield endpoint
+        finally:
+            example.kill()
+            example.wait()
+
+
+def _rows(d, query):
+    return sorted(sqlite3.connect(STACK / name_of(d), 60).execute("SELECT " + query))
+
+
+def _ends_equal(d, endpoint):
+    _settle(endpoint)
+    users, groups = (d.read(path)["Resources"] for path in ("/Users", "/Groups"))
+    same(_rows(d, "id, active FROM users"),
+         sorted((user["id"], int(user.get("active", True))) for user in users))
+    same(_rows(d, "id, name FROM groups"), sorted((g["id"], g["displayName"]) for g in groups))
+    same(_rows(d, "group_id, member_id FROM members"),
+         sorted((g["id"], member["value"]) for g in groups for member in g["members"]))
+    same(_rows(d, "* FROM gaps"), [])
+
+
+def what_cannot_work_is_refused(d):
+    url, types = Receiver().url, {"types": ["user.deleted"]}
+    for body in ({"sync": 1}, {"sync": True} | types):
+        assert "sync" in request("POST", "/webhooks", {"url": url} | body, 422)["detail"]
+    with Endpoint(url, d, paused=True, **types) as endpoint:
+        sync = endpoint.path + "/sync"
+        request("POST", sync, status=409)
+        request("PATCH", endpoint.path, {"sync": True}, 422)
+        same(endpoint.patch(sync=True, types=None)["sync"], True)
+        request("PATCH", endpoint.path, types, 422)
+        for body in (None, {}, {"directory": name_of(d)}):
+            request("POST", sync, body, 202)
+        for name in ("default", "none", "", "+", 7):
+            request("POST", sync, {"directory": name}, 422)
+        request("POST", sync, {"directroy": name_of(d)}, 422)
+        same(endpoint.get()["syncing"], 1)
+        same(endpoint.patch(sync=False)["syncing"], 0)
+    request("POST", sync, status=404)
+
+
+def pages_are_bounded_and_as_described(d):
+    receiver, other = Receiver(), Receiver()
+    users = [d.user(f"u{number}", title="x" * 9000) for number in range(20)]
+    group = d.group(*users[:2])
+    with Endpoint(other.url, d) as plain, Endpoint(receiver.url, d, sync=True, batch=9) as endpoint:
+        _settle(endpoint)
+        *pages, end = [post.json["data"] for post in receiver.posts]
+        same([item["user"]["id"] for page in pages for item in page["users"]], users)
+        same(pages[-1]["members"], [{"group": group, "member": user} for user in users[:2]])
+        same(end, {"from": 23})
+        assert 50000 < max(post.size for post in receiver.posts) <= 65536
+        d.delete(d.group(group, name="all"))
+        request("DELETE", f"{d.root}/users/{users[0]}?erase=true", status=204)
+        endpoint.test()
+        _settle(endpoint)
+        _settle(plain)
+        same([post.json for post in other.posts], events(d.root)[0][23:])
+        for post in receiver.posts + other.posts:
+            _check_schema(post.json)
+
+
+def a_refused_page_shrinks_and_events_pass(d):
+    def ids(body):
+        return [item["user"]["id"] for item in body["data"].get("users", [])]
+
+    users = d.users(8)
+    receiver = Receiver(lambda body: head(500 if users[5] in ids(body) else 200))
+    with Endpoint(receiver.url, d, sync=True) as endpoint:
+        wait_until(lambda: [users[5]] in [ids(post.json) for post in receiver.posts])
+        same(endpoint.failure()["type"], "sync.page")
+        d.patch(users[7], ("replace", "active", False))
+        wait_until(lambda: "user.deactivated" in [post.json["type"] for post in receiver.posts])
+        same(endpoint.get()["syncing"], 1)
+        receiver.answer = lambda _: head(200)
+        endpoint.patch()
+        _settle(endpoint)
+        same(sorted({one for post in receiver.posts for one in ids(post.json)}), users)
+        same(receiver.posts[-1].json["data"], {"from": 8})
+
+
+def the_example_ends_equal(d):
+    ann, bob, cy = d.users(3)
+    inner = d.group(ann, bob)
+    with _example(d, NEW, batch=10) as endpoint:
+        outer = d.group(inner, cy, name="all")
+        _settle(endpoint)
+        same(_rows(d, "first, last FROM gaps"), [[1, 6]])
+        endpoint.patch(sync=True)
+        _ends_equal(d, endpoint)
+        ctl = [os.environ["ROLLCALL_BIN"] + "/rollcallctl", f"--socket={STACK}/node-1/raft.sock"]
+        backup = subprocess.check_output([*ctl, "backup", "-", "--directory", name_of(d)])
+        d.delete(bob)
+        d.delete(d.group(ann, name="brief"))
+        _ends_equal(d, endpoint)
+
+        endpoint.patch(paused=True)
+        d.delete(outer)
+        d.delete(cy)
+        d.patch(ann, ("replace", "active", False))
+        endpoint.seek(d, events(d.root)[0][-1]["sequence"] + 1)
+        endpoint.patch(paused=False)
+        _ends_equal(d, endpoint)
+
+        request("DELETE", f"{d.root}?confirm={name_of(d)}", status=204)
+        subprocess.run([*ctl, "directory", "load", name_of(d), "-"], input=backup, check=True)
+        _ends_equal(d, endpoint)
+
+
+def the_database_of_0_4_0_serves_both(d):
+    d.user("early")
+    with _example(d, OLD, batch=10) as endpoint:
+        ann, bob, cy = d.users(3)
+        d.patch(ann, ("replace", "active", False))
+        d.delete(cy)
+        request("DELETE", f"{d.root}/users/{cy}?erase=true", status=204)
+        _settle(endpoint)
+        same(_rows(d, "id, active FROM users"), [[ann, 0], [bob, 1]])
+    d.delete(bob)
+    with _example(d, NEW, sync=True) as endpoint:
+        _ends_equal(d, endpoint)
+    with _example(d, OLD, sync=True) as endpoint:
+        d.user("late")
+        _ends_equal(d, endpoint)
+
+
+def the_example_drops_only_what_is_gone(d):
+    def post(endpoint, kind, data, **more):
+        message, now = {"type": kind, "data": data} | more, str(int(time.time()))
+        _check_schema(message)
+        body, key = json.dumps(message), base64.b64decode(endpoint.secret[6:])
+        signature = base64.b64encode(hmac.digest(key, f"a.{now}.{body}".encode(), "sha256"))
+        same(openapi.send(endpoint.port, "POST", "/", {
+            "webhook-id": "a", "webhook-timestamp": now, "webhook-signature": b"v1," + signature,
+        }, body).status, 204)
+
+    def page(endpoint, name, sequence):
+        data = {"users": [], "groups": [], "members": [{"group": "g1", "member": "1"}]}
+        post(endpoint, "sync.page", data, directory=name, customer_id=None, sequence=sequence)
+
+    with _example(d, NEW, paused=True) as one, _example(d, NEW, paused=True) as other:
+        for name in ("a", "gone", "kept", "y", "z"):
+            page(one, name, 5)
+        page(one, "newer", 100)
+        page(other, "others", 5)
+        for after, through, left in (("a", "y", "a kept newer others z"),
+                                     (None, None, "kept newer others")):
+            post(one, "sync.directories",
+                 {"names": ["kept"], "after": after, "through": through, "from": 100})
+            page(one, "gone", 5)  # This is a late repeat.
+            same([name for (name,) in _rows(d, "directory FROM members")], left.split())
+
+
+run(globals())
