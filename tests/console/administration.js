@@ -156,8 +156,9 @@ export async function token() {
   await has(page, 'There are no users yet.');
   assert.deepEqual(await menu(page), ['Directories', 'Users', 'Groups', 'History']);
   await go(page, 'Directories');
-  await field(page, 'Name of a directory').fill('acme');
-  await page.keyboard.press('Enter');
+  await link(page, 'acme').click();
+  await titled(page, 'acme');
+  await go(page, 'Users');
   await onlyReads();
 
   await type((await bound('read')).token);

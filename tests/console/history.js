@@ -62,7 +62,7 @@ export async function bob() {
   await field(page, CONFIRM).fill('erase');
   await page.keyboard.press('Enter');
   await has(page.locator('h1'), 'erased');
-  await tells(page, ['Deleted by idp', ...story.filter(line => !line.includes('→'))]);
+  await tells(page, ['Erased by console-session', 'Deleted by idp', ...story.filter(line => !line.includes('→'))]);
   assert.doesNotMatch(await page.content() + JSON.stringify(await get('/events')), /berg|bob@|00uB0B|Chef/i);
   await isAccessible(page, 'bob-erased');
 

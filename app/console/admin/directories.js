@@ -124,28 +124,18 @@ function editLimits(info, reload) {
   });
 }
 
-/** Only an administrator may list directories, so other tokens open one by its name. */
-function openByName() {
-  const name = make('input', {required: true, pattern: '[a-z0-9][a-z0-9\\-]*', title: NAME_RULE, value: 'default'});
-  const form = make('form', {class: 'narrow'}, make('p', null, 'This token may read every directory, but not list them.'),
-    labelled('Name of a directory', name), make('button', {class: 'primary'}, 'Open'));
-  form.onsubmit = event => {
-    event.preventDefault();
-    location.hash = href(name.value, 'users');
-  };
-  return form;
-}
-
-/** Finds directories by their names, customer ids and reasons for attention. Those with a reason come first. @type {import('../list.js').Find} */
+/** Finds directories by their names, customer ids and reasons for attention. Only administrators see reasons, and those come first. @type {import('../list.js').Find} */
 async function findDirectories(text, skip, limit) {
-  const [answer, tokens, held] = await Promise.all([askAll('/directories'), askAll('/tokens'), askWebhooks().then(heldUp)]);
-  if (!answer.ok || !tokens.ok)
-    return {answer: answer.ok ? tokens : answer, items: [], total: 0};
+  const [answer, tokens, held] = await Promise.all([askAll('/directories'),
+    isAdmin() ? askAll('/tokens') : undefined, isAdmin() ? askWebhooks().then(heldUp) : undefined]);
+  const failed = [answer, tokens].find(one => one && !one.ok);
+  if (failed)
+    return {answer: failed, items: [], total: 0};
   /** @type {Map<string, Token[]>} */
   const bound = new Map();
-  for (const token of tokens.body)
+  for (const token of tokens?.body ?? [])
     bound.set(token.directory, [...bound.get(token.directory) ?? [], token]);
-  const reasonsOf = (/** @type {any} */ info) => [...held.has(info.name) ? ['events held up'] : [],
+  const reasonsOf = (/** @type {any} */ info) => !held ? [] : [...held.has(info.name) ? ['events held up'] : [],
     ...stateOf({info, tokens: bound.get(info.name) ?? []}, serverNow()).flatMap(({mark}) => mark || [])];
   const items = /** @type {any[]} */ (answer.body).map(info => ({...info, reasons: reasonsOf(info)}))
     .filter(info => hasWords([info.name, info.display_name, info.customer_id, ...info.reasons].join(' '), text))
@@ -162,7 +152,7 @@ const directoryCell = ({name, display_name, customer_id, reasons}) => make('div'
 export function directoriesPage(view) {
   fill(view.root,
     heading('Directories', ['One for each customer'], isAdmin() && button('Create directory', create, {class: 'primary'})),
-    !isAdmin() ? openByName() : list(view, {
+    list(view, {
       name: 'Directories', search: 'Any part of a name, customer id or warning', find: findDirectories, empty: [], everyMs: 5000,
       columns: [
         {title: 'Name', cell: directoryCell},

@@ -15,7 +15,7 @@ import {hasScim} from '../session.js';
  * @property {number} sequence
  * @property {number} index
  * @property {string | null} actor
- * @property {{user?: Party, member?: Party, group?: Party, resource?: any, previous?: object}} data
+ * @property {{user?: Party, member?: Party, group?: Party, resource?: any, previous?: object, erased?: boolean}} data
  */
 
 const LINES_MAX = 20, LETTERS_MAX = 200;
@@ -47,10 +47,10 @@ function partyLink(directory, party, open) {
  * On the page of its subject, a sentence begins with the verb.
  * @param {Pick<Event, 'type' | 'directory' | 'data'>} event @param {string} open @returns {Child[]}
  */
-export function sentence({type, directory, data: {user, member, group}}, open) {
-  const subject = user ?? member ?? group, verb = TYPES[type]?.[1] ?? type.split('.')[1];
+export function sentence({type, directory, data: {user, member, group, erased}}, open) {
+  const subject = user ?? member ?? group, verb = erased ? 'erased' : TYPES[type]?.[1] ?? type.split('.')[1];
   if (!subject)
-    return [`The directory was ${verb}`, type === 'directory.loaded' && ' from a backup'];
+    return [`The directory was ${verb}`, ['directory.loaded', 'directory.restored'].includes(type) && ' from a backup'];
   const object = group && group !== subject ? [' ', partyLink(directory, group, open)] : [];
   return subject.id === open ? [verb[0].toUpperCase() + verb.slice(1), ...object]
     : [isGroup(subject) && 'The group ', partyLink(directory, subject, open), ` was ${verb}`, ...object];
