@@ -174,6 +174,36 @@ export async function stuck() {
   await lacks(list, 'events held up');
 }
 
+export async function sync() {
+  await add({name: 'Ann'});
+  await send('POST', '/directories', {name: 'fernhill'});
+  const receiver = await listen(), page = await open({hash: 'webhooks'});
+  receiver.refuse = ({type}) => type === 'sync.page' && 500;
+  await act(page, 'Create endpoint', {URL: receiver.url}, 'Create the endpoint');
+  await copySecret(page);
+  await has(page, 'up to 100 in a request');
+  await has(page, '1 directory to go');
+  await has(page, 'default, a page of the sync (sync.page)');
+  assert.equal(await page.getByRole('button', {name: 'Skip'}).count(), 0);
+  await isAccessible(page, 'webhooks-sync');
+  receiver.refuse = () => 0;
+  await button(page, 'Retry now').click();
+  await has(page, 'Finished');
+
+  receiver.refuse = () => 500;
+  await act(page, 'Sync', {Directory: 'fernhill'}, 'Start the sync');
+  await has(page, 'fernhill, the end of the sync');
+  await has(page, '1 directory to go');
+  await button(page, 'Edit').click();
+  await page.getByLabel('user.deleted').check();
+  await button(page, 'Save').click();
+  await button(page, 'Sync').waitFor({state: 'hidden'});
+  await button(page, 'Edit').click();
+  await page.getByLabel('Sync: also').check();
+  await button(page, 'Save').click();
+  await has(page, '2 directories to go');
+}
+
 export async function headers() {
   const receiver = await listen(), page = await open({hash: 'webhooks'});
   async function sent() {
@@ -186,6 +216,7 @@ export async function headers() {
 
   await button(page, 'Create endpoint').click();
   await field(page, 'URL').fill(receiver.url);
+  await page.getByLabel('Sync: also').uncheck();
   for (const [lines, said] of [['walnut', 'as Name: value'], ['a: 1\nA: 2', 'only once'], ['Host: a', 'Not done.'], ['a:', 'not empty'],
     ['X-Key: walnut:42\n\nX-Zone:eu', 'Copy the secret now']]) {
     await field(page, 'Headers').fill(lines);

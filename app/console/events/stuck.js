@@ -13,8 +13,14 @@ import {link, make} from '../page.js';
 const LOOKUPS_MAX = 5;   // for one load of a page
 const KEPT_MS = 10000;   // Names are read again, because they may have been erased.
 
+/** @type {Record<string, string>} */
+const SYNC_WORDS = {'sync.page': 'a page of the sync', 'sync.finished': 'the end of the sync', 'sync.directories': 'the list of directories after a restore'};
+
+/** Returns true if a message of a sync fails. It cannot be skipped. @param {Failure} failure */
+export const isOfSync = ({type = ''}) => type in SYNC_WORDS;
+
 /** Returns true if the failure is known to concern one certain event. @param {Failure} failure */
-export const isKnown = ({type, through}) => Boolean(type) && !through;
+export const isKnown = failure => Boolean(failure.type) && !failure.through && !isOfSync(failure);
 
 /** Returns the user and groups of the event, or else of a later one about the same ones. @param {Failure} failure */
 async function askParties({directory, sequence, type, subject = '', group}) {
@@ -43,6 +49,8 @@ export function stuckEvents() {
     /** @param {Failure} failure */
     words(failure) {
       const {directory, sequence, through, type} = failure, data = found.get(keyOf(failure))?.data ?? partiesByIds(failure);
+      if (type && isOfSync(failure))
+        return make('span', null, make('b', null, SYNC_WORDS[type]), ` (${type})`);
       if (through || !type)
         return make('span', null, through ? `events ${sequence} to ${through}, as one batch` : `event ${sequence}`);
       return make('span', null, `event ${sequence}: `,
@@ -62,11 +70,11 @@ export const heldUp = webhooks => new Set(webhooks.flatMap(({failing, paused, wa
 /** Returns a note for each endpoint that holds up the directory. @param {string} directory @param {ReturnType<stuckEvents>} stuck */
 export async function heldUpNotes(directory, stuck) {
   const webhooks = (await askWebhooks()).filter(webhook => (webhook.directory ?? directory) === directory);
-  const failureAt = (/** @type {Webhook} */ {failing}) => failing.find(failure => failure.directory === directory);
+  const failureAt = (/** @type {Webhook} */ {failing}) => failing.find(failure => failure.directory === directory || failure.type === 'sync.directories');
   await stuck.learn(webhooks.flatMap(webhook => failureAt(webhook) ?? []));
   return webhooks.map(webhook => {
     const failure = failureAt(webhook), endpoint = link('#/webhooks', `endpoint ${webhook.id}`);
     return webhook.paused ? make('p', {class: 'marked'}, 'No events are sent to ', endpoint, ' while it is paused.')
-      : failure && make('p', {class: 'marked'}, 'Events for ', endpoint, ' are held up at ', stuck.words(failure), '.');
+      : failure && make('p', {class: 'marked'}, isOfSync(failure) ? 'Messages for ' : 'Events for ', endpoint, ' are held up at ', stuck.words(failure), '.');
   });
 }

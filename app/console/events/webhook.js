@@ -17,6 +17,8 @@ import {button, copyable, make, toast} from '../page.js';
  * @property {string | null} directory
  * @property {number} batch
  * @property {string[]} [headers] has only their names.
+ * @property {boolean} [sync]
+ * @property {number} [syncing] counts directories.
  * @property {boolean} paused
  * @property {'request' | '410' | 'restore' | 'name_reused' | null} paused_by
  * @property {Outcome & {time: string}} [last_test]
@@ -27,7 +29,7 @@ import {button, copyable, make, toast} from '../page.js';
  * @typedef {(webhook: Webhook, reload: () => void) => object | void} Action
  */
 
-const ALL_TYPES = [...Object.keys(TYPES), 'directory.deleted', 'directory.loaded'];
+const PROPOSED = {sync: true, batch: 100};
 
 /** @param {string} text */
 const paragraph = text => make('p', null, text);
@@ -70,15 +72,22 @@ function headerFields(names) {
 
 /**
  * Returns the fields of an endpoint, and a function that returns a request with those that differ from `old`, or what is wrong.
- * @param {Pick<Webhook, 'url' | 'types' | 'batch' | 'headers'>} old @param {HTMLElement} [more] is another field.
+ * @param {Pick<Webhook, 'url' | 'types' | 'batch' | 'headers' | 'sync'>} old @param {HTMLElement} [more] is another field.
+ * @param {Pick<Webhook, 'batch' | 'sync'>} shown is what these two fields begin with.
  */
-function settings(old, more) {
+function settings(old, more, shown = old) {
   const url = make('input', {value: old.url, inputmode: 'url', placeholder: 'https://app.example/hooks/rollcall'});
-  const batch = make('input', {value: old.batch, inputmode: 'numeric'}), own = headerFields(old.headers ?? []);
-  const boxes = [...new Set([...ALL_TYPES, ...old.types ?? []])].map(
+  const batch = make('input', {value: shown.batch, inputmode: 'numeric'}), own = headerFields(old.headers ?? []);
+  const boxes = [...new Set([...Object.keys(TYPES), ...old.types ?? []])].map(
     value => make('input', {type: 'checkbox', value, checked: old.types?.includes(value)}));
+  const syncs = make('input', {type: 'checkbox', checked: shown.sync});
+  // Sync and types exclude each other, so choosing one clears the other.
+  syncs.oninput = () => boxes.forEach(box => box.checked = false);
+  boxes.forEach(box => box.oninput = () => syncs.checked = false);
   const content = [labelled('URL', url), make('div', {class: 'fields'}, more, labelled('Most events in a request', batch)),
-    make('fieldset', {class: 'fields'}, make('legend', null, 'Types', make('small', null, 'With none chosen, all are sent.')),
+    make('label', null, syncs, 'Sync: also send the present state'),
+    make('p', {class: 'quiet'}, 'The receiver gets all users, groups and members now, and again whenever it has missed events. This needs all types.'),
+    make('fieldset', {class: 'fields'}, make('legend', null, 'Types', make('small', null, 'With none chosen, all are sent. Events of a whole directory always are.')),
       ...boxes.map(box => make('label', null, box, box.value))), ...own.content];
   /** @param {string} method @param {string} path @param {object} [members] are added to the body. */
   function request(method, path, members) {
@@ -87,6 +96,7 @@ function settings(old, more) {
       ...url.value.trim() !== old.url && {url: url.value.trim()},
       ...boxes.some(box => box.checked !== box.defaultChecked) && {types: types.length > 0 ? types : null},
       ...numberIn(batch) !== old.batch && {batch: numberIn(batch)},
+      ...syncs.checked !== Boolean(old.sync) && {sync: syncs.checked},
       headers, ...members,
     }};
   }
@@ -96,7 +106,7 @@ function settings(old, more) {
 /** @param {() => void} reload */
 export function create(reload) {
   const directory = make('input', {placeholder: 'All directories'});
-  const {content, request} = settings({url: '', types: null, batch: 1}, labelled('Directory', directory));
+  const {content, request} = settings({url: '', types: null, batch: 1}, labelled('Directory', directory), PROPOSED);
   writeDialog({
     title: ['Create an endpoint'], action: 'Create the endpoint', content,
     call: () => request('POST', '/webhooks', {directory: directory.value.trim() || undefined}),
@@ -151,14 +161,26 @@ export function replay({id, directory: bound}, reload) {
   });
 }
 
+/** @type {Action} */
+export function sync({id, directory: bound}, reload) {
+  const directory = make('input', {value: bound, readonly: bound !== null, placeholder: 'All directories'});
+  writeDialog({
+    title: [`Sync endpoint ${id}`], action: 'Start the sync',
+    content: [paragraph('The receiver gets all users, groups and members again, and then deletes what it has beyond them. Events go on meanwhile.'),
+      labelled('Directory', directory)],
+    call: () => ({path: `/webhooks/${id}/sync`, method: 'POST', body: {directory: directory.value.trim() || undefined}}),
+    done: report(`Started a sync of endpoint ${id}.`, reload),
+  });
+}
+
 /**
  * If delivery has gone on while the question was open, the same request would replay what followed.
  * @param {Webhook} webhook @param {Failure} failure @param {Node} words @param {() => boolean} stillFails @param {() => void} reload
  */
-export const skip = ({id}, {directory, sequence}, words, stillFails, reload) => writeDialog({
+export const skip = ({id, sync: syncs}, {directory, sequence}, words, stillFails, reload) => writeDialog({
   title: [`Skip event ${sequence} of ${directory}?`], action: 'Skip the event', danger: true,
   content: [make('p', {class: 'marked'}, 'This is ', words, '.'),
-    paragraph(`Endpoint ${id} does not get this event, unless you replay it. Delivery goes on with the next one.`)],
+    paragraph(`Endpoint ${id} does not get this event, unless you replay it. Delivery goes on with the next one${syncs ? ', and a sync' : ''}.`)],
   call: () => !stillFails() ? 'This event no longer holds up delivery.'
     : {path: `/webhooks/${id}/seek`, method: 'POST', body: {directory, sequence: sequence + 1}},
   done: report(`Skipped event ${sequence} of ${directory}.`, reload),

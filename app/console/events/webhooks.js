@@ -5,8 +5,8 @@ import {moment} from './event.js';
 import {keepLoaded} from '../feed.js';
 import {failure} from '../list.js';
 import {badge, button, count, counted, curlFooter, facts, fill, heading, href, link, make, named, showCurl} from '../page.js';
-import {isKnown, stuckEvents} from './stuck.js';
-import {create, edit, pauseOrResume, remove, replay, retry, rotate, skip, test} from './webhook.js';
+import {isKnown, isOfSync, stuckEvents} from './stuck.js';
+import {create, edit, pauseOrResume, remove, replay, retry, rotate, skip, sync, test} from './webhook.js';
 
 /**
  * @typedef {import('./webhook.js').Webhook} Webhook
@@ -38,17 +38,18 @@ const outcome = ({status, answer, error}) =>
 /** @param {Webhook} webhook @param {Failure} failed @param {Context} context */
 function failureRow(webhook, failed, {now, reload, fails, stuck}) {
   const {directory, sequence, since, next_try: next} = failed, wait = Date.parse(next) - now;
+  const where = failed.type === 'sync.directories' ? 'All directories' : link(href(directory, 'history'), directory);
   async function askToSkip() {
     await stuck.learn([failed]);
     if (!document.querySelector('dialog'))   // A second click may have come meanwhile.
       skip(webhook, failed, stuck.words(failed), () => fails(webhook.id, failed), reload);
   }
   return make('li', {'data-key': `${directory} ${sequence}`},
-    make('div', null, make('span', null, link(href(directory, 'history'), directory), ', ', stuck.words(failed)),
+    make('div', null, make('span', null, where, ', ', stuck.words(failed)),
       make('div', null, outcome(failed)),
       make('p', null, 'Failing since ', moment(since),
         webhook.paused ? '. No next try while paused.' : wait < 1000 ? '. Next try now.' : `. Next try in ${duration(wait)}.`,
-        !isKnown(failed) && ' Skip is offered once it is known which event is refused.')),
+        isOfSync(failed) ? ' It cannot be skipped.' : !isKnown(failed) && ' Skip is offered once it is known which event is refused.')),
     isKnown(failed) && button('Skip', askToSkip, {class: 'small warns', 'aria-label': `Skip event ${sequence} of ${directory}`}));
 }
 
@@ -59,16 +60,18 @@ function card(webhook, context) {
   /** @param {string} text @param {import('./webhook.js').Action} action */
   const act = (text, action, kind = '') => button(text, () => action(webhook, context.reload), {class: `small ${kind}`});
   return make('section', {class: 'endpoint', 'aria-label': `Endpoint ${id}`},
-    make('h2', null, url, make('small', null, `Endpoint ${id}`), paused ? badge('paused') : failing.length > 0 && badge('failing')),
+    make('h2', null, url, make('small', null, `Endpoint ${id}`), paused ? badge('paused') : failing.length > 0 && badge('failing'),
+      Boolean(webhook.syncing) && badge('syncing')),
     facts([
       ['Gets', `${types?.join(', ') ?? 'All events'} of ${directory ?? 'all directories'}${batch > 1 ? `, up to ${count(batch)} in a request` : ''}`],
       ['Headers', webhook.headers?.join(', ')],
       ['Waiting', oldest ? `${counted(waiting, 'event')}, the oldest for ${duration(context.now - Date.parse(oldest))}` : 'Nothing'],
+      ['Sync', !webhook.sync ? 'Off' : webhook.syncing ? `${counted(webhook.syncing, 'directory', 'directories')} to go` : 'Finished'],
       ['Paused', cause && WHY_PAUSED[cause]],
       ['Last test', tested && make('span', null, moment(tested.time), ': ', outcome(tested))],
     ]),
     make('div', {class: 'actions'}, act('Test', test), act(paused ? 'Resume' : 'Pause', pauseOrResume), act('Replay', replay),
-      act('Edit', edit), act('Rotate', rotate), act('Delete', remove, 'warns')),
+      webhook.sync && act('Sync', sync), act('Edit', edit), act('Rotate', rotate), act('Delete', remove, 'warns')),
     failing.length > 0 && make('div', null,
       make('div', {class: 'pager'}, make('h3', null, counted(webhook.failing_directories, 'directory fails', 'directories fail')),
         !paused && act('Retry now', retry)),

@@ -76,6 +76,11 @@ Test(console, names_the_stuck_event_before_it_offers_to_skip_it, .timeout = 300)
     tell_of(1, "stuck");
 }
 
+Test(console, proposes_shows_and_starts_a_sync, .timeout = 300)
+{
+    tell_of(1, "sync");
+}
+
 Test(console, sets_headers_of_an_endpoint_and_never_shows_their_values, .timeout = 300)
 {
     tell_of(1, "headers");
