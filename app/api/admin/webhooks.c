@@ -10,6 +10,20 @@
 
 /* --- answers ---------------------------------------------------------------------------------- */
 
+static void refuse_for_sync(struct exchange *x, struct users_answer answer, uint8_t verb)
+{
+    /* A failed condition would add an ETag, and endpoints have none. */
+    answer.kind = USERS_NOT_FOUND;
+    if (verb == ADMIN_SYNC)
+        writes_answer_problem(
+            x, &answer, PROBLEM_CONFLICT,
+            "this endpoint gets no sync: PATCH it with {\"sync\":true}, which begins one");
+    else
+        writes_answer_problem(x, &answer, PROBLEM_INVALID_BODY,
+                              "types: an endpoint with `sync` needs all events; set `types` to "
+                              "null, or `sync` to false");
+}
+
 static bool on_written(struct exchange *x, const struct users_answer *answer)
 {
     char detail[128];
@@ -31,14 +45,8 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
                               names_lane
                                   ? "directory: this endpoint gets the events of no such directory"
                                   : "directory: " NO_SUCH_DIRECTORY);
-    } else if (answer->kind == USERS_CONDITION_FAILED && verb == ADMIN_SYNC) {
-        writes_answer_problem(
-            x, answer, PROBLEM_CONFLICT,
-            "this endpoint gets no sync: PATCH it with {\"sync\":true}, which begins one");
     } else if (answer->kind == USERS_CONDITION_FAILED) {
-        writes_answer_problem(x, answer, PROBLEM_INVALID_BODY,
-                              "types: an endpoint with `sync` needs all events; set `types` to "
-                              "null, or `sync` to false");
+        refuse_for_sync(x, *answer, verb);
     } else if (answer->kind == USERS_OVER_LIMIT && verb == ADMIN_SEEK) {
         snprintf(detail, sizeof(detail),
                  "sequence: it must be at most %" PRIu64
@@ -132,7 +140,10 @@ void webhooks_seek(struct exchange *x)
 
 void webhooks_sync(struct exchange *x)
 {
-    submit(x, ADMIN_SYNC);
+    if (x->request.too_big) /* Its body is dropped, and no body would mean all directories. */
+        respond_too_big(x);
+    else
+        submit(x, ADMIN_SYNC);
 }
 
 void webhooks_delete(struct exchange *x)
