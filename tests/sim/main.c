@@ -43,7 +43,7 @@
 #define SERVICE_RUNS 200u
 #define TWICE_RUNS   10u
 #define QUICK_SHARE  50u
-/* So many runs with a service must have had every command, and a loss. */
+/* So many runs with a service must have had every command, a loss, and a stale row. */
 #define COVERING_RUNS 100u
 #define STORY_TAIL    120u
 /* Then another child goes on, with a memory that is not in pieces. */
@@ -125,8 +125,10 @@ static uint64_t run_once(uint64_t seed, const struct options *options, bool *ret
     *ret_passed = faults_run(world);
     if (world->net.heard != NULL)
         fclose(world->net.heard);
-    bool restores = *ret_passed && options->members && seed % NEMESIS_RESTORES_EVERY == 0;
-    struct machine *source = restores ? restores_source(world) : NULL;
+    bool restores = options->service
+                        ? seed % SERVICE_RESTORES_EVERY == 0 && world->counts.waived == 0
+                        : options->members && seed % NEMESIS_RESTORES_EVERY == 0;
+    struct machine *source = *ret_passed && restores ? restores_source(world) : NULL;
     if (source != NULL) {
         struct world *old = world;
         world = draw_world(~seed, options);
@@ -279,6 +281,10 @@ static void check_coverage(void)
                 names[kind]);
         tally->failed++;
     }
+    if (tally->counts.stale_rows == 0) {
+        fputs("no sync made a receiver drop a row\n", stderr);
+        tally->failed++;
+    }
 }
 
 static void run_all(const struct options *options)
@@ -336,6 +342,9 @@ static void print_counts(double seconds)
            c->denied, c->sweeps, c->rises, c->before_rise);
     printf("%" PRIu64 " changes by SCIM, %" PRIu64 " of them staged\n", c->scim_changes, c->staged);
     printf("%" PRIu64 " webhooks taken, %" PRIu64 " events.lost sent\n", c->deliveries, c->losses);
+    printf("%" PRIu64 " syncs and %" PRIu64 " pages dropped %" PRIu64 " rows and %" PRIu64
+           " directories\n",
+           c->syncs, c->pages, c->stale_rows, c->stale_directories);
     printf("%" PRIu64 " asks: %" PRIu64 " written, %" PRIu64 " read, %" PRIu64 " refused, "
            "%" PRIu64 " unknown\n",
            c->asked, c->written, c->reads, c->refused, c->unknown);

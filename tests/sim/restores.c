@@ -78,12 +78,18 @@ static struct fsm_status restore(struct machine *machine, FILE *file)
 static void inherit(struct world *world, struct world *old)
 {
     uint64_t index = old->rules.model.index;
-    model_copy(&world->rules.model, &old->rules.model);
+    world_now = old;
+    if (old->service != NULL)
+        service_back_up(world, old);
+    else
+        model_copy(&world->rules.model, &old->rules.model);
     old->clients.quiet = false;
     clients_start(old);
-    world_run(old, old->now_us + GOES_ON_US);
+    world_run(old, old->now_us + GOES_ON_US * (old->service != NULL ? 3 : 1));
     world_now = world;
     RULE(world, !old->broken, "after the backup: %s", old->why);
+    if (old->service != NULL)
+        service_inherit(world, old);
     SWAP(world->clients.op, old->clients.op);
     SWAP(world->clients.ops, old->clients.ops);
     SWAP(world->clients.ops_room, old->clients.ops_room);

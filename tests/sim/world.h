@@ -44,7 +44,9 @@ struct world_counts {
     uint64_t before_rise, rises;   /* commands at the earlier format, and runs that went on */
     uint64_t waived;               /* runs whose liveness was waived, see faults.h */
     uint64_t vetoed_losses, vetoed_rollbacks;
-    uint64_t deliveries, losses;  /* requests that a receiver took, and events.lost */
+    uint64_t deliveries, losses;            /* requests that a receiver took, and events.lost */
+    uint64_t pages, syncs;                  /* that receivers applied */
+    uint64_t stale_rows, stale_directories; /* that those made them drop */
     uint64_t commands[UINT8_MAX]; /* by kind: those that succeeded in a run with a service */
 };
 

@@ -11,6 +11,8 @@
 #include <string.h>
 
 #define BUFFER_BYTES (256u << 10)
+#define RECONNECT_US 200000u
+#define CLIENTS_MAX  (UINT64_C(2) * (2 * SIM_NODES + 1))
 
 /* One direction of the socket. */
 struct stream {
@@ -22,7 +24,9 @@ struct stream {
 
 struct node_client {
     struct machine *machine;
+    struct service_host *host;
     struct worker_connection *connection;
+    uint64_t connects_us; /* It does not connect earlier. */
     struct stream up, down;
     uint64_t numbers;
     TAILQ_HEAD(, node_call) calls; /* The `session` of each is the alarm of its deadline. */
@@ -108,11 +112,12 @@ void node_client_cancel(struct node_client *client, struct node_call *call)
     send_call(client, (struct call){CALL_DROP, .drop = {call->number}});
 }
 
-/* The lowest bit of a call's number tells the two connections of a machine apart. */
+/* A call's number, modulo CLIENTS_MAX, gives its host and which of the two connections it has. */
 static void give_up(void *context)
 {
     struct node_call *call = context;
-    const struct service_host *host = &world_now->service->host[world_now->running->id];
+    struct service_host *host = &world_now->service->host[call->number % CLIENTS_MAX / 2];
+    world_now->service->acting = host;
     node_client_cancel(call->number % 2 == 1 ? host->link : host->worker, call);
     call->on_answer(
         call, &(struct node_answer){call->ask.kind == CALL_WRITE ? NODE_UNKNOWN : NODE_REFUSED,
@@ -160,6 +165,7 @@ static void take_answer(struct node_client *client, const struct call *told)
 static void arrive_at_client(void *context)
 {
     struct node_client *client = context;
+    world_now->service->acting = client->host;
     stream_read(&client->down);
     stream_wake(&client->down, arrive_at_client, client);
     for (struct frame frame; frames_next(&client->down.in, &frame) == 1;) {
@@ -188,8 +194,9 @@ int node_client_ask(struct node_client *client, struct node_call *call)
         client->connection = workers_connect(client->machine->workers, gather, client);
         send_call(client, (struct call){CALL_HELLO, .hello = {CALL_VERSION_WORKER}});
     }
-    bool is_link = client == world_now->service->host[client->machine->id].link;
-    call->ask.more.call = call->number = 2 * ++client->numbers + is_link;
+    uint64_t own =
+        2 * (uint64_t)(client->host - world_now->service->host) + (client == client->host->link);
+    call->ask.more.call = call->number = CLIENTS_MAX * ++client->numbers + own;
     call->state = NODE_CALL_SENT;
     set_deadline(call, SENDER_DEADLINE_MS);
     TAILQ_INSERT_TAIL(&client->calls, call, due);
@@ -199,7 +206,7 @@ int node_client_ask(struct node_client *client, struct node_call *call)
 
 bool node_client_connected(const struct node_client *client)
 {
-    return machine_up(client->machine);
+    return machine_up(client->machine) && world_now->now_us >= client->connects_us;
 }
 
 uint64_t node_client_node(const struct node_client *client)
@@ -217,17 +224,19 @@ void connections_break(struct node_client *client)
     if (client->connection != NULL)
         workers_disconnect(client->connection);
     client->connection = NULL;
+    client->connects_us = world_now->now_us + 1 + service_below(RECONNECT_US);
     stream_reset(&client->up);
     stream_reset(&client->down);
     for (struct node_call *call = TAILQ_FIRST(&client->calls); call; call = TAILQ_NEXT(call, due))
         set_deadline(call, 0);
 }
 
-struct node_client *connections_new(struct machine *machine)
+struct node_client *connections_new(struct service_host *host)
 {
     struct node_client *client = calloc(1, sizeof(*client) + 2 * BUFFER_BYTES);
     assert(client != NULL);
-    client->machine = machine;
+    client->host = host;
+    client->machine = host->machine;
     client->up.in.memory = (uint8_t *)(client + 1);
     client->down.in.memory = client->up.in.memory + BUFFER_BYTES;
     TAILQ_INIT(&client->calls);

@@ -13,6 +13,7 @@
 
 #define CUSTOMERS   6u
 #define LARGE_BYTES 24000u
+#define LATECOMER   5u /* This name is used only after a backup, so the restore loses it. */
 
 struct customer {
     struct node_call call;
@@ -51,6 +52,8 @@ static void begin(void *context);
 static void think(struct customer *c)
 {
     uint64_t most_us = world_now->faults.over ? SECOND_US : ALL->think_us;
+    if (world_now->service->is_doomed)
+        most_us = 100000;
     if (c->call.state == NODE_CALL_CLOSED)
         (void)service_after(service_below(most_us), begin, c);
 }
@@ -289,13 +292,15 @@ static void add_directory(struct customer *c)
     }
 }
 
-/* `default` stays as it is, because the rules of liveness write there. */
+/* `default` stays as it is, because the rules of liveness write there. A directory that has moved
+ * stays frozen. */
 static void change_directory(struct customer *c)
 {
     struct bytes name = service_name(c->name);
-    if (c->name == 0)
+    if (c->name == 0 ||
+        (c->name == SERVICE_MOVER && (c->directory.frozen != 0 || world_now->faults.over)))
         return;
-    if (c->directory.frozen != 0 || CHANCE(2))
+    if (c->name == SERVICE_MOVER || c->directory.frozen != 0 || CHANCE(2))
         submit(c, COMMAND(USERS_CONFIGURE,
                           .configure = {name, CONFIGURE_FROZEN | CONFIGURE_CUSTOMER_ID,
                                         .customer_id = bytes_of_text(c->mark),
@@ -386,7 +391,12 @@ static void add_endpoint(struct customer *c)
     webhook.secret = bytes_of(c->fresh, WEBHOOK_SECRET_BYTES);
     if (CHANCE(3))
         webhook.directory = service_name(c->name);
-    submit(c, COMMAND(USERS_WEBHOOK, .webhook = webhook));
+    struct users_command command = COMMAND(USERS_WEBHOOK, .webhook = webhook);
+    if (webhook.types == 0 && c->view->counters.format >= ADMIN_FORMAT && CHANCE(2)) {
+        released_upgrade(&command);
+        command.admin.wanted.webhook.sync = 1;
+    }
+    submit(c, command);
 }
 
 static void change_endpoint(struct customer *c)
@@ -411,6 +421,40 @@ static void change_endpoint(struct customer *c)
     submit(c, COMMAND(USERS_WEBHOOK, .webhook = webhook));
 }
 
+/* Every third endpoint is left as it is, so that some keep their `types`. */
+static void ask_for_sync(struct customer *c)
+{
+    struct row row = {TABLE_WEBHOOKS, .webhook.id = 1 + service_below(c->view->counters.webhooks)};
+    struct users_admin admin = {ADMIN_SYNC, {ADMIN_WEBHOOK, .webhook.id = row.webhook.id}};
+    if (world_now->faults.over || !view_get(c->view, &row) || row.webhook.id % 3 == 0)
+        return;
+    if (row.webhook.id_base != c->view->counters.id_base) {
+        admin.verb = ADMIN_CHANGE;
+        admin.wanted.sets = ADMIN_BIT(ADMIN_WEBHOOK_paused);
+    } else if (row.webhook.sync == 0 || CHANCE(8)) {
+        admin.verb = ADMIN_CHANGE;
+        admin.wanted.sets = ADMIN_BIT(ADMIN_WEBHOOK_sync) | ADMIN_BIT(ADMIN_WEBHOOK_types);
+        admin.wanted.webhook.sync = row.webhook.sync == 0;
+    } else if (!CHANCE(3)) {
+        admin.wanted.webhook.sync_lane = service_name(c->name);
+    }
+    submit(c, COMMAND(USERS_ADMIN, .admin = admin));
+}
+
+/* A sync cannot finish before that. */
+static void thaw_directory(struct customer *c)
+{
+    c->is_intruder = false;
+    for (c->name = 1; c->name < world_now->service->names; c->name++) {
+        struct bytes name = service_name(c->name);
+        if (c->name != SERVICE_MOVER && directory_find(c->view, name, &c->directory) &&
+            c->directory.frozen != 0) {
+            submit(c, COMMAND(USERS_CONFIGURE, .configure = {name, .sets = CONFIGURE_FROZEN}));
+            return;
+        }
+    }
+}
+
 /* At the end each endpoint is resumed once, which also ends its pauses. */
 static void resume_endpoints(struct customer *c, const struct users_answer *answer)
 {
@@ -432,7 +476,7 @@ static void operate(struct customer *c)
     } operations[] = {
         {write_user, 40},     {write_group, 8},      {write_plain, 8},  {import_user, 1},
         {read_directory, 20}, {change_directory, 2}, {change_token, 4}, {note_refusal, 1},
-        {scrape, 1},          {change_endpoint, 2},  {list_objects, 1},
+        {scrape, 1},          {change_endpoint, 2},  {list_objects, 1}, {ask_for_sync, 2},
     };
     uint64_t sum = 0;
     size_t i = 0;
@@ -440,12 +484,14 @@ static void operate(struct customer *c)
         sum += operations[k].weight;
     for (uint64_t dice = service_below(sum); dice >= operations[i].weight; i++)
         dice -= operations[i].weight;
+    if (c->name == LATECOMER && !world_now->service->is_doomed)
+        return;
     if (!directory_find(c->view, service_name(c->name), &c->directory))
         add_directory(c);
     else if (c->directory.frozen != 0 && CHANCE(4))
         change_directory(c);
     else if (view_count(c->view, TABLE_WEBHOOKS) < 4 && c->view->counters.directories > 0 &&
-             ALL->endpoints < SERVICE_ENDPOINTS && CHANCE(6))
+             ALL->endpoints < SERVICE_ENDPOINTS && c->view->counters.id_base == 0 && CHANCE(6))
         add_endpoint(c);
     else
         operations[i].begin(c);
@@ -471,8 +517,17 @@ static void begin(void *context)
         operate(c);
     } else if (service->is_ending && c == ALL->at) {
         resume_endpoints(c, NULL);
+    } else if (service->is_ending && machine_up(host->machine)) {
+        c->view = replica_view(host->machine->replica);
+        thaw_directory(c);
     }
     think(c);
+}
+
+void customers_inherit(struct customers *all, const struct customers *old)
+{
+    all->serial = old->serial;
+    all->endpoints = old->endpoints;
 }
 
 struct customers *customers_new(void)

@@ -2,6 +2,8 @@
 
 #include "raft/directory/webhooks/backlog.h"
 #include "raft/directory/language/document.h"
+#include "raft/directory/webhooks/sync.h"
+#include "tests/sim/service/copies.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -34,7 +36,7 @@ struct endpoint {
     uint64_t always, ever; /* the types that it has always wanted, and at some time */
     uint32_t bound;        /* a name, or SERVICE_NAMES */
     uint64_t succeeded;    /* the entry that gave that name to another customer, or 0 */
-    bool exists, is_paused;
+    bool exists, is_paused, had_sync;
     uint64_t answers_us; /* since when its receiver answers; UINT64_MAX while it is away */
     struct track track[SERVICE_NAMES];
 };
@@ -42,6 +44,8 @@ struct endpoint {
 struct deliveries {
     struct history history[SERVICE_NAMES];
     struct endpoint endpoint[SERVICE_ENDPOINTS + 1];
+    uint64_t
+        index; /* of the last recorded entry. The events of a restore lie in the gap after it. */
     bool may_overstate; /* Events expired in a format that does not keep their types. */
 };
 
@@ -57,6 +61,29 @@ void deliveries_free(struct deliveries *deliveries)
     for (uint32_t name = 0; name < SERVICE_NAMES; name++)
         free(deliveries->history[name].at);
     free(deliveries);
+}
+
+/* The time of the restored cluster begins at 0. */
+void deliveries_inherit(struct deliveries *deliveries, const struct deliveries *old)
+{
+    *deliveries = *old;
+    for (uint32_t name = 0; name < SERVICE_NAMES; name++) {
+        struct history *history = &deliveries->history[name];
+        history->at = NULL;
+        history->count = 0;
+        for (size_t i = 0; i < old->history[name].count; i++) {
+            history->at = service_grow(history->at, &history->count, sizeof(*history->at));
+            history->at[i] = old->history[name].at[i];
+            history->at[i].at_us = 0;
+        }
+    }
+    for (unsigned id = 1; id <= SERVICE_ENDPOINTS; id++) {
+        struct endpoint *endpoint = &deliveries->endpoint[id];
+        endpoint->is_paused = true;
+        endpoint->answers_us = 0;
+        for (uint32_t name = 0; name < SERVICE_NAMES; name++)
+            endpoint->track[name].served_us = 0;
+    }
 }
 
 static uint64_t later(uint64_t a, uint64_t b)
@@ -94,7 +121,8 @@ static void record_events(struct deliveries *all, const struct state_view *view)
 {
     static uint8_t page[EVENT_BYTES_MAX];
     struct events_reader reader = {.choice.order = EVENTS_ASCENDING,
-                                   .place.after = view->index - 1};
+                                   .place.after = later(all->index, view->counters.history)};
+    all->index = view->index;
     for (struct writer out = writer_of(page, sizeof(page));
          !reader.last && events_next(view, &reader, &out); out.at = page) {
         for (struct reader in = reader_of(writer_bytes(&out)); reader_left(&in) > 0;) {
@@ -130,6 +158,9 @@ static void record_endpoint(struct deliveries *all, const struct state_view *vie
 {
     struct endpoint *endpoint = &all->endpoint[row->id];
     uint64_t types = row->types != 0 ? row->types : UINT64_MAX;
+    if (view->counters.format >= WEBHOOK_FORMAT_LANES)
+        types |= 1u << EVENT_DIRECTORY_DELETED | 1u << EVENT_DIRECTORY_LOADED |
+                 1u << EVENT_DIRECTORY_RESTORED;
     if (endpoint->version == 0)
         *endpoint = (struct endpoint){number_in(row->url), row->since, .always = types,
                                       .bound = service_name_of(row->directory), .exists = true};
@@ -138,7 +169,8 @@ static void record_endpoint(struct deliveries *all, const struct state_view *vie
     endpoint->version = row->version;
     endpoint->always &= types;
     endpoint->ever |= types;
-    endpoint->is_paused = row->paused != WEBHOOK_RUNS;
+    endpoint->is_paused = row->paused != WEBHOOK_RUNS || row->id_base != view->counters.id_base;
+    endpoint->had_sync |= row->sync != 0;
     endpoint->succeeded = row->succeeded;
     for (uint32_t name = 0; name < SERVICE_NAMES; name++) {
         struct row lane = {TABLE_POSITIONS,
@@ -172,27 +204,32 @@ void deliveries_record(const struct state_view *view)
 
 /* --- requests --------------------------------------------------------------------------------- */
 
-static struct bytes text_of(struct bytes json, const char *name)
+/* Rule 7. A page or a sync.finished covers no event, so it ends where it begins. */
+static const char *add_sync(const struct deliveries *all, struct delivery *delivery, uint32_t name,
+                            uint64_t sequence)
 {
-    struct bytes value = document_member(json, name);
-    return value.len >= 2 ? bytes_of(value.at + 1, value.len - 2) : value;
+    const struct endpoint *endpoint = &all->endpoint[delivery->endpoint];
+    const struct track *track = &endpoint->track[name];
+    delivery->name = name;
+    delivery->first = delivery->end = place_after(&all->history[name], sequence);
+    if (next_due(endpoint, name, track->taken) < delivery->end)
+        return "precedes its event";
+    if (delivery->end < track->known && track->session == delivery->session)
+        return "follows a later event";
+    return NULL;
 }
 
-static uint64_t number_of(struct bytes json, const char *name)
-{
-    struct reader in = reader_of(document_member(json, name));
-    return json_get_u64(&in);
-}
-
-/* Adds an event to the request. Returns the rule that it breaks, or NULL. */
+/* Adds a message to the request. Returns the rule that it breaks, or NULL. */
 static const char *add_event(const struct deliveries *all, struct delivery *delivery,
                              struct bytes json)
 {
     const struct endpoint *endpoint = &all->endpoint[delivery->endpoint];
-    uint32_t name = service_name_of(text_of(json, "directory"));
-    unsigned type = event_type_named(text_of(json, "type"));
+    uint32_t name = service_name_of(service_text(json, "directory"));
+    unsigned type = service_type(json);
     bool is_first = delivery->end == 0, is_wanted = false;
-    if (type == EVENT_WEBHOOK_TEST)
+    if (type >= SYNC_PAGE && (!endpoint->had_sync || !is_first))
+        return "was not asked for, or is part of a batch";
+    if (type == EVENT_WEBHOOK_TEST || type == SYNC_DIRECTORIES)
         return NULL;
     if (name == SERVICE_NAMES || service_is_foreign(json, name) ||
         (!is_first && name != delivery->name) ||
@@ -200,14 +237,17 @@ static const char *add_event(const struct deliveries *all, struct delivery *deli
         return "is foreign";
     const struct history *history = &all->history[name];
     const struct track *track = &endpoint->track[name];
-    uint64_t last = number_of(json, "sequence");
-    uint64_t from = type == EVENT_LOST ? number_of(document_member(json, "data"), "first") : last;
+    uint64_t last = service_number(json, "sequence");
+    uint64_t from =
+        type == EVENT_LOST ? service_number(document_member(json, "data"), "first") : last;
     size_t first = place_after(history, from - 1), end = place_after(history, last);
     for (size_t i = first; i < end; i++)
         is_wanted |= (endpoint->ever >> history->at[i].type & 1) != 0 &&
                      (history->at[i].index > endpoint->since || track->is_sought);
     if (endpoint->succeeded != 0 && end > 0 && history->at[end - 1].index >= endpoint->succeeded)
         return "is of a successor";
+    if (type >= SYNC_PAGE)
+        return add_sync(all, delivery, name, last);
     if (type == EVENT_LOST && (last > history->expired || !(is_wanted || all->may_overstate)))
         return "is a false loss";
     if (type != EVENT_LOST && (!is_wanted || history->at[first].type != type))
@@ -227,19 +267,17 @@ static const char *add_event(const struct deliveries *all, struct delivery *deli
 struct delivery deliveries_begin(const char *url, struct bytes body)
 {
     const struct deliveries *all = world_now->service->deliveries;
-    struct delivery delivery = {SERVICE_ENDPOINTS,
-                                world_now->service->host[world_now->running->id].session,
+    struct delivery delivery = {SERVICE_ENDPOINTS, world_now->service->acting->session,
                                 .name = SERVICE_NAMES};
     while (delivery.endpoint > 0 &&
            all->endpoint[delivery.endpoint].url != number_in(bytes_of_text(url)))
         delivery.endpoint--;
     assert(delivery.endpoint > 0);
-    if (bytes_equal(text_of(body, "type"), bytes_of_text("batch")))
-        body = document_member(body, "data");
+    body = service_messages(body);
     struct reader in = reader_of(body);
     for (struct bytes json; document_next_element(&in, body, &json);) {
         const char *why = add_event(all, &delivery, json);
-        RULE(world_now, why == NULL, "an event for endpoint %" PRIu64 " %s: %.*s",
+        RULE(world_now, why == NULL, "a message for endpoint %" PRIu64 " %s: %.*s",
              delivery.endpoint, why, (int)json.len, (const char *)json.at);
     }
     TELL(world_now, world_now->running->id, "posts to endpoint %: directory %, places % to %",
@@ -302,12 +340,34 @@ void deliveries_check_service(void)
     }
 }
 
+/* A receiver keeps a deleted directory if a seek has skipped its deletion. */
+static bool is_synced(const struct endpoint *e, uint64_t id, uint32_t name)
+{
+    const struct machine *machine = &world_now->machine[1];
+    if (!machine_up(machine))
+        return false;
+    const struct state_view *view = replica_view(machine->replica);
+    struct row row = {TABLE_WEBHOOKS, .webhook = {.id = id}};
+    struct directory_row directory;
+    if (!view_get(view, &row) || row.webhook.sync == 0 || e->succeeded != 0 ||
+        (e->bound != name && e->bound != SERVICE_NAMES) || copies_have_moved(name) ||
+        (e->track[name].is_sought && !directory_find(view, service_name(name), &directory)))
+        return true;
+    struct position_row lane = backlog_position(view, &row.webhook, service_name(name));
+    return !sync_is_due(view, &row.webhook, &lane) && copies_equal_state(id, name);
+}
+
 bool deliveries_are_complete(bool is_due)
 {
     const struct deliveries *all = world_now->service->deliveries;
     for (unsigned id = 1; id <= SERVICE_ENDPOINTS; id++) {
         const struct endpoint *e = &all->endpoint[id];
         for (uint32_t name = 0; name < SERVICE_NAMES && e->exists; name++) {
+            if (!is_synced(e, id, name)) {
+                RULE(world_now, !is_due, "endpoint %u is never in sync with directory %u", id,
+                     name);
+                return false;
+            }
             size_t due = next_due(e, name, e->track[name].owed);
             if (due == all->history[name].count)
                 continue;

@@ -11,7 +11,10 @@
  *  4. No false loss: events.lost names only expired events, one of which the endpoint was to get.
  *  5. Service: beside a healthy cluster, a directory that the receiver has not refused waits at
  *     most DELIVERIES_WAIT_US from the receiver's first answer.
- *  6. In the end everything has arrived, also what a seek has asked for again.
+ *  6. In the end everything has arrived, also what a seek has asked for again. Every sync has
+ *     finished, and its receiver equals the state.
+ *  7. Only an endpoint with `sync` gets a message of a sync. A page lies between the event of its
+ *     sequence number and the next one. copies.h has the rules for its rows.
  */
 #ifndef ROLLCALL_TESTS_SIM_DELIVERIES_H
 #define ROLLCALL_TESTS_SIM_DELIVERIES_H
@@ -37,10 +40,12 @@ enum delivery_end {
 
 struct deliveries *deliveries_new(void);
 void deliveries_free(struct deliveries *deliveries);
+/* Fills a new record with that of a cluster whose backup is being taken. */
+void deliveries_inherit(struct deliveries *deliveries, const struct deliveries *old);
 
 /* Records the events and the endpoints of an entry. */
 void deliveries_record(const struct state_view *view);
-/* Checks a request that the running machine's sender begins: rules 1 to 4. */
+/* Checks a request that the running machine's sender begins: rules 1 to 4, and 7. */
 struct delivery deliveries_begin(const char *url, struct bytes body);
 /* The receiver decides, and later its sender may hear of that. */
 void deliveries_decide(const struct delivery *delivery, enum delivery_end end);

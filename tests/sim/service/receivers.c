@@ -1,5 +1,6 @@
 /* app/sender/post.h, with a simulated receiver for each endpoint. */
 #include "app/sender/post.h"
+#include "tests/sim/service/copies.h"
 #include "tests/sim/service/deliveries.h"
 
 #include <stdlib.h>
@@ -11,6 +12,7 @@ struct receivers {
     struct application {
         uint64_t away_until_us, answer_us;
         size_t body_bytes_max; /* 0: any */
+        size_t items_max;      /* of a page, so that a sync takes many; 0: any */
         bool is_gone;          /* It answers 410 once. */
         enum temper temper[SERVICE_NAMES + 1];
     } at[SERVICE_ENDPOINTS + 1];
@@ -20,6 +22,7 @@ struct underway {
     struct delivery delivery;
     enum delivery_end end;
     uint64_t alarm;
+    struct service_host *host;
 };
 
 struct receivers *receivers_new(void)
@@ -31,6 +34,7 @@ struct receivers *receivers_new(void)
         bool is_harsh = service_below(4) == 0;
         app->answer_us = service_below(3) == 0 ? 50000 : 2000;
         app->body_bytes_max = service_below(2) == 0 ? 0 : 2000u << service_below(7);
+        app->items_max = service_below(4);
         for (uint32_t name = 0; is_harsh && name < SERVICE_NAMES; name++)
             app->temper[name] = (enum temper)service_below(TEMPERS);
     }
@@ -51,13 +55,16 @@ void receivers_change(void)
 }
 
 /* Returns the status, or 0 if there is no answer. */
-static uint32_t status_of(struct application *app, enum temper temper, size_t body_bytes)
+static uint32_t status_of(struct application *app, enum temper temper, size_t body_bytes,
+                          size_t items)
 {
     static const uint32_t statuses[TEMPERS] = {[TAKES] = 200, [REFUSES] = 422, [DEFERS] = 429};
     if (app->is_gone) {
         app->is_gone = false;
         return 410;
     }
+    if (app->items_max != 0 && items > app->items_max)
+        return 413;
     return app->body_bytes_max != 0 && body_bytes > app->body_bytes_max ? 413 : statuses[temper];
 }
 
@@ -65,6 +72,7 @@ static void answer(void *context)
 {
     struct post *post = context;
     const struct underway *request = post->easy;
+    world_now->service->acting = request->host;
     deliveries_answer(&request->delivery, request->end);
     post_cancel(post);
     post->on_done(post);
@@ -76,6 +84,9 @@ bool post_begin(struct post *post, const char *url, const char *const *headers, 
     struct underway *request = malloc(sizeof(*request));
     assert(request != NULL && headers[0] != NULL);
     request->delivery = deliveries_begin(url, body);
+    request->host = service->acting;
+    struct copies_request *read = copies_read(request->delivery.endpoint, body);
+    size_t items = copies_count_items(read);
     struct application *app = &service->receivers->at[request->delivery.endpoint];
     if (service->is_ending)
         *app = (struct application){.answer_us = 1000};
@@ -84,7 +95,7 @@ bool post_begin(struct post *post, const char *url, const char *const *headers, 
                           .easy = request,
                           .text = bytes_of_text("no"),
                           .is_unreached = world_now->now_us < app->away_until_us};
-    post->status = post->is_unreached ? 0 : status_of(app, temper, body.len);
+    post->status = post->is_unreached ? 0 : status_of(app, temper, body.len, items);
     post->retry_after_ms = post->status == 429 ? 3600000 : 0;
     request->end = post->is_unreached    ? DELIVERY_VANISHED
                    : post->status == 200 ? DELIVERY_TAKEN
@@ -93,8 +104,15 @@ bool post_begin(struct post *post, const char *url, const char *const *headers, 
     bool is_silent = request->end == DELIVERY_IGNORED;
     deliveries_decide(&request->delivery,
                       is_silent && temper == TAKES_SILENTLY ? DELIVERY_TAKEN : request->end);
-    request->alarm = service_after(
-        is_silent ? POST_TIMEOUT_MS * 1000 : service_below(app->answer_us), answer, post);
+    /* Another sender may overtake a slow page. A request is applied even if its sender is gone. */
+    bool is_slow = items > 0 && !world_now->faults.over && service_below(8) == 0;
+    uint64_t us = service_below(is_silent ? 20 * SECOND_US
+                                : is_slow ? 2 * SECOND_US
+                                          : app->answer_us);
+    if (request->end == DELIVERY_TAKEN || is_silent)
+        (void)service_after(temper == TAKES_SILENTLY ? 0 : us, copies_apply, read);
+    request->alarm =
+        service_after(is_silent ? POST_TIMEOUT_MS * UINT64_C(1000) : us + 1, answer, post);
     return true;
 }
 

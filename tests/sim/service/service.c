@@ -1,6 +1,8 @@
+#include "raft/directory/language/document.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"
 #include "tests/sim/machine_state.h"
+#include "tests/sim/service/copies.h"
 #include "tests/sim/service/deliveries.h"
 
 #include <stdio.h>
@@ -40,7 +42,7 @@ void log_event(const char *event, const char *format, ...)
     TELL(world_now, world_now->running->id, event);
     if (strcmp(event, "sending") != 0 && strcmp(event, "standing_by") != 0)
         return;
-    service->host[world_now->running->id].session = ++service->sessions;
+    service->acting->session = ++service->sessions;
     disturb(service);
 }
 
@@ -107,6 +109,36 @@ bool service_is_foreign(struct bytes bytes, uint32_t name)
     return false;
 }
 
+/* --- the JSON of webhooks --------------------------------------------------------------------- */
+
+struct bytes service_text(struct bytes json, const char *name)
+{
+    struct bytes value = document_member(json, name);
+    return value.len >= 2 && value.at[0] == '"' ? bytes_of(value.at + 1, value.len - 2)
+                                                : bytes_of_text("");
+}
+
+uint64_t service_number(struct bytes json, const char *name)
+{
+    struct reader in = reader_of(document_member(json, name));
+    return json_get_u64(&in);
+}
+
+unsigned service_type(struct bytes json)
+{
+    struct bytes name = service_text(json, "type");
+    for (unsigned type = SYNC_PAGE; type <= SYNC_DIRECTORIES; type++)
+        if (bytes_equal(name, bytes_of_text(sync_type_name(type))))
+            return type;
+    return event_type_named(name);
+}
+
+struct bytes service_messages(struct bytes body)
+{
+    bool is_batch = bytes_equal(service_text(body, "type"), bytes_of_text("batch"));
+    return is_batch ? document_member(body, "data") : body;
+}
+
 /* --- a machine's parts ------------------------------------------------------------------------ */
 
 static void restart_sender(void *context);
@@ -114,6 +146,7 @@ static void restart_sender(void *context);
 static void run_sender(void *context)
 {
     struct service_host *host = context;
+    world_now->service->acting = host;
     sender_check(host->sender);
     if (!sender_run(host->sender))
         restart_sender(host);
@@ -188,10 +221,12 @@ void service_turn(struct machine *machine)
 /* The sender outlives its node, and its requests go on. */
 void service_end(struct machine *machine)
 {
-    struct service_host *host = &machine->world->service->host[machine->id];
+    struct service *service = machine->world->service;
     machine->world->running = machine;
-    connections_break(host->worker);
-    connections_break(host->link);
+    for (uint32_t id = machine->id; id <= service->hosts; id += machine->world->nodes) {
+        connections_break(service->host[id].worker);
+        connections_break(service->host[id].link);
+    }
     workers_free(machine->workers);
     machine->workers = NULL;
 }
@@ -202,8 +237,9 @@ static void inject_fault(void *context)
 {
     struct world *world = context;
     struct service *service = world->service;
-    struct service_host *host = &service->host[1 + service_below(world->nodes)];
+    struct service_host *host = &service->host[1 + service_below(service->hosts)];
     uint64_t dice = service_below(world->faults.over ? 120 : 24);
+    copies_repeat();
     if (service->is_ending)
         return;
     (void)service_after(service_below(SECOND_US), inject_fault, world);
@@ -236,16 +272,19 @@ void service_want(struct world *world)
     world->upgrades.from = WEBHOOK_FORMAT;
     service->names = names[service_below(ARRAY_LEN(names))];
     service->calm_us = UINT64_MAX;
-    for (uint32_t id = 1; id <= world->nodes; id++) {
-        struct machine *machine = &world->machine[id];
+    service->hosts = world->nodes * (service_below(3) == 0 ? 2 : 1);
+    for (uint32_t id = 1; id <= service->hosts; id++) {
+        struct service_host *host = &service->host[id];
+        struct machine *machine = host->machine = &world->machine[(id - 1) % world->nodes + 1];
         /* Its documents are large. */
         machine->settings.segment_bytes = 1u << 18;
         machine->settings.piece_bytes = 0;
-        service->host[id] = (struct service_host){machine, connections_new(machine),
-                                                  .link = connections_new(machine)};
-        restart_sender(&service->host[id]);
+        host->worker = connections_new(host);
+        host->link = connections_new(host);
+        restart_sender(host);
     }
     service->deliveries = deliveries_new();
+    service->copies = copies_new();
     service->receivers = receivers_new();
     service->customers = customers_new();
     (void)service_after(SECOND_US, inject_fault, world);
@@ -253,12 +292,13 @@ void service_want(struct world *world)
 
 void service_free(struct service *service)
 {
-    for (uint32_t id = 1; id <= world_now->nodes; id++) {
+    for (uint32_t id = 1; id <= service->hosts; id++) {
         sender_free(service->host[id].sender);
         connections_free(service->host[id].worker);
         connections_free(service->host[id].link);
     }
     deliveries_free(service->deliveries);
+    copies_free(service->copies);
     free(service->receivers);
     free(service->customers);
     free(service->alarm);
@@ -271,6 +311,23 @@ void service_applied(struct world *world, const struct state_view *view,
     if (command != NULL && answer->kind == users_command_traits(command->kind).done)
         world->counts.commands[command->kind]++;
     deliveries_record(view);
+    copies_record(view);
+}
+
+void service_back_up(struct world *world, struct world *old)
+{
+    deliveries_inherit(world->service->deliveries, old->service->deliveries);
+    world->service->names = old->service->names;
+    old->service->is_doomed = true;
+}
+
+void service_inherit(struct world *world, struct world *old)
+{
+    struct copies *unused = world->service->copies;
+    world->service->copies = old->service->copies;
+    old->service->copies = unused;
+    world->service->sessions = old->service->sessions;
+    customers_inherit(world->service->customers, old->service->customers);
 }
 
 void service_finish(struct world *world)

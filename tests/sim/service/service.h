@@ -6,9 +6,10 @@
  *   connections.c   the connections of a worker and of the sender to their node
  *   customers.c     clients that send every command and read, each text with its directory's mark
  *   receivers.c     receivers that refuse, stall, limit bodies and vanish
+ *   copies.c        the rows that those receivers keep
  *
- * deliveries.h has the rules. Those of consensus hold too (rules.h), but the state is not compared
- * with the model, which knows neither expiry nor loads.
+ * deliveries.h and copies.h have the rules. Those of consensus hold too (rules.h), but the state is
+ * not compared with the model, which knows neither expiry nor loads.
  *
  * All clocks may jump by a day, so that events expire. After the faults, the customers go on beside
  * a healthy cluster while only receivers and senders fail. At last every receiver takes all.
@@ -17,6 +18,8 @@
 #define ROLLCALL_TESTS_SIM_SERVICE_H
 
 #include "raft/node/workers/workers.h"
+
+#define SERVICE_RESTORES_EVERY 6u /* seeds */
 
 struct world;
 struct machine;
@@ -36,5 +39,10 @@ void service_applied(struct world *world, const struct state_view *view,
                      const struct users_command *command, const struct users_answer *answer);
 /* Runs the phases after the faults. */
 void service_finish(struct world *world);
+
+/* `world` will begin with a backup of `old`. The first call comes when that is taken, and the
+ * second when `old` has gone on for a while. Its receivers keep their rows. */
+void service_back_up(struct world *world, struct world *old);
+void service_inherit(struct world *world, struct world *old);
 
 #endif

@@ -1,0 +1,50 @@
+/*
+ * What each directory held at each of its sequence numbers. It is read from the state's tables when
+ * an entry is first applied, so it depends neither on events nor on the scan of a sync.
+ */
+#ifndef ROLLCALL_TESTS_SIM_TRUTH_H
+#define ROLLCALL_TESTS_SIM_TRUTH_H
+
+#include "tests/sim/service/service_state.h"
+
+/* A user or a group, or with `group` a membership. */
+struct fact {
+    uint64_t group, ref;
+    uint64_t value; /* see truth_value; 0 for a membership */
+    uint64_t stamp; /* at a receiver a sequence number, and in the truth the row's version */
+};
+
+/* They are sorted by `group` and `ref`. */
+struct facts {
+    size_t count;
+    struct fact *at;
+};
+
+struct fact *facts_find(const struct facts *facts, struct fact key);
+void facts_put(struct facts *facts, struct fact fact);
+void facts_remove(struct facts *facts, struct fact key);
+/* Returns the first fact of `some` that `all` lacks or has with another value, or NULL. */
+const struct fact *facts_beyond(const struct facts *some, const struct facts *all);
+
+/* The past of one name. */
+struct truth {
+    bool exists;
+    uint64_t created; /* the entry that created its directory */
+    size_t count;
+    struct truth_version {
+        uint64_t sequence;
+        struct facts facts;
+    } * at;
+};
+
+void truth_done(struct truth *truth);
+/* `directory` is NULL if none has the name. */
+void truth_record(struct truth *truth, const struct state_view *view,
+                  const struct directory_row *directory);
+/* Returns NULL if no entry left the directory with this sequence number. */
+const struct facts *truth_at(const struct truth *truth, uint64_t sequence);
+struct facts truth_now(const struct truth *truth);
+/* Returns a hash of the attributes that customers.c varies, in a document or a SCIM resource. */
+uint64_t truth_value(struct bytes json);
+
+#endif
