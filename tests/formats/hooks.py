@@ -179,6 +179,8 @@ def history() -> None:
         for refusal in ask("GET", path + "/refusals", token=tokens["link"]):
             show(refusal, "status method path detail token subject count")
         for event in ask("GET", path + "/events", token=tokens["access"])["events"]:
+            if event["type"] == "directory.restored":
+                continue
             show(event, "id type timestamp directory customer_id sequence index actor")
             show(event["data"], "user group member resource previous")
     for endpoint in ask("GET", "/webhooks"):
@@ -202,7 +204,8 @@ def deliver(start: Callable[[], Any], is_owed: Callable[[Object, Object], bool])
     for endpoint, receiver in receivers:
         owed = [event for event in events if is_owed(endpoint, event)
                 and endpoint.get("directory") in (None, event["directory"])
-                and event["type"] in endpoint.get("types", [event["type"]])]
+                and (event["type"].startswith("directory.")
+                     or event["type"] in endpoint.get("types", [event["type"]]))]
         wait_until(lambda: len(receiver.taken) >= len(owed)
                    and ask("GET", endpoint["path"])["waiting"] == 0, endpoint["path"])
         ask("PATCH", endpoint["path"], {"paused": True})

@@ -11,6 +11,7 @@ Test(webhooks, are_delivered_as_asked_and_to_the_example, .timeout = 400)
 {
     struct stack stack = stack_start();
 
+    operator_does(&stack, 0, "2 passed", TESTS "alerts_test.py");
     operator_does(&stack, 0, "9 passed", TESTS "webhooks_test.py");
     stack_stop(&stack);
 }
