@@ -273,6 +273,7 @@ struct delivery deliveries_begin(const char *url, struct bytes body)
            all->endpoint[delivery.endpoint].url != number_in(bytes_of_text(url)))
         delivery.endpoint--;
     assert(delivery.endpoint > 0);
+    delivery.version = all->endpoint[delivery.endpoint].version;
     body = service_messages(body);
     struct reader in = reader_of(body);
     for (struct bytes json; document_next_element(&in, body, &json);) {
@@ -309,7 +310,8 @@ void deliveries_answer(const struct delivery *delivery, enum delivery_end end)
          delivery->endpoint, delivery->name, end);
     if (end == DELIVERY_VANISHED)
         endpoint->answers_us = UINT64_MAX;
-    else if (end != DELIVERY_IGNORED && endpoint->answers_us == UINT64_MAX)
+    else if (end != DELIVERY_IGNORED && endpoint->answers_us == UINT64_MAX &&
+             delivery->version == endpoint->version)
         endpoint->answers_us = world_now->now_us;
     if (end != DELIVERY_TAKEN || delivery->name == SERVICE_NAMES)
         return;
