@@ -84,6 +84,12 @@ static void change_resource(struct applying *entry, const struct row *old, struc
 
 /* --- events ----------------------------------------------------------------------------------- */
 
+bool change_reports_erasure(const struct applying *entry)
+{
+    return entry->command->kind == USERS_ERASE &&
+           entry->view->counters.format >= STATE_FORMAT_NOTICES;
+}
+
 static enum event_type type_of_update(const struct row *old, const struct row *now)
 {
     if (old->table == TABLE_GROUPS)
@@ -112,7 +118,7 @@ static struct event_row event_of_resource(const struct applying *entry, const st
         is_user ? values_document(entry->view, &old->user, &scratch) : old->group.document;
     if (now == NULL) {
         event.type = is_user ? EVENT_USER_DELETED : EVENT_GROUP_DELETED;
-        event.erases = erasure_has_event(entry);
+        event.erases = change_reports_erasure(entry);
         event.last_version = is_user ? old->user.version : old->group.version;
         event.last_ms = is_user ? old->user.modified_ms : old->group.modified_ms;
     } else if (document_same(before, is_user ? now->user.document : now->group.document,

@@ -46,12 +46,6 @@ uint64_t erasure_count(const struct state_view *view, uint64_t directory, uint64
            refusals.first;
 }
 
-bool erasure_has_event(const struct applying *entry)
-{
-    return entry->command->kind == USERS_ERASE &&
-           entry->view->counters.format >= STATE_FORMAT_NOTICES;
-}
-
 static struct row key_of_trace(enum table table, uint64_t directory, uint64_t number, uint64_t id)
 {
     if (table == TABLE_USERS)

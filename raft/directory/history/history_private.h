@@ -11,6 +11,8 @@
 void change_apply(struct applying *entry, const struct row *old, struct row *now);
 /* Returns what a user adds to the `bytes` of its directory. */
 uint64_t change_user_bytes(const struct user_row *user);
+/* Returns true if the entry is an erasure whose event says so. */
+bool change_reports_erasure(const struct applying *entry);
 
 uint64_t events_next_sequence(const struct applying *entry, const struct directory_row *directory);
 /* Adds an event to the entry's directory, and fills in the fields that follow from the entry. */
@@ -25,8 +27,6 @@ struct refusal refusals_of_row(const struct refusal_row *row);
 
 /* Returns the number of rows, beside its own, that may have attributes of a user. */
 uint64_t erasure_count(const struct state_view *view, uint64_t directory, uint64_t id);
-/* Returns true if the entry is an erasure whose event says so. */
-bool erasure_has_event(const struct applying *entry);
 /* Takes one step of removing those rows. Returns false if it was the last. */
 bool erasure_next(struct applying *entry, uint64_t id, struct mentions *mentions);
 /* Removes the texts of a refusal that happened before an erasure, and is noted after it. */

@@ -226,7 +226,7 @@ static enum members_step leave_next(struct applying *entry, uint64_t member)
     struct row touched = row;
     if (found)
         change_apply(entry, &row, is_last ? NULL : &touched);
-    else if (erasure_has_event(entry) && ref_id(ref) != 0)
+    else if (change_reports_erasure(entry) && ref_id(ref) != 0)
         events_add(entry, (struct event_row){.type = EVENT_USER_DELETED, .ref = ref, .erases = 1});
     if (is_last)
         return erases ? STEP_ERASE : STEP_DONE;
