@@ -67,6 +67,8 @@ def _may(role: str, home: str | None, method: str, path: str) -> bool:
         return {"/tokens": method in ("GET", "HEAD", "POST"),
                 "/tokens/9999": method in ("GET", "HEAD", "DELETE")}.get(
             path, method in ("GET", "HEAD") and path in ("/whoami", home, f"{home}/refusals"))
+    if path == "/directories" and home is None:
+        return method in ("GET", "HEAD")
     if re.match("/tokens|/webhooks|/cluster|/metrics|/directories(/[^/]*)?$", path):
         return False
     if path in ("/whoami", "/openapi.json"):  # Other methods get 405, or 403.
