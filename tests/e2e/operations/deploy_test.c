@@ -530,6 +530,21 @@ Test(deploy, signals_that_mean_nothing_do_not_end_a_node, .timeout = 60)
     stack_stop(&stack);
 }
 
+/* The node is held up, as by a busy machine, so that it has not even seen the signal. */
+Test(deploy, up_starts_a_node_again_that_is_still_stopping, .timeout = 60)
+{
+    struct stack stack = stack_start_nodes(3);
+
+    operator_does(&stack, 0, NULL,
+                  "old=$(cat $N/raft.pid); kill -STOP $old; kill $old; "
+                  "(sleep 1; kill -CONT $old) & " NODE
+                  "up --id 1 --dir $N --http 127.0.0.1:$((P + 1)) && "
+                  "new=$(cat $N/raft.pid) && [ $new != $old ]");
+    stack_up(&stack);
+    operator_enrols(stack.port + 1, 1, 2);
+    stack_stop(&stack);
+}
+
 static void ask_both(const struct stack *stack)
 {
     for (int port = stack->port; port <= stack->port + 1; port++) {
