@@ -475,8 +475,6 @@ static int start(struct node *node)
 
 static void tidy_up(struct node *node)
 {
-    if (node->config.pid_file[0] != '\0')
-        (void)unlink(node->config.pid_file);
     snapshots_free(node->snapshots);
     fsm_destroy(node->loading);
     fsm_destroy(node->restore.fsm);
@@ -487,6 +485,9 @@ static void tidy_up(struct node *node)
     tls_keys_free(node->security.keys);
     redis_free(node->redis);
     runner_threads_join(&node->runner);
+    /* Freeing takes time, and a script that finds no pid file starts the next node. */
+    if (node->config.pid_file[0] != '\0')
+        (void)unlink(node->config.pid_file);
     disk_posix_close(&node->disk);
 }
 
