@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <linux/close_range.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -100,13 +101,47 @@ _Noreturn static void run_shell(const struct stack *stack, const char *command)
     _exit(127);
 }
 
+static long test_began_ms;
+
+/* Each test has a process of its own. */
+__attribute__((constructor)) static void note_beginning(void)
+{
+    test_began_ms = now_ms();
+}
+
+/* A command's time ends shortly before the test's, because Criterion would not say what hung. */
+static int command_ms_left(void)
+{
+    long left = test_began_ms + (long)(criterion_current_test->data->timeout * 950) - now_ms();
+
+    return left > 0 ? (int)left : 0;
+}
+
+/* Reads until the pipe ends or the time is over, and keeps as much as fits. */
+static void read_output(int fd, char *ret_output, size_t size)
+{
+    size_t len = 0;
+    char rest[4096];
+
+    while (command_ms_left() > 0) {
+        bool room = len + 1 < size;
+
+        if (poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, command_ms_left()) <= 0)
+            continue;
+        ssize_t got = read(fd, room ? ret_output + len : rest, room ? size - len - 1 : sizeof rest);
+        if (got <= 0)
+            break;
+        len += room ? (size_t)got : 0;
+    }
+    if (size > 0)
+        ret_output[len] = '\0';
+}
+
 int stack_shell(const struct stack *stack, const char *command, char *ret_output, size_t size)
 {
     int out[2], status = 0;
-    size_t len = 0;
-    char rest[4096];
-    ssize_t got;
-    pid_t pid;
+    long began_ms = now_ms();
+    pid_t pid, ended = 0;
 
     cr_assert_eq(pipe2(out, O_CLOEXEC), 0);
     pid = fork();
@@ -117,18 +152,14 @@ int stack_shell(const struct stack *stack, const char *command, char *ret_output
         run_shell(stack, command);
     }
     close(out[1]);
-    for (;;) {
-        bool room = len + 1 < size;
-
-        got = read(out[0], room ? ret_output + len : rest, room ? size - len - 1 : sizeof rest);
-        if (got <= 0)
-            break;
-        len += room ? (size_t)got : 0;
-    }
-    if (size > 0)
-        ret_output[len] = '\0';
+    read_output(out[0], ret_output, size);
     close(out[0]);
-    cr_assert_eq(waitpid(pid, &status, 0), pid);
+    while (command_ms_left() > 0 && (ended = waitpid(pid, &status, WNOHANG)) == 0)
+        sleep_ms(1);
+    if (ended == 0)
+        kill(pid, SIGKILL);
+    cr_assert_eq(ended, pid, "not ended after %ld s: %s\n%s", (now_ms() - began_ms) / 1000, command,
+                 size > 0 ? ret_output : "");
     return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 

@@ -51,7 +51,7 @@ bool process_lives(pid_t pid);
 
 /*
  * Runs a shell command with D, N (node 1's folder), P (the port), NODES and ROOT set; its exit
- * code.
+ * code. If the test's time runs out meanwhile, the test fails with the command and its output.
  */
 int stack_shell(const struct stack *stack, const char *command, char *ret_output, size_t size);
 
