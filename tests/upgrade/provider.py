@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes to named directories as providers do, while tests/e2e/storage/upgrade_test.c replaces hosts.
+"""Writes to directories as providers do, while tests/e2e/storage/upgrade_test.c replaces hosts.
 
     provider.py PORT FOLDER [webhooks]
 
