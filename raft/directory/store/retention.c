@@ -88,14 +88,15 @@ static void raise_floor(struct state_view *view, struct directory_row *directory
     }
 }
 
-static bool is_too_old(const struct directory_row *directory, const struct row *row,
-                       uint64_t now_ms)
+static bool is_too_old(const struct state_view *view, const struct directory_row *directory,
+                       const struct row *row, uint64_t now_ms)
 {
     uint64_t age_ms = table_retention(row->table).age_ms, time_ms = row_time_ms(row);
     if (age_ms == DIRECTORY_DAYS)
         age_ms = DAY_MS * directory_history_days(directory);
     /* An event has the wall clock's time, which may be ahead of the log's. */
-    return now_ms >= time_ms && now_ms - time_ms >= age_ms;
+    return now_ms >= time_ms && now_ms - time_ms >= age_ms &&
+           !(row->table == TABLE_REMOVALS && undelivered_keeps_removal(view, &row->removal));
 }
 
 bool retention_is_due(const struct state_view *view, const struct directory_row *directory,
@@ -106,7 +107,7 @@ bool retention_is_due(const struct state_view *view, const struct directory_row 
     uint64_t tables = view_retained_tables(view, directory->number);
     for (enum table table = TABLE_COUNTERS; tables >> table != 0; table++)
         if ((tables >> table & 1) != 0 && find_oldest(view, table, directory->number, &oldest) &&
-            (is_too_old(directory, &oldest, now_ms) ||
+            (is_too_old(view, directory, &oldest, now_ms) ||
              is_too_large(view, directory, &oldest,
                           view_retained_bytes(view, directory->number, table), &summary)))
             return true;
@@ -128,7 +129,7 @@ void retention_expire_table(struct state *state, struct directory_row *directory
             return;
         if (!is_too_large(view, directory, &oldest, held, &state->undelivered) &&
             !has_too_many(state, &oldest, held) &&
-            !is_too_old(directory, &oldest, view->counters.time_ms))
+            !is_too_old(view, directory, &oldest, view->counters.time_ms))
             return;
         if (table == TABLE_EVENTS &&
             undelivered_has(&state->undelivered, view, directory, &oldest.event, oldest.event.type))
@@ -137,6 +138,8 @@ void retention_expire_table(struct state *state, struct directory_row *directory
         raise_floor(view, directory, &oldest);
         if (table == TABLE_EVENTS)
             events_expire(view, &oldest.event);
+        else if (table == TABLE_REMOVALS)
+            undelivered_expire_removal(view, oldest.removal);
         else
             (void)view_delete(view, &oldest);
         held = view_retained_bytes(view, directory->number, table);

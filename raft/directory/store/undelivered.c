@@ -48,3 +48,47 @@ bool undelivered_has(struct undelivered *summary, const struct state_view *view,
         summarize(summary, view, directory);
     return event->sequence > summary->position[type] || event->version > summary->since[type];
 }
+
+/* Gives the endpoint's lane if that has yet to get the deletion. */
+static bool find_waiting_lane(const struct state_view *view, const struct webhook_row *endpoint,
+                              const struct removal_row *removal, struct row *ret_lane)
+{
+    struct row lane = ROW(TABLE_POSITIONS, position, endpoint->id, .name = removal->name);
+    if (view->counters.format < STATE_FORMAT_NOTICES || removal->version <= endpoint->since ||
+        (endpoint->succeeded != 0 && removal->version > endpoint->succeeded) ||
+        (endpoint->directory.len > 0 && !bytes_equal(endpoint->directory, removal->name)))
+        return false;
+    (void)view_get(view, &lane);
+    if (lane.position.sequence >= removal->sequence)
+        return false;
+    *ret_lane = lane;
+    return true;
+}
+
+bool undelivered_keeps_removal(const struct state_view *view, const struct removal_row *removal)
+{
+    struct row row = {.table = TABLE_WEBHOOKS}, lane;
+    struct map_cursor cursor;
+    for (map_seek(&cursor, &view->rows, view_range(view, &row, 0)); view_next(&cursor, &row);)
+        if (row.webhook.sync != 0 && find_waiting_lane(view, &row.webhook, removal, &lane))
+            return true;
+    return false;
+}
+
+void undelivered_expire_removal(struct state_view *view, struct removal_row removal)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer name = writer_of(buffer, sizeof(buffer));
+    struct map_cursor cursor;
+    put_raw(&name, removal.name);
+    removal.name = writer_bytes(&name);
+    (void)view_delete(view, &(struct row){TABLE_REMOVALS, .removal = removal});
+    for (struct row row = {.table = TABLE_WEBHOOKS}, lane;
+         view_first_row(view, view_range_after(view, &row, 0), &cursor, &row);) {
+        if (!find_waiting_lane(view, &row.webhook, &removal, &lane))
+            continue;
+        view->counters.lost_ms = view->counters.time_ms;
+        view->counters.webhooks_changed = lane.position.sought = lane.position.due = view->index;
+        view_put(view, &lane);
+    }
+}

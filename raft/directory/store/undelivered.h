@@ -23,4 +23,11 @@ bool undelivered_has(struct undelivered *summary, const struct state_view *view,
                      const struct directory_row *directory, const struct event_row *event,
                      uint64_t type);
 
+/* Returns true if an endpoint with sync has yet to get this deletion of a directory. No sync could
+ * make up for it, so it does not expire by age. */
+bool undelivered_keeps_removal(const struct state_view *view, const struct removal_row *removal);
+/* Deletes the row. For a lane that has yet to get it, this is a loss and counts as a skip, so that
+ * a successor of the directory is synced. */
+void undelivered_expire_removal(struct state_view *view, struct removal_row removal);
+
 #endif

@@ -132,6 +132,50 @@ Test(sync, a_directory_is_synced_if_the_deletion_of_its_predecessor_was_skipped)
     expect_next("sync.finished");
 }
 
+static void delete_after_the_sync(void)
+{
+    expect_both_pages();
+    expect_next("sync.finished");
+    hand_over();
+    ADMIN(ADMIN_DELETE, ADMIN_DIRECTORY, .directory.name = T("acme"));
+}
+
+/* Each deletion of a directory expires earlier ones. */
+static void delete_another(void)
+{
+    ADMIN(ADMIN_CREATE, ADMIN_DIRECTORY, .directory.name = T("other"));
+    ADMIN(ADMIN_DELETE, ADMIN_DIRECTORY, .directory.name = T("other"));
+}
+
+Test(sync, a_deletion_does_not_expire_by_age_until_it_is_delivered)
+{
+    delete_after_the_sync();
+    s.time_ms += STATE_TOMBSTONES_MS + DAY_MS;
+    delete_another();
+    expect_next("directory.deleted");
+    hand_over();
+    delete_another();
+    cr_assert(s.view->counters.removals_floor != 0 && s.view->counters.lost_ms == 0);
+}
+
+static void switch_sync(uint64_t on)
+{
+    ADMIN(ADMIN_CHANGE, ADMIN_WEBHOOK, ADMIN_BIT(ADMIN_WEBHOOK_sync),
+          .webhook = {.id = 1, .sync = on});
+}
+
+Test(sync, a_directory_is_synced_if_the_deletion_of_its_predecessor_has_expired)
+{
+    delete_after_the_sync();
+    switch_sync(0);
+    s.time_ms += STATE_TOMBSTONES_MS + DAY_MS;
+    delete_another();
+    switch_sync(1);
+    ADMIN(ADMIN_CREATE, ADMIN_DIRECTORY, .directory.name = T("acme"));
+    expect_next("sync.finished");
+    cr_assert(s.view->counters.lost_ms != 0);
+}
+
 Test(sync, after_a_restore_the_names_come_first)
 {
     must(state_begin_life(s.state, 1));
