@@ -88,7 +88,14 @@ Test(profile, is_inactive_in_the_spellings_of_other_directories)
     static const char *const cases[][4] = {
         {"state", "'inactive'", "'active'"},
         {"State", "'SUSPENDED'", "''"},
-        {"state", "'blocked'", "null"},
+        {"state", "'blocked'", "'active'"},
+        {"activated_at", "''", "'2024-01-02'", "active=activated_at"},
+        {"activated_at", "null", "45730", "active=activated_at"},
+        {"end_date", "'2024-01-02'", "'9999-12-31'", "blocked=end_date"},
+        {"end_date", "'31122020 0:00'", "'12/31/2999'", "blocked=end_date"},
+        {"end_date", "45730", "2958465", "blocked=end_date"},
+        {"expires", "1700000000000000000", "9000000000", "blocked=expires"},
+        {"accountExpires", "133000000000000000", "9223372036854775807", "blocked=accountExpires"},
         {"state", "0", "1"},
         {"userAccountControl", "514", "512"},
         {"userAccountControl", "'66050'", "'66048.0'"},
@@ -303,6 +310,10 @@ Test(creation, is_refused_for_a_status_that_cannot_be_read)
     static const char *const files[] = {"name,status\na,-1",
                                         "name,title,status\na,Co",
                                         "name,status\na,gold",
+                                        "name,enabled\na,NULL",
+                                        "name,enabled,deleted\na,\\N,0",
+                                        "{'name':'a','enabled':null}",
+                                        "name,activated,deleted\na,,0",
                                         "name,status\na,3 - left 2024",
                                         "name,active\na,2024-01-02",
                                         "name,deleted\na,maybe",
@@ -313,6 +324,17 @@ Test(creation, is_refused_for_a_status_that_cannot_be_read)
                                         "{'status':'gone','raw':{'userName':'a'}}"};
     for (size_t i = 0; i < ARRAY_LEN(files); i++)
         cr_expect(strstr(outcome_of(files[i], NULL), "status is unknown") != NULL, "%s", files[i]);
+}
+
+Test(creation, takes_a_null_that_hides_no_status)
+{
+    static const char *const files[] = {
+        "{'name':'a','activated':null,'status':'ACTIVE'}",
+        "{'name':'a','state':null,'deleted_at':null,'end_date':null}",
+        "{'userName':'a','active':null}", "name,activated_at,end_date\na,2024-01-02,2999-01-02"};
+    for (size_t i = 0; i < ARRAY_LEN(files); i++)
+        cr_expect(strstr(outcome_of(files[i], NULL), "false") == NULL && line.why[0] == '\0', "%s",
+                  files[i]);
 }
 
 Test(creation, makes_no_user_of_a_group)

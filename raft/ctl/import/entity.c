@@ -214,7 +214,7 @@ bool entity_compile(struct import_row *row, struct writer *out, struct users_sci
     else
         put_raw(out, create.change);
     free(compiled.memory);
-    if (status == STATUS_UNKNOWN)
+    if (status == STATUS_UNKNOWN || status == STATUS_MISSING)
         return false;
     if (out->bad)
         return WHY(row->why, "the resource exceeds %u bytes", RESOURCE_DOCUMENT_BYTES_MAX);

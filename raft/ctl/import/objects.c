@@ -74,9 +74,9 @@ static void add_cell(struct columns *columns, struct import_row *row, struct byt
                      struct bytes value, struct writer *store)
 {
     struct cell cell = {column_of(columns, path, row->cells), value, value.at[0] == '"'};
-    if (value.at[0] == 'n' && cell.column->field != COLUMN_EMAIL) /* null */
-        return;
-    if (row->cells >= CSV_FIELDS_MAX / 2 && strcmp(cell.column->name, "...") == 0) {
+    bool is_null = value.at[0] == 'n' && cell.column->field != COLUMN_ACTIVE;
+    if ((is_null && cell.column->field != COLUMN_EMAIL) ||
+        (row->cells >= CSV_FIELDS_MAX / 2 && strcmp(cell.column->name, "...") == 0)) {
         status_survey(cell.column, value);
         return;
     }
@@ -84,7 +84,7 @@ static void add_cell(struct columns *columns, struct import_row *row, struct byt
         (void)WHY(row->why, "it has more than %u members", CSV_FIELDS_MAX);
         return;
     }
-    if (value.at[0] == 'n') {
+    if (is_null) {
         cell = (struct cell){.column = cell.column, .string = true};
     } else if (cell.string) {
         struct reader in = reader_of(value);

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 /* The words of a status, as columns_is_among() compares them. Yes and no answer the column's name.
  */
@@ -24,6 +25,18 @@
 /* Active Directory's flags, of which this one disables the account. */
 #define FLAG_COLUMNS  " useraccountcontrol uac "
 #define FLAG_DISABLED 2u
+
+/* In a column of `active` with one of these stems, a time means yes. */
+#define TIME_STEMS "activat confirmed verified enabledat "
+/* Access begins when one of these columns gets a time, and ends at the time in one of the next. */
+#define BEGIN_COLUMNS                                                                     \
+    " activatedat activatedon activateddate dateactivated activationdate activationtime " \
+    "enabledat "
+#define END_COLUMNS                                                                               \
+    " enddate endat endsat endedat endson contractend contractenddate employmentend"              \
+    " employmentenddate lastday lastworkingday leavedate leftat departuredate separationdate"     \
+    " employeeleavedatetime validuntil validto activeuntil expires expiresat expireson expiredat" \
+    " expiry expirydate expirationdate accountexpires accountexpirationdate austrittsdatum "
 
 /* An unknown column looks like the opposite of `active` if its name holds one of these stems. */
 #define BLOCKED_STEMS                                                                      \
@@ -87,6 +100,32 @@ static enum yes_or_no answer_of_time(struct bytes text)
     return bytes_begin(text, "000") ? ANSWER_NO : ANSWER_YES;
 }
 
+/* Returns true if a time is certainly after today. Day and month count only in ISO's order. */
+static bool is_future(struct bytes text)
+{
+    time_t now = time(NULL);
+    char today[16];
+    double n;
+    if (read_number(text, &n)) {
+        double seconds = n < 1e7    ? (n - 25569) * 86400 /* a spreadsheet's days */
+                         : n < 1e11 ? n
+                         : n < 1e13 ? n / 1e3
+                                    : n / 1e7 - 11644473600;      /* Active Directory's ticks */
+        return seconds > (double)now && (n < 2e17 || n > 2.6e18); /* Nanoseconds lie between. */
+    }
+    size_t len = strftime(today, sizeof(today), "%F", gmtime_r(&now, &(struct tm){0}));
+    for (size_t i = 0, digits = 0; i < text.len; i++) {
+        digits = text.at[i] >= '0' && text.at[i] <= '9' ? digits + 1 : 0;
+        bool is_iso = i == 3 && text.len >= len && text.at[4] == '-' && text.at[7] == '-' &&
+                      text.at[9] >= '0' && text.at[9] <= '9';
+        if (digits == 4)
+            return (i + 1 == text.len || strchr(" ,-/.", text.at[i + 1]) != NULL) &&
+                   memchr(text.at, ':', i) == NULL &&
+                   memcmp(text.at + i - 3, today, is_iso ? len : 4) > 0;
+    }
+    return false;
+}
+
 /* Returns `INACTIVE` for a constant such as `USER_STATE_INACTIVE` or `UserStatus.INACTIVE`. */
 static struct bytes without_type(struct bytes text)
 {
@@ -129,31 +168,54 @@ static enum import_status read_flags(struct bytes text)
                : read_as(COLUMN_ACTIVE, text);
 }
 
+static bool is_named(const struct column *column, const char *names)
+{
+    return columns_is_among(columns_last_part(column), names);
+}
+
+/* Reads an empty cell, or NULL, in a column of `active`. Okta has active users without `activated`.
+ */
+static enum import_status read_nothing(const struct column *column, struct bytes text)
+{
+    if (is_named(column, " activated isactivated "))
+        return STATUS_MISSING;
+    if (columns_has_stem(columns_last_part(column), TIME_STEMS))
+        return STATUS_DISABLED;
+    return text.len == 0 ? STATUS_SILENT : STATUS_UNKNOWN;
+}
+
+static enum import_status read_cell(const struct column *column, enum column_field field,
+                                    struct bytes text)
+{
+    if (text.len == 0 || columns_is_among(text, NOTHING))
+        return field == COLUMN_ACTIVE ? read_nothing(column, text) : STATUS_SILENT;
+    if (field == COLUMN_BLOCKED && is_named(column, END_COLUMNS) &&
+        (is_future(text) || columns_is_among(text, " never infinity ")))
+        return STATUS_SILENT;
+    if (bytes_begin(text, "-1") && columns_has_stem(columns_last_part(column), "stat "))
+        return STATUS_UNKNOWN; /* As a code, it does not mean true. */
+    enum yes_or_no time = field == COLUMN_ACTIVE ? answer_of_time(text) : ANSWER_NONE;
+    if (time != ANSWER_NONE && columns_has_stem(columns_last_part(column), TIME_STEMS))
+        return time == ANSWER_YES ? STATUS_ENABLED : STATUS_DISABLED;
+    return has_flags(column) ? read_flags(text) : read_as(field, text);
+}
+
 enum import_status status_read(const struct column *column, struct bytes text)
 {
     if (column->field != COLUMN_ACTIVE && column->field != COLUMN_BLOCKED)
         return STATUS_SILENT;
-    text = unwrapped(csv_trim(text));
-    if (text.len == 0 || columns_is_among(text, NOTHING))
-        return STATUS_SILENT;
-    if (bytes_begin(text, "-1") && columns_has_stem(columns_last_part(column), "stat "))
-        return STATUS_UNKNOWN; /* As a code, it does not mean true. */
-    enum yes_or_no time = column->field == COLUMN_ACTIVE ? answer_of_time(text) : ANSWER_NONE;
-    if (time != ANSWER_NONE &&
-        columns_has_stem(columns_last_part(column), "activat confirmed verified "))
-        return time == ANSWER_YES ? STATUS_ENABLED : STATUS_DISABLED;
-    return has_flags(column) ? read_flags(text) : read_as(column->field, text);
+    return read_cell(column, column->field, unwrapped(csv_trim(text)));
 }
 
 void status_add(enum import_status *status, const struct column *column, struct bytes text,
                 char why[static WHY_BYTES])
 {
     enum import_status read = status_read(column, text);
-    if (read <= *status)
+    if (read <= *status || (read == STATUS_ENABLED && column->field == COLUMN_BLOCKED))
         return;
     *status = read;
     why[0] = '\0';
-    if (read == STATUS_UNKNOWN)
+    if (read == STATUS_UNKNOWN || read == STATUS_MISSING)
         (void)WHY(why,
                   "%s: this status is unknown: change it to `active` or `inactive`, or name the "
                   "right column with --columns 'active=COLUMN'",
@@ -162,12 +224,21 @@ void status_add(enum import_status *status, const struct column *column, struct 
 
 /* --- columns that are passed over ------------------------------------------------------------- */
 
+/* A date such as `subscription.end_date` is not the account's. */
+static bool has_dates(const struct column *column)
+{
+    return is_named(column, BEGIN_COLUMNS END_COLUMNS) &&
+           !columns_has_stem(bytes_of_text(column->name), FEATURE_STEMS "password token session ");
+}
+
 static enum column_field likeness_of(const struct column *column)
 {
     char key[COLUMN_NAME_BYTES];
     columns_put_key(columns_last_part(column), key);
     if (columns_has_stem(columns_last_part(column), BLOCKED_STEMS))
         return COLUMN_BLOCKED;
+    if (has_dates(column))
+        return is_named(column, END_COLUMNS) ? COLUMN_BLOCKED : COLUMN_ACTIVE;
     const char *rest = key + 1;
     for (size_t i = 0; i < ARRAY_LEN(active_words); i++) {
         if (!bytes_begin(bytes_of_text(rest), active_words[i]))
@@ -190,6 +261,14 @@ void status_survey(struct column *column, struct bytes text)
     if (column->holds_status || (column->field != COLUMN_UNKNOWN && !may_be_region(column)))
         return;
     text = unwrapped(csv_trim(text));
+    if (column->likeness == 0)
+        column->likeness = likeness_of(column);
+    if (column->likeness != COLUMN_UNKNOWN && has_dates(column)) {
+        column->holds_status = read_cell(column, column->likeness, text) >= STATUS_UNKNOWN;
+        return;
+    }
+    column->may_hold_status |= column->likeness == COLUMN_ACTIVE &&
+                               columns_is_among(text, NOTHING) && strchr(column->name, '.') == NULL;
     if (text.len == 0 || text.len > 80 || columns_is_among(text, NOTHING))
         return;
     if (may_be_region(column)) { /* `ON` and `NO` are regions, and so are most numbers. */
@@ -200,8 +279,6 @@ void status_survey(struct column *column, struct bytes text)
             without_type(text).len < text.len || columns_has_stem(text, BLOCKED_STEMS UNCLEAR);
         return;
     }
-    if (column->likeness == 0)
-        column->likeness = likeness_of(column);
     enum import_status status =
         has_flags(column) ? read_flags(text) : read_as(column->likeness, text);
     if (status == STATUS_UNKNOWN && column->likeness != COLUMN_UNKNOWN)

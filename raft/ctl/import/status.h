@@ -4,8 +4,15 @@
 
 #include "raft/ctl/import/columns.h"
 
-/* Among the cells of a row, the highest counts. */
-enum import_status { STATUS_SILENT, STATUS_ENABLED, STATUS_UNKNOWN, STATUS_DISABLED };
+/* Among the cells of a row, the highest counts. If that is STATUS_MISSING, the status is unknown.
+ */
+enum import_status {
+    STATUS_SILENT,
+    STATUS_MISSING,
+    STATUS_ENABLED,
+    STATUS_UNKNOWN,
+    STATUS_DISABLED
+};
 
 /* Reads a text or a JSON value. A column that is no status is always silent. */
 enum import_status status_read(const struct column *column, struct bytes text);
