@@ -100,8 +100,11 @@ enum settings_result sender_options_read(int argc, char **argv, struct sender_op
         return refuse("--ca (ROLLCALL_WEBHOOK_CA) cannot be read:", strerror(errno), options.ca);
     const char *fault = sender_options_proxy_fault(options.proxy);
     if (fault != NULL) {
-        fprintf(stderr, "rollcall-sender: --proxy (ROLLCALL_WEBHOOK_PROXY): %s\n", fault);
-        return SETTINGS_REFUSED;
+        fprintf(stderr,
+                "rollcall-sender: every webhook will fail: --proxy (ROLLCALL_WEBHOOK_PROXY): %s\n",
+                fault);
+        /* libcurl refuses this scheme. In the given URL, it might take the user for the host. */
+        options.proxy = "unusable://localhost";
     }
     if (options.public_url != NULL && options_url_path(options.public_url) == NULL)
         return refuse("--public-url (ROLLCALL_PUBLIC_URL)",

@@ -273,8 +273,10 @@ static bool judge_files(const struct all *all, const char *conf)
         return false;
     const char *ca = all->webhook_ca;
     const char *fault = ca != NULL && !is_hidden(ca) ? authorities_fault(ca) : NULL;
-    if (fault != NULL)
+    if (fault != NULL && access(ca, R_OK) != 0)
         return refuse("ROLLCALL_WEBHOOK_CA", fault);
+    if (fault != NULL)
+        fprintf(stderr, "rollcallctl: warning: ROLLCALL_WEBHOOK_CA is ignored: %s\n", fault);
     return (all->app.tokens == NULL || judge_tokens(all->app.tokens)) &&
            judge_certificates(&all->node);
 }

@@ -18,10 +18,10 @@ bool setup_sender_read(const char **ret_ca)
         return false;
     }
     const char *fault = sender_options_proxy_fault(options.proxy);
-    if (fault != NULL) {
-        fprintf(stderr, "rollcallctl: ROLLCALL_WEBHOOK_PROXY: %s\n", fault);
-        return false;
-    }
+    if (fault != NULL)
+        fprintf(stderr,
+                "rollcallctl: warning: every webhook will fail: ROLLCALL_WEBHOOK_PROXY: %s\n",
+                fault);
     *ret_ca = options.ca;
     return true;
 }

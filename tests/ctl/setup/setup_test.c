@@ -416,9 +416,6 @@ Test(setup, check_names_the_line_that_is_wrong)
         {"ROLLCALL_FRONT_OF=10.0.0.1\n", "'10.0.0.1' is not ADDR:PORT"},
         {"ROLLCALL_WEBHOOK_NETWORKS=10.1.0.0/33\n", "ROLLCALL_WEBHOOK_NETWORKS: expected"},
         {"ROLLCALL_WEBHOOK_CA=/nowhere/ca\n", "ROLLCALL_WEBHOOK_CA: No such file"},
-        {"ROLLCALL_WEBHOOK_PROXY=http://a:walnut#42@b.test\n", "WEBHOOK_PROXY: expected a URL"},
-        {"ROLLCALL_WEBHOOK_CA=/\n", "certificates in PEM"},
-        {"ROLLCALL_WEBHOOK_CA=/dev/null\n", "certificates in PEM"},
         {"ROLLCALL_TOKENS=/nowhere/tokens\n", "/nowhere/tokens"},
         {"ROLLCALL_PEER_TLS=require\nROLLCALL_PEER_KEY=/nowhere/key\n", "--peer-"},
     };
@@ -432,6 +429,8 @@ Test(setup, check_names_the_line_that_is_wrong)
                "ROLLCALL_PUBLIC_URL=https://a.test:8443/People/v1/\n"
                "ROLLCALL_FRONTS=10.0.0.5 2001:db8::5\nROLLCALL_FRONT_OF=10.0.0.1:8080\n");
     cr_expect(eq(int, setup_check(path), CTL_DONE));
+    write_text("ROLLCALL_WEBHOOK_PROXY=http://a:walnut#42@b.test\nROLLCALL_WEBHOOK_CA=/\n");
+    cr_expect(eq(int, setup_check(path), CTL_DONE));
     fflush(stderr);
     static char said[65536];
     FILE *output = cr_get_redirected_stderr();
@@ -439,5 +438,6 @@ Test(setup, check_names_the_line_that_is_wrong)
     for (size_t i = 0; i < ARRAY_LEN(bad); i++)
         cr_expect(strstr(said, bad[i].said) != NULL, "%s does not say: %s", bad[i].text,
                   bad[i].said);
+    cr_expect(strstr(said, "PROXY: expected a URL") != NULL && strstr(said, "in PEM") != NULL);
     cr_expect(strstr(said, "walnut") == NULL);
 }

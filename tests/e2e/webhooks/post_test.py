@@ -121,16 +121,19 @@ def alone_a_proxy_with_tls_is_trusted_by_the_setting(d):
 
 def alone_the_password_of_a_proxy_is_never_shown(d):
     receiver = Receiver()
-    for password in "walnut#42", "walnut" * 200:
-        url = f"http://relay:{password}@127.0.0.1:{receiver.server_port}"
-        ended = subprocess.run([*SENDER, "--proxy", url], capture_output=True, timeout=10)
-        assert ended.returncode == 2 and b"PROXY" in ended.stderr and b"walnut" not in ended.stderr
-    with _sender("--proxy", "http://relay:walnut@a%0ab"):  # Only libcurl refuses this host.
-        error = _test(d, receiver.url)["error"]
-        assert "ROLLCALL_WEBHOOK_PROXY" in error and "walnut" not in error, error
+    host = f"127.0.0.1:{receiver.server_port}"
+    for rest in (f"relay:walnut#42@{host}", f"relay:{'walnut' * 200}@{host}", f"{host}#walnut@a",
+                 "relay:walnut@a%0ab"):  # Only libcurl refuses the last host.
+        with _sender("--proxy", "http://" + rest):
+            error = _test(d, receiver.url)["error"]
+            assert "ROLLCALL_WEBHOOK_PROXY" in error and "walnut" not in error, error
+    assert not receiver.posts
+    ended = subprocess.run([*SENDER, "--proxy", f"http://relay:walnut#42@{host}",
+                            "--public-url", "none"], capture_output=True, timeout=10)
+    assert b"PROXY" in ended.stderr and b"walnut" not in ended.stderr
 
 
-def alone_the_check_of_the_settings_takes_only_pem(_):
+def alone_the_check_of_the_settings_warns_of_all_but_pem(_):
     pem = (STACK / "a-ca.pem").read_text()
     for text, is_good in ((f"# ours\n{pem}{pem}".encode(), True), (b"", False),
                           (ssl.PEM_cert_to_DER_cert(pem), False), (pem[:200].encode(), False),
@@ -139,7 +142,7 @@ def alone_the_check_of_the_settings_takes_only_pem(_):
         (STACK / "conf").write_text(f"ROLLCALL_WEBHOOK_CA={STACK}/checked\n")
         ended = subprocess.run([os.path.dirname(SENDER[0]) + "/rollcallctl", "setup", "--check",
                                 "--config", STACK / "conf"], capture_output=True)
-        same([ended.returncode == 0, b"in PEM" not in ended.stderr], [is_good, is_good])
+        same([ended.returncode, b"in PEM" not in ended.stderr], [0, is_good])
 
 
 run(globals())
