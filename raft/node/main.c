@@ -50,6 +50,11 @@ static void on_written(void *context, struct replica_client client, uint64_t ind
     workers_written(node->workers, client, index, answer);
 }
 
+static void on_read_elsewhere(void *context, struct bytes account, uint32_t count)
+{
+    workers_read_elsewhere(((struct node *)context)->workers, account, count);
+}
+
 static void on_applied(void *context, uint64_t index, const struct fsm_request *request,
                        struct bytes answer)
 {
@@ -149,6 +154,7 @@ static const struct replica_hooks replica_hooks = {
     .wall_ms = on_wall_ms,
     .written = on_written,
     .applied = on_applied,
+    .read_elsewhere = on_read_elsewhere,
     .refused = on_refused,
     .unknown = on_unknown,
     .readable = on_readable,

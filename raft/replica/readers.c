@@ -19,13 +19,24 @@ void readers_count(struct readers *readers, struct bytes account)
 void readers_tick(struct readers *readers, const struct driver *driver, struct admission *admission,
                   uint64_t now_ms)
 {
-    struct raft_status status = raft_status(driver->raft);
+    bool is_understood = membership_format(driver) >= PEER_FORMAT_READS;
     for (size_t i = 0; i < ARRAY_LEN(readers->at) && readers->at[i].count > 0; i++) {
         struct peer_reads reads = {bytes_of_text(readers->at[i].account), readers->at[i].count};
-        if (status.role == RAFT_LEADER)
-            admission_count_reads(admission, &reads, now_ms);
-        else if (status.leader_known && membership_format(driver) >= PEER_FORMAT_READS)
-            driver_send(driver, status.leader, &(struct peer_control){PEER_READS, .reads = reads});
+        admission_count_reads(admission, &reads, now_ms);
+        for (uint32_t p = 0; is_understood && p < RAFT_PEERS_MAX; p++) {
+            raft_node_id id = driver->membership->peer[p].id;
+            if (id.n != 0)
+                driver_send(driver, id, &(struct peer_control){PEER_READS, .reads = reads});
+        }
     }
     *readers = (struct readers){0};
+}
+
+void readers_received(const struct driver *driver, struct admission *admission,
+                      const struct peer_reads *reads)
+{
+    const struct replica_hooks *hooks = driver->options.hooks;
+    admission_count_reads(admission, reads, driver_now_ms(driver));
+    if (hooks->read_elsewhere != NULL)
+        hooks->read_elsewhere(driver->options.context, reads->account, reads->count);
 }

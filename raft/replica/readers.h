@@ -1,4 +1,5 @@
-/* Counts a node's reads by account, and tells the leader at each tick (admission.h, rule 4). */
+/* Counts a node's reads by account, and tells the other nodes at each tick. A read waits for
+ * the log (admission.h, rule 4) and for a quorum, so costly work at any node can delay it. */
 #ifndef ROLLCALL_REPLICA_READERS_H
 #define ROLLCALL_REPLICA_READERS_H
 
@@ -19,5 +20,7 @@ struct readers {
 void readers_count(struct readers *readers, struct bytes account);
 void readers_tick(struct readers *readers, const struct driver *driver, struct admission *admission,
                   uint64_t now_ms);
+void readers_received(const struct driver *driver, struct admission *admission,
+                      const struct peer_reads *reads);
 
 #endif

@@ -188,7 +188,7 @@ static int receive_control(struct replica *replica, raft_node_id from, struct fr
                                            .reason = control.old_refusal.reason});
         return 0;
     case PEER_READS:
-        admission_count_reads(&replica->writes.admission, &control.reads, driver_now_ms(driver));
+        readers_received(driver, &replica->writes.admission, &control.reads);
         return 0;
     case PEER_ENTRIES_REQUEST:
         return repair_requested(&replica->repair, driver, from, &control.entries_request);

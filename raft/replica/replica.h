@@ -57,6 +57,8 @@ struct replica_hooks {
     /* The state has applied this entry. `request` is NULL if it has no command. May be NULL. */
     void (*applied)(void *context, uint64_t index, const struct fsm_request *request,
                     struct bytes answer);
+    /* Another node has counted these reads with replica_count_read. May be NULL. */
+    void (*read_elsewhere)(void *context, struct bytes account, uint32_t count);
     /* Certainly not executed. */
     void (*refused)(void *context, struct replica_client client, enum call_reason reason);
     /* A write that may have been executed, or may still be. */

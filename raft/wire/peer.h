@@ -52,7 +52,7 @@
  *   FORWARD           a write for the leader: an fsm_request. The sender answers it when it is
  *                     applied there
  *   FORWARD_REFUSED   this FORWARD is in no log: try again, or another node
- *   READS             for the leader: how often an account read at the sender since the last tick
+ *   READS             how often an account read at the sender since the last tick
  *   ENTRIES_REQUEST   indexes of entries that are damaged at the sender
  *   ENTRY             one of them, if the receiver has it. There is no answer for the others
  *   DIGEST            digest of the sender's state after an entry (fsm_status), to be compared

@@ -157,11 +157,20 @@ static void on_flush(struct network *network)
     (void)network;
 }
 
+static uint32_t reads_elsewhere[NODES];
+
+static void on_read_elsewhere(void *context, struct bytes account, uint32_t count)
+{
+    if (bytes_equal(account, bytes_of_text("acme")))
+        reads_elsewhere[(struct counter_node *)context - nodes] += count;
+}
+
 static void open_replica(struct counter_node *node)
 {
     static const struct replica_hooks hooks = {.now_ms = on_clock,
                                                .wall_ms = on_clock,
                                                .written = on_written,
+                                               .read_elsewhere = on_read_elsewhere,
                                                .refused = on_refused,
                                                .unknown = on_unknown,
                                                .save = on_save,
@@ -551,6 +560,15 @@ Test(replica_counter, holds_an_account_whose_large_entry_kept_another_from_askin
     run(50);
     uint64_t ms = held_ms(21);
     cr_assert(ms > 300 && ms < 600, "%u ms", (unsigned)ms);
+}
+
+Test(replica_counter, tells_every_other_node_of_its_reads)
+{
+    for (uint32_t i = 0; i < 2 * NODES; i++)
+        replica_count_read(nodes[i / 2].replica, bytes_of_text("acme"));
+    run(500);
+    for (uint32_t i = 0; i < NODES; i++)
+        cr_assert(eq(u32, reads_elsewhere[i], 2 * (NODES - 1)));
 }
 
 Test(replica_counter, frees_idle_accounts)

@@ -40,6 +40,13 @@ static void hook_written(void *context, struct replica_client client, uint64_t i
         clients_written(machine->world, machine->id, client.call, index, &answer);
 }
 
+static void hook_read_elsewhere(void *context, struct bytes account, uint32_t count)
+{
+    struct machine *machine = context;
+    if (machine->workers != NULL)
+        workers_read_elsewhere(machine->workers, account, count);
+}
+
 static void hook_applied(void *context, uint64_t index, const struct fsm_request *request,
                          struct bytes encoded)
 {
@@ -155,6 +162,7 @@ const struct replica_hooks machine_hooks = {
     .wall_ms = hook_wall_ms,
     .written = hook_written,
     .applied = hook_applied,
+    .read_elsewhere = hook_read_elsewhere,
     .refused = hook_refused,
     .unknown = hook_unknown,
     .readable = hook_readable,

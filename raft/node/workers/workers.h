@@ -71,6 +71,7 @@ void workers_unknown(struct workers *workers, struct replica_client client);
 void workers_readable(struct workers *workers, struct replica_client client);
 bool workers_concerns(struct workers *workers, struct replica_client client, struct bytes command);
 void workers_changed(struct workers *workers, struct replica_client client, struct bytes response);
+void workers_read_elsewhere(struct workers *workers, struct bytes account, uint32_t count);
 
 /* The replica's hook for every applied entry. */
 void workers_applied(struct workers *workers, const struct fsm_request *request);

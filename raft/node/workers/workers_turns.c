@@ -79,6 +79,12 @@ static void serve(struct fair *fair, struct open_call *open, uint64_t now_ms)
     fair_close(fair, account);
 }
 
+void workers_read_elsewhere(struct workers *workers, struct bytes account, uint32_t count)
+{
+    for (uint64_t now_ms = clock_ms(); count > 0; count--)
+        fair_ask_as(&workers->fair, account, now_ms);
+}
+
 uint64_t workers_turn(struct workers *workers)
 {
     struct replica *replica = workers->options.replica;
