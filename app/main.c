@@ -253,6 +253,7 @@ static void serve(struct exchange *x)
     x->is_global = route.is_global;
     x->in_directory = route.in_directory;
     x->takes_link = route.takes_link;
+    x->links = route.links;
     if (route.scim &&
         !x->request.probe) /* A provider with a wrong token shows in the metrics of its endpoint. */
         x->route = route.index;

@@ -472,7 +472,8 @@ static void answer_page(struct exchange *x)
 static void take_page_part(struct exchange *x, const struct call_users *users)
 {
     struct listing *l = &x->listing;
-    if (l->packed_len + users->users.len > (l->limit + 1) * USER_PACKED_BYTES_MAX)
+    size_t item_bytes = l->kind->by == CALL_BY_FIELDS ? ADMIN_BYTES_MAX : USER_PACKED_BYTES_MAX;
+    if (l->packed_len + users->users.len > (l->limit + 1) * item_bytes)
         fail_distrusting(x);
     else if (!keep(l, users->users))
         fail(x, "out of memory");

@@ -3,7 +3,7 @@
 
 #include "raft/base/json.h"
 
-static void answer(struct exchange *x, enum token_role role, struct bytes directory)
+static void answer(struct exchange *x, enum token_role role, struct bytes directory, bool may_map)
 {
     uint8_t body[256];
     struct writer out = writer_of(body, sizeof(body));
@@ -11,6 +11,8 @@ static void answer(struct exchange *x, enum token_role role, struct bytes direct
     json_add_string_or_null(&out, "name", bytes_of_text(x->scope.name));
     json_add_string(&out, "role", bytes_of_text(token_role_text(role)));
     json_add_string_or_null(&out, "directory", directory);
+    if (may_map)
+        json_add_bool(&out, "may_map", true);
     json_end(&out, '}');
     assert(!out.bad);
     respond(x, &(struct response){.status = 200,
@@ -34,7 +36,8 @@ static void on_token(struct node_call *call, const struct node_answer *given)
     if (given->kind == NODE_REFUSED)
         respond_refusal(x, given->refused);
     else if (given->kind == NODE_GRANTED)
-        answer(x, (enum token_role)given->granted->token.role, given->granted->token.directory);
+        answer(x, (enum token_role)given->granted->token.role, given->granted->token.directory,
+               given->granted->token.may_map != 0);
     else
         respond_denial(x, given->denied->index, given->denied->denial);
 }
@@ -47,12 +50,12 @@ void whoami_get(struct exchange *x)
                           .authorize = {.role = TOKEN_NONE, .global = 1, .scope = x->target}};
         exchange_ask(x, on_token);
     } else if (!would_pass(x, TOKEN_READ, true)) {
-        answer(x, TOKEN_WRITE, bytes_of_text(DIRECTORY_DEFAULT));
+        answer(x, TOKEN_WRITE, bytes_of_text(DIRECTORY_DEFAULT), false);
     } else {
         answer(x,
                would_pass(x, TOKEN_ADMIN, true)   ? TOKEN_ADMIN
                : would_pass(x, TOKEN_WRITE, true) ? TOKEN_WRITE
                                                   : TOKEN_READ,
-               bytes_of(NULL, 0));
+               bytes_of(NULL, 0), false);
     }
 }

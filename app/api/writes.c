@@ -129,6 +129,7 @@ static void answer_write(struct exchange *x, const struct users_command *command
     case USERS_WEBHOOK_DONE:
     case USERS_CUSTOMER_TAKEN:
     case USERS_FROZEN:
+    case USERS_ROLE_FAULT:
     case USERS_OBJECT:
     case USERS_SCIM_DONE:
         break; /* see is_answer_to */
@@ -162,6 +163,7 @@ static bool is_answer_to(enum users_answer_kind done, enum users_answer_kind ans
     case USERS_WEBHOOK_DONE:
     case USERS_CUSTOMER_TAKEN:
     case USERS_FROZEN:
+    case USERS_ROLE_FAULT:
     case USERS_OBJECT:
     case USERS_SCIM_DONE:
         return false; /* x->on_written answers those that it expects */
@@ -169,7 +171,7 @@ static bool is_answer_to(enum users_answer_kind done, enum users_answer_kind ans
     UNREACHABLE();
 }
 
-static struct users_command command_of(const struct exchange *x)
+struct users_command writes_command(const struct exchange *x)
 {
     struct users_command command;
     int bad = users_command_decode(x->call.ask.write.command, &command);
@@ -189,7 +191,7 @@ static void take_result(struct exchange *x, struct bytes encoded)
     } else if (x->on_written != NULL && x->on_written(x, &result)) {
         return;
     } else {
-        struct users_command command = command_of(x);
+        struct users_command command = writes_command(x);
         if (is_answer_to(users_command_traits(command.kind).done, result.kind)) {
             answer_write(x, &command, &result);
             return;
@@ -238,8 +240,7 @@ bool writes_read_fields(struct exchange *x, struct users_command *command)
     const char *fault = preconditions_read(&x->request, x->tags, &x->conditions);
     if (users_command_traits(command->kind).global &&
         x->request.if_match.count + x->request.if_none_match.count > 0)
-        fault = "directories, tokens and webhooks have no ETag: leave out `If-Match` and "
-                "`If-None-Match`";
+        fault = "administrative resources have no ETag: leave out `If-Match` and `If-None-Match`";
     command->keyed = x->request.idempotency_key != NULL;
     if (fault == NULL && command->keyed)
         fault = idempotency_read(&x->request, x->scope.at, &command->key);

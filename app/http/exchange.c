@@ -188,12 +188,13 @@ void respond_denial(struct exchange *x, uint64_t index, uint8_t denial)
     const char *role = token_role_text(x->role);
     struct response response = response_of_denial(denial);
     if (denial == DENIAL_ROLE) {
-        snprintf(detail, sizeof(detail), "a token with the role %s is required", role);
+        snprintf(detail, sizeof(detail), "a token with the role %s is required%s", role,
+                 x->links == OR_MAPPING_LINK ? ", or a set-up link with `may_map`" : "");
         snprintf(challenge, sizeof(challenge),
                  CHALLENGE ", error=\"insufficient_scope\", scope=\"%s\"", role);
         /* A read is denied only because its token is bound, or is a set-up link. */
         response = response_of_problem(
-            PROBLEM_FORBIDDEN, x->role == TOKEN_READ
+            PROBLEM_FORBIDDEN, x->role == TOKEN_READ && x->links != OR_MAPPING_LINK
                                    ? "a token that is bound to no directory is required, or at a "
                                      "directory's own paths one that is no set-up link"
                                    : detail);
@@ -255,7 +256,7 @@ void exchange_authorize(struct exchange *x, bool fresh,
     x->unchecked = false; /* If this call is refused too, there is nothing else to answer. */
     x->call.ask = (struct call){
         .kind = CALL_AUTHORIZE,
-        .authorize = {.role = (uint8_t)(!x->takes_link           ? x->role
+        .authorize = {.role = (uint8_t)(!x->takes_link           ? x->role | x->links
                                         : x->role == TOKEN_ADMIN ? TOKEN_SETUP
                                                                  : TOKEN_NONE),
                       .global = x->is_global || scope_is_all(x->target),

@@ -22,6 +22,7 @@
 enum access_level {
     FOR_MANAGERS, /* the role admin, and guarded (access.h) */
     FOR_ADMINS,
+    FOR_MAPPERS,   /* as FOR_MANAGERS, in each directory; also for links with `may_map` */
     FOR_DIRECTORY, /* as FOR_ROLES, in each directory */
     FOR_ROLES,     /* reading takes the role read, all else write */
     FOR_ALL,       /* no token */
@@ -69,6 +70,12 @@ static const struct endpoint resources[] = {
      NULL},
     {"/tokens/{id}", FOR_MANAGERS, "GET,HEAD,DELETE", READING, tokens_get, NULL, NULL, NULL,
      tokens_delete},
+    {"/roles", FOR_MANAGERS, "GET,HEAD,POST", PAGING, roles_get_all, roles_post, NULL, NULL, NULL},
+    {"/roles/{role}", FOR_MANAGERS, "GET,HEAD,PATCH,DELETE", READING, roles_get, NULL, NULL,
+     roles_patch, roles_delete},
+    {"/mappings", FOR_MAPPERS, "GET,HEAD", PAGING, mappings_get_all, NULL, NULL, NULL, NULL},
+    {"/mappings/{group}", FOR_MAPPERS, "GET,HEAD,PUT,DELETE", READING, mappings_get, NULL,
+     mappings_write, NULL, mappings_write},
     {"/webhooks", FOR_MANAGERS, "GET,HEAD,POST", READING, webhooks_get, webhooks_post, NULL, NULL,
      NULL},
     {"/webhooks/{id}", FOR_MANAGERS, "GET,HEAD,PATCH,DELETE", READING, webhooks_get, NULL, NULL,
@@ -154,6 +161,10 @@ static bool is_item(const char *placeholder, struct bytes path, struct bytes ite
         return id_of(item) != 0;
     if (strcmp(placeholder, "{directory}") == 0)
         return directory_name_valid(item);
+    if (strcmp(placeholder, "{group}") == 0)
+        return ref_type(ref_read(item)) == ITEM_GROUP;
+    if (strcmp(placeholder, "{role}") == 0)
+        return item.len > 0 && memchr(item.at, '/', item.len) == NULL;
     return problems_find(path, &problem);
 }
 
@@ -242,7 +253,8 @@ static const struct endpoint *resource_at(struct bytes path, bool in_directory,
     for (const struct endpoint *it = resources; it < resources + ARRAY_LEN(resources); it++) {
         size_t len = strcspn(it->path, "{");
         bool many = it->path[len] != '\0';
-        if ((in_directory && it->access != FOR_DIRECTORY && it->access != FOR_CLIENTS) ||
+        if ((in_directory && it->access != FOR_DIRECTORY && it->access != FOR_CLIENTS &&
+             it->access != FOR_MAPPERS) ||
             path.len < len || (!many && path.len > len) || memcmp(path.at, it->path, len) != 0)
             continue;
         *ret_access = it->access;
@@ -263,6 +275,7 @@ static enum token_role role_for(enum access_level access, bool reads)
     switch (access) {
     case FOR_MANAGERS:
     case FOR_ADMINS:
+    case FOR_MAPPERS:
         return TOKEN_ADMIN;
     case FOR_DIRECTORY:
     case FOR_SCIM:
@@ -292,14 +305,16 @@ struct route route_find(enum method method, struct bytes path)
         route = route_in(resource, method);
         route.index = (unsigned)(resource - resources) + 1;
         route.item = item;
-        route.user_id = id_of(item);
+        route.user_id = access == FOR_MAPPERS ? ref_id(ref_read(item)) : id_of(item);
     }
     route.parameters = resource != NULL && reads        ? resource->parameters
                        : route.handler == writes_delete ? "erase"
                                                         : "";
     route.role = role_for(access, reads || route.handler == endpoints_list);
-    route.is_global = route.role == TOKEN_ADMIN;
-    if (route.handler == directories_get_all)
+    route.is_global = route.role == TOKEN_ADMIN && access != FOR_MAPPERS;
+    bool reads_roles = route.handler == roles_get_all || route.handler == roles_get;
+    route.links = access == FOR_MAPPERS ? OR_MAPPING_LINK : reads_roles ? OR_ANY_LINK : 0;
+    if (route.handler == directories_get_all || reads_roles)
         route.role = TOKEN_READ;
     route.scim = is_scim(bytes_from(path, prefix.len));
     route.astray = resource == NULL && !route.scim && resembles_scim(bytes_from(path, prefix.len));
@@ -314,7 +329,8 @@ struct route route_find(enum method method, struct bytes path)
                        route.handler == tokens_delete;
     if (named && !route.oauth && !bytes_equal(name, bytes_of_text(DIRECTORY_DEFAULT)))
         route.directory = name;
-    route.guarded = prefix.len > 0 || access == FOR_MANAGERS;
-    route.in_directory = named || access == FOR_DIRECTORY || access == FOR_SCIM;
+    route.guarded = prefix.len > 0 || access == FOR_MANAGERS || access == FOR_MAPPERS;
+    route.in_directory =
+        named || access == FOR_DIRECTORY || access == FOR_SCIM || access == FOR_MAPPERS;
     return route;
 }

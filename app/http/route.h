@@ -29,7 +29,7 @@ struct route {
     struct bytes prefix;    /* "/directories/NAME" before a path of that directory; else empty */
     struct bytes directory; /* that NAME; empty for `default` */
     struct bytes item;      /* the last segment, where the resource's path has a placeholder */
-    uint64_t user_id;       /* the number that stands for {id}; else 0 */
+    uint64_t user_id;       /* the number that stands for {id}, or that of {group}; else 0 */
     bool guarded;           /* it is under /directories or /tokens: see access.h */
     bool is_global;         /* it administers the cluster, or lists its directories */
     bool in_directory;      /* it shows or changes the contents of a directory */
@@ -37,6 +37,7 @@ struct route {
     bool astray;            /* it is not found and not under /scim/v2, but was meant for SCIM */
     bool oauth;             /* its errors are those of OAuth */
     bool takes_link;        /* a set-up link may ask too, for its own directory */
+    unsigned links;         /* which links may ask besides `role`: see OR_LINKS */
     bool large;             /* its handler takes a body of REQUEST_LARGE_BYTES_MAX */
     uint8_t types;          /* under /scim/v2, the bit 1 << item_type of each type that it serves */
     bool constant;  /* its handler shows nothing of the state, though it is in a directory */

@@ -220,6 +220,8 @@ static struct bytes answer_new(struct applying *entry, const struct users_comman
     add_etag_base(&answer, entry->directory.etag_base);
     struct bytes held = hold(state, index, answer);
     /* A client that is told to try again must be able to use the same key. */
+    if (answer.kind == USERS_FROZEN)
+        return held;
     bool lacks_parts =
         answer.kind == USERS_SCIM_REFUSED && answer.scim_refused.refusal == SCIM_PARTS_MISSING;
     if (command->keyed && !lacks_parts)
@@ -242,7 +244,7 @@ static struct bytes apply_to_view(struct state *state, const struct users_reques
 
     struct grant grant;
     enum denial denial = tokens_authorize_command(view, command, &grant);
-    bool is_global = users_command_traits(command->kind).global;
+    bool is_global = users_traits_of(command).global;
     bool is_frozen = directory_is_frozen(view, is_global, &grant);
     /* The answers and keys of a link, and of an OAuth client, count for the token's directory. */
     uint8_t home[DIRECTORY_NAME_BYTES_MAX];

@@ -66,7 +66,7 @@ static struct bytes account_of_sender(const struct state_view *view, struct scop
 
 struct fsm_cost cost_of(const struct state_view *view, const struct users_command *command)
 {
-    struct users_traits traits = users_command_traits(command->kind);
+    struct users_traits traits = users_traits_of(command);
     struct fsm_cost cost = {.work = traits.work_us * WORK_US};
     struct writer account = writer_of(cost.account, FSM_ACCOUNT_BYTES_MAX);
     struct directory_row directory;

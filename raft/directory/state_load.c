@@ -78,6 +78,8 @@ static bool is_answer(struct state *state, struct bytes encoded)
             answer.webhook_done.secret.len <= WEBHOOK_SECRET_BYTES) &&
            (answer.kind != USERS_CUSTOMER_TAKEN ||
             directory_name_valid(answer.customer_taken.directory)) &&
+           (answer.kind != USERS_ROLE_FAULT || answer.role_fault.name.len == 0 ||
+            role_name_valid(answer.role_fault.name)) &&
            (answer.kind != USERS_DENIED ||
             (answer.denied.denial > DENIAL_NONE && answer.denied.denial <= DENIAL_ROLE)) &&
            took_entries(state, answer.index);
@@ -199,6 +201,18 @@ static bool add_revoked(struct state *state, const struct revoked_row *row)
            add_sequence(state, row->directory, 0, row->version);
 }
 
+static bool is_role(const struct state *state, const struct row *row)
+{
+    return row->role.name.len > 0 && has_valid_fields(ADMIN_ROLE, row) &&
+           row->role.slot < ROLES_MAX && (catalogue_slots(&state->view) >> row->role.slot & 1) == 0;
+}
+
+static bool add_mapping(struct state *state, const struct mapping_row *row)
+{
+    return row->roles.len > 0 && role_list_valid(row->roles) &&
+           add_of_group(state, row->directory, row->group, 1, 0);
+}
+
 static bool is_endpoint(const struct row *row)
 {
     return valid_id(row->webhook.id) && row->webhook.batch >= 1 && row->webhook.secret.len > 0 &&
@@ -314,6 +328,10 @@ static bool add(struct state *state, const struct row *row)
                add_sequence(state, row->load.directory, 0, row->load.version);
     case TABLE_GUESTS:
         return valid_guest(&row->guest) && add_sequence(state, row->guest.directory, 0, 0);
+    case TABLE_ROLES:
+        return is_role(state, row);
+    case TABLE_MAPPINGS:
+        return add_mapping(state, &row->mapping);
     case TABLE_GARBAGE:
     case TABLE_STAGES:
         break;

@@ -1,4 +1,4 @@
-/* What connects a customer: /directories, /tokens, /refusals and /oauth/token, each in its file. */
+/* The routes that connect a customer, each resource in its file. */
 #ifndef ROLLCALL_APP_ADMIN_H
 #define ROLLCALL_APP_ADMIN_H
 
@@ -31,6 +31,18 @@ void tokens_delete(struct exchange *x);
 /* Writes a new secret to x->text, and gives the request an id of its own for it. */
 #define TOKENS_SECRET_BYTES (sizeof(TOKEN_PREFIX) - 1 + 64)
 void tokens_make_secret(struct exchange *x, uint8_t ret_hash[static TOKEN_HASH_BYTES]);
+
+void roles_get_all(struct exchange *x);
+void roles_post(struct exchange *x);
+void roles_get(struct exchange *x);
+void roles_patch(struct exchange *x);
+void roles_delete(struct exchange *x);
+/* Answers a USERS_ROLE_FAULT that this member of the body has caused. */
+void roles_answer_fault(struct exchange *x, const struct users_answer *answer, const char *member);
+
+void mappings_get_all(struct exchange *x);
+void mappings_get(struct exchange *x);
+void mappings_write(struct exchange *x);
 
 void refusals_get(struct exchange *x);
 void oauth_post(struct exchange *x);

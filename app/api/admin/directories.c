@@ -50,6 +50,8 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
         put_text(&out, " has it already");
         put_u8(&out, 0);
         writes_answer_problem(x, answer, PROBLEM_CONFLICT, (const char *)body);
+    } else if (answer->kind == USERS_ROLE_FAULT) {
+        roles_answer_fault(x, answer, "default_role");
     } else if (answer->kind == USERS_NOT_FOUND) {
         writes_answer_problem(x, answer, PROBLEM_NOT_FOUND, NO_SUCH_DIRECTORY);
     } else {

@@ -21,6 +21,23 @@ static bool read_types(struct bytes value, uint64_t *types)
     return *types != 0 && (*types & 1) == 0;
 }
 
+static bool read_roles(struct bytes value, struct writer *list)
+{
+    struct reader in = reader_of(value);
+    struct bytes element;
+    if (!body_has(value) || !json_open_array(&in))
+        return false;
+    for (unsigned count = 0; json_next_element(&in, &element); count++) {
+        uint8_t buffer[ROLE_NAME_BYTES_MAX];
+        struct writer store = writer_of(buffer, sizeof(buffer));
+        struct bytes name = body_string(element, &store);
+        if (count == ROLES_MAX || store.bad || !role_name_valid(name))
+            return false;
+        role_list_add(list, name);
+    }
+    return true;
+}
+
 static bool read_number(enum admin_form form, struct bytes value, struct writer store,
                         uint64_t *number)
 {
@@ -66,6 +83,10 @@ static const char *read_field(struct fields_request *r, const struct admin_field
     if (field->is_number) {
         ADMIN_NUMBER(wanted, field) = field->least;
         is_read = is_read || read_number(field->form, value, rest, &ADMIN_NUMBER(wanted, field));
+    } else if (field->form == AS_ROLES) {
+        is_read = read_roles(value, &rest);
+        ADMIN_BYTES(wanted, field) = writer_bytes(&rest);
+        store->at = rest.at;
     } else {
         ADMIN_BYTES(wanted, field) = body_string(value, store);
         is_read = is_read || !admin_is_empty(wanted, field);
@@ -139,6 +160,21 @@ static void add_scim_url(struct writer *out, const char *label, const struct exc
     json_add_string(out, label, writer_bytes(&url));
 }
 
+void fields_add_group(struct writer *out, const char *label, uint64_t id)
+{
+    uint8_t store[24];
+    struct writer text = writer_of(store, sizeof(store));
+    ref_put(&text, ref_of(ITEM_GROUP, id));
+    json_add_string(out, label, writer_bytes(&text));
+}
+
+static void add_escaped(struct writer *out, const char *label, struct bytes text)
+{
+    json_add_raw(out, label, bytes_of_text("\""));
+    put_raw(out, text);
+    put_u8(out, '"');
+}
+
 static void add_field(struct writer *out, const struct exchange *x,
                       const struct admin_object *object, const struct admin_field *field)
 {
@@ -175,6 +211,15 @@ static void add_field(struct writer *out, const struct exchange *x,
         for (struct webhook_header header; webhook_header_next(&text, &header);)
             json_add_string(out, NULL, header.name);
         json_end(out, ']');
+        return;
+    case AS_ROLES:
+        role_list_json(out, field->label, text);
+        return;
+    case AS_GROUP:
+        fields_add_group(out, field->label, number);
+        return;
+    case AS_ESCAPED:
+        add_escaped(out, field->label, text);
         return;
     case AS_SCIM_URL:
         add_scim_url(out, field->label, x, object->directory.name);

@@ -7,7 +7,9 @@
 static void put_key(struct writer *out, const struct admin_object *object)
 {
     const struct admin_field *key = admin_resource(object->type)->fields;
-    if (key->is_number)
+    if (key->form == AS_GROUP)
+        ref_put(out, ref_of(ITEM_GROUP, ADMIN_NUMBER(object, key)));
+    else if (key->is_number)
         put_decimal(out, ADMIN_NUMBER(object, key));
     else
         put_raw(out, ADMIN_BYTES(object, key));

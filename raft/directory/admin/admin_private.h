@@ -27,6 +27,16 @@ struct users_answer tokens_add_secret(struct applying *entry, uint64_t id);
 struct users_answer tokens_exchange(struct applying *entry);
 void tokens_revoke_bound(struct state_view *view, struct bytes directory);
 
+struct admin_object catalogue_describe(const struct state_view *view, const struct row *row);
+struct users_answer catalogue_prepare(struct applying *entry, struct admin_change *change);
+/* Returns the slots that roles have, each as the bit 1 << slot. */
+uint64_t catalogue_slots(const struct state_view *view);
+/* Returns true if the catalogue lacks a role of the list, and then gives the refusal. */
+bool catalogue_lacks(const struct state_view *view, struct bytes roles,
+                     struct users_answer *ret_refusal);
+struct admin_object mappings_describe(const struct state_view *view, const struct row *row);
+struct users_answer mappings_prepare(struct applying *entry, struct admin_change *change);
+
 struct users_answer directory_load(struct applying *entry, struct admin_change *change);
 struct users_answer directory_load_rows(struct applying *entry);
 

@@ -14,6 +14,13 @@ void directory_put(struct state_view *view, const struct directory_row *director
     view_put(view, &(struct row){.table = TABLE_DIRECTORIES, .directory = *directory});
 }
 
+bool directory_name_of(const struct state_view *view, uint64_t number, struct bytes *ret_name)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer key = view_index_key(buffer, INDEX_DIRECTORIES, number);
+    return map_get(&view->indexes, writer_bytes(&key), ret_name);
+}
+
 bool directory_find_customer(const struct state_view *view, struct bytes customer_id,
                              struct directory_row *ret_directory)
 {
@@ -24,8 +31,7 @@ bool directory_find_customer(const struct state_view *view, struct bytes custome
     if (!map_get(&view->indexes, writer_bytes(&key), &number))
         return false;
     struct reader in = reader_of(number);
-    key = view_index_key(buffer, INDEX_DIRECTORIES, key_get_number(&in));
-    return map_get(&view->indexes, writer_bytes(&key), &name) &&
+    return directory_name_of(view, key_get_number(&in), &name) &&
            directory_find(view, name, ret_directory);
 }
 
@@ -116,6 +122,16 @@ static void leave_remains(struct applying *entry, const struct directory_row *di
                            0);
 }
 
+/* Another default role changes users' roles, and a frozen directory has no events. */
+static bool changes_frozen_roles(const struct admin_change *change)
+{
+    return change->before != NULL && change->before->directory.frozen != 0 &&
+           change->row.directory.frozen != 0 &&
+           admin_has(change->wanted, ADMIN_DIRECTORY_default_role) &&
+           !bytes_equal(change->wanted->directory.default_role,
+                        change->before->directory.default_role);
+}
+
 struct users_answer directory_prepare(struct applying *entry, struct admin_change *change)
 {
     struct state_view *view = entry->view;
@@ -130,6 +146,11 @@ struct users_answer directory_prepare(struct applying *entry, struct admin_chang
     if (directory_find_customer(view, change->wanted->directory.customer_id, &holder) &&
         !bytes_equal(holder.name, directory->name))
         return ANSWER(USERS_CUSTOMER_TAKEN, customer_taken, holder.name);
+    struct users_answer refusal;
+    if (catalogue_lacks(view, change->wanted->directory.default_role, &refusal))
+        return refusal;
+    if (changes_frozen_roles(change))
+        return ANSWER(USERS_FROZEN, frozen, 0);
     if (change->verb == ADMIN_CREATE) {
         directory_begin(entry, directory, ++view->counters.directories);
         directory->created_ms = entry->time_ms;
@@ -140,6 +161,7 @@ struct users_answer directory_prepare(struct applying *entry, struct admin_chang
         view->counters.webhooks_changed = view->index; /* A sync may have waited for the thaw. */
     struct row profile = {TABLE_PROFILES, .profile = directory_profile(view, directory->number)};
     bool has_new_profile = row_set_fields(&profile, change->wanted);
+    profile.profile.has_roles |= profile.profile.default_role.len > 0;
     if (has_new_profile)
         view_put(view, &profile);
     if (change->verb == ADMIN_CREATE)

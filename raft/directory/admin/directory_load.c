@@ -4,7 +4,8 @@
  *  1. BEGIN_LOAD gives it a directory number. Until the LOAD, that number is garbage which
  *     the sweep passes over, so no query sees its rows. A load that fails or expires is swept.
  *  2. LOAD_ROWS are not trusted. All get the index of BEGIN_LOAD as their version. A membership
- *     must follow its group and its member. Tokens wait in a table of their own.
+ *     must follow its group and its member, and a mapping its group. Tokens wait in a table of
+ *     their own.
  *  3. LOAD makes the directory and its tokens appear, if the rows have its digest.
  *  4. The directory may have lived on after the backup, in any cluster. So ids and sequence numbers
  *     skip a large random amount, and ETags get a random base.
@@ -55,6 +56,13 @@ static bool adopt(const struct state_view *view, struct load_row *load, struct r
         load->bytes += MEMBERSHIP_BYTES;
         return links_group_exists(view, link->directory, link->group) &&
                links_exists(view, link->directory, link->member);
+    }
+    if (row->table == TABLE_MAPPINGS) {
+        struct users_answer unused;
+        row->mapping.directory = load->directory;
+        return row->mapping.roles.len > 0 && role_list_valid(row->mapping.roles) &&
+               !catalogue_lacks(view, row->mapping.roles, &unused) &&
+               links_group_exists(view, load->directory, row->mapping.group);
     }
     row->guest.directory = load->directory;
     struct admin_object token = row_to_object(ADMIN_TOKEN, row);
@@ -174,6 +182,9 @@ static struct users_answer finish(struct applying *entry, struct admin_change *c
     (void)view_delete(view, &ROW(TABLE_REMOVED, removed, .name = file->name));
     struct row profile = row_of_object(TABLE_PROFILES, change->wanted);
     profile.profile.directory = file->load;
+    profile.profile.has_roles |=
+        file->default_role.len > 0 ||
+        view_find_from(view, &ROW(TABLE_MAPPINGS, mapping, .directory = file->load), 1);
     view_put(view, &profile);
     admit_tokens(view, &directory);
     webhooks_follow_directory(view, ADMIN_LOAD, &directory);
@@ -194,6 +205,9 @@ struct users_answer directory_load(struct applying *entry, struct admin_change *
                        ANSWER(USERS_DIRECTORY_EXISTS, directory_exists, other.created_ms));
     if (directory_find_customer(view, file->customer_id, &other))
         return give_up(view, file->load, ANSWER(USERS_CUSTOMER_TAKEN, customer_taken, file->name));
+    struct users_answer refusal;
+    if (catalogue_lacks(view, file->default_role, &refusal))
+        return give_up(view, file->load, refusal);
     if (change->verb == ADMIN_LOAD)
         return finish(entry, change);
     uint64_t number = ++view->counters.directories;

@@ -16,9 +16,13 @@ static const struct {
     [ADMIN_DIRECTORY] = {TABLE_DIRECTORIES, directory_describe, prepare_directory},
     [ADMIN_TOKEN] = {TABLE_TOKENS, tokens_describe, tokens_prepare},
     [ADMIN_WEBHOOK] = {TABLE_WEBHOOKS, backlog_describe, webhooks_prepare},
+    [ADMIN_ROLE] = {TABLE_ROLES, catalogue_describe, catalogue_prepare},
+    [ADMIN_MAPPING] = {TABLE_MAPPINGS, mappings_describe, mappings_prepare},
 };
 
 /* --- lists ------------------------------------------------------------------------------------ */
+
+_Static_assert(ROLE_NAME_BYTES_MAX <= DIRECTORY_NAME_BYTES_MAX, "a walk holds either name");
 
 /* Gives the next row that may match, by its key or an index if `like` allows that. */
 static bool next_row(const struct state_view *view, struct admin_walk *walk, struct row *row)
@@ -43,7 +47,8 @@ static bool next_row(const struct state_view *view, struct admin_walk *walk, str
     else
         ADMIN_BYTES(&last, key) = bytes_of(walk->name, walk->name_bytes);
     row_set_fields(row, &last);
-    if (!view_first_row(view, view_range_after(view, row, 0), &cursor, row))
+    struct map_range rest = view_range_after(view, row, table_is_per_directory(row->table));
+    if (!view_first_row(view, rest, &cursor, row))
         return false;
     row_get_fields(row, &last);
     if (key->is_number)
@@ -76,8 +81,10 @@ uint64_t admin_count(const struct state_view *view, const struct admin_object *l
 {
     struct admin_walk walk = {.like = *like};
     uint64_t count = 0;
-    if (admin_tags(like) == 0)
-        return view_count(view, types[like->type].table);
+    struct row row = row_of_object(types[like->type].table, like);
+    struct map_range all = view_range(view, &row, table_is_per_directory(row.table));
+    if (admin_tags(like) == 0 || like->type == ADMIN_MAPPING)
+        return all.end - all.first;
     for (struct admin_object object; admin_next(view, &walk, &object);)
         count++;
     return count;
@@ -95,11 +102,13 @@ static struct users_answer change_object(struct applying *entry, const struct st
     struct admin_object before;
     struct admin_change change = {(enum admin_verb)entry->command->admin.verb, wanted, NULL,
                                   row_of_object(types[wanted->type].table, wanted)};
+    if (wanted->type == ADMIN_MAPPING)
+        change.row.mapping.directory = entry->directory.number;
     if (view_get(old, &change.row)) {
         before = types[wanted->type].describe(old, &change.row);
         change.before = &before;
         row_set_fields(&change.row, wanted);
-    } else if (((ON_CREATE | ON_LOAD) >> change.verb & 1) == 0) {
+    } else if (((ON_CREATE | ON_PUT | ON_LOAD) >> change.verb & 1) == 0) {
         return ANSWER(USERS_NOT_FOUND, not_found, id);
     }
     struct users_answer answer = types[wanted->type].prepare(entry, &change);
@@ -112,6 +121,8 @@ static struct users_answer change_object(struct applying *entry, const struct st
     view_put(entry->view, &change.row);
     (void)view_get(entry->view, &change.row); /* The answer outlives the pin. */
     struct admin_object after = types[wanted->type].describe(entry->view, &change.row);
+    if (change.verb == ADMIN_PUT) /* A mapping is too large for the table of answers. */
+        return ANSWER(USERS_DONE, done, id);
     return answer.kind == USERS_OBJECT ? ANSWER(USERS_OBJECT, object, after) : answer;
 }
 

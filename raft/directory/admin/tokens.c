@@ -11,6 +11,7 @@ static struct token_info info_of(const struct token_row *token)
         .directory = token->directory,
         .created_ms = token->created_ms,
         .expires_ms = token->expires_ms,
+        .may_map = token->may_map != 0,
     };
 }
 
@@ -92,12 +93,15 @@ enum denial tokens_authorize(const struct state_view *view, struct scope scope, 
     if (scope.token.len > 0 && !find_token(view, scope.token, now_ms, ret_grant))
         return DENIAL_TOKEN;
     bool is_bound = token->directory.len > 0, is_link = token->role == TOKEN_SETUP;
+    if (is_link && (need.role & (token->may_map != 0 ? OR_LINKS : OR_ANY_LINK)) != 0)
+        need.role = TOKEN_SETUP;
+    need.role &= ~OR_LINKS;
     if (is_link && need.role != TOKEN_NONE && need.role != TOKEN_SETUP)
         return DENIAL_ROLE;
     if (!need.global && (!directory_find(view, scope.directory, &ret_grant->directory) ||
                          (is_bound && !bytes_equal(token->directory, ret_grant->directory.name))))
         return DENIAL_DIRECTORY;
-    enum token_role least = need.role == TOKEN_SETUP ? TOKEN_ADMIN : need.role;
+    unsigned least = need.role == TOKEN_SETUP ? TOKEN_ADMIN : need.role;
     if (scope.token.len > 0 && least != TOKEN_NONE && !is_link &&
         (token->role < least || (is_bound && need.global)))
         return DENIAL_ROLE;
@@ -113,9 +117,11 @@ static bool is_for_link(const struct admin_token *token, struct bytes directory)
 enum denial tokens_authorize_command(const struct state_view *view,
                                      const struct users_command *command, struct grant *ret_grant)
 {
-    struct need need = {users_command_role(command), users_command_traits(command->kind).global};
+    struct users_traits traits = users_traits_of(command);
+    struct need need = {traits.role, traits.global};
     enum denial denial = tokens_authorize(view, command->scope, need, 0, ret_grant);
-    if (denial != DENIAL_NONE || ret_grant->token.role != TOKEN_SETUP)
+    if (denial != DENIAL_NONE || ret_grant->token.role != TOKEN_SETUP ||
+        (need.role & OR_LINKS) != 0)
         return denial;
     struct users_command asked = *command;
     released_upgrade(&asked);

@@ -129,6 +129,8 @@ const char *admin_token_fault(const struct admin_token *token)
         return "directory: a set-up link must be bound to one";
     if (token->token_days != 0 && token->role != TOKEN_SETUP)
         return "token_days: only a set-up link has it; give this token `expires`";
+    if (token->may_map != 0 && token->role != TOKEN_SETUP)
+        return "may_map: only a set-up link has it";
     return NULL;
 }
 

@@ -8,6 +8,7 @@
 #ifndef ROLLCALL_DIRECTORY_LANGUAGE_ADMIN_H
 #define ROLLCALL_DIRECTORY_LANGUAGE_ADMIN_H
 
+#include "raft/directory/language/role.h"
 #include "raft/directory/language/scope.h"
 
 #define ADMIN_FORMAT    6u /* of the cluster, with which USERS_ADMIN begins */
@@ -24,6 +25,7 @@ enum admin_verb {
     ADMIN_BEGIN_LOAD, /* Its answer is a SCIM_DONE whose `ref` is the number `load`. */
     ADMIN_LOAD,
     ADMIN_SYNC,
+    ADMIN_PUT, /* It creates or replaces, and its answer is DONE. */
     ADMIN_VERBS
 };
 
@@ -36,6 +38,7 @@ enum admin_use {
     ON_TEST = 1 << ADMIN_TEST,
     ON_SEEK = 1 << ADMIN_SEEK,
     ON_SYNC = 1 << ADMIN_SYNC,
+    ON_PUT = 1 << ADMIN_PUT,
     ON_LOAD = 1 << ADMIN_BEGIN_LOAD | 1 << ADMIN_LOAD,
     IS_SETTING = ON_WRITE | ON_LOAD,
     IS_KEY = 1 << 16,      /* Every verb takes it, except for a creation. */
@@ -57,6 +60,9 @@ enum admin_form {
     AS_HEADERS,
     AS_CURSOR,
     AS_SCIM_URL,
+    AS_ROLES,   /* a list of role.h */
+    AS_GROUP,   /* the id of a group */
+    AS_ESCAPED, /* what stands between the quotes of a JSON string */
 };
 
 struct admin_field {
@@ -89,7 +95,8 @@ struct admin_field {
 #define ADMIN_BOOLEAN      1, "true or false"
 
 /* A load has the last numbers that the backup's directory gave, and as `digest` the sum of
- * map_row_hash over all rows that LOAD_ROWS have packed. */
+ * map_row_hash over all rows that LOAD_ROWS have packed. `has_roles` stays 1 from the first mapping
+ * or default role on. */
 #define ADMIN_DIRECTORY_FIELDS(F, X) \
     F(X,  0, text,   name,          "name",          AS_PLAIN, IS_KEY | ON_WRITE | IS_REQUIRED, \
         ADMIN_NAME("a string of 1 to 63 lower-case letters, digits and hyphens that does not " \
@@ -116,7 +123,10 @@ struct admin_field {
     F(X, 17, number, given_id,      NULL,            AS_PLAIN, ON_LOAD, USER_ID_MAX) \
     F(X, 18, number, given_group,   NULL,            AS_PLAIN, ON_LOAD, USER_ID_MAX) \
     F(X, 19, number, given_event,   NULL,            AS_PLAIN, ON_LOAD, USER_ID_MAX)
-#define ADMIN_DIRECTORY_STORED(F, X)
+#define ADMIN_DIRECTORY_STORED(F, X) \
+    F(X, 32, text,   default_role,  "default_role",  AS_PLAIN, IS_SETTING | OR_NULL, \
+        ROLE_NAME_BYTES_MAX, "the name of a role, or null", role_name_valid) \
+    F(X, 48, number, has_roles,     NULL,            AS_FLAG,  ON_LOAD, ADMIN_BOOLEAN)
 
 /* A creation always has an Idempotency-Key: a retry brings the `hash` of another secret, which is
  * then added to the token that the first try made. */
@@ -136,7 +146,8 @@ struct admin_field {
         TOKEN_HASH_BYTES)
 #define ADMIN_TOKEN_STORED(F, X) \
     F(X, 32, number, token_days, "token_days", AS_PLAIN, ON_CREATE | OR_ABSENT, TOKEN_DAYS_MAX, \
-        "an integer from 1 to 36500, or null")
+        "an integer from 1 to 36500, or null") \
+    F(X, 33, number, may_map,    "may_map",   AS_FLAG,  ON_CREATE | OR_ABSENT, ADMIN_BOOLEAN)
 
 /* `types` is as in struct event_choice, `paused` an enum webhook_pause, and `version` the entry
  * that last changed it. `old_secret` signs until `old_ms`. `since` and `step` are a place among the
@@ -173,14 +184,37 @@ struct admin_field {
         WEBHOOK_HEADERS_BYTES_MAX, .valid = webhook_headers_valid) \
     F(X, 33, number, sync,       "sync",      AS_FLAG,  ON_WRITE, ADMIN_BOOLEAN)
 
-/* The columns after the number are those of struct admin_resource from `role` on. Two bodies are
- * closed, because a misspelt `directory` would give access to every customer. */
+#define ADMIN_ROLE_FIELDS(F, X) \
+    F(X, 0, text,   name,         "name",         AS_PLAIN, IS_KEY | ON_WRITE | IS_REQUIRED, \
+        ROLE_NAME_BYTES_MAX, "a string of 1 to 63 lower-case letters, digits, '-', '_', '.' and " \
+        "':' that begins with a letter or a digit", role_name_valid) \
+    F(X, 1, text,   display_name, "display_name", AS_PLAIN, ON_WRITE | OR_NULL, ADMIN_TEXT) \
+    F(X, 2, text,   description,  "description",  AS_PLAIN, ON_WRITE | OR_NULL, \
+        ROLE_DESCRIPTION_BYTES_MAX, \
+        "a string of 1 to 512 bytes without control characters, or null", directory_text_is_plain) \
+    F(X, 3, number, created_ms,   "created",      AS_TIME)
+
+/* A mapping is in the directory of the request's scope, whose number the node sets. */
+#define ADMIN_MAPPING_FIELDS(F, X) \
+    F(X, 0, number, group,      "group",       AS_GROUP, IS_KEY | IS_REQUIRED, USER_ID_MAX) \
+    F(X, 2, text,   group_name, "displayName", AS_ESCAPED, 0, MAPPING_NAME_BYTES_MAX) \
+    F(X, 3, number, members,    "members") \
+    F(X, 1, text,   roles,      "roles",       AS_ROLES, ON_PUT | IS_REQUIRED, \
+        ROLE_LIST_BYTES_MAX, "an array of at most 64 names from /roles, such as [\"admin\"]", \
+        role_list_valid) \
+    F(X, 4, number, directory,  NULL)
+
+/* The columns after the number are those of struct admin_resource from `role` on. Tokens and
+ * endpoints must be closed, because a misspelt `directory` would give access to every customer. */
 #define ADMIN_TYPES(M) \
     M(ADMIN_DIRECTORY, admin_directory,  directory, 1, TOKEN_ADMIN, false, \
         ON_WRITE | ON_DELETE | ON_LOAD) \
     M(ADMIN_TOKEN,     admin_token,      token,     2, TOKEN_SETUP, true, ON_CREATE | ON_DELETE) \
     M(ADMIN_WEBHOOK,   webhook_endpoint, webhook,   3, TOKEN_ADMIN, true, \
-        ON_WRITE | ON_DELETE | ON_ROTATE | ON_TEST | ON_SEEK | ON_SYNC)
+        ON_WRITE | ON_DELETE | ON_ROTATE | ON_TEST | ON_SEEK | ON_SYNC) \
+    M(ADMIN_ROLE,      admin_role,       role,      4, TOKEN_ADMIN, true, ON_WRITE | ON_DELETE) \
+    M(ADMIN_MAPPING,   admin_mapping,    mapping,   5, TOKEN_ADMIN | OR_MAPPING_LINK, false, \
+        ON_PUT | ON_DELETE)
 
 #define ADMIN_TYPE_number uint64_t
 #define ADMIN_TYPE_text   struct bytes
@@ -214,7 +248,7 @@ struct admin_resource {
     const char *noun;
     struct admin_field fields[ADMIN_TAGS]; /* by tag */
     uint8_t order[ADMIN_TAGS + 1];         /* the tags of the rows, and then ADMIN_TAGS */
-    enum token_role role;                  /* that a command needs */
+    unsigned role;                         /* that a command needs */
     bool is_closed;                        /* A body with an unknown member is refused. */
     unsigned verbs;
 };

@@ -309,8 +309,13 @@ struct users_traits users_command_traits(enum users_command_kind kind)
     return traits[kind];
 }
 
-enum token_role users_command_role(const struct users_command *command)
+struct users_traits users_traits_of(const struct users_command *command)
 {
-    return command->kind == USERS_ADMIN ? admin_resource(command->admin.wanted.type)->role
-                                        : users_command_traits(command->kind).role;
+    struct users_traits traits = users_command_traits(command->kind);
+    if (command->kind != USERS_ADMIN)
+        return traits;
+    traits.role = admin_resource(command->admin.wanted.type)->role;
+    traits.global = command->admin.wanted.type != ADMIN_MAPPING;
+    traits.concerns = traits.global ? CONCERNS_ALL : CONCERNS_DIRECTORY;
+    return traits;
 }

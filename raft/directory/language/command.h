@@ -26,8 +26,8 @@
  * CREATE: a new user. REPLACE: PUT. PATCH: the texts that `sets` says, a bit 1 << enum user_text
  * each; the others stay. Tag 1 was CREATE before users had an email.
  *
- * ADMIN does an enum admin_verb to a directory, a token or an endpoint (admin.h). Its role is that
- * of the type. SWEEP removes some rows of deleted directories; the leader proposes it.
+ * ADMIN does an enum admin_verb to an administrative object (admin.h). Its traits depend on
+ * the type. SWEEP removes some rows of deleted directories; the leader proposes it.
  *
  * SCIM writes a user or a group (language/resource.h); `verb` is an enum scim_verb. `change` is the
  * document, or for a PATCH the operations (language/program.h); `members` is a change of members. A
@@ -131,7 +131,7 @@
  * An endpoint gets WEBHOOK_DONE with the new secret if there is one, or DONE. OVER_LIMIT: there
  * are too many endpoints, or a SEEK goes beyond the next event.
  *
- * FROZEN: the directory takes no writes now.
+ * FROZEN: the directory takes no writes now. ROLE_FAULT has an enum role_fault.
  */
 #define USERS_ANSWERS(M) \
     M(USERS_CREATED,          users_created,          created,           1) \
@@ -154,7 +154,8 @@
     M(USERS_WEBHOOK_DONE,     users_webhook_done,     webhook_done,     18) \
     M(USERS_CUSTOMER_TAKEN,   users_customer_taken,   customer_taken,   19) \
     M(USERS_FROZEN,           users_frozen,           frozen,           20) \
-    M(USERS_OBJECT,           users_object,           object,           21)
+    M(USERS_OBJECT,           users_object,           object,           21) \
+    M(USERS_ROLE_FAULT,       users_role_fault,       role_fault,       22)
 
 #define USERS_CREATED_FIELDS(F)          F(u64, id) F(u64, etag)
 #define USERS_REJECTED_FIELDS(F)         F(u64, id)
@@ -177,6 +178,7 @@
 #define USERS_CUSTOMER_TAKEN_FIELDS(F)   F(bytes, directory)
 #define USERS_FROZEN_FIELDS(F)           F(u64, id)
 #define USERS_OBJECT_FIELDS(F)           F(admin_object, now)
+#define USERS_ROLE_FAULT_FIELDS(F)       F(u8, fault) F(bytes, name)
 /* clang-format on */
 
 /* A last field that takes no bytes if it is false, so that released readers still decode it. */
@@ -220,9 +222,9 @@ enum users_concern {
 
 /* What holds for all commands of one kind. */
 struct users_traits {
-    enum token_role role; /* that its sender needs */
-    bool global;          /* It belongs to no single directory, so a bound token cannot send it. */
-    uint32_t format;      /* of the cluster, from which on it may be proposed; a scope needs 4 */
+    unsigned role;   /* that its sender needs: an enum token_role, and see OR_LINKS */
+    bool global;     /* It belongs to no single directory, so a bound token cannot send it. */
+    uint32_t format; /* of the cluster, from which on it may be proposed; a scope needs 4 */
     enum users_concern concerns;
     uint32_t work_us;            /* what it takes apart from the documents and members it touches */
     enum users_answer_kind done; /* its answer if it succeeds */
@@ -293,8 +295,8 @@ NODISCARD int users_request_decode(struct bytes bytes, struct users_request *ret
  * because the format may rise between two tries. */
 uint64_t users_command_digest(const struct users_command *command);
 
-/* Returns the role that the sender of this command needs. */
-enum token_role users_command_role(const struct users_command *command);
+/* Returns the traits of its kind, or for an ADMIN those of its object. */
+struct users_traits users_traits_of(const struct users_command *command);
 
 /* One line for people: "USERS_CREATE name="Alice"". */
 void users_command_print(struct writer *out, const struct users_command *value);

@@ -12,12 +12,18 @@ bool directory_name_valid(struct bytes name)
     return name.len > 0 && name.len <= DIRECTORY_NAME_BYTES_MAX;
 }
 
-bool directory_text_valid(struct bytes text)
+bool directory_text_is_plain(struct bytes text)
 {
     for (size_t i = 0; i < text.len; i++)
         if (text.at[i] < ' ' || text.at[i] == 0x7f)
             return false;
-    return text.len <= DIRECTORY_TEXT_BYTES_MAX && json_utf8_valid(text);
+    return true;
+}
+
+bool directory_text_valid(struct bytes text)
+{
+    return directory_text_is_plain(text) && text.len <= DIRECTORY_TEXT_BYTES_MAX &&
+           json_utf8_valid(text);
 }
 
 bool scope_is_empty(struct scope scope)
@@ -92,13 +98,15 @@ void print_directory_info(struct writer *out, const char *name, struct directory
     DIRECTORY_INFO_FIELDS(SCHEMA_PRINT)
 }
 
-/* This bit of the role says that `used_ms` follows. */
+/* These bits of the role say that `used_ms` follows, and that `may_map` is 1. */
 #define MARK_USED 0x80u
+#define MARK_MAPS 0x40u
 
 void put_token_info(struct writer *out, struct token_info info)
 {
     const struct token_info *value = &info;
     info.role |= info.used_ms != 0 ? MARK_USED : 0;
+    info.role |= info.may_map != 0 ? MARK_MAPS : 0;
     TOKEN_INFO_FIELDS(SCHEMA_PUT)
     if (info.used_ms != 0)
         put_u64(out, info.used_ms);
@@ -108,6 +116,8 @@ struct token_info get_token_info(struct reader *in)
 {
     struct token_info info = {.used_ms = 0}, *value = &info;
     TOKEN_INFO_FIELDS(SCHEMA_GET)
+    info.may_map = (info.role & MARK_MAPS) != 0;
+    info.role &= (uint8_t)~MARK_MAPS;
     if ((info.role & MARK_USED) != 0) {
         info.role &= (uint8_t)~MARK_USED;
         info.used_ms = get_u64(in);

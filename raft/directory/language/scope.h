@@ -20,10 +20,18 @@
 #define TOKEN_OF_CONSOLE           "console-session" /* OWN_TOKEN in app/console/api.js */
 #define TOKEN_PREFIX               "rcd_"            /* of the secret of a replicated token */
 
+/* One of these is added to the enum token_role that a request needs, if set-up links pass too: all
+ * of them, or those with `may_map`. */
+#define OR_ANY_LINK     0x10u
+#define OR_MAPPING_LINK 0x20u
+#define OR_LINKS        (OR_ANY_LINK | OR_MAPPING_LINK)
+
 /* Returns true if the name matches [a-z0-9][a-z0-9-]{0,62}. */
 bool directory_name_valid(struct bytes name);
 /* Returns true if the text is UTF-8 without control characters, and short enough. */
 bool directory_text_valid(struct bytes text);
+/* Returns true if the text has no control characters. */
+bool directory_text_is_plain(struct bytes text);
 
 /*
  * Where a request goes, and who sends it. `directory` is empty for `default`. `token` is the
@@ -65,8 +73,8 @@ enum denial {
 /* `role` is an enum token_role. `directory` is empty if it is bound to none. */
 #define TOKEN_INFO_FIELDS(F) \
     F(u64, id) F(bytes, name) F(u8, role) F(bytes, directory) F(u64, created_ms) F(u64, expires_ms)
-/* Release 0.3.0 does not know the time of its last use, which takes no bytes if it is 0. */
-#define TOKEN_ALL_FIELDS(F) TOKEN_INFO_FIELDS(F) F(u64, used_ms)
+/* Release 0.3.0 does not know the last two, which take no bytes if they are 0. */
+#define TOKEN_ALL_FIELDS(F) TOKEN_INFO_FIELDS(F) F(u64, used_ms) F(u8, may_map)
 /* clang-format on */
 SCHEMA_STRUCT(directory_info, DIRECTORY_ALL_FIELDS)
 SCHEMA_STRUCT(token_info, TOKEN_ALL_FIELDS)

@@ -47,7 +47,7 @@ bool search_is_concerned(const struct state_view *view, struct bytes directory, 
     struct directory_row found;
     if (users_command_decode(command, &write) != 0)
         return true;
-    enum users_concern concerns = users_command_traits(write.kind).concerns;
+    enum users_concern concerns = users_traits_of(&write).concerns;
     if (write.kind == USERS_SCIM && write.scim.verb == SCIM_CREATE && write.scim.type == ITEM_USER)
         concerns = CONCERNS_LISTS; /* A new group also changes the `groups` of its members. */
     if (concerns == CONCERNS_ALL || concerns == CONCERNS_NOTHING)

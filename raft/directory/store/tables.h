@@ -70,7 +70,9 @@
     T(TABLE_GUESTS,      guest_row,      guest,      25, "guests",      STAYS, IMPERSONAL) \
     T(TABLE_LOST_TYPES,  lost_type_row,  lost_type,  26, "lost_types",  STAYS, IMPERSONAL) \
     T(TABLE_REVOKED,     revoked_row,    revoked,    27, "revoked", \
-        LASTS(STATE_TOMBSTONES_MS, DIRECTORY_TOKENS_MAX), IMPERSONAL)
+        LASTS(STATE_TOMBSTONES_MS, DIRECTORY_TOKENS_MAX), IMPERSONAL) \
+    T(TABLE_ROLES,       role_row,       role,       28, "roles",       STAYS, IMPERSONAL) \
+    T(TABLE_MAPPINGS,    mapping_row,    mapping,    29, "mappings",    STAYS, IMPERSONAL)
 
 /*
  * The one row of this table has id 0. It is part of pinned versions only; the running state has it
@@ -269,6 +271,13 @@
     K(number, directory) K(number, id) K(hex, hash) V(text, name) V(number, role) \
     V(number, created_ms) V(number, expires_ms) V(number, used_ms) V(number, secret_ms) \
     V(number, client) ADMIN_TOKEN_STORED(ADMIN_COLUMN, V)
+
+/* A role of the catalogue. `slot` is its bit in a set of roles, and is reused after a deletion. */
+#define TABLE_ROLES_FIELDS(K, V) \
+    K(text, name) V(number, slot) V(text, display_name) V(text, description) V(number, created_ms)
+
+/* The roles that a group gives, as a list (language/role.h) that is not empty. */
+#define TABLE_MAPPINGS_FIELDS(K, V) K(number, directory) K(number, group) V(text, roles)
 
 #define ROW_TYPE_number uint64_t
 #define ROW_TYPE_text   struct bytes

@@ -209,6 +209,17 @@ static void index_token(struct map *indexes, bool add, const struct token_row *t
         index_one(indexes, add, &key, NULL);
 }
 
+static void index_roles(struct map *indexes, bool add, uint64_t directory, struct bytes roles)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    for (struct bytes name; role_list_next(&roles, &name);) {
+        struct writer key = view_index_key(buffer, INDEX_ROLE_USES, name.len);
+        put_raw(&key, name);
+        key_put_number(&key, directory + 1);
+        map_add(indexes, writer_bytes(&key), add ? 1 : -1);
+    }
+}
+
 /* Adds or removes the index rows of a row. Those of its document are left out unless `values`. */
 static void index_row(struct map *indexes, bool add, const struct row *row, bool values)
 {
@@ -221,6 +232,8 @@ static void index_row(struct map *indexes, bool add, const struct row *row, bool
         index_retained(indexes, add, row);
     if (values && (row->table == TABLE_USERS || row->table == TABLE_GROUPS))
         value_index(indexes, add, row);
+    if (row->table == TABLE_PROFILES)
+        index_roles(indexes, add, row->profile.directory, row->profile.default_role);
     if (row->table == TABLE_USERS) {
         enum view_index emails = row->user.document.len > 0 ? INDEX_SHOWN_EMAILS : INDEX_EMAILS;
         index_text(indexes, add, INDEX_NAMES, &row->user, row->user.name);
@@ -239,6 +252,8 @@ static void index_row(struct map *indexes, bool add, const struct row *row, bool
         key = view_index_key(buffer, INDEX_CUSTOMERS, row->profile.customer_id.len);
         put_raw(&key, row->profile.customer_id);
         index_one(indexes, add, &key, &row->profile.directory);
+    } else if (row->table == TABLE_MAPPINGS) {
+        index_roles(indexes, add, row->mapping.directory, row->mapping.roles);
     } else if (row->table == TABLE_TOKENS) {
         index_token(indexes, add, &row->token);
     } else if (row->table == TABLE_REVOKED) {

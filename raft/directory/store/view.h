@@ -90,6 +90,7 @@ enum view_index {
     INDEX_REMOVALS, /* length of the name, the name, sequence, version: of directories' deletions */
     INDEX_REFUSALS, /* directory, kind, time */
     INDEX_CUSTOMERS, /* length of the customer_id, the customer_id → directory */
+    INDEX_ROLE_USES, /* length of the name, the name, directory + 1 → its mappings and default */
     INDEX_ACCESS,    /* token, expiry, the 32 bytes of the hash: of access tokens */
     INDEX_REVOKED,   /* 0, the 32 bytes of the hash, UINT64_MAX - version, directory */
     INDEX_EXPIRIES,  /* expiry, id: of tokens that were used, except set-up links */

@@ -317,11 +317,11 @@ static bool describe_authorize(struct open_call *open, const struct call_authori
 {
     *open = (struct open_call){.number = ask->call,
                                .scope = ask->scope,
-                               .need = {(enum token_role)ask->role, ask->global != 0},
+                               .need = {ask->role, ask->global != 0},
                                .stale = ask->fresh == 0,
                                .kind = OPEN_AUTHORIZE,
                                .authorize = *ask};
-    return ask->role <= TOKEN_SETUP;
+    return (ask->role & ~OR_LINKS) <= TOKEN_SETUP;
 }
 
 static bool describe_write(struct open_call *open, const struct call_write *ask)
@@ -332,9 +332,9 @@ static bool describe_write(struct open_call *open, const struct call_write *ask)
         open->write.shows = false; /* The replica refuses it. */
         return true;
     }
-    struct users_traits traits = users_command_traits(command.kind);
+    struct users_traits traits = users_traits_of(&command);
     open->scope = command.scope;
-    open->need = (struct need){users_command_role(&command), traits.global};
+    open->need = (struct need){traits.role, traits.global};
     return true;
 }
 

@@ -43,7 +43,7 @@ void workers_applied(struct workers *workers, const struct fsm_request *request)
     if (users_command_traits(command.kind).concerns == CONCERNS_NOTHING &&
         view->counters.webhooks_changed != view->index)
         return;
-    if (!users_command_traits(command.kind).global)
+    if (!users_traits_of(&command).global)
         fair_ask_as(&workers->fair, workers_account(command.scope.directory), clock_ms());
     released_upgrade(&command);
     const struct admin_object *object = &command.admin.wanted;

@@ -27,7 +27,16 @@ bool workers_select_objects(struct open_call *open)
         open->need.role = TOKEN_SETUP;
     else if (like->type == ADMIN_DIRECTORY)
         open->need.role = TOKEN_READ;
+    else if (like->type == ADMIN_ROLE)
+        open->need.role = TOKEN_READ | OR_ANY_LINK;
+    else if (like->type == ADMIN_MAPPING)
+        open->need = (struct need){admin_resource(ADMIN_MAPPING)->role, false};
     return ask->by != CALL_BY_FIELDS || reader_done(&in);
+}
+
+static bool lists_objects(const struct open_call *open)
+{
+    return admin_resource(open->list.walk.like.type) != NULL;
 }
 
 /* A set-up link sees only its own directory, and the tokens that write there. */
@@ -36,7 +45,7 @@ static void narrow_to_link(struct admin_object *like, struct bytes own)
     if (like->type == ADMIN_TOKEN) {
         like->token.directory = own;
         like->token.role = TOKEN_WRITE;
-    } else if (!bytes_equal(like->directory.name, own)) {
+    } else if (like->type == ADMIN_DIRECTORY && !bytes_equal(like->directory.name, own)) {
         like->directory.name = bytes_of_text(DIRECTORY_ALL); /* No directory has this name. */
     }
 }
@@ -50,9 +59,9 @@ static void begin(struct open_call *open, const struct state_view *view,
                                              [CALL_BY_BEGINNING] = SEARCH_PREFIX};
     struct call_list *ask = &open->list.ask;
     open->list.changed =
-        open->need.global ? view->index : directory->changed + directory->etag_base;
+        lists_objects(open) ? view->index : directory->changed + directory->etag_base;
     open->list.search = open->list.counted = (struct search){
-        .kind = open->need.global ? SEARCH_ALL : kinds[ask->by],
+        .kind = lists_objects(open) ? SEARCH_ALL : kinds[ask->by],
         .directory = directory->number,
         .sought = ask->text,
         .text = ask->after_text,
@@ -61,11 +70,13 @@ static void begin(struct open_call *open, const struct state_view *view,
     open->list.search.id = ask->after;
     if (open->need.global && open->token_role == TOKEN_SETUP)
         narrow_to_link(&open->list.walk.like, bytes_of_text(open->token_directory));
+    if (open->list.walk.like.type == ADMIN_MAPPING)
+        open->list.walk.like.mapping.directory = directory->number;
     if (ask->count == 0 || open->list.search.kind != SEARCH_ALL)
         return;
     ask->count = 0;
-    open->list.total = open->need.global ? admin_count(view, &open->list.walk.like)
-                                         : search_count(view, directory->number);
+    open->list.total = lists_objects(open) ? admin_count(view, &open->list.walk.like)
+                                           : search_count(view, directory->number);
 }
 
 /* Packs the next administrative objects, and moves the call past them. */
@@ -76,7 +87,10 @@ static uint32_t next_objects(struct open_call *open, const struct state_view *vi
     bool details = ask->by == CALL_BY_TOKENS ? open->connection->version >= CALL_VERSION_WORKER
                                              : ask->by != CALL_BY_DIRECTORIES;
     uint32_t packed = 0;
-    for (; (ask->limit == 0 || packed < ask->limit) && writer_room(out) >= ADMIN_BYTES_MAX;
+    /* The name of a mapped group may be at the end of a long document. */
+    uint64_t until = open->need.global ? UINT64_MAX : work_meter + WORK_MS;
+    for (; (ask->limit == 0 || packed < ask->limit) && writer_room(out) >= ADMIN_BYTES_MAX &&
+           work_meter < until;
          packed++) {
         struct admin_object object;
         *ret_last = !admin_next(view, &open->list.walk, &object);
@@ -98,6 +112,10 @@ void workers_send_users(struct open_call *open, const struct directory_row *dire
     LENT struct writer out = writer_of(chunk, sizeof(chunk));
     bool last = false, counted = true;
     uint32_t rows = 0, packed = 0;
+    if (open->list.walk.like.type >= ADMIN_ROLE && view->counters.format < ADMIN_FORMAT) {
+        workers_refuse_call(open, CALL_FORMAT);
+        return;
+    }
     if (!open->pinned)
         begin(open, view, directory);
     if (ask->count != 0)
@@ -105,8 +123,9 @@ void workers_send_users(struct open_call *open, const struct directory_row *dire
     open->list.total += rows;
     ask->count = !counted;
     if (counted)
-        packed = open->need.global ? next_objects(open, view, &out, &last)
-                                   : search_next(view, &open->list.search, ask->limit, &out, &last);
+        packed = lists_objects(open)
+                     ? next_objects(open, view, &out, &last)
+                     : search_next(view, &open->list.search, ask->limit, &out, &last);
     bool scans = !open->need.global && (ask->limit == 0 || !counted);
     if (ask->limit > 0 && (ask->limit -= packed) == 0)
         last = true;

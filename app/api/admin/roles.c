@@ -1,0 +1,112 @@
+/* /roles and /roles/{role}: the vendor's catalogue. */
+#include "app/api/admin/admin.h"
+
+#include "app/api/writes.h"
+
+#include <stdio.h>
+
+#define PATH         "/roles"
+#define NO_SUCH_ROLE "there is no role with this name"
+
+/* Decodes the name in the path, where clients may write its colons as %3A. Returns false if it has
+ * answered the request. */
+static bool read_name(struct exchange *x)
+{
+    struct writer name = writer_of(x->text, ROLE_NAME_BYTES_MAX + 1);
+    for (struct bytes rest = x->request.item; rest.len > 0;) {
+        bool is_colon = bytes_begin(rest, "%3A") || bytes_begin(rest, "%3a");
+        put_u8(&name, is_colon ? ':' : rest.at[0]);
+        rest = bytes_from(rest, is_colon ? 3 : 1);
+    }
+    x->request.item = writer_bytes(&name);
+    if (role_name_valid(x->request.item))
+        return true;
+    respond_problem(x, PROBLEM_NOT_FOUND, NO_SUCH_ROLE);
+    return false;
+}
+
+/* --- reads ------------------------------------------------------------------------------------ */
+
+static const struct listing_kind kind = {PATH, CALL_BY_FIELDS, objects_put, objects_put_after,
+                                         NO_SUCH_ROLE};
+
+void roles_get_all(struct exchange *x)
+{
+    const char *fault = listing_begin(x, &kind);
+    struct writer after = writer_of(x->text, ROLE_NAME_BYTES_MAX);
+    int found = request_parameter(&x->request, "after", &after);
+    if (found < 0 || (found > 0 && !role_name_valid(writer_bytes(&after))))
+        fault = "`after` must be the name of a role, given once";
+    x->call.ask.list.after_text = writer_bytes(&after);
+    objects_select(x, admin_empty(ADMIN_ROLE));
+    listing_ask(x, fault);
+}
+
+void roles_get(struct exchange *x)
+{
+    if (read_name(x))
+        objects_get(x, &kind, ADMIN_ROLE);
+}
+
+/* --- writes ----------------------------------------------------------------------------------- */
+
+void roles_answer_fault(struct exchange *x, const struct users_answer *answer, const char *member)
+{
+    struct users_role_fault role = answer->role_fault;
+    struct bytes name = role.name.len > 0 ? role.name : bytes_of_text("that is being loaded");
+    char detail[192];
+    if (role.fault == ROLE_UNKNOWN)
+        snprintf(detail, sizeof(detail), "%s: there is no role `%.*s`; GET /roles lists them",
+                 member, (int)name.len, (const char *)name.at);
+    else if (role.fault == ROLE_IN_USE)
+        snprintf(detail, sizeof(detail),
+                 "the directory %.*s uses this role; remove it from the mappings and the "
+                 "default_role there first",
+                 (int)name.len, (const char *)name.at);
+    else
+        snprintf(detail, sizeof(detail), "%s: this role exists already", member);
+    writes_answer_problem(
+        x, answer, role.fault == ROLE_UNKNOWN ? PROBLEM_INVALID_BODY : PROBLEM_CONFLICT, detail);
+}
+
+static bool on_written(struct exchange *x, const struct users_answer *answer)
+{
+    uint8_t body[LISTING_ITEM_BYTES_MAX];
+    struct writer out = writer_of(body, sizeof(body));
+    if (answer->kind == USERS_OBJECT) {
+        fields_put(&out, x, &answer->object.now);
+        objects_answer(x, answer, PATH, &out);
+    } else if (answer->kind == USERS_ROLE_FAULT) {
+        roles_answer_fault(x, answer, "name");
+    } else if (answer->kind == USERS_OVER_LIMIT) {
+        writes_answer_problem(x, answer, PROBLEM_CONFLICT,
+                              "there are 64 roles already; delete one first");
+    } else if (answer->kind == USERS_NOT_FOUND) {
+        writes_answer_problem(x, answer, PROBLEM_NOT_FOUND, NO_SUCH_ROLE);
+    } else {
+        return false;
+    }
+    return true;
+}
+
+static void submit(struct exchange *x, enum admin_verb verb)
+{
+    struct fields_request r;
+    if ((verb == ADMIN_CREATE || read_name(x)) && fields_read(x, ADMIN_ROLE, verb, &r))
+        objects_submit(x, &r, on_written);
+}
+
+void roles_post(struct exchange *x)
+{
+    submit(x, ADMIN_CREATE);
+}
+
+void roles_patch(struct exchange *x)
+{
+    submit(x, ADMIN_CHANGE);
+}
+
+void roles_delete(struct exchange *x)
+{
+    submit(x, ADMIN_DELETE);
+}

@@ -1,0 +1,115 @@
+/* The vendor's roles, and the mappings of groups to them. The catalogue has every role that a
+ * directory or a load names; only the unswept rows of a deleted directory may name others. */
+#include "raft/directory/admin/admin_private.h"
+#include "raft/directory/language/document.h"
+#include "raft/directory/store/links.h"
+
+/* --- roles ------------------------------------------------------------------------------------ */
+
+struct admin_object catalogue_describe(const struct state_view *view, const struct row *row)
+{
+    (void)view;
+    return row_to_object(ADMIN_ROLE, row);
+}
+
+uint64_t catalogue_slots(const struct state_view *view)
+{
+    struct row row = {.table = TABLE_ROLES};
+    struct map_cursor cursor;
+    uint64_t slots = 0;
+    for (map_seek(&cursor, &view->rows, view_range(view, &row, 0)); view_next(&cursor, &row);)
+        slots |= UINT64_C(1) << row.role.slot;
+    return slots;
+}
+
+bool catalogue_lacks(const struct state_view *view, struct bytes roles,
+                     struct users_answer *ret_refusal)
+{
+    for (struct bytes name; role_list_next(&roles, &name);) {
+        if (!view_get(view, &ROW(TABLE_ROLES, role, .name = name))) {
+            *ret_refusal = ANSWER(USERS_ROLE_FAULT, role_fault, ROLE_UNKNOWN, name);
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct users_answer refuse_if_used(const struct state_view *view, struct bytes role)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer key = view_index_key(buffer, INDEX_ROLE_USES, role.len);
+    struct bytes name = {0};
+    put_raw(&key, role);
+    for (uint64_t place = 0; (place = view_index_next(view, key, place)) != 0;)
+        if (directory_name_of(view, place - 1, &name) ||
+            view_get(view, &ROW(TABLE_LOADS, load, .directory = place - 1)))
+            return ANSWER(USERS_ROLE_FAULT, role_fault, ROLE_IN_USE, name);
+    return ADMIN_ACCEPTED;
+}
+
+struct users_answer catalogue_prepare(struct applying *entry, struct admin_change *change)
+{
+    struct role_row *role = &change->row.role;
+    if (change->verb == ADMIN_DELETE)
+        return refuse_if_used(entry->view, role->name);
+    if (change->verb == ADMIN_CHANGE)
+        return ADMIN_ACCEPTED;
+    if (change->before != NULL)
+        return ANSWER(USERS_ROLE_FAULT, role_fault, ROLE_EXISTS, role->name);
+    if (view_count(entry->view, TABLE_ROLES) == ROLES_MAX)
+        return ANSWER(USERS_OVER_LIMIT, over_limit, ROLES_MAX, ROLES_MAX);
+    role->slot = (uint64_t)__builtin_ctzll(~catalogue_slots(entry->view));
+    role->created_ms = entry->time_ms;
+    return ADMIN_ACCEPTED;
+}
+
+/* --- mappings --------------------------------------------------------------------------------- */
+
+/* Returns as many whole characters from between the quotes of a JSON string as a mapping shows. */
+static struct bytes shown_name(struct bytes json)
+{
+    if (!bytes_begin(json, "\""))
+        return (struct bytes){0};
+    const uint8_t *at = json.at + 1;
+    size_t whole = 0;
+    for (size_t i = 0; i <= json.len - 2 && i <= MAPPING_NAME_BYTES_MAX;) {
+        whole = (at[i] & 0xc0) != 0x80 ? i : whole;
+        i += at[i] != '\\' ? 1 : at[i + 1] == 'u' ? 6 : 2;
+    }
+    return bytes_of(at, whole);
+}
+
+struct admin_object mappings_describe(const struct state_view *view, const struct row *row)
+{
+    const struct mapping_row *mapping = &row->mapping;
+    struct admin_object object = row_to_object(ADMIN_MAPPING, row);
+    struct row group = ROW(TABLE_GROUPS, group, mapping->directory, .id = mapping->group);
+    if (view_get(view, &group))
+        object.mapping.group_name =
+            shown_name(document_member(group.group.document, "displayName"));
+    object.mapping.members = links_count_members(view, mapping->directory, mapping->group);
+    return object;
+}
+
+/* A PUT without roles becomes a deletion, also of a mapping that does not exist. */
+struct users_answer mappings_prepare(struct applying *entry, struct admin_change *change)
+{
+    struct state_view *view = entry->view;
+    const struct mapping_row *mapping = &change->row.mapping;
+    struct map_range all = view_range(view, &change->row, 1);
+    struct users_answer refusal;
+    if (change->before == NULL && !links_group_exists(view, mapping->directory, mapping->group))
+        return ANSWER(USERS_NOT_FOUND, not_found, mapping->group);
+    if (change->wanted->mapping.roles.len == 0) {
+        change->verb = ADMIN_DELETE;
+        return ADMIN_ACCEPTED;
+    }
+    if (catalogue_lacks(view, mapping->roles, &refusal))
+        return refusal;
+    if (change->before == NULL && all.end - all.first >= MAPPINGS_MAX)
+        return ANSWER(USERS_OVER_LIMIT, over_limit, all.end - all.first, MAPPINGS_MAX);
+    struct row profile = {TABLE_PROFILES, .profile = directory_profile(view, mapping->directory)};
+    profile.profile.has_roles = 1;
+    view_store(view, &profile);
+    return ADMIN_ACCEPTED;
+}

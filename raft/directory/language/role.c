@@ -1,0 +1,68 @@
+#include "raft/directory/language/role.h"
+
+#include <string.h>
+
+#include "raft/base/json.h"
+
+_Static_assert((ROLE_NAME_BYTES_MAX + 1) * ROLES_MAX <= ROLE_LIST_BYTES_MAX, "all roles fit");
+
+static bool precedes(struct bytes a, struct bytes b)
+{
+    int order = memcmp(a.at, b.at, a.len < b.len ? a.len : b.len);
+    return order != 0 ? order < 0 : a.len < b.len;
+}
+
+bool role_name_valid(struct bytes name)
+{
+    for (size_t i = 0; i < name.len; i++) {
+        uint8_t c = name.at[i];
+        bool is_mark = c == '-' || c == '_' || c == '.' || c == ':';
+        if (!((c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || (is_mark && i > 0)))
+            return false;
+    }
+    return name.len > 0 && name.len <= ROLE_NAME_BYTES_MAX;
+}
+
+bool role_list_next(struct bytes *list, struct bytes *ret_name)
+{
+    if (list->len == 0)
+        return false;
+    const uint8_t *space = memchr(list->at, ' ', list->len);
+    *ret_name = bytes_of(list->at, space != NULL ? (size_t)(space - list->at) : list->len);
+    *list = bytes_from(*list, ret_name->len + (space != NULL));
+    return true;
+}
+
+bool role_list_valid(struct bytes list)
+{
+    struct bytes rest = list, last = bytes_of_text(""), name;
+    for (unsigned count = 0; role_list_next(&rest, &name); count++, last = name)
+        if (count == ROLES_MAX || !role_name_valid(name) || !precedes(last, name))
+            return false;
+    return list.len == 0 || list.at[list.len - 1] != ' ';
+}
+
+void role_list_add(struct writer *list, struct bytes name)
+{
+    size_t len = writer_len(list), place = 0;
+    for (struct bytes rest = writer_bytes(list), other; role_list_next(&rest, &other);) {
+        if (bytes_equal(other, name))
+            return;
+        place += precedes(other, name) ? other.len + 1 : 0;
+    }
+    put_text(list, len > 0 ? " " : "");
+    put_raw(list, name);
+    if (list->bad || place >= len)
+        return;
+    memmove(list->start + place + name.len + 1, list->start + place, len - place);
+    memcpy(list->start + place, name.at, name.len);
+    list->start[place + name.len] = ' ';
+}
+
+void role_list_json(struct writer *out, const char *member, struct bytes list)
+{
+    json_begin(out, member, '[');
+    for (struct bytes name; role_list_next(&list, &name);)
+        json_add_string(out, NULL, name);
+    json_end(out, ']');
+}
