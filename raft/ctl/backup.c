@@ -66,6 +66,8 @@ static bool belongs(struct excerpt *excerpt, struct row *row)
         row->directory.keys_first = row->directory.keys;
         return true;
     }
+    if (row->table == TABLE_ROLES) /* A restore of the excerpt needs them. */
+        return true;
     if (row->table == TABLE_TOKENS)
         return bytes_equal(row->token.directory, excerpt->name);
     if (row->table == TABLE_SECRETS)
@@ -73,7 +75,7 @@ static bool belongs(struct excerpt *excerpt, struct row *row)
                         &(struct row){.table = TABLE_TOKENS, .token = {.id = row->secret.token}});
     return (row->table == TABLE_USERS || row->table == TABLE_GROUPS ||
             row->table == TABLE_MEMBERS || row->table == TABLE_DEAD_GROUPS ||
-            row->table == TABLE_PROFILES) &&
+            row->table == TABLE_PROFILES || row->table == TABLE_MAPPINGS) &&
            row_directory(row) == excerpt->number;
 }
 

@@ -44,6 +44,7 @@ struct ctl_arguments {
     bool dry_run;        /* import: the lines are looked at */
     bool undo;           /* drain */
     bool renew;          /* tls init: a new authority beside the old one */
+    bool may_map;        /* directory link */
     uint32_t token_days; /* how long the tokens of a link are valid; 0: for ever */
     uint32_t days;       /* how long a certificate or a link is valid; 0: as usual */
     /* setup; texts are NULL where nothing was said */

@@ -177,6 +177,7 @@ static enum ctl_exit issue(const struct ctl_arguments *arguments, enum token_rol
                                   .token = {.name = name, .role = role, .directory = name}};
     wanted.token.expires_ms = life_ms != 0 ? clock_wall_ms() + life_ms : 0;
     wanted.token.token_days = arguments->token_days;
+    wanted.token.may_map = arguments->may_map;
     wanted.token.hash = bytes_of(hash, sizeof(hash));
     enum ctl_exit code = execute(arguments, ADMIN_CREATE, wanted, &id);
     if (code != CTL_DONE)

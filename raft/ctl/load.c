@@ -44,6 +44,8 @@ static const char *refusal_of(enum users_answer_kind kind)
         return "a directory with this name exists; `directory remove NAME` deletes it";
     if (kind == USERS_CUSTOMER_TAKEN)
         return "another directory has this one's customer id; see `directory list`";
+    if (kind == USERS_ROLE_FAULT)
+        return "its default role was deleted meanwhile; create that role again";
     return kind == USERS_NOT_FOUND
                ? "the load has expired, because it stood still for a minute; repeat the command"
                : "the cluster has rejected the rows, or this directory has no ids left";
@@ -173,12 +175,63 @@ static void send_tokens(struct loader *l)
     }
 }
 
+/* --- roles ------------------------------------------------------------------------------------ */
+
+static int note_role(void *context, struct reader *in)
+{
+    struct admin_object object = get_admin_object(in);
+    if (object.type == ADMIN_ROLE && role_name_valid(object.role.name))
+        role_list_add(context, object.role.name);
+    return 0;
+}
+
+/* Logs those of the roles that are not in `known`, and adds them to it. */
+static void log_unknown(struct writer *known, struct bytes roles)
+{
+    for (struct bytes name; role_list_next(&roles, &name);) {
+        size_t len = writer_len(known);
+        role_list_add(known, name);
+        if (writer_len(known) > len)
+            log_event("load_lacks_role", "role=%.*s", (int)name.len, (const char *)name.at);
+    }
+}
+
+/* Returns NULL if the cluster has all roles that the directory uses, and otherwise why not. */
+static const char *check_roles(const struct loader *l)
+{
+    static struct caller caller;
+    uint8_t names[2 * ROLE_LIST_BYTES_MAX], encoded[16];
+    struct writer known = writer_of(names, sizeof(names)),
+                  like = writer_of(encoded, sizeof(encoded));
+    struct users_command probe = {.kind = USERS_ADMIN, .admin.wanted = admin_empty(ADMIN_ROLE)};
+    const char *why = ctl_fit_command(l->socket, &probe);
+    if (why != NULL)
+        return why;
+    put_admin_object(&like, probe.admin.wanted);
+    struct call_list list = {.by = CALL_BY_FIELDS, .text = writer_bytes(&like)};
+    int result = caller_open(&caller, l->socket);
+    if (result == 0)
+        result = caller_list(&caller, list, note_role, &known);
+    caller_close(&caller);
+    if (result != 0)
+        return caller_text(&caller, result);
+    size_t len = writer_len(&known);
+    struct map_cursor cursor;
+    log_unknown(&known, l->load.default_role);
+    map_seek(&cursor, &l->view->rows, rows_of(l, TABLE_MAPPINGS));
+    for (struct row row; view_next(&cursor, &row);)
+        log_unknown(&known, row.mapping.roles);
+    return writer_len(&known) == len ? NULL
+                                     : "the cluster lacks the roles above; create them with POST "
+                                       "/roles, and repeat the command";
+}
+
 /* --- the command ------------------------------------------------------------------------------ */
 
 static void send_directory(struct loader *l)
 {
     static uint8_t rows[PIPELINE_CHANGE_BYTES_MAX + USERS_COMMAND_BYTES_MAX - 32];
-    static const enum table tables[] = {TABLE_USERS, TABLE_GROUPS, TABLE_MEMBERS};
+    static const enum table tables[] = {TABLE_USERS, TABLE_GROUPS, TABLE_MEMBERS, TABLE_MAPPINGS};
     uint64_t base = l->view->counters.id_base;
     const struct directory_row *d = &l->directory;
     l->rows = writer_of(rows, sizeof(rows));
@@ -191,6 +244,8 @@ static void send_directory(struct loader *l)
         l->total += rows_of(l, tables[i]).end - rows_of(l, tables[i]).first;
     l->pipeline = pipeline_new(l->socket);
     l->why = l->pipeline == NULL ? "there is no memory" : NULL;
+    if (l->why == NULL && l->load.has_roles != 0)
+        l->why = check_roles(l);
     step(l, ADMIN_BEGIN_LOAD);
     for (size_t i = 0; i < ARRAY_LEN(tables); i++)
         send_table(l, tables[i]);
