@@ -126,6 +126,20 @@ def provision(name: str, token: str) -> None:
     scim("DELETE", "Users/3?erase=true")
 
 
+def choose_roles(name: str) -> None:
+    path, mapped = f"/directories/{name}", {"roles": [f"{name}:admin"]}
+    for role in "gone", f"{name}:admin", f"{name}:member":
+        ask("POST", "/roles", {"name": role, "display_name": role.title()})
+        ask("PATCH", f"/roles/{role}", {"description": "é"})
+    ask("DELETE", "/roles/gone")
+    link = kept["tokens"][-1]["mapper"] = ask("POST", "/tokens", {
+        "name": "it", "role": "setup", "directory": name, "may_map": True})["token"]
+    ask("PATCH", path, {"default_role": f"{name}:member"})
+    for method, body in ("PUT", mapped), ("DELETE", None), ("PUT", mapped):
+        ask(method, path + "/mappings/g1", body, link)
+    ask("DELETE", f"/roles/{name}:admin", error=409)
+
+
 def write(number: str, socket: str) -> None:
     name, receivers = f"north{number}", []
 
@@ -137,6 +151,7 @@ def write(number: str, socket: str) -> None:
         receivers.append((made, receiver))
         return made
 
+    has_roles = "/roles" in ask("GET", "/openapi.json")["paths"]
     token = create_directory(name)
     failing = endpoint(lambda event: 422 if event["type"] == "user.deactivated" else 200)
     gone = endpoint(lambda _: 410, directory=name, batch=10,
@@ -144,6 +159,8 @@ def write(number: str, socket: str) -> None:
     sought = endpoint(lambda _: 200, directory=name)
     wrong = endpoint(lambda _: 200, directory=name, paused=True)
     provision(name, token)
+    if has_roles:
+        choose_roles(name)
     ask("POST", sought["path"] + "/test")
     wait_until(lambda: ask("GET", failing["path"])["failing"], failing)
     wait_until(lambda: ask("GET", gone["path"])["paused"], gone)
@@ -154,8 +171,9 @@ def write(number: str, socket: str) -> None:
         ask("PATCH", made["path"], {"paused": True})
     failing["secrets"].append(ask("POST", failing["path"] + "/rotate")["secret"])
     ask("POST", sought["path"] + "/seek", {"directory": name, "sequence": 4})
-    wrong_position.save(socket, wrong["id"], name, 400)
-    assert ask("GET", wrong["path"])["waiting"] == 0
+    if not has_roles:  # Only 0.4.0 stores such a position.
+        wrong_position.save(socket, wrong["id"], name, 400)
+        assert ask("GET", wrong["path"])["waiting"] == 0
     for made, receiver in receivers:
         made["taken"] = [event["id"] for event in receiver.taken.values()
                          if made is not sought or event.get("sequence", 0) < 4]
@@ -176,6 +194,11 @@ def history() -> None:
         for token in tokens["link"], tokens["access"]:
             show(ask("GET", "/whoami", token=token), "name role directory")
         show(ask("GET", path, token=tokens["link"]), "display_name customer_id history_days")
+        if "mapper" in tokens:
+            show(ask("GET", path), "default_role")
+            for listed in "/roles", path + "/mappings":
+                for item in ask("GET", listed, token=tokens["mapper"]):
+                    show(item, "name display_name description group roles")
         for refusal in ask("GET", path + "/refusals", token=tokens["link"]):
             show(refusal, "status method path detail token subject count")
         for event in ask("GET", path + "/events", token=tokens["access"])["events"]:
@@ -183,6 +206,8 @@ def history() -> None:
                 continue
             show(event, "id type timestamp directory customer_id sequence index actor")
             show(event["data"], "user group member resource previous")
+            if event["type"] == "user.roles_changed":
+                show(event["data"], "roles previous_roles")
     for endpoint in ask("GET", "/webhooks"):
         show(endpoint, "id url types directory batch paused created")
         show(endpoint.get("last_test") or {}, "status answer")

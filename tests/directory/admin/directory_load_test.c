@@ -96,6 +96,29 @@ static void setup(void)
 
 TestSuite(directory_load, .init = setup, .fini = end);
 
+static enum users_answer_kind change_role(uint8_t verb)
+{
+    return RUN(&s, USERS_ADMIN, admin, verb, {ADMIN_ROLE, .role.name = T("a")}).kind;
+}
+
+Test(directory_load, a_mapping_needs_its_group_and_its_roles_and_then_keeps_them)
+{
+    const struct mapping_row rows[] = {
+        {7, 3, T("a")}, {7, 2, T("a b")}, {7, 2, T("a a")}, {7, 2, T("")}, {7, 2, T("a")}};
+    state_skip(s.state, s.view->index + 1, ADMIN_FORMAT);
+    must(change_role(ADMIN_CREATE) == USERS_OBJECT);
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        begin_load();
+        send_all();
+        must(send_row((struct row){TABLE_MAPPINGS, .mapping = rows[i]}) ==
+             (i + 1 < ARRAY_LEN(rows) ? USERS_REJECTED : USERS_SCIM_DONE));
+    }
+    must(change_role(ADMIN_DELETE) == USERS_ROLE_FAULT);
+    must(finish_load() == USERS_SCIM_DONE && directory_profile(s.view, file.load).has_roles == 1);
+    struct admin_object other = {ADMIN_DIRECTORY, .directory = {T("b"), .default_role = T("b")}};
+    must(RUN(&s, USERS_ADMIN, admin, ADMIN_BEGIN_LOAD, other).kind == USERS_ROLE_FAULT);
+}
+
 Test(directory_load, a_directory_appears_at_once_with_its_token)
 {
     send_all();

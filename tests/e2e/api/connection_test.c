@@ -14,6 +14,14 @@ Test(connection, keeps_each_role_in_its_place_and_records_refusals, .timeout = 6
     stack_stop(&stack);
 }
 
+Test(connection, keeps_roles_and_mappings_and_moves_them_with_a_directory, .timeout = 300)
+{
+    struct stack stack = stack_start();
+
+    operator_does(&stack, 0, "5 passed", "\"$ROOT\"/tests/e2e/api/catalogue_test.py");
+    stack_stop(&stack);
+}
+
 Test(connection, gives_access_tokens_to_openid_client, .timeout = 120)
 {
     struct stack stack = stack_prepare();

@@ -63,7 +63,11 @@ def _may(role: str, home: str | None, method: str, path: str) -> bool:
     reads = method in METHODS[:3] or (method == "POST" and path.endswith("/.search"))
     if role == "admin" or re.match("/livez|/readyz|/brand|/problems|.*/oauth/token", path):
         return True
-    if role == "setup":
+    if path.startswith("/roles"):
+        return method in ("GET", "HEAD") and (home is None or role in ("setup", "mapper"))
+    if "/mappings" in path:
+        return role == "mapper" and path.startswith(f"{home}/")
+    if role in ("setup", "mapper"):
         return {"/tokens": method in ("GET", "HEAD", "POST"),
                 "/tokens/9999": method in ("GET", "HEAD", "DELETE")}.get(
             path, method in ("GET", "HEAD") and path in ("/whoami", home, f"{home}/refusals"))
@@ -82,15 +86,17 @@ def every_role_reaches_only_its_routes(d: Directory) -> None:
     templates = [*request("GET", "/openapi.json").json["paths"], *(
         at + "/scim/v2" + path for at in ("", "/directories/{directory}") for path in SCIM_PATHS)]
     paths = {template.replace("/directories/{directory}", root).replace("{id}", "9999")
-             .replace("{type}", "forbidden") for template in templates
-             for root in (d.root, other.root)}
-    bodies = {"/tokens": {"name": "t", "role": "write", "directory": _name(d)},
+             .replace("{type}", "forbidden").replace("{role}", "none").replace("{group}", "g9")
+             for template in templates for root in (d.root, other.root)}
+    bodies = {"/roles": {"name": "made"}, "/roles/none": {},
+              "/tokens": {"name": "t", "role": "write", "directory": _name(d)},
               "/webhooks": {"url": f"http://127.0.0.1:{NODE}/livez", "paused": True}}
-    valid = {"name": "made", "userName": "made", "displayName": "made"}
+    valid = {"name": "made", "userName": "made", "displayName": "made", "roles": []}
     wrong = []
     for role, home in (("read", None), ("write", None), ("admin", None),
-                       ("read", d), ("write", d), ("setup", d)):
-        bearer = _bearer(_issue(role, home)["token"])
+                       ("read", d), ("write", d), ("setup", d), ("mapper", d)):
+        token = _issue("setup", home, may_map=True) if role == "mapper" else _issue(role, home)
+        bearer = _bearer(token["token"])
         for path, method in itertools.product(sorted(paths), METHODS):
             may = _may(role, home and home.root, method, path)
             query = "?view=scim" if path.endswith("/changes") else ""

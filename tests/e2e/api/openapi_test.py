@@ -169,6 +169,22 @@ ROWS += [
     ("createToken", "/tokens", TEXT, OKTA, 415),
     ("optionsToken", "/tokens/0", {}, None, 404),
 
+    *[("createRole", "/roles", JSON, '{"name":"r"}', status) for status in (201, 409)],
+    ("listRoles", "/roles?after=a&count=true", {}, None, 200),
+    ("getRole", "/roles/r", {}, None, 200),
+    ("headRole", "/roles/r", {}, None, 200),
+    ("patchRole", "/roles/r", MERGE, '{"description":"Reads"}', 200),
+    ("patchRole", "/roles/s", MERGE, "{}", 404),
+    ("patchDirectory", ACME, MERGE, '{"default_role":"r"}', 200),
+    ("deleteRole", "/roles/r", {}, None, 409),
+    ("patchDirectory", ACME, MERGE, '{"default_role":null}', 200),
+    ("deleteRole", "/roles/r", KEY, None, 422),
+    ("deleteRole", "/roles/r", {}, None, 204),
+    ("optionsRole", "/roles/", {}, None, 404),
+    *[(name, path, headers, body, status)
+      for name, path in (("createRole", "/roles"), ("patchRole", "/roles/r"))
+      for headers, body, status in ((JSON, LONG, 413), (TEXT, "{}", 415))],
+
     ("createWebhook", "/webhooks", JSON, HOOK, 201),
     ("listWebhooks", "/webhooks", {}, None, 200),
     ("getWebhook", "/webhooks/1", {}, None, 200),
@@ -217,6 +233,20 @@ ROWS += [
     ("optionsDirectory", "/directories/ACME", {}, None, 404),
 ]
 
+# When `default` has the group g1, and the role r exists.
+MAPPINGS = [
+    ("putMapping", "/mappings/g1", JSON, '{"roles":["r"]}', 200),
+    ("putMapping", "/mappings/g1", JSON, LONG, 413),
+    ("putMapping", "/mappings/g1", TEXT, "{}", 415),
+    ("listMappings", "/mappings", {}, None, 200),
+    ("getMapping", "/mappings/g1", {}, None, 200),
+    ("headMapping", "/mappings/g1", {}, None, 200),
+    ("deleteMapping", "/mappings/g1", KEY, None, 422),
+    ("deleteMapping", "/mappings/g1", {}, None, 204),
+]
+MAPPINGS += [(name + "InDirectory", "/directories/default" + path, *rest)
+             for name, path, *rest in MAPPINGS]
+
 # When the node is dead.
 OUTAGE = [
     ("getReadyz", "/readyz", {}, None, 503, "Retry-After"),
@@ -251,6 +281,7 @@ def ask_rows(document, rows, seen):
 
 
 def path_of(path):
+    path = path.replace("{role}", "none").replace("{group}", "g1")
     return path.replace("{id}", "1").replace("{type}", "not-found").replace("{directory}", "default")
 
 
@@ -272,7 +303,8 @@ def refused(status):
     def status_of(operation, _):
         if operation.path.endswith("/oauth/token"):
             return 204 if operation.method == "OPTIONS" else 400
-        if operation.path.startswith(("/directories", "/tokens", "/webhooks")):
+        if operation.path.startswith(("/directories", "/tokens", "/webhooks", "/roles",
+                                      "/mappings")):
             return 401
         return status if operation.role else 204 if operation.method == "OPTIONS" else 200
     return status_of
@@ -280,6 +312,8 @@ def refused(status):
 
 def bound_elsewhere(operation: Operation, answer: Answer) -> int:
     """The status for a token that is bound to another directory than `default`."""
+    if re.search("/mappings|/roles", operation.path):
+        return 404 if "/mappings" in operation.path else 403
     if operation.role == "admin" or "/-/" in operation.path or operation.path == "/directories":
         return 403
     return 404 if re.search("/users|/changes|/events|/refusals", operation.path) else answer.status
@@ -307,6 +341,9 @@ def ask_as_a_customer(document: Document, seen: set[tuple[str, str]]) -> None:
                         for body, status in ((grant + token["token"], 200), (grant, 401))], seen)
     bearer = {"Authorization": "Bearer " + token["token"]}
     send(NODE, "POST", "/scim/v2/Users", bearer | JSON, "{}")
+    send(NODE, "POST", "/scim/v2/Groups", bearer | JSON, '{"displayName":"Staff"}')
+    document.call(NODE, "createRole", {}, {"name": "r"})
+    ask_rows(document, MAPPINGS, seen)
     lookup = "/directories/default/scim/v2/Users?filter="
     ask_rows(document, [
         ("findScimUsers", lookup + text, bearer, None, status)
@@ -369,6 +406,8 @@ def contract(guarded, *tokens):
     ask_all(document, seen, {"Authorization": "Bearer rc_0"}, refused(401), int(guarded))
     for role, token in zip(("read", "write", "admin"), tokens, strict=True):
         ask_all(document, seen, dict([token.split(": ")]), opened_by(role), int(guarded))
+    # These need 10,000 mappings, which catalogue_test.c creates.
+    seen |= {("putMapping", "409"), ("putMappingInDirectory", "409")}
     for operation in document.operations.values():
         for status in operation.responses.keys() - UNPROVOKED:
             expect((operation.id, status) in seen, operation.id, status, "is described, never seen")

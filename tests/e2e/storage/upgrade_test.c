@@ -46,6 +46,16 @@ static struct release old; /* the one that this test begins with */
         "/webhooks",       \
         "{\"url\":\"http://127.0.0.1:'$P'/\",\"paused\":true,\"headers\":{\"X-Key\":\"k\"}}")
 
+static void expect_no_format_6(struct stack *stack)
+{
+    operator_does(stack, 22, "503", POST_HEADERS);
+    operator_does(stack, 0, "503 503 503 503 503 ",
+                  "ask() { curl -so /dev/null -w '%{http_code} ' localhost:$((P + 1))\"$@\"; }; "
+                  "ask /roles; ask /mappings; ask /roles --json '{\"name\":\"a\"}'; "
+                  "ask /mappings/g1 -X DELETE; "
+                  "ask /directories/default -X PATCH --json '{\"default_role\":\"a\"}'");
+}
+
 /* What runs is stopped by its own version's deploy/node, and started by the other's. */
 static void replace(const struct stack *stack, int node, const char *from, const char *to)
 {
@@ -219,7 +229,7 @@ static void host_by_host(struct release release)
             cr_expect_eq(format(&stack, done), old.format, "the format rose before node %d could",
                          node);
         if (node > 1)
-            operator_does(&stack, 22, "503", POST_HEADERS);
+            expect_no_format_6(&stack);
         replace(&stack, node, OLD, NEW);
         await_provider(&stack, 18);
         goes_on(&stack, load, "while a host gets another version");
