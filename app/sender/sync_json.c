@@ -42,7 +42,7 @@ static void put_item(struct writer *out, const struct event *item, unsigned stag
         out->bad = true;
     }
     if (item->step.kind == SYNC_USERS)
-        json_add_null(out, "roles");
+        event_json_add_roles(out, "roles", item->roles, item->had_roles != 0);
     json_end(out, '}');
 }
 

@@ -8,18 +8,21 @@
  *      day old gets its first answer, or KEY_REUSED.
  *   5. The command is carried out. A released one becomes an ADMIN for that, and its answer gets
  *      the released form (language/released.h).
+ *   6. The roles of users follow what it has changed (roles/roles.h).
  *
  * The answer to a new id is remembered. That includes DENIED, so that a duplicate of the entry
  * cannot take effect after its client was told that nothing happened.
  *
- * A change of members in step 5 may take several slices. The rule is that an entry takes effect
- * whole: between slices, the state shows a pin of the version before the entry, and the answer is
- * remembered only by the last slice. Later slices repeat steps 2 to 4, which then change nothing.
+ * Step 6, and a change of members in step 5, may take several slices. The rule is that an entry
+ * takes effect whole: between slices, the state shows a pin of the version before the entry, and
+ * the answer is remembered only by the last slice. Later slices repeat steps 2 to 4, which then
+ * change nothing.
  */
 #include <string.h>
 
 #include "raft/directory/admin/admin_private.h"
 #include "raft/directory/history/history_private.h"
+#include "raft/directory/roles/roles_private.h"
 #include "raft/directory/scim/scim_private.h"
 #include "raft/directory/state.h"
 #include "raft/directory/webhooks/webhooks_private.h"
@@ -77,6 +80,7 @@ static struct bytes hold(struct state *state, uint64_t index, struct users_answe
     answer.index = index;
     users_answer_put(&out, &answer);
     assert(!out.bad);
+    state->answer_bytes = writer_len(&out);
     return writer_bytes(&out);
 }
 
@@ -190,6 +194,27 @@ static void add_etag_base(struct users_answer *answer, uint64_t base)
         *etag += base;
 }
 
+/* Takes a slice of steps 5 and 6, and returns true if it was the last. The state holds the answer
+ * from the end of step 5 on. */
+static bool execute(struct applying *entry, const struct users_command *command, uint64_t budget)
+{
+    struct state *state = entry->state;
+    uint64_t first = work_meter;
+    if (state->roles == NULL) {
+        struct users_answer answer;
+        if (state->work == NULL)
+            answer = carry_out(entry);
+        if (!members_continue(entry, budget, &answer))
+            return false;
+        released_downgrade_answer(&answer, command, state->view.counters.format);
+        add_etag_base(&answer, entry->directory.etag_base);
+        (void)hold(state, state->view.index, answer);
+        roles_begin(entry);
+    }
+    uint64_t spent = work_meter - first;
+    return roles_continue(entry, larger(budget, spent) - spent);
+}
+
 /* Returns the encoded answer to a request with a new id, or nothing if it is unfinished. */
 static struct bytes answer_new(struct applying *entry, const struct users_command *command,
                                enum denial denial, bool is_frozen, uint64_t budget)
@@ -212,19 +237,18 @@ static struct bytes answer_new(struct applying *entry, const struct users_comman
             stages_drop(entry);
         return held;
     }
-    if (state->work == NULL)
-        answer = carry_out(entry);
-    if (!members_continue(entry, budget, &answer))
+    if (!execute(entry, command, budget))
         return (struct bytes){0};
-    released_downgrade_answer(&answer, command, state->view.counters.format);
-    add_etag_base(&answer, entry->directory.etag_base);
-    struct bytes held = hold(state, index, answer);
+    struct bytes held = bytes_of(state->answer, state->answer_bytes);
+    if (!command->keyed)
+        return held;
+    answer = replies_decode(held);
     /* A client that is told to try again must be able to use the same key. */
     if (answer.kind == USERS_FROZEN)
         return held;
     bool lacks_parts =
         answer.kind == USERS_SCIM_REFUSED && answer.scim_refused.refusal == SCIM_PARTS_MISSING;
-    if (command->keyed && !lacks_parts)
+    if (!lacks_parts)
         replies_remember_key(state, &entry->directory, &command->key, held);
     return held;
 }
@@ -264,7 +288,7 @@ static struct bytes apply_to_view(struct state *state, const struct users_reques
     struct applying entry = {
         view,  &upgraded,  time_ms, grant.directory, state, bytes_of_text(actor),
         nonce, is_of_link, 0};
-    if (state->work == NULL) {
+    if (!state_is_unfinished(state)) {
         expire_others(state, entry.directory.number);
         retention_expire(state, &entry.directory, 1);
     }
@@ -294,12 +318,13 @@ static void swap_views(struct state *state)
 bool state_apply_slice(struct state *state, uint64_t index, const struct users_request *request,
                        uint64_t budget, struct users_answer *ret_answer)
 {
-    if (state->work != NULL) {
+    if (state_is_unfinished(state)) {
         swap_views(state);
         assert(state->view.index == index);
     } else {
         /* A pin makes writes copy their pages, so a short entry goes without and is never cut. */
-        if (members_cost(&state->view, &request->command) > budget)
+        struct roles_estimate roles = roles_estimate(&state->view, &request->command);
+        if (roles.may_exceed || members_cost(&state->view, &request->command) + roles.work > budget)
             state->aside = view_pin(&state->view);
         else
             budget = UINT64_MAX;
@@ -308,7 +333,7 @@ bool state_apply_slice(struct state *state, uint64_t index, const struct users_r
         state->view.counters.led = led; /* No leader begins with a request. */
     }
     struct bytes held = apply_to_view(state, request, budget);
-    if (state->work != NULL) {
+    if (state_is_unfinished(state)) {
         swap_views(state);
         return false;
     }

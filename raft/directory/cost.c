@@ -7,6 +7,7 @@
 #include "raft/directory/admin/query.h"
 #include "raft/directory/cost.h"
 #include "raft/directory/language/document.h"
+#include "raft/directory/roles/roles_private.h"
 #include "raft/directory/scim/scim_private.h"
 #include "raft/directory/store/values.h"
 
@@ -67,7 +68,7 @@ static struct bytes account_of_sender(const struct state_view *view, struct scop
 struct fsm_cost cost_of(const struct state_view *view, const struct users_command *command)
 {
     struct users_traits traits = users_traits_of(command);
-    struct fsm_cost cost = {.work = traits.work_us * WORK_US};
+    struct fsm_cost cost = {.work = traits.work_us * WORK_US + roles_estimate(view, command).work};
     struct writer account = writer_of(cost.account, FSM_ACCOUNT_BYTES_MAX);
     struct directory_row directory;
     if (command->kind == USERS_LOAD_ROWS) { /* Its directory has a number, but no name yet. */

@@ -1,5 +1,6 @@
 #include "raft/directory/admin/admin_private.h"
 #include "raft/directory/history/history_private.h"
+#include "raft/directory/roles/roles_private.h"
 #include "raft/directory/scim/scim_private.h"
 #include "raft/directory/state.h"
 #include "raft/directory/webhooks/webhooks_private.h"
@@ -32,6 +33,7 @@ void state_free(struct state *state)
     view_unpin(&state->view);
     view_unpin(&state->aside);
     members_work_free(state->work);
+    roles_end(state);
     lookup_done(&state->answers);
     map_drop(&state->load.tallies);
     map_batch_drop(&state->load.history);
@@ -46,7 +48,7 @@ const struct state_view *state_view(const struct state *state)
 void state_skip(struct state *state, uint64_t index, uint32_t format)
 {
     struct state_view *view = &state->view;
-    assert(index > view->index && state->work == NULL);
+    assert(index > view->index && !state_is_unfinished(state));
     bool follows_restore = view->index != 0 && view->index == view->counters.id_base;
     view->index = index;
     if (format >= WEBHOOK_FORMAT_LANES && view->counters.format < WEBHOOK_FORMAT_LANES) {

@@ -10,6 +10,7 @@
 #include "raft/directory/history/history_private.h"
 #include "raft/directory/language/document.h"
 #include "raft/directory/language/event.h"
+#include "raft/directory/roles/roles.h"
 #include "raft/directory/scim/scim_private.h"
 #include "raft/directory/state.h"
 #include "raft/directory/store/person.h"
@@ -159,8 +160,15 @@ static bool add_event(struct state *state, const struct event_row *event)
     return event_type_name(event->type) != NULL && is_actor(event->actor) &&
            (event->document.len == 0 || (document_valid(event->document) && event->group == 0)) &&
            (event->group == 0 || (ref_type(event->group) == ITEM_GROUP && event->ref != 0)) &&
+           role_list_valid(event->roles) && role_list_valid(event->previous_roles) &&
            valid_id(event->sequence) && event->version > 0 &&
            add_sequence(state, event->directory, event->sequence, event->version);
+}
+
+static bool add_grant(struct state *state, const struct grant_row *row)
+{
+    return valid_id(ref_id(row->ref)) && row->mask != 0 &&
+           add_sequence(state, row->directory, 0, 0);
 }
 
 static bool add_expired(struct state *state, const struct expired_row *row)
@@ -246,7 +254,7 @@ static bool add_counters(struct state *state, const struct counters_row *counter
 static bool is_directory(const struct directory_row *directory)
 {
     return directory_name_valid(directory->name) && directory->last_event <= USER_ID_MAX &&
-           directory->history_days <= DIRECTORY_HISTORY_DAYS_MAX &&
+           directory->history_days <= DIRECTORY_HISTORY_DAYS_MAX && directory->grants <= 1 &&
            directory->loaded <= directory->created && directory->etag_base < ENTRIES_MAX;
 }
 
@@ -310,6 +318,8 @@ static bool add(struct state *state, const struct row *row)
                took_entries(state, row->text.version);
     case TABLE_EVENTS:
         return add_event(state, &row->event);
+    case TABLE_GRANTS:
+        return add_grant(state, &row->grant);
     case TABLE_EXPIRED:
         return add_expired(state, &row->expired);
     case TABLE_LOST_TYPES:
@@ -484,6 +494,7 @@ void state_check(const struct state *state)
     assert(copy->answers_bytes == state->answers_bytes);
     assert(copy->answers.count == state->answers.count);
     state_free(copy);
+    roles_check(view);
     lookup_check(&state->answers);
     view_check(view, UINT32_MAX);
 }

@@ -4,6 +4,7 @@
 #include "app/http/timestamp.h"
 #include "raft/directory/language/document.h"
 #include "raft/directory/language/guest.h"
+#include "raft/directory/language/role.h"
 #include "raft/directory/language/scope.h"
 #include "raft/directory/language/user.h"
 
@@ -15,6 +16,14 @@ void event_json_add_ref(struct writer *out, const char *name, uint64_t ref)
     json_begin(out, name, '"');
     ref_put(out, ref);
     put_u8(out, '"');
+}
+
+void event_json_add_roles(struct writer *out, const char *name, struct bytes roles, bool has_roles)
+{
+    if (has_roles)
+        role_list_json(out, name, roles);
+    else
+        json_add_null(out, name);
 }
 
 void event_json_put_resource(struct writer *out, const struct resource *resource,
@@ -144,6 +153,11 @@ void event_json_add_data(struct writer *out, const struct event *event)
         add_group(out, event->group != 0 ? "member" : "group", subject->ref, subject->document);
     if (event->type == EVENT_USER_DELETED && event->first != 0)
         json_add_bool(out, "erased", true);
+    if (event->type == EVENT_USER_ROLES_CHANGED) {
+        role_list_json(out, "roles", event->roles);
+        event_json_add_roles(out, "previous_roles", event->previous_roles, event->had_roles != 0);
+        return;
+    }
     if (event->group != 0 || subject->document.len == 0)
         return;
     put_text(out, ",\"resource\":");

@@ -24,5 +24,7 @@ void event_json_put_resource(struct writer *out, const struct resource *resource
                              struct bytes directory);
 /* Adds the id of a user or a group to an object. */
 void event_json_add_ref(struct writer *out, const char *name, uint64_t ref);
+/* Adds a list of roles as an array, or null unless the directory `has_roles`. */
+void event_json_add_roles(struct writer *out, const char *name, struct bytes roles, bool has_roles);
 
 #endif

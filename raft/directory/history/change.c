@@ -1,7 +1,7 @@
 /*
  * The one place where users, groups and memberships change. It keeps what follows from a change:
  * the version and time of the row, the sums and times of its directory, the tombstone, and from
- * STATE_FORMAT_BOUNDS the event.
+ * STATE_FORMAT_BOUNDS the event. It also notes whose roles may change.
  */
 #include "raft/directory/history/events.h"
 #include "raft/directory/history/history_private.h"
@@ -64,6 +64,13 @@ static void delete_resource(struct applying *entry, const struct row *old)
                             is_user ? old->user.id : old->group.id, view->counters.time_ms,
                             document_text(document_member(document, "externalId"), &texts)));
     (void)view_delete(view, old);
+    if (entry->directory.grants == 0)
+        return;
+    grants_put(view, entry->directory.number,
+               is_user ? ref_of(ITEM_USER, old->user.id) : ref_of(ITEM_GROUP, old->group.id), 0);
+    if (!is_user)
+        (void)view_delete(
+            view, &ROW(TABLE_MAPPINGS, mapping, entry->directory.number, .group = old->group.id));
 }
 
 static void change_resource(struct applying *entry, const struct row *old, struct row *now)
@@ -150,6 +157,8 @@ void change_apply(struct applying *entry, const struct row *old, struct row *now
     if (entry->view->counters.format >= STATE_FORMAT_BOUNDS)
         event = is_link ? event_of_membership(&either->member, old == NULL)
                         : event_of_resource(entry, old, now);
+    if (entry->directory.grants != 0)
+        grants_note_change(&entry->state->notes, entry->view, old, now);
     uint64_t old_bytes = entry->directory.bytes, growth = 0;
     entry->directory.bytes += bytes_of_row(now) - bytes_of_row(old);
     if (is_link)

@@ -71,7 +71,7 @@ static void check_history(const struct state_view *view, const struct directory_
         bool is_new = event->type == EVENT_USER_CREATED || event->type == EVENT_GROUP_CREATED;
         struct row user = ROW(TABLE_USERS, user, directory->number, .id = ref_id(event->ref));
         assert(is_link == (event->group != 0));
-        if (is_link || is_new || event->ref == 0)
+        if (is_link || is_new || event->ref == 0 || event->type == EVENT_USER_ROLES_CHANGED)
             assert(event->document.len == 0);
         else if (event->document.len == 0)
             assert(ref_type(event->ref) == ITEM_USER && !view_get(view, &user) &&

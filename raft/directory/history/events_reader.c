@@ -118,6 +118,9 @@ static void describe(const struct state_view *view, const struct event_row *row,
     } else {
         event->subject = resource_after(view, row, row->ref, &scratch);
         event->other = row->document;
+        event->roles = row->roles;
+        event->previous_roles = row->previous_roles;
+        event->had_roles = row->had_roles != 0;
     }
     if (ref_type(row->ref) == ITEM_USER && event->subject.document.len > 0)
         events_describe_user(view, event);

@@ -1,6 +1,7 @@
 #include "raft/directory/language/event.h"
 
 #include "raft/directory/language/key.h"
+#include "raft/directory/language/sync_scan.h"
 
 #define put_number   key_put_number
 #define get_number   key_get_number
@@ -18,7 +19,31 @@ static struct resource get_resource(struct reader *in)
 }
 
 SCHEMA_FIELD_CODEC(event_choice, EVENT_CHOICE_FIELDS)
-SCHEMA_FIELD_CODEC(event, EVENT_FIELDS)
+SCHEMA_CODEC(event, EVENT_FIELDS)
+
+static bool packs_roles(const struct event *event)
+{
+    return event->type == EVENT_USER_ROLES_CHANGED || event->type == SYNC_PAGE;
+}
+
+void put_event(struct writer *out, struct event event)
+{
+    const struct event *value = &event;
+    event_put(out, value);
+    if (packs_roles(value)) {
+        EVENT_ROLE_FIELDS(SCHEMA_PUT)
+    }
+}
+
+struct event get_event(struct reader *in)
+{
+    struct event event = {0}, *value = &event;
+    event_get(in, value);
+    if (packs_roles(value)) {
+        EVENT_ROLE_FIELDS(SCHEMA_GET)
+    }
+    return event;
+}
 
 #define NAME_OF(TYPE, number, name) [TYPE] = (name),
 

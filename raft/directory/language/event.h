@@ -21,7 +21,8 @@
     T(EVENT_DIRECTORY_LOADED,  12, "directory.loaded") \
     T(EVENT_LOST,              13, "events.lost") \
     T(EVENT_WEBHOOK_TEST,      14, "webhook.test") \
-    T(EVENT_DIRECTORY_RESTORED, 15, "directory.restored")
+    T(EVENT_DIRECTORY_RESTORED, 15, "directory.restored") \
+    T(EVENT_USER_ROLES_CHANGED, 16, "user.roles_changed")
 #define EVENT_ENUM(TYPE, number, name) TYPE = (number),
 enum event_type { EVENT_TYPES(EVENT_ENUM) EVENT_TYPES_END };
 
@@ -47,6 +48,9 @@ enum event_type { EVENT_TYPES(EVENT_ENUM) EVENT_TYPES_END };
  *
  * For a membership, `other` is the document of `group`, and both documents have only the
  * attributes that name their resources.
+ *
+ * Only an EVENT_USER_ROLES_CHANGED and an item of a SYNC_PAGE pack the fields of roles, so other
+ * events are as in release 0.4.0. `had_roles` is 0 if the directory had no roles before it.
  */
 #define SCHEMA_TYPE_resource struct resource
 #define EVENT_FIELDS(F) \
@@ -54,9 +58,11 @@ enum event_type { EVENT_TYPES(EVENT_ENUM) EVENT_TYPES_END };
     F(number, first) F(number, index) F(number, time_ms) F(bytes, directory) F(bytes, actor) \
     F(resource, subject) F(bytes, name) F(bytes, email) F(u8, inactive) F(number, group) \
     F(bytes, other) F(bytes, customer_id)
+#define EVENT_ROLE_FIELDS(F) F(bytes, roles) F(bytes, previous_roles) F(u8, had_roles)
+#define EVENT_ALL_FIELDS(F)  EVENT_FIELDS(F) EVENT_ROLE_FIELDS(F)
 /* clang-format on */
 SCHEMA_STRUCT(event_choice, EVENT_CHOICE_FIELDS)
-SCHEMA_STRUCT(event, EVENT_FIELDS)
+SCHEMA_STRUCT(event, EVENT_ALL_FIELDS)
 
 /* A call that is not for events has the order 0. */
 enum event_order {
@@ -71,7 +77,6 @@ enum event_order {
 
 void put_event(struct writer *out, struct event event);
 struct event get_event(struct reader *in);
-void print_event(struct writer *out, const char *name, struct event event);
 void put_event_choice(struct writer *out, struct event_choice choice);
 struct event_choice get_event_choice(struct reader *in);
 void print_event_choice(struct writer *out, const char *name, struct event_choice choice);

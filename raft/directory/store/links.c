@@ -53,13 +53,28 @@ uint64_t links_members_next(const struct state_view *view, uint64_t directory, u
     return found ? row.member.member : 0;
 }
 
-uint64_t links_groups_next(const struct state_view *view, uint64_t directory, uint64_t member,
-                           uint64_t after)
+uint64_t links_parents_next(const struct state_view *view, uint64_t directory, uint64_t member,
+                            uint64_t after)
 {
     uint8_t buffer[MAP_KEY_MAX];
     struct writer key = view_index_key(buffer, INDEX_MEMBERSHIPS, directory);
     key_put_number(&key, member);
-    for (uint64_t id = ref_id(after); (id = view_index_next(view, key, id)) != 0;)
+    return view_index_next(view, key, after);
+}
+
+uint64_t links_subgroups_next(const struct state_view *view, uint64_t directory, uint64_t id,
+                              uint64_t after)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer key = view_index_key(buffer, INDEX_SUBGROUPS, directory);
+    key_put_number(&key, id);
+    return view_index_next(view, key, after);
+}
+
+uint64_t links_groups_next(const struct state_view *view, uint64_t directory, uint64_t member,
+                           uint64_t after)
+{
+    for (uint64_t id = ref_id(after); (id = links_parents_next(view, directory, member, id)) != 0;)
         if (links_group_exists(view, directory, id))
             return ref_of(ITEM_GROUP, id);
     return 0;

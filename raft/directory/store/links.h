@@ -30,5 +30,11 @@ bool links_has(const struct state_view *view, uint64_t directory, uint64_t resou
 uint64_t links_count_members(const struct state_view *view, uint64_t directory, uint64_t id);
 struct map_range links_ranks(const struct state_view *view, uint64_t directory, uint64_t member);
 uint64_t links_group_at(const struct state_view *view, uint64_t rank);
+/* These take and return ids of groups, deleted ones too: the next that contains a member, and the
+ * next that a group contains. They return 0 at the end. */
+uint64_t links_parents_next(const struct state_view *view, uint64_t directory, uint64_t member,
+                            uint64_t after);
+uint64_t links_subgroups_next(const struct state_view *view, uint64_t directory, uint64_t id,
+                              uint64_t after);
 
 #endif

@@ -3,6 +3,7 @@
 #define ROLLCALL_DIRECTORY_STORE_PRIVATE_H
 
 #include "raft/directory/store/bounds.h"
+#include "raft/directory/store/grants.h"
 #include "raft/directory/store/lookup.h"
 #include "raft/directory/store/search.h"
 #include "raft/directory/store/undelivered.h"
@@ -21,9 +22,12 @@ struct state {
     struct lookup answers; /* from the hash of a request id to its sequence number % capacity */
     uint64_t answers_first, answers_bytes;
 
-    /* While an entry is unfinished, `work` is the rest of it. Between its slices, `view` is the
-     * version before it and `aside` the one that it is making; during a slice they are swapped. */
+    /* While an entry is unfinished, `work` or `roles` is the rest of it. Between its slices, `view`
+     * is the version before it and `aside` the one that it is making; during a slice they are
+     * swapped. */
     struct members_work *work;
+    struct roles_work *roles;
+    struct grants_notes notes;
     struct state_view aside;
 
     struct undelivered undelivered; /* It is valid for one entry. */
@@ -39,7 +43,13 @@ struct state {
     } load;
 
     uint8_t answer[USERS_ANSWER_BYTES_MAX]; /* the last one, encoded */
+    size_t answer_bytes;
 };
+
+static inline bool state_is_unfinished(const struct state *state)
+{
+    return state->work != NULL || state->roles != NULL;
+}
 
 /* An entry that is being applied. */
 struct applying {

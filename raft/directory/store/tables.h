@@ -72,7 +72,8 @@
     T(TABLE_REVOKED,     revoked_row,    revoked,    27, "revoked", \
         LASTS(STATE_TOMBSTONES_MS, DIRECTORY_TOKENS_MAX), IMPERSONAL) \
     T(TABLE_ROLES,       role_row,       role,       28, "roles",       STAYS, IMPERSONAL) \
-    T(TABLE_MAPPINGS,    mapping_row,    mapping,    29, "mappings",    STAYS, IMPERSONAL)
+    T(TABLE_MAPPINGS,    mapping_row,    mapping,    29, "mappings",    STAYS, IMPERSONAL) \
+    T(TABLE_GRANTS,      grant_row,      grant,      30, "grants",      STAYS, IMPERSONAL)
 
 /*
  * The one row of this table has id 0. It is part of pinned versions only; the running state has it
@@ -116,6 +117,7 @@
  *   last_event   a sequence number; `history_days` is 0 unless it was set
  *   loaded       if it was loaded (directory_load.c): the version that all its rows got
  *   etag_base    an ETag is a version plus this number, which is 0 unless it was loaded
+ *   grants, default_mask   its profile's `has_roles` and default role, once its users follow them
  */
 #define TABLE_DIRECTORIES_FIELDS(K, V) \
     K(text, name) V(number, number) V(number, created) V(number, created_ms) \
@@ -123,7 +125,7 @@
     V(number, changed) V(number, floor) V(number, keys) V(number, keys_bytes) \
     V(number, keys_first) V(number, last_group) V(number, departures_floor) \
     V(number, last_event) V(number, history_days) V(number, frozen) V(number, loaded) \
-    V(number, etag_base)
+    V(number, etag_base) V(number, grants) V(number, default_mask)
 
 /* A directory that entry `version` removed. A successor continues its ids, and deletes this row. */
 #define TABLE_REMOVED_FIELDS(K, V) K(text, name) V(number, last_id) V(number, version) \
@@ -178,6 +180,9 @@
 #define TABLE_MEMBERS_FIELDS(K, V) \
     K(number, directory) K(number, group) K(number, member) V(number, version)
 
+/* The roles that mappings give to a user or a group (roles/roles.h). `mask` is never 0. */
+#define TABLE_GRANTS_FIELDS(K, V) K(number, directory) K(number, ref) V(number, mask)
+
 /* The tombstone of a membership. It goes if the member is added again. */
 #define TABLE_DEPARTURES_FIELDS(K, V) \
     K(number, directory) K(number, group) K(number, member) V(number, version) V(number, time_ms)
@@ -214,12 +219,14 @@
  *                deletion with its version and time
  *   expired      for EVENT_LOST: the entry that expired the event
  *   erases       1 for the EVENT_USER_DELETED of an erasure
+ *   roles, previous_roles, had_roles   as in struct event. They are names, since slots are reused
  */
 #define TABLE_EVENTS_FIELDS(K, V) \
     K(number, directory) K(number, sequence) V(number, version) V(number, time_ms) \
     V(number, nonce) V(number, type) V(number, ref) V(text, actor) V(number, group) \
     V(number, created_ms) V(json, document) V(number, last_version) V(number, last_ms) \
-    V(number, expired) V(number, erases)
+    V(number, expired) V(number, erases) V(text, roles) V(text, previous_roles) \
+    V(number, had_roles)
 
 /* The first sequence number of an entry whose events have begun to expire. */
 #define TABLE_EXPIRED_FIELDS(K, V) K(number, directory) K(number, version) V(number, sequence)

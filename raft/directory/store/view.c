@@ -195,6 +195,21 @@ static void index_retained(struct map *indexes, bool add, const struct row *row)
     map_add(indexes, writer_bytes(&key), add ? bytes : -bytes);
 }
 
+static void index_member(struct map *indexes, bool add, const struct member_row *link)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer key = view_index_key(buffer, INDEX_MEMBERSHIPS, link->directory);
+    key_put_number(&key, link->member);
+    key_put_number(&key, link->group);
+    index_one(indexes, add, &key, NULL);
+    if (ref_type(link->member) != ITEM_GROUP)
+        return;
+    key = view_index_key(buffer, INDEX_SUBGROUPS, link->directory);
+    key_put_number(&key, link->group);
+    key_put_number(&key, ref_id(link->member));
+    index_one(indexes, add, &key, NULL);
+}
+
 static void index_token(struct map *indexes, bool add, const struct token_row *token)
 {
     uint8_t buffer[MAP_KEY_MAX];
@@ -240,10 +255,7 @@ static void index_row(struct map *indexes, bool add, const struct row *row, bool
         if (row->user.email.len > 0)
             index_text(indexes, add, emails, &row->user, row->user.email);
     } else if (row->table == TABLE_MEMBERS) {
-        key = view_index_key(buffer, INDEX_MEMBERSHIPS, row->member.directory);
-        key_put_number(&key, row->member.member);
-        key_put_number(&key, row->member.group);
-        index_one(indexes, add, &key, NULL);
+        index_member(indexes, add, &row->member);
     } else if (row->table == TABLE_KEYS) {
         key = view_index_key(buffer, INDEX_KEYS, row->keyed.directory);
         put_raw(&key, row->keyed.key);

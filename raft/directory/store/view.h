@@ -77,6 +77,7 @@ enum view_index {
     INDEX_SHOWN_EMAILS,  /* as INDEX_EMAILS: of the other users, by the email that /users shows */
     INDEX_VALUES,        /* directory, kind, hash, id: see store/value_index.h */
     INDEX_MEMBERSHIPS,   /* directory, member, group */
+    INDEX_SUBGROUPS,     /* directory, group, id of a group in it */
     INDEX_DEPARTURES,    /* directory, version, group, member */
     INDEX_GROUP_CHANGES, /* directory, version, group, member or 0: of groups and memberships */
     INDEX_DELETED_USERS, /* as INDEX_CHANGES: of the tombstones of users */

@@ -1,5 +1,6 @@
 #include "raft/directory/webhooks/sync.h"
 
+#include "raft/directory/roles/roles.h"
 #include "raft/directory/store/change_index.h"
 #include "raft/directory/store/links.h"
 #include "raft/directory/store/person.h"
@@ -84,7 +85,7 @@ struct sync_packer {
 static bool pack(struct sync_packer *packer, struct event item)
 {
     struct writer trial = *packer->out;
-    size_t len = item.subject.document.len;
+    size_t len = item.subject.document.len + item.roles.len;
     put_event(&trial, item);
     if (trial.bad)
         return false;
@@ -96,8 +97,9 @@ static bool pack(struct sync_packer *packer, struct event item)
 static bool pack_row(const struct state_view *view, const struct directory_row *directory,
                      const struct row *row, struct sync_packer *packer)
 {
-    uint8_t plain[PERSON_PLAIN_BYTES_MAX];
-    struct writer scratch = writer_of(plain, sizeof(plain));
+    uint8_t plain[PERSON_PLAIN_BYTES_MAX], roles[ROLE_LIST_BYTES_MAX];
+    struct writer scratch = writer_of(plain, sizeof(plain)),
+                  names = writer_of(roles, sizeof(roles));
     struct event item = packer->head;
     if (row->table == TABLE_USERS) {
         const struct user_row *user = &row->user;
@@ -106,6 +108,8 @@ static bool pack_row(const struct state_view *view, const struct directory_row *
                                          user->version + directory->etag_base, user->created_ms,
                                          user->modified_ms, values_document(view, user, &scratch)};
         events_describe_user(view, &item);
+        item.had_roles = directory->grants != 0 && roles_of_user(view, user, &names);
+        item.roles = writer_bytes(&names);
     } else if (row->table == TABLE_GROUPS) {
         const struct group_row *group = &row->group;
         item.step = (struct feed_step){SYNC_GROUPS, group->id, 0};

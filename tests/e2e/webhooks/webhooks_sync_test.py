@@ -103,6 +103,35 @@ def pages_are_bounded_and_as_described(d):
             _check_schema(post.json)
 
 
+def roles_come_in_events_and_pages(d):
+    receiver, synced, kind = Receiver(), Receiver(), "user.roles_changed"
+    for name in ("staff", "boss"):
+        request("POST", "/roles", {"name": name}, 201)
+    ann, bob = d.user("ann@acme.example"), d.user("bob@acme.example", active=False)
+    outer = d.group(d.group(ann, bob), name="all")
+    with Endpoint(receiver.url, d, types=[kind]) as endpoint, _example(d, OLD) as old:
+        request("PATCH", d.root, {"default_role": "staff"}, 200)
+        endpoint.drain()
+        endpoint.patch(paused=True)
+        request("PUT", f"{d.root}/mappings/{outer}", {"roles": ["staff", "boss"]}, 200)
+        same(endpoint.get()["waiting"], 1)
+        endpoint.patch(paused=False)
+        endpoint.drain()
+        old.drain()
+    same(_rows(d, "email, active FROM users"), [("ann@acme.example", 1), ("bob@acme.example", 0)])
+    told = events(d.root)[0]
+    same([post.json for post in receiver.posts], told[-3:])
+    same([event["data"] for event in told[-3:]],
+         [{"user": told[user]["data"]["user"], "roles": now, "previous_roles": before}
+          for user, before, now in ((0, None, ["staff"]), (1, None, []),
+                                    (0, ["staff"], ["boss", "staff"]))])
+    with Endpoint(synced.url, d, sync=True) as endpoint:
+        _settle(endpoint)
+    same([item["roles"] for item in synced.posts[0].json["data"]["users"]], [["boss", "staff"], []])
+    for post in receiver.posts + synced.posts:
+        _check_schema(post.json)
+
+
 def a_refused_page_shrinks_and_events_pass(d):
     def ids(body):
         return [item["user"]["id"] for item in body["data"].get("users", [])]

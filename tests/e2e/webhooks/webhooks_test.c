@@ -20,7 +20,7 @@ Test(webhooks, with_sync_make_the_example_equal_to_the_server, .timeout = 400)
 {
     struct stack stack = stack_start();
 
-    operator_does(&stack, 0, "6 passed", TESTS "webhooks_sync_test.py");
+    operator_does(&stack, 0, "7 passed", TESTS "webhooks_sync_test.py");
     stack_stop(&stack);
 }
 

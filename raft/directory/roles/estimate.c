@@ -1,0 +1,112 @@
+/* The work that a command is expected to cause by changing roles. No result depends on it. */
+#include "raft/directory/roles/roles_private.h"
+#include "raft/directory/store/links.h"
+
+/* The work for a user whose roles change, and for a membership that is only followed. */
+#define USER_WORK (10 * WORK_US)
+#define LINK_WORK WORK_US
+/* So many groups are followed, and the groups of so many members are counted. */
+#define SAMPLE_MAX 128u
+
+struct roles_sample {
+    const struct state_view *view;
+    uint64_t directory;
+    uint64_t groups[SAMPLE_MAX];
+    unsigned count, members;
+    bool is_whole; /* The whole directory may change, or the sample was too small to tell. */
+    uint64_t work;
+};
+
+static void add_group(struct roles_sample *sample, uint64_t id)
+{
+    for (unsigned i = 0; i < sample->count; i++)
+        if (sample->groups[i] == id)
+            return;
+    if (sample->count < SAMPLE_MAX)
+        sample->groups[sample->count++] = id;
+    else
+        sample->is_whole = true;
+}
+
+static void add_parents(struct roles_sample *sample, uint64_t ref)
+{
+    struct map_range ranks = links_ranks(sample->view, sample->directory, ref);
+    sample->work += LINK_WORK * (ranks.end - ranks.first);
+}
+
+static uint64_t count_rows(const struct roles_sample *sample, enum table table)
+{
+    struct row like = row_of_directory(table, sample->directory);
+    struct map_range range = view_range(sample->view, &like, 1);
+    return range.end - range.first;
+}
+
+/* Adds what is in the sample's groups. */
+static struct roles_estimate descend(struct roles_sample *sample)
+{
+    const struct state_view *view = sample->view;
+    uint64_t directory = sample->directory;
+    for (unsigned i = 0, links = 0; i < sample->count && !sample->is_whole; i++) {
+        uint64_t id = sample->groups[i], group = ref_of(ITEM_GROUP, id);
+        sample->work += USER_WORK * links_count_members(view, directory, id);
+        add_parents(sample, group);
+        for (uint64_t ref = 0; sample->members++ < SAMPLE_MAX &&
+                               (ref = links_members_next(view, directory, group, ref)) != 0;)
+            add_parents(sample, ref);
+        for (uint64_t inner = 0; !sample->is_whole &&
+                                 (inner = links_subgroups_next(view, directory, id, inner)) != 0;) {
+            sample->is_whole = ++links > SAMPLE_MAX;
+            add_group(sample, inner);
+        }
+    }
+    if (sample->is_whole)
+        sample->work =
+            USER_WORK * (count_rows(sample, TABLE_USERS) + count_rows(sample, TABLE_GROUPS)) +
+            2 * LINK_WORK * count_rows(sample, TABLE_MEMBERS);
+    return (struct roles_estimate){sample->work, sample->is_whole || sample->count > 0 ||
+                                                     sample->members > SAMPLE_MAX};
+}
+
+/* A listed group counts even if the containing one gives no role, because an entry that is not
+ * applied yet may give it one. The change of members may be invalid. */
+static void add_scim(struct roles_sample *sample, const struct users_scim *scim)
+{
+    bool gives = grants_get(sample->view, sample->directory, ref_of(ITEM_GROUP, scim->id)) != 0;
+    struct reader in = reader_of(scim->members);
+    bool replaces = scim->members.len > 0 && get_u8(&in) == MEMBERS_REPLACE;
+    if (gives && (replaces || scim->verb == SCIM_DELETE))
+        add_group(sample, scim->id);
+    for (uint64_t previous = 0; !in.bad && reader_left(&in) > 0 && !sample->is_whole;) {
+        struct member_change change = member_change_get(&in, &previous);
+        sample->work += gives ? USER_WORK : 0;
+        if (ref_type(change.ref) == ITEM_GROUP)
+            add_group(sample, ref_id(change.ref));
+        else if (change.remove && sample->members++ < SAMPLE_MAX)
+            add_parents(sample, change.ref);
+    }
+}
+
+struct roles_estimate roles_estimate(const struct state_view *view,
+                                     const struct users_command *command)
+{
+    const struct admin_object *wanted = &command->admin.wanted;
+    struct bytes name = roles_directory_of(command);
+    bool is_scim =
+        command->kind == USERS_SCIM && command->scim.type == ITEM_GROUP && command->scim.id != 0;
+    if (!is_scim && name.len == 0)
+        return (struct roles_estimate){0};
+    struct directory_row directory = {0};
+    if (!is_scim && command->admin.verb == ADMIN_LOAD)
+        directory.number = wanted->directory.load;
+    else if (!directory_find(view, is_scim ? command->scope.directory : name, &directory) ||
+             (is_scim && directory.grants == 0))
+        return (struct roles_estimate){0};
+    struct roles_sample sample = {view, .directory = directory.number};
+    if (is_scim)
+        add_scim(&sample, &command->scim);
+    else if (wanted->type == ADMIN_MAPPING && directory.grants != 0)
+        add_group(&sample, wanted->mapping.group);
+    else
+        sample.is_whole = true;
+    return descend(&sample);
+}

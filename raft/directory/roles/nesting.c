@@ -1,0 +1,180 @@
+/*
+ * Updating the grants of nested groups. Groups may form cycles, in which a role would keep itself
+ * alive, so the grants in doubt are computed again without their old values.
+ *
+ *   SEED, DESCEND   List the noted groups and those in them, but stop at each group that can
+ * neither gain nor lose a noted role. SOLVE           Search upwards from each listed group for
+ * strongly connected components, as in Tarjan's algorithm. All groups of a component have the same
+ * grant. STORE           Store each grant that differs, and note the users of its group.
+ *
+ * A step looks at one group or one membership. The search has its stacks in the list.
+ */
+#include <string.h>
+
+#include "raft/directory/roles/roles_private.h"
+#include "raft/directory/store/allocate.h"
+#include "raft/directory/store/links.h"
+
+enum nesting_phase { PHASE_SEED, PHASE_DESCEND, PHASE_SOLVE, PHASE_STORE, PHASE_DONE };
+
+/* Groups are named by their positions in the list, which begin with 1. */
+struct nested_group {
+    uint64_t id, mask;
+    uint64_t parent;        /* the id of the last containing group that the search has passed */
+    uint32_t order, lowest; /* Tarjan's index and lowlink. The latter ends as UINT32_MAX. */
+    uint32_t caller, below; /* the next on the search's path, and on the stack of open groups */
+};
+
+struct nesting {
+    struct state_view *view;
+    struct grants_notes *notes;
+    uint64_t directory;
+    struct nested_group *groups;
+    uint32_t count, capacity;
+    struct map positions; /* by id; 0 for a group that was looked at and is not listed */
+
+    enum nesting_phase phase;
+    uint32_t at;                   /* the group that the phase has reached */
+    uint64_t after;                /* the last note, subgroup or member that it has passed there */
+    uint32_t current, top, visits; /* of the search */
+};
+
+struct nesting *nesting_new(struct state *state, uint64_t directory)
+{
+    struct nesting *n = allocate(sizeof(*n));
+    *n = (struct nesting){&state->view, &state->notes, directory, .positions.unhashed = true};
+    return n;
+}
+
+void nesting_free(struct nesting *nesting)
+{
+    if (nesting == NULL)
+        return;
+    map_drop(&nesting->positions);
+    free(nesting->groups);
+    free(nesting);
+}
+
+static uint64_t stored_mask(const struct nesting *n, uint64_t id)
+{
+    return grants_get(n->view, n->directory, ref_of(ITEM_GROUP, id));
+}
+
+static bool find(const struct nesting *n, uint64_t id, uint32_t *ret_position)
+{
+    struct bytes stored;
+    if (!map_get(&n->positions, bytes_of(&id, sizeof(id)), &stored))
+        return false;
+    memcpy(ret_position, stored.at, sizeof(*ret_position));
+    return true;
+}
+
+/* Lists a group if its grant may change. */
+static void consider(struct nesting *n, uint64_t id)
+{
+    uint32_t position = 0;
+    if (find(n, id, &position))
+        return;
+    struct grants_note all = n->notes->of_groups;
+    uint64_t own = roles_mask(n->view, roles_of_mapping(n->view, n->directory, id));
+    uint64_t old = stored_mask(n, id);
+    if ((all.gained & ~old) != 0 || (all.doubted & old & ~own) != 0) {
+        position = ++n->count;
+        if (position >= n->capacity) {
+            n->capacity = 2 * position;
+            n->groups = reallocate(n->groups, n->capacity * sizeof(*n->groups));
+        }
+        n->groups[position] = (struct nested_group){.id = id, .mask = own};
+    }
+    (void)map_put(&n->positions, bytes_of(&id, sizeof(id)), bytes_of(&position, sizeof(position)));
+}
+
+/* --- steps. Each returns false when its phase is done with the group `at`. -------------------- */
+
+static bool list_next(struct nesting *n)
+{
+    n->after = n->phase == PHASE_SEED
+                   ? grants_next_noted(n->notes, ITEM_GROUP, n->after)
+                   : links_subgroups_next(n->view, n->directory, n->groups[n->at].id, n->after);
+    if (n->after != 0)
+        consider(n, n->after);
+    return n->after != 0;
+}
+
+static void enter(struct nesting *n, uint32_t position)
+{
+    struct nested_group *group = &n->groups[position];
+    group->order = group->lowest = ++n->visits;
+    group->caller = n->current;
+    group->below = n->top;
+    n->current = n->top = position;
+}
+
+/* The first group of a component has gathered the roles of all. It closes one of them a step. */
+static void leave(struct nesting *n, const struct nested_group *group)
+{
+    if (group->lowest != group->order) {
+        n->current = group->caller;
+        return;
+    }
+    struct nested_group *top = &n->groups[n->top];
+    top->mask = group->mask;
+    top->lowest = UINT32_MAX;
+    n->top = top->below;
+}
+
+static bool solve_next(struct nesting *n)
+{
+    if (n->groups[n->at].order == 0)
+        enter(n, n->at);
+    if (n->current == 0)
+        return false;
+    struct nested_group *group = &n->groups[n->current];
+    uint64_t id =
+        links_parents_next(n->view, n->directory, ref_of(ITEM_GROUP, group->id), group->parent);
+    uint32_t position;
+    if (id == 0) {
+        leave(n, group);
+    } else if (!find(n, id, &position) || position == 0) {
+        group->mask |= stored_mask(n, id);
+        group->parent = id;
+    } else if (n->groups[position].order == 0) {
+        enter(n, position); /* After its return, the search meets this parent again. */
+    } else {
+        const struct nested_group *parent = &n->groups[position];
+        group->mask |= parent->mask;
+        group->lowest = parent->lowest < group->lowest ? parent->lowest : group->lowest;
+        group->parent = id;
+    }
+    return true;
+}
+
+static bool store_next(struct nesting *n)
+{
+    uint64_t id = n->groups[n->at].id, now = n->groups[n->at].mask, old = stored_mask(n, id);
+    if (now == old)
+        return false;
+    n->after = links_members_next(n->view, n->directory, ref_of(ITEM_GROUP, id), n->after);
+    if (n->after == 0)
+        grants_put(n->view, n->directory, ref_of(ITEM_GROUP, id), now);
+    else if (ref_type(n->after) == ITEM_USER)
+        grants_note(n->notes, n->after,
+                    (struct grants_note){.gained = now & ~old, .doubted = old & ~now});
+    return n->after != 0;
+}
+
+bool nesting_next(struct nesting *nesting)
+{
+    enum nesting_phase phase = nesting->phase;
+    if (phase == PHASE_DONE)
+        return false;
+    if ((phase == PHASE_SOLVE   ? solve_next
+         : phase == PHASE_STORE ? store_next
+                                : list_next)(nesting))
+        return true;
+    if (phase == PHASE_SEED || ++nesting->at > nesting->count) {
+        nesting->phase = nesting->count > 0 ? phase + 1 : PHASE_DONE;
+        nesting->at = 1;
+    }
+    return true;
+}

@@ -1,0 +1,29 @@
+/*
+ * The roles of users. `directory` is the number of a directory, and names are a list as in
+ * language/role.h.
+ *
+ *  1. The grant (store/grants.h) of a user or a group has the roles of the mappings of all groups
+ *     that contain it, at any depth, and of its own mapping.
+ *  2. An active user has the roles of its grant, or without any the directory's default role. An
+ *     inactive user has none.
+ *  3. Rule 1 holds again at the end of each entry. Each user whose roles then differ gets one
+ *     event, unless the entry has deleted the user or loaded the directory.
+ *  4. No command is refused for the work of rule 3. That work is linear in the memberships of the
+ *     groups and users whose grants may change.
+ */
+#ifndef ROLLCALL_DIRECTORY_ROLES_H
+#define ROLLCALL_DIRECTORY_ROLES_H
+
+#include "raft/directory/language/role.h"
+#include "raft/directory/store/view.h"
+
+/* Writes the user's roles. Returns false if its directory never had a mapping or a default role. */
+bool roles_of_user(const struct state_view *view, const struct user_row *user,
+                   struct writer *names);
+/* Returns the roles of the group's own mapping, which borrow from the view. */
+struct bytes roles_of_mapping(const struct state_view *view, uint64_t directory, uint64_t id);
+
+/* Asserts rule 1 by computing all grants again. It is slow, so it is for tests. */
+void roles_check(const struct state_view *view);
+
+#endif

@@ -1,0 +1,50 @@
+/* Keeping the roles of users up to date. It is for raft/directory only. */
+#ifndef ROLLCALL_DIRECTORY_ROLES_PRIVATE_H
+#define ROLLCALL_DIRECTORY_ROLES_PRIVATE_H
+
+#include "raft/directory/roles/roles.h"
+#include "raft/directory/store/store_private.h"
+
+/* --- roles.c ---------------------------------------------------------------------------------- */
+
+uint64_t roles_mask(const struct state_view *view, struct bytes names);
+/* Returns what it has written. */
+struct bytes roles_put_names(struct writer *out, const struct state_view *view, uint64_t mask);
+/* Returns the name of the directory whose mappings or default role a command may set, or nothing.
+ */
+struct bytes roles_directory_of(const struct users_command *command);
+
+/* Rule 2. */
+static inline uint64_t roles_held(bool is_active, uint64_t grant, uint64_t default_mask)
+{
+    return !is_active ? 0 : grant != 0 ? grant : default_mask;
+}
+
+/* --- nesting.c -------------------------------------------------------------------------------- */
+
+struct nesting *nesting_new(struct state *state, uint64_t directory);
+void nesting_free(struct nesting *nesting); /* It accepts NULL. */
+/* Takes one step of updating the grants of the noted groups and of those in them, and of noting
+ * their users. Returns false if nothing was left. */
+bool nesting_next(struct nesting *nesting);
+
+/* --- update.c --------------------------------------------------------------------------------- */
+
+/* Begins rule 3 after a command is carried out. It sets `roles` in the state if there is work. */
+void roles_begin(struct applying *entry);
+/* Continues that for about `budget` of work. Returns true when nothing is left. */
+bool roles_continue(struct applying *entry, uint64_t budget);
+/* Frees what an entry has noted and begun. */
+void roles_end(struct state *state);
+
+/* --- estimate.c ------------------------------------------------------------------------------- */
+
+struct roles_estimate {
+    uint64_t work;
+    bool may_exceed; /* The work may be far more, so the entry must be ready for slices. */
+};
+/* Estimates the work of rule 3 for a command, from a bounded sample of this version. */
+struct roles_estimate roles_estimate(const struct state_view *view,
+                                     const struct users_command *command);
+
+#endif

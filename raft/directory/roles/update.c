@@ -1,0 +1,172 @@
+/*
+ * Rule 3 of roles.h, in steps that do not depend on where slices end. The mappings of a loaded
+ * directory are noted first. Then nesting.c updates the groups. Last, each noted user is compared
+ * once, in the order of ids; or every user, if roles have just begun or the default role is new.
+ */
+#include "raft/directory/history/history_private.h"
+#include "raft/directory/roles/roles_private.h"
+#include "raft/directory/store/allocate.h"
+#include "raft/directory/store/links.h"
+#include "raft/directory/store/person.h"
+
+struct roles_work {
+    bool is_load, has_more_mappings, is_for_all;
+    uint64_t default_mask; /* The directory's row has the old one until the end. */
+    uint64_t mapping;      /* the last that was noted */
+    struct nesting *nesting;
+
+    /* The user that is being compared. Its groups above `group` are searched for `doubted`. */
+    uint64_t user, group;
+    uint64_t old, now, doubted;
+    bool was_active, is_active;
+};
+
+static void note_mapping(struct applying *entry, uint64_t directory, uint64_t id)
+{
+    const struct state_view *view = entry->view;
+    uint64_t own = roles_mask(view, roles_of_mapping(view, directory, id));
+    uint64_t ref = ref_of(ITEM_GROUP, id), old = grants_get(view, directory, ref);
+    grants_note(&entry->state->notes, ref,
+                (struct grants_note){.gained = own & ~old, .doubted = old & ~own});
+}
+
+void roles_begin(struct applying *entry)
+{
+    struct state *state = entry->state;
+    const struct users_admin *admin = &entry->command->admin;
+    struct bytes name = roles_directory_of(entry->command);
+    struct directory_row directory = entry->directory;
+    struct roles_work work = {.default_mask = directory.default_mask};
+    if (name.len > 0 && directory_find(entry->view, name, &directory)) {
+        struct profile_row profile = directory_profile(entry->view, directory.number);
+        bool begins = profile.has_roles > directory.grants;
+        work.default_mask = roles_mask(entry->view, profile.default_role);
+        work.is_load = work.has_more_mappings = begins && admin->verb == ADMIN_LOAD;
+        work.is_for_all = !work.is_load && (begins || work.default_mask != directory.default_mask);
+        if (admin->wanted.type == ADMIN_MAPPING)
+            note_mapping(entry, directory.number, admin->wanted.mapping.group);
+    }
+    if (!work.is_load && !work.is_for_all && state->notes.by_id.count == 0)
+        return;
+    work.nesting = nesting_new(state, directory.number);
+    state->roles = allocate(sizeof(work));
+    *state->roles = work;
+}
+
+void roles_end(struct state *state)
+{
+    if (state->roles != NULL)
+        nesting_free(state->roles->nesting);
+    free(state->roles);
+    state->roles = NULL;
+    map_drop(&state->notes.by_id);
+    state->notes.of_groups = (struct grants_note){0};
+}
+
+/* --- one user --------------------------------------------------------------------------------- */
+
+static void finish_user(struct applying *entry, const struct roles_work *work)
+{
+    uint8_t buffer[2 * ROLE_LIST_BYTES_MAX];
+    struct writer names = writer_of(buffer, sizeof(buffer));
+    const struct directory_row *directory = &entry->directory;
+    struct event_row event = {.type = EVENT_USER_ROLES_CHANGED,
+                              .ref = ref_of(ITEM_USER, work->user),
+                              .had_roles = directory->grants};
+    uint64_t before = roles_held(work->was_active, work->old, directory->default_mask);
+    uint64_t after = roles_held(work->is_active, work->now, work->default_mask);
+    if (work->now != work->old)
+        grants_put(entry->view, directory->number, event.ref, work->now);
+    if (work->is_load || (before == after && event.had_roles != 0))
+        return;
+    event.roles = roles_put_names(&names, entry->view, after);
+    event.previous_roles = roles_put_names(&names, entry->view, before);
+    events_add(entry, event);
+    retention_expire_table(entry->state, &entry->directory, TABLE_EVENTS, 0,
+                           ROW_BYTES + entry->actor.len + writer_len(&names));
+}
+
+/* Returns false if no user was left. */
+static bool begin_user(struct applying *entry, struct roles_work *work)
+{
+    const struct grants_notes *notes = &entry->state->notes;
+    uint64_t id =
+        work->is_for_all ? work->user + 1 : grants_next_noted(notes, ITEM_USER, work->user);
+    struct row row = ROW(TABLE_USERS, user, entry->directory.number, .id = id);
+    /* In the place of a deleted user this finds the next one, whose comparison does no harm. */
+    if (id == 0 || !view_find_from(entry->view, &row, 1))
+        return false;
+    uint64_t ref = ref_of(ITEM_USER, row.user.id);
+    struct grants_note note = grants_noted(notes, ref);
+    work->user = row.user.id;
+    work->group = 0;
+    work->is_active = (row.user.flags & PERSON_INACTIVE) == 0;
+    work->was_active = work->is_active != (note.toggled != 0);
+    work->old = grants_get(entry->view, entry->directory.number, ref);
+    work->doubted = note.doubted;
+    work->now = (work->old | note.gained) & ~note.doubted;
+    return true;
+}
+
+static void search_next_group(const struct applying *entry, struct roles_work *work)
+{
+    uint64_t directory = entry->directory.number;
+    work->group =
+        links_parents_next(entry->view, directory, ref_of(ITEM_USER, work->user), work->group);
+    work->now |= grants_get(entry->view, directory, ref_of(ITEM_GROUP, work->group));
+    work->doubted = work->group != 0 ? work->doubted & ~work->now : 0;
+}
+
+/* --- slices ----------------------------------------------------------------------------------- */
+
+/* Returns false if nothing was left. */
+static bool step(struct applying *entry, struct roles_work *work)
+{
+    if (work->has_more_mappings) {
+        uint64_t directory = entry->directory.number;
+        struct row row = ROW(TABLE_MAPPINGS, mapping, directory, .group = work->mapping + 1);
+        work->has_more_mappings = view_find_from(entry->view, &row, 1);
+        work->mapping = row.mapping.group;
+        note_mapping(entry, directory, work->mapping);
+        return true;
+    }
+    if (nesting_next(work->nesting))
+        return true;
+    if (work->doubted != 0)
+        search_next_group(entry, work);
+    else if (!begin_user(entry, work))
+        return false;
+    if (work->doubted == 0)
+        finish_user(entry, work);
+    return true;
+}
+
+static bool run(struct applying *entry, uint64_t budget)
+{
+    struct roles_work *work = entry->state->roles;
+    for (uint64_t first = work_meter; step(entry, work);) {
+        work_meter += 100;
+        if (work_meter - first >= budget)
+            return false;
+    }
+    entry->directory.grants = 1;
+    entry->directory.default_mask = work->default_mask;
+    roles_end(entry->state);
+    return true;
+}
+
+bool roles_continue(struct applying *entry, uint64_t budget)
+{
+    if (entry->state->roles == NULL)
+        return true;
+    struct bytes name = roles_directory_of(entry->command);
+    if (name.len == 0 || bytes_equal(name, entry->directory.name))
+        return run(entry, budget);
+    /* A global entry has the row of `default`, and apply.c stores only that one. */
+    struct applying other = *entry;
+    bool found = directory_find(entry->view, name, &other.directory);
+    assert(found);
+    bool is_done = run(&other, budget);
+    view_store(entry->view, &(struct row){TABLE_DIRECTORIES, .directory = other.directory});
+    return is_done;
+}
