@@ -149,6 +149,11 @@ static const char *read_query(struct exchange *x)
     if (exact < 0)
         return "`exact` must be `true` or `false`, given once";
     l->csv_mode = exact > 0 ? CSV_EXACT : CSV_GUARDED;
+    int active = reading_choice(&x->request, "active", "false", "true");
+    if (active < 0)
+        return "`active` must be `true` or `false`, given once";
+    if (request_has_parameter(&x->request, "active"))
+        x->call.ask.list.activity = active > 0 ? ACTIVITY_ACTIVE : ACTIVITY_INACTIVE;
     const char *fault = look_for(x);
     return fault != NULL ? fault : read_begin(x);
 }
@@ -442,6 +447,8 @@ static void put_next(struct writer *out, const struct exchange *x, struct reader
         put_text(out, "=");
         put_encoded(out, list->text);
     }
+    if (list->activity != ACTIVITY_ANY)
+        put_text(out, list->activity == ACTIVITY_ACTIVE ? "&active=true" : "&active=false");
     put_text(out, x->listing.csv_mode == CSV_EXACT ? "&exact=true" : "");
     put_text(out, list->consistency == CALL_STALE ? "&consistency=stale" : "");
     if (list->min_index > 0) {

@@ -21,9 +21,9 @@ static const struct {
 /* Takes the next name off a list of names separated by blanks. It is empty at the end. */
 static struct bytes next_word(const char **list)
 {
-    struct bytes word = bytes_of(*list, strcspn(*list, " "));
+    struct bytes word = bytes_of(*list, strcspn(*list, "; "));
     *list += word.len;
-    *list += strspn(*list, " ");
+    *list += strspn(*list, "; ");
     return word;
 }
 
@@ -76,7 +76,9 @@ static struct bytes meant_by(struct bytes letters, const char *known)
             return bytes_of_text(usual[i].instead);
     unsigned edits_max = letters.len >= MISSPELT_LETTERS_MIN ? EDITS_MAX : 0;
     for (unsigned edits = 0; edits <= edits_max; edits++) {
-        for (const char *list = known; *list != '\0';) {
+        /* Names after a semicolon came with a later release than their route. Similar names
+         * stay ignored, because programs may have sent them before. */
+        for (const char *list = known; list < known + strcspn(known, ";");) {
             struct bytes word = next_word(&list);
             if (is_near(letters, word, edits))
                 return word;

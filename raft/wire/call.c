@@ -17,13 +17,14 @@ static uint64_t get_seat(struct reader *in)
 
 /* An optional field before a scope begins with a byte with which no scope begins. */
 enum {
+    MARK_FILTER = 0xf8,
     MARK_SCAN = 0xfa,
     MARK_ACTOR = 0xfc,
     MARK_CHOICE = 0xfd,
     MARK_FLAG = 0xfe,
     MARK_STEP = 0xff
 };
-_Static_assert(DIRECTORY_NAME_BYTES_MAX < MARK_SCAN, "a scope begins with the length of a name");
+_Static_assert(DIRECTORY_NAME_BYTES_MAX < MARK_FILTER, "a scope begins with the length of a name");
 
 static bool get_mark(struct reader *in, uint8_t mark)
 {
@@ -42,6 +43,27 @@ static void print_flag(struct writer *out, const char *name, bool flag)
 {
     if (flag)
         print_u8(out, name, flag);
+}
+
+static void put_activity(struct writer *out, enum user_activity activity)
+{
+    if (activity == ACTIVITY_ANY)
+        return;
+    put_u8(out, MARK_FILTER);
+    put_flag(out, activity == ACTIVITY_ACTIVE);
+}
+
+static enum user_activity get_activity(struct reader *in)
+{
+    if (!get_mark(in, MARK_FILTER))
+        return ACTIVITY_ANY;
+    return get_flag(in) ? ACTIVITY_ACTIVE : ACTIVITY_INACTIVE;
+}
+
+static void print_activity(struct writer *out, const char *name, enum user_activity activity)
+{
+    if (activity != ACTIVITY_ANY)
+        print_u8(out, name, (uint8_t)activity);
 }
 
 static void put_step(struct writer *out, struct feed_step step)

@@ -131,7 +131,9 @@
  */
 #define CALL_LIST_FIELDS(F) \
     F(u64, call) F(u8, consistency) F(u64, min_index) F(u64, after) F(u32, limit) F(u8, by) \
-    F(bytes, text) F(u8, count) F(u8, after_by) F(bytes, after_text) F(flag, one) F(scope, scope)
+    F(bytes, text) F(u8, count) F(u8, after_by) F(bytes, after_text) F(flag, one) \
+    F(activity, activity) F(scope, scope)
+#define SCHEMA_TYPE_activity enum user_activity /* ACTIVITY_ANY takes no bytes. */
 /* `index`: the state the list was read from; `changed`: the last before it that changed a user.
  * `total`: where it is wanted, how many there are; CALL_COUNTING with no users: they are being
  * counted, MORE goes on. `users`: see user_put; there may be none, and `last` 0. */

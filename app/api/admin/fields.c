@@ -234,7 +234,8 @@ void fields_put(struct writer *out, const struct exchange *x, const struct admin
     json_begin(out, NULL, '{');
     for (const uint8_t *tag = resource->order; *tag < ADMIN_TAGS; tag++) {
         const struct admin_field *field = &resource->fields[*tag];
-        if (field->label == NULL || (field->use & IS_HIDDEN) != 0)
+        if (field->label == NULL || (field->use & IS_HIDDEN) != 0 ||
+            ((field->use & IF_KNOWN) != 0 && !admin_has(object, *tag)))
             continue;
         if (!admin_is_empty(object, field) || (field->use & (OR_NULL | OR_ABSENT)) == 0)
             add_field(out, x, object, field);

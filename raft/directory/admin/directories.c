@@ -51,6 +51,8 @@ struct admin_object directory_describe(const struct state_view *view, const stru
     row_get_fields(&(struct row){TABLE_PROFILES, .profile = directory_profile(view, number)},
                    &object);
     object.directory.users = search_count(view, number);
+    object.directory.active_users = search_count_by(view, number, ACTIVITY_ACTIVE);
+    object.sets |= ADMIN_BIT(ADMIN_DIRECTORY_active_users);
     object.directory.groups = links_count_groups(view, number);
     object.directory.history_days = directory_history_days(&row->directory);
     object.directory.history_bytes = view_retained_bytes(view, number, TABLE_EVENTS);

@@ -47,6 +47,7 @@ enum admin_use {
     IS_HIDDEN = 1 << 19,   /* Only requests have it. */
     OR_NULL = 1 << 20,     /* These two say how JSON shows an empty value. */
     OR_ABSENT = 1 << 21,
+    IF_KNOWN = 1 << 23, /* JSON has it only if the object has it. Released answers do not. */
 };
 
 /* How JSON has a value (app/api/admin/fields.c). */
@@ -105,6 +106,7 @@ struct admin_field {
     F(X,  4, text,   customer_id,   "customer_id",   AS_PLAIN, IS_SETTING | OR_NULL, ADMIN_TEXT) \
     F(X,  6, number, scim_url,      "scim_url",      AS_SCIM_URL) \
     F(X,  7, number, users,         "users") \
+    F(X, 40, number, active_users,  "active_users",  AS_PLAIN, IF_KNOWN) \
     F(X,  8, number, groups,        "groups") \
     F(X,  9, number, bytes,         "bytes") \
     F(X,  1, number, quota_bytes,   "quota_bytes",   AS_PLAIN, IS_SETTING | OR_NULL, \

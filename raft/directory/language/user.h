@@ -55,6 +55,9 @@ struct user {
     bool is_tied;  /* in a feed: the next user has the same index */
 };
 
+/* Which users a list has. */
+enum user_activity { ACTIVITY_ANY, ACTIVITY_ACTIVE, ACTIVITY_INACTIVE };
+
 /* Returns true for UTF-8 of at most USER_NAME_BYTES_MAX, which may be empty. */
 bool user_name_valid(struct bytes name);
 /* Returns true if the name is valid, and the email is valid or empty. */

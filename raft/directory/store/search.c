@@ -77,6 +77,18 @@ uint64_t search_count(const struct state_view *view, uint64_t directory)
     return range.end - range.first;
 }
 
+uint64_t search_count_by(const struct state_view *view, uint64_t directory,
+                         enum user_activity activity)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer key = view_index_key(buffer, INDEX_INACTIVE, directory);
+    struct map_range range = map_prefix(&view->indexes, writer_bytes(&key));
+    uint64_t inactive = range.end - range.first;
+    if (activity == ACTIVITY_INACTIVE)
+        return inactive;
+    return search_count(view, directory) - (activity == ACTIVITY_ACTIVE ? inactive : 0);
+}
+
 /* The candidates of a search from the table (`index` is 0) or from one index. INDEX_VALUES stands
  * for all emails of all users. */
 struct search_stream {
@@ -97,6 +109,12 @@ static void stream_next(const struct state_view *view, const struct search *sear
             values_next_by_email(view, search->directory, search->sought, search->id, &user) &&
             person_has_email(&user, search->sought);
         stream->user = person_simple(&user);
+    } else if (stream->index == INDEX_INACTIVE) {
+        uint8_t buffer[MAP_KEY_MAX];
+        struct writer key = view_index_key(buffer, INDEX_INACTIVE, search->directory);
+        if (!search_get(view, search->directory, view_index_next(view, key, search->id),
+                        &stream->user))
+            stream->user.id = 0;
     } else if (!map_next(&stream->cursor, &next)) {
         stream->user.id = 0;
     } else if (stream->index == 0) {
@@ -139,7 +157,7 @@ static void stream_begin(const struct state_view *view, const struct search *sea
     stream->index = index;
     if (index == 0)
         map_seek(&stream->cursor, &view->rows, view_range_after(view, &after, 1));
-    else if (index != INDEX_VALUES)
+    else if (index != INDEX_VALUES && index != INDEX_INACTIVE)
         map_seek(&stream->cursor, &view->indexes, index_range(view, search, index));
     stream_next(view, search, stream);
 }
@@ -161,6 +179,8 @@ static struct search_stream *first_of(struct search_stream *streams, size_t coun
 
 static bool is_match(const struct search *search, const struct search_stream *stream)
 {
+    if (search->activity == (stream->user.inactive ? ACTIVITY_ACTIVE : ACTIVITY_INACTIVE))
+        return false;
     switch (search->kind) {
     case SEARCH_ALL:
         return true;
@@ -181,7 +201,9 @@ uint32_t search_next(const struct state_view *view, struct search *search, uint3
         [SEARCH_NAME] = INDEX_NAMES, [SEARCH_EMAIL] = INDEX_VALUES, [SEARCH_PREFIX] = INDEX_NAMES};
     struct search_stream streams[3], *next;
     size_t count = 0;
-    stream_begin(view, search, indexes[search->kind], &streams[count++]);
+    bool lists_inactive = search->kind == SEARCH_ALL && search->activity == ACTIVITY_INACTIVE;
+    stream_begin(view, search, lists_inactive ? INDEX_INACTIVE : indexes[search->kind],
+                 &streams[count++]);
     if (search->kind == SEARCH_PREFIX && search->sought.len > 0) { /* every name begins with "" */
         stream_begin(view, search, INDEX_EMAILS, &streams[count++]);
         stream_begin(view, search, INDEX_SHOWN_EMAILS, &streams[count++]);

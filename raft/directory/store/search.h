@@ -33,8 +33,10 @@ static inline uint64_t directory_history_days(const struct directory_row *direct
 
 bool search_get(const struct state_view *view, uint64_t directory, uint64_t id,
                 struct user *ret_user);
-/* Returns the number of users in O(log n). */
+/* These return the number of users in O(log n). */
 uint64_t search_count(const struct state_view *view, uint64_t directory);
+uint64_t search_count_by(const struct state_view *view, uint64_t directory,
+                         enum user_activity activity);
 
 enum search_kind {
     SEARCH_ALL,    /* every user, by id */
@@ -52,6 +54,7 @@ struct search {
     uint64_t id;
     struct bytes text;  /* SEARCH_PREFIX: the text by which that user was found */
     uint64_t etag_base; /* It is added to the index of each packed user. */
+    enum user_activity activity;
 };
 
 /*

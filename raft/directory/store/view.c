@@ -6,6 +6,7 @@
 #include "raft/directory/language/user.h"
 #include "raft/directory/store/change_index.h"
 #include "raft/directory/store/events_index.h"
+#include "raft/directory/store/person.h"
 #include "raft/directory/store/value_index.h"
 
 struct state_view view_pin(const struct state_view *view)
@@ -254,6 +255,10 @@ static void index_row(struct map *indexes, bool add, const struct row *row, bool
         index_text(indexes, add, INDEX_NAMES, &row->user, row->user.name);
         if (row->user.email.len > 0)
             index_text(indexes, add, emails, &row->user, row->user.email);
+        key = view_index_key(buffer, INDEX_INACTIVE, row->user.directory);
+        key_put_number(&key, row->user.id);
+        if ((row->user.flags & PERSON_INACTIVE) != 0)
+            index_one(indexes, add, &key, NULL);
     } else if (row->table == TABLE_MEMBERS) {
         index_member(indexes, add, &row->member);
     } else if (row->table == TABLE_KEYS) {

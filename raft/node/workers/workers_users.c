@@ -66,6 +66,7 @@ static void begin(struct open_call *open, const struct state_view *view,
         .sought = ask->text,
         .text = ask->after_text,
         .etag_base = directory->etag_base,
+        .activity = ask->activity,
     };
     open->list.search.id = ask->after;
     if (open->need.global && open->token_role == TOKEN_SETUP)
@@ -75,8 +76,9 @@ static void begin(struct open_call *open, const struct state_view *view,
     if (ask->count == 0 || open->list.search.kind != SEARCH_ALL)
         return;
     ask->count = 0;
-    open->list.total = lists_objects(open) ? admin_count(view, &open->list.walk.like)
-                                           : search_count(view, directory->number);
+    open->list.total = lists_objects(open)
+                           ? admin_count(view, &open->list.walk.like)
+                           : search_count_by(view, directory->number, ask->activity);
 }
 
 /* Packs the next administrative objects, and moves the call past them. */
@@ -126,7 +128,8 @@ void workers_send_users(struct open_call *open, const struct directory_row *dire
         packed = lists_objects(open)
                      ? next_objects(open, view, &out, &last)
                      : search_next(view, &open->list.search, ask->limit, &out, &last);
-    bool scans = !open->need.global && (ask->limit == 0 || !counted);
+    bool skips = ask->activity != ACTIVITY_ANY && packed == 0;
+    bool scans = !open->need.global && (ask->limit == 0 || !counted || skips);
     if (ask->limit > 0 && (ask->limit -= packed) == 0)
         last = true;
     workers_send_chunk(open,
