@@ -85,12 +85,40 @@ static struct feed_step get_step(struct reader *in)
 
 #define print_step print_feed_step
 
+static bool selects_all(const struct event_filter *filter)
+{
+    return filter->from_ms == 0 && filter->until_ms == 0 && filter->actor[0] == '\0';
+}
+
+static void put_filter(struct writer *out, const struct event_filter *filter)
+{
+    if (selects_all(filter))
+        return;
+    put_u8(out, MARK_FILTER);
+    put_u64(out, filter->from_ms);
+    put_u64(out, filter->until_ms);
+    put_bytes(out, bytes_of_text(filter->actor));
+}
+
+static struct event_filter get_filter(struct reader *in)
+{
+    struct event_filter filter = {0};
+    if (!get_mark(in, MARK_FILTER))
+        return filter;
+    filter.from_ms = get_u64(in);
+    filter.until_ms = get_u64(in);
+    struct bytes actor = get_bytes(in);
+    in->bad |= actor.len > 0 ? !token_name_read(actor, filter.actor) : selects_all(&filter);
+    return filter;
+}
+
 static void put_choice(struct writer *out, struct event_choice choice)
 {
     if (choice.order == 0)
         return;
     put_u8(out, MARK_CHOICE);
     put_event_choice(out, choice);
+    put_filter(out, &choice.filter);
 }
 
 static struct event_choice get_choice(struct reader *in)
@@ -98,6 +126,7 @@ static struct event_choice get_choice(struct reader *in)
     if (!get_mark(in, MARK_CHOICE))
         return (struct event_choice){0};
     struct event_choice choice = get_event_choice(in);
+    choice.filter = get_filter(in);
     in->bad |= choice.order < EVENTS_ASCENDING || choice.order > EVENTS_END;
     return choice;
 }

@@ -1,6 +1,7 @@
 #include "app/api/feeds/feed.h"
 
 #include "app/http/exchange.h"
+#include "app/http/timestamp.h"
 #include "app/api/feeds/watchers.h"
 #include "app/api/reading.h"
 #include "raft/base/loan.h"
@@ -92,6 +93,34 @@ static bool read_types(const struct request *request, uint64_t *types)
     return found >= 0 && (*types & 1) == 0;
 }
 
+/* Rounds the time up to a millisecond other than 0. The `+` of its offset may be sent as it is. */
+static bool read_time(const struct request *request, const char *name, uint64_t *ret_ms)
+{
+    uint8_t text[64];
+    struct writer out = writer_of(text, sizeof(text));
+    int found = request_parameter(request, name, &out);
+    for (size_t i = 0; i < writer_len(&out); i++)
+        text[i] = text[i] == ' ' ? '+' : text[i];
+    if (found <= 0 || !timestamp_read(writer_bytes(&out), ret_ms))
+        return found == 0;
+    *ret_ms += *ret_ms == 0 || timestamp_is_cut(writer_bytes(&out));
+    return true;
+}
+
+#define TIME_DEMAND "a time from 1970 on as in RFC 3339, such as 2040-01-31T12:00:00Z, given once"
+
+static const char *read_filter(const struct request *request, struct event_filter *filter)
+{
+    uint8_t text[TOKEN_NAME_MAX];
+    struct writer out = writer_of(text, sizeof(text));
+    int found = request_parameter(request, "actor", &out);
+    if (found < 0 || (found > 0 && !token_name_read(writer_bytes(&out), filter->actor)))
+        return "`actor` must be the name of a token, as in an event's `actor`, given once";
+    if (!read_time(request, "from", &filter->from_ms))
+        return "`from` must be " TIME_DEMAND;
+    return read_time(request, "until", &filter->until_ms) ? NULL : "`until` must be " TIME_DEMAND;
+}
+
 static const char *read_choice(struct exchange *x)
 {
     struct event_choice *choice = &x->feed.choice;
@@ -109,7 +138,7 @@ static const char *read_choice(struct exchange *x)
     if ((choice->user != 0 || choice->group != 0) && scope_is_all(x->target))
         return "ids belong to one directory: use `user` and `group` at /directories/{name}/events";
     return read_types(&x->request, &choice->types)
-               ? NULL
+               ? read_filter(&x->request, &choice->filter)
                : "`type` must list types of events between commas, such as "
                  "`user.deactivated,user.deleted`, and be given once";
 }

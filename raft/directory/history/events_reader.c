@@ -253,6 +253,14 @@ static bool next_of_one(const struct state_view *view, const struct events_reade
     return true;
 }
 
+/* Times may fall when the leader changes, so each event is compared. */
+static bool passes(const struct event_filter *filter, const struct event_row *row)
+{
+    return row->time_ms >= filter->from_ms &&
+           (filter->until_ms == 0 || row->time_ms < filter->until_ms) &&
+           (filter->actor[0] == '\0' || bytes_equal(row->actor, bytes_of_text(filter->actor)));
+}
+
 static bool is_wanted(const struct events_reader *reader, const struct event_row *row)
 {
     const struct event_choice *choice = &reader->choice;
@@ -261,7 +269,8 @@ static bool is_wanted(const struct events_reader *reader, const struct event_row
     if (row->type == EVENT_LOST)
         return choice->order == EVENTS_ASCENDING && row->expired > reader->begin;
     return (choice->types == 0 || (choice->types >> row->type & 1) != 0) &&
-           (choice->user == 0 || choice->group == 0 || row->group == choice->group);
+           (choice->user == 0 || choice->group == 0 || row->group == choice->group) &&
+           passes(&choice->filter, row);
 }
 
 /* Returns the first sequence number that an EVENT_LOST stands for, for a reader that was at `from`.

@@ -3,6 +3,7 @@
 #define ROLLCALL_DIRECTORY_EVENT_H
 
 #include "raft/directory/language/resource.h"
+#include "raft/directory/language/scope.h"
 
 /* clang-format off */
 /* The numbers are stored. */
@@ -61,7 +62,16 @@ enum event_type { EVENT_TYPES(EVENT_ENUM) EVENT_TYPES_END };
 #define EVENT_ROLE_FIELDS(F) F(bytes, roles) F(bytes, previous_roles) F(u8, had_roles)
 #define EVENT_ALL_FIELDS(F)  EVENT_FIELDS(F) EVENT_ROLE_FIELDS(F)
 /* clang-format on */
-SCHEMA_STRUCT(event_choice, EVENT_CHOICE_FIELDS)
+
+/* Selects the events of one actor from `from_ms` on and before `until_ms`. Zeros select all. It has
+ * no padding, so memcmp compares it. put_event_choice leaves it out, as released workers do. */
+struct event_filter {
+    uint64_t from_ms, until_ms;
+    char actor[TOKEN_NAME_MAX + 8];
+};
+#define SCHEMA_TYPE_event_filter struct event_filter
+#define EVENT_CHOICE_MEMBERS(F)  EVENT_CHOICE_FIELDS(F) F(event_filter, filter)
+SCHEMA_STRUCT(event_choice, EVENT_CHOICE_MEMBERS)
 SCHEMA_STRUCT(event, EVENT_ALL_FIELDS)
 
 /* A call that is not for events has the order 0. */
