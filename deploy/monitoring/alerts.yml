@@ -224,6 +224,12 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: {{ $value }} tokens in use expire within 14 days"
           description: "Their providers and applications will get 401. Rotate them, and revoke the old ones."
+      - alert: RollcallMassRemoval
+        expr: quantile by (job) (0.5, rollcall_mass_removals) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.job }}: {{ $value }} directories lost over a fifth of their active users"
+          description: "Their people may be locked out. Find mass_removal in GET /directories, and ask the customer."
       - alert: RollcallManyUnauthorized
         expr: sum by (job) (increase(rollcall_http_requests_total{status="401"}[5m])) > 100
         labels: {severity: ticket}

@@ -2,6 +2,7 @@
 
 #include "raft/sys/clock.h"
 #include "raft/directory/admin/query.h"
+#include "raft/directory/history/mass_removal.h"
 
 #include <dirent.h>
 #include <stdio.h>
@@ -311,6 +312,8 @@ static void put_state_and_queues(struct writer *out, const struct metrics_source
     metric_gauge(out, "rollcall_users", "Users in all directories.", directory_count_users(view));
     metric_gauge(out, "rollcall_directories", "Directories, `default` among them.",
                  directory_count(view));
+    metric_gauge(out, "rollcall_mass_removals", "Directories that show a mass removal.",
+                 mass_removal_count(view, clock_wall_ms()));
     metric_gauge(out, "rollcall_tokens", "Replicated tokens.", view_count(view, TABLE_TOKENS));
     metric_gauge(out, "rollcall_tokens_expiring",
                  "Tokens that were used, and expire within 14 days.",

@@ -209,6 +209,23 @@ tests:
               description: "Their providers and applications will get 401. Rotate them, and revoke the old ones."
       - {eval_time: 8m, alertname: RollcallTokensExpire, exp_alerts: []}
 
+  - name: a mass removal is one ticket, and a node that is cut off neither hides nor prolongs it
+    interval: 1m
+    input_series:
+      - {series: 'rollcall_mass_removals{job="rollcall",instance="a"}', values: '0 2 2 0'}
+      - {series: 'rollcall_mass_removals{job="rollcall",instance="b"}', values: '0 2 2 0'}
+      - {series: 'rollcall_mass_removals{job="rollcall",instance="c"}', values: '0 0 2 2'}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: RollcallMassRemoval, exp_alerts: []}
+      - eval_time: 1m
+        alertname: RollcallMassRemoval
+        exp_alerts:
+          - exp_labels: {job: rollcall, severity: ticket}
+            exp_annotations:
+              summary: "rollcall: 2 directories lost over a fifth of their active users"
+              description: "Their people may be locked out. Find mass_removal in GET /directories, and ask the customer."
+      - {eval_time: 3m, alertname: RollcallMassRemoval, exp_alerts: []}
+
   - name: a new certificate that was refused is a ticket until it is mended
     interval: 30s
     input_series:

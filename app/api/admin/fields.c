@@ -3,6 +3,7 @@
 #include "app/api/writes.h"
 #include "app/http/public_url.h"
 #include "app/http/timestamp.h"
+#include "raft/sys/clock.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -45,6 +46,8 @@ static bool read_number(enum admin_form form, struct bytes value, struct writer 
     struct bytes text = body_string(value, &store);
     if (form == AS_TIME)
         return timestamp_read(text, number);
+    if (form == AS_MASS_REMOVAL)
+        return false;
     if (form == AS_TYPES)
         return read_types(value, number);
     if (form == AS_FLAG) {
@@ -138,6 +141,8 @@ bool fields_read(struct exchange *x, enum admin_type type, enum admin_verb verb,
         r->values[tags[i]] = values[i];
         if (field->form == AS_CURSOR || (values[i].len == 0 && !is_needed))
             continue; /* Only the node can check a cursor. */
+        if (field->form == AS_MASS_REMOVAL && bytes_begin(values[i], "{") && r->values[0].len > 0)
+            continue; /* A program may send back the whole directory that it has read. */
         r->command.admin.wanted.sets |= ADMIN_BIT(tags[i]);
         r->fault = read_field(r, field, values[i], &store);
     }
@@ -175,6 +180,19 @@ static void add_escaped(struct writer *out, const char *label, struct bytes text
     put_u8(out, '"');
 }
 
+static void add_mass_removal(struct writer *out, const char *label,
+                             const struct admin_directory *directory)
+{
+    if (directory->mass_until_ms <= clock_wall_ms()) {
+        json_add_null(out, label);
+        return;
+    }
+    json_begin(out, label, '{');
+    timestamp_add(out, "since", directory->mass_since_ms);
+    json_add_u64(out, "users", directory->mass_users);
+    json_end(out, '}');
+}
+
 static void add_field(struct writer *out, const struct exchange *x,
                       const struct admin_object *object, const struct admin_field *field)
 {
@@ -188,6 +206,9 @@ static void add_field(struct writer *out, const struct exchange *x,
             json_add_u64(out, field->label, number);
         else
             json_add_string(out, field->label, text);
+        return;
+    case AS_MASS_REMOVAL:
+        add_mass_removal(out, field->label, &object->directory);
         return;
     case AS_FLAG:
         json_add_bool(out, field->label, number != 0);

@@ -4,6 +4,7 @@
  */
 #include "raft/directory/admin/admin_private.h"
 #include "raft/directory/history/history_private.h"
+#include "raft/directory/history/mass_removal.h"
 #include "raft/directory/language/key.h"
 #include "raft/directory/scim/scim_private.h"
 #include "raft/directory/store/links.h"
@@ -56,6 +57,8 @@ struct admin_object directory_describe(const struct state_view *view, const stru
     object.directory.groups = links_count_groups(view, number);
     object.directory.history_days = directory_history_days(&row->directory);
     object.directory.history_bytes = view_retained_bytes(view, number, TABLE_EVENTS);
+    if (view->counters.format >= ADMIN_FORMAT)
+        object.sets |= ADMIN_BIT(ADMIN_DIRECTORY_mass_removal);
     return object;
 }
 
@@ -158,6 +161,8 @@ struct users_answer directory_prepare(struct applying *entry, struct admin_chang
         directory->created_ms = entry->time_ms;
         (void)view_delete(view, &ROW(TABLE_REMOVED, removed, .name = directory->name));
     }
+    if (admin_has(change->wanted, ADMIN_DIRECTORY_mass_removal))
+        mass_removal_dismiss(view, directory->number, entry->time_ms);
     if (change->before != NULL && change->before->directory.frozen > directory->frozen &&
         view->counters.format >= WEBHOOK_FORMAT_LANES)
         view->counters.webhooks_changed = view->index; /* A sync may have waited for the thaw. */

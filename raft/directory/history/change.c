@@ -5,6 +5,7 @@
  */
 #include "raft/directory/history/events.h"
 #include "raft/directory/history/history_private.h"
+#include "raft/directory/history/mass_removal.h"
 #include "raft/directory/language/document.h"
 #include "raft/directory/language/user_json.h"
 #include "raft/directory/store/person.h"
@@ -165,6 +166,7 @@ void change_apply(struct applying *entry, const struct row *old, struct row *now
         change_membership(entry, either->member, old == NULL);
     else
         change_resource(entry, old, now);
+    mass_removal_note(entry->view, old, now, entry->time_ms);
     if (event.type == 0)
         return;
     events_add(entry, event);

@@ -60,6 +60,7 @@ enum admin_form {
     AS_TYPES,
     AS_HEADERS,
     AS_CURSOR,
+    AS_MASS_REMOVAL, /* from the other fields `mass_*`. A change that has it dismisses the mark. */
     AS_SCIM_URL,
     AS_ROLES,   /* a list of role.h */
     AS_GROUP,   /* the id of a group */
@@ -120,6 +121,11 @@ struct admin_field {
     F(X, 12, number, modified_ms,   "modified",      AS_TIME,  ON_LOAD) \
     F(X, 13, number, request_ms,    "last_request",  AS_TIME,  ON_LOAD | OR_NULL) \
     F(X, 14, number, refusal_ms,    "last_refusal",  AS_TIME,  OR_NULL) \
+    F(X, 41, number, mass_removal,  "mass_removal",  AS_MASS_REMOVAL, \
+        1 << ADMIN_CHANGE | IF_KNOWN, 0, "null, which dismisses the mark") \
+    F(X, 42, number, mass_since_ms, NULL) \
+    F(X, 43, number, mass_until_ms, NULL) \
+    F(X, 44, number, mass_users,    NULL) \
     F(X, 15, number, load,          NULL,            AS_PLAIN, ON_LOAD) \
     F(X, 16, number, digest,        NULL,            AS_PLAIN, ON_LOAD) \
     F(X, 17, number, given_id,      NULL,            AS_PLAIN, ON_LOAD, USER_ID_MAX) \

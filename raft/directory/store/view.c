@@ -236,6 +236,14 @@ static void index_roles(struct map *indexes, bool add, uint64_t directory, struc
     }
 }
 
+static void index_mass_removal(struct map *indexes, bool add, const struct profile_row *profile)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer key = view_index_key(buffer, INDEX_MARKS, profile->mass_until_ms);
+    key_put_number(&key, profile->directory);
+    index_one(indexes, add, &key, NULL);
+}
+
 /* Adds or removes the index rows of a row. Those of its document are left out unless `values`. */
 static void index_row(struct map *indexes, bool add, const struct row *row, bool values)
 {
@@ -250,6 +258,8 @@ static void index_row(struct map *indexes, bool add, const struct row *row, bool
         value_index(indexes, add, row);
     if (row->table == TABLE_PROFILES)
         index_roles(indexes, add, row->profile.directory, row->profile.default_role);
+    if (row->table == TABLE_PROFILES && row->profile.mass_until_ms != 0)
+        index_mass_removal(indexes, add, &row->profile);
     if (row->table == TABLE_USERS) {
         enum view_index emails = row->user.document.len > 0 ? INDEX_SHOWN_EMAILS : INDEX_EMAILS;
         index_text(indexes, add, INDEX_NAMES, &row->user, row->user.name);

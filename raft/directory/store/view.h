@@ -96,6 +96,7 @@ enum view_index {
     INDEX_REVOKED,   /* 0, the 32 bytes of the hash, UINT64_MAX - version, directory */
     INDEX_EXPIRIES,  /* expiry, id: of tokens that were used, except set-up links */
     INDEX_INACTIVE,  /* directory, id: of inactive users */
+    INDEX_MARKS,     /* end of the mark, directory: of mass removals */
     INDEX_TRACES,    /* directory, reference, table, second number of the row's key: of a resource's
                         events, and of the other rows that have attributes of a user */
     INDEX_MANAGERS,  /* directory, id, table, id or sequence: of users and events whose document has

@@ -1,0 +1,103 @@
+/*
+ *  1. A directory's loss is the distance of its active users from their peak in a sliding window.
+ *     So users who come and go one at a time add up to nothing.
+ *  2. The profile's `peaks` has the candidates for that peak: the time of a removal and the count
+ *     before it. Counts fall along the list, and times rise by at least STEP_MS. A candidate stands
+ *     for the removals of its step, so the window is one step longer than an hour.
+ *  3. A large loss sets the mark, or extends the one that stands.
+ *  4. Readers compare `mass_until_ms` with their clocks, so a mark ends without an entry.
+ */
+#include "raft/directory/history/mass_removal.h"
+
+#include "raft/directory/language/key.h"
+#include "raft/directory/store/person.h"
+#include "raft/directory/store/store_private.h"
+
+#define STEP_MS   (UINT64_C(5) * 60 * 1000)
+#define PEAKS_MAX 13u
+#define WINDOW_MS (PEAKS_MAX * STEP_MS)
+#define MARK_MS   (UINT64_C(7) * 24 * 3600 * 1000)
+
+/* A large loss has at least so many users, and more than this share of the peak. */
+#define LOSS_USERS   10u
+#define LOSS_PERCENT 20u
+
+struct peak {
+    uint64_t time_ms, users;
+};
+
+/* Writes the candidates that remain with the new one, and returns the highest. A clock that was
+ * set back moves their times back too. */
+static struct peak slide(struct bytes peaks, struct peak latest, struct writer *out)
+{
+    struct peak kept[PEAKS_MAX + 1];
+    size_t count = 0;
+    for (struct reader in = reader_of(peaks);
+         reader_left(&in) > 0 && !in.bad && count < PEAKS_MAX;) {
+        struct peak peak = {.time_ms = key_get_number(&in)};
+        peak.users = key_get_number(&in);
+        if (peak.time_ms > latest.time_ms)
+            peak.time_ms = latest.time_ms;
+        if (peak.users > latest.users && latest.time_ms - peak.time_ms < WINDOW_MS)
+            kept[count++] = peak;
+    }
+    if (count == 0 || latest.time_ms - kept[count - 1].time_ms >= STEP_MS)
+        kept[count++] = latest;
+    for (size_t i = 0; i < count; i++) {
+        key_put_number(out, kept[i].time_ms);
+        key_put_number(out, kept[i].users);
+    }
+    return kept[0];
+}
+
+static void clear_mark(struct profile_row *profile)
+{
+    profile->mass_since_ms = profile->mass_until_ms = profile->mass_peak = profile->mass_users = 0;
+}
+
+static bool is_active_user(const struct row *row)
+{
+    return row != NULL && row->table == TABLE_USERS && (row->user.flags & PERSON_INACTIVE) == 0;
+}
+
+void mass_removal_note(struct state_view *view, const struct row *old, const struct row *now,
+                       uint64_t now_ms)
+{
+    if (view->counters.format < ADMIN_FORMAT || !is_active_user(old) || is_active_user(now))
+        return;
+    uint8_t buffer[(PEAKS_MAX + 1) * (sizeof(struct peak) + 2)];
+    struct writer peaks = writer_of(buffer, sizeof(buffer));
+    struct profile_row profile = directory_profile(view, old->user.directory);
+    uint64_t active = search_count_by(view, profile.directory, ACTIVITY_ACTIVE);
+    struct peak peak = slide(profile.peaks, (struct peak){now_ms, active + 1}, &peaks);
+    uint64_t loss = peak.users - active;
+    profile.peaks = writer_bytes(&peaks);
+    if (profile.mass_until_ms <= now_ms)
+        clear_mark(&profile);
+    if (loss >= LOSS_USERS && 100 * loss > LOSS_PERCENT * peak.users) {
+        if (profile.mass_until_ms == 0)
+            profile.mass_since_ms = peak.time_ms;
+        profile.mass_until_ms = now_ms + MARK_MS;
+        profile.mass_peak = larger(profile.mass_peak, peak.users);
+        profile.mass_users = larger(profile.mass_users, profile.mass_peak - active);
+    }
+    view_put(view, &(struct row){TABLE_PROFILES, .profile = profile});
+}
+
+void mass_removal_dismiss(struct state_view *view, uint64_t directory, uint64_t now_ms)
+{
+    struct profile_row profile = directory_profile(view, directory);
+    if (profile.mass_until_ms <= now_ms)
+        return;
+    clear_mark(&profile);
+    profile.peaks.len = 0;
+    view_put(view, &(struct row){TABLE_PROFILES, .profile = profile});
+}
+
+uint64_t mass_removal_count(const struct state_view *view, uint64_t now_ms)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer key = view_index_key(buffer, INDEX_MARKS, now_ms);
+    return map_prefix(&view->indexes, bytes_of(buffer, 1)).end -
+           map_prefix(&view->indexes, writer_bytes(&key)).end;
+}
