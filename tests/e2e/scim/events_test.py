@@ -81,6 +81,9 @@ def waiting_and_streams_see_every_transition(d):
         same(waiting.result().json["events"][0]["type"], "user.deactivated")
     same([next(stream) for _ in range(51)], events(d.root, now)[0])
     same([next(chosen)["sequence"] for _ in range(25)], list(range(4, 53, 2)))
+    same(request("POST", "/roles", {"name": "streamed"}).status, 201)
+    same(request("PATCH", d.root, {"default_role": "streamed"}).status, 200)
+    same([next(stream)["data"]["roles"] for _ in range(2)], [["streamed"]] * 2)
 
 
 def the_largest_documents_pass_by_page_and_stream(d):
