@@ -145,6 +145,11 @@ static void dispatch(struct exchange *x, struct route route)
                             "Rollcall-Probe is only for SCIM writes that take large bodies");
         return;
     }
+    bool is_provider = x->scope.role == TOKEN_WRITE && x->noted.directory[0] != '\0';
+    if (route.mistakable && (is_provider || x->request.astray)) {
+        route = (struct route){.kind = ROUTE_NOT_FOUND, .astray = true, .index = ROUTE_ELSEWHERE};
+        x->request.astray = true;
+    }
     x->route = route.index;
     switch (route.kind) {
     case ROUTE_HANDLER:
@@ -212,7 +217,7 @@ static void authorize(struct exchange *x, struct route route)
     bool asks =
         route.kind == ROUTE_HANDLER && !route.constant && (route.in_directory || route.guarded);
     bool loads = route.large && fastcgi_body_is_unread(x->connection);
-    if (asks && !loads && !x->request.probe && !may_wait(x)) {
+    if (asks && !loads && !route.mistakable && !x->request.probe && !may_wait(x)) {
         x->unchecked = true;
         dispatch(x, route);
         return;
@@ -247,7 +252,8 @@ static void serve(struct exchange *x)
         request_read(fastcgi_environment(x->connection), body, too_big, &x->request);
     struct route route = route_find(x->request.method, x->request.path);
     x->request.scim = route.scim;
-    x->request.astray = route.astray && may_be_provider(&x->request);
+    x->request.astray = (route.astray && may_be_provider(&x->request)) ||
+                        (route.mistakable && access_has_scim_form(&x->request));
     x->request.large = route.large;
     x->request.oauth = route.oauth;
     x->is_global = route.is_global;

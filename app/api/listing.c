@@ -44,9 +44,7 @@ static const struct {
     enum call_by by;
 } ways[] = {{"name", CALL_BY_NAME}, {"email", CALL_BY_EMAIL}, {"prefix", CALL_BY_BEGINNING}};
 
-/* An email has no blanks, so its `+` may be sent as it is. One that was sent as %20 matches nobody.
- */
-static void restore_pluses(struct bytes query, uint8_t *text, size_t len)
+void listing_restore_pluses(struct bytes query, uint8_t *text, size_t len)
 {
     if (memmem(query.at, query.len, "%20", 3) != NULL)
         return;
@@ -70,7 +68,7 @@ static const char *look_for(struct exchange *x)
         list->by = (uint8_t)ways[i].by;
         list->text = writer_bytes(&out);
         if (list->by == CALL_BY_EMAIL)
-            restore_pluses(x->request.query, x->text, list->text.len);
+            listing_restore_pluses(x->request.query, x->text, list->text.len);
     }
     if (list->by == CALL_BY_BEGINNING && list->text.len > LISTING_PREFIX_BYTES_MAX)
         return "`prefix` must be at most 254 bytes";
@@ -397,8 +395,7 @@ static bool cut_page(const struct exchange *x, struct bytes *page, struct reader
     return true;
 }
 
-/* All but RFC 3986's unreserved characters encoded. */
-static void put_encoded(struct writer *out, struct bytes value)
+void listing_put_encoded(struct writer *out, struct bytes value)
 {
     static const char digits[] = "0123456789ABCDEF";
     for (size_t i = 0; i < value.len; i++) {
@@ -425,7 +422,7 @@ static void put_place(struct writer *out, const struct exchange *x, struct reade
         return;
     bool by_name = fold_begins(user->name, list->text);
     put_text(out, by_name ? "-name-" : "-email-");
-    put_encoded(out, by_name ? user->name : user->email);
+    listing_put_encoded(out, by_name ? user->name : user->email);
 }
 
 /* Link: the same question after this user; another node may be asked it. */
@@ -445,7 +442,7 @@ static void put_next(struct writer *out, const struct exchange *x, struct reader
         put_text(out, "&");
         put_text(out, ways[i].name);
         put_text(out, "=");
-        put_encoded(out, list->text);
+        listing_put_encoded(out, list->text);
     }
     if (list->activity != ACTIVITY_ANY)
         put_text(out, list->activity == ACTIVITY_ACTIVE ? "&active=true" : "&active=false");
@@ -479,7 +476,9 @@ static void answer_page(struct exchange *x)
 static void take_page_part(struct exchange *x, const struct call_users *users)
 {
     struct listing *l = &x->listing;
-    size_t item_bytes = l->kind->by == CALL_BY_FIELDS ? ADMIN_BYTES_MAX : USER_PACKED_BYTES_MAX;
+    size_t item_bytes = l->kind->by == CALL_BY_FIELDS   ? ADMIN_BYTES_MAX
+                        : l->kind->by == CALL_BY_GROUPS ? LISTING_ITEM_BYTES_MAX
+                                                        : USER_PACKED_BYTES_MAX;
     if (l->packed_len + users->users.len > (l->limit + 1) * item_bytes)
         fail_distrusting(x);
     else if (!keep(l, users->users))

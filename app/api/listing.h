@@ -77,4 +77,10 @@ const char *listing_begin(struct exchange *x, const struct listing_kind *kind);
 /* Asks the node and sends the list; answers 400 instead if there is a `fault`. */
 void listing_ask(struct exchange *x, const char *fault);
 
+/* An email has no blanks, so its `+` may be sent as it is. One that was sent as %20 matches nobody.
+ */
+void listing_restore_pluses(struct bytes query, uint8_t *text, size_t len);
+/* Percent-encodes all but the unreserved characters of RFC 3986. */
+void listing_put_encoded(struct writer *out, struct bytes value);
+
 #endif

@@ -191,6 +191,13 @@ bool access_read_basic(const struct request *request, struct writer *user, struc
            !user->bad && token_word(&in).len == 0;
 }
 
+bool access_has_scim_form(const struct request *request)
+{
+    uint8_t store[PASSWORD_BYTES_MAX];
+    struct bytes token;
+    return form_of(request->authorization, store, &token) > FORM_BEARER;
+}
+
 const char *access_describe(const struct request *request)
 {
     static const char *const texts[] = {

@@ -75,6 +75,9 @@ enum access_verdict access_judge(const struct access *access, enum token_role ne
 NODISCARD bool access_read_basic(const struct request *request, struct writer *user,
                                  struct writer *password);
 
+/* Returns true if the token comes in a form that only SCIM takes. */
+bool access_has_scim_form(const struct request *request);
+
 /* Returns a clause for the 401 of a SCIM request, which says in what form its token came, or why
  * none was found. It repeats nothing of the header. */
 const char *access_describe(const struct request *request);

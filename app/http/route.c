@@ -7,6 +7,7 @@
 #include "app/api/health.h"
 #include "app/api/item.h"
 #include "app/api/listing.h"
+#include "app/api/login.h"
 #include "app/api/metrics.h"
 #include "app/http/problems.h"
 #include "app/scim/attributes.h"
@@ -62,6 +63,10 @@ static const struct endpoint resources[] = {
      READING " since limit wait order type user group; actor from until", feed_get_events, NULL,
      NULL, NULL, NULL},
     {"/refusals", FOR_DIRECTORY, "GET,HEAD", READING, refusals_get, NULL, NULL, NULL, NULL},
+    {"/access", FOR_DIRECTORY, "GET,HEAD", READING " userName id externalId email", login_get, NULL,
+     NULL, NULL, NULL},
+    {"/groups", FOR_DIRECTORY, "GET,HEAD", READING " search limit after", summaries_get, NULL, NULL,
+     NULL, NULL},
     {"/oauth/token", FOR_CLIENTS, "POST", "", NULL, oauth_post, NULL, NULL, NULL},
     {"/directories", FOR_MANAGERS, "GET,HEAD,POST", PAGING " customer_id", directories_get_all,
      directories_post, NULL, NULL, NULL},
@@ -314,11 +319,14 @@ struct route route_find(enum method method, struct bytes path)
     route.role = role_for(access, reads || route.handler == endpoints_list);
     route.is_global = route.role == TOKEN_ADMIN && access != FOR_MAPPERS;
     bool reads_roles = route.handler == roles_get_all || route.handler == roles_get;
-    route.links = access == FOR_MAPPERS ? OR_MAPPING_LINK : reads_roles ? OR_ANY_LINK : 0;
+    route.links = access == FOR_MAPPERS || route.handler == summaries_get ? OR_MAPPING_LINK
+                  : reads_roles                                           ? OR_ANY_LINK
+                                                                          : 0;
     if (route.handler == directories_get_all || reads_roles)
         route.role = TOKEN_READ;
     route.scim = is_scim(bytes_from(path, prefix.len));
     route.astray = resource == NULL && !route.scim && resembles_scim(bytes_from(path, prefix.len));
+    route.mistakable = resource != NULL && resource->get == summaries_get;
     route.constant = route.handler == endpoints_discover || route.handler == endpoints_other;
     route.large = route.handler == endpoints_write && method != METHOD_DELETE &&
                   (route.types == GROUPS || method != METHOD_PATCH);

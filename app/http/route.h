@@ -35,6 +35,7 @@ struct route {
     bool in_directory;      /* it shows or changes the contents of a directory */
     bool scim;              /* it is under /scim/v2, whatever the kind */
     bool astray;            /* it is not found and not under /scim/v2, but was meant for SCIM */
+    bool mistakable;        /* it exists, but is astray if a provider asks */
     bool oauth;             /* its errors are those of OAuth */
     bool takes_link;        /* a set-up link may ask too, for its own directory */
     unsigned links;         /* which links may ask besides `role`: see OR_LINKS */

@@ -53,7 +53,7 @@ static bool is_near(struct bytes a, struct bytes b, unsigned edits)
     size_t same = 0;
     if (a.len > b.len + edits || b.len > a.len + edits)
         return false;
-    while (same < a.len && same < b.len && a.at[same] == b.at[same])
+    while (same < a.len && same < b.len && a.at[same] == tolower(b.at[same]))
         same++;
     if (same == a.len || same == b.len)
         return true;

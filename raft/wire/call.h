@@ -269,6 +269,9 @@ enum call_by {
     CALL_BY_CUSTOMER = 8,    /* as BY_DETAILS: the one whose customer_id is `text` */
     CALL_BY_REFUSALS = 9,    /* of the scope's directory, for any role */
     CALL_BY_FIELDS = 10,     /* the objects that match the one in `text`: see admin_walk */
+    /* These two are of the scope's directory: see language/login.h. */
+    CALL_BY_GROUPS = 11, /* the summaries of groups after `after` whose names contain `text` */
+    CALL_BY_LOGIN = 12,  /* answers the question in `text`; `total` counts up to 2 users */
 };
 
 CALLS(SCHEMA_FAMILY_STRUCT)

@@ -66,7 +66,7 @@ static void add_group(struct writer *out, const char *name, uint64_t ref, struct
     json_end(out, '}');
 }
 
-static void add_user(struct writer *out, const struct event *event)
+void event_json_add_user(struct writer *out, const struct event *event)
 {
     struct bytes document = event->subject.document;
     uint8_t buffer[USER_EMAIL_BYTES_MAX];
@@ -148,7 +148,7 @@ void event_json_add_data(struct writer *out, const struct event *event)
     if (subject->ref == 0)
         return;
     if (ref_type(subject->ref) == ITEM_USER)
-        add_user(out, event);
+        event_json_add_user(out, event);
     else
         add_group(out, event->group != 0 ? "member" : "group", subject->ref, subject->document);
     if (event->type == EVENT_USER_DELETED && event->first != 0)

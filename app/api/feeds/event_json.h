@@ -22,6 +22,8 @@ void event_json_put_id(struct writer *out, const struct event *event);
  * at every node, so only a public URL gives it a `location`. */
 void event_json_put_resource(struct writer *out, const struct resource *resource,
                              struct bytes directory);
+/* Adds the subject as `user`. */
+void event_json_add_user(struct writer *out, const struct event *event);
 /* Adds the id of a user or a group to an object. */
 void event_json_add_ref(struct writer *out, const char *name, uint64_t ref);
 /* Adds a list of roles as an array, or null unless the directory `has_roles`. */

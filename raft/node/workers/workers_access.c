@@ -179,6 +179,12 @@ static void serve(struct open_call *open, uint64_t index, const struct grant *gr
     case OPEN_REFUSALS:
         workers_send_refusals(open, &grant->directory);
         return;
+    case OPEN_LOGIN:
+        workers_send_login(open);
+        return;
+    case OPEN_GROUPS:
+        workers_send_groups(open);
+        return;
     case OPEN_WEBHOOKS:
         workers_send_webhooks(open);
         return;
@@ -251,6 +257,8 @@ static struct need need_of_list(const struct call_list *ask)
 {
     if (ask->by <= CALL_BY_BEGINNING || ask->by == CALL_BY_REFUSALS)
         return (struct need){ask->by == CALL_BY_REFUSALS ? TOKEN_NONE : TOKEN_READ, false};
+    if (ask->by == CALL_BY_LOGIN || ask->by == CALL_BY_GROUPS)
+        return (struct need){TOKEN_READ | (ask->by == CALL_BY_GROUPS ? OR_MAPPING_LINK : 0), false};
     return (struct need){TOKEN_ADMIN, true};
 }
 
@@ -264,6 +272,16 @@ static bool describe_list(struct open_call *open, const struct call_list *ask)
                                .min_index = ask->min_index};
     /* Nothing denies or limits a LIST without a scope, so it is looked at only once. */
     open->granted = scope_is_empty(ask->scope);
+    if (ask->by == CALL_BY_LOGIN) {
+        open->kind = OPEN_LOGIN;
+        open->login = (struct open_login){.question = ask->text};
+        return login_question_valid(ask->text);
+    }
+    if (ask->by == CALL_BY_GROUPS) {
+        open->kind = OPEN_GROUPS;
+        open->groups = (struct group_search){ask->text, ask->after, ask->limit};
+        return ask->text.len <= GROUP_SEARCH_BYTES_MAX && ask->after <= USER_ID_MAX;
+    }
     if (ask->by == CALL_BY_WEBHOOKS) {
         open->kind = OPEN_WEBHOOKS;
         open->webhooks = (struct backlog_walk){.id = ask->after + 1, .one = ask->limit != 0};

@@ -251,7 +251,8 @@ bool workers_concerns(struct workers *workers, struct replica_client client, str
     const struct open_call *open =
         connection != NULL ? workers_waiting_call(connection, client) : NULL;
     if (open == NULL || open->need.global ||
-        (open->kind != OPEN_LIST && open->kind != OPEN_QUERY && open->kind != OPEN_REFUSALS))
+        (open->kind != OPEN_LIST && open->kind != OPEN_QUERY && open->kind != OPEN_REFUSALS &&
+         open->kind != OPEN_LOGIN && open->kind != OPEN_GROUPS))
         return true;
     uint64_t ref = 0;
     if (open->kind == OPEN_QUERY)

@@ -99,6 +99,8 @@ static void rouse_next_scan(struct share *share)
 void workers_close_call(struct open_call *open)
 {
     view_unpin(&open->view);
+    if (open->kind == OPEN_LOGIN)
+        ancestry_done(&open->login.walk);
     workers_move(open, OPEN_RUNS);
     if (open->loads[LOAD_SCANS])
         rouse_next_scan(open->share);

@@ -5,6 +5,8 @@
 #include "raft/base/fair.h"
 #include "raft/base/loan.h"
 #include "raft/directory/admin/query.h"
+#include "raft/directory/scim/ancestry.h"
+#include "raft/directory/scim/group_search.h"
 #include "raft/directory/scim/select.h"
 #include "raft/directory/webhooks/backlog.h"
 #include "raft/node/workers/workers.h"
@@ -28,6 +30,8 @@ enum open_kind {
     OPEN_WRITE, /* with a scope or with `shows`; the latter may go on as an OPEN_QUERY */
     OPEN_LIST,  /* of users, directories or tokens */
     OPEN_REFUSALS,
+    OPEN_LOGIN,
+    OPEN_GROUPS,
     OPEN_WEBHOOKS,
     OPEN_QUERY,
     OPEN_FOLLOW,
@@ -93,6 +97,11 @@ struct open_call {
         struct {
             uint64_t rank; /* of the next row */
         } refusals, backup;
+        struct open_login {
+            struct bytes question;
+            struct ancestry walk;
+        } login;
+        struct group_search groups;
         struct backlog_walk webhooks;
         struct open_query query;
         struct call_follow follow;
@@ -210,6 +219,11 @@ void workers_send_refusals(struct open_call *open, const struct directory_row *d
  * that goes on counts as a scan; beyond the limit the chunk is dropped, and the call waits or is
  * refused. */
 void workers_send_chunk(struct open_call *open, struct call_users chunk, bool scans);
+
+/* --- workers_login.c */
+
+void workers_send_login(struct open_call *open);
+void workers_send_groups(struct open_call *open);
 
 /* --- workers_webhooks.c */
 

@@ -67,6 +67,8 @@ def _may(role: str, home: str | None, method: str, path: str) -> bool:
         return method in ("GET", "HEAD") and (home is None or role in ("setup", "mapper"))
     if "/mappings" in path:
         return role == "mapper" and path.startswith(f"{home}/")
+    if role == "mapper" and path == f"{home}/groups":
+        return method in ("GET", "HEAD")
     if role in ("setup", "mapper"):
         return {"/tokens": method in ("GET", "HEAD", "POST"),
                 "/tokens/9999": method in ("GET", "HEAD", "DELETE")}.get(

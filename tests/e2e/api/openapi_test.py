@@ -316,7 +316,7 @@ def bound_elsewhere(operation: Operation, answer: Answer) -> int:
         return 404 if "/mappings" in operation.path else 403
     if operation.role == "admin" or "/-/" in operation.path or operation.path == "/directories":
         return 403
-    return 404 if re.search("/users|/changes|/events|/refusals", operation.path) else answer.status
+    return 404 if re.search("/users|/access|/groups|/changes|/events|/refusals", operation.path) else answer.status
 
 
 def ask_with_a_bound_token(document: Document, seen: set[tuple[str, str]]) -> None:
@@ -344,6 +344,18 @@ def ask_as_a_customer(document: Document, seen: set[tuple[str, str]]) -> None:
     send(NODE, "POST", "/scim/v2/Groups", bearer | JSON, '{"displayName":"Staff"}')
     document.call(NODE, "createRole", {}, {"name": "r"})
     ask_rows(document, MAPPINGS, seen)
+    for name in "ab":
+        made = send(NODE, "POST", "/scim/v2/Users", bearer | JSON,
+                    '{"userName":"%s","externalId":"x"}' % name)
+        members = '{"value":"%s"},{"value":"g1"}' % made.headers["Location"].split("/")[-1]
+        send(NODE, "POST", "/scim/v2/Groups", bearer | JSON,
+             '{"displayName":"%s","members":[%s]}' % (name, members))
+    ask_rows(document, [
+        (method + name + suffix, there + path, {}, None, *rest) for method in ("get", "head")
+        for there, suffix in (("", ""), ("/directories/default", "InDirectory"))
+        for name, path, *rest in (("Access", "/access?userName=a", 200),
+                                  ("Access", "/access?externalId=x", 409),
+                                  ("Groups", "/groups?limit=1", 200, "Link"))], seen)
     lookup = "/directories/default/scim/v2/Users?filter="
     ask_rows(document, [
         ("findScimUsers", lookup + text, bearer, None, status)

@@ -1,0 +1,144 @@
+/* The answer is gathered in x->page, so that a client never gets half of it. */
+#include "app/api/login.h"
+
+#include "app/api/feeds/event_json.h"
+#include "app/api/reading.h"
+#include "raft/directory/language/document.h"
+#include "raft/directory/language/login.h"
+#include "raft/directory/language/role.h"
+
+#include <stdlib.h>
+
+/* A body of this size is written together with its head. */
+#define SMALL_BYTES_MAX 4096u
+
+static void add_user(struct writer *out, struct reader *in)
+{
+    struct event user = get_event(in);
+    in->bad |= !document_valid(user.subject.document);
+    if (in->bad)
+        return;
+    json_begin(out, NULL, '{');
+    event_json_add_user(out, &user);
+    json_add_bool(out, "allowed", user.inactive == 0);
+    if (user.had_roles != 0)
+        role_list_json(out, "roles", user.roles);
+    else
+        json_add_null(out, "roles");
+    json_begin(out, "groups", '[');
+}
+
+/* Returns false if the item says that the list was cut. */
+static bool add_group(struct writer *out, struct login_group group)
+{
+    if (group.ref == 0)
+        return false;
+    json_begin(out, NULL, '{');
+    event_json_add_ref(out, "id", group.ref);
+    json_add_raw(out, "displayName", group.name);
+    json_add_bool(out, "direct", ref_type(group.member) == ITEM_USER);
+    role_list_json(out, "roles", group.roles);
+    if (ref_type(group.member) == ITEM_GROUP)
+        event_json_add_ref(out, "through", group.member);
+    json_end(out, '}');
+    return true;
+}
+
+/* Appends a chunk as JSON. Returns NULL, or why that has failed. */
+static const char *gather(struct page *page, const struct call_users *chunk)
+{
+    size_t size = page->left.len + JSON_STRING_BYTES_MAX(chunk->users.len) + 256;
+    uint8_t *text = realloc(page->owned, size);
+    if (text == NULL)
+        return "the worker has no memory";
+    struct writer out = writer_of(text, size);
+    struct reader in = reader_of(chunk->users);
+    bool is_whole = true;
+    out.at += page->left.len;
+    if (page->left.len == 0)
+        add_user(&out, &in);
+    while (!in.bad && reader_left(&in) > 0)
+        is_whole = add_group(&out, get_login_group(&in));
+    if (chunk->last != 0)
+        put_text(&out, is_whole ? "]}" : "],\"more_groups\":true}");
+    *page = (struct page){.owned = text, .left = writer_bytes(&out)};
+    return in.bad || out.bad ? "the node's answer could not be read" : NULL;
+}
+
+static void answer(struct exchange *x, uint64_t index)
+{
+    struct response response = reading_response(x, index, 0);
+    struct page page = x->page;
+    response.etagged = false;
+    if (page.left.len <= SMALL_BYTES_MAX) {
+        response.body = page.left;
+        respond(x, &response);
+    } else {
+        x->page.owned = NULL;
+        page_respond(x, &response, page.left, page.owned);
+    }
+}
+
+static void take(struct exchange *x, const struct call_users *chunk)
+{
+    const char *fault = chunk->total == 1 ? gather(&x->page, chunk) : NULL;
+    if (chunk->total == 0)
+        respond_not_found(x, chunk->index, "no user of this directory has this value");
+    else if (chunk->total > 1)
+        respond_problem(x, PROBLEM_CONFLICT,
+                        "several users have this value; ask by `userName` or `id`");
+    else if (fault != NULL)
+        respond_refused(x, fault);
+    else if (chunk->last == 0)
+        node_client_more(x->service->node, &x->call);
+    else
+        answer(x, chunk->index);
+}
+
+/* Writes the question to x->long_command. Returns NULL, or what is wrong with the query. */
+static const char *read_question(struct exchange *x)
+{
+    static const char *const names[] = {[LOGIN_USER_NAME] = "userName",
+                                        [LOGIN_ID] = "id",
+                                        [LOGIN_EXTERNAL_ID] = "externalId",
+                                        [LOGIN_EMAIL] = "email"};
+    _Static_assert(ARRAY_LEN(names) == LOGIN_KEYS, "every key has a name");
+    unsigned key = 0, given = 0;
+    for (unsigned i = 0; i < LOGIN_KEYS; i++) {
+        if (request_has_parameter(&x->request, names[i])) {
+            key = i;
+            given++;
+        }
+    }
+    if (given != 1)
+        return "exactly one of `userName`, `id`, `externalId` and `email` must be given";
+    struct writer out = writer_of(x->long_command, x->request.query.len);
+    put_u8(&out, (uint8_t)key);
+    if (request_parameter(&x->request, names[key], &out) < 0 ||
+        !login_question_valid(writer_bytes(&out)))
+        return "`userName`, `id`, `externalId` or `email` must be 1 to 4096 bytes of UTF-8, "
+               "percent-encoded, and given once";
+    if (key == LOGIN_EMAIL)
+        listing_restore_pluses(x->request.query, x->long_command, writer_len(&out));
+    x->call.ask.list.by = CALL_BY_LOGIN;
+    x->call.ask.list.text = writer_bytes(&out);
+    return NULL;
+}
+
+static void free_text(struct exchange *x)
+{
+    free(x->page.owned);
+}
+
+void login_get(struct exchange *x)
+{
+    static const struct body_sender gatherer = {.done = free_text};
+    const char *fault = reading_begin(x);
+    x->sender = &gatherer;
+    x->page = (struct page){0};
+    x->long_command = malloc(x->request.query.len + 1);
+    if (x->long_command == NULL)
+        respond_refused(x, "the worker has no memory");
+    else
+        reading_ask(x, fault != NULL ? fault : read_question(x), take, respond_refusal);
+}

@@ -1,0 +1,171 @@
+#include "raft/directory/scim/ancestry.h"
+
+#include "raft/directory/history/events.h"
+#include "raft/directory/language/document.h"
+#include "raft/directory/language/guest.h"
+#include "raft/directory/language/key.h"
+#include "raft/directory/language/role.h"
+#include "raft/directory/roles/roles.h"
+#include "raft/directory/scim/select.h"
+#include "raft/directory/store/links.h"
+#include "raft/directory/store/values.h"
+
+#include <stdlib.h>
+
+#define QUEUE_STEP 64u
+
+/* --- the user --------------------------------------------------------------------------------- */
+
+/* Gives a user with its document, which a plain user has until the next call. */
+static bool get_user(const struct state_view *view, uint64_t directory, uint64_t id,
+                     struct row *ret_row)
+{
+    static uint8_t plain[PERSON_PLAIN_BYTES_MAX];
+    struct writer scratch = writer_of(plain, sizeof(plain));
+    struct row row = row_of_ref(directory, ref_of(ITEM_USER, id));
+    if (!view_get(view, &row))
+        return false;
+    row.user.document = values_document(view, &row.user, &scratch);
+    *ret_row = row;
+    return true;
+}
+
+/* The name "user-N" is reserved for user N, who may have another. */
+static bool get_named(const struct state_view *view, uint64_t directory, struct bytes name,
+                      struct row *ret_row)
+{
+    bool is_reserved;
+    uint64_t id = values_owner(view, directory, ITEM_USER, name, &is_reserved);
+    return get_user(view, directory, id, ret_row) &&
+           (!is_reserved || person_reserved_for(value_of_row(ret_row, VALUE_USER_NAME)) == id);
+}
+
+static bool has_email(const struct user_row *user, struct bytes folded)
+{
+    uint8_t filter[FOLD_GROWTH * LOGIN_VALUE_BYTES_MAX + 64];
+    struct writer out = writer_of(filter, sizeof(filter));
+    put_filter_node(&out, (struct filter_node){FILTER_EQ, FILTER_CASELESS, FILTER_DOCUMENT,
+                                               .name = bytes_of_text("emails"),
+                                               .sub = bytes_of_text("value"), .operand = folded});
+    return filter_matches(writer_bytes(&out),
+                          &(struct filter_subject){.resource.document = user->document});
+}
+
+/* Finds users by a value that need not be unique. As in events, the userName stands in for an email
+ * that is missing. */
+static unsigned find_shared(const struct state_view *view, uint64_t directory, enum value_kind kind,
+                            struct bytes value, struct row *ret_row)
+{
+    static uint8_t folded[VALUE_FOLDED_BYTES_MAX];
+    struct row row;
+    uint64_t found = 0;
+    if (kind == VALUE_EMAIL && user_email_valid(value) && !guest_is_name(value) &&
+        get_named(view, directory, value, &row) && row.user.email.len == 0)
+        found = row.user.id;
+    value = kind == VALUE_EMAIL ? value_fold(folded, value) : value;
+    for (uint64_t id = 0; (id = values_next(view, directory, kind, value, id)) != VALUES_NONE;) {
+        if (id == found || !get_user(view, directory, id, &row) ||
+            !(kind == VALUE_EMAIL ? has_email(&row.user, value) : value_is(&row, kind, value)))
+            continue;
+        if (found != 0)
+            return 2;
+        found = id;
+    }
+    return get_user(view, directory, found, ret_row);
+}
+
+static unsigned find(const struct state_view *view, uint64_t directory, struct bytes question,
+                     struct row *ret_row)
+{
+    struct bytes value = bytes_from(question, 1);
+    switch ((enum login_key)question.at[0]) {
+    case LOGIN_USER_NAME:
+        return get_named(view, directory, value, ret_row);
+    case LOGIN_ID:
+        return ref_type(ref_read(value)) == ITEM_USER &&
+               get_user(view, directory, ref_id(ref_read(value)), ret_row);
+    case LOGIN_EXTERNAL_ID:
+        return find_shared(view, directory, VALUE_USER_EXTERNAL_ID, value, ret_row);
+    case LOGIN_EMAIL:
+        return find_shared(view, directory, VALUE_EMAIL, value, ret_row);
+    case LOGIN_KEYS:
+        break;
+    }
+    UNREACHABLE();
+}
+
+/* --- the walk --------------------------------------------------------------------------------- */
+
+static void enqueue(struct ancestry *walk, uint64_t ref)
+{
+    if (walk->count % QUEUE_STEP == 0) {
+        uint64_t *longer = realloc(walk->queue, (walk->count + QUEUE_STEP) * sizeof(ref));
+        assert(longer != NULL && "out of memory");
+        walk->queue = longer;
+    }
+    walk->queue[walk->count++] = ref;
+}
+
+unsigned ancestry_begin(const struct state_view *view, struct ancestry *walk, uint64_t directory,
+                        struct bytes question, struct writer *out)
+{
+    uint8_t names[ROLE_LIST_BYTES_MAX];
+    struct writer roles = writer_of(names, sizeof(names));
+    struct row row;
+    unsigned matches = find(view, directory, question, &row);
+    if (matches != 1)
+        return matches;
+    struct event user = {.type = EVENT_USER_ROLES_CHANGED,
+                         .subject = {ref_of(ITEM_USER, row.user.id), .document = row.user.document},
+                         .had_roles = roles_of_user(view, &row.user, &roles)};
+    user.roles = writer_bytes(&roles);
+    events_describe_user(view, &user);
+    put_event(out, user);
+    *walk = (struct ancestry){.directory = directory, .seen.unhashed = true};
+    enqueue(walk, user.subject.ref);
+    return 1;
+}
+
+static bool cut(struct writer *out)
+{
+    put_login_group(out, (struct login_group){0});
+    return true;
+}
+
+bool ancestry_next(const struct state_view *view, struct ancestry *walk, struct writer *out)
+{
+    for (uint64_t until = work_meter + SELECT_WORK; walk->at < walk->count;) {
+        if (work_meter >= until || writer_room(out) < SELECT_ITEM_BYTES_MAX + ROLE_LIST_BYTES_MAX)
+            return false;
+        uint64_t id = links_parents_next(view, walk->directory, walk->queue[walk->at], walk->after);
+        walk->after = id;
+        if (id == 0) {
+            walk->at++;
+            continue;
+        }
+        if (walk->links++ == LOGIN_LINKS_MAX)
+            return cut(out);
+        struct row row = row_of_ref(walk->directory, ref_of(ITEM_GROUP, id));
+        uint8_t buffer[16];
+        struct writer key = writer_of(buffer, sizeof(buffer));
+        put_u8(&key, 0); /* No index begins so, and the map keeps its fingers for them. */
+        key_put_number(&key, id);
+        if (!view_get(view, &row) || !map_put(&walk->seen, writer_bytes(&key), (struct bytes){0}))
+            continue;
+        struct login_group group = {ref_of(ITEM_GROUP, id), walk->queue[walk->at],
+                                    document_member(row.group.document, "displayName"),
+                                    roles_of_mapping(view, walk->directory, id)};
+        walk->bytes += group.name.len + group.roles.len;
+        if (walk->seen.count > LOGIN_GROUPS_MAX || walk->bytes > LOGIN_BYTES_MAX)
+            return cut(out);
+        put_login_group(out, group);
+        enqueue(walk, group.ref);
+    }
+    return true;
+}
+
+void ancestry_done(struct ancestry *walk)
+{
+    free(walk->queue);
+    map_drop(&walk->seen);
+}

@@ -1,0 +1,18 @@
+/* Finding groups by a part of their names, for those who map them to roles. */
+#ifndef ROLLCALL_DIRECTORY_SCIM_GROUP_SEARCH_H
+#define ROLLCALL_DIRECTORY_SCIM_GROUP_SEARCH_H
+
+#include "raft/directory/language/login.h"
+#include "raft/directory/store/view.h"
+
+struct group_search {
+    struct bytes text; /* of at most GROUP_SEARCH_BYTES_MAX; empty for all groups */
+    uint64_t after;    /* the id of the last group that was examined */
+    uint32_t limit;    /* It counts down. 0 means that there is none. */
+};
+
+/* Packs the summaries of the next matches within SELECT_WORK, and returns true if none is left. */
+bool group_search_next(const struct state_view *view, uint64_t directory,
+                       struct group_search *search, struct writer *out);
+
+#endif

@@ -1,0 +1,93 @@
+/* The bounds of a lookup at login, and of a search for groups. */
+#include "raft/directory/scim/ancestry.h"
+
+#include "raft/directory/scim/group_search.h"
+#include "raft/directory/scim/select.h"
+#include "tests/directory/scim/members_support.h"
+
+TestSuite(ancestry, .timeout = 120);
+
+static uint8_t chunk[64 << 10];
+
+/* Group 1 contains user 1, and each later one the `width` groups before it. */
+static void add_group(struct script *script, uint64_t id, uint64_t width)
+{
+    struct writer out = writer_of(chunk, sizeof(chunk));
+    uint64_t previous = 0;
+    put_u8(&out, MEMBERS_AMEND);
+    if (id == 1)
+        member_change_put(&out, &previous, (struct member_change){USER(1), false});
+    for (uint64_t below = id > width ? id - width : 1; below < id; below++)
+        member_change_put(&out, &previous, (struct member_change){GROUP(below), false});
+    must(run(script, group_command(SCIM_CREATE, id, writer_bytes(&out))).kind == USERS_SCIM_DONE);
+}
+
+static struct script with_groups(uint64_t groups, uint64_t width)
+{
+    struct script script = script_begin(64, ADMIN_FORMAT);
+    must(is_created(add_user(&script, "n", ""), 1));
+    for (uint64_t id = 1; id <= groups; id++)
+        add_group(&script, id, width);
+    return script;
+}
+
+/* Returns true if the list is cut. It must have the first `groups` groups, in short steps. */
+static bool is_cut_after(const struct script *script, uint64_t groups)
+{
+    const struct state_view *view = script->view;
+    struct ancestry walk = {0};
+    struct writer out = writer_of(chunk, sizeof(chunk));
+    uint64_t count = 0;
+    bool is_cut = false;
+    must(ancestry_begin(view, &walk, 0, bytes_of((uint8_t[]){LOGIN_ID, '1'}, 2), &out) == 1);
+    for (bool last = false; !last;) {
+        uint64_t before = work_meter;
+        out = writer_of(chunk, sizeof(chunk));
+        last = ancestry_next(view, &walk, &out);
+        must(!out.bad && work_meter - before < 2 * SELECT_WORK);
+        for (struct reader in = reader_of(writer_bytes(&out)); reader_left(&in) > 0;) {
+            uint64_t ref = get_login_group(&in).ref;
+            is_cut = ref == 0;
+            count += !is_cut;
+            must(is_cut || ref == GROUP(count));
+        }
+    }
+    cr_assert(eq(u64, count, groups));
+    ancestry_done(&walk);
+    return is_cut;
+}
+
+Test(ancestry, a_chain_is_cut_only_beyond_the_limit)
+{
+    struct script script = with_groups(LOGIN_GROUPS_MAX, 1);
+    must(!is_cut_after(&script, LOGIN_GROUPS_MAX));
+    add_group(&script, LOGIN_GROUPS_MAX + 1, 1);
+    must(is_cut_after(&script, LOGIN_GROUPS_MAX));
+    script_end(&script);
+}
+
+Test(ancestry, a_dense_graph_is_cut_by_its_links)
+{
+    struct script script = with_groups(447, 447); /* 99,682 links */
+    must(!is_cut_after(&script, 447));
+    add_group(&script, 448, 447);
+    must(is_cut_after(&script, 448));
+    script_end(&script);
+}
+
+Test(ancestry, a_search_of_many_groups_takes_short_steps)
+{
+    struct script script = with_groups(9000, 0);
+    struct group_search search = {.text = T("999")};
+    struct writer out = writer_of(chunk, sizeof(chunk));
+    for (bool last = false; !last;) {
+        uint64_t before = work_meter;
+        last = group_search_next(script.view, 0, &search, &out);
+        must(work_meter - before < 2 * SELECT_WORK);
+    }
+    struct reader in = reader_of(writer_bytes(&out));
+    for (uint64_t id = 999; id < 9000; id += 1000)
+        must(get_group_summary(&in).ref == GROUP(id));
+    must(reader_done(&in));
+    script_end(&script);
+}
