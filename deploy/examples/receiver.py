@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""WEBHOOK_SECRET=whsec_… receiver.py DATABASE PORT: keeps users, groups and members in SQLite.
+"""WEBHOOK_SECRET=whsec_… receiver.py DATABASE PORT: keeps users, roles and groups in SQLite.
 
 With "sync":true at its endpoint, it ends equal to Rollcall by the three rules of docs/webhooks.md.
 Without that, the table `gaps` has the sequence numbers that it has missed.
@@ -22,6 +22,7 @@ CREATE TABLE IF NOT EXISTS sources (directory PRIMARY KEY, port);
 CREATE TABLE IF NOT EXISTS gaps (directory, first, last);
 CREATE TABLE IF NOT EXISTS stamps (directory, id, sequence, PRIMARY KEY (directory, id));
 CREATE TABLE IF NOT EXISTS users (directory, id, email, active, PRIMARY KEY (directory, id));
+CREATE TABLE IF NOT EXISTS roles (directory, id, user_id, names, PRIMARY KEY (directory, id));
 CREATE TABLE IF NOT EXISTS groups (directory, id, name, PRIMARY KEY (directory, id));
 CREATE TABLE IF NOT EXISTS members (directory, id, group_id, member_id,
                                     PRIMARY KEY (directory, id));""")
@@ -42,6 +43,12 @@ def user_row(user: Object) -> Row:
     return "users", user["id"], user.get("email"), user.get("active")  # An erased user has neither.
 
 
+def roles_row(data: Object) -> Row:
+    """The names are separated by spaces. They are NULL until the customer has chosen any role."""
+    user, names = data["user"]["id"], data.get("roles")
+    return "roles", f"{user}/roles", user, None if names is None else " ".join(names)
+
+
 def group_row(group: Object) -> Row:
     return "groups", group["id"], group["displayName"]
 
@@ -53,10 +60,13 @@ def member_row(group: str, member: str) -> Row:
 def rows_in(kind: str, data: Object) -> list[Row]:
     if kind == "sync.page":
         return ([user_row(item["user"]) for item in data["users"]]
+                + [roles_row(item) for item in data["users"]]
                 + [group_row(item["group"]) for item in data["groups"]]
                 + [member_row(item["group"], item["member"]) for item in data["members"]])
     if kind in ("group.member_added", "group.member_removed"):
         return [member_row(data["group"]["id"], (data.get("user") or data["member"])["id"])]
+    if kind in ("user.roles_changed", "user.deleted"):
+        return [user_row(data["user"]), roles_row(data)]
     if kind.startswith("group."):
         return [group_row(data["group"])]
     return [user_row(data["user"])] if kind.startswith("user.") else []
@@ -65,7 +75,7 @@ def rows_in(kind: str, data: Object) -> list[Row]:
 def sweep(directory: str, below: int) -> None:
     """Deletes the rows with a lower stamp, or none. An application also ends their sessions."""
     db.execute("DELETE FROM stamps WHERE directory = ? AND sequence < ?", (directory, below))
-    for table in ("users", "groups", "members"):
+    for table in ("users", "roles", "groups", "members"):
         db.execute(f"DELETE FROM {table} WHERE directory = ? AND id NOT IN "
                    "(SELECT id FROM stamps WHERE directory = ?)", (directory, directory))
 

@@ -56,6 +56,9 @@ def _ends_equal(d, endpoint):
     users, groups = (d.read(path)["Resources"] for path in ("/Users", "/Groups"))
     same(_rows(d, "id, active FROM users"),
          sorted((user["id"], int(user.get("active", True))) for user in users))
+    roles = {u["id"]: request("GET", f"{d.root}/access?id={u['id']}")["roles"] for u in users}
+    same(_rows(d, "user_id, names FROM roles WHERE names <> ''"),
+         sorted((user, " ".join(names)) for user, names in roles.items() if names))
     same(_rows(d, "id, name FROM groups"), sorted((g["id"], g["displayName"]) for g in groups))
     same(_rows(d, "group_id, member_id FROM members"),
          sorted((g["id"], member["value"]) for g in groups for member in g["members"]))
@@ -158,6 +161,10 @@ def the_example_ends_equal(d):
         outer = d.group(inner, cy, name="all")
         _settle(endpoint)
         same(_rows(d, "first, last FROM gaps"), [[1, 6]])
+        request("POST", "/roles", {"name": "example"}, 201)
+        request("PUT", f"{d.root}/mappings/{outer}", {"roles": ["example"]})
+        _settle(endpoint)
+        same(_rows(d, "user_id, names FROM roles"), [[user, "example"] for user in (ann, bob, cy)])
         endpoint.patch(sync=True)
         _ends_equal(d, endpoint)
         ctl = [os.environ["ROLLCALL_BIN"] + "/rollcallctl", f"--socket={STACK}/node-1/raft.sock"]
