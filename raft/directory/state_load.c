@@ -109,6 +109,30 @@ static bool add_of_group(struct state *state, uint64_t directory, uint64_t group
     return valid_id(group) && version > 0 && took_entries(state, version);
 }
 
+static bool add_group(struct state *state, const struct group_row *row)
+{
+    return document_valid(row->document) &&
+           add_of_group(state, row->directory, row->id, row->version, row->document.len);
+}
+
+static bool add_member(struct state *state, const struct member_row *row)
+{
+    return valid_id(ref_id(row->member)) &&
+           add_of_group(state, row->directory, row->group, row->version, MEMBERSHIP_BYTES);
+}
+
+static bool add_departure(struct state *state, const struct departure_row *row)
+{
+    return valid_id(ref_id(row->member)) &&
+           add_of_group(state, row->directory, row->group, row->version, 0);
+}
+
+static bool add_text(struct state *state, const struct text_row *row)
+{
+    return user_texts_fit(&(struct user_texts){row->name, row->email}) &&
+           took_entries(state, row->version);
+}
+
 static bool add_tombstone(struct state *state, const struct tombstone_row *tombstone)
 {
     if (tombstone->external_id.len > RESOURCE_DOCUMENT_BYTES_MAX)
@@ -300,22 +324,15 @@ static bool add(struct state *state, const struct row *row)
     case TABLE_ANSWERS:
         return add_answer(state, &row->answer);
     case TABLE_GROUPS:
-        return document_valid(row->group.document) &&
-               add_of_group(state, row->group.directory, row->group.id, row->group.version,
-                            row->group.document.len);
+        return add_group(state, &row->group);
     case TABLE_MEMBERS:
-        return valid_id(ref_id(row->member.member)) &&
-               add_of_group(state, row->member.directory, row->member.group, row->member.version,
-                            MEMBERSHIP_BYTES);
+        return add_member(state, &row->member);
     case TABLE_DEPARTURES:
-        return valid_id(ref_id(row->departure.member)) &&
-               add_of_group(state, row->departure.directory, row->departure.group,
-                            row->departure.version, 0);
+        return add_departure(state, &row->departure);
     case TABLE_DEAD_GROUPS:
         return add_of_group(state, row->dead_group.directory, row->dead_group.id, 1, 0);
     case TABLE_TEXTS:
-        return user_texts_fit(&(struct user_texts){row->text.name, row->text.email}) &&
-               took_entries(state, row->text.version);
+        return add_text(state, &row->text);
     case TABLE_EVENTS:
         return add_event(state, &row->event);
     case TABLE_GRANTS:
