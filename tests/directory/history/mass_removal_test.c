@@ -97,6 +97,7 @@ Test(mass_removal, is_not_flapping_a_first_sync_or_a_slow_decline)
         (void)add_user(&s, "Leaver", "");
         set_active(id, id, "false");
     }
+    s.time_ms += 8 * MINUTE_MS;
     for (uint64_t id = 1; id <= 30; id++, s.time_ms += 8 * MINUTE_MS)
         set_active(id, id, "false");
     must(marked() == 0);
