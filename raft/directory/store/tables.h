@@ -258,7 +258,8 @@
     V(number, type) SYNC_SCAN_COLUMNS(V, number)
 
 /* What a directory has for people. The times are of its last SCIM request and of its last refusal,
- * and `erased` is the entry of its last erasure. history/mass_removal.c keeps `peaks` and `mass_*`. */
+ * and `erased` is the entry of its last erasure. history/mass_removal.c keeps `peaks` and
+ * `mass_*`. */
 #define TABLE_PROFILES_FIELDS(K, V) \
     K(number, directory) V(text, display_name) V(text, customer_id) V(number, request_ms) \
     V(number, refusal_ms) V(number, erased) V(hex, peaks) V(number, mass_since_ms) \
