@@ -75,7 +75,8 @@ static bool belongs(struct excerpt *excerpt, struct row *row)
                         &(struct row){.table = TABLE_TOKENS, .token = {.id = row->secret.token}});
     return (row->table == TABLE_USERS || row->table == TABLE_GROUPS ||
             row->table == TABLE_MEMBERS || row->table == TABLE_DEAD_GROUPS ||
-            row->table == TABLE_PROFILES || row->table == TABLE_MAPPINGS) &&
+            row->table == TABLE_PROFILES || row->table == TABLE_MAPPINGS ||
+            row->table == TABLE_GRANTS) &&
            row_directory(row) == excerpt->number;
 }
 

@@ -6,6 +6,7 @@ import subprocess
 
 from scim import Directory, request, run, same
 
+CTL = os.environ["ROLLCALL_BIN"] + "/rollcallctl"
 STACK = os.environ["D"]
 
 
@@ -31,10 +32,16 @@ def _pages(path):
 
 
 def _ctl(code, *words):
-    done = subprocess.run([os.environ["ROLLCALL_BIN"] + "/rollcallctl", *words, "--socket",
-                           STACK + "/node-1/raft.sock"], capture_output=True, text=True)
+    done = subprocess.run([CTL, *words, "--socket", STACK + "/node-1/raft.sock"],
+                          capture_output=True, text=True)
     assert done.returncode == code, done
     return done
+
+
+def _save(name, file):
+    """Returns the number of rows in the backup."""
+    _ctl(0, "backup", file, "--directory", name)
+    return int(re.search(rb" rows=(\d+)", subprocess.check_output([CTL, "check", file]))[1])
 
 
 def the_largest_catalogue_and_mappings_are_listed(d):
@@ -110,13 +117,16 @@ def a_frozen_directory_keeps_its_roles(d):
 def a_load_names_the_missing_roles_and_then_brings_the_mappings(d):
     _create("kept", "x", "y", "unused")
     name, file = d.root.split("/")[-1], STACK + "/one.backup"
-    for title in "ab":
-        _map(200, d, d.group(d.group(d.user(title), name=title * 2), name=title), ["kept", "y"])
+    groups = [d.group(d.group(d.user(title), name=title * 2), name=title) for title in "ab"]
+    same(_ask(200, "GET", d.root)["default_role"], None)
     _ask(200, "PATCH", d.root, {"default_role": "x"})
     link = _ask(201, "POST", "/tokens",
                 {"name": "it", "role": "setup", "directory": name, "may_map": True})["token"]
+    rows = _save(name, file + ".unmapped")
+    for group in groups:
+        _map(200, d, group, ["kept", "y"])
     before = _pages(d.root + "/mappings")
-    _ctl(0, "backup", file, "--directory", name)
+    same(_save(name, file), rows + 2 + 6)  # A restore needs the mappings and the grants.
     _ctl(0, "directory", "remove", name)
     for role in "x", "y", "unused":
         _ask(204, "DELETE", "/roles/" + role)
