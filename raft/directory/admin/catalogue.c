@@ -88,6 +88,8 @@ struct admin_object mappings_describe(const struct state_view *view, const struc
         object.mapping.group_name =
             shown_name(document_member(group.group.document, "displayName"));
     object.mapping.members = links_count_members(view, mapping->directory, mapping->group);
+    object.mapping.groups = links_count_subgroups(view, mapping->directory, mapping->group);
+    object.mapping.users = object.mapping.members - object.mapping.groups;
     return object;
 }
 

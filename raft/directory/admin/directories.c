@@ -58,7 +58,8 @@ struct admin_object directory_describe(const struct state_view *view, const stru
     object.directory.history_days = directory_history_days(&row->directory);
     object.directory.history_bytes = view_retained_bytes(view, number, TABLE_EVENTS);
     if (view->counters.format >= ADMIN_FORMAT)
-        object.sets |= ADMIN_BIT(ADMIN_DIRECTORY_mass_removal);
+        object.sets |=
+            ADMIN_BIT(ADMIN_DIRECTORY_mass_removal) | ADMIN_BIT(ADMIN_DIRECTORY_default_role);
     return object;
 }
 

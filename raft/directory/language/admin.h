@@ -132,7 +132,7 @@ struct admin_field {
     F(X, 18, number, given_group,   NULL,            AS_PLAIN, ON_LOAD, USER_ID_MAX) \
     F(X, 19, number, given_event,   NULL,            AS_PLAIN, ON_LOAD, USER_ID_MAX)
 #define ADMIN_DIRECTORY_STORED(F, X) \
-    F(X, 32, text,   default_role,  "default_role",  AS_PLAIN, IS_SETTING | OR_NULL, \
+    F(X, 32, text,   default_role,  "default_role",  AS_PLAIN, IS_SETTING | OR_NULL | IF_KNOWN, \
         ROLE_NAME_BYTES_MAX, "the name of a role, or null", role_name_valid) \
     F(X, 48, number, has_roles,     NULL,            AS_FLAG,  ON_LOAD, ADMIN_BOOLEAN)
 
@@ -207,6 +207,8 @@ struct admin_field {
     F(X, 0, number, group,      "group",       AS_GROUP, IS_KEY | IS_REQUIRED, USER_ID_MAX) \
     F(X, 2, text,   group_name, "displayName", AS_ESCAPED, 0, MAPPING_NAME_BYTES_MAX) \
     F(X, 3, number, members,    "members") \
+    F(X, 5, number, users,      "users") \
+    F(X, 6, number, groups,     "groups") \
     F(X, 1, text,   roles,      "roles",       AS_ROLES, ON_PUT | IS_REQUIRED, \
         ROLE_LIST_BYTES_MAX, "an array of at most 64 names from /roles, such as [\"admin\"]", \
         role_list_valid) \

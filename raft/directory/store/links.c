@@ -71,6 +71,15 @@ uint64_t links_subgroups_next(const struct state_view *view, uint64_t directory,
     return view_index_next(view, key, after);
 }
 
+uint64_t links_count_subgroups(const struct state_view *view, uint64_t directory, uint64_t id)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer key = view_index_key(buffer, INDEX_SUBGROUPS, directory);
+    key_put_number(&key, id);
+    struct map_range range = map_prefix(&view->indexes, writer_bytes(&key));
+    return range.end - range.first;
+}
+
 uint64_t links_groups_next(const struct state_view *view, uint64_t directory, uint64_t member,
                            uint64_t after)
 {

@@ -10,6 +10,7 @@
 
 bool links_exists(const struct state_view *view, uint64_t directory, uint64_t ref);
 bool links_group_exists(const struct state_view *view, uint64_t directory, uint64_t id);
+uint64_t links_count_subgroups(const struct state_view *view, uint64_t directory, uint64_t id);
 uint64_t links_count_groups(const struct state_view *view, uint64_t directory);
 
 /* Return the next member of a group, and the next group of a member, above `after`; 0 at the end.
