@@ -136,6 +136,8 @@ struct users_answer webhooks_prepare(struct applying *entry, struct admin_change
     if (answer.kind != USERS_OBJECT)
         return answer;
     view->counters.webhooks_changed = endpoint->version = view->index;
+    assert(change->before != NULL ||
+           (change->verb != ADMIN_CHANGE && change->verb != ADMIN_ROTATE));
     if (endpoint->sync != 0 && (change->before == NULL || change->before->webhook.sync == 0))
         endpoint->sync_due = view->index;
     if (change->verb == ADMIN_CREATE || admin_has(wanted, ADMIN_WEBHOOK_paused)) {
