@@ -29,10 +29,11 @@ struct table_column {
         return columns;                                                                           \
     }
 #define NAME_OF(TABLE, tag, arm, number, hash, ...)      [TABLE] = (hash),
-#define RETENTION_OF(TABLE, tag, arm, number, hash, retention, erasure) [TABLE] = {retention},
+#define RETENTION_OF(TABLE, tag, arm, number, hash, retention, erasure) \
+    [TABLE] = RETENTION_##retention,
 #define ERASURE_OF(TABLE, tag, arm, number, hash, retention, erasure)   [TABLE] = ERASURE_##erasure,
-#define LASTS(ms, rows) (ms), (rows)
-#define STAYS           0, 0
+#define RETENTION_LASTS(ms, rows) {(ms), (rows)}
+#define RETENTION_STAYS           {0, 0}
 /* clang-format on */
 
 static const struct table_column *columns_of(enum table table)
