@@ -51,6 +51,16 @@ export function say(element, text) {
     element.textContent = text;
 }
 
+/**
+ * Rebuilds an element only if its data changed, so that focus and selection survive.
+ * @param {HTMLElement} element @param {unknown} data @param {() => Child[]} build
+ */
+export function update(element, data, build) {
+  const key = JSON.stringify(data);
+  if (element.dataset.key !== key)
+    fill(element, ...build()).dataset.key = key;
+}
+
 let toastTimer = 0;
 /** Reports a finished action. @param {...Child} children */
 export function toast(...children) {

@@ -3,7 +3,7 @@
 import {allowed, ask, askAll, hold, mayRetry, serverNow, sleep, useToken} from './api.js';
 import {hasExpired, inPlainWords, isOpen, renewedExpiry, stateOf} from './connection.js';
 import {openDialog} from './dialog.js';
-import {$, badge, button, count, fill, make, say, toast, when} from './page.js';
+import {$, badge, button, count, fill, make, say, toast, update, when} from './page.js';
 import {PROVIDERS, stepsOf} from './providers.js';
 
 /**
@@ -28,13 +28,6 @@ let creation;
 
 const vendor = () => brand ?? 'whoever sent you the link';
 
-/** Rebuilds an element only if its data changed, so that focus and selection survive. @param {string} id @param {unknown} data @param {() => Node[]} build */
-function update(id, data, build) {
-  const key = JSON.stringify(data);
-  if ($(id).dataset.key !== key)
-    fill($(id), ...build()).dataset.key = key;
-}
-
 // --- whether it works ---
 
 /** @param {Refusal} refusal */
@@ -55,7 +48,7 @@ function showFailures() {
   const all = [...merged.values()], shown = showsAll ? all : all.slice(0, FAILURES_SHOWN);
   $('failures').hidden = all.length === 0;
   say($('failures-title'), state.refusals.some(it => isOpen(it, state, serverNow())) ? 'Last failures' : 'Earlier failures');
-  update('failure-list', shown, () => shown.map(failureItem));
+  update($('failure-list'), shown, () => shown.map(failureItem));
   $('more').hidden = all.length <= FAILURES_SHOWN;
   say($('more'), showsAll ? 'Show fewer' : `Show all ${all.length}`);
 }
@@ -177,7 +170,7 @@ function show() {
   say($('remark'), remark);
   showFailures();
   $('tokens').hidden = tokens.length === 0;
-  update('token-list', [tokens, tokens.map(token => hasExpired(token, serverNow()))], () => tokens.toReversed().map(tokenItem));
+  update($('token-list'), [tokens, tokens.map(token => hasExpired(token, serverNow()))], () => tokens.toReversed().map(tokenItem));
   if ($('page').hidden)
     choose(PROVIDERS.find(({id}) => id === tokens.at(-1)?.name));
   $('page').hidden = false;
