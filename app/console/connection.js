@@ -1,6 +1,6 @@
 // What the facts about a directory's connection mean, in words for a customer's administrator.
 
-import {counted, when} from './page.js';
+import {count, counted, when} from './page.js';
 
 /**
  * @typedef {{id: number, name: string, role: string, directory?: string, created: string, expires?: string,
@@ -60,6 +60,13 @@ const headlineOf = refusal => isAstray(refusal) ? 'Check the URL in your provide
     : /was revoked/.test(refusal.detail) ? 'Your provider uses a revoked token'
       : refusal.status === 401 && isOAuth(refusal) ? 'Check the client ID in your provider' : 'Your provider cannot sign in';
 
+/** `active_users` is missing during an upgrade from 0.4.0. @param {any} info */
+export const usersOf = ({users, active_users}) => (active_users ?? users) === users ? counted(users, 'user')
+  : `${count(active_users)} of ${counted(users, 'user')} active`;
+
+/** @param {{since: string, users: number}} removal */
+export const removalInWords = ({since, users}) => [`${counted(users, 'user')} were deactivated or deleted since `, when(since), '.'];
+
 /**
  * Decides the state of a connection. Returns all that holds, the most urgent first, and never nothing. Without `refusals`,
  * any recent one counts.
@@ -69,7 +76,7 @@ export function stateOf(facts, now) {
   const {info, refusals} = facts, textOf = (/** @type {string | undefined} */ time) => (when(time) || null)?.textContent;
   // The provider has the token that was used last, or else the one that lasts longest.
   const tokens = facts.tokens.filter(({role}) => role === 'write').sort((a, b) => msOf(b.last_used) - msOf(a.last_used) || endOf(b) - endOf(a));
-  const valid = tokens.find(token => !hasExpired(token, now)), totals = `${counted(info.users, 'user')}, ${counted(info.groups, 'group')}`;
+  const valid = tokens.find(token => !hasExpired(token, now)), totals = `${usersOf(info)}, ${counted(info.groups, 'group')}`;
   const open = (refusals ?? []).filter(it => it.status >= 400 && isOpen(it, facts, now)), block = open.find(it => blocks(it, facts, now));
   const names = [...new Set(open.filter(isChange).flatMap(({subject}) => subject ? `“\u2068${subject}\u2069”` : []))];
   /** @type {Finding[]} */
@@ -96,6 +103,10 @@ export function stateOf(facts, now) {
       (names.length > 0 ? `Nothing has arrived since for ${names.slice(0, 3).join(', ')}${names.length > 3 ? ' and others' : ''}. ` : '') + 'The reason is below.');
   if (valid && expiresSoon(valid, now))
     add('warn', 'token expires soon', `Connected: ${totals}`, `Your token expires on ${textOf(valid.expires)}. Rotate it before then.`);
+  if (info.users > 0 && info.active_users === 0)
+    add('warn', 'nobody active', 'Connected, but nobody is active', `Now: ${totals}. Check who is assigned to the application in your provider.`);
+  if (info.mass_removal)
+    add('warn', 'mass removal', 'Connected, but many users were removed', `Now: ${totals}.`);
   add('good', '', `Connected: ${totals}`, info.users + info.groups > 0 ? `The last change was on ${textOf(info.modified)}.`
     : 'Your provider has used its token. Now assign people to the application. If its test failed, check the URL.');
   return found;

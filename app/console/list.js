@@ -2,7 +2,7 @@
 
 import {askAll, curl, explain, mayRetry} from './api.js';
 import {keepLoaded} from './feed.js';
-import {button, count, curlFooter, fill, make, say, showCurl} from './page.js';
+import {button, count, curlFooter, fill, make, say, showCurl, update} from './page.js';
 
 /**
  * @typedef {import('./api.js').Answer} Answer
@@ -63,9 +63,10 @@ function showRows(body, columns, items) {
 /**
  * @param {import('./page.js').View} view
  * @param {{name: string, search?: string, columns: Column[], find: Find, empty: Child[], notFound?: (text: string) => Child[],
- *   everyMs?: number}} options `search` is the label of the search field, if there is one. `everyMs` is that of keepLoaded.
+ *   everyMs?: number, filter?: HTMLSelectElement}} options `search` is the label of the search field, if there is one. `everyMs` is
+ *   that of keepLoaded. `filter` stands beside the search, and is `show` in the URL; `find` reads it.
  */
-export function list({query, signal}, {name, search, columns, find, empty, notFound = () => ['Nothing is found.'], everyMs}) {
+export function list({query, signal}, {name, search, columns, find, empty, notFound = () => ['Nothing is found.'], everyMs, filter}) {
   let page = Math.max(1, Math.floor(Number(query.get('page'))) || 1), pages = 1, typing = 0;
   const input = make('input', {type: 'search', 'aria-label': search, placeholder: search, maxlength: 64, value: query.get('q')});
   const rows = make('tbody'), note = make('span', {role: 'status'}, 'Loading …'), none = make('p', {class: 'empty', hidden: true});
@@ -81,14 +82,14 @@ export function list({query, signal}, {name, search, columns, find, empty, notFo
   /** @param {number} to */
   function go(to) {
     page = to;
-    keepInUrl(signal, {q: asked(), page: page > 1 ? `${page}` : ''});
+    keepInUrl(signal, {q: asked(), show: filter?.value ?? '', page: page > 1 ? `${page}` : ''});
     reload();
   }
 
   async function load() {
-    const text = asked(), wanted = page, skip = (page - 1) * PAGE;
+    const text = asked(), shown = filter?.value, wanted = page, skip = (page - 1) * PAGE;
     const {answer, items, total} = await find(text, skip, PAGE);
-    if (text !== asked() || wanted !== page)   // Another load follows.
+    if (text !== asked() || shown !== filter?.value || wanted !== page)   // Another load follows.
       return;
     fill(notice, ...answer.ok ? [] : failure(answer, reload));
     if (!answer.ok)
@@ -99,19 +100,19 @@ export function list({query, signal}, {name, search, columns, find, empty, notFo
     showRows(rows, columns, items);
     showCurl(footer, curl(answer.path));
     [table.hidden, none.hidden, pager.hidden] = [total === 0, total > 0, pages === 1];
-    if (none.dataset.text !== text)
-      fill(none, ...text ? notFound(text) : empty).dataset.text = text;
+    update(none, [text, shown], () => shown ? ['Nothing is found with this filter.'] : text ? notFound(text) : empty);
     buttons.forEach((step, i) => { step.ariaDisabled = `${page === (i < 2 ? 1 : pages)}`; });
     say(note, total === 0 ? '' : (pages > 1 ? `${count(skip + 1)} to ${count(skip + items.length)} of ` : '') +
-      `${count(total)} ${text ? 'found' : 'in all'}`);
+      `${count(total)} ${text || shown ? 'found' : 'in all'}`);
   }
 
   input.oninput = () => {
     clearTimeout(typing);
     typing = window.setTimeout(go, TYPING_MS, 1);
   };
+  filter?.addEventListener('change', () => go(1));
   const reload = keepLoaded(signal, load, everyMs);
-  const element = make('div', null, search && make('div', {role: 'search'}, input), notice, table, none,
+  const element = make('div', null, search && make('div', {role: 'search', class: 'filters'}, input, filter), notice, table, none,
     make('div', {class: 'pager'}, note, pager), footer);
   return {element, reload};
 }

@@ -1,7 +1,7 @@
 // The set-up page, on which a customer's administrator connects a provider. The URL's fragment is its token.
 
 import {allowed, ask, askAll, hold, mayRetry, serverNow, sleep, useToken} from './api.js';
-import {hasExpired, inPlainWords, isOpen, renewedExpiry, stateOf} from './connection.js';
+import {hasExpired, inPlainWords, isOpen, removalInWords, renewedExpiry, stateOf} from './connection.js';
 import {openDialog} from './dialog.js';
 import {$, badge, button, count, fill, make, say, toast, update, when} from './page.js';
 import {PROVIDERS, stepsOf} from './providers.js';
@@ -168,6 +168,9 @@ function show() {
   $('status').className = `card ${kind}`;
   say($('headline'), headline);
   say($('remark'), remark);
+  $('removal').hidden = !info.mass_removal;
+  if (info.mass_removal)
+    update($('removed'), info.mass_removal, () => removalInWords(info.mass_removal));
   showFailures();
   $('tokens').hidden = tokens.length === 0;
   update($('token-list'), [tokens, tokens.map(token => hasExpired(token, serverNow()))], () => tokens.toReversed().map(tokenItem));

@@ -1,12 +1,12 @@
 // The pages Directories, and one directory, where a provider is connected.
 
 import {ask, askAll, base, explain, serverNow} from '../api.js';
-import {stateOf} from '../connection.js';
+import {removalInWords, stateOf, usersOf} from '../connection.js';
 import {labelled, writeDialog} from '../dialog.js';
 import {keepLoaded} from '../feed.js';
-import {eventList} from '../events/history.js';
+import {eventList, REMOVALS} from '../events/history.js';
 import {failure, hasWords, list} from '../list.js';
-import {badge, button, copyable, count, counted, facts, fill, heading, href, link, make, say, size, toast, when} from '../page.js';
+import {badge, button, copyable, count, counted, facts, fill, heading, href, link, make, say, size, toast, update, when} from '../page.js';
 import {PROVIDERS, stepsOf} from '../providers.js';
 import {refusalList} from './refusals.js';
 import {hasScim, isAdmin} from '../session.js';
@@ -99,6 +99,19 @@ function toggleFrozen({name, frozen}, reload) {
   });
 }
 
+/** Returns the notice of a mass removal. @param {any} info @param {() => void} reload */
+function removalNote({name, mass_removal: removal}, reload) {
+  const dismiss = () => writeDialog({
+    title: ['Dismiss the notice?'], action: 'Dismiss the notice',
+    content: [make('p', null, 'This also ends the alert and the notice on the set-up page. It brings nobody back: the customer does that in the provider.')],
+    call: () => ({path: `/directories/${name}`, method: 'PATCH', body: {mass_removal: null}}),
+    done: reload,
+  });
+  return make('div', {class: 'marked pager'}, make('p', null, make('b', null, 'Mass removal: '), ...removalInWords(removal), ' ',
+    link(`${href(name, 'history')}?${new URLSearchParams({type: REMOVALS, from: removal.since})}`, 'See who was removed')),
+  button('Dismiss', dismiss, {class: 'small'}));
+}
+
 /** Sends only the limits that were changed. @param {any} info @param {() => void} reload */
 function editLimits(info, reload) {
   const quota = make('input', {inputmode: 'decimal', placeholder: 'none', value: info.quota_bytes && info.quota_bytes / MIB});
@@ -157,7 +170,9 @@ export function directoriesPage(view) {
       columns: [
         {title: 'Name', cell: directoryCell},
         {title: 'Users', cell: ({name, users}) => link(href(name, 'users'), count(users)), kind: 'number'},
-        {title: 'Groups', cell: ({name, groups}) => link(href(name, 'groups'), count(groups)), kind: 'number'},
+        {title: 'Active', kind: 'number',
+          cell: ({name, active_users}) => Number.isInteger(active_users) && link(`${href(name, 'users')}?show=active`, count(active_users))},
+        {title: 'Groups', cell: ({name, groups}) => link(href(name, 'groups'), count(groups)), kind: 'number wide'},
         {title: 'Size', cell: ({bytes}) => size(bytes), kind: 'number wide'},
         {title: 'History', cell: info => size(info.history_bytes), kind: 'number wide'},
         {title: 'Last change', cell: ({modified}) => when(modified), kind: 'number wide'},
@@ -194,8 +209,8 @@ export function directoryPage(view) {
   const refusals = make('section', null, make('h2', null, 'Refusals'), refusalList(view)), isSearch = view.query.has('q');
   const frozen = make('p', {class: 'marked', hidden: true}, 'This directory is frozen: it refuses every write until it is thawed.');
   const freeze = button('Freeze', () => info && toggleFrozen(info, reload));
-  const held = make('div'), stuck = stuckEvents();
-  const body = make('div', {hidden: isAdmin()}, frozen, held, isSearch && refusals,
+  const removal = make('div'), held = make('div'), stuck = stuckEvents();
+  const body = make('div', {hidden: isAdmin()}, frozen, removal, held, isSearch && refusals,
     make('div', {class: 'columns'}, connect, make('section', null, make('h2', null, 'Arriving'),
       make('p', {class: 'totals'}, users, hasScim() && groups), used,
       eventList(view, {most: 5, none: 'New users and groups appear here as they arrive.', isBrief: true}).element)),
@@ -226,7 +241,8 @@ export function directoryPage(view) {
     say(root.querySelectorAll('h1')[0], info.display_name ?? directory);
     frozen.hidden = !info.frozen;
     say(freeze, info.frozen ? 'Thaw' : 'Freeze');
-    say(users, counted(info.users, 'user'));
+    update(removal, info.mass_removal, () => [info.mass_removal && removalNote(info, reload)]);
+    say(users, usersOf(info));
     say(groups, counted(info.groups, 'group'));
     fill(used, facts([['Name', info.display_name && directory], ['Customer id', info.customer_id], ['Set-up page', await askHeadline(info)],
       ['Last request', when(info.last_request) || 'never'], ['Last refusal', when(info.last_refusal)],

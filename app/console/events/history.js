@@ -2,6 +2,7 @@
 // has neither gaps nor duplicates, and a write with 250,000 events costs it no more than any other.
 
 import {ask, curl, pathOf} from '../api.js';
+import {labelled} from '../dialog.js';
 import {eventRow, moment, TYPES} from './event.js';
 import {ALL, keepLoaded} from '../feed.js';
 import {failure, keepInUrl, TYPING_MS} from '../list.js';
@@ -12,14 +13,15 @@ import {who} from '../session.js';
  * @typedef {import('./event.js').Event} Event
  * @typedef {import('../page.js').View} View
  * @typedef {{since?: string, below?: Event}} Place A page begins at the cursor `since`, with the events older than `below`.
- * @typedef {{type?: string, text?: string}} Choice `text` searches for a deleted user.
+ * @typedef {{type?: string, text?: string, actor?: string, from?: string, until?: string}} Choice `text` searches for a deleted user.
  */
 
+export const REMOVALS = 'user.deactivated,user.deleted';
 const REQUESTS_MAX = 20;   // For one page. A longer search continues with the button Older.
 
 /** Asks for events of the view's directory. @param {View} view @param {Record<string, string | number | undefined>} query */
 const askEvents = ({directory}, query) => ask(`${pathOf(directory)}/events?${
-  Object.entries(query).filter(([, value]) => value).map(([name, value]) => `${name}=${value}`).join('&')}`);
+  Object.entries(query).filter(([, value]) => value).map(([name, value]) => `${name}=${name === 'actor' ? encodeURIComponent(`${value}`.toWellFormed()) : value}`).join('&')}`);
 
 /** Asks for the past of the view's user or group, if it has one. @param {View} view @param {{limit: number, since?: string, type?: string}} query */
 export const askPast = (view, query) => askEvents(view, {order: 'desc', [view.id.startsWith('g') ? 'group' : 'user']: view.id, ...query});
@@ -38,11 +40,11 @@ const isBelow = (event, other) => !other || (event.index - other.index || event.
  * Reads one page. `older` is the place of the next one, or null.
  * @param {View} view @param {Choice} choice @param {Place} place @param {number} most @param {() => boolean} isWanted
  */
-async function readPage(view, {type, text}, {since, below}, most, isWanted) {
+async function readPage(view, {text, ...selection}, {since, below}, most, isWanted) {
   /** @type {Event[]} */
   const events = [];
   for (let requests = 1; ; requests++) {
-    const answer = await askPast(view, {type, limit: text ? 1000 : most - events.length, since});
+    const answer = await askPast(view, {...selection, limit: text ? 1000 : most - events.length, since});
     if (!answer.ok)
       return {answer, events, older: null};
     events.push(...answer.body.events.filter((/** @type {Event} */ event) => isBelow(event, below) && (!text || matches(event, text))));
@@ -90,6 +92,7 @@ export function eventList(view, {most, none, choice = {}, isBrief}) {
   let older = null;
   let seen = '';   // the cursor of the newest event when the page was read
   let isShown = false;
+  const isFiltered = () => Object.values(choice).some(Boolean);
   const steps = [button('Newest', () => places.length > 1 && go([{}])), button('Newer', () => go(places.slice(0, -1))),
     button('Older', () => older && go([...places, older]))];
   const pager = make('div', {class: 'pager', hidden: true}, make('span', {class: 'actions'}, ...steps));
@@ -112,7 +115,7 @@ export function eventList(view, {most, none, choice = {}, isBrief}) {
       seen = now.body.next;
     if (first?.type === 'events.lost')
       say(lost, `Events ${count(first.data.first)} to ${count(first.data.last)} of ${first.directory} expired before this page could show them.`);
-    return !type || !isShown || first || now !== news;
+    return !isFiltered() || !isShown || first || now !== news;
   }
 
   async function load() {
@@ -130,7 +133,7 @@ export function eventList(view, {most, none, choice = {}, isBrief}) {
     older = page.older;
     showRows(rows, events, view);
     say(state, events.length > 0 ? '' : older ? 'Nothing is found so far. Choose Older to search further.'
-      : choice.type || places.length > 1 ? 'Nothing is found.' : none);
+      : isFiltered() || places.length > 1 ? 'Nothing is found.' : none);
     fill(end, ...last);
     showCurl(footer, curl(answer.path));
     pager.hidden = isBrief || !older && places.length === 1;
@@ -145,23 +148,33 @@ export function eventList(view, {most, none, choice = {}, isBrief}) {
   };
 }
 
+/** Returns a field that shows a time in the browser's zone. @param {string | null} text */
+function timeField(text) {
+  const time = new Date(text ?? ''), local = new Date(time.getTime() - time.getTimezoneOffset() * 60e3);
+  return make('input', {type: 'datetime-local', step: 1, max: '9999-01-01T00:00', value: local.toJSON()?.slice(0, 19)});
+}
+
 /** @param {View} view */
 export function historyPage(view) {
   const {root, directory, query, signal} = view, isAll = directory === ALL;
   const input = make('input', {type: 'search', maxlength: 256, value: query.get('q'),
     'aria-label': 'Find a deleted user', placeholder: 'A deleted user’s name, email or external id'});
   const select = make('select', {'aria-label': 'Type of event'}, make('option', {value: ''}, 'All events'),
-    ...Object.entries(TYPES).map(([value, [name]]) => make('option', {value, selected: value === query.get('type')}, name)));
+    ...Object.entries({...TYPES, [REMOVALS]: ['Users deactivated or deleted']}).map(
+      ([value, [name]]) => make('option', {value, selected: value === query.get('type')}, name)));
+  const actor = make('input', {maxlength: 64, autocapitalize: 'none', value: query.get('actor')});
+  const from = timeField(query.get('from')), until = timeField(query.get('until'));
   let typing = 0;
   function chosen() {
     const text = input.value.trim();
     if (text)
       select.value = 'user.deleted';
-    keepInUrl(signal, {type: select.value, q: text});
-    return {type: select.value, text};
+    const selection = {type: select.value, actor: actor.value.trim(), from: new Date(from.value).toJSON(), until: new Date(until.value).toJSON()};
+    keepInUrl(signal, {...selection, q: text});
+    return {...selection, text};
   }
   const events = eventList(view, {most: 50, none: 'There are no events yet.', choice: chosen()});
-  input.oninput = () => {
+  input.oninput = actor.oninput = from.oninput = until.oninput = () => {
     clearTimeout(typing);
     typing = window.setTimeout(() => events.choose(chosen()), TYPING_MS);
   };
@@ -172,5 +185,8 @@ export function historyPage(view) {
   fill(root,
     heading('History', [isAll ? 'All directories' : link(href(directory), directory)],
       !isAll && !who.directory && link(href(ALL, 'history'), 'All directories')),
-    make('div', {role: 'search', class: 'filters'}, input, select), events.element);
+    make('div', {role: 'search', class: 'filters'}, input, select),
+    make('details', {open: [actor, from, until].some(({value}) => value)}, make('summary', {class: 'quiet'}, 'Select by time or token'),
+      make('div', {class: 'fields'}, labelled('From', from), labelled('Until', until), labelled('Name of the token', actor))),
+    events.element);
 }

@@ -54,9 +54,16 @@ export const findResources = (directory, type, within) => !hasScim() ? findPlain
   return {answer, items: answer.body?.Resources ?? [], total: answer.body?.totalResults};
 };
 
-/** /users finds beginnings only, and has no offset, so this follows its links past the skipped users. @type {Find} */
-async function findPlain(text, skip, limit) {
-  let query = new URLSearchParams(text ? {prefix: text} : {}), total = NaN;
+/** Finds active or inactive users, or else all. @param {string} directory @param {boolean} [active] @returns {Find} */
+export const findUsers = (directory, active) => active === undefined ? findResources(directory, 'Users')
+  : hasScim() ? findResources(directory, 'Users', `active eq ${active}`) : (...page) => findPlain(...page, {active: `${active}`});
+
+/**
+ * /users finds beginnings only, and has no offset, so this follows its links past the skipped users.
+ * @param {string} text @param {number} skip @param {number} limit @param {Record<string, string>} [filter]
+ */
+async function findPlain(text, skip, limit, filter) {
+  let query = new URLSearchParams({...filter, ...text && {prefix: text}}), total = NaN;
   for (query.set('count', 'true'); ;) {
     query.set('limit', `${Math.min(skip, 1000) || limit}`);
     const answer = await ask(`/users?${`${query}`.replaceAll('+', '%20')}`), next = nextQuery(answer);

@@ -7,7 +7,7 @@ import {list} from '../list.js';
 import {badge, button, fill, heading, href, link, make, named, toast} from '../page.js';
 import {searchRefusals} from '../admin/refusals.js';
 import {resourcePage} from './resource.js';
-import {emailOf, ENTERPRISE, findResources, nameOf, resourcePath} from './resources.js';
+import {emailOf, ENTERPRISE, findUsers, nameOf, resourcePath} from './resources.js';
 import {hasScim, isAdmin, mayWrite} from '../session.js';
 
 /** @typedef {import('../page.js').View} View */
@@ -27,12 +27,15 @@ export const userCell = (directory, user) => make('div', {class: 'two'},
 
 /** @param {View} view */
 export function usersPage(view) {
-  const {directory} = view;
+  const {directory, query} = view;
+  const filter = make('select', {'aria-label': 'Which users'}, ...[['', 'All users'], ['active', 'Active users'], ['disabled', 'Disabled users']].map(
+    ([value, text]) => make('option', {value, selected: value === query.get('show')}, text)));
   fill(view.root,
     heading('Users', [link(href(directory), directory)], button('Export', () => exportDialog(directory)),
       mayWrite() && button('Add user', () => edit(directory, 'Users'), {class: 'primary'})),
     list(view, {
-      name: 'Users', search: userSearch(), find: findResources(directory, 'Users'), notFound: searchRefusals(directory),
+      name: 'Users', search: userSearch(), filter, notFound: searchRefusals(directory),
+      find: (...page) => findUsers(directory, filter.value ? filter.value === 'active' : undefined)(...page),
       empty: ['There are no users yet. ', isAdmin() && link(href(directory), 'Connect a provider')],
       columns: [
         {title: 'Name', cell: user => userCell(directory, user)},
