@@ -4,7 +4,7 @@ import {count, counted, when} from './page.js';
 
 /**
  * @typedef {{id: number, name: string, role: string, directory?: string, created: string, expires?: string,
- *   last_used: string | null, token?: string, url?: string, token_days?: number}} Token
+ *   last_used: string | null, token?: string, url?: string, token_days?: number, may_map?: boolean}} Token
  * @typedef {{time: string, count: number, method: string, path: string, status: number, scimType: string | null,
  *   detail: string, token: string, subject: string | null, changed_since?: boolean}} Refusal
  * @typedef {{info: any, tokens: Token[], refusals?: Refusal[]}} Facts are those of one directory.

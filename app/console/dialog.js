@@ -31,13 +31,15 @@ export const labelled = (label, input) => make('label', null, label, input);
  * @property {() => Call | string} call returns the request, or what is wrong with the form.
  * @property {(answer: Answer) => unknown} done
  * @property {() => Promise<void>} [conflict] is called after 412.
+ * @property {(answer: Answer) => string} [explainPlainly] words a failure for a customer, who is shown no command either.
  */
 
 /** Opens a dialog for one write. @param {Write} write */
-export function writeDialog({title, content, action, danger, call, done, conflict}) {
+export function writeDialog({title, content, action, danger, call, done, conflict, explainPlainly}) {
   const notice = make('div', {class: 'notice', role: 'alert'}), footer = curlFooter();
   const warn = (/** @type {Child[]} */ ...children) => fill(notice, ...children).firstChild && notice.scrollIntoView({block: 'nearest'});
   const cancel = button('Cancel', () => dialog.close());
+  const why = explainPlainly ?? (answer => explain(answer, true));
   let key = '', isBusy = false;
 
   function showCall() {
@@ -64,17 +66,17 @@ export function writeDialog({title, content, action, danger, call, done, conflic
       dialog.close();
       done(answer);
     } else if (!dialog.open) {
-      toast(explain(answer, true));
+      toast(why(answer));
     } else if (answer.status === 412 && conflict) {
       await conflict();
     } else if (answer.status === 422 && wasInDoubt && /Idempotency-Key/i.test(answer.body?.detail)) {
       warn('What you sent first was done, not this.');
     } else {
-      warn(explain(answer, true), mayRetry(answer) && button('Try again', submit));
+      warn(why(answer), mayRetry(answer) && button('Try again', submit));
     }
   }
 
-  const form = make('form', {autocomplete: 'off', novalidate: true}, ...content, notice, footer,
+  const form = make('form', {autocomplete: 'off', novalidate: true}, ...content, notice, !explainPlainly && footer,
     make('div', {class: 'actions'}, cancel, make('button', {
       class: danger ? 'danger' : 'primary',
       // The second click of a double click that opened this dialog must not answer it.

@@ -8,6 +8,7 @@ import {groupPage, groupsPage} from './people/groups.js';
 import {historyPage} from './events/history.js';
 import {failure} from './list.js';
 import {$, age, fill, heading, href, link, make} from './page.js';
+import {mappingsPage, rolesPage} from './admin/roles.js';
 import {askForToken, hasScim, identify, isAdmin, seesCluster, who} from './session.js';
 import {tokensPage} from './admin/tokens.js';
 import {userPage, usersPage} from './people/users.js';
@@ -31,6 +32,8 @@ const ROUTES = /** @type {[string, Page, string, () => boolean][]} */ ([
   ['directories/*/users/+', userPage, 'Users', always],
   ['directories/*/groups', groupsPage, 'Groups', hasScim],
   ['directories/*/groups/+', groupPage, 'Groups', hasScim],
+  ['roles', rolesPage, 'Roles', isAdmin],
+  ['directories/*/roles', mappingsPage, 'Roles', isAdmin],
   ['tokens', tokensPage, 'Tokens', isAdmin],
   ['directories/*/history', historyPage, 'History', always],
   ['webhooks', webhooksPage, 'Webhooks', isAdmin],

@@ -3,6 +3,7 @@
 import {allowed, ask, askAll, hold, mayRetry, serverNow, sleep, useToken} from './api.js';
 import {hasExpired, inPlainWords, isOpen, removalInWords, renewedExpiry, stateOf} from './connection.js';
 import {openDialog} from './dialog.js';
+import {mappingEditor} from './mappings.js';
 import {$, badge, button, count, fill, make, say, toast, update, when} from './page.js';
 import {PROVIDERS, stepsOf} from './providers.js';
 
@@ -25,8 +26,13 @@ let fresh;
 let directory = '', showsAll = false, isOver = false, isWriting = false, loads = 0;
 /** The creation whose outcome is not known yet. @type {{of: string, key: string, body: object} | undefined} */
 let creation;
+const ending = new AbortController();
 
 const vendor = () => brand ?? 'whoever sent you the link';
+
+/** @param {Answer} answer */
+const explain = ({body}) => /is frozen/.test(body?.detail) ? 'Changes are paused for maintenance. Please try again later.'
+  : 'That did not work. Please try again.';
 
 // --- whether it works ---
 
@@ -63,8 +69,7 @@ async function write(path, options) {
   const answer = await ask(path, options);
   isWriting = false;
   if (!answer.ok && answer.status !== 404 && !endsOn(answer))
-    toast(answer.status === 409 ? 'There are too many tokens. Revoke one first.'
-      : /is frozen/.test(answer.body?.detail) ? 'Changes are paused for maintenance. Please try again later.' : 'That did not work. Please try again.');
+    toast(answer.status === 409 ? 'There are too many tokens. Revoke one first.' : explain(answer));
   return answer;
 }
 
@@ -139,6 +144,19 @@ function choose(chosen) {
   showSteps();
 }
 
+// --- roles ---
+
+function showRoles() {
+  $('roles').append(mappingEditor({directory, signal: ending.signal, isForCustomer: true,
+    explain: answer => ({404: 'This group or its roles were removed meanwhile.', 422: 'One of these roles is no longer offered. Cancel, and choose again.'})[answer.status]
+      ?? explain(answer)}).element);
+  $('roles').hidden = $('to-roles').hidden = false;
+  $('to-roles').onclick = () => {
+    $('roles').scrollIntoView();
+    $('roles').querySelector('h2')?.focus();
+  };
+}
+
 // --- the page ---
 
 /** Replaces the page by the reason, if the link is no longer good. @param {Answer} answer */
@@ -151,6 +169,7 @@ function endsOn({status, body}) {
 /** @param {string} title */
 function end(title) {
   isOver = true;
+  ending.abort();
   document.querySelector('dialog')?.close();
   $('page').remove();
   say($('trouble'), '');
@@ -164,7 +183,7 @@ function show() {
   document.title = ['Connect your identity provider', customer, brand].filter(Boolean).join(' · ');
   say($('customer'), customer);
   say($('lead'), `Your provider then keeps your users and groups up to date${brand ? ` in ${brand}` : ''}. ` +
-    'Keep this link to yourself: whoever has it can change the connection.');
+    `Keep this link to yourself: whoever has it can change the connection${$('roles').hidden ? '' : ' and people’s roles'}.`);
   $('status').className = `card ${kind}`;
   say($('headline'), headline);
   say($('remark'), remark);
@@ -194,6 +213,8 @@ async function identify() {
   if (!answer.ok)
     return answer;
   directory = answer.body.directory;
+  if (answer.body.may_map)
+    showRoles();
   return answer.body.role === 'setup' ? null : {...answer, status: 403};
 }
 

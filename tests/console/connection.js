@@ -26,7 +26,7 @@ async function expiredToken(directory, url, admin, seconds = 2) {
   return token;
 }
 
-async function isForCustomers(page, name) {
+export async function isForCustomers(page, name) {
   await isAccessible(page, name);
   assert.doesNotMatch(`${await page.title()} ${await page.locator('body').innerText()}`, /rollcall|cluster|\bnode|worker|raft|undefined|null/i);
 }

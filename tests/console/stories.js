@@ -11,6 +11,7 @@ import * as faults from './faults.js';
 import * as history from './history.js';
 import * as people from './people.js';
 import * as proxy from './proxy.js';
+import * as roles from './roles.js';
 import * as webhooks from './webhooks.js';
 
-await run({...administration, ...connection, ...faults, ...history, ...people, ...proxy, ...webhooks}[process.argv[2]]);
+await run({...administration, ...connection, ...faults, ...history, ...people, ...proxy, ...roles, ...webhooks}[process.argv[2]]);

@@ -10,7 +10,7 @@ import {act, add, button, dialog, field, get, go, has, isAccessible, lacks, link
 const MARKUP = `<img src=x onerror=alert(1)><b>no</b> ${'long'.repeat(40)}`;
 
 // `refuse` returns the status for an event that is not accepted. A refused event is not tried again by itself.
-async function listen() {
+export async function listen() {
   const receiver = {accepted: [], refuse: () => 0};
   const server = createServer(async (request, response) => {
     const body = await text(request), event = JSON.parse(body), status = receiver.refuse(event);

@@ -212,7 +212,7 @@ export function directoryPage(view) {
   const removal = make('div'), held = make('div'), stuck = stuckEvents();
   const body = make('div', {hidden: isAdmin()}, frozen, removal, held, isSearch && refusals,
     make('div', {class: 'columns'}, connect, make('section', null, make('h2', null, 'Arriving'),
-      make('p', {class: 'totals'}, users, hasScim() && groups), used,
+      make('p', {class: 'totals'}, users, hasScim() && groups, isAdmin() && link(href(directory, 'roles'), 'Roles')), used,
       eventList(view, {most: 5, none: 'New users and groups appear here as they arrive.', isBrief: true}).element)),
     !isSearch && refusals,
     tokens && make('section', null, make('div', {class: 'pager'}, make('h2', null, 'Tokens'), tokens.add), tokens.element));
@@ -245,7 +245,7 @@ export function directoryPage(view) {
     say(users, usersOf(info));
     say(groups, counted(info.groups, 'group'));
     fill(used, facts([['Name', info.display_name && directory], ['Customer id', info.customer_id], ['Set-up page', await askHeadline(info)],
-      ['Last request', when(info.last_request) || 'never'], ['Last refusal', when(info.last_refusal)],
+      ['Default role', info.default_role], ['Last request', when(info.last_request) || 'never'], ['Last refusal', when(info.last_refusal)],
       ['Size', size(info.bytes) + (info.quota_bytes ? ` of ${size(info.quota_bytes)}` : '')],
       ['History', `${size(info.history_bytes)}, kept for ${counted(info.history_days, 'day')}`]]));
   }, 5000);

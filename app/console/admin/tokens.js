@@ -35,8 +35,8 @@ function showSecret({name, token = '', url}, reload, old) {
 
 /** Creates a second token with the same rights and lifetime. @param {Token} old @param {() => void} reload */
 function rotate(old, reload) {
-  const {name, role, directory, token_days} = old;
-  const body = {name, role, directory, token_days, expires: renewedExpiry(old, serverNow())};
+  const {name, role, directory, token_days, may_map} = old;
+  const body = {name, role, directory, token_days, may_map: may_map || undefined, expires: renewedExpiry(old, serverNow())};
   writeDialog({
     title: [`Rotate token ${old.id}, ${name}?`], action: 'Create the new token',
     content: [make('p', null, 'This creates a second token with the same rights. Both work until you revoke the old one.')],
@@ -52,14 +52,17 @@ const select = (...options) => make('select', null, ...options.map(([value, text
 function createLink(directory, reload) {
   const days = select(['1', 'In a day'], ['7', 'In 7 days'], ['30', 'In 30 days']), now = serverNow();
   const life = select(['', 'For ever'], ['90', '90 days'], ['366', 'A year'], ['731', 'Two years']);
+  const maps = make('input', {type: 'checkbox'});
   days.value = '7';
   writeDialog({
     title: ['Create a set-up link'], action: 'Create the link',
     content: [make('p', null, 'With it, the customer’s administrator connects a provider and sees why requests fail. ' +
       'Whoever has it can create and revoke this directory’s write tokens.'),
-    make('div', {class: 'fields'}, labelled('Expires', days), labelled('Its tokens last', life))],
+    make('div', {class: 'fields'}, labelled('Expires', days), labelled('Its tokens last', life)),
+    make('label', null, maps, 'It may also list the groups and give them roles')],
     call: () => ({path: '/tokens', method: 'POST', body: {
-      name: 'setup-link', role: 'setup', directory, token_days: Number(life.value) || undefined, expires: new Date(now + Number(days.value) * DAY_MS)}}),
+      name: 'setup-link', role: 'setup', directory, token_days: Number(life.value) || undefined, may_map: maps.checked || undefined,
+      expires: new Date(now + Number(days.value) * DAY_MS)}}),
     done: answer => showSecret(answer.body, reload),
   });
 }
@@ -100,7 +103,7 @@ export function tokenList(view, directory) {
         make('div', null, token.name, hasExpired(token, serverNow()) ? badge('expired')
           : token.role !== 'setup' && token.name !== OWN_TOKEN && expiresSoon(token, serverNow()) && badge('expires soon')),
         make('small', null, token.name === OWN_TOKEN ? 'lets a console without a token use SCIM'
-          : `${token.role} in ${token.directory ?? 'all directories'}`))},
+          : `${token.role} in ${token.directory ?? 'all directories'}${token.may_map ? ', may give roles' : ''}`))},
       {title: 'Created', cell: token => when(token.created), kind: 'number wider'},
       {title: 'Last used', cell: token => when(token.last_used) || 'never', kind: 'number wide'},
       {title: 'Expires', cell: token => when(token.expires) || 'never', kind: 'number wide'},

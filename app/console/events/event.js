@@ -15,7 +15,8 @@ import {hasScim} from '../session.js';
  * @property {number} sequence
  * @property {number} index
  * @property {string | null} actor
- * @property {{user?: Party, member?: Party, group?: Party, resource?: any, previous?: object, erased?: boolean}} data
+ * @property {{user?: Party, member?: Party, group?: Party, resource?: any, previous?: object, erased?: boolean,
+ *   roles?: string[], previous_roles?: string[] | null}} data
  */
 
 const LINES_MAX = 20, LETTERS_MAX = 200;
@@ -27,6 +28,7 @@ export const TYPES = {
   'user.deactivated': ['Users deactivated', 'deactivated'],
   'user.reactivated': ['Users reactivated', 'reactivated'],
   'user.deleted': ['Users deleted', 'deleted'],
+  'user.roles_changed': ['Roles changed', 'given other roles'],
   'group.created': ['Groups created', 'created'],
   'group.updated': ['Groups changed', 'changed'],
   'group.deleted': ['Groups deleted', 'deleted'],
@@ -43,12 +45,18 @@ function partyLink(directory, party, open) {
   return id === open || isGroup(party) && !hasScim() ? text : link(href(directory, isGroup(party) ? 'groups' : 'users', id), text);
 }
 
+/** Returns the verb of a change of roles, which names those that the user has now. @param {string[]} roles @param {string[]} before */
+const rolesVerb = (roles, before) => roles.length === 0 ? 'left without a role'
+  : `${roles.every(role => before.includes(role)) ? 'left with' : 'given'} the role${roles.length > 1 ? 's' : ''} ${roles.join(', ')}`;
+
 /**
  * On the page of its subject, a sentence begins with the verb.
  * @param {Pick<Event, 'type' | 'directory' | 'data'>} event @param {string} open @returns {Child[]}
  */
-export function sentence({type, directory, data: {user, member, group, erased}}, open) {
-  const subject = user ?? member ?? group, verb = erased ? 'erased' : TYPES[type]?.[1] ?? type.split('.')[1];
+export function sentence({type, directory, data: {user, member, group, erased, roles, previous_roles}}, open) {
+  const subject = user ?? member ?? group;
+  const verb = erased ? 'erased' : roles && type === 'user.roles_changed' ? rolesVerb(roles, previous_roles ?? [])
+    : TYPES[type]?.[1] ?? type.split('.')[1];
   if (!subject)
     return [`The directory was ${verb}`, ['directory.loaded', 'directory.restored'].includes(type) && ' from a backup'];
   const object = group && group !== subject ? [' ', partyLink(directory, group, open)] : [];
@@ -88,10 +96,11 @@ export const moment = time => make('time', {datetime: time}, new Date(time).toLo
 
 /** Returns an event as an item of a list. @param {Event} event @param {import('../page.js').View} view */
 export function eventRow(event, {directory, id}) {
-  const {user} = event.data;
+  const {user, previous_roles: before} = event.data;
   const known = event.type === 'user.deleted' && !id && [...new Set([user?.userName, user?.email, user?.externalId])].filter(Boolean);
   return make('li', null, moment(event.timestamp), make('div', null,
     make('span', null, ...sentence(event, id), ...event.actor ? [' by ', named(event.actor)] : []),
     make('small', null, event.directory !== directory && `${event.directory}, `, `event ${event.sequence}`),
+    before && make('p', null, `before: ${before.join(', ') || 'no role'}`),
     ...differences(event), known && make('p', null, ...known.flatMap((text, i) => [i > 0 && ' · ', named(`${text}`)]))));
 }

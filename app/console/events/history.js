@@ -141,7 +141,7 @@ export function eventList(view, {most, none, choice = {}, isBrief}) {
     [steps[0].ariaDisabled, steps[2].ariaDisabled] = [`${places.length === 1}`, `${!older}`];
   }
 
-  const reload = keepLoaded(view.signal, load);
+  const reload = keepLoaded(view.signal, load, 5000);   // The feed does not tell of a changed mapping.
   return {
     element: make('div', null, notice, lost, state, rows, end, pager, !isBrief && !view.id && footer),
     choose: (/** @type {Choice} */ chosen) => go([{}], chosen),

@@ -1,5 +1,6 @@
 // The pages Users, and one user.
 
+import {userRoles} from './access.js';
 import {writeDialog} from '../dialog.js';
 import {edit, patch} from './editor.js';
 import {exportDialog} from './export.js';
@@ -64,16 +65,16 @@ function toggle(directory, user, reload) {
 
 /** @param {View} view */
 export function userPage(view) {
-  const {directory} = view, section = make('section', {hidden: !hasScim()});
+  const {directory} = view, memberships = make('div');
   resourcePage(view, 'Users', {
-    section,
+    section: make('section', {hidden: !hasScim()}, hasScim() && userRoles(view), memberships),
     action: (user, reload) => hasScim() && toggle(directory, user, reload),
     show(user) {
       /** @type {{value: string, display: string}[]} */
       const groups = user.groups ?? [];
       if (user.active === false)
         view.root.querySelector('h1')?.append(badge('disabled'));
-      fill(section, make('h2', null, 'Groups'), groups.length === 0 ? make('p', {class: 'quiet'}, 'The user is in no group.')
+      fill(memberships, make('h2', null, 'Groups'), groups.length === 0 ? make('p', {class: 'quiet'}, 'The user is in no group.')
         : make('ul', {class: 'chips'}, ...groups.map(({value, display}) => make('li', null, link(href(directory, 'groups', value), display)))));
     },
   });

@@ -148,6 +148,21 @@ Test(console, shows_who_needs_attention_and_why_ann_is_missing, .timeout = 300)
     tell_of(1, "annIsMissing");
 }
 
+Test(console, leads_from_a_link_through_a_mapping_to_the_webhook, .timeout = 300)
+{
+    tell_of(1, "roles");
+}
+
+Test(console, maps_one_of_5000_groups_on_a_phone, .timeout = 300)
+{
+    tell_of(1, "manyGroups");
+}
+
+Test(console, tells_of_a_mass_removal_and_who_was_removed, .timeout = 300)
+{
+    tell_of(1, "massRemoval");
+}
+
 Test(console, says_what_nginx_refuses, .timeout = 180)
 {
     tell_of(1, "limits");

@@ -1,0 +1,173 @@
+// Giving roles to a directory's groups. The console and the set-up page share this editor.
+
+import {ask, askAll, nextQuery} from './api.js';
+import {writeDialog} from './dialog.js';
+import {keepLoaded} from './feed.js';
+import {TYPING_MS} from './list.js';
+import {badge, button, count, counted, fill, make, named, say, toast, update} from './page.js';
+
+/**
+ * @typedef {import('./api.js').Answer} Answer
+ * @typedef {{name: string, display_name: string | null, description: string | null}} Role
+ * @typedef {{id: string, displayName: string, members: number, users?: number, groups?: number, roles: string[]}} Group
+ * @typedef {{roles: Role[], mapped: Group[], defaultRole: string | null}} Choices
+ * @typedef {object} Host is the page that shows the editor.
+ * @property {string} directory
+ * @property {AbortSignal} signal
+ * @property {(answer: Answer) => string} explain says why a request failed.
+ * @property {boolean} [isForCustomer]
+ */
+
+const POLL_MS = 5000, SHOWN_FIRST = 6, SHOWN_MORE = 50, PAGE_MAX = 1000;
+
+/** @param {Role[]} roles @param {string} name */
+export const titleOf = (roles, name) => roles.find(role => role.name === name)?.display_name || name;
+
+/** Returns a box or a radio button with a role's title and description. @param {Role} role @param {string} type @param {boolean} checked */
+export const roleChoice = ({name, display_name, description}, type, checked) => make('label', null,
+  make('input', {type, name: 'role', value: name, checked}),
+  make('span', null, named(display_name || name), ' ', description && make('small', null, named(description))));
+
+/** @param {Element} choices */
+export const chosenIn = choices => [...choices.querySelectorAll('input')].filter(box => box.checked).map(box => box.value);
+
+/** @param {Group} group */
+const sizeOf = ({members, users, groups}) => users === undefined ? counted(members, 'member')
+  : [(users || !groups) && counted(users, 'person', 'people'), groups && `everybody in ${counted(groups, 'subgroup')}`].filter(Boolean).join(', and ');
+
+/** Returns what should be known before the group gets these roles. @param {Choices} choices @param {Group} group @param {string[]} wanted */
+function warningsOf({roles, mapped, defaultRole}, {id}, wanted) {
+  if (mapped.length === 0 && !defaultRole && wanted.length > 0)
+    return ['This is the first group with a role. Everybody outside it will have no role, so begin with your administrators.'];
+  const lost = mapped.find(group => group.id === id)?.roles.filter(name => !wanted.includes(name)) ?? [];
+  return lost.flatMap(name => {
+    const others = mapped.filter(group => group.id !== id && group.roles.includes(name)), title = `“\u2068${titleOf(roles, name)}\u2069”`;
+    return others.some(({members}) => members > 0) ? []
+      : `${others.length > 0 ? `All other groups with the role ${title} are empty` : `This is the last group with the role ${title}`}. ` +
+        `If you save, ${name === defaultRole ? 'only people without another role' : 'nobody'} will have it.`;
+  });
+}
+
+/** @param {Host} host @param {Choices} choices @param {Group} group @param {() => void} then */
+function chooseRoles({directory, explain, isForCustomer}, choices, group, then) {
+  const old = choices.mapped.find(({id}) => id === group.id)?.roles ?? [], warnings = make('div', {role: 'alert'});
+  const boxes = make('fieldset', {class: 'choices', 'aria-label': 'Roles'}, ...choices.roles.map(role => roleChoice(role, 'checkbox', old.includes(role.name))));
+  boxes.onchange = () => fill(warnings, ...warningsOf(choices, group, chosenIn(boxes)).map(text => make('p', {class: 'marked'}, text)));
+  writeDialog({
+    title: ['Roles of ', named(group.displayName)], action: 'Save', explainPlainly: isForCustomer ? explain : undefined,
+    content: [make('p', null, `This group has ${sizeOf(group)}. A change takes effect at once. Deactivated people get no role.`), boxes, warnings],
+    call() {
+      const roles = chosenIn(boxes), path = `/directories/${directory}/mappings/${group.id}`;
+      return roles.length > 0 ? {path, method: 'PUT', body: {roles}} : old.length > 0 ? {path, method: 'DELETE'} : 'Choose at least one role.';
+    },
+    done() {
+      toast('Saved the roles of ', named(group.displayName), '.');
+      then();
+    },
+  });
+}
+
+/** Returns the choices, or else the answer that failed. @param {string} directory @returns {Promise<Choices | Answer>} */
+async function askChoices(directory) {
+  const answers = await Promise.all([askAll('/roles'), askAll(`/directories/${directory}/mappings`), ask(`/directories/${directory}`)]);
+  const [roles, mappings, info] = answers.map(({body}) => body);
+  return answers.find(({ok}) => !ok) ??
+    {roles, mapped: mappings.map((/** @type {any} */ mapping) => ({...mapping, id: mapping.group})), defaultRole: info.default_role};
+}
+
+/**
+ * Reads groups whose names contain the text, until more than `wanted` have no role. A search reads a large page, so
+ * that a group with exactly this name can be listed first.
+ * @param {string} directory @param {string} text @param {number} wanted @param {() => boolean} goesOn
+ */
+async function askGroups(directory, text, wanted, goesOn) {
+  /** @type {Group[]} */
+  const groups = [];
+  for (let query = new URLSearchParams(text ? {search: text} : {}); ;) {
+    query.set('limit', `${text || groups.length > 0 ? PAGE_MAX : SHOWN_MORE}`);
+    const answer = await ask(`/directories/${directory}/groups?${`${query}`.replaceAll('+', '%20')}`), next = nextQuery(answer);
+    groups.push(...answer.ok ? answer.body : []);
+    if (!next || !goesOn() || groups.filter(({roles}) => roles.length === 0).length > wanted)
+      return {answer, groups, isAll: !next};
+    query = next;
+  }
+}
+
+/** Returns a list that shows its first groups, and more on request. @param {string} title @param {(group: Group) => void} open @param {() => void} reload */
+function groupList(title, open, reload) {
+  const items = make('ul', {class: 'plain', 'aria-label': title}), more = button('Show more', () => {
+    list.most += SHOWN_MORE;
+    reload();
+  }, {class: 'small', 'aria-label': `Show more ${title.toLowerCase()}`});
+  /** @param {Group} group @param {Role[]} roles */
+  const item = (group, roles, verb = group.roles.length > 0 ? 'Change roles' : 'Choose roles') => make('li', null,
+    make('div', null, make('b', null, named(group.displayName)), ...group.roles.map(name => badge(titleOf(roles, name), 'role')),
+      make('small', null, sizeOf(group))),
+    button(verb, () => open(group), {class: 'small', 'data-group': group.id, 'aria-label': `${verb} of ${group.displayName}`}));
+  const list = {
+    most: SHOWN_FIRST,
+    element: make('div', {hidden: true}, make('h3', null, title), items, more),
+    /** @param {Group[]} groups @param {Role[]} roles */
+    show(groups, roles) {
+      const shown = groups.slice(0, list.most);
+      update(items, [shown, roles], () => shown.map(group => item(group, roles)));
+      [list.element.hidden, more.hidden] = [groups.length === 0, groups.length === shown.length];
+    },
+  };
+  return list;
+}
+
+/** @param {Choices} choices */
+const ruleOf = ({roles, mapped, defaultRole}) => roles.length === 0 ? 'There are no roles to choose from yet.'
+  : `People get the roles of all their groups, also through subgroups. ${
+    defaultRole ? `Everybody else has the role “\u2068${titleOf(roles, defaultRole)}\u2069”.`
+      : mapped.length > 0 ? 'Everybody else has no role.' : 'No group has a role.'}`;
+
+/** Returns the editor, which keeps itself up to date. @param {Host} host */
+export function mappingEditor(host) {
+  const {directory, signal, explain} = host;
+  const input = make('input', {type: 'search', maxlength: 64, 'aria-label': 'Find a group', placeholder: 'Find a group by any part of its name'});
+  const rule = make('p', null, 'Loading …'), notice = make('div', {class: 'notice', role: 'alert'}), note = make('p', {class: 'quiet', role: 'status'});
+  const [mapped, others] = ['Groups with roles', 'Groups without roles'].map(title => groupList(title, open, () => reload()));
+  const body = make('div', {hidden: true}, input, note, mapped.element, others.element), asked = () => input.value.trim();
+  let typing = 0;
+
+  /** Reads the choices again, so that the dialog's warnings are about the present. @param {Group} group */
+  async function open(group) {
+    const choices = await askChoices(directory);
+    if ('ok' in choices)
+      toast(explain(choices));
+    else if (!signal.aborted && !document.querySelector('dialog'))   // A second click may have come meanwhile.
+      chooseRoles(host, choices, group, reload);
+  }
+
+  async function load() {
+    const text = asked(), lower = text.toLowerCase(), isWanted = () => text === asked() && !signal.aborted;
+    const [choices, {answer, groups, isAll}] = await Promise.all([askChoices(directory), askGroups(directory, text, others.most, isWanted)]);
+    if (!isWanted())   // Another load follows.
+      return;
+    rule.hidden = body.hidden;
+    if ('ok' in choices || !answer.ok)
+      return say(notice, explain('ok' in choices ? choices : answer));
+    const all = new Map(choices.mapped.filter(group => group.displayName.toLowerCase().includes(lower)).concat(groups).map(group => [group.id, group]));
+    const rank = (/** @type {Group} */ group) => Number(group.displayName.toLowerCase() !== lower);
+    const found = [...all.values()].sort((a, b) => rank(a) - rank(b)), focused = document.activeElement?.getAttribute('data-group');
+    mapped.show(found.filter(({roles}) => roles.length > 0), choices.roles);
+    others.show(found.filter(({roles}) => roles.length === 0), choices.roles);
+    if (focused)   // The group may have moved to the other list.
+      /** @type {HTMLElement | null} */ (body.querySelector(`[data-group="${focused}"]`))?.focus({preventScroll: true});
+    [rule.hidden, body.hidden] = [false, choices.roles.length === 0];
+    say(notice, '');
+    say(rule, ruleOf(choices));
+    say(note, found.length === 0 ? `No ${text ? 'such ' : ''}group has arrived. Groups must be assigned to the application in the provider.`
+      : text && `${isAll ? '' : 'At least '}${count(found.length)} found`);
+  }
+
+  input.oninput = () => {
+    mapped.most = others.most = SHOWN_FIRST;
+    clearTimeout(typing);
+    typing = window.setTimeout(reload, TYPING_MS);
+  };
+  const reload = keepLoaded(signal, load, POLL_MS);
+  return {element: make('div', {class: 'mappings'}, rule, notice, body), reload};
+}
