@@ -1,7 +1,6 @@
 #include "raft/directory/scim/group_search.h"
 
 #include "raft/directory/language/document.h"
-#include "raft/directory/language/key.h"
 #include "raft/directory/language/role.h"
 #include "raft/directory/roles/roles.h"
 #include "raft/directory/scim/select.h"
@@ -15,14 +14,10 @@
 static void pack(const struct state_view *view, const struct group_row *group, struct writer *out)
 {
     static uint8_t name[RESOURCE_DOCUMENT_BYTES_MAX];
-    uint8_t buffer[MAP_KEY_MAX];
     struct writer texts = writer_of(name, sizeof(name));
-    struct writer key = view_index_key(buffer, INDEX_SUBGROUPS, group->directory);
-    key_put_number(&key, group->id);
-    struct map_range subgroups = map_prefix(&view->indexes, writer_bytes(&key));
     struct group_summary summary = {
         .ref = ref_of(ITEM_GROUP, group->id),
-        .groups = subgroups.end - subgroups.first,
+        .groups = links_count_subgroups(view, group->directory, group->id),
         .name = document_text(document_member(group->document, "displayName"), &texts),
         .roles = roles_of_mapping(view, group->directory, group->id)};
     summary.users = links_count_members(view, group->directory, group->id) - summary.groups;
