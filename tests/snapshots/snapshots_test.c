@@ -157,6 +157,19 @@ static void save_revoked(struct snapshots_rig *rig, uint64_t saved[FSM_TABLES_MA
     save_and_count(rig, false, saved);
 }
 
+static void save_roles(struct snapshots_rig *rig, uint64_t saved[FSM_TABLES_MAX])
+{
+    const struct bytes name = bytes_of_text("org:admin");
+    uint64_t group = write_scim(rig, SCIM_CREATE, ref_of(ITEM_GROUP, 0), "{\"displayName\":\"it\"}",
+                                (struct member_change){0});
+    const struct users_admin changes[] = {
+        {ADMIN_CREATE, {ADMIN_ROLE, .role.name = name}},
+        {ADMIN_PUT, {ADMIN_MAPPING, .mapping = {ref_id(group), .roles = name}}}};
+    for (size_t i = 0; i < ARRAY_LEN(changes); i++)
+        (void)run(rig, (struct users_command){.kind = USERS_ADMIN, .admin = changes[i]});
+    save_and_count(rig, false, saved);
+}
+
 /* Random commands in several directories add, change and remove rows of every table. */
 Test(snapshots, hold_the_rows_of_every_table)
 {
@@ -180,6 +193,7 @@ Test(snapshots, hold_the_rows_of_every_table)
     save_groups(rig, saved);
     save_history(rig, saved);
     save_revoked(rig, saved);
+    save_roles(rig, saved);
     for (unsigned table = 1; table <= table_count(); table++)
         cr_assert(saved[table] > 0, "no snapshot had a row in %s", table_name(table));
     model_done(&model);
