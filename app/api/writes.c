@@ -65,6 +65,18 @@ void writes_answer_problem(struct exchange *x, const struct users_answer *answer
     respond_at(x, answer, response);
 }
 
+static void answer_reuse(struct exchange *x, const struct users_answer *answer)
+{
+    if (answer->kind == USERS_KEY_REUSED && x->request.idempotency_key != NULL)
+        writes_answer_problem(x, answer, PROBLEM_KEY_REUSED,
+                              "this Idempotency-Key was used for another request; use a new "
+                              "key for each request");
+    else
+        writes_answer_problem(x, answer, PROBLEM_ID_REUSED,
+                              "this Rollcall-Request-Id was used for another request; each "
+                              "request needs its own");
+}
+
 static void answer_write(struct exchange *x, const struct users_command *command,
                          const struct users_answer *answer)
 {
@@ -96,14 +108,7 @@ static void answer_write(struct exchange *x, const struct users_command *command
         return;
     case USERS_KEY_REUSED: /* Without an Idempotency-Key, tokens_post makes a key of the id. */
     case USERS_ID_REUSED:
-        if (answer->kind == USERS_KEY_REUSED && x->request.idempotency_key != NULL)
-            writes_answer_problem(x, answer, PROBLEM_KEY_REUSED,
-                                  "this Idempotency-Key was used for another request; use a new "
-                                  "key for each request");
-        else
-            writes_answer_problem(x, answer, PROBLEM_ID_REUSED,
-                                  "this Rollcall-Request-Id was used for another request; each "
-                                  "request needs its own");
+        answer_reuse(x, answer);
         return;
     case USERS_DENIED:
         respond_denial(x, answer->index, answer->denied.denial);

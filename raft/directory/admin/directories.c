@@ -15,13 +15,6 @@ void directory_put(struct state_view *view, const struct directory_row *director
     view_put(view, &(struct row){.table = TABLE_DIRECTORIES, .directory = *directory});
 }
 
-bool directory_name_of(const struct state_view *view, uint64_t number, struct bytes *ret_name)
-{
-    uint8_t buffer[MAP_KEY_MAX];
-    struct writer key = view_index_key(buffer, INDEX_DIRECTORIES, number);
-    return map_get(&view->indexes, writer_bytes(&key), ret_name);
-}
-
 bool directory_find_customer(const struct state_view *view, struct bytes customer_id,
                              struct directory_row *ret_directory)
 {

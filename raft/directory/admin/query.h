@@ -17,9 +17,6 @@ uint64_t directory_count_users(const struct state_view *view);
  * earlier format have texts. The leader then proposes SWEEP. */
 bool directory_has_garbage(const struct state_view *view);
 
-/* Gives the name of the directory with this number, which borrows from the view. */
-bool directory_name_of(const struct state_view *view, uint64_t number, struct bytes *ret_name);
-
 /* What a request wants to do. A request that is `global` concerns no single directory. If it needs
  * no role either, every valid token passes. */
 struct need {

@@ -8,8 +8,8 @@
 #define ROLE_NAME_BYTES_MAX        63u
 #define ROLE_LIST_BYTES_MAX        4096u
 #define ROLE_DESCRIPTION_BYTES_MAX 512u
-#define MAPPINGS_MAX               10000u /* of one directory, because its quota does not count them */
-#define MAPPING_NAME_BYTES_MAX     1024u /* A mapping shows this much of its group's name. */
+#define MAPPINGS_MAX               10000u /* of a directory, whose quota does not count them */
+#define MAPPING_NAME_BYTES_MAX     1024u  /* A mapping shows this much of its group's name. */
 
 /* The reason in a USERS_ROLE_FAULT, and what its `name` is. The numbers are stored. */
 enum role_fault {

@@ -33,6 +33,13 @@ bool directory_find(const struct state_view *view, struct bytes name,
     return true;
 }
 
+bool directory_name_of(const struct state_view *view, uint64_t number, struct bytes *ret_name)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer key = view_index_key(buffer, INDEX_DIRECTORIES, number);
+    return map_get(&view->indexes, writer_bytes(&key), ret_name);
+}
+
 struct profile_row directory_profile(const struct state_view *view, uint64_t directory)
 {
     struct row row = {.table = TABLE_PROFILES, .profile = {.directory = directory}};

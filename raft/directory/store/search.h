@@ -16,6 +16,8 @@ bool search_is_concerned(const struct state_view *view, struct bytes directory, 
 /* Finds a directory. The empty name is `default`. The row borrows `name`. */
 bool directory_find(const struct state_view *view, struct bytes name,
                     struct directory_row *ret_directory);
+/* Gives the name of the directory with this number, which borrows from the view. */
+bool directory_name_of(const struct state_view *view, uint64_t number, struct bytes *ret_name);
 /* Returns the row of the directory with this number, or an empty one. */
 struct profile_row directory_profile(const struct state_view *view, uint64_t directory);
 /* Returns true if the directory has rows that are too old at this time, or too large together. The
