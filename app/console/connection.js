@@ -64,8 +64,8 @@ const headlineOf = refusal => isAstray(refusal) ? 'Check the URL in your provide
 export const usersOf = ({users, active_users}) => (active_users ?? users) === users ? counted(users, 'user')
   : `${count(active_users)} of ${counted(users, 'user')} active`;
 
-/** @param {{since: string, users: number}} removal */
-export const removalInWords = ({since, users}) => [`${counted(users, 'user')} were deactivated or deleted since `, when(since), '.'];
+/** Newcomers offset `users`, so more may have been removed. @param {{since: string, users: number}} removal */
+export const removalInWords = ({since, users}) => [`At least ${counted(users, 'user')} were deactivated or deleted since `, when(since), '.'];
 
 /**
  * Decides the state of a connection. Returns all that holds, the most urgent first, and never nothing. Without `refusals`,

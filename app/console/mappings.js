@@ -9,7 +9,7 @@ import {badge, button, count, counted, fill, make, named, say, toast, update} fr
 /**
  * @typedef {import('./api.js').Answer} Answer
  * @typedef {{name: string, display_name: string | null, description: string | null}} Role
- * @typedef {{id: string, displayName: string, members: number, users?: number, groups?: number, roles: string[]}} Group
+ * @typedef {{id: string, displayName: string, members: number, users: number, groups: number, roles: string[]}} Group
  * @typedef {{roles: Role[], mapped: Group[], defaultRole: string | null}} Choices
  * @typedef {object} Host is the page that shows the editor.
  * @property {string} directory
@@ -19,6 +19,8 @@ import {badge, button, count, counted, fill, make, named, say, toast, update} fr
  */
 
 const POLL_MS = 5000, SHOWN_FIRST = 6, SHOWN_MORE = 50, PAGE_MAX = 1000;
+/** A search reads this many matches, so that a group with exactly that name can be listed first. */
+const RANKED = 5000;
 
 /** @param {Role[]} roles @param {string} name */
 export const titleOf = (roles, name) => roles.find(role => role.name === name)?.display_name || name;
@@ -32,8 +34,8 @@ export const roleChoice = ({name, display_name, description}, type, checked) => 
 export const chosenIn = choices => [...choices.querySelectorAll('input')].filter(box => box.checked).map(box => box.value);
 
 /** @param {Group} group */
-const sizeOf = ({members, users, groups}) => users === undefined ? counted(members, 'member')
-  : [(users || !groups) && counted(users, 'person', 'people'), groups && `everybody in ${counted(groups, 'subgroup')}`].filter(Boolean).join(', and ');
+const sizeOf = ({users, groups}) =>
+  [(users || !groups) && counted(users, 'person', 'people'), groups && `everybody in ${counted(groups, 'subgroup')}`].filter(Boolean).join(', and ');
 
 /** Returns what should be known before the group gets these roles. @param {Choices} choices @param {Group} group @param {string[]} wanted */
 function warningsOf({roles, mapped, defaultRole}, {id}, wanted) {
@@ -55,7 +57,7 @@ function chooseRoles({directory, explain, isForCustomer}, choices, group, then) 
   boxes.onchange = () => fill(warnings, ...warningsOf(choices, group, chosenIn(boxes)).map(text => make('p', {class: 'marked'}, text)));
   writeDialog({
     title: ['Roles of ', named(group.displayName)], action: 'Save', explainPlainly: isForCustomer ? explain : undefined,
-    content: [make('p', null, `This group has ${sizeOf(group)}. A change takes effect at once. Deactivated people get no role.`), boxes, warnings],
+    content: [make('p', null, `This group has ${sizeOf(group)}. Saving takes effect at once. Deactivated people get no role.`), boxes, warnings],
     call() {
       const roles = chosenIn(boxes), path = `/directories/${directory}/mappings/${group.id}`;
       return roles.length > 0 ? {path, method: 'PUT', body: {roles}} : old.length > 0 ? {path, method: 'DELETE'} : 'Choose at least one role.';
@@ -76,8 +78,7 @@ async function askChoices(directory) {
 }
 
 /**
- * Reads groups whose names contain the text, until more than `wanted` have no role. A search reads a large page, so
- * that a group with exactly this name can be listed first.
+ * Reads groups whose names contain the text, until more than `wanted` have no role.
  * @param {string} directory @param {string} text @param {number} wanted @param {() => boolean} goesOn
  */
 async function askGroups(directory, text, wanted, goesOn) {
@@ -98,7 +99,7 @@ function groupList(title, open, reload) {
   const items = make('ul', {class: 'plain', 'aria-label': title}), more = button('Show more', () => {
     list.most += SHOWN_MORE;
     reload();
-  }, {class: 'small', 'aria-label': `Show more ${title.toLowerCase()}`});
+  }, {class: 'small', 'aria-label': `Show more of the ${title.toLowerCase()}`});
   /** @param {Group} group @param {Role[]} roles */
   const item = (group, roles, verb = group.roles.length > 0 ? 'Change roles' : 'Choose roles') => make('li', null,
     make('div', null, make('b', null, named(group.displayName)), ...group.roles.map(name => badge(titleOf(roles, name), 'role')),
@@ -128,7 +129,7 @@ export function mappingEditor(host) {
   const {directory, signal, explain} = host;
   const input = make('input', {type: 'search', maxlength: 64, 'aria-label': 'Find a group', placeholder: 'Find a group by any part of its name'});
   const rule = make('p', null, 'Loading …'), notice = make('div', {class: 'notice', role: 'alert'}), note = make('p', {class: 'quiet', role: 'status'});
-  const [mapped, others] = ['Groups with roles', 'Groups without roles'].map(title => groupList(title, open, () => reload()));
+  const [mapped, others] = ['Groups with roles', 'Other groups'].map(title => groupList(title, open, () => reload()));
   const body = make('div', {hidden: true}, input, note, mapped.element, others.element), asked = () => input.value.trim();
   let typing = 0;
 
@@ -143,7 +144,8 @@ export function mappingEditor(host) {
 
   async function load() {
     const text = asked(), lower = text.toLowerCase(), isWanted = () => text === asked() && !signal.aborted;
-    const [choices, {answer, groups, isAll}] = await Promise.all([askChoices(directory), askGroups(directory, text, others.most, isWanted)]);
+    const wanted = Math.max(others.most, text ? RANKED : 0);
+    const [choices, {answer, groups, isAll}] = await Promise.all([askChoices(directory), askGroups(directory, text, wanted, isWanted)]);
     if (!isWanted())   // Another load follows.
       return;
     rule.hidden = body.hidden;

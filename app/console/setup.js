@@ -146,10 +146,16 @@ function choose(chosen) {
 
 // --- roles ---
 
+/** @type {Record<number, string>} */
+const MAPPING_FAILURES = {
+  404: 'This group or its roles were removed meanwhile.',
+  409: 'Too many groups have roles. Take them from another group first.',
+  422: 'One of these roles is no longer offered. Cancel, and choose again.',
+};
+
 function showRoles() {
   $('roles').append(mappingEditor({directory, signal: ending.signal, isForCustomer: true,
-    explain: answer => ({404: 'This group or its roles were removed meanwhile.', 422: 'One of these roles is no longer offered. Cancel, and choose again.'})[answer.status]
-      ?? explain(answer)}).element);
+    explain: answer => MAPPING_FAILURES[answer.status] ?? explain(answer)}).element);
   $('roles').hidden = $('to-roles').hidden = false;
   $('to-roles').onclick = () => {
     $('roles').scrollIntoView();

@@ -9,7 +9,7 @@ import {isForCustomers} from './connection.js';
 import {listen} from './webhooks.js';
 
 const box = (page, name) => dialog(page).getByRole('checkbox', {name});
-const groups = (page, kind) => page.getByRole('list', {name: `Groups ${kind} roles`}).getByRole('listitem');
+const groups = (page, name) => page.getByRole('list', {name}).getByRole('listitem');
 const newLink = async more => openLink((await send('POST', '/tokens', {name: 'link', role: 'setup', directory: 'acme', ...more})).url);
 
 async function acme() {
@@ -53,7 +53,7 @@ export async function roles() {
   const page = await openLink(await copy(support, 'the link'));
   await button(support, 'Done').click();
 
-  await has(groups(page, 'without'), '1 person, and everybody in 1 subgroup');
+  await has(groups(page, 'Other groups'), '1 person, and everybody in 1 subgroup');
   await button(page, 'Choose roles of Engineering').click();
   await box(page, 'Manages billing, settings and <all> projects.').check();
   await has(dialog(page), 'Everybody outside it will have no role');
@@ -116,7 +116,7 @@ export async function manyGroups() {
   for (let i = 0; i < 64; i++)
     await send('POST', '/roles', {name: `role-${i}`.padEnd(i ? 0 : 63, 'w'), description: 'May do many things. '.repeat(i % 8 + 1).trim()});
   for (let i = 0; i < 4998; i += 7)
-    await Promise.all(Array.from({length: 7}, (_, j) => scim('POST', '/Groups', {displayName: `${j ? 'Team' : 'Sales'} ${i + j}`})));
+    await Promise.all(Array.from({length: 7}, (_, j) => scim('POST', '/Groups', {displayName: `${j ? 'Sales' : 'Team'} ${i + j}`})));
   for (const displayName of [`Sales${'w'.repeat(200)}`, 'Sales'])
     await scim('POST', '/Groups', {displayName, members: [{value: '1'}]});
   await send('PUT', '/directories/acme/mappings/g4999', {roles: ['role-0'.padEnd(63, 'w'), 'role-9']});
@@ -124,16 +124,16 @@ export async function manyGroups() {
   const page = await newLink({may_map: true}), search = text => page.getByRole('searchbox').fill(text);
   await page.setViewportSize({width: 400, height: 800});
   await button(page, 'Give roles to your groups').click();
-  await has(groups(page, 'with'), '1 person');
-  await button(page, 'Show more groups without roles').click();
-  await groups(page, 'without').nth(55).waitFor();
-  for (const [text, result] of [['team', /At least [\d,]+ found/], ['nowhere', 'No such group'], ['AM 4997', /^1 found/], ['sales', '716 found']]) {
+  await has(groups(page, 'Groups with roles'), '1 person');
+  await button(page, 'Show more of the other groups').click();
+  await groups(page, 'Other groups').nth(55).waitFor();
+  for (const [text, result] of [['team', '714 found'], ['nowhere', 'No such group'], ['LES 4997', /^1 found/], ['sales', '4,286 found']]) {
     await search(text);
     await has(page, result);
   }
-  assert.equal(await groups(page, 'without').count(), 6);
+  assert.equal(await groups(page, 'Other groups').count(), 6);
   await isForCustomers(page, 'setup-many-groups');
-  await button(groups(page, 'without').first(), 'Choose roles of Sales').click();
+  await button(groups(page, 'Other groups').first(), 'Choose roles of Sales').click();
   await box(page, 'role-9').check();
   await isForCustomers(page, 'dialog-setup-many-roles');
   await save(page);
@@ -182,6 +182,9 @@ export async function massRemoval() {
     await support.getByLabel(name, {exact: true}).fill('');
     await has(events, 'user12 was deactivated');
   }
+  await support.getByRole('searchbox').fill('user7');
+  await lacks(events, 'user12');
+  await has(events, 'user7 was deactivated');
   await support.goBack();
   await act(support, 'Dismiss', {}, 'Dismiss the notice');
   await lacks(support, 'Mass removal');

@@ -212,12 +212,12 @@ export function directoryPage(view) {
   const removal = make('div'), held = make('div'), stuck = stuckEvents();
   const body = make('div', {hidden: isAdmin()}, frozen, removal, held, isSearch && refusals,
     make('div', {class: 'columns'}, connect, make('section', null, make('h2', null, 'Arriving'),
-      make('p', {class: 'totals'}, users, hasScim() && groups, isAdmin() && link(href(directory, 'roles'), 'Roles')), used,
+      make('p', {class: 'totals'}, users, hasScim() && groups), used,
       eventList(view, {most: 5, none: 'New users and groups appear here as they arrive.', isBrief: true}).element)),
     !isSearch && refusals,
     tokens && make('section', null, make('div', {class: 'pager'}, make('h2', null, 'Tokens'), tokens.add), tokens.element));
   fill(root, heading(directory, [isAdmin() ? link('#/directories', 'Directories') : 'Directory'],
-    isAdmin() && button('Edit', () => info && editCustomer(info, reload)),
+    isAdmin() && link(href(directory, 'roles'), 'Roles'), isAdmin() && button('Edit', () => info && editCustomer(info, reload)),
     isAdmin() && button('Limits', () => info && editLimits(info, reload)), isAdmin() && freeze,
     isAdmin() && directory !== 'default' && button('Delete', () => remove(directory), {class: 'warns'}),
     tokens && tokens.addLink), notice, body);

@@ -167,7 +167,7 @@ export function historyPage(view) {
   let typing = 0;
   function chosen() {
     const text = input.value.trim();
-    if (text)
+    if (text && select.value !== REMOVALS)
       select.value = 'user.deleted';
     const selection = {type: select.value, actor: actor.value.trim(), from: new Date(from.value).toJSON(), until: new Date(until.value).toJSON()};
     keepInUrl(signal, {...selection, q: text});
