@@ -85,6 +85,20 @@ Test(catalogue, a_mapping_counts_for_its_directory_and_delays_only_its_reads)
     must(!search_is_concerned(s.view, T("default"), 0, writer_bytes(&out)));
 }
 
+Test(catalogue, a_default_role_or_a_load_delays_only_the_reads_of_its_directory)
+{
+    for (unsigned loads = 0; loads <= 1; loads++) {
+        struct users_command command = {
+            .kind = USERS_ADMIN,
+            .admin = {loads ? ADMIN_LOAD : ADMIN_CHANGE,
+                      {ADMIN_DIRECTORY, .directory = {T("acme"), .default_role = T("a")}}}};
+        struct writer out = room(128);
+        users_command_put(&out, &command);
+        must(search_is_concerned(s.view, T("acme"), GROUP(1), writer_bytes(&out)));
+        must(!search_is_concerned(s.view, T(""), 0, writer_bytes(&out)));
+    }
+}
+
 Test(catalogue, a_stored_role_needs_a_slot_of_its_own)
 {
     struct state *state = state_new(STATE_ANSWERS_MAX);
