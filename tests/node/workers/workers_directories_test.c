@@ -210,6 +210,26 @@ Test(workers_directories, a_wait_ends_with_its_token_or_its_directory)
     cr_assert(call.kind == CALL_DENIED && call.denied.denial == DENIAL_DIRECTORY);
 }
 
+Test(workers_directories, a_wait_ends_with_the_events_of_a_default_role)
+{
+    struct users_command command = {.kind = USERS_ADMIN,
+                                    .admin = {ADMIN_CREATE, {ADMIN_ROLE, .role.name = ACME}}};
+    must(run(command).kind == USERS_OBJECT);
+    fill(OPEN, 1);
+    follow(&worker, (struct call_follow){.call = 1,
+                                         .after = replica_view(rig->replica)->index,
+                                         .wait_ms = 60000,
+                                         .scim = true,
+                                         .events.order = EVENTS_ASCENDING,
+                                         .scope = OPEN});
+    expect_silence();
+    command.admin = (struct users_admin){
+        ADMIN_CHANGE, {ADMIN_DIRECTORY, .directory = {ACME, .default_role = ACME}}};
+    must(run(command).kind == USERS_OBJECT);
+    struct call call;
+    cr_assert(worker_next(&worker, false, &call) && call.kind == CALL_CHANGES);
+}
+
 Test(workers_directories, a_place_in_a_feed_is_of_no_other_directory_and_no_successor)
 {
     follow(&worker, (struct call_follow){.call = 1, .scope = OPEN});
