@@ -1,6 +1,7 @@
 #include "raft/directory/language/released.h"
 
 #include "raft/directory/language/command.h"
+#include "raft/directory/language/event.h"
 
 #define FORMAT_DETAILS 5u
 
@@ -27,6 +28,8 @@ static const unsigned webhook_tags[] = {ADMIN_WEBHOOK_url, ADMIN_WEBHOOK_types, 
 
 bool released_knows(const struct admin_object *object)
 {
+    if (object->type == ADMIN_WEBHOOK && object->webhook.types >> EVENT_DIRECTORY_RESTORED != 0)
+        return false;
     return object->type <= ADMIN_WEBHOOK && admin_tags(object) <= UINT32_MAX;
 }
 

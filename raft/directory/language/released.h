@@ -51,7 +51,7 @@ enum { WEBHOOK_CREATE = 1, WEBHOOK_CHANGE, WEBHOOK_DELETE, WEBHOOK_ROTATE, WEBHO
 struct users_command;
 struct users_answer;
 
-/* Returns true if release 0.4.0 knows all fields that the object has. */
+/* Returns true if release 0.4.0 knows all fields and types of events that the object has. */
 bool released_knows(const struct admin_object *object);
 
 /* The first makes a USERS_ADMIN of a released command. The second makes of a USERS_ADMIN the very
