@@ -13,6 +13,8 @@
 #include <stdlib.h>
 
 #define QUEUE_STEP 64u
+/* More users with one folded email count as several, which bounds the work. */
+#define CANDIDATES_MAX 16u
 
 /* --- the user --------------------------------------------------------------------------------- */
 
@@ -40,32 +42,34 @@ static bool get_named(const struct state_view *view, uint64_t directory, struct 
            (!is_reserved || person_reserved_for(value_of_row(ret_row, VALUE_USER_NAME)) == id);
 }
 
-static bool has_email(const struct user_row *user, struct bytes folded)
+/* As in events, the userName stands in for an email that is missing. */
+static bool stands_in(const struct user_row *user, struct bytes email)
 {
-    uint8_t filter[FOLD_GROWTH * LOGIN_VALUE_BYTES_MAX + 64];
-    struct writer out = writer_of(filter, sizeof(filter));
-    put_filter_node(&out, (struct filter_node){FILTER_EQ, FILTER_CASELESS, FILTER_DOCUMENT,
-                                               .name = bytes_of_text("emails"),
-                                               .sub = bytes_of_text("value"), .operand = folded});
-    return filter_matches(writer_bytes(&out),
-                          &(struct filter_subject){.resource.document = user->document});
+    uint8_t buffer[USER_EMAIL_BYTES_MAX];
+    struct writer out = writer_of(buffer, sizeof(buffer));
+    struct bytes name = document_text(document_member(user->document, "userName"), &out);
+    return user->email.len == 0 && user_email_valid(email) && !guest_is_name(email) &&
+           user_text_compare(name, email) == 0;
 }
 
-/* Finds users by a value that need not be unique. As in events, the userName stands in for an email
- * that is missing. */
+/* Finds users by a value that need not be unique. The index folds emails, but only the case of
+ * ASCII letters may differ: folding makes one address of mailboxes that have different owners. */
 static unsigned find_shared(const struct state_view *view, uint64_t directory, enum value_kind kind,
                             struct bytes value, struct row *ret_row)
 {
     static uint8_t folded[VALUE_FOLDED_BYTES_MAX];
     struct row row;
     uint64_t found = 0;
-    if (kind == VALUE_EMAIL && user_email_valid(value) && !guest_is_name(value) &&
-        get_named(view, directory, value, &row) && row.user.email.len == 0)
+    bool is_email = kind == VALUE_EMAIL;
+    if (is_email && get_named(view, directory, value, &row) && stands_in(&row.user, value))
         found = row.user.id;
-    value = kind == VALUE_EMAIL ? value_fold(folded, value) : value;
-    for (uint64_t id = 0; (id = values_next(view, directory, kind, value, id)) != VALUES_NONE;) {
+    struct bytes key = is_email ? value_fold(folded, value) : value;
+    unsigned candidates = 0;
+    for (uint64_t id = 0; (id = values_next(view, directory, kind, key, id)) != VALUES_NONE;) {
+        if (++candidates > CANDIDATES_MAX)
+            return 2;
         if (id == found || !get_user(view, directory, id, &row) ||
-            !(kind == VALUE_EMAIL ? has_email(&row.user, value) : value_is(&row, kind, value)))
+            !(is_email ? person_has_email(&row.user, value) : value_is(&row, kind, value)))
             continue;
         if (found != 0)
             return 2;

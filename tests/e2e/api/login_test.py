@@ -67,6 +67,19 @@ def shared_values_are_a_conflict(d):
         same(_access(d, 409, **query)["type"], "/problems/conflict")
 
 
+def a_similar_email_is_another_person(d):
+    ann = d.user("ann", emails=refs("kim@strasse.example"))
+    d.user("ken@strasse.example")
+    for name in "im", "en":
+        for email in "k%s@straße.example", "\u212a%s@strasse.example", "\uff4b%s@strasse.example":
+            _access(d, 404, email=email % name)
+    _finds(d, d.user("bob", emails=refs("kim@straße.example")), email="Kim@straße.example")
+    for number in range(15):
+        _finds(d, ann, email="KIM@strasse.example")
+        d.user(f"similar {number}", emails=refs("kim@straße.example"))
+    _access(d, 409, email="kim@strasse.example")
+
+
 def plain_users_are_found(d):
     for body in {"name": "Ann", "email": "Ann@b.example"}, {"name": "Bob"}:
         request("POST", d.root + "/users", body)
