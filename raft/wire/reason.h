@@ -14,7 +14,7 @@
     R(CALL_BEHIND,    6, "this node has not yet reached the requested index or cursor") \
     R(CALL_STATE_GONE, 7, "no node has the users any more: the data of every Redis was lost") \
     R(CALL_FORMAT,    8, \
-      "directories and tokens need every node of the cluster to be upgraded first") \
+      "this request needs every node of the cluster to be upgraded first") \
     R(CALL_LIMIT,     9, \
       "this directory has too many requests, streams, scans, or large or costly writes under way") \
     R(CALL_TOO_COSTLY, 10, "the filter takes too much work for one resource") \
