@@ -21,10 +21,7 @@ static void add_user(struct writer *out, struct reader *in)
     json_begin(out, NULL, '{');
     event_json_add_user(out, &user);
     json_add_bool(out, "allowed", user.inactive == 0);
-    if (user.had_roles != 0)
-        role_list_json(out, "roles", user.roles);
-    else
-        json_add_null(out, "roles");
+    event_json_add_roles(out, "roles", user.roles, user.had_roles != 0);
     json_begin(out, "groups", '[');
 }
 
