@@ -9,7 +9,7 @@
  *     last user. The worker asks for one user more, to know whether there is a next page. So it
  *     holds at most LISTING_LIMIT_MAX + 1 times USER_PACKED_BYTES_MAX, about 1.24 MiB.
  *   - With ?prefix= users are sorted by the name or email that matched. The Link contains that
- * text, too ("7-name-Alice"), so that the next page begins there even if the user has changed.
+ *     text, too ("7-name-Alice"), so that the next page begins there even if the user has changed.
  *
  * If a stream cannot continue, the connection is cut, so that no client takes half a list for a
  * whole one. HTTP/1.0 cannot show a cut, so the body then ends with LISTING_CUT_MARK.

@@ -6,12 +6,12 @@
  *   - A dead worker is replaced at once. If it keeps dying soon after its start, there is a pause
  *     first, which doubles up to two seconds.
  *   - SIGTERM, SIGINT or SIGQUIT: the workers are asked to stop. They are killed if they still run
- * a second and a half after their own deadline.
+ *     a second and a half after their own deadline.
  *   - SIGHUP: the parent reads the tokens again, and tells the workers to do the same.
  *   - Other signals that would end it are ignored, and logged.
  *   - The workers die with their parent, however it dies.
  *   - If a service manager watches (raft/sys/notify.h), the parent reports to it. A worker whose
- * loop does not run for that time is killed and replaced.
+ *     loop does not run for that time is killed and replaced.
  */
 #ifndef ROLLCALL_APP_SUPERVISOR_H
 #define ROLLCALL_APP_SUPERVISOR_H

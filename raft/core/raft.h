@@ -29,15 +29,16 @@
  *   - If votes are remembered and the last entry's header is readable, that entry is the floor.
  *   - Else the driver asks every other member where its log ends, and when all have answered asks
  *     them all again (raft/replica/recovery/rejoin.c). The floor is the furthest of all these
- * answers; the driver steps FLOOR_KNOWN. It covers every entry that the node forgot but had
- * acknowledged: (1) If the leader it acknowledged to still led when first asked, that leader's log
- * had the entry, and its answer says so. (2) If not, no acknowledgement to it counts any more. If
- * the entry was committed before, a majority has it, and at least one of them says so when asked
- * again. With a floor, a recovering node votes for logs that reach both the floor and its own log's
- * end; without one it votes for nobody. (So if all nodes lost the ends of their logs in a power
- * cut, they elect the one with the longest log, but wait for a node that is down and may have
- * more.) The node has recovered when its durable log reaches the floor: by §5.4.1 it has all that
- * is committed.
+ *     answers; the driver steps FLOOR_KNOWN. It covers every entry that the node forgot but had
+ *     acknowledged: (1) If the leader it acknowledged to still led when first asked, that leader's
+ *     log had the entry, and its answer says so. (2) If not, no acknowledgement to it counts any
+ *     more. If the entry was committed before, a majority has it, and at least one of them says so
+ *     when asked again.
+ * With a floor, a recovering node votes for logs that reach both the floor and its own log's end;
+ * without one it votes for nobody. (So if all nodes lost the ends of their logs in a power cut,
+ * they elect the one with the longest log, but wait for a node that is down and may have more.) The
+ * node has recovered when its durable log reaches the floor: by §5.4.1 it has all that is
+ * committed.
  *
  * DAMAGED NODES. If all entries of a log are known, but some payloads are damaged, the log is
  * restored whole. The node votes by it, but does not lead and does not count otherwise, until the

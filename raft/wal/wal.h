@@ -55,7 +55,7 @@
  *  (16) A TRUNCATE record removes the end of the log, a RESET record all of it; the order of the
  *       records alone decides which entries are live. To remove the beginning of the log, whole
  *       segments are deleted, oldest first. A segment may be ended before it is full, so that it
- * can be deleted; the next one begins as in (4) and (5).
+ *       can be deleted; the next one begins as in (4) and (5).
  *
  * DISKS WITH SECTORS OF 4096 BYTES
  *  (17) Each flush also writes a copy of the page in which its block ends (tail_copy.h). When the

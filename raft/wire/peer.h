@@ -87,8 +87,8 @@
  *   3  the state has tombstones, from the entry that says so (directory/state.h)
  *   4  the state is rows (map/fsm.h), and has directories and tokens
  *   5  what a directory leaves behind is bounded in bytes (directory/store/tables.h); elements have
- * an identity (directory/scim/elements.c), groups may share a name, and import keeps ids 6
- * endpoints have headers, and no lane is beyond its directory (directory/webhooks/backlog.h)
+ *      an identity (directory/scim/elements.c), groups may share a name, and import keeps ids
+ *   6  endpoints have headers, and no lane is beyond its directory (directory/webhooks/backlog.h)
  */
 #define PEER_FORMAT_LEAST   1u
 #define PEER_FORMAT         6u

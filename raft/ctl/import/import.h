@@ -10,7 +10,7 @@
  *   4. What is refused goes to FILE.refused in the form of the file, with line numbers and reasons:
  *      once put right, it is a file to import.
  *   5. Before the first line is sent, all ids in the files are reserved (directory/scim/ids.c). A
- * line keeps its id if this was free until then; FILE.ids lists old and new ids.
+ *      line keeps its id if this was free until then; FILE.ids lists old and new ids.
  *   6. Members and managers follow when the lines of all files are settled (linker.h).
  */
 #ifndef ROLLCALL_CTL_IMPORT_IMPORT_H

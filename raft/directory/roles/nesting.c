@@ -2,10 +2,11 @@
  * Updating the grants of nested groups. Groups may form cycles, in which a role would keep itself
  * alive, so the grants in doubt are computed again without their old values.
  *
- *   SEED, DESCEND   List the noted groups and those in them, but stop at each group that can
- * neither gain nor lose a noted role. SOLVE           Search upwards from each listed group for
- * strongly connected components, as in Tarjan's algorithm. All groups of a component have the same
- * grant. STORE           Store each grant that differs, and note the users of its group.
+ *  1. SEED and DESCEND list the noted groups and those in them, but stop at each group that can
+ *     neither gain nor lose a noted role.
+ *  2. SOLVE searches upwards from each listed group for strongly connected components, as in
+ *     Tarjan's algorithm. All groups of a component have the same grant.
+ *  3. STORE stores each grant that differs, and notes the users of its group.
  *
  * A step looks at one group or one membership. The search has its stacks in the list.
  */

@@ -5,8 +5,8 @@
  *
  *  1. A bound endpoint has only the lane of its directory, and those of tests and of names.
  *  2. No position is beyond its lane's last event. Release 0.4.0 saved some that are, and their
- * true positions are unknown. Such a lane is read from the oldest kept event that the endpoint may
- *     lack. Its row is healed when the format rises, or earlier by a seek that the leader proposes.
+ *     true positions are unknown. Such a lane is read from the oldest kept event that the endpoint
+ *     may lack. Its row is healed when the format rises, or earlier by a seek from the leader.
  *  3. An EVENT_LOST is passed over if it is certain that the endpoint wanted none of its events.
  *  4. When another customer gets the name of its directory, a bound endpoint is paused by
  *     WEBHOOK_BY_SUCCESSOR. The sender goes on, but the lane has only the deletions before that.
