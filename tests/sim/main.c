@@ -281,6 +281,10 @@ static void check_coverage(void)
                 names[kind]);
         tally->failed++;
     }
+    if (tally->counts.role_changes == 0 || tally->counts.mass_removals == 0) {
+        fputs("no run had a change of roles, or none had a mass removal\n", stderr);
+        tally->failed++;
+    }
     if (tally->counts.stale_rows == 0) {
         fputs("no sync made a receiver drop a row\n", stderr);
         tally->failed++;
@@ -345,6 +349,8 @@ static void print_counts(double seconds)
     printf("%" PRIu64 " syncs and %" PRIu64 " pages dropped %" PRIu64 " rows and %" PRIu64
            " directories\n",
            c->syncs, c->pages, c->stale_rows, c->stale_directories);
+    printf("%" PRIu64 " changes of roles, %" PRIu64 " mass removals\n", c->role_changes,
+           c->mass_removals);
     printf("%" PRIu64 " asks: %" PRIu64 " written, %" PRIu64 " read, %" PRIu64 " refused, "
            "%" PRIu64 " unknown\n",
            c->asked, c->written, c->reads, c->refused, c->unknown);

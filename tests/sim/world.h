@@ -47,6 +47,7 @@ struct world_counts {
     uint64_t deliveries, losses;            /* requests that a receiver took, and events.lost */
     uint64_t pages, syncs;                  /* that receivers applied */
     uint64_t stale_rows, stale_directories; /* that those made them drop */
+    uint64_t role_changes, mass_removals;
     uint64_t commands[UINT8_MAX]; /* by kind: those that succeeded in a run with a service */
 };
 

@@ -1,7 +1,7 @@
 #include "tests/sim/service/copies.h"
 
 #include "raft/directory/language/document.h"
-#include "tests/sim/service/truth.h"
+#include "tests/sim/service/people.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -91,6 +91,12 @@ static struct fact read_resource(struct bytes data, const char *name)
                          .value = truth_value(document_member(data, "resource"))};
 }
 
+static struct fact read_roles(struct bytes data)
+{
+    return (struct fact){FACT_ROLES, id_of(data, "user"),
+                         .value = people_read_roles(document_member(data, "roles"))};
+}
+
 static struct fact read_event(unsigned type, struct bytes data)
 {
     uint64_t user = id_of(data, "user");
@@ -102,8 +108,11 @@ static struct fact read_event(unsigned type, struct bytes data)
 static size_t read_page(struct copies_message *page, struct bytes data)
 {
     struct bytes item, array = document_member(data, "users");
-    for (struct reader in = reader_of(array); document_next_element(&in, array, &item);)
+    for (struct reader in = reader_of(array); document_next_element(&in, array, &item);) {
         facts_put(&page->facts, read_resource(item, "user"));
+        facts_put(&page->facts, read_roles(item));
+    }
+    size_t users = page->facts.count / 2;
     array = document_member(data, "groups");
     for (struct reader in = reader_of(array); document_next_element(&in, array, &item);)
         facts_put(&page->facts, read_resource(item, "group"));
@@ -111,7 +120,7 @@ static size_t read_page(struct copies_message *page, struct bytes data)
     for (struct reader in = reader_of(array); document_next_element(&in, array, &item);)
         facts_put(&page->facts, (struct fact){ref_read(service_text(item, "group")),
                                               .ref = ref_read(service_text(item, "member"))});
-    return page->facts.count;
+    return page->facts.count - users;
 }
 
 static bool is_above(struct bytes a, struct bytes b)
@@ -149,11 +158,13 @@ static void read_message(struct copies_request *request, struct bytes json)
         request->items = read_page(&m, data);
     else if (m.type <= EVENT_MEMBER_REMOVED)
         facts_put(&m.facts, read_event(m.type, data));
+    if (m.type == EVENT_USER_ROLES_CHANGED || m.type == EVENT_USER_DELETED)
+        facts_put(&m.facts, read_roles(data));
     if (m.type == SYNC_PAGE || m.type == SYNC_FINISHED) {
         const struct facts *truth = truth_at(&ALL->truth[m.name], m.sequence);
         RULE(world_now, truth != NULL && facts_beyond(&m.facts, truth) == NULL,
              "a page is not the truth: %.*s", (int)json.len, (const char *)json.at);
-        RULE(world_now, json.len <= PAGE_BYTES || m.facts.count == 1, "a page has %zu bytes",
+        RULE(world_now, json.len <= PAGE_BYTES || request->items == 1, "a page has %zu bytes",
              json.len);
     }
     request->at = service_grow(request->at, &request->count, sizeof(m));
@@ -235,7 +246,7 @@ static void apply_message(uint64_t endpoint, const struct copies_message *m)
     for (size_t i = 0; i < m->facts.count; i++) {
         struct fact row = m->facts.at[i];
         row.stamp = m->sequence; /* The second rule. */
-        (removes ? facts_remove : facts_put)(&copy->facts, row);
+        (removes || fact_is_empty(row) ? facts_remove : facts_put)(&copy->facts, row);
     }
 }
 

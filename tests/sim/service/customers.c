@@ -4,16 +4,19 @@
  * and the token of another directory must get none.
  */
 #include "raft/directory/language/cut.h"
+#include "raft/directory/language/login.h"
 #include "raft/directory/language/program.h"
-#include "tests/sim/service/service_state.h"
+#include "tests/sim/service/people.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define CUSTOMERS   6u
-#define LARGE_BYTES 24000u
-#define LATECOMER   5u /* This name is used only after a backup, so the restore loses it. */
+#define CUSTOMERS     6u
+#define LARGE_BYTES   24000u
+#define LOADED_USERS  11u
+#define LOADED_GROUPS 5u
+#define LATECOMER     5u /* This name is used only after a backup, so the restore loses it. */
 
 struct customer {
     struct node_call call;
@@ -27,7 +30,10 @@ struct customer {
     void (*then)(struct customer *customer, const struct users_answer *answer);
     struct cut cut;
     uint32_t part;
+    uint64_t leaver, leavers; /* the next id of a mass removal, and how many are left */
+    struct bytes loaded_roles;
     struct users_load load;
+    struct users_admin mapping;
     uint8_t hash[TOKEN_HASH_BYTES], fresh[TOKEN_HASH_BYTES];
     char mark[48];
     uint8_t whole[LARGE_BYTES + 1024];
@@ -85,6 +91,7 @@ static void on_answer(struct node_call *call, const struct node_answer *answer)
 
 static void ask(struct customer *c, struct call call)
 {
+    assert(c->call.state == NODE_CALL_CLOSED);
     c->call = (struct node_call){.ask = call, .on_answer = on_answer};
     (void)!node_client_ask(c->node, &c->call);
 }
@@ -100,7 +107,7 @@ static struct request_id new_id(void)
 static struct bytes encode(struct customer *c, struct users_command command)
 {
     struct writer out = writer_of(c->whole, sizeof(c->whole));
-    struct users_traits traits = users_command_traits(command.kind);
+    struct users_traits traits = users_traits_of(&command);
     if (!traits.global)
         command.scope = c->scope;
     if (traits.role == TOKEN_ADMIN)
@@ -114,7 +121,7 @@ static struct bytes encode(struct customer *c, struct users_command command)
 /* Half of all administration is sent as a released program does. */
 static void submit(struct customer *c, struct users_command command)
 {
-    bool shows = command.kind == USERS_SCIM && CHANCE(2);
+    bool shows = command.kind == USERS_SCIM && c->then == NULL && CHANCE(2);
     if (CHANCE(2))
         released_upgrade(&command);
     ask(c, (struct call){CALL_WRITE, .write = {.request = new_id(),
@@ -208,6 +215,48 @@ static void write_group(struct customer *c)
     write_scim(c, ITEM_GROUP, document, writer_bytes(&out));
 }
 
+/* Groups come to contain each other, and themselves. */
+static void change_member(struct customer *c)
+{
+    uint8_t members[32];
+    struct writer out = writer_of(members, sizeof(members));
+    struct row group = {TABLE_GROUPS, .group = {c->directory.number, .id = any_id(c, ITEM_GROUP)}};
+    enum item_type type = CHANCE(3) ? ITEM_USER : ITEM_GROUP;
+    uint64_t previous = 0, ref = ref_of(type, any_id(c, type));
+    struct row link = {TABLE_MEMBERS,
+                       .member = {c->directory.number, group.group.id, .member = ref}};
+    put_u8(&out, MEMBERS_AMEND);
+    member_change_put(&out, &previous, (struct member_change){ref, view_get(c->view, &link)});
+    if (view_get(c->view, &group))
+        submit(c, COMMAND(USERS_SCIM, .scim = {SCIM_REPLACE, ITEM_GROUP, group.group.id,
+                                               group.group.document, writer_bytes(&out)}));
+    else
+        write_group(c);
+}
+
+static void remove_next(struct customer *c, const struct users_answer *answer)
+{
+    (void)answer;
+    c->then = --c->leavers > 0 ? remove_next : NULL;
+    submit(c, COMMAND(USERS_SCIM, .scim = {SCIM_DELETE, ITEM_USER, .id = c->leaver++}));
+}
+
+static void remove_many(struct customer *c)
+{
+    struct row first = row_of_directory(TABLE_USERS, c->directory.number);
+    struct users_admin dismissal = {ADMIN_CHANGE,
+                                    {ADMIN_DIRECTORY, ADMIN_BIT(ADMIN_DIRECTORY_mass_removal),
+                                     .directory.name = service_name(c->name)}};
+    if (directory_profile(c->view, c->directory.number).mass_users != 0) {
+        submit(c, COMMAND(USERS_ADMIN, .admin = dismissal));
+    } else if (search_count_by(c->view, c->directory.number, ACTIVITY_ACTIVE) >= 10 &&
+               view_find_from(c->view, &first, 1)) {
+        c->leaver = first.user.id;
+        c->leavers = 9 + service_below(20);
+        remove_next(c, NULL);
+    }
+}
+
 static void keep_id(struct customer *c, const struct users_answer *answer)
 {
     uint8_t encoded[USERS_COMMAND_BYTES_MAX];
@@ -243,8 +292,105 @@ static void read_directory(struct customer *c)
                                  .scim = scim,
                                  .events.order = scim && CHANCE(2) ? EVENTS_ASCENDING : 0,
                                  .scope = c->scope}},
+        {CALL_FOLLOW,
+         .follow = {.consistency = consistency,
+                    .scim = true,
+                    .events = {EVENTS_DESCENDING, .filter = {1, c->view->counters.time_ms, "idp"}},
+                    .scope = c->scope}},
         {CALL_AUTHORIZE, .authorize = {.role = TOKEN_READ, .scope = c->scope}}};
     ask(c, calls[service_below(ARRAY_LEN(calls))]);
+}
+
+/* --- roles ------------------------------------------------------------------------------------ */
+
+static struct bytes any_role(void)
+{
+    return people_list(UINT64_C(1) << service_below(PEOPLE_ROLES));
+}
+
+/* Roles are created in any order, and a new one takes the slot of a deleted one. */
+static void change_catalogue(struct customer *c)
+{
+    struct row row = {TABLE_ROLES, .role.name = any_role()};
+    struct users_admin admin = {ADMIN_CREATE, {ADMIN_ROLE, .role.name = row.role.name}};
+    if (view_get(c->view, &row))
+        admin.verb = CHANCE(2) ? ADMIN_CHANGE : ADMIN_DELETE;
+    if (admin.verb != ADMIN_DELETE)
+        admin.wanted.role.description = any_role();
+    submit(c, COMMAND(USERS_ADMIN, .admin = admin));
+}
+
+/* Most of these sets have only roles of the catalogue. */
+static struct bytes some_roles(const struct customer *c)
+{
+    uint64_t roles = 0;
+    for (uint64_t bit = 1; bit < 1u << PEOPLE_ROLES; bit *= 2)
+        if (CHANCE(view_get(c->view, &(struct row){TABLE_ROLES, .role.name = people_list(bit)})
+                       ? 2
+                       : 30))
+            roles |= bit;
+    return people_list(roles);
+}
+
+static void put_mapping(struct customer *c, const struct users_answer *answer)
+{
+    (void)answer;
+    submit(c, COMMAND(USERS_ADMIN, .admin = c->mapping));
+}
+
+/* An administrator or a new link maps. A provider's token counts as an intruder. */
+static void map_group(struct customer *c)
+{
+    struct admin_mapping wanted = {.group = any_id(c, ITEM_GROUP)};
+    wanted.roles = CHANCE(4) ? people_list(0) : some_roles(c);
+    c->mapping = (struct users_admin){wanted.roles.len > 0 ? ADMIN_PUT : ADMIN_DELETE,
+                                      {ADMIN_MAPPING, .mapping = wanted}};
+    c->is_intruder = c->scope.token.len > 0;
+    if (!c->is_intruder || CHANCE(4)) {
+        put_mapping(c, NULL);
+        return;
+    }
+    c->scope.token = ledger_hash(++ALL->serial, c->hash);
+    struct admin_token link = {.name = bytes_of_text("link"),
+                               .role = TOKEN_SETUP,
+                               .directory = service_name(c->name),
+                               .may_map = 1,
+                               .hash = c->scope.token};
+    c->then = put_mapping;
+    submit(c, COMMAND(USERS_ADMIN, .keyed = true, .key.id = new_id(),
+                      .admin = {ADMIN_CREATE, {ADMIN_TOKEN, .token = link}}));
+}
+
+static void set_default_role(struct customer *c)
+{
+    struct admin_object wanted = {ADMIN_DIRECTORY, ADMIN_BIT(ADMIN_DIRECTORY_default_role),
+                                  .directory.name = service_name(c->name)};
+    if (!CHANCE(3))
+        wanted.directory.default_role = any_role();
+    submit(c, COMMAND(USERS_ADMIN, .admin = {ADMIN_CHANGE, wanted}));
+}
+
+static void read_people(struct customer *c)
+{
+    struct writer text = writer_of(c->whole, sizeof(c->whole));
+    struct call_list list = {.consistency = CHANCE(2) ? CALL_STALE : CALL_LINEARIZABLE,
+                             .by = CALL_BY_ID,
+                             .scope = c->scope};
+    if (CHANCE(3)) {
+        list.by = CALL_BY_LOGIN;
+        put_u8(&text, LOGIN_ID);
+        put_decimal(&text, any_id(c, ITEM_USER));
+    } else if (CHANCE(3)) {
+        list.by = CALL_BY_GROUPS;
+        put_raw(&text, bytes_of_text("ARK"));
+    } else if (CHANCE(2)) {
+        list.by = CALL_BY_FIELDS;
+        put_admin_object(&text, admin_empty(ADMIN_MAPPING));
+    } else {
+        list.activity = CHANCE(2) ? ACTIVITY_ACTIVE : ACTIVITY_INACTIVE;
+    }
+    list.text = writer_bytes(&text);
+    ask(c, (struct call){CALL_LIST, .list = list});
 }
 
 /* --- directories and tokens ------------------------------------------------------------------- */
@@ -253,22 +399,56 @@ static void finish_load(struct customer *c, const struct users_answer *answer)
 {
     (void)answer;
     c->load.finishes = 1;
-    submit(c, COMMAND(USERS_LOAD, .load = c->load));
+    struct users_command command = COMMAND(USERS_LOAD, .load = c->load);
+    if (c->loaded_roles.len > 0 && CHANCE(2)) {
+        released_upgrade(&command);
+        command.admin.wanted.directory.default_role = any_role();
+    }
+    submit(c, command);
+}
+
+static void pack_row(struct customer *c, struct writer *out, struct row row)
+{
+    uint8_t stored[256];
+    struct writer key = writer_of(stored, 64), value = writer_of(stored + 64, 192);
+    row_key_put(&key, &row, ROW_WHOLE_KEY);
+    row_value_put(&value, &row);
+    put_bytes(out, writer_bytes(&key));
+    put_bytes(out, writer_bytes(&value));
+    c->load.digest += map_row_hash(writer_bytes(&key), writer_bytes(&value));
+}
+
+/* Each group has one user, and a quarter of all groups. */
+static void pack_groups(struct customer *c, struct writer *out)
+{
+    for (uint64_t id = 1; id <= LOADED_GROUPS; id++) {
+        char document[96];
+        snprintf(document, sizeof(document), "{\"displayName\":\"%s-%u\"}", c->mark, (unsigned)id);
+        pack_row(
+            c, out,
+            (struct row){TABLE_GROUPS, .group = {.id = id, .document = bytes_of_text(document)}});
+    }
+    for (uint64_t id = 1; id <= LOADED_GROUPS; id++) {
+        struct row link = {TABLE_MEMBERS, .member = {.group = id, .member = ref_of(ITEM_USER, id)}};
+        pack_row(c, out, link);
+        for (uint64_t inner = 1; inner <= LOADED_GROUPS; inner++) {
+            link.member.member = ref_of(ITEM_GROUP, inner);
+            if (CHANCE(4))
+                pack_row(c, out, link);
+        }
+        if (c->loaded_roles.len > 0 && CHANCE(3))
+            pack_row(c, out, (struct row){TABLE_MAPPINGS, .mapping = {0, id, c->loaded_roles}});
+    }
 }
 
 static void load_rows(struct customer *c, const struct users_answer *answer)
 {
-    uint8_t rows[1024], stored[256];
+    uint8_t rows[4096];
     struct writer out = writer_of(rows, sizeof(rows));
-    for (uint64_t id = 1; id <= 5; id++) {
-        struct row row = {TABLE_USERS, .user = {.id = id, .name = bytes_of_text(c->mark)}};
-        struct writer key = writer_of(stored, 64), value = writer_of(stored + 64, 192);
-        row_key_put(&key, &row, ROW_WHOLE_KEY);
-        row_value_put(&value, &row);
-        put_bytes(&out, writer_bytes(&key));
-        put_bytes(&out, writer_bytes(&value));
-        c->load.digest += map_row_hash(writer_bytes(&key), writer_bytes(&value));
-    }
+    for (uint64_t id = 1; id <= LOADED_USERS; id++)
+        pack_row(c, &out,
+                 (struct row){TABLE_USERS, .user = {.id = id, .name = bytes_of_text(c->mark)}});
+    pack_groups(c, &out);
     c->load.load = answer->scim_done.ref;
     c->then = finish_load;
     submit(c, COMMAND(USERS_LOAD_ROWS, .load_rows = {c->load.load, writer_bytes(&out)}));
@@ -280,6 +460,7 @@ static void add_directory(struct customer *c)
     if (CHANCE(3)) {
         c->load = (struct users_load){.last_event = service_below(20),
                                       .info = {.name = name, .history_days = 1}};
+        c->loaded_roles = some_roles(c);
         c->then = load_rows;
         submit(c, COMMAND(USERS_LOAD, .load = c->load));
     } else if (CHANCE(4)) {
@@ -374,7 +555,12 @@ static void scrape(struct customer *c)
 static struct users_webhook any_settings(uint8_t verb)
 {
     static const uint32_t batches[] = {1, 1, 7, WEBHOOK_BATCH_MAX};
-    static const uint64_t types[] = {0, 0, 0, 1u << EVENT_USER_DEACTIVATED,
+    static const uint64_t types[] = {0,
+                                     0,
+                                     0,
+                                     0,
+                                     1u << EVENT_USER_DEACTIVATED,
+                                     1u << EVENT_USER_ROLES_CHANGED,
                                      1u << EVENT_GROUP_DELETED | 1u << EVENT_DIRECTORY_DELETED};
     return (struct users_webhook){.verb = verb,
                                   .types = types[service_below(ARRAY_LEN(types))],
@@ -477,6 +663,8 @@ static void operate(struct customer *c)
         {write_user, 40},     {write_group, 8},      {write_plain, 8},  {import_user, 1},
         {read_directory, 20}, {change_directory, 2}, {change_token, 4}, {note_refusal, 1},
         {scrape, 1},          {change_endpoint, 2},  {list_objects, 1}, {ask_for_sync, 2},
+        {change_member, 10},  {change_catalogue, 4}, {map_group, 8},    {set_default_role, 2},
+        {read_people, 4},     {remove_many, 1},
     };
     uint64_t sum = 0;
     size_t i = 0;

@@ -4,6 +4,7 @@
 #include "tests/sim/machine_state.h"
 #include "tests/sim/service/copies.h"
 #include "tests/sim/service/deliveries.h"
+#include "tests/sim/service/people.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -285,6 +286,7 @@ void service_want(struct world *world)
     }
     service->deliveries = deliveries_new();
     service->copies = copies_new();
+    service->people = people_new();
     service->receivers = receivers_new();
     service->customers = customers_new();
     (void)service_after(SECOND_US, inject_fault, world);
@@ -299,6 +301,7 @@ void service_free(struct service *service)
     }
     deliveries_free(service->deliveries);
     copies_free(service->copies);
+    people_free(service->people);
     free(service->receivers);
     free(service->customers);
     free(service->alarm);
@@ -311,6 +314,7 @@ void service_applied(struct world *world, const struct state_view *view,
     if (command != NULL && answer->kind == users_command_traits(command->kind).done)
         world->counts.commands[command->kind]++;
     deliveries_record(view);
+    people_record(view, command != NULL && command->kind == USERS_ADMIN);
     copies_record(view);
 }
 

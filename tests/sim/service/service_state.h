@@ -33,6 +33,7 @@ struct service {
     struct receivers *receivers;
     struct deliveries *deliveries;
     struct copies *copies;
+    struct people *people;
 };
 
 /* Calls `ring` after this time, with the clock of the machine that runs now. Returns a number for

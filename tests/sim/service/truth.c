@@ -4,6 +4,7 @@
 #include "raft/directory/language/document.h"
 #include "raft/directory/store/person.h"
 #include "raft/directory/store/values.h"
+#include "tests/sim/service/people.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -43,7 +44,7 @@ const struct fact *facts_beyond(const struct facts *some, const struct facts *al
 {
     for (size_t i = 0; i < some->count; i++) {
         const struct fact *found = facts_find(all, some->at[i]);
-        if (found == NULL || found->value != some->at[i].value)
+        if (found == NULL ? !fact_is_empty(some->at[i]) : found->value != some->at[i].value)
             return &some->at[i];
     }
     return NULL;
@@ -83,6 +84,7 @@ static struct facts read_facts(const struct state_view *view, uint64_t number, s
         if (facts_find(&facts, (struct fact){.ref = group}) != NULL)
             facts_put(&facts, (struct fact){group, .ref = row.member.member});
     }
+    people_add_roles(&facts, view, number);
     return facts;
 }
 

@@ -7,12 +7,20 @@
 
 #include "tests/sim/service/service_state.h"
 
-/* A user or a group, or with `group` a membership. */
+#define FACT_ROLES UINT64_MAX
+
+/* A user or a group, or with `group` a membership. If `group` is FACT_ROLES, `value` is the set of
+ * the user's roles (people.h). Only a message has an empty one. */
 struct fact {
     uint64_t group, ref;
     uint64_t value; /* see truth_value; 0 for a membership */
     uint64_t stamp; /* at a receiver a sequence number, and in the truth the row's version */
 };
+
+static inline bool fact_is_empty(struct fact fact)
+{
+    return fact.group == FACT_ROLES && fact.value == 0;
+}
 
 /* They are sorted by `group` and `ref`. */
 struct facts {

@@ -1,0 +1,256 @@
+#include "tests/sim/service/people.h"
+
+#include "raft/directory/admin/query.h"
+#include "raft/directory/language/document.h"
+#include "raft/directory/roles/roles.h"
+#include "raft/directory/store/person.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define QUICK_MS (INT64_C(20) * 60 * 1000) /* Clocks may move by so much during a quick loss. */
+
+/* A directory as of the last entry that was checked. */
+struct roll {
+    bool is_known, has_roles, is_marked;
+    uint64_t number, last_event;
+    struct facts roles;
+    uint64_t active, peak, deepest_loss;
+    uint64_t quick_peak, quick_ms; /* since the removal at that time */
+};
+
+struct people {
+    struct roll at[SERVICE_NAMES];
+};
+
+struct people *people_new(void)
+{
+    struct people *all = calloc(1, sizeof(*all));
+    assert(all != NULL);
+    return all;
+}
+
+void people_free(struct people *all)
+{
+    for (uint32_t name = 0; name < SERVICE_NAMES; name++)
+        free(all->at[name].roles.at);
+    free(all);
+}
+
+/* --- the model -------------------------------------------------------------------------------- */
+
+struct bytes people_list(uint64_t roles)
+{
+    static const char *const names[PEOPLE_ROLES] = {"0", "admin", "pay", "pay:read", "user"};
+    static uint8_t lists[1u << PEOPLE_ROLES][32];
+    struct writer out = writer_of(lists[roles], sizeof(lists[roles]));
+    for (unsigned bit = 0; bit < PEOPLE_ROLES; bit++) {
+        if ((roles >> bit & 1) == 0)
+            continue;
+        if (writer_len(&out) > 0)
+            put_u8(&out, ' ');
+        put_raw(&out, bytes_of_text(names[bit]));
+    }
+    return writer_bytes(&out);
+}
+
+static uint64_t set_of(struct bytes list)
+{
+    for (uint64_t roles = 0; roles < 1u << PEOPLE_ROLES; roles++)
+        if (bytes_equal(list, people_list(roles)))
+            return roles;
+    world_break(world_now, "these roles are unknown or not sorted: %.*s", (int)list.len,
+                (const char *)list.at);
+    return 0;
+}
+
+uint64_t people_read_roles(struct bytes array)
+{
+    uint64_t roles = 0;
+    struct reader in = reader_of(array);
+    for (struct bytes name; bytes_begin(array, "[") && document_next_element(&in, array, &name);)
+        roles |= set_of(bytes_of(name.at + 1, name.len - 2));
+    return roles;
+}
+
+static uint64_t chosen(const struct state_view *view, struct bytes list)
+{
+    struct row row = {.table = TABLE_ROLES};
+    for (struct bytes rest = list; role_list_next(&rest, &row.role.name);)
+        RULE(world_now, view_get(view, &row), "a role that is in use was deleted");
+    return set_of(list);
+}
+
+static uint64_t roles_in(const struct facts *facts, uint64_t ref)
+{
+    const struct fact *fact = facts_find(facts, (struct fact){FACT_ROLES, .ref = ref});
+    return fact != NULL ? fact->value : 0;
+}
+
+static bool has_group(const struct state_view *view, uint64_t directory, uint64_t id)
+{
+    return view_get(view, &(struct row){TABLE_GROUPS, .group = {directory, .id = id}});
+}
+
+/* Gives roles to a user, or to a group and all that it contains. */
+static void give(struct facts *given, const struct state_view *view, uint64_t directory,
+                 uint64_t ref, uint64_t roles)
+{
+    struct row row = {TABLE_MEMBERS, .member = {directory, .group = ref_id(ref)}};
+    struct map_cursor cursor;
+    uint64_t had = roles_in(given, ref);
+    facts_put(given, (struct fact){FACT_ROLES, ref, .value = had | roles});
+    if (ref_type(ref) == ITEM_USER || (had | roles) == had ||
+        !has_group(view, directory, ref_id(ref)))
+        return;
+    for (map_seek(&cursor, &view->rows, view_range(view, &row, 2)); view_next(&cursor, &row);)
+        give(given, view, directory, row.member.member, roles);
+}
+
+static bool is_active(const struct user_row *user)
+{
+    return (user->flags & PERSON_INACTIVE) == 0;
+}
+
+void people_add_roles(struct facts *facts, const struct state_view *view, uint64_t directory)
+{
+    struct facts given = {0};
+    struct map_cursor cursor;
+    struct row row = row_of_directory(TABLE_MAPPINGS, directory);
+    for (map_seek(&cursor, &view->rows, view_range(view, &row, 1)); view_next(&cursor, &row);) {
+        RULE(world_now, has_group(view, directory, row.mapping.group), "a mapping has no group");
+        give(&given, view, directory, ref_of(ITEM_GROUP, row.mapping.group),
+             chosen(view, row.mapping.roles));
+    }
+    uint64_t by_default = chosen(view, directory_profile(view, directory).default_role);
+    row = row_of_directory(TABLE_USERS, directory);
+    for (map_seek(&cursor, &view->rows, view_range(view, &row, 1)); view_next(&cursor, &row);) {
+        uint64_t ref = ref_of(ITEM_USER, row.user.id), roles = roles_in(&given, ref);
+        roles = roles != 0 ? roles : by_default;
+        if (roles != 0 && is_active(&row.user))
+            facts_put(facts, (struct fact){FACT_ROLES, ref, .value = roles});
+    }
+    free(given.at);
+}
+
+/* --- the rules -------------------------------------------------------------------------------- */
+
+/* Rule 1. It counts the active users, and returns the users whose roles differ. */
+static struct facts check_users(const struct state_view *view, const struct roll *old,
+                                struct roll *now)
+{
+    struct facts changed = {0};
+    struct map_cursor cursor;
+    struct row row = row_of_directory(TABLE_USERS, now->number);
+    now->active = 0;
+    for (map_seek(&cursor, &view->rows, view_range(view, &row, 1)); view_next(&cursor, &row);) {
+        uint8_t names[ROLE_LIST_BYTES_MAX];
+        struct writer out = writer_of(names, sizeof(names));
+        uint64_t ref = ref_of(ITEM_USER, row.user.id), roles = roles_in(&now->roles, ref);
+        RULE(world_now,
+             roles_of_user(view, &row.user, &out) == now->has_roles &&
+                 bytes_equal(writer_bytes(&out), people_list(roles)),
+             "user %" PRIu64 " has the roles \"%.*s\", and in the model the set %" PRIu64,
+             row.user.id, (int)writer_len(&out), (const char *)names, roles);
+        if (old->is_known &&
+            (now->has_roles != old->has_roles || roles != roles_in(&old->roles, ref)))
+            facts_put(&changed, (struct fact){.ref = ref});
+        now->active += is_active(&row.user);
+    }
+    return changed;
+}
+
+/* Rule 2. It frees `due`, and returns the time of the entry's events. */
+static uint64_t check_events(const struct state_view *view, const struct roll *old,
+                             const struct roll *now, struct facts due)
+{
+    struct row row = {TABLE_EVENTS, .event = {now->number, .sequence = old->last_event}};
+    const struct event_row *event = &row.event;
+    struct map_cursor cursor;
+    size_t count = due.count;
+    for (map_seek(&cursor, &view->rows, view_range_after(view, &row, 1));
+         view_next(&cursor, &row);) {
+        struct fact user = {.ref = event->ref};
+        if (event->version != view->index || event->type != EVENT_USER_ROLES_CHANGED) {
+            RULE(world_now, due.count == count, "user.roles_changed precedes its cause");
+            continue;
+        }
+        RULE(world_now,
+             facts_find(&due, user) != NULL && (event->had_roles != 0) == old->has_roles &&
+                 set_of(event->roles) == roles_in(&now->roles, user.ref) &&
+                 set_of(event->previous_roles) == roles_in(&old->roles, user.ref),
+             "user %" PRIu64 " has a wrong user.roles_changed", ref_id(user.ref));
+        facts_remove(&due, user);
+        world_now->counts.role_changes++;
+    }
+    RULE(world_now, due.count == 0, "%zu users lack user.roles_changed", due.count);
+    free(due.at);
+    return event->time_ms;
+}
+
+static void raise_to(uint64_t *number, uint64_t least)
+{
+    *number = *number > least ? *number : least;
+}
+
+/* Rules 3 and 4. A restored directory may have had any number of users. */
+static void check_seats(const struct state_view *view, const struct admin_directory *shown,
+                        const struct roll *old, struct roll *now, uint64_t time_ms)
+{
+    RULE(world_now, shown->active_users == now->active,
+         "active_users is %" PRIu64 " instead of %" PRIu64, shown->active_users, now->active);
+    raise_to(&now->peak, now->active);
+    raise_to(&now->deepest_loss, now->peak - now->active);
+    now->is_marked = shown->mass_users != 0;
+    RULE(world_now,
+         !now->is_marked || view->counters.id_base != 0 ||
+             (shown->mass_users >= 10 && shown->mass_users <= now->deepest_loss),
+         "a mass removal of %" PRIu64 " users is false", shown->mass_users);
+    world_now->counts.mass_removals += now->is_marked && !old->is_marked;
+    if (old->is_marked && !now->is_marked)
+        now->quick_ms = now->quick_peak = 0;
+    if (now->active >= old->active)
+        return;
+    if (llabs((int64_t)(time_ms - now->quick_ms)) > QUICK_MS) {
+        now->quick_ms = time_ms;
+        now->quick_peak = 0;
+    }
+    raise_to(&now->quick_peak, old->active);
+    uint64_t loss = now->quick_peak - now->active;
+    RULE(world_now, loss < 10 || 5 * loss <= now->quick_peak || shown->mass_users >= loss,
+         "the loss of %" PRIu64 " users is not marked", loss);
+}
+
+static void check_directory(const struct state_view *view, const struct row *row, struct roll *now)
+{
+    struct admin_directory shown = directory_describe(view, row).directory;
+    struct row mapping = row_of_directory(TABLE_MAPPINGS, now->number);
+    struct roll old = *now;
+    now->is_known = true;
+    now->last_event = row->directory.last_event;
+    now->has_roles |= shown.default_role.len > 0 || view_find_from(view, &mapping, 1) ||
+                      (!old.is_known && shown.has_roles != 0);
+    now->roles = (struct facts){0};
+    people_add_roles(&now->roles, view, now->number);
+    uint64_t time_ms = check_events(view, &old, now, check_users(view, &old, now));
+    if (view->counters.format >= ADMIN_FORMAT)
+        check_seats(view, &shown, &old, now, time_ms);
+    free(old.roles.at);
+}
+
+void people_record(const struct state_view *view, bool checks_all)
+{
+    for (uint32_t name = 0; name < world_now->service->names; name++) {
+        struct roll *roll = &world_now->service->people->at[name];
+        struct row row = {.table = TABLE_DIRECTORIES};
+        if (!directory_find(view, service_name(name), &row.directory))
+            continue;
+        if (roll->number != row.directory.number) {
+            free(roll->roles.at);
+            *roll = (struct roll){.number = row.directory.number};
+        }
+        if (checks_all || !roll->is_known || roll->last_event != row.directory.last_event)
+            check_directory(view, &row, roll);
+    }
+}
