@@ -4,6 +4,7 @@ import os
 import threading
 from typing import Any, Callable
 
+import grants
 import model
 from client import Client
 from journal import wait_until
@@ -24,6 +25,8 @@ class Directory:
         self.lock = threading.RLock()
         self.serial = itertools.count()
         self.rows: Rows = {}
+        self.choices: grants.Choices = None  # It is replaced, and never changed in place.
+        self.with_roles: set[int] = set()  # the sequence numbers at which it was not None
         self.history: dict[int, Event] = {}  # by sequence number, also from before a deletion
         self.bases: dict[int, Rows] = {0: {}}  # the rows from which the events since a number go on
         self.first = self.last = 0  # `first` is 0 until the first event after a creation or load.
@@ -47,10 +50,10 @@ class Directory:
                 model.store(rows, event.key, event.value)
         return rows
 
-    def begin_with(self, rows: Rows) -> None:
+    def begin_with(self, rows: Rows, choices: grants.Choices = None) -> None:
         """Tells the model of a deletion, a load or a restore, before its event."""
         self.bases[self.last + 1] = dict(rows)
-        self.rows, self.first, self.cursor = rows, 0, ""
+        self.rows, self.choices, self.first, self.cursor = rows, choices, 0, ""
 
     def ask(self, method: str, path: str, *arguments: Any, **options: Any) -> Answer:
         """Asks below the directory's root, as an administrator unless a token is given."""
@@ -64,8 +67,8 @@ class Directory:
         return self.client.follow(self.root + path, since, owner=self.name,
                                   token=self.token["token"])
 
-    def issue(self, role: str, token: str = "") -> Object:
-        body = {"name": self.text(), "role": role, "directory": self.name}
+    def issue(self, role: str, token: str = "", **further: Any) -> Object:
+        body = {"name": self.text(), "role": role, "directory": self.name} | further
         return self.client.ask("POST", "/tokens", body, (201,), owner=self.name, token=token).json
 
     def revoke(self, token: Object) -> None:
@@ -95,7 +98,8 @@ class Directory:
 
         A load forgets Idempotency-Keys, so it must bring back no token that a late try may have.
         """
-        name, backup, saved = self.name, f"{stack.folder}/{self.name}.backup", dict(self.rows)
+        name, backup = self.name, f"{stack.folder}/{self.name}.backup"
+        saved = dict(self.rows), self.choices
         self.revoke(self.token)
         self.token = self.issue("write")
         wait_until(lambda: stack.ctl(node(), "backup", backup, "--directory", name) is not None,
@@ -105,14 +109,14 @@ class Directory:
         wait_until(lambda: stack.ctl(node(), "directory", "load", name, backup) is not None or
                    self.ask("GET", "", None, (200, 404)).status == 200, f"the load of {name}")
         os.remove(backup)
-        self.begin_with(saved)
+        self.begin_with(*saved)
         self.token["id"], = (one["id"] for one in self.client.ask("GET", "/tokens?limit=1000").json
                              if one.get("directory") == name)
         self.commit({}, Event("directory.loaded"))
 
-    def await_restore(self, rows: Rows, token: Object) -> None:
+    def await_restore(self, rows: Rows, choices: grants.Choices, token: Object) -> None:
         """The number of its event must be above all that the old cluster has given."""
-        self.begin_with(rows)
+        self.begin_with(rows, choices)
         self.token = token
 
         def new_events() -> list[Object]:
@@ -134,14 +138,33 @@ class Directory:
                 f"{self.name}: event {sequence} follows {self.last}"
             self.history[sequence] = expected.pop(expected.index(event))
             self.first, self.last = self.first or sequence, sequence
+            if self.choices is not None:
+                self.with_roles.add(sequence)
             for lane in self.lanes:
                 lane.expect(sequence)
         assert not expected, f"{self.name} lacks the events {expected!s:.600}"
 
-    def commit(self, changes: Changes, *further: Event) -> None:
+    def commit(self, changes: Changes, *further: Event, is_first_choice: bool = False) -> None:
         """Tells the model of an acknowledged write."""
         told, self.cursor = self.follow("/events?limit=1000", self.cursor)
-        self.record(told, [*model.apply(self.rows, changes), *further])
+        expected = [*model.apply(self.rows, changes), *further]
+        self.record(told, expected + grants.update(self.rows, self.choices, is_first_choice))
+
+    def choose(self, holder: str, roles: list[str], token: str = "", key: str = "") -> None:
+        """Sets or ends the mapping of a group, or the default role."""
+        if holder == grants.DEFAULT:
+            self.ask("PATCH", "", {"default_role": roles[0] if roles else None})
+        elif roles:
+            self.ask("PUT", f"/mappings/{holder}", {"roles": roles}, token=token, key=key)
+        else:
+            self.ask("DELETE", f"/mappings/{holder}", None, (204,), token=token)
+        old = self.choices
+        if old or roles:
+            self.choices = (old or {}) | {holder: sorted(roles)}
+        self.commit({}, is_first_choice=old is None)
+
+    def chosen(self, holder: str) -> list[str]:
+        return (self.choices or {}).get(holder, [])
 
     def person(self, stem: str = "") -> Object:
         stem = stem or self.text()
@@ -166,17 +189,20 @@ class Directory:
         self.commit({key: None})
 
     def copy(self) -> Rows:
-        """Reads all rows from the change feed, as an application does."""
+        """Reads all rows from the change feed and /access, as an application does."""
         rows: Rows = {}
         for one in self.follow("/changes?view=scim&limit=1000")[0]:
             key = f"{one['group']}/{one['id']}" if one["type"] == "Member" else one["id"]
             value = None if one.get("deleted") else model.attributes_of(one.get("resource", {}))
             model.apply(rows, {key: value})
+        for user in self.ids("user") if self.choices else ():
+            roles = self.ask("GET", f"/access?id={user}").json["roles"]
+            model.store(rows, *model.roles_row(user, roles))
         return rows
 
     def check(self) -> None:
         """The server's lists, counts, feed and events must be the model's."""
-        rows: Rows = {}
+        rows = {key: self.rows[key] for key in self.ids("roles")}  # SCIM does not show these.
         for path in ("/Users", "/Groups"):
             for one in self.scim("GET", path + "?count=1000").get("Resources", []):
                 rows[one["id"]] = model.attributes_of(one)
@@ -185,4 +211,14 @@ class Directory:
         model.check_rows(self.copy(), self.rows, f"the feed of {self.name}")
         info = self.ask("GET", "").json
         assert all(info[kind + "s"] == len(self.ids(kind)) for kind in ("user", "group")), info
+        for active in (False, True):
+            users = [int(one) for one in self.ids("user") if self.rows[one]["active"] == active]
+            listed = self.ask("GET", f"/users?limit=1000&active={active}".lower()).json
+            assert [one["id"] for one in listed] == sorted(users), f"{self.name}: {listed}, {users}"
+        assert info["active_users"] == len(users), f"{info} has {len(users)} active users"
+        assert [info["default_role"]] == (self.chosen(grants.DEFAULT) or [None]), info
+        mappings = self.ask("GET", "/mappings?limit=1000").json
+        model.check_rows({one["group"]: one["roles"] for one in mappings},
+                         {group: self.chosen(group) or None for group in self.ids("group")},
+                         f"the mappings of {self.name}")
         self.commit({})

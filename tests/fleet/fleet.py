@@ -8,6 +8,7 @@ from contextlib import contextmanager
 from typing import Any, Callable, Iterable, Iterator
 
 import costly
+import grants
 import journal
 from client import Client
 from directory import Directory
@@ -72,6 +73,9 @@ class Fleet:
         self.read_token = self.client.ask("POST", "/tokens", {"name": "reader", "role": "read"},
                                           (201,)).json["token"]
         at_once(self.fill, self.honest)
+        for name in grants.CATALOGUE:
+            self.client.ask("POST", "/roles", {"name": name}, (201,))
+        at_once(lambda d: d.choose(grants.DEFAULT, ["member"]), self.honest[2::3])
         # Loaded directories have high sequence numbers, so a position in a wrong lane shows.
         at_once(lambda d: d.reload(stack, lambda: NODES[0]), small[4:])
         for attributes in (costly.many_roles(), costly.nested(), costly.slow_text("a")):

@@ -13,9 +13,10 @@ from lane import Lane
 from scim import Object
 
 
-def rows_of(page: Object) -> model.Rows:
+def rows_of(page: Object) -> model.Changes:
     return ({one[kind]["id"]: model.attributes_of(one["resource"])
              for kind in ("user", "group") for one in page[kind + "s"]} |
+            dict(model.roles_row(one["user"]["id"], one["roles"]) for one in page["users"]) |
             {f"{one['group']}/{one['member']}": {} for one in page["members"]})
 
 
@@ -35,8 +36,11 @@ class Mirror(Lane):
         super().store(key, value)
         self.stamps[key] = self.applied
 
-    def take_page(self, sequence: int, rows: model.Rows) -> None:
-        true = self.d.rows_at(sequence)
+    def take_page(self, sequence: int, page: Object) -> None:
+        rows, true = rows_of(page), self.d.rows_at(sequence)
+        for one in page["users"]:
+            assert (one["roles"] is not None) == (sequence in self.d.with_roles), \
+                f"{self.name}, page at {sequence}: {one['user']} has the roles {one['roles']}"
         model.check_rows(rows, {key: true.get(key) for key in rows},
                          f"{self.name}, page at {sequence}")
         self.check_order(sequence + 1, f"a page at {sequence}")
@@ -56,7 +60,7 @@ class Mirror(Lane):
     def take_message(self, message: Object) -> None:
         data, name = message["data"], self.d.name
         if message["type"] == "sync.page":
-            self.take_page(message["sequence"], rows_of(data))
+            self.take_page(message["sequence"], data)
         elif message["type"] == "sync.finished":
             self.delete_below(data["from"], message)
         elif message["type"] == "sync.directories":

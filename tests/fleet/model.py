@@ -4,6 +4,7 @@ from typing import NamedTuple
 from scim import ENTERPRISE, Object
 
 # The key of a user or group is its id, and the value its attributes. A membership is "g1/7": {}.
+# A user who has roles also has a row such as "roles of 7": {"roles": ["admin"]}.
 Rows = dict[str, Object]
 Changes = dict[str, Object | None]  # None removes the row.
 
@@ -12,10 +13,15 @@ class Event(NamedTuple):
     type: str
     key: str = ""
     value: Object | None = None  # of the row after the event
+    previous_roles: list[str] | None = None
 
 
 def kind_of(key: str) -> str:
-    return "member" if "/" in key else "group" if key.startswith("g") else "user"
+    return "member" if "/" in key else {"g": "group", "r": "roles"}.get(key[:1], "user")
+
+
+def roles_row(user: str, roles: list[str] | None) -> tuple[str, Object | None]:
+    return f"roles of {user}", {"roles": roles} if roles else None
 
 
 def attributes_of(resource: Object) -> Object:
@@ -32,6 +38,7 @@ def without_managers(row: Object | None, erased: dict[str, str]) -> Object | Non
 def store(rows: Rows, key: str, value: Object | None) -> None:
     if value is None:
         rows.pop(key, None)
+        rows.pop(f"roles of {key}", None)
     else:
         rows[key] = value
 
@@ -62,6 +69,9 @@ def event_of(message: Object) -> Event:
     """Reads an event of /events or of a webhook. That of an erased user has no value."""
     name, data = message["type"], message["data"]
     key = "/".join(data[part]["id"] for part in ("group", "member", "user") if part in data)
+    if name == "user.roles_changed":
+        assert data["roles"] is not None, message
+        return Event(name, *roles_row(key, data["roles"]), data["previous_roles"])
     if "resource" in data and not name.endswith(".deleted"):
         return Event(name, key, attributes_of(data["resource"]))
     return Event(name, key, {} if name == "group.member_added" else None)

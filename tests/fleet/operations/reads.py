@@ -11,7 +11,7 @@ from scim import path_of
 
 def read(a: Actor, d: Directory, path: str) -> None:
     if d.ask("GET", path, None, (200, 404, 410), token=a.fleet.read_token).status != 200:
-        raise Skip  # The directory has just been deleted.
+        raise Skip  # The directory has just been deleted, or lacks the user.
 
 
 @operation("provider", 3)
@@ -43,7 +43,8 @@ def read_while_users_leave(a: Actor, d: Directory) -> None:
 @operation("reader", 3)
 def read_lists(a: Actor, d: Directory) -> None:
     read(a, d, a.choice(["/users", "/users?prefix=firm&consistency=stale", "/scim/v2/Groups",
-                         "/refusals", "/events?order=desc", "/changes?view=scim"]))
+                         "/refusals", "/events?order=desc", "/changes?view=scim", "/groups",
+                         "/users?active=false", "/access?id=1"]))
 
 
 @operation("reader")

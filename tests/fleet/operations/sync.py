@@ -2,6 +2,7 @@
 from directory import Directory
 from fleet import Actor, Skip, operation
 from operations.delivery import expire_events, seek
+from operations.roles import map_group
 from operations.writes import create_group, create_user, delete_user, toggle_user
 from receiver import Receiver
 
@@ -21,7 +22,8 @@ def sync_during_writes(a: Actor, r: Receiver, d: Directory) -> None:
                              b'"sync.page"' in post.body and len(post.body) > 40_000 else 200):
         spoil(r, d)
         r.ask("POST", "/sync", {"directory": d.name}, (202,))
-        for write in a.choices([create_user, delete_user, toggle_user, create_group], k=4):
+        writes = [create_user, delete_user, toggle_user, create_group, map_group]
+        for write in a.choices(writes, k=4):
             write(a, d)
         r.await_events(d)
 
