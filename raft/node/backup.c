@@ -119,6 +119,13 @@ static const char *unpacker_of(const uint8_t header[static BACKUP_HEADER_BYTES])
     return NULL;
 }
 
+static bool is_encrypted(const uint8_t header[static BACKUP_HEADER_BYTES])
+{
+    static const char binary[] = "age-encryption.org/", armored[] = "-----BEGIN AGE ENCRYPTED";
+    return memcmp(header, binary, strlen(binary)) == 0 ||
+           memcmp(header, armored, strlen(armored)) == 0;
+}
+
 static int read_fully(struct backup_reader *reader, uint64_t offset, uint8_t *at, size_t len)
 {
     int64_t got = reader->read(reader->context, at, len);
@@ -140,6 +147,9 @@ static int read_block(struct backup_reader *reader, struct backup_block *ret_blo
         return result;
     struct bytes head = bytes_of(header, sizeof(header));
     enum backup_verdict verdict = backup_header(&reader->chain, head, &len);
+    if (verdict == BACKUP_NOT_ONE && is_encrypted(header))
+        return complain(reader,
+                        "it is encrypted: pipe it through `age -d -i KEY`, and give - as FILE");
     if (verdict == BACKUP_NOT_ONE && unpacker_of(header) != NULL)
         return complain(reader, "it is compressed: pipe it through `%s`, and give - as FILE",
                         unpacker_of(header));
