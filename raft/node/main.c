@@ -3,6 +3,8 @@
  * Each iteration of the loop is a turn: events are gathered while it polls, replica_turn does the
  * work, workers_flush sends what came of it. Stop: SIGTERM, and what waits is answered first.
  */
+#include "raft/base/crc32c.h"
+#include "raft/node/backup.h"
 #include "raft/node/node.h"
 #include "raft/directory/language/fold.h"
 #include "raft/sys/clock.h"
@@ -141,10 +143,26 @@ static void on_changed(void *context, struct replica_client client, struct bytes
     workers_changed(node->workers, client, response);
 }
 
+/* Logs the committed members if they differ from those of the last line. */
+static void log_members(struct node *node)
+{
+    uint8_t text[MEMBERS_TEXT_BYTES_MAX];
+    struct writer out = writer_of(text, sizeof(text));
+    raft_index index;
+    members_print(&out, replica_committed_members(node->replica, &index));
+    uint32_t crc = crc32c(0, writer_bytes(&out));
+    if (crc == node->members_crc)
+        return;
+    node->members_crc = crc;
+    log_event("members_changed", "index=%" PRIu64 " text=\"%.*s\"", index.n, (int)writer_len(&out),
+              (const char *)text);
+}
+
 static void on_members(void *context)
 {
     struct node *node = context;
     node->members_kept = false;
+    log_members(node);
     if (node->peers != NULL)
         peers_update(node->peers, replica_known_members(node->replica, NULL));
 }

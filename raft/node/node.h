@@ -32,6 +32,7 @@ struct node {
     char members[4096];   /* the list of the file "members" */
     char join_from[4096]; /* of the file "join" */
     bool members_kept;    /* the newest list was written, or tried to be */
+    uint32_t members_crc; /* of the members that were last logged */
     struct members moved; /* the new addresses while the cluster moves; else it is empty */
     enum node_phase phase;
     uint64_t started_ms;

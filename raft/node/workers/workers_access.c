@@ -15,7 +15,9 @@
 #include "raft/node/workers/workers_state.h"
 
 #include "raft/directory/language/document.h"
+#include "raft/sys/log.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -162,11 +164,25 @@ static void note_grant(struct open_call *open, const struct grant *grant)
     open->token = grant->token.id;
 }
 
+/* Logs when rollcallctl begins to read a whole directory. The access log has what workers read. */
+static void log_export(const struct open_call *open, uint64_t index)
+{
+    if (open->connection->version >= CALL_VERSION_WORKER || open->pinned)
+        return;
+    struct bytes name = workers_account(open->scope.directory);
+    if ((open->kind == OPEN_LIST && open->list.ask.by == CALL_BY_ID && open->list.ask.limit == 0) ||
+        (open->kind == OPEN_QUERY && open->query.ask.limit == UINT32_MAX &&
+         open->query.ask.links != 0))
+        log_event("export_served", "directory=%.*s index=%" PRIu64, (int)name.len,
+                  (const char *)name.at, index);
+}
+
 static void serve(struct open_call *open, uint64_t index, const struct grant *grant)
 {
     struct worker_connection *connection = open->connection;
     struct replica *replica = connection->workers->options.replica;
     open->directory = grant->directory.number;
+    log_export(open, index);
     switch (open->kind) {
     case OPEN_WRITE:
         open->state = OPEN_PROPOSED;

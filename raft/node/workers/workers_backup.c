@@ -3,7 +3,9 @@
 
 #include "raft/directory/admin/query.h"
 #include "raft/node/backup.h"
+#include "raft/sys/log.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 static void send_version(struct worker_connection *connection, struct open_call *open)
@@ -54,5 +56,6 @@ void workers_send_backup(struct open_call *open)
     struct fsm_version version = fsm->ops->pin(fsm);
     open->pinned = true;
     open->view = (struct state_view){.index = version.index, .rows = version.rows};
+    log_event("backup_served", "index=%" PRIu64, version.index);
     send_version(open->connection, open);
 }
