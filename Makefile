@@ -380,7 +380,7 @@ MANUAL = deploy/manual -v version=$(VERSION)
 install: all ## into DESTDIR and PREFIX
 	install -D -m 755 -t $(DESTDIR)$(PREFIX)/bin $(PROGRAMS)
 	install -D -m 755 -t $(SHARE)/deploy deploy/local deploy/node deploy/edge deploy/pause deploy/rotate \
-	  deploy/packages
+	  deploy/packages deploy/backup
 	install -D -m 644 -t $(SHARE)/deploy deploy/parts.sh $(addprefix deploy/,logrotate.conf redis.conf rollcall.conf)
 	install -D -m 755 -t $(DESTDIR)$(PREFIX)/share/doc/rollcall/examples $(wildcard deploy/examples/*.py)
 	install -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/rollcall/examples deploy/examples/clusters.conf
@@ -394,8 +394,8 @@ install: all ## into DESTDIR and PREFIX
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/rollcall/docs $(wildcard docs/*)
 	ln -sf README.md $(DESTDIR)$(PREFIX)/share/doc/rollcall/RUNBOOK.md
 	install -D -m 644 deploy/completion $(DESTDIR)$(PREFIX)/share/bash-completion/completions/rollcallctl
-	install -d $(UNITS)/rollcall-.service.d $(MAN)/man1 $(MAN)/man5 $(MAN)/man8
-	cd deploy/units && for unit in *.* rollcall-.service.d/*; do [ -d $$unit ] || \
+	install -d $(UNITS)/rollcall-.service.d $(UNITS)/rollcall-backup.service.d $(MAN)/man1 $(MAN)/man5 $(MAN)/man8
+	cd deploy/units && for unit in *.* *.d/*; do [ -d $$unit ] || \
 	  sed 's|/usr/local|$(PREFIX)|g' $$unit > $(UNITS)/$$unit || exit; done
 	$(B)/rollcallctl --help | $(MANUAL) -v section=1 > $(MAN)/man1/rollcallctl.1
 	$(MANUAL) -v section=5 deploy/rollcall.conf > $(MAN)/man5/rollcall.conf.5

@@ -170,6 +170,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: files still hold what was erased"
           description: "The log or the files of Redis were not renewed within ROLLCALL_ERASE_S."
+      # The timestamp is 0 until the first success. The 600 s cover the timer's period.
+      - alert: RollcallBackupOverdue
+        expr: abs(time() - rollcall_backup_last_success_timestamp_seconds) > (rollcall_backup_interval_seconds > 0) + 600
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }}: no scheduled backup has succeeded within its interval"
+          description: "A restore would lose more writes than planned. Read journalctl -u rollcall-backup."
       - alert: RollcallLogGrows
         expr: rollcall_wal_size_bytes > 2e9
         for: 10m

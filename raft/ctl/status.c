@@ -34,7 +34,7 @@ static void print_status(const struct call_status_response *is)
     }
 }
 
-/* The fields of print_status, and `draining`. */
+/* The fields of print_status, `draining` and `cluster_id`. */
 static void print_json(const struct call_status_response *is)
 {
     static uint8_t store[64 << 10];
@@ -58,6 +58,7 @@ static void print_json(const struct call_status_response *is)
     json_add_string(&out, "snapshot_state",
                     bytes_of_text(text_or_none(call_snapshot_text(is->snapshot_state))));
     json_add_bool(&out, "wal_full", is->wal_full != 0);
+    json_add_string(&out, "cluster_id", is->cluster_id);
     json_begin(&out, "members", '[');
     for (struct reader members = reader_of(is->members); reader_left(&members) > 0;) {
         struct call_member member = call_member_read(&members);

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* --- writing ---------------------------------------------------------------------------------- */
@@ -291,4 +292,10 @@ int backup_load_file(struct backup_reader *reader, int directory, const char *pa
         close(file);
     }
     return result;
+}
+
+uint64_t backup_last_success_s(int directory)
+{
+    struct stat stamp;
+    return fstatat(directory, "backed-up", &stamp, 0) == 0 ? (uint64_t)stamp.st_mtime : 0;
 }

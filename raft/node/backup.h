@@ -71,4 +71,7 @@ int64_t backup_read_file(void *context, uint8_t *buffer, size_t len);
 NODISCARD int backup_load_file(struct backup_reader *reader, int directory, const char *path,
                                struct fsm *fsm);
 
+/* Returns when deploy/backup last succeeded, by its stamp in the log's directory, or 0. */
+uint64_t backup_last_success_s(int directory);
+
 #endif

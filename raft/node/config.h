@@ -34,6 +34,8 @@ struct config {
     const char *pid_file; /* empty: none */
     uint64_t snapshot_entries;
     uint32_t erase_s;
+    const char *backup_dir; /* empty: deploy/backup takes none */
+    uint32_t backup_interval_s;
     uint32_t scrub_kib_per_s; /* 0: the log is not scrubbed */
     uint32_t election_ms;
     uint32_t heartbeat_ms;

@@ -399,6 +399,9 @@ static void put_metrics(void *context, struct writer *out)
         .tls_end_s = node->security.keys != NULL ? tls_keys_end_s(node->security.keys) : 0,
         .tls_refused = node->tls_refused,
         .links = node->peers,
+        .backup_interval_s =
+            node->config.backup_dir[0] != '\0' ? node->config.backup_interval_s : 0,
+        .backed_up_s = backup_last_success_s(node->disk.directory),
     };
     metrics_put(out, &source);
 }

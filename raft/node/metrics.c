@@ -267,6 +267,15 @@ static void put_snapshots(struct writer *out, const struct metrics_source *sourc
     metric_sample_ns(out, overdue, NULL, 0, erasure.overdue_ms * NS_PER_MS);
 }
 
+static void put_backups(struct writer *out, const struct metrics_source *source)
+{
+    metric_gauge(out, "rollcall_backup_interval_seconds",
+                 "Time between scheduled backups, or 0 if they are off.",
+                 source->backup_interval_s);
+    metric_gauge(out, "rollcall_backup_last_success_timestamp_seconds",
+                 "When a scheduled backup of this node last succeeded, or 0.", source->backed_up_s);
+}
+
 static uint64_t count_garbage(const struct state_view *view)
 {
     struct map_cursor cursor;
@@ -408,6 +417,7 @@ void metrics_put(struct writer *out, const struct metrics_source *source)
     put_disk(out, source->dir);
     put_log(out, &status, &measures);
     put_snapshots(out, source, &status);
+    put_backups(out, source);
     put_state_and_queues(out, source, &status);
     put_process(out, source);
 }

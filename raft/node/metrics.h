@@ -34,6 +34,8 @@ struct metrics_source {
     uint64_t tls_end_s;          /* see tls_keys_end_s; 0: no TLS between nodes */
     bool tls_refused;            /* at the last reload */
     struct peers *links;         /* NULL when alone */
+    uint32_t backup_interval_s;  /* 0: scheduled backups are off */
+    uint64_t backed_up_s;        /* when the last one succeeded; 0: never */
 };
 
 /* Less than CALL_METRICS_BYTES_MAX, whatever there is to say. */

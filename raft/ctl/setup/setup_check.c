@@ -5,6 +5,7 @@
 #include "raft/node/peers/address.h"
 #include "raft/ctl/setup/certificate.h"
 #include "raft/ctl/setup/setup.h"
+#include "raft/ctl/setup/setup_backup.h"
 #include "raft/ctl/setup/setup_sender.h"
 
 #include "app/http/access.h"
@@ -54,7 +55,8 @@ const struct settings setup_edge_settings = {.program = "rollcallctl: nginx",
                                              .rows = ARRAY_LEN(rows)};
 
 static const struct settings *const readers[] = {&config_settings, &options_settings,
-                                                 &sender_options_settings, &setup_edge_settings};
+                                                 &sender_options_settings, &setup_edge_settings,
+                                                 &setup_backup_settings};
 
 /* The settings of a host, as its parts read them. */
 struct all {
@@ -330,6 +332,7 @@ static bool judge(const struct conf *conf, const char *path, struct all *ret_all
     good = settings_read(&setup_edge_settings, 1, nobody, &ret_all->edge, NULL) == SETTINGS_RUN &&
            good;
     good = good && setup_sender_read(&ret_all->webhook_ca);
+    good = good && setup_backup_valid(ret_all->node.backup_dir);
     /* Without a supervisor nobody tells systemd that the workers are ready. */
     if (good && ret_all->app.workers == 0)
         return refuse("ROLLCALL_WORKERS", "it must be at least 1");

@@ -3,6 +3,7 @@
 #include "raft/ctl/setup/certificate.h"
 #include "raft/ctl/setup/issue.h"
 #include "raft/ctl/setup/setup.h"
+#include "raft/ctl/setup/setup_backup.h"
 #include "raft/ctl/setup/setup_address.h"
 #include "raft/ctl/setup/setup_sender.h"
 #include "raft/node/config.h"
@@ -120,6 +121,7 @@ Test(setup, explains_every_setting_with_its_default)
     expect_explained(&options_settings, text);
     expect_explained(&sender_options_settings, text);
     expect_explained(&setup_edge_settings, text);
+    expect_explained(&setup_backup_settings, text);
     write_text(text);
     cr_assert(eq(int, setup_check(path), CTL_DONE)); /* and holds as it is */
 }

@@ -1,0 +1,12 @@
+/* The settings of deploy/backup. The node's table has the folder and the interval. */
+#ifndef ROLLCALL_CTL_SETUP_BACKUP_H
+#define ROLLCALL_CTL_SETUP_BACKUP_H
+
+#include "raft/sys/settings.h"
+
+extern const struct settings setup_backup_settings;
+
+/* Validates the folder's path and the settings in the environment, and prints what is wrong. */
+NODISCARD bool setup_backup_valid(const char *folder);
+
+#endif

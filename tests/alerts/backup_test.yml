@@ -1,0 +1,22 @@
+rule_files: [../../deploy/monitoring/alerts.yml]
+evaluation_interval: 1h
+tests:
+  - name: backups are overdue if they stop, never succeed, or are dated in the future, but not if they are off
+    interval: 1h
+    input_series:
+      - {series: 'rollcall_backup_interval_seconds{instance="off"}', values: '0x30'}
+      - {series: 'rollcall_backup_last_success_timestamp_seconds{instance="off"}', values: '0x30'}
+      - {series: 'rollcall_backup_interval_seconds{instance="a"}', values: '7200x30'}
+      - {series: 'rollcall_backup_last_success_timestamp_seconds{instance="a"}', values: '0x9 36000x9 72000 999999x9'}
+    alert_rule_test:
+      - eval_time: 9h
+        alertname: RollcallBackupOverdue
+        exp_alerts: &overdue
+          - exp_labels: {instance: a, severity: ticket}
+            exp_annotations:
+              summary: "a: no scheduled backup has succeeded within its interval"
+              description: "A restore would lose more writes than planned. Read journalctl -u rollcall-backup."
+      - {eval_time: 13h, alertname: RollcallBackupOverdue, exp_alerts: []}
+      - {eval_time: 14h, alertname: RollcallBackupOverdue, exp_alerts: *overdue}
+      - {eval_time: 20h, alertname: RollcallBackupOverdue, exp_alerts: []}
+      - {eval_time: 22h, alertname: RollcallBackupOverdue, exp_alerts: *overdue}

@@ -1,0 +1,195 @@
+#!/usr/bin/python3 -B
+"""deploy/backup at real nodes. The arguments name the functions to run."""
+import os
+import re
+import signal
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+from scim import FRONT, request, same, wait_until
+
+STACK, SCRIPT = Path(os.environ["D"]), os.environ["ROOT"] + "/deploy/backup"
+CTL = os.environ["ROLLCALL_BIN"] + "/rollcallctl"
+STAMP = STACK / "node-1/wal/backed-up"
+os.chdir(STACK)
+
+
+def start(command, node=1, **settings):
+    settings = {f"BACKUP_{key.upper()}": value
+                for key, value in ({"dir": folder} | settings).items()}
+    settings |= {"SOCKET": f"node-{node}/raft.sock", "DIR": f"node-{node}/wal"}
+    env = os.environ | {f"ROLLCALL_{key}": str(value) for key, value in settings.items()}
+    return subprocess.Popen(["bash", "-c", command], env=env, text=True, start_new_session=True,
+                            stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+
+
+def run(command=SCRIPT, code=0, says="", **settings):
+    process = start(command, **settings)
+    said = process.communicate()[0]
+    assert process.returncode == code and says in said, f"{command}: {process.returncode}\n{said}"
+    return said.strip()
+
+
+def files():
+    return {path.name: path.read_bytes() for path in folder.iterdir() if path.suffix != ".lock"}
+
+
+def serials():
+    return sorted(int(path.name.split("-")[3]) for path in folder.glob("rollcall-*"))
+
+
+def key(name="first"):
+    return run(f"age-keygen -o {name}.key 2>/dev/null; age-keygen -y {name}.key")
+
+
+def metric(name):
+    page = run(f"curl -sf 127.0.0.1:{FRONT + 1}/metrics")
+    return int(re.search(rf"^rollcall_backup_{name}_seconds (\d+)", page, re.M)[1])
+
+
+def spoiled(tail):
+    """Returns a command that runs the script with `tail` after each `rollcallctl backup -`."""
+    wrapper = STACK / "rollcallctl"
+    wrapper.write_text(f'#!/bin/sh\n[ $1 = backup ] || exec {CTL} "$@"\n{CTL} "$@" {tail}\n')
+    wrapper.chmod(0o700)
+    return f"ROLLCALL_BIN={STACK} exec {SCRIPT}"
+
+
+def settings():
+    same([run(f"{SCRIPT} --if-due", dir=""), metric("interval")], ["", 0])
+    private = "AGE-SECRET-KEY-1" + "Q" * 58
+    for name, value in [("dir", ""), ("dir", "relative"), ("keep", 0), ("keep", "2x"),
+                        ("interval_s", "1d"), ("recipients", f"{key()} {private}"),
+                        ("recipients", f"{key()},{key()}"), ("recipients", key()[:-1])]:
+        assert private not in run(code=1, says=f"ROLLCALL_BACKUP_{name.upper()}", **{name: value})
+    run(code=1, says="install -d", dir=folder / "unmounted")
+    assert not folder.exists() and not STAMP.exists()
+
+
+def pruning():
+    run(keep="08")
+    first, = folder.glob("*.backup")
+    same(first.stat().st_mode & 0o777, 0o600)
+    foreign = [folder / name for name in ("notes", f"{first.name}.keep", f"old-{first.name}")]
+    for path in foreign:
+        path.touch()
+    link = folder / first.name.replace("-00000001-", "-00000000-")
+    link.symlink_to("notes")
+    for _ in range(9):
+        run(keep=2)
+    for path in [link, *foreign]:
+        path.unlink()
+    same(serials(), [9, 10])
+
+
+def clock():
+    for year in ("2999", "1999", "2030"):
+        run(keep=2)
+        newest = max(folder.glob("*.backup"))
+        newest.rename(folder / re.sub(r"\d{4}(?=\d{4}T)", year, newest.name))
+    same(serials(), [2, 3])
+    for age_s, kept in [(80000, [2, 3]), (86400, [3, 4]), (10**9, [4, 5]), (-10**8, [5, 6])]:
+        os.utime(STAMP, (time.time() - age_s,) * 2)
+        run(f"{SCRIPT} --if-due && {SCRIPT} --if-due", keep=2)
+        same(serials(), kept)
+    run(f"{SCRIPT} --if-due", recipients=key(), says=".backup.age")
+
+
+def failures():
+    run(f"{SCRIPT} && {SCRIPT}")
+    before = files(), STAMP.stat().st_mtime_ns
+    for recipients in ("", key()):
+        run(spoiled("| head -c -1"), 1, "incomplete", keep=1, recipients=recipients)
+        run(spoiled("; exit 1"), 1, "unchanged", keep=1, recipients=recipients)
+    run(code=1, says="checksum", keep=1, recipients="age1" + "q" * 58)
+    run(code=1, says="does not answer", keep=1, node=9)
+    assert (files(), STAMP.stat().st_mtime_ns) == before
+
+    stalled = start(spoiled("; touch written; sleep 100"), keep=1, recipients=key())
+    try:
+        wait_until(lambda: Path("written").exists() and all(files().values()))
+        run(code=1, says="another backup", keep=1)
+    finally:
+        os.killpg(stalled.pid, signal.SIGKILL)
+        stalled.communicate()
+    left, = (data for name, data in files().items() if name not in before[0])
+    assert left.startswith(b"age-encryption.org/")
+    run('flock "$ROLLCALL_BACKUP_DIR"/.*.lock true')
+
+    STAMP.with_suffix(".new").mkdir()
+    run(code=1, says="no older backup is removed", keep=1)
+    STAMP.with_suffix(".new").rmdir()
+    same([serials(), len(files())], [[1, 2, 3], 3])
+
+
+def loop():
+    process = start(f"exec {SCRIPT} --loop", interval_s=1)
+    try:
+        wait_until(lambda: len(serials()) >= 2)
+    finally:
+        process.terminate()
+        process.communicate()
+    same(process.returncode, 0)
+
+
+def full_disk():
+    folder.mkdir()
+    run(f"mount -t tmpfs -o size=64k backups '{folder}' && {SCRIPT} && {SCRIPT}")
+    run(f"head -c 1M /dev/zero >'{folder}/filler'", 1)
+    before = files(), STAMP.stat().st_mtime_ns
+    for recipients in ("", key()):
+        run(code=1, says="space left", keep=1, recipients=recipients)
+    assert (files(), STAMP.stat().st_mtime_ns) == before
+    (folder / "filler").unlink()
+    run(keep=1)
+    same(serials(), [3])
+
+
+def encrypted():
+    same([metric("interval"), metric("last_success_timestamp")], [86400, 0])
+    run(recipients=f"{key()} {key('second')}")
+    name, = files()
+    run(f"age -d -i first.key '{folder}/{name}' | {CTL} check -", says="users=3")
+    run(f"{CTL} check '{folder}/{name}'", 3, "age -d -i KEY")
+    run(f"! {CTL} restore '{folder}/{name}' --dir new --cluster new", says="age -d -i KEY")
+    run(f"{CTL} backup - | age -a -r {key()} | {CTL} check -", 3, "age -d -i KEY")
+
+
+def remembered():
+    same(metric("last_success_timestamp"), int(STAMP.stat().st_mtime))
+
+
+def another_cluster():
+    old, = STACK.glob("*encrypted/*.age")
+    run(f"{SCRIPT} --if-due && {SCRIPT}", dir=old.parent, keep=1, says="-00000002-")
+    assert old.exists()
+
+
+def shared():
+    for process in [start(f"{SCRIPT} && {SCRIPT}", node, keep=1) for node in (1, 2, 3)]:
+        said = process.communicate()[0]
+        assert process.returncode == 0, said
+    same(serials(), [2, 2, 2])
+
+
+def logged():
+    def lines(event, node=1):
+        return re.findall(f"event={event} (.*)", Path(f"node-{node}/log/raft.log").read_text())
+
+    same(len(lines("backup_served")), 2)
+    same(request("POST", "/directories", {"name": "acme"}).status, 201)
+    same(request("GET", "/users", port=FRONT + 1).status, 200)
+    run(f"{CTL} directory list && {CTL} export a && {CTL} export b --scim --directory acme")
+    same([line.split()[0] for line in lines("export_served")],
+         ["directory=default", "directory=acme"])
+    for verb, shown in [("demote", " 3:learner"), ("remove", "retired=3")]:
+        wait_until(lambda: start(f"{CTL} member {verb} 3").wait() == 0)
+        wait_until(lambda: all(shown in lines("members_changed", node)[-1] for node in (1, 2)))
+    same(len(set(lines("members_changed"))), len(lines("members_changed")))
+
+
+for argument in sys.argv[1:]:
+    folder = STACK / f"the [1] {argument}"
+    globals()[argument]()
