@@ -164,12 +164,47 @@ nginx_command() { # option…
 
 # --- nginx.conf and what it includes ---------------------------------------------------------------
 
+# Prints the folders of this process's control groups, of versions 1 and 2, and those above them, whose limits also hold.
+control_groups() {
+    local controllers path
+    while IFS=: read -r _ controllers path; do
+        while [[ $path == /?* ]]; do
+            echo "/sys/fs/cgroup/$controllers$path"
+            path=${path%/*}
+        done
+        echo "/sys/fs/cgroup/$controllers"
+    done </proc/self/cgroup
+}
+
+# Into `workers` the number of nginx' workers. Its own `auto` counts all processors of the host, and each worker
+# takes 14 MiB for its connections, twice during a reload.
+count_nginx_workers() {
+    local group quota period bytes limit limits=()
+    workers=${ROLLCALL_NGINX_WORKERS-0}
+    [[ $workers =~ ^0*([0-9]{1,3})$ ]] && workers=${BASH_REMATCH[1]} && [ "$workers" -le 256 ] ||
+        fail "ROLLCALL_NGINX_WORKERS=$workers: a number from 0 to 256 is needed"
+    [ "$workers" -eq 0 ] || return 0
+    while read -r group; do
+        quota='' period='' bytes=''
+        read -r quota period <"$group/cpu.max" ||
+            { read -r quota <"$group/cpu.cfs_quota_us" && read -r period <"$group/cpu.cfs_period_us"; }
+        read -r bytes <"$group/memory.max" || read -r bytes <"$group/memory.limit_in_bytes"
+        [[ ! $quota/$period =~ ^[0-9]+/[0-9]+$ ]] || limits+=($(((quota + period - 1) / period)))
+        [[ ! $bytes =~ ^[0-9]{1,18}$ ]] || limits+=($((bytes >> 27)))
+    done 2>/dev/null < <(control_groups)
+    workers=8
+    for limit in "$(OMP_NUM_THREADS='' OMP_THREAD_LIMIT='' nproc)" "${limits[@]}"; do
+        [ "$limit" -ge "$workers" ] || workers=$((limit > 0 ? limit : 1))
+    done
+}
+
 # Writes them for this folder and address. A tls.conf that stands in the folder switches TLS on; names are
 # the address's own, the public URL's and ROLLCALL_NAMES, beside this machine ROLLCALL_WATCHERS may ask how it is, and
 # ROLLCALL_FRONTS are believed about requests. Each file is replaced whole: nginx may still be reading it for
 # the last reload. The container sets DEPLOY_ANY_NAME, which admits every host name.
 write_edge() { # address:port, further sed script, another template than nginx.conf
-    local tls='' names='' name watchers='' watcher fronts='' front own=${1%:*} limits='' files new
+    local tls='' names='' name watchers='' watcher fronts='' front own=${1%:*} limits='' files new workers
+    count_nginx_workers
     files=$(ulimit -Hn) # more than this nginx may not have, and would say so at each start
     [[ ! $files =~ ^[0-9]+$ ]] || [ "$files" -ge 40000 ] ||
         limits="s/^\\(worker_rlimit_nofile\\) .*/\\1 $files;/; s/^\\( *worker_connections\\) .*/\\1 $((files * 4 / 5));/"
@@ -199,6 +234,7 @@ write_edge() { # address:port, further sed script, another template than nginx.c
         cp -- "$here"/nginx/{listen,workers,fastcgi,retries,errors,problems,headers,log,guard,watchers,console,large}.conf "$new" &&
         sed -i "s|/var/lib/rollcall|$dir|g; s|127\.0\.0\.1:8080|$1|; $tls
                 $limits
+                s|^worker_processes auto|worker_processes $workers|
                 ${DEPLOY_ANY_NAME:+/^map .host .foreign_host /,/default/s|default 1|default 0|}
                 s|^    localhost 0;|&$names|
                 s|^    \"unix:\" 1;|&$fronts|

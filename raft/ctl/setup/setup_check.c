@@ -46,6 +46,8 @@ static const struct setting rows[] = {
      "fronts on other hosts"},
     {"front-of", "ADDR:PORT ...", "ROLLCALL_FRONT_OF", "", SETTING_TEXT, AT(front_of), 0,
      WORDS_BYTES_MAX, "nodes that a front asks"},
+    {"nginx-workers", "N", "ROLLCALL_NGINX_WORKERS", "0", SETTING_U32, AT(nginx_workers), 0, 256,
+     "worker processes of nginx; 0: by processors and memory"},
 };
 
 const struct settings setup_edge_settings = {.program = "rollcallctl: nginx",
