@@ -163,9 +163,13 @@ int certificate_authority(const char *cluster, uint32_t days, struct bytes older
     return finish(&made, &made, extensions, ARRAY_LEN(extensions), older, ret_authority);
 }
 
-static bool organization(const X509 *certificate, char ret_name[CERTIFICATE_NAME_BYTES])
+/* An authority names its cluster as its organization. One made by Helm has only a common name. */
+static bool cluster_of(const X509 *certificate, char ret_name[CERTIFICATE_NAME_BYTES])
 {
-    return X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), NID_organizationName,
+    const X509_NAME *subject = X509_get_subject_name(certificate);
+    bool has_organization = X509_NAME_get_index_by_NID(subject, NID_organizationName, -1) >= 0;
+    return X509_NAME_get_text_by_NID(subject,
+                                     has_organization ? NID_organizationName : NID_commonName,
                                      ret_name, CERTIFICATE_NAME_BYTES) > 0;
 }
 
@@ -180,7 +184,7 @@ int certificate_node(const struct certificate_pair *authority, uint64_t node, ui
     if (result != 0)
         return result;
     const ASN1_TIME *last = X509_get0_notAfter(signer.certificate);
-    if (!organization(signer.certificate, cluster))
+    if (!cluster_of(signer.certificate, cluster))
         return -EBADMSG;
     if (X509_cmp_current_time(last) < 0)
         return -EKEYEXPIRED;
@@ -216,7 +220,7 @@ static void name_of(const X509 *certificate, char ret_name[CERTIFICATE_NAME_BYTE
                      (const char *)ASN1_STRING_get0_data(value));
     }
     GENERAL_NAMES_free(names);
-    if (!found && !organization(certificate, ret_name))
+    if (!found && !cluster_of(certificate, ret_name))
         snprintf(ret_name, CERTIFICATE_NAME_BYTES, "-");
 }
 
