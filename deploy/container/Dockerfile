@@ -16,10 +16,10 @@ RUN make install DESTDIR=/out CFLAGS=-g0 && \
 FROM $BASE
 COPY --from=build /out/packages /out/libraries /tmp/
 # A new volume takes the mode of its mount point, so any user can create its private folder there.
-RUN apt-get update && /tmp/packages run && xargs apt-get install -y --no-install-recommends </tmp/libraries && \
+RUN apt-get update && /tmp/packages run && xargs apt-get install -y --no-install-recommends age </tmp/libraries && \
     apt-get clean && rm -rf /tmp/* /var/lib/apt/lists/* && \
     groupadd --gid 10001 rollcall && useradd --uid 10001 --gid rollcall --home-dir /data rollcall && \
-    install -d -m 1777 /data /nodes/1 /nodes/2 /nodes/3 /nodes/4 /nodes/5
+    install -d -m 1777 /data /backups /nodes/1 /nodes/2 /nodes/3 /nodes/4 /nodes/5
 COPY --from=build /out/usr/local /usr/local
 
 ENV ROLLCALL_SOCKET=/data/node/raft.sock
