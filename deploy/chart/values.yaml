@@ -1,0 +1,68 @@
+# See docs/kubernetes.md. `nodes`, `storage` and `backup.size` cannot change after the installation.
+
+# 1 or 3.
+nodes: 3
+
+image:
+  # Required: where you pushed the result of `make image`.
+  repository: ''
+  # Empty: the chart's version.
+  tag: ''
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# Variables of docs/configuration.md, such as `ROLLCALL_BRAND: Example`.
+settings: {}
+
+# Names of your own Secrets. The chart generates the first two if they are empty.
+existingSecrets:
+  # The administrator's token, under the key `token`.
+  token: ''
+  # `ca.crt` and `ca.key` of `rollcallctl tls init --cluster NAME`, with the name of the StatefulSet.
+  authority: ''
+  # More variables, such as a ROLLCALL_WEBHOOK_PROXY with a password.
+  settings: ''
+  # Files that settings name, such as ROLLCALL_WEBHOOK_CA. They appear in /etc/rollcall/files.
+  files: ''
+
+# Each node's volume. An empty class is the cluster's default.
+storage:
+  size: 10Gi
+  className: ''
+
+# `size` or `existingClaim` switches scheduled backups on.
+backup:
+  # A second volume for each node.
+  size: ''
+  className: ''
+  # One claim for all nodes; three need ReadWriteMany.
+  existingClaim: ''
+
+ingress:
+  # A host switches the Ingress on, and makes https://HOST the default of ROLLCALL_PUBLIC_URL.
+  host: ''
+  className: ''
+  tlsSecret: ''
+  annotations: {}
+
+# true: the pods mount their volumes and start nothing, for a restore.
+maintenance: false
+
+# A node holds all users in memory: see docs/performance.md.
+resources:
+  requests: {cpu: 100m, memory: 256Mi}
+
+# Set the ids to null where the platform assigns them. A volume stays with its first user.
+podSecurityContext:
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  runAsNonRoot: true
+  seccompProfile: {type: RuntimeDefault}
+
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []
+# Empty: the pods prefer different machines.
+affinity: {}
