@@ -226,6 +226,11 @@ test-container: ## the image under podman: one node and three, killed, replaced,
 	@deploy/packages container || true
 	@tests/container/run
 
+.PHONY: test-chart
+test-chart: ## the Helm chart at a real kube-apiserver, and its pods under podman; needs root
+	@deploy/packages container || true
+	@tests/container/run chart
+
 .PHONY: test-portable
 test-portable: ## a fresh Debian 13 in build/portable, and the newest gcc of conda-forge; needs root
 	@tests/portable/run
@@ -421,7 +426,7 @@ image: ## a container image, with Docker or podman: ENGINE=, IMAGE=, BASE=
 	  build -f deploy/container/Dockerfile -t $(IMAGE) $(if $(BASE),--build-arg BASE=$(BASE)) .
 
 clean: ## remove what was built, and no users
-	rm -rf $(wildcard build/release* build/debug* build/asan* build/fuzz* build/bench* build/check* build/deb build/lint build/mutants build/schema build/upgrade)
+	rm -rf $(wildcard build/release* build/debug* build/asan* build/fuzz* build/bench* build/check* build/deb build/image build/lint build/mutants build/schema build/upgrade)
 
 help: ## this list
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1|\2/p' Makefile | awk -F'|' '{printf "  make %-13s %s\n", $$1, $$2}'

@@ -1,0 +1,172 @@
+# The steps of `make test-chart`, which types the commands of docs/kubernetes.md. tests/container/run sources this in
+# a network namespace of its own. Kubernetes' own controllers create and replace the pods, and pod.py runs them.
+# shellcheck shell=bash disable=SC2154,SC2034,SC2317
+page=$root/docs/kubernetes.md
+image=registry.example.org/rollcall
+unset "${!HELM_@}" "${!KUBERNETES_@}" "${!ETCD_@}"
+export KUBECONFIG=$work/kubeconfig HOME=$work
+ln -s "$root/deploy" deploy
+
+# --- the control plane -------------------------------------------------------------------------------
+
+start_control_plane() {
+    local secret
+    secret=$(openssl rand -hex 16) && echo "$secret,test,test,system:masters" >users.csv &&
+        openssl genrsa -out accounts.key 2048 || return 1
+    cat >"$KUBECONFIG" <<END
+apiVersion: v1
+kind: Config
+clusters: [{name: test, cluster: {server: 'https://127.0.0.1:6443', certificate-authority: api/apiserver.crt}}]
+users: [{name: test, user: {token: '$secret'}}]
+contexts: [{name: test, context: {cluster: test, user: test, namespace: people}}]
+current-context: test
+END
+    etcd --data-dir "$(mktemp -d -p /dev/shm)" --listen-peer-urls http://127.0.0.1:2380 \
+        --{listen,advertise}-client-urls=http://127.0.0.1:2379 >etcd.log 2>&1 &
+    within 60 status_is 200 127.0.0.1:2379/health || { tail etcd.log; return 1; }
+    kube-apiserver --etcd-servers http://127.0.0.1:2379 --{bind,advertise}-address=127.0.0.1 --cert-dir api \
+        --endpoint-reconciler-type none --token-auth-file users.csv --service-cluster-ip-range 10.96.0.0/24 \
+        --service-account-issuer test --service-account-{key,signing-key}-file=accounts.key >api.log 2>&1 &
+    within 120 status_is 200 --cacert api/apiserver.crt -H "Authorization: Bearer $secret" https://127.0.0.1:6443/readyz ||
+        { tail api.log; return 1; }
+    kube-controller-manager --kubeconfig "$KUBECONFIG" --secure-port 0 --leader-elect=false \
+        --controllers statefulset,serviceaccount,disruption >controllers.log 2>&1 &
+    kubectl create namespace people && kubectl label namespace people pod-security.kubernetes.io/enforce=restricted &&
+        within 60 kubectl get serviceaccount default
+}
+
+field() { kubectl get "$1" -o "jsonpath={$2}"; }  # object, path
+field_is() { [ "$(field "$1" "$2")" = "$3" ]; } # object, path, value
+secrets() { field secret/rollcall-token .data && field secret/rollcall-authority .data; }
+secrets_are() { [ "$(secrets)" = "$1" ]; }
+upgrade() { typed 'helm upgrade rollcall' deploy/chart "deploy/chart $*"; } # options…
+fails_with() { ! "${@:2}" >refusal 2>&1 && cat refusal && grep -qF -- "$1" refusal; } # message, command…
+
+# --- pods --------------------------------------------------------------------------------------------
+
+pod() { "$root/tests/container/pod.py" "$@"; }
+
+is_new() { # pod
+    local uid
+    uid=$(field "pod/$1" .metadata.uid) && [ "$uid" != "$(fact "$1" .Config.Labels.uid)" ]
+}
+
+# Waits until the controller has made a new pod of each name, and runs it in place of the old one. Pod N gets port 808N.
+run_pods() { # pod…
+    local name
+    for name; do
+        within 60 is_new "$name" && podman rm --force --ignore --time 300 "$name" &&
+            pod start "$name" "808${name##*-}" || return 1
+    done
+}
+
+serve_pods() { # pod…
+    local name
+    run_pods "$@" || return 1
+    for name; do is_ready "808${name##*-}" && within 60 pod probe "$name" || return 1; done
+}
+
+# `kubectl exec` needs a kubelet.
+kubectl() {
+    local word words=()
+    [ "$1" = exec ] || { command kubectl "$@"; return; }
+    for word; do [ "$word" = -- ] || words+=("$word"); done
+    podman "${words[@]}"
+}
+
+scim() { token=$provider ask "$1" /directories/acme/scim/v2/Users "${@:2}"; } # port, arguments…
+answer_has() { scim "$1" | grep -F "$2"; }                                    # port, text
+scim_has() { within 60 answer_has "$@"; }
+make_provider() { provider=$(ask 8081 /tokens -d '{"name":"idp","role":"write","directory":"acme"}' | jq -er .token); }
+
+# On a busy machine a write may take effect without an answer, so each try ends with a read.
+add_directory() { ask 8081 /directories -d '{"name":"acme"}'; ask 8081 /directories/acme; }
+add_ann() { scim 8081 -d '{"userName":"ann@acme.example"}'; answer_has 8081 ann@acme.example; }
+writes_ann() { token=$(typed 'get secret') && within 30 add_directory && within 30 make_provider && within 30 add_ann; }
+has_backup() { within 60 compgen -G "volumes/$1/*/*.backup"; } # claim
+
+changes_token() {
+    local old=$token
+    token=a-token-of-the-operator
+    kubectl patch secret rollcall-token --patch "{\"stringData\":{\"token\":\"$token\"}}" && pod mount rollcall-1 &&
+        is_revoked 8081 "$old" && within 30 ask 8081 /cluster
+}
+
+# --- the steps ---------------------------------------------------------------------------------------
+
+three_nodes() {
+    local before id
+    step 'one command installs three nodes' typed 'helm install rollcall'
+    step 'their pods are admitted, and pass their probes' serve_pods rollcall-{1,2,3}
+    step 'the generated token adds a directory, and SCIM writes to it' writes_ann
+    step 'they speak only TLS' within 30 speaks_only_tls
+    step "a node cannot read the authority's key" \
+        eval 'podman exec rollcall-1 find -L /etc/rollcall /data -name "*.key" -type f -printf %f | grep -x node.key'
+    step 'the budget lets one pod go' within 60 field_is pdb/rollcall .status.disruptionsAllowed 1
+    step 'a changed Secret changes the token' changes_token
+
+    before=$(secrets)
+    # shellcheck disable=SC2016 # the brand must arrive as it is
+    echo 'settings: {ROLLCALL_BRAND: A $(B) $$ C, ROLLCALL_SNAPSHOT_ENTRIES: 1000000, ROLLCALL_MOVED: no}' >more.yaml
+    step 'an upgrade adds settings, backups and an Ingress' upgrade -f more.yaml \
+        --set backup.existingClaim=shared,ingress.host=scim.example.org,ingress.tlsSecret=https
+    step 'it keeps the secrets' secrets_are "$before"
+    for id in 3 2 1; do
+        step "pod $id is replaced, and has the user" eval "serve_pods rollcall-$id && scim_has 808$id ann@acme.example"
+    done
+    step 'the rollout is complete' typed 'rollout status' status 'status --timeout 5m'
+    step 'the brand has arrived' eval 'podman exec rollcall-1 printenv ROLLCALL_BRAND | grep -Ff - more.yaml'
+    step 'the Ingress leads to the Service' field_is ingress/rollcall ..service.name rollcall
+    step 'URLs have its host' scim_has 8081 https://scim.example.org/directories/acme
+    step 'the shared claim gets a backup' has_backup shared
+    step 'a backup is fetched' within 30 typed 'rollcallctl backup'
+
+    step 'another number of nodes is refused' fails_with 'made with nodes=3' upgrade --set nodes=1
+    step 'so is a misspelt value' fails_with replicas upgrade --set replicas=1
+    step 'and a setting of the chart' fails_with 'the chart sets it' upgrade --set settings.ROLLCALL_PEER_TLS=off
+    step 'it is uninstalled and installed again' eval 'helm uninstall rollcall && typed "helm install rollcall"'
+    step 'with the same secrets' secrets_are "$before"
+    podman rm --all --force --time 0 >/dev/null 2>&1
+}
+
+make_own_secrets() {
+    token=a-token-in-an-existing-secret
+    mkdir ca && podman run --rm --user 0 -v "$work/ca:/ca" rollcall rollcallctl tls init --dir /ca --cluster rollcall-b &&
+        kubectl create secret generic authority --from-file ca &&
+        kubectl create secret generic files --from-file ca/ca.crt &&
+        kubectl create secret generic token --from-literal token=$token &&
+        kubectl create secret generic settings --from-literal ROLLCALL_PUBLIC_URL=https://own.example.org \
+            --from-literal ROLLCALL_WEBHOOK_CA=/etc/rollcall/files/ca.crt
+}
+
+restored_nodes() {
+    step 'the operator makes Secrets' make_own_secrets
+    step 'a release for a restore uses them' typed 'helm install rollcall-b' deploy/chart \
+        "deploy/chart $(printf -- '--set existingSecrets.%s ' authority=authority files=files token=token settings=settings)"
+    step 'and generates none' eval '! kubectl get secrets -o name | grep ^secret/rollcall-b'
+    step 'the backup is restored' eval 'run_pods rollcall-b-1 && typed "rollcallctl restore"'
+    step 'the maintenance ends' \
+        eval 'typed maintenance=false && within 60 field_is sts/rollcall-b .status.observedGeneration 2 && typed "delete pod -l"'
+    step 'the nodes serve' serve_pods rollcall-b-{1,2,3}
+    step 'with the user, and the settings of the Secret' scim_has 8083 https://own.example.org/directories/acme/scim/v2/Users/
+    step "and the operator's token and authority" within 30 speaks_only_tls
+    podman rm --all --force --time 0 >/dev/null 2>&1
+}
+
+one_node() {
+    step 'one node is installed, as another user' helm install one deploy/chart \
+        --set "image.repository=$image,nodes=1,backup.size=1Gi,existingSecrets.token=rollcall-token" \
+        --set podSecurityContext.runAsUser=4242,podSecurityContext.fsGroup=4343
+    step 'SCIM writes to it' eval 'serve_pods one-rollcall-1 && writes_ann'
+    step 'its second claim gets a backup' has_backup backups-one-rollcall-1
+    step 'its pod is replaced' eval 'kubectl delete pod one-rollcall-1 && serve_pods one-rollcall-1'
+    step 'and has the user' scim_has 8081 ann@acme.example
+}
+
+step 'helm finds no fault' helm lint --strict "$root/deploy/chart" --set image.repository=$image
+step 'the image has the version of the tree' podman tag rollcall "$image:$(sed -n 's/^VERSION *:= //p' "$root/Makefile")"
+step 'the pods get a network' podman network create pods
+step 'a control plane starts, and enforces Pod Security "restricted"' start_control_plane
+three_nodes
+restored_nodes
+one_node
