@@ -90,6 +90,8 @@ static const struct endpoint resources[] = {
     {"/webhooks/{id}/test", FOR_MANAGERS, "POST", "", NULL, webhooks_test, NULL, NULL, NULL},
     {"/webhooks/{id}/sync", FOR_MANAGERS, "POST", "", NULL, webhooks_sync, NULL, NULL, NULL},
     {"/webhooks/{id}/rotate", FOR_MANAGERS, "POST", "", NULL, webhooks_rotate, NULL, NULL, NULL},
+    {"/audit", FOR_MANAGERS, "GET,HEAD", READING " since limit order directory", audit_get, NULL,
+     NULL, NULL, NULL},
     {"/whoami", FOR_ROLES, "GET,HEAD", "", whoami_get, NULL, NULL, NULL, NULL},
     {"/brand", FOR_ALL, "GET,HEAD", "", brand_get, NULL, NULL, NULL, NULL},
     {"/livez", FOR_ALL, "GET,HEAD", "verbose", health_get_livez, NULL, NULL, NULL, NULL},

@@ -176,6 +176,7 @@ static struct users_answer carry_out(struct applying *entry)
         retention_expire(entry->state, &entry->directory,
                          command->expire.rounds < STATE_EXPIRE_ROUNDS ? command->expire.rounds
                                                                       : STATE_EXPIRE_ROUNDS);
+        audit_expire(entry->view, STATE_EXPIRE_ROUNDS * STATE_EXPIRE_AT_ONCE);
         return ANSWER(USERS_DONE, done, 0);
     }
     UNREACHABLE();
@@ -285,9 +286,16 @@ static struct bytes apply_to_view(struct state *state, const struct users_reques
         siphash((struct siphash_key){view->index, clock_ms}, bytes_of_id(&request->id));
     struct users_command upgraded = *command;
     released_upgrade(&upgraded);
-    struct applying entry = {
-        view,  &upgraded,  time_ms, grant.directory, state, bytes_of_text(actor),
-        nonce, is_of_link, 0};
+    struct applying entry = {view,
+                             &upgraded,
+                             time_ms,
+                             grant.directory,
+                             state,
+                             bytes_of_text(actor),
+                             nonce,
+                             is_of_link,
+                             .token = grant.token.id,
+                             .is_bound = grant.token.directory.len > 0};
     if (!state_is_unfinished(state)) {
         expire_others(state, entry.directory.number);
         retention_expire(state, &entry.directory, 1);

@@ -296,6 +296,14 @@ static bool add_removal(struct state *state, const struct removal_row *removal)
            took_entries(state, removal->version);
 }
 
+static bool is_record(const struct audit_row *record)
+{
+    return record->sequence > 0 && record->action.len <= AUDIT_ACTION_BYTES_MAX &&
+           is_actor(record->actor) && record->user <= USER_ID_MAX &&
+           (record->directory.len == 0 || directory_name_valid(record->directory)) &&
+           audit_record_object_valid(record->before) && audit_record_object_valid(record->after);
+}
+
 /* Validates and counts a row whose key is new. */
 static bool add(struct state *state, const struct row *row)
 {
@@ -359,6 +367,8 @@ static bool add(struct state *state, const struct row *row)
         return is_role(state, row);
     case TABLE_MAPPINGS:
         return add_mapping(state, &row->mapping);
+    case TABLE_AUDIT:
+        return is_record(&row->audit);
     case TABLE_GARBAGE:
     case TABLE_STAGES:
         break;
@@ -366,11 +376,13 @@ static bool add(struct state *state, const struct row *row)
     return true; /* A new table has no rules beyond the types of its fields until it gets a case. */
 }
 
-/* Indexing reads the document of a row. */
+/* Indexing reads the document of a row, and the directory of a record. */
 static bool has_valid_document(const struct row *row)
 {
     if (row->table == TABLE_EVENTS)
         return row->event.document.len == 0 || document_valid(row->event.document);
+    if (row->table == TABLE_AUDIT)
+        return is_record(&row->audit);
     return row->table == TABLE_USERS
                ? person_valid(&row->user)
                : row->table != TABLE_GROUPS || document_valid(row->group.document);
@@ -477,7 +489,8 @@ int state_load_end(struct state *state, uint64_t index)
         state->load.tallies.count == directory_count(view) + garbage.end - garbage.first &&
         counters->answers == state->load.answers &&
         counters->answers - state->answers_first == state->answers.count &&
-        counters->tokens >= state->load.tokens &&
+        counters->tokens >= state->load.tokens && counters->audited < USER_ID_MAX &&
+        !view_find_from(view, &ROW(TABLE_AUDIT, audit, .sequence = counters->audited + 1), 0) &&
         took_entries(state, larger(counters->id_base, counters->directories)) &&
         took_entries(state, larger(counters->tokens, counters->answers)) &&
         state->load.entries <= index && index < ENTRIES_MAX &&

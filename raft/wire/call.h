@@ -272,6 +272,10 @@ enum call_by {
     /* These two are of the scope's directory: see language/login.h. */
     CALL_BY_GROUPS = 11, /* the summaries of groups after `after` whose names contain `text` */
     CALL_BY_LOGIN = 12,  /* answers the question in `text`; `total` counts up to 2 users */
+    /* One chunk of audit records of the directory `text`, or of all, from the place `after`. Its
+     * `changed` is the next place, and its `total` is 1 if more records follow. */
+    CALL_BY_AUDIT = 13,
+    CALL_BY_AUDIT_DESCENDING = 14,
 };
 
 CALLS(SCHEMA_FAMILY_STRUCT)

@@ -44,6 +44,7 @@ void mappings_get_all(struct exchange *x);
 void mappings_get(struct exchange *x);
 void mappings_write(struct exchange *x);
 
+void audit_get(struct exchange *x);
 void refusals_get(struct exchange *x);
 void summaries_get(struct exchange *x);
 void oauth_post(struct exchange *x);

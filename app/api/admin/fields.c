@@ -249,13 +249,13 @@ static void add_field(struct writer *out, const struct exchange *x,
     UNREACHABLE();
 }
 
-void fields_put(struct writer *out, const struct exchange *x, const struct admin_object *object)
+void fields_add(struct writer *out, const struct exchange *x, const struct admin_object *object,
+                uint64_t tags)
 {
     const struct admin_resource *resource = admin_resource(object->type);
-    json_begin(out, NULL, '{');
     for (const uint8_t *tag = resource->order; *tag < ADMIN_TAGS; tag++) {
         const struct admin_field *field = &resource->fields[*tag];
-        if (field->label == NULL || (field->use & IS_HIDDEN) != 0 ||
+        if (field->label == NULL || (tags & ADMIN_BIT(*tag)) == 0 ||
             ((field->use & IF_KNOWN) != 0 && !admin_has(object, *tag)))
             continue;
         if (!admin_is_empty(object, field) || (field->use & (OR_NULL | OR_ABSENT)) == 0)
@@ -263,4 +263,10 @@ void fields_put(struct writer *out, const struct exchange *x, const struct admin
         else if ((field->use & OR_NULL) != 0)
             json_add_null(out, field->label);
     }
+}
+
+void fields_put(struct writer *out, const struct exchange *x, const struct admin_object *object)
+{
+    json_begin(out, NULL, '{');
+    fields_add(out, x, object, ~admin_tags_for(object->type, IS_HIDDEN));
 }

@@ -23,6 +23,9 @@ bool fields_read(struct exchange *x, enum admin_type type, enum admin_verb verb,
                  struct fields_request *request);
 /* Begins a JSON object with all fields that are shown. The caller ends it. */
 void fields_put(struct writer *out, const struct exchange *x, const struct admin_object *object);
+/* Adds those of these fields that have a name in JSON. */
+void fields_add(struct writer *out, const struct exchange *x, const struct admin_object *object,
+                uint64_t tags);
 void fields_add_group(struct writer *out, const char *label, uint64_t id);
 
 #endif

@@ -136,7 +136,7 @@ struct users_answer directory_prepare(struct applying *entry, struct admin_chang
     struct state_view *view = entry->view;
     struct directory_row holder, *directory = &change->row.directory;
     if (change->verb == ADMIN_DELETE) {
-        webhooks_follow_directory(view, ADMIN_DELETE, directory);
+        webhooks_follow_directory(entry, ADMIN_DELETE, directory);
         leave_remains(entry, directory);
         return ADMIN_ACCEPTED;
     }
@@ -166,7 +166,7 @@ struct users_answer directory_prepare(struct applying *entry, struct admin_chang
     if (has_new_profile)
         view_put(view, &profile);
     if (change->verb == ADMIN_CREATE)
-        webhooks_follow_directory(view, ADMIN_CREATE, directory);
+        webhooks_follow_directory(entry, ADMIN_CREATE, directory);
     struct directory_row old; /* To freeze a directory does not modify it. */
     if (has_new_profile || !directory_find(view, directory->name, &old) ||
         old.quota_bytes != directory->quota_bytes || old.history_days != directory->history_days)

@@ -131,8 +131,9 @@ static void skip_numbers(const struct applying *entry, struct directory_row *dir
 
 /* A token gets an id of this cluster, and keeps its first one as its OAuth client id. A secret that
  * another token has here is left out. */
-static void admit_tokens(struct state_view *view, const struct directory_row *directory)
+static void admit_tokens(const struct applying *entry, const struct directory_row *directory)
 {
+    struct state_view *view = entry->view;
     struct row row = ROW(TABLE_GUESTS, guest, .directory = directory->number);
     struct map_cursor cursor;
     for (uint64_t last = 0; view_first_row(view, view_range(view, &row, 1), &cursor, &row);
@@ -147,6 +148,10 @@ static void admit_tokens(struct state_view *view, const struct directory_row *di
             token.token.directory = directory->name;
             token.token.client = guest.client != 0 ? guest.client : guest.id;
             view_put(view, &token);
+            (void)view_get(view, &token); /* The put may have moved what the row borrowed. */
+            fields = tokens_describe(view, &token);
+            audit_add(entry,
+                      (struct audit_act){"token", "loaded", directory->name, .after = &fields});
         }
         last = guest.id;
         view_put(view,
@@ -186,8 +191,8 @@ static struct users_answer finish(struct applying *entry, struct admin_change *c
         file->default_role.len > 0 ||
         view_find_from(view, &ROW(TABLE_MAPPINGS, mapping, .directory = file->load), 1);
     view_put(view, &profile);
-    admit_tokens(view, &directory);
-    webhooks_follow_directory(view, ADMIN_LOAD, &directory);
+    admit_tokens(entry, &directory);
+    webhooks_follow_directory(entry, ADMIN_LOAD, &directory);
     struct applying of_directory = *entry;
     of_directory.directory = directory;
     events_add(&of_directory, (struct event_row){.type = EVENT_DIRECTORY_LOADED});

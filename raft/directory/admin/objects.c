@@ -92,6 +92,58 @@ uint64_t admin_count(const struct state_view *view, const struct admin_object *l
 
 /* --- changes ---------------------------------------------------------------------------------- */
 
+/* Returns the directory that a change concerns, or nothing. */
+static struct bytes directory_of(const struct applying *entry, const struct admin_change *change)
+{
+    const struct admin_object *wanted = change->wanted;
+    switch (wanted->type) {
+    case ADMIN_DIRECTORY:
+        return wanted->directory.name;
+    case ADMIN_TOKEN:
+        return change->row.token.directory;
+    case ADMIN_WEBHOOK:
+        return wanted->webhook.lane.len > 0        ? wanted->webhook.lane
+               : wanted->webhook.sync_lane.len > 0 ? wanted->webhook.sync_lane
+                                                   : change->row.webhook.directory;
+    case ADMIN_MAPPING:
+        return entry->directory.name;
+    case ADMIN_ROLE:
+        return (struct bytes){0};
+    }
+    UNREACHABLE();
+}
+
+static void record(const struct applying *entry, const struct admin_change *change)
+{
+    static const char *const verbs[] = {
+        [ADMIN_CREATE] = "created", [ADMIN_CHANGE] = "updated", [ADMIN_DELETE] = "deleted",
+        [ADMIN_ROTATE] = "rotated", [ADMIN_TEST] = "tested",    [ADMIN_SEEK] = "seeked",
+        [ADMIN_LOAD] = "loaded",    [ADMIN_SYNC] = "synced",    [ADMIN_PUT] = "updated"};
+    _Static_assert(ARRAY_LEN(verbs) == ADMIN_VERBS, "every verb that changes an object has a word");
+    const struct admin_object *wanted = change->wanted;
+    struct admin_object marked, after = types[wanted->type].describe(entry->view, &change->row);
+    bool creates = change->verb == ADMIN_PUT && change->before == NULL;
+    struct audit_act act = {admin_resource(wanted->type)->noun,
+                            verbs[creates ? ADMIN_CREATE : change->verb],
+                            directory_of(entry, change), change->before,
+                            .after = change->verb != ADMIN_DELETE ? &after : NULL};
+    if (change->verb == ADMIN_SEEK) {
+        after.webhook.sequence = wanted->webhook.sequence;
+        act.more = ADMIN_BIT(ADMIN_WEBHOOK_sequence);
+    } else if (wanted->type == ADMIN_DIRECTORY && admin_has(wanted, ADMIN_DIRECTORY_mass_removal) &&
+               act.before != NULL && act.before->directory.mass_until_ms > entry->time_ms) {
+        marked = *act.before;
+        marked.directory.mass_until_ms = UINT64_MAX; /* In a record, the mark does not run out. */
+        after.directory.mass_until_ms = 0;
+        act.before = &marked;
+        act.more = ADMIN_BIT(ADMIN_DIRECTORY_mass_removal) | ADMIN_BIT(ADMIN_DIRECTORY_mass_users) |
+                   ADMIN_BIT(ADMIN_DIRECTORY_mass_since_ms) |
+                   ADMIN_BIT(ADMIN_DIRECTORY_mass_until_ms);
+    }
+    if (act.before != NULL || act.after != NULL)
+        audit_add(entry, act);
+}
+
 /* Makes every change that a command asks for. The actor is that of the entry. `old` is a pin of the
  * version before the change, so that `before` stays valid to the end. */
 static struct users_answer change_object(struct applying *entry, const struct state_view *old)
@@ -114,6 +166,7 @@ static struct users_answer change_object(struct applying *entry, const struct st
     struct users_answer answer = types[wanted->type].prepare(entry, &change);
     if (answer.kind != USERS_OBJECT && answer.kind != USERS_WEBHOOK_DONE)
         return answer;
+    record(entry, &change);
     if (change.verb == ADMIN_DELETE) {
         (void)view_delete(entry->view, &change.row);
         return ANSWER(USERS_DONE, done, id);

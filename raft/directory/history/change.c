@@ -52,6 +52,17 @@ static void change_membership(struct applying *entry, struct member_row link, bo
     retention_expire_table(entry->state, &entry->directory, TABLE_DEPARTURES, 1, ROW_BYTES);
 }
 
+static void end_mapping(struct applying *entry, uint64_t group)
+{
+    struct row row = ROW(TABLE_MAPPINGS, mapping, entry->directory.number, .group = group);
+    if (!view_get(entry->view, &row))
+        return;
+    struct admin_object before = row_to_object(ADMIN_MAPPING, &row);
+    audit_add(entry,
+              (struct audit_act){"mapping", "deleted", entry->directory.name, .before = &before});
+    (void)view_delete(entry->view, &row);
+}
+
 static void delete_resource(struct applying *entry, const struct row *old)
 {
     static uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX];
@@ -70,8 +81,7 @@ static void delete_resource(struct applying *entry, const struct row *old)
     grants_put(view, entry->directory.number,
                is_user ? ref_of(ITEM_USER, old->user.id) : ref_of(ITEM_GROUP, old->group.id), 0);
     if (!is_user)
-        (void)view_delete(
-            view, &ROW(TABLE_MAPPINGS, mapping, entry->directory.number, .group = old->group.id));
+        end_mapping(entry, old->group.id);
 }
 
 static void change_resource(struct applying *entry, const struct row *old, struct row *now)

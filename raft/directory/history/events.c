@@ -36,6 +36,7 @@ void events_add_restored(struct state_view *view)
         row.directory = entry.directory;
         view_store(view, &row);
     }
+    audit_add_restored(view);
     view->counters.undated = 1;
 }
 
@@ -51,6 +52,7 @@ void events_date_restored(struct state_view *view, uint64_t time_ms)
         last.event.time_ms = time_ms;
         view_store(view, &last);
     }
+    audit_date_restored(view, time_ms);
     view->counters.undated = 0;
 }
 

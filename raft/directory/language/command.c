@@ -299,8 +299,9 @@ bool users_command_valid(const struct users_command *command)
     UNREACHABLE();
 }
 
-#define TRAITS_ROW(KIND, type, arm, number, role, global, format, concerns, work_us, done) \
-    [KIND] = {TOKEN_##role, global, format, CONCERNS_##concerns, work_us, USERS_##done},
+#define TRAITS_ROW(KIND, type, arm, number, role, global, format, concerns, work_us, done, audit) \
+    [KIND] = {TOKEN_##role, global,       format,         CONCERNS_##concerns,                    \
+              work_us,      USERS_##done, AUDITED_##audit},
 
 struct users_traits users_command_traits(enum users_command_kind kind)
 {

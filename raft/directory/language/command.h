@@ -48,44 +48,45 @@
  * LOAD_ROWS has packed rows (map/fsm.h) of a directory that is being loaded.
  *
  * The columns after the tag are those of struct users_traits: the role, whether the command is
- * global, its first format, the reads that it concerns, its usual work, and the answer to success.
+ * global, its first format, the reads that it concerns, its usual work, the answer to success,
+ * and whether it is audited.
  */
 #define USERS_COMMANDS(M) \
     RELEASED_COMMANDS(M) \
     M(USERS_CREATE, users_create, create, 2, \
-        WRITE, false, 1, LISTS,         10, CREATED) \
+        WRITE, false, 1, LISTS,         10, CREATED,   NEVER) \
     M(USERS_REPLACE, users_replace, replace, 3, \
-        WRITE, false, 1, DIRECTORY,     10, REPLACED) \
+        WRITE, false, 1, DIRECTORY,     10, REPLACED,  NEVER) \
     M(USERS_PATCH, users_patch, patch, 4, \
-        WRITE, false, 1, DIRECTORY,     10, PATCHED) \
+        WRITE, false, 1, DIRECTORY,     10, PATCHED,   NEVER) \
     M(USERS_DELETE, users_delete, delete, 5, \
-        WRITE, false, 1, DIRECTORY,     10, DONE) \
+        WRITE, false, 1, DIRECTORY,     10, DONE,      NEVER) \
     M(USERS_SWEEP, users_sweep, sweep, 11, \
-        ADMIN, true,  4, NOTHING,     1000, DONE) \
+        ADMIN, true,  4, NOTHING,     1000, DONE,      NEVER) \
     M(USERS_SCIM, users_scim, scim, 12, \
-        WRITE, false, 4, DIRECTORY,     10, SCIM_DONE) \
+        WRITE, false, 4, DIRECTORY,     10, SCIM_DONE, AS_WRITE) \
     M(USERS_STAGE, users_stage, stage, 13, \
-        WRITE, false, 4, NOTHING,      500, SCIM_DONE) \
+        WRITE, false, 4, NOTHING,      500, SCIM_DONE, NEVER) \
     M(USERS_FINISH, users_finish, finish, 14, \
-        WRITE, false, 4, DIRECTORY, 100000, SCIM_DONE) \
+        WRITE, false, 4, DIRECTORY, 100000, SCIM_DONE, AS_WRITE) \
     M(USERS_RESERVE, users_reserve, reserve, 15, \
-        ADMIN, false, 5, LISTS,         10, SCIM_DONE) \
+        ADMIN, false, 5, LISTS,         10, SCIM_DONE, NEVER) \
     M(USERS_KEEP, users_keep, keep, 16, \
-        ADMIN, false, 5, LISTS,         10, SCIM_DONE) \
+        ADMIN, false, 5, LISTS,         10, SCIM_DONE, NEVER) \
     M(USERS_ERASE, users_erase, erase, 18, \
-        WRITE, false, 5, DIRECTORY,     10, DONE) \
+        WRITE, false, 5, DIRECTORY,     10, DONE,      AS_WRITE) \
     M(USERS_EXPIRE, users_expire, expire, 19, \
-        ADMIN, false, 5, NOTHING,     1000, DONE) \
+        ADMIN, false, 5, NOTHING,     1000, DONE,      NEVER) \
     M(USERS_DELIVERED, users_delivered, delivered, 21, \
-        ADMIN, true,  5, NOTHING,     1000, DONE) \
+        ADMIN, true,  5, NOTHING,     1000, DONE,      AS_ADMIN) \
     M(USERS_NOTES, users_notes, notes, 22, \
-        ADMIN, true,  5, NOTHING,     1000, DONE) \
+        ADMIN, true,  5, NOTHING,     1000, DONE,      NEVER) \
     M(USERS_EXCHANGE, users_exchange, exchange, 23, \
-        NONE,  true,  5, ALL,           10, TOKEN) \
+        NONE,  true,  5, ALL,           10, TOKEN,     NEVER) \
     M(USERS_LOAD_ROWS, users_load_rows, load_rows, 25, \
-        ADMIN, true,  5, NOTHING,      200, SCIM_DONE) \
+        ADMIN, true,  5, NOTHING,      200, SCIM_DONE, NEVER) \
     M(USERS_ADMIN, users_admin, admin, 26, \
-        ADMIN, true,  6, ALL,           10, DONE)
+        ADMIN, true,  6, ALL,           10, DONE,      AS_ADMIN)
 
 #define USERS_CREATE_FIELDS(F)  F(texts, texts)
 #define USERS_REPLACE_FIELDS(F) F(u64, id) F(texts, texts)
@@ -220,6 +221,10 @@ enum users_concern {
     CONCERNS_ALL,       /* It may change who can read at all. */
 };
 
+/* Whether a command leaves audit records of its erasures and its changes to administrative objects,
+ * and for which account (store/audit.h). */
+enum users_audit { AUDITED_NEVER, AUDITED_AS_WRITE, AUDITED_AS_ADMIN };
+
 /* What holds for all commands of one kind. */
 struct users_traits {
     unsigned role;   /* that its sender needs: an enum token_role, and see OR_LINKS */
@@ -228,6 +233,7 @@ struct users_traits {
     enum users_concern concerns;
     uint32_t work_us;            /* what it takes apart from the documents and members it touches */
     enum users_answer_kind done; /* its answer if it succeeds */
+    enum users_audit audit;
 };
 struct users_traits users_command_traits(enum users_command_kind kind);
 

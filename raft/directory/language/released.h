@@ -11,15 +11,21 @@
 /* These are rows of USERS_COMMANDS. */
 #define RELEASED_COMMANDS(M) \
     M(USERS_ADD_DIRECTORY, users_add_directory, add_directory, 6, \
-        ADMIN, true, 4, ALL, 10, DIRECTORY) \
-    M(USERS_SET_QUOTA, users_set_quota, set_quota, 7, ADMIN, true, 4, ALL, 10, DIRECTORY) \
+        ADMIN, true, 4, ALL, 10, DIRECTORY, AS_ADMIN) \
+    M(USERS_SET_QUOTA, users_set_quota, set_quota, 7, \
+        ADMIN, true, 4, ALL, 10, DIRECTORY, AS_ADMIN) \
     M(USERS_REMOVE_DIRECTORY, users_remove_directory, remove_directory, 8, \
-        ADMIN, true, 4, ALL, 100, DONE) \
-    M(USERS_ADD_TOKEN, users_add_token, add_token, 9, SETUP, true, 4, ALL, 10, TOKEN) \
-    M(USERS_REVOKE_TOKEN, users_revoke_token, revoke_token, 10, SETUP, true, 4, ALL, 10, DONE) \
-    M(USERS_CONFIGURE, users_configure, configure, 17, ADMIN, true, 5, ALL, 10, DIRECTORY) \
-    M(USERS_WEBHOOK, users_webhook, webhook, 20, ADMIN, true, 5, ALL, 10, DONE) \
-    M(USERS_LOAD, users_load, load, 24, ADMIN, true, 5, ALL, 1000, SCIM_DONE)
+        ADMIN, true, 4, ALL, 100, DONE, AS_ADMIN) \
+    M(USERS_ADD_TOKEN, users_add_token, add_token, 9, \
+        SETUP, true, 4, ALL, 10, TOKEN, AS_ADMIN) \
+    M(USERS_REVOKE_TOKEN, users_revoke_token, revoke_token, 10, \
+        SETUP, true, 4, ALL, 10, DONE, AS_ADMIN) \
+    M(USERS_CONFIGURE, users_configure, configure, 17, \
+        ADMIN, true, 5, ALL, 10, DIRECTORY, AS_ADMIN) \
+    M(USERS_WEBHOOK, users_webhook, webhook, 20, \
+        ADMIN, true, 5, ALL, 10, DONE, AS_ADMIN) \
+    M(USERS_LOAD, users_load, load, 24, \
+        ADMIN, true, 5, ALL, 1000, SCIM_DONE, AS_ADMIN)
 #define RELEASED_CASE(KIND, ...) case KIND:
 
 #define USERS_ADD_DIRECTORY_FIELDS(F)    F(bytes, name) F(u64, quota_bytes)

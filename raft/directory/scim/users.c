@@ -214,6 +214,7 @@ struct users_answer users_erase(struct applying *entry)
     if (!users_find(entry, id, &row, &answer) &&
         (answer.kind != USERS_NOT_FOUND || id > entry->directory.last_id))
         return answer;
+    audit_add(entry, (struct audit_act){"user", "erased", entry->directory.name, .user = id});
     replies_begin_scrub(entry->state);
     webhooks_forget_answers(entry->view, entry->directory.name);
     members_delete(entry, ref_of(ITEM_USER, id));

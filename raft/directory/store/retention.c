@@ -111,7 +111,7 @@ bool retention_is_due(const struct state_view *view, const struct directory_row 
              is_too_large(view, directory, &oldest,
                           view_retained_bytes(view, directory->number, table), &summary)))
             return true;
-    return false;
+    return directory->number == 0 && audit_is_due(view, now_ms);
 }
 
 void retention_expire_table(struct state *state, struct directory_row *directory, enum table table,

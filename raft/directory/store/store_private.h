@@ -2,6 +2,7 @@
 #ifndef ROLLCALL_DIRECTORY_STORE_PRIVATE_H
 #define ROLLCALL_DIRECTORY_STORE_PRIVATE_H
 
+#include "raft/directory/store/audit.h"
 #include "raft/directory/store/bounds.h"
 #include "raft/directory/store/grants.h"
 #include "raft/directory/store/lookup.h"
@@ -64,6 +65,8 @@ struct applying {
     uint64_t nonce;     /* of its events */
     bool is_of_link;    /* Its token is a set-up link. */
     uint64_t kept_id;   /* that a KEEP gives to the new user or group, or 0 */
+    uint64_t token;     /* the id of its token, or 0 if that is not in the state */
+    bool is_bound;      /* That token is bound to a directory. */
 };
 
 /*

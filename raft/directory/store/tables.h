@@ -73,7 +73,8 @@
         LASTS(STATE_TOMBSTONES_MS, DIRECTORY_TOKENS_MAX), IMPERSONAL) \
     T(TABLE_ROLES,       role_row,       role,       28, "roles",       STAYS, IMPERSONAL) \
     T(TABLE_MAPPINGS,    mapping_row,    mapping,    29, "mappings",    STAYS, IMPERSONAL) \
-    T(TABLE_GRANTS,      grant_row,      grant,      30, "grants",      STAYS, IMPERSONAL)
+    T(TABLE_GRANTS,      grant_row,      grant,      30, "grants",      STAYS, IMPERSONAL) \
+    T(TABLE_AUDIT,       audit_row,      audit,      31, "audit",       STAYS, IMPERSONAL)
 
 /*
  * The one row of this table has id 0. It is part of pinned versions only; the running state has it
@@ -97,13 +98,14 @@
  *                leader begins with one
  *   undated      1 while the events of a restore wait for a request to bring the time
  *   lost_ms      from format 6: when an event last expired that an endpoint had yet to get
+ *   audited      the last sequence number of the audit log
  */
 #define TABLE_COUNTERS_FIELDS(K, V) \
     K(number, id) V(number, format) V(number, time_ms) V(number, id_base) V(number, directories) \
     V(number, tokens) V(number, answers) V(number, removals_floor) V(number, fence) \
     V(number, id_lead) V(number, history) V(number, erased) V(number, unscrubbed) \
     V(number, webhooks) V(number, webhooks_changed) V(number, fence_6) V(number, led) \
-    V(number, undated) V(number, lost_ms)
+    V(number, undated) V(number, lost_ms) V(number, audited)
 
 /*
  * A directory.
@@ -288,6 +290,11 @@
 
 /* The roles that a group gives, as a list (language/role.h) that is not empty. */
 #define TABLE_MAPPINGS_FIELDS(K, V) K(number, directory) K(number, group) V(text, roles)
+
+/* A struct audit_record, and the account for which it counts (store/audit.h). */
+#define TABLE_AUDIT_FIELDS(K, V) \
+    K(number, sequence) V(number, time_ms) V(number, account) V(text, action) V(text, actor) \
+    V(number, token) V(text, directory) V(hex, before) V(hex, after) V(number, user)
 
 #define ROW_TYPE_number uint64_t
 #define ROW_TYPE_text   struct bytes

@@ -4,6 +4,7 @@
 #include "raft/directory/language/key.h"
 #include "raft/directory/language/scope.h"
 #include "raft/directory/language/user.h"
+#include "raft/directory/store/audit.h"
 #include "raft/directory/store/change_index.h"
 #include "raft/directory/store/events_index.h"
 #include "raft/directory/store/person.h"
@@ -281,6 +282,8 @@ static void index_row(struct map *indexes, bool add, const struct row *row, bool
         index_one(indexes, add, &key, &row->profile.directory);
     } else if (row->table == TABLE_MAPPINGS) {
         index_roles(indexes, add, row->mapping.directory, row->mapping.roles);
+    } else if (row->table == TABLE_AUDIT) {
+        audit_index(indexes, add, row);
     } else if (row->table == TABLE_TOKENS) {
         index_token(indexes, add, &row->token);
     } else if (row->table == TABLE_REVOKED) {

@@ -101,6 +101,8 @@ enum view_index {
                         events, and of the other rows that have attributes of a user */
     INDEX_MANAGERS,  /* directory, id, table, id or sequence: of users and events whose document has
                         that user's name as their manager's */
+    INDEX_AUDIT, /* length of the name, the name, sequence: by directory, and all without a name */
+    INDEX_ACCOUNTS, /* account → the bytes of its audit records; and account, sequence */
 };
 
 /* Begins the key of an index with its first number. `buffer` backs the writer. */

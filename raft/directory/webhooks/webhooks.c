@@ -165,10 +165,23 @@ struct users_answer webhooks_prepare(struct applying *entry, struct admin_change
     return ANSWER(USERS_WEBHOOK_DONE, webhook_done, endpoint->id, wanted->webhook.secret);
 }
 
+/* Records a pause that nobody has asked for, before it is stored. That may move what the row has
+ * borrowed, so this reads the row again. */
+static void record_pause(const struct applying *entry, struct row *row, const char *cause)
+{
+    struct admin_object before = backlog_describe(entry->view, row), after = before;
+    after.webhook.paused = 1;
+    after.webhook.paused_by = bytes_of_text(cause);
+    audit_add(entry, (struct audit_act){"webhook", "paused", row->webhook.directory, &before,
+                                        &after, .more = ADMIN_BIT(ADMIN_WEBHOOK_paused_by)});
+    (void)view_get(entry->view, row);
+}
+
 /* A load keeps a directory's time of creation. A deletion before format 6 has left no owner. */
-void webhooks_follow_directory(struct state_view *view, enum admin_verb verb,
+void webhooks_follow_directory(const struct applying *entry, enum admin_verb verb,
                                const struct directory_row *directory)
 {
+    struct state_view *view = entry->view;
     struct bytes customer = directory_profile(view, directory->number).customer_id;
     uint64_t id = customer.len > 0 ? siphash((struct siphash_key){0}, customer) : 0;
     struct map_cursor cursor;
@@ -186,6 +199,7 @@ void webhooks_follow_directory(struct state_view *view, enum admin_verb verb,
             e->owner_ms = directory->created_ms;
             e->owner_id = id;
         } else if (!is_owner) {
+            record_pause(entry, &row, "name_reused");
             view->counters.webhooks_changed = e->succeeded = view->index;
         }
         view_put(view, &row);
@@ -212,8 +226,9 @@ static uint64_t last_erasure(const struct state_view *view, struct bytes lane)
 }
 
 /* A position never goes back, so a report of a sender that has been replaced does no harm. */
-static void save(struct state_view *view, const struct webhook_report *report)
+static void save(const struct applying *entry, const struct webhook_report *report)
 {
+    struct state_view *view = entry->view;
     const struct webhook_failure *failure = &report->failure;
     struct row endpoint = ROW(TABLE_WEBHOOKS, webhook, .id = report->webhook);
     if (failure->status != 0 && failure->text.len > 0 && directory_name_valid(report->directory))
@@ -229,6 +244,7 @@ static void save(struct state_view *view, const struct webhook_report *report)
     /* The sender has stopped already, so this holds even if its predecessor got further. */
     if (failure->status == 410 && failure->sequence > report->position &&
         report->basis >= endpoint.webhook.version && endpoint.webhook.paused == WEBHOOK_RUNS) {
+        record_pause(entry, &endpoint, "410");
         endpoint.webhook.paused = WEBHOOK_BY_410;
         view->counters.webhooks_changed = endpoint.webhook.version = view->index;
         view_put(view, &endpoint);
@@ -261,7 +277,7 @@ struct users_answer webhooks_save(struct applying *entry)
          !in.bad && reader_left(&in) > 0;) {
         struct webhook_report report = get_webhook_report(&in);
         if (!in.bad)
-            save(entry->view, &report);
+            save(entry, &report);
     }
     return ANSWER(USERS_DONE, done, 0);
 }

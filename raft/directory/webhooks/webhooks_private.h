@@ -6,7 +6,7 @@
 
 struct users_answer webhooks_prepare(struct applying *entry, struct admin_change *change);
 /* Tells the endpoints that are bound to its name that a directory is created, loaded or deleted. */
-void webhooks_follow_directory(struct state_view *view, enum admin_verb verb,
+void webhooks_follow_directory(const struct applying *entry, enum admin_verb verb,
                                const struct directory_row *directory);
 struct users_answer webhooks_save(struct applying *entry);
 /* Heals all positions that are beyond their lanes (webhooks/backlog.h). */

@@ -201,6 +201,9 @@ static void serve(struct open_call *open, uint64_t index, const struct grant *gr
     case OPEN_GROUPS:
         workers_send_groups(open);
         return;
+    case OPEN_AUDIT:
+        workers_send_audit(open);
+        return;
     case OPEN_WEBHOOKS:
         workers_send_webhooks(open);
         return;
@@ -297,6 +300,12 @@ static bool describe_list(struct open_call *open, const struct call_list *ask)
         open->kind = OPEN_GROUPS;
         open->groups = (struct group_search){ask->text, ask->after, ask->limit};
         return ask->text.len <= GROUP_SEARCH_BYTES_MAX && ask->after <= USER_ID_MAX;
+    }
+    if (ask->by == CALL_BY_AUDIT || ask->by == CALL_BY_AUDIT_DESCENDING) {
+        open->kind = OPEN_AUDIT;
+        open->audit =
+            (struct audit_reader){ask->text, ask->after, ask->limit, ask->by != CALL_BY_AUDIT};
+        return ask->text.len <= DIRECTORY_NAME_BYTES_MAX;
     }
     if (ask->by == CALL_BY_WEBHOOKS) {
         open->kind = OPEN_WEBHOOKS;

@@ -8,6 +8,7 @@
 #include "raft/directory/scim/ancestry.h"
 #include "raft/directory/scim/group_search.h"
 #include "raft/directory/scim/select.h"
+#include "raft/directory/store/audit.h"
 #include "raft/directory/webhooks/backlog.h"
 #include "raft/node/workers/workers.h"
 #include "raft/sys/clock.h"
@@ -32,6 +33,7 @@ enum open_kind {
     OPEN_REFUSALS,
     OPEN_LOGIN,
     OPEN_GROUPS,
+    OPEN_AUDIT,
     OPEN_WEBHOOKS,
     OPEN_QUERY,
     OPEN_FOLLOW,
@@ -102,6 +104,7 @@ struct open_call {
             struct ancestry walk;
         } login;
         struct group_search groups;
+        struct audit_reader audit;
         struct backlog_walk webhooks;
         struct open_query query;
         struct call_follow follow;
@@ -214,6 +217,7 @@ void workers_upkeep_applied(struct workers *workers, const struct users_command 
 /* Sets what a global list walks over, and who may read it. Returns false if it is malformed. */
 bool workers_select_objects(struct open_call *open);
 void workers_send_users(struct open_call *open, const struct directory_row *directory);
+void workers_send_audit(struct open_call *open);
 void workers_send_refusals(struct open_call *open, const struct directory_row *directory);
 /* Sends a chunk that was read from workers_view, and closes or pauses the call. If `scans`, a call
  * that goes on counts as a scan; beyond the limit the chunk is dropped, and the call waits or is

@@ -95,6 +95,7 @@ bool workers_upkeep(struct workers *workers)
     if (view_count(view, TABLE_STAGES) + view_count(view, TABLE_LOADS) == 0)
         upkeep->stages_ms = now_ms;
     bool sweeps = directory_has_garbage(view) || now_ms - upkeep->stages_ms >= STAGES_PAUSE_MS;
+    sweeps |= view->counters.undated != 0; /* Any request tells a restore its time. */
     bool expires = view->counters.format >= STATE_FORMAT_BOUNDS && now_ms >= upkeep->round_ms;
     if (now_ms >= upkeep->next_ms && sweeps)
         propose(workers, now_ms,

@@ -153,6 +153,21 @@ void workers_send_refusals(struct open_call *open, const struct directory_row *d
     workers_send_chunk(open, (struct call_users){.last = last, .users = writer_bytes(&out)}, false);
 }
 
+void workers_send_audit(struct open_call *open)
+{
+    const struct state_view *view = workers_view(open);
+    static uint8_t chunk[CALL_CHUNK_BYTES_MAX];
+    LENT struct writer out = writer_of(chunk, sizeof(chunk));
+    if (view->counters.format < ADMIN_FORMAT) {
+        workers_refuse_call(open, CALL_FORMAT);
+        return;
+    }
+    bool more = audit_read(view, &open->audit, &out);
+    struct call_users page = {
+        .changed = open->audit.place, .last = 1, .total = more, .users = writer_bytes(&out)};
+    workers_send_chunk(open, page, false);
+}
+
 /* A QUERY waits until another scan ends, and then begins again. It holds no version meanwhile. */
 static void wait_or_refuse(struct open_call *open)
 {

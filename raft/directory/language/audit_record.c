@@ -1,0 +1,68 @@
+#include "raft/directory/language/audit_record.h"
+
+#include "raft/base/json.h"
+#include "raft/directory/language/webhook.h"
+
+SCHEMA_FIELD_CODEC(audit_record, AUDIT_RECORD_FIELDS)
+
+/* Workers refuse credentials in a URL, but the state takes any text from the node's socket. */
+static void put_public_url(struct writer *out, struct bytes url)
+{
+    size_t authority = 0, host = 0, end = 0;
+    for (unsigned slashes = 0; end < url.len && url.at[end] != '?' && url.at[end] != '#'; end++) {
+        if (url.at[end] == '/' && ++slashes == 2)
+            authority = host = end + 1;
+        else if (url.at[end] == '@' && slashes <= 2)
+            host = end + 1;
+    }
+    put_raw(out, bytes_of(url.at, authority));
+    put_raw(out, bytes_from(bytes_of(url.at, end), host));
+}
+
+static void put_header_names(struct writer *out, struct bytes headers)
+{
+    for (struct webhook_header header; webhook_header_next(&headers, &header);) {
+        put_raw(out, header.name);
+        put_text(out, ": \n");
+    }
+}
+
+void audit_record_put_object(struct writer *out, struct admin_object object, uint64_t more)
+{
+    uint8_t store[ADMIN_BYTES_MAX];
+    struct writer texts = writer_of(store, sizeof(store));
+    const struct admin_resource *resource = admin_resource(object.type);
+    object.sets = more;
+    for (const uint8_t *tag = resource->order; *tag < ADMIN_TAGS; tag++) {
+        const struct admin_field *field = &resource->fields[*tag];
+        const uint8_t *start = texts.at;
+        if (field->form == AS_URL || field->form == AS_HEADERS) {
+            struct bytes *text = &ADMIN_BYTES(&object, field);
+            (field->form == AS_URL ? put_public_url : put_header_names)(&texts, *text);
+            *text = writer_since(&texts, start);
+        } else if (field->label == NULL || (field->use & (IS_SECRET | IS_HIDDEN)) != 0) {
+            continue;
+        }
+        if ((field->use & (IS_KEY | ON_CREATE | ON_PUT)) != 0)
+            object.sets |= ADMIN_BIT(*tag);
+    }
+    admin_keep(&object, object.sets);
+    put_admin_object(out, object);
+}
+
+bool audit_record_object_valid(struct bytes encoded)
+{
+    if (encoded.len == 0)
+        return true;
+    struct reader in = reader_of(encoded);
+    struct admin_object object = get_admin_object(&in);
+    const struct admin_resource *resource = admin_resource(object.type);
+    for (const uint8_t *tag = resource->order; *tag < ADMIN_TAGS; tag++) {
+        const struct admin_field *field = &resource->fields[*tag];
+        if (!field->is_number && admin_has(&object, *tag) &&
+            (field->form == AS_ESCAPED ||
+             !json_utf8_fits(ADMIN_BYTES(&object, field), ADMIN_BYTES_MAX)))
+            return false;
+    }
+    return reader_done(&in) && encoded.len <= ADMIN_BYTES_MAX;
+}

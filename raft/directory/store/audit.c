@@ -1,0 +1,174 @@
+#include "raft/directory/store/audit.h"
+
+#include "raft/directory/language/key.h"
+#include "raft/directory/store/store_private.h"
+
+/* --- indexes ---------------------------------------------------------------------------------- */
+
+static struct writer directory_key(uint8_t buffer[MAP_KEY_MAX], struct bytes name)
+{
+    struct writer key = view_index_key(buffer, INDEX_AUDIT, name.len);
+    put_raw(&key, name);
+    return key;
+}
+
+static void index_sequence(struct map *indexes, bool add, struct writer key, uint64_t sequence)
+{
+    key_put_number(&key, sequence);
+    (void)(add ? map_put(indexes, writer_bytes(&key), bytes_of_text(""))
+               : map_delete(indexes, writer_bytes(&key)));
+}
+
+void audit_index(struct map *indexes, bool add, const struct row *row)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    const struct audit_row *record = &row->audit;
+    struct writer account = view_index_key(buffer, INDEX_ACCOUNTS, record->account);
+    int64_t bytes = (int64_t)row_retained_bytes(row);
+    map_add(indexes, writer_bytes(&account), add ? bytes : -bytes);
+    index_sequence(indexes, add, account, record->sequence);
+    index_sequence(indexes, add, directory_key(buffer, bytes_of_text("")), record->sequence);
+    if (record->directory.len > 0)
+        index_sequence(indexes, add, directory_key(buffer, record->directory), record->sequence);
+}
+
+/* --- retention -------------------------------------------------------------------------------- */
+
+enum { ACCOUNT_ADMINS, ACCOUNT_WRITERS, ACCOUNT_CUSTOMERS };
+
+static uint64_t account_of(const struct applying *entry, enum users_audit audit)
+{
+    if (entry->is_bound)
+        return ACCOUNT_CUSTOMERS + 2 * entry->directory.number + entry->is_of_link;
+    return audit == AUDITED_AS_ADMIN ? ACCOUNT_ADMINS : ACCOUNT_WRITERS;
+}
+
+static void trim(struct state_view *view, uint64_t account)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer key = view_index_key(buffer, INDEX_ACCOUNTS, account);
+    uint64_t most = account < ACCOUNT_CUSTOMERS ? AUDIT_VENDOR_BYTES : AUDIT_CUSTOMER_BYTES;
+    for (struct bytes sum; map_get(&view->indexes, writer_bytes(&key), &sum);) {
+        struct reader in = reader_of(sum);
+        if (get_u64(&in) <= most)
+            return;
+        (void)view_delete(view,
+                          &ROW(TABLE_AUDIT, audit, .sequence = view_index_next(view, key, 0)));
+    }
+}
+
+static bool find_expired(const struct state_view *view, uint64_t now_ms, struct row *oldest)
+{
+    *oldest = ROW(TABLE_AUDIT, audit, .sequence = 0);
+    return view_find_from(view, oldest, 0) && now_ms >= oldest->audit.time_ms + AUDIT_AGE_MS;
+}
+
+bool audit_is_due(const struct state_view *view, uint64_t now_ms)
+{
+    struct row oldest;
+    return find_expired(view, now_ms, &oldest);
+}
+
+void audit_expire(struct state_view *view, unsigned rows)
+{
+    for (struct row oldest; rows > 0 && find_expired(view, view->counters.time_ms, &oldest); rows--)
+        (void)view_delete(view, &oldest);
+}
+
+/* --- writing ---------------------------------------------------------------------------------- */
+
+static void append(struct state_view *view, struct audit_row record)
+{
+    view->counters.audited = larger(view->counters.audited, view->counters.id_base) + 1;
+    record.sequence = view->counters.audited;
+    view_add(view, &(struct row){TABLE_AUDIT, .audit = record});
+    trim(view, record.account);
+}
+
+static struct bytes encode(struct writer *out, const struct admin_object *object, uint64_t more)
+{
+    const uint8_t *start = out->at;
+    if (object != NULL)
+        audit_record_put_object(out, *object, more & admin_tags(object));
+    assert(!out->bad);
+    return writer_since(out, start);
+}
+
+void audit_add(const struct applying *entry, struct audit_act act)
+{
+    static uint8_t buffer[AUDIT_RECORD_BYTES_MAX];
+    struct writer out = writer_of(buffer, sizeof(buffer));
+    enum users_audit audit = users_command_traits(entry->command->kind).audit;
+    if (audit == AUDITED_NEVER || entry->view->counters.format < ADMIN_FORMAT)
+        return;
+    put_text(&out, act.noun);
+    put_text(&out, ".");
+    put_text(&out, act.verb);
+    struct audit_row record = {.time_ms = entry->time_ms,
+                               .account = account_of(entry, audit),
+                               .action = writer_bytes(&out),
+                               .actor = entry->actor,
+                               .token = entry->token,
+                               .directory = act.directory,
+                               .user = act.user};
+    record.before = encode(&out, act.before, act.more);
+    record.after = encode(&out, act.after, act.more);
+    append(entry->view, record);
+}
+
+void audit_add_restored(struct state_view *view)
+{
+    append(view, (struct audit_row){.time_ms = view->counters.time_ms,
+                                    .account = ACCOUNT_ADMINS,
+                                    .action = bytes_of_text("cluster.restored"),
+                                    .actor = bytes_of_text("rollcallctl")});
+}
+
+void audit_date_restored(struct state_view *view, uint64_t time_ms)
+{
+    struct row last = ROW(TABLE_AUDIT, audit, .sequence = view->counters.audited);
+    if (!view_get(view, &last))
+        return;
+    last.audit.time_ms = time_ms;
+    view_store(view, &last);
+}
+
+/* --- reading ---------------------------------------------------------------------------------- */
+
+/* Returns the record of this rank in INDEX_AUDIT, whose key has its number after `prefix` bytes. */
+static struct audit_record record_at(const struct state_view *view, uint64_t rank, size_t prefix)
+{
+    struct map_cursor cursor;
+    struct map_row indexed;
+    map_seek(&cursor, &view->indexes, (struct map_range){rank, rank + 1});
+    bool found = map_next(&cursor, &indexed);
+    assert(found);
+    struct reader in = reader_of(bytes_from(indexed.key, prefix));
+    struct row row = ROW(TABLE_AUDIT, audit, .sequence = key_get_number(&in));
+    found = view_get(view, &row);
+    assert(found);
+#define COPY(type, name) .name = row.audit.name,
+    return (struct audit_record){AUDIT_RECORD_FIELDS(COPY)};
+}
+
+bool audit_read(const struct state_view *view, struct audit_reader *reader, struct writer *out)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer key = directory_key(buffer, reader->directory);
+    struct map_range range = map_prefix(&view->indexes, writer_bytes(&key));
+    size_t prefix = writer_len(&key);
+    if (reader->place > view->counters.audited)
+        reader->place = view->counters.audited;
+    key_put_number(&key, reader->place);
+    *(reader->descends ? &range.end : &range.first) =
+        map_rank_after(&view->indexes, writer_bytes(&key));
+    for (uint32_t packed = 0; range.first < range.end; packed++) {
+        if (packed == reader->limit || writer_room(out) < AUDIT_RECORD_BYTES_MAX)
+            return true;
+        struct audit_record record =
+            record_at(view, reader->descends ? --range.end : range.first++, prefix);
+        put_audit_record(out, record);
+        reader->place = record.sequence - reader->descends;
+    }
+    return false;
+}

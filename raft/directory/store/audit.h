@@ -1,0 +1,53 @@
+/*
+ * The audit log, which begins with ADMIN_FORMAT.
+ *
+ * Each record counts for one account, and an account that is full loses its own oldest records.
+ * Administrators have one. What the vendor's tokens write has another. Each directory has two: for
+ * its set-up links, and for its other tokens. So nobody pushes out the records of a higher role or
+ * of another customer.
+ */
+#ifndef ROLLCALL_DIRECTORY_AUDIT_H
+#define ROLLCALL_DIRECTORY_AUDIT_H
+
+#include "raft/directory/language/audit_record.h"
+#include "raft/directory/store/view.h"
+
+#define AUDIT_AGE_MS         (UINT64_C(400) * 24 * 3600 * 1000)
+#define AUDIT_VENDOR_BYTES   (UINT64_C(32) << 20)
+#define AUDIT_CUSTOMER_BYTES (UINT64_C(256) << 10)
+
+struct applying;
+
+/* What happened. All of it may borrow from the view. */
+struct audit_act {
+    const char *noun, *verb; /* the two words of the action */
+    struct bytes directory;
+    const struct admin_object *before, *after; /* Either may be NULL. */
+    uint64_t more; /* the tags of further fields, which are shown if the object has them */
+    uint64_t user;
+};
+
+/* Adds a record, if the row of the entry's command says that it is audited. */
+void audit_add(const struct applying *entry, struct audit_act act);
+/* A restore has no request, so its record gets its time from the next one. */
+void audit_add_restored(struct state_view *view);
+void audit_date_restored(struct state_view *view, uint64_t time_ms);
+
+bool audit_is_due(const struct state_view *view, uint64_t now_ms);
+/* Removes at most so many records that are too old by the log's time. */
+void audit_expire(struct state_view *view, unsigned rows);
+
+/* Adds or removes the index rows of a row of TABLE_AUDIT. */
+void audit_index(struct map *indexes, bool add, const struct row *row);
+
+struct audit_reader {
+    struct bytes directory; /* empty for all */
+    uint64_t place;         /* between the record with this sequence number and the next */
+    uint32_t limit;
+    bool descends;
+};
+/* Packs the records that fit, and moves the place past them. A place beyond the end of the log
+ * counts as its end. Returns true if more records follow. */
+bool audit_read(const struct state_view *view, struct audit_reader *reader, struct writer *out);
+
+#endif
