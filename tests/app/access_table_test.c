@@ -79,6 +79,7 @@ static const struct row rows[] = {
     {"/mappings", "AAAAAAAAA", "hhxxxxoxx"},
     {"/directories/acme/mappings", "AAAAAAAAA", "hhxxxxoxx"},
     {"/directories/acme/mappings/g7", "AAAAAAAAA", "hhxhxhoxx"},
+    {"/audit", "AAAAAAAAA", "hhxxxxoxx"},
     {"/webhooks", "AAAAAAAAA", "hhhxxxoxx"},
     {"/webhooks/7", "AAAAAAAAA", "hhxxhhoxx"},
     {"/webhooks/7/seek", "AAAAAAAAA", "xxhxxxoxx"},

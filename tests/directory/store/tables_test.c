@@ -74,7 +74,7 @@ Test(tables, what_a_later_version_wrote_is_told_from_damage)
 {
     struct row row;
     struct writer texts = writer_of(text_buffer, sizeof(text_buffer));
-    must(row_decode((struct map_row){RAW("\37\0"), RAW("")}, &row) == -EPROTONOSUPPORT);
+    must(row_decode((struct map_row){RAW("\76\0"), RAW("")}, &row) == -EPROTONOSUPPORT);
     must(row_decode((struct map_row){RAW("\4h"), RAW("\1\1\1\1\1\1")}, &row) == -EPROTONOSUPPORT);
     must(row_json_read(TABLE_USERS, RAW("{\"phone\":1}"), &texts, &row) == -EPROTONOSUPPORT);
 

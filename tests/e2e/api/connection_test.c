@@ -14,6 +14,14 @@ Test(connection, keeps_each_role_in_its_place_and_records_refusals, .timeout = 6
     stack_stop(&stack);
 }
 
+Test(connection, leaves_one_audit_record_for_each_change, .timeout = 300)
+{
+    struct stack stack = stack_start();
+
+    operator_does(&stack, 0, "4 passed", "\"$ROOT\"/tests/e2e/api/audit_test.py");
+    stack_stop(&stack);
+}
+
 Test(connection, keeps_roles_and_mappings_and_moves_them_with_a_directory, .timeout = 300)
 {
     struct stack stack = stack_start();

@@ -75,7 +75,7 @@ def _may(role: str, home: str | None, method: str, path: str) -> bool:
             path, method in ("GET", "HEAD") and path in ("/whoami", home, f"{home}/refusals"))
     if path == "/directories" and home is None:
         return method in ("GET", "HEAD")
-    if re.match("/tokens|/webhooks|/cluster|/metrics|/directories(/[^/]*)?$", path):
+    if re.match("/tokens|/webhooks|/audit|/cluster|/metrics|/directories(/[^/]*)?$", path):
         return False
     if path in ("/whoami", "/openapi.json"):  # Other methods get 405, or 403.
         return reads or role == "write" or home is not None

@@ -180,6 +180,7 @@ ROWS += [
     ("patchDirectory", ACME, MERGE, '{"default_role":null}', 200),
     ("deleteRole", "/roles/r", KEY, None, 422),
     ("deleteRole", "/roles/r", {}, None, 204),
+    ("listAuditRecords", "/audit?order=desc", {}, None, 200),
     ("optionsRole", "/roles/", {}, None, 404),
     *[(name, path, headers, body, status)
       for name, path in (("createRole", "/roles"), ("patchRole", "/roles/r"))
@@ -304,7 +305,7 @@ def refused(status):
         if operation.path.endswith("/oauth/token"):
             return 204 if operation.method == "OPTIONS" else 400
         if operation.path.startswith(("/directories", "/tokens", "/webhooks", "/roles",
-                                      "/mappings")):
+                                      "/mappings", "/audit")):
             return 401
         return status if operation.role else 204 if operation.method == "OPTIONS" else 200
     return status_of

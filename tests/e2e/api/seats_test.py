@@ -60,6 +60,8 @@ def a_mass_removal_is_marked_found_and_dismissed(d):
     same(request("PATCH", d.root, {"mass_removal": None}, d.bearer).status, 403)
     same(request("PATCH", d.root, shown).json["mass_removal"], mark)
     same(request("PATCH", d.root, {"mass_removal": None}).json["mass_removal"], None)
+    record, = request("GET", "/audit?order=desc&limit=1").json["records"]
+    same([record[side]["mass_removal"] for side in ("before", "after")], [mark, None])
     _deactivate(d, users[10:20])
 
 

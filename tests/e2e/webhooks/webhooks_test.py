@@ -87,6 +87,8 @@ def a_410_pauses_until_a_patch(d):
     with Endpoint(receiver.url, d) as endpoint:
         d.users(2)
         wait_until(lambda: endpoint.get()["paused_by"] == "410")
+        record, = request("GET", f"/audit?order=desc&limit=1&directory={name_of(d)}")["records"]
+        same([record["action"], record["after"]["paused_by"]], ["webhook.paused", "410"])
         receiver.answer = lambda _: head(200)
         same(endpoint.get()["waiting"], 2)
         endpoint.patch(paused=False)
