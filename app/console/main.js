@@ -1,6 +1,7 @@
 // The console starts here, and shows the page that the URL names. It uses only the public API of its own server.
 
 import {ask, hasToken, hold, on} from './api.js';
+import {auditPage} from './admin/audit.js';
 import {watchCluster} from './cluster/cluster.js';
 import {directoriesPage, directoryPage} from './admin/directories.js';
 import {ALL, feed, follow} from './feed.js';
@@ -37,6 +38,7 @@ const ROUTES = /** @type {[string, Page, string, () => boolean][]} */ ([
   ['tokens', tokensPage, 'Tokens', isAdmin],
   ['directories/*/history', historyPage, 'History', always],
   ['webhooks', webhooksPage, 'Webhooks', isAdmin],
+  ['audit', auditPage, 'Audit', isAdmin],
   ['cluster', clusterPage, 'Cluster', seesCluster],
 ]);
 

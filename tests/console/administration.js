@@ -179,6 +179,6 @@ export async function token() {
 
   await type(admin, false);
   await has(page, 'Serving, on one host alone.');
-  assert.equal((await menu(page)).length, 8);
+  assert.equal((await menu(page)).length, 9);
   assert.deepEqual(await page.evaluate(() => [document.cookie, localStorage.length, sessionStorage.length]), ['', 0, 0]);
 }

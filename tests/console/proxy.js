@@ -53,7 +53,7 @@ async function useConsole(base, hasScim) {
   await button(page, 'Last').click();
   await has(page, '26 to 26 of 26');
   await has(rows(page), '2nd floor');
-  assert.equal((await menu(page)).join(), hasScim ? 'Directories,Users,Groups,Roles,Tokens,History,Webhooks,Cluster' : 'Users,History,Cluster');
+  assert.equal((await menu(page)).join(), hasScim ? 'Directories,Users,Groups,Roles,Tokens,History,Webhooks,Audit,Cluster' : 'Users,History,Cluster');
   await page.getByLabel('Which users').selectOption('Disabled users');
   await has(page, 'Nothing is found with this filter');
   await page.getByLabel('Which users').selectOption('All users');

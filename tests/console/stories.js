@@ -5,6 +5,7 @@
 // Pictures of it stay in build/console. What a story waits for it waits for with a deadline (browser.js).
 
 import * as administration from './administration.js';
+import {audit} from './audit.js';
 import {run} from './browser.js';
 import * as connection from './connection.js';
 import * as faults from './faults.js';
@@ -14,4 +15,4 @@ import * as proxy from './proxy.js';
 import * as roles from './roles.js';
 import * as webhooks from './webhooks.js';
 
-await run({...administration, ...connection, ...faults, ...history, ...people, ...proxy, ...roles, ...webhooks}[process.argv[2]]);
+await run({audit, ...administration, ...connection, ...faults, ...history, ...people, ...proxy, ...roles, ...webhooks}[process.argv[2]]);

@@ -153,6 +153,11 @@ Test(console, leads_from_a_link_through_a_mapping_to_the_webhook, .timeout = 300
     tell_of(1, "roles");
 }
 
+Test(console, shows_who_deleted_an_endpoint, .timeout = 300)
+{
+    tell_of(1, "audit");
+}
+
 Test(console, maps_one_of_5000_groups_on_a_phone, .timeout = 300)
 {
     tell_of(1, "manyGroups");
