@@ -5,6 +5,7 @@ import threading
 import uuid
 from typing import Any
 
+from audit import change_of_request, ledger
 from journal import PATIENCE_S, check_marks, note, wait_until
 from scim import Answer, Object
 
@@ -53,14 +54,18 @@ class Client(threading.local):
             except ValueError:
                 raise AssertionError(f"{method} {path}: no JSON: …{text[-300:]}") from None
 
-        return wait_until(attempt, f"an answer to {method} {path}")
+        answer = wait_until(attempt, f"an answer to {method} {path}")
+        if method != "GET" and answer.status < 300:
+            if change := change_of_request(method, path, answer.json):
+                ledger.acknowledged[headers["Idempotency-Key"]] = change
+        return answer
 
     def follow(self, path: str, since: str = "", **options: Any) -> tuple[list[Object], str]:
-        """Returns the events or changes after the cursor, and the next one. `path` has a query."""
+        """Returns the items of a feed after the cursor, and the next one. `path` has a query."""
         items = []
         while True:
             page = self.ask("GET", path + (since and f"&since={since}"), **options).json
-            items += page["events" if "events" in page else "changes"]
+            items += page.get("events", page.get("changes", page.get("records")))
             since = page["next"]
             if not page["more"]:
                 return items, since

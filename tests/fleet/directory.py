@@ -6,6 +6,7 @@ from typing import Any, Callable
 
 import grants
 import model
+from audit import ledger
 from client import Client
 from journal import wait_until
 from lane import Lane
@@ -109,6 +110,7 @@ class Directory:
         wait_until(lambda: stack.ctl(node(), "directory", "load", name, backup) is not None or
                    self.ask("GET", "", None, (200, 404)).status == 200, f"the load of {name}")
         os.remove(backup)
+        ledger.acknowledged[object()] = "directory.loaded", name
         self.begin_with(*saved)
         self.token["id"], = (one["id"] for one in self.client.ask("GET", "/tokens?limit=1000").json
                              if one.get("directory") == name)

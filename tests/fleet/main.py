@@ -16,6 +16,7 @@ sys.path.append(str(HERE.parent / "e2e"))
 os.environ["P"] = "0"  # scim.py wants a port, but only its types and bodies are used here.
 import journal  # noqa: E402
 import remains  # noqa: E402
+from audit import ledger  # noqa: E402
 from fleet import ROLES, Actor, Fleet, operations  # noqa: E402
 from restore import restore  # noqa: E402
 from stack import Stack  # noqa: E402
@@ -28,12 +29,14 @@ def start(name: str, function: Callable[..., None], *arguments: Any) -> threadin
 
 
 def act(fleet: Fleet, seed: str, seconds: float) -> None:
+    ledger.begin(fleet.client)
     end = time.monotonic() + seconds
     for thread in [start(f"{role}-{number}", Actor(f"{seed} {role} {number}", fleet, role).run, end)
                    for role, (count, _) in ROLES.items() for number in range(count)]:
         thread.join()
     assert not journal.failures
     fleet.check()
+    ledger.check(fleet.client)
 
 
 def run(stack: Stack, seed: int, seconds: int) -> None:

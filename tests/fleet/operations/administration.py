@@ -1,6 +1,7 @@
 """Tokens, quotas, and the life of a directory."""
 from urllib.parse import urlencode
 
+from audit import ledger
 from directory import Directory
 from fleet import Actor, operation
 
@@ -63,3 +64,9 @@ def delete_and_create(a: Actor, d: Directory) -> None:
 @operation("provider")
 def delete_and_load(a: Actor, d: Directory) -> None:
     d.reload(a.fleet.stack, a.node)
+
+
+@operation("reader")
+def read_audit(a: Actor, d: Directory) -> None:
+    """A long run must read a customer's records before later ones push them out."""
+    ledger.read(d.client)

@@ -297,6 +297,12 @@ static void read_directory(struct customer *c)
                     .scim = true,
                     .events = {EVENTS_DESCENDING, .filter = {1, c->view->counters.time_ms, "idp"}},
                     .scope = c->scope}},
+        {CALL_LIST, .list = {.consistency = consistency,
+                             .limit = 100,
+                             .by = CALL_BY_AUDIT_DESCENDING,
+                             .after = UINT64_MAX,
+                             .text = service_name(c->name),
+                             .scope = c->scope}},
         {CALL_AUTHORIZE, .authorize = {.role = TOKEN_READ, .scope = c->scope}}};
     ask(c, calls[service_below(ARRAY_LEN(calls))]);
 }

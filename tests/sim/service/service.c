@@ -308,11 +308,47 @@ void service_free(struct service *service)
     free(service);
 }
 
+/* Returns the number of new audit records, without those that are side effects of a command. */
+static unsigned count_records(struct service *service, const struct state_view *view)
+{
+    uint64_t base = view->counters.id_base;
+    struct row row = {TABLE_AUDIT,
+                      .audit.sequence = service->audited > base ? service->audited : base};
+    struct map_cursor cursor;
+    unsigned count = 0;
+    for (map_seek(&cursor, &view->rows, view_range_after(view, &row, 0)); view_next(&cursor, &row);)
+        count += !bytes_begin(row.audit.action, "mapping.deleted") &&
+                 !bytes_begin(row.audit.action, "token.loaded") &&
+                 !bytes_begin(row.audit.action, "webhook.paused") &&
+                 !bytes_begin(row.audit.action, "cluster.restored");
+    service->audited = view->counters.audited;
+    return count;
+}
+
+static bool needs_record(const struct state_view *view, struct users_command command,
+                         const struct users_answer *answer)
+{
+    bool is_done = answer->kind == users_command_traits(command.kind).done ||
+                   answer->kind == USERS_OBJECT || answer->kind == USERS_DIRECTORY ||
+                   answer->kind == USERS_WEBHOOK_DONE;
+    if (!is_done || answer->replayed || answer->index != view->index ||
+        view->counters.format < ADMIN_FORMAT)
+        return false;
+    released_upgrade(&command);
+    if (command.kind != USERS_ADMIN)
+        return command.kind == USERS_ERASE;
+    return command.admin.wanted.type == ADMIN_MAPPING ? command.admin.wanted.mapping.roles.len > 0
+                                                      : command.admin.verb != ADMIN_BEGIN_LOAD;
+}
+
 void service_applied(struct world *world, const struct state_view *view,
                      const struct users_command *command, const struct users_answer *answer)
 {
     if (command != NULL && answer->kind == users_command_traits(command->kind).done)
         world->counts.commands[command->kind]++;
+    unsigned records = count_records(world->service, view);
+    if (records != (command != NULL && needs_record(view, *command, answer)))
+        world_break(world, "an entry has left %u audit records, which is wrong", records);
     deliveries_record(view);
     people_record(view, command != NULL && command->kind == USERS_ADMIN);
     copies_record(view);

@@ -24,6 +24,7 @@ struct service {
     struct service_host host[2 * SIM_NODES + 1];
     struct service_host *acting; /* whose sender runs now */
     uint64_t sessions;
+    uint64_t audited; /* the last audit record that was checked */
     uint64_t calm_us; /* Since then one sender serves a healthy cluster; UINT64_MAX: not yet. */
     bool is_ending;   /* The receivers take all. */
     bool is_doomed;   /* The backup is taken, so what happens now will be lost. */
