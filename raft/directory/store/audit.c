@@ -3,35 +3,6 @@
 #include "raft/directory/language/key.h"
 #include "raft/directory/store/store_private.h"
 
-/* --- indexes ---------------------------------------------------------------------------------- */
-
-static struct writer directory_key(uint8_t buffer[MAP_KEY_MAX], struct bytes name)
-{
-    struct writer key = view_index_key(buffer, INDEX_AUDIT, name.len);
-    put_raw(&key, name);
-    return key;
-}
-
-static void index_sequence(struct map *indexes, bool add, struct writer key, uint64_t sequence)
-{
-    key_put_number(&key, sequence);
-    (void)(add ? map_put(indexes, writer_bytes(&key), bytes_of_text(""))
-               : map_delete(indexes, writer_bytes(&key)));
-}
-
-void audit_index(struct map *indexes, bool add, const struct row *row)
-{
-    uint8_t buffer[MAP_KEY_MAX];
-    const struct audit_row *record = &row->audit;
-    struct writer account = view_index_key(buffer, INDEX_ACCOUNTS, record->account);
-    int64_t bytes = (int64_t)row_retained_bytes(row);
-    map_add(indexes, writer_bytes(&account), add ? bytes : -bytes);
-    index_sequence(indexes, add, account, record->sequence);
-    index_sequence(indexes, add, directory_key(buffer, bytes_of_text("")), record->sequence);
-    if (record->directory.len > 0)
-        index_sequence(indexes, add, directory_key(buffer, record->directory), record->sequence);
-}
-
 /* --- retention -------------------------------------------------------------------------------- */
 
 enum { ACCOUNT_ADMINS, ACCOUNT_WRITERS, ACCOUNT_CUSTOMERS };
@@ -154,7 +125,8 @@ static struct audit_record record_at(const struct state_view *view, uint64_t ran
 bool audit_read(const struct state_view *view, struct audit_reader *reader, struct writer *out)
 {
     uint8_t buffer[MAP_KEY_MAX];
-    struct writer key = directory_key(buffer, reader->directory);
+    struct writer key = view_index_key(buffer, INDEX_AUDIT, reader->directory.len);
+    put_raw(&key, reader->directory);
     struct map_range range = map_prefix(&view->indexes, writer_bytes(&key));
     size_t prefix = writer_len(&key);
     if (reader->place > view->counters.audited)

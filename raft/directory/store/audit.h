@@ -37,9 +37,6 @@ bool audit_is_due(const struct state_view *view, uint64_t now_ms);
 /* Removes at most so many records that are too old by the log's time. */
 void audit_expire(struct state_view *view, unsigned rows);
 
-/* Adds or removes the index rows of a row of TABLE_AUDIT. */
-void audit_index(struct map *indexes, bool add, const struct row *row);
-
 struct audit_reader {
     struct bytes directory; /* empty for all */
     uint64_t place;         /* between the record with this sequence number and the next */

@@ -4,7 +4,6 @@
 #include "raft/directory/language/key.h"
 #include "raft/directory/language/scope.h"
 #include "raft/directory/language/user.h"
-#include "raft/directory/store/audit.h"
 #include "raft/directory/store/change_index.h"
 #include "raft/directory/store/events_index.h"
 #include "raft/directory/store/person.h"
@@ -245,6 +244,25 @@ static void index_mass_removal(struct map *indexes, bool add, const struct profi
     index_one(indexes, add, &key, NULL);
 }
 
+static void index_audit(struct map *indexes, bool add, const struct row *row)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    const struct audit_row *record = &row->audit;
+    struct writer key = view_index_key(buffer, INDEX_ACCOUNTS, record->account);
+    int64_t bytes = (int64_t)row_retained_bytes(row);
+    map_add(indexes, writer_bytes(&key), add ? bytes : -bytes);
+    key_put_number(&key, record->sequence);
+    index_one(indexes, add, &key, NULL);
+    key = view_index_key(buffer, INDEX_AUDIT, 0);
+    key_put_number(&key, record->sequence);
+    index_one(indexes, add, &key, NULL);
+    key = view_index_key(buffer, INDEX_AUDIT, record->directory.len);
+    put_raw(&key, record->directory);
+    key_put_number(&key, record->sequence);
+    if (record->directory.len > 0)
+        index_one(indexes, add, &key, NULL);
+}
+
 /* Adds or removes the index rows of a row. Those of its document are left out unless `values`. */
 static void index_row(struct map *indexes, bool add, const struct row *row, bool values)
 {
@@ -283,7 +301,7 @@ static void index_row(struct map *indexes, bool add, const struct row *row, bool
     } else if (row->table == TABLE_MAPPINGS) {
         index_roles(indexes, add, row->mapping.directory, row->mapping.roles);
     } else if (row->table == TABLE_AUDIT) {
-        audit_index(indexes, add, row);
+        index_audit(indexes, add, row);
     } else if (row->table == TABLE_TOKENS) {
         index_token(indexes, add, &row->token);
     } else if (row->table == TABLE_REVOKED) {
