@@ -39,7 +39,7 @@ Test(ctl_directory, has_texts_and_a_link, .timeout = 120)
     operator_does(&stack, 0, NULL,
                   "mkdir $D/far && ln -s $N/raft.sock $D/far && for at in 0.0.0.0 '[::]'; do "
                   "ROLLCALL_HTTP=$at:81 " CTL "directory link acme --socket $D/far/raft.sock | "
-                                              "grep ^http://localhost:81/setup/ || exit; done");
+                  "grep ^http://localhost:81/setup/ || exit; done");
     stack_stop(&stack);
 }
 
