@@ -151,7 +151,7 @@ static void log_members(struct node *node)
     raft_index index;
     members_print(&out, replica_committed_members(node->replica, &index));
     uint32_t crc = crc32c(0, writer_bytes(&out));
-    if (crc == node->members_crc)
+    if (index.n == 0 || crc == node->members_crc) /* Index 0 has only the settings of a start. */
         return;
     node->members_crc = crc;
     log_event("members_changed", "index=%" PRIu64 " text=\"%.*s\"", index.n, (int)writer_len(&out),
