@@ -61,15 +61,18 @@ def settings():
     same([run(f"{SCRIPT} --if-due", dir=""), metric("interval")], ["", 0])
     private = "AGE-SECRET-KEY-1" + "Q" * 58
     for name, value in [("dir", ""), ("dir", "relative"), ("keep", 0), ("keep", "2x"),
+                        ("dir", f'"{folder}"'), ("keep", "2\r"), ("recipients", f"{key()}\r\n"),
                         ("interval_s", "1d"), ("recipients", f"{key()} {private}"),
                         ("recipients", f"{key()},{key()}"), ("recipients", key()[:-1])]:
         assert private not in run(code=1, says=f"ROLLCALL_BACKUP_{name.upper()}", **{name: value})
-    run(code=1, says="install -d", dir=folder / "unmounted")
+    said = run(code=1, says="install -d", dir=folder / "unmounted")
     assert not folder.exists() and not STAMP.exists()
+    run(said.split("this creates it: ")[1])
+    assert (folder / "unmounted").is_dir()
 
 
 def pruning():
-    run(keep="08")
+    run(keep="08\n", dir=f"{folder}\n")
     first, = folder.glob("*.backup")
     same(first.stat().st_mode & 0o777, 0o600)
     foreign = [folder / name for name in ("notes", f"{first.name}.keep", f"old-{first.name}")]
@@ -188,6 +191,7 @@ def logged():
         wait_until(lambda: start(f"{CTL} member {verb} 3").wait() == 0)
         wait_until(lambda: all(shown in lines("members_changed", node)[-1] for node in (1, 2)))
     same(len(set(lines("members_changed"))), len(lines("members_changed")))
+    same([line for line in lines("members_changed") if line.startswith("index=0 ")], [])
 
 
 for argument in sys.argv[1:]:
