@@ -11,7 +11,8 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Variables of docs/configuration.md, such as `ROLLCALL_BRAND: Example`.
+# Variables of docs/configuration.md, such as `ROLLCALL_BRAND: Example`. If you set ROLLCALL_WATCHERS, include the
+# addresses of the kubelets, or the probes fail.
 settings: {}
 
 # Names of your own Secrets. The chart generates the first two if they are empty.
@@ -48,7 +49,8 @@ ingress:
 # true: the pods mount their volumes and start nothing, for a restore.
 maintenance: false
 
-# A node holds all users in memory: see docs/performance.md.
+# A node holds all users in memory: see docs/performance.md. A limit must leave room for a second copy, which a
+# scheduled backup loads: Kubernetes ends the whole container if one process exceeds it.
 resources:
   requests: {cpu: 100m, memory: 256Mi}
 

@@ -124,6 +124,7 @@ three_nodes() {
     step 'another number of nodes is refused' fails_with 'made with nodes=3' upgrade --set nodes=1
     step 'so is a misspelt value' fails_with replicas upgrade --set replicas=1
     step 'and a setting of the chart' fails_with 'the chart sets it' upgrade --set settings.ROLLCALL_PEER_TLS=off
+    step 'and a port that the probes would miss' fails_with 'the chart sets it' upgrade --set settings.ROLLCALL_HTTP=0.0.0.0:81
     step 'it is uninstalled and installed again' eval 'helm uninstall rollcall && typed "helm install rollcall"'
     step 'with the same secrets' secrets_are "$before"
     podman rm --all --force --time 0 >/dev/null 2>&1

@@ -2,7 +2,7 @@
 {{- $name := include "rollcall.name" . }}
 {{- with (lookup "v1" "ConfigMap" .Release.Namespace $name).data }}
 {{- if ne (int .nodes) (int $.Values.nodes) }}
-{{- fail (printf "the volumes of %s were made with nodes=%s, and another number would split or stop the cluster: restore a backup into a new release" $name .nodes) }}
+{{- fail (printf "the volumes of %s were made with nodes=%s, and another number would split or stop the cluster: restore a backup into a new release, or if you have deleted the volumes, delete the ConfigMap %s too" $name .nodes $name) }}
 {{- end }}
 {{- end }}
 apiVersion: v1

@@ -2,7 +2,7 @@
 {{- $several := gt (int .Values.nodes) 1 }}
 {{- $variables := include "rollcall.variables" . | fromYaml }}
 {{- range $key, $value := .Values.settings }}
-{{- if or (hasKey $variables $key) (has $key (list "ROLLCALL_ID" "ROLLCALL_ADMIN_TOKEN")) }}
+{{- if or (hasKey $variables $key) (has $key (list "ROLLCALL_ID" "ROLLCALL_ADMIN_TOKEN" "ROLLCALL_TOKENS" "ROLLCALL_HTTP" "ROLLCALL_HTTPS")) }}
 {{- fail (print "remove settings." $key ": the chart sets it") }}
 {{- end }}
 {{- /* Kubernetes would expand $(NAME) and $$. */}}
