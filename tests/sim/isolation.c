@@ -66,6 +66,10 @@ static bool may_change(const struct reach *reach, const struct row *row, enum ma
     if (row->table == TABLE_PROFILES)
         return row->profile.directory < reach->ledger->directories &&
                reach->ledger->directory[row->profile.directory].name == reach->name;
+    if (row->table == TABLE_AUDIT) /* No run fills an account. */
+        return step != MAP_STEP_REMOVED &&
+               (reach->global || (reach->command->kind == USERS_ERASE &&
+                                  ledger_name_of(row->audit.directory) == reach->name));
     if (!table_is_per_directory(row->table))
         return reach->global;
     uint64_t number = row_directory(row);
@@ -101,7 +105,9 @@ void isolation_check_entry(struct world *world, const struct map *before,
         if (step == MAP_STEP_SAME || changed.key.at[0] == TABLE_ANSWERS)
             continue;
         struct row row = row_of(changed);
-        if (row.table == TABLE_EVENTS && row.event.type == EVENT_DIRECTORY_RESTORED)
+        if ((row.table == TABLE_EVENTS && row.event.type == EVENT_DIRECTORY_RESTORED) ||
+            (row.table == TABLE_AUDIT &&
+             bytes_equal(row.audit.action, bytes_of_text("cluster.restored"))))
             continue; /* The first request gives them their time. */
         RULE(world, denial == DENIAL_NONE && !remembered && may_change(&reach, &row, step),
              "entry %" PRIu64 ", of kind %u, changes a row in %s that it must leave alone",
