@@ -1,4 +1,5 @@
 """A mass removal, and the selection of its events. Directory.check counts the seats."""
+from datetime import datetime
 from urllib.parse import urlencode
 
 from directory import Directory
@@ -29,14 +30,15 @@ def remove_many_users(a: Actor, d: Directory) -> None:
 @operation("provider", 2)
 def select_events(a: Actor, d: Directory) -> None:
     """The whole list is read last, because events may expire between two requests."""
-    def read(query: str) -> list[tuple[int, str, str]]:
-        return [(one["sequence"], one["timestamp"], one["actor"])
+    def read(query: str) -> list[tuple[int, datetime, str]]:
+        return [(one["sequence"], datetime.fromisoformat(one["timestamp"]), one["actor"])
                 for one in d.follow(f"/events?limit=20&{query}")[0] if one["type"] != "events.lost"]
 
     if d not in a.fleet.small or len(events := read("")) < 2:
         raise Skip
     (_, start, actor), (_, end, _) = sorted(a.sample(events, 2), key=lambda one: one[1])
-    query = urlencode({"from": start, "until": end} | ({"actor": actor} if actor else {}))
+    query = urlencode({"from": start.isoformat(), "until": end.isoformat()} |
+                      ({"actor": actor} if actor else {}))
     selected, events = read(query), read("")
     assert [one for one in selected if one in events] == \
         [one for one in events if start <= one[1] < end and actor in (None, one[2])], \
