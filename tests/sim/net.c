@@ -15,6 +15,8 @@
 #define RESEND_US 200000u
 /* A frame for which there is no room yet is handed in again. */
 #define AGAIN_US 500u
+/* So many frames can wait for busy nodes. */
+#define DEFERRED_MAX 128u
 /* So many frames no run needs: some ten thousand are usual. */
 #define FRAMES_MAX 2000000u
 /* Frames of one kind that a seed of the fuzzer's has. */
@@ -260,6 +262,23 @@ static bool knows_another_cluster(const struct machine *sender, const struct mac
                                                    replica_identity(machine->replica).cluster);
 }
 
+/* Unlike in TCP, a heartbeat may overtake a deferred append, and its refusal causes another append.
+ * Frames beyond a limit are lost, because they would pile up without end. */
+static void defer(struct world *world, const struct sim_event *event)
+{
+    struct net *net = &world->net;
+    uint64_t period = world->now_us / AGAIN_US;
+    net->deferred = net->period == period ? net->deferred + 1 : 1;
+    net->period = period;
+    if (net->deferred > DEFERRED_MAX) {
+        lose(world, event->packet->from, event->packet->to, RESET_US);
+        return;
+    }
+    struct sim_event again = *event;
+    again.packet = copy_packet(event->packet);
+    world_push(world, world->now_us + AGAIN_US, again);
+}
+
 void net_arrived(struct world *world, const struct sim_event *event)
 {
     struct packet *packet = event->packet;
@@ -280,9 +299,7 @@ void net_arrived(struct world *world, const struct sim_event *event)
     struct frame frame = {.kind = packet->kind, .payload = bytes_of(packet->bytes, packet->len)};
     int result = replica_receive(machine->replica, (raft_node_id){packet->from}, frame);
     if (result == -EAGAIN) {
-        struct sim_event again = *event;
-        again.packet = copy_packet(packet);
-        world_push(world, world->now_us + AGAIN_US, again);
+        defer(world, event);
         return;
     }
     if (result == 0)

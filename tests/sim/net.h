@@ -49,6 +49,7 @@ struct net {
      * tests/fuzz/driver_fuzz.c. */
     FILE *heard;
     uint8_t heard_of[128];
+    uint64_t period, deferred; /* the frames that were deferred in this period of AGAIN_US */
 };
 
 struct world;
