@@ -137,6 +137,9 @@ static void resume(struct schedule *s, struct lane *lane, const struct webhook_f
 {
     uint64_t next_ms = most(saved->next_ms, now.wall_ms);
     keep_failure(lane, *saved);
+    /* Rule 5. Before WEBHOOK_FORMAT_LANES, no failure has `through` or a type. */
+    if (saved->status == 0 && saved->through == 0 && saved->type != 0)
+        return;
     halve(lane, most(saved->through, saved->sequence) - saved->sequence + 1);
     if (saved->status == 0) {
         lane->health = LANE_SILENT;
@@ -345,6 +348,8 @@ static void fail(struct schedule *s, struct lane *lane, const struct attempt_out
         if (outcome->count <= 1 && !(lane->rests_for_sync && lane->is_woken))
             ms = pause_ms(++lane->failures, SCHEDULE_PAUSE_MAX_MS, random);
         ms = most(ms, least(outcome->retry_after_ms, SCHEDULE_RETRY_AFTER_MS));
+    } else if (lane->health == LANE_HEALTHY) {
+        lane->failure.through = 0;
     }
     s->has_doubts |= lane->is_doubtful;
     lane->failure.next_ms =

@@ -63,6 +63,7 @@ static struct lane *await(void)
 static void finish(struct lane *lane, struct attempt_outcome outcome)
 {
     must(lane != NULL);
+    outcome.through = outcome.through != 0 ? outcome.through : outcome.sequence;
     schedule_finish(&s, lane, &outcome, (struct schedule_time){now_ms, now_ms},
                     (uint32_t)chance_u64(&chance));
     if (named < CROWD / 10) /* A crowd is checked at the end. */
@@ -143,6 +144,7 @@ static void change_sender(void)
     while (reader_left(&in) > 0) {
         struct webhook_report report = get_webhook_report(&in);
         struct webhook_lane listed = {report.directory, .failure = report.failure};
+        listed.failure.type = format >= WEBHOOK_FORMAT_LANES;
         if (report.failure.sequence != 0)
             schedule_list(&s, &listed, 1, (struct schedule_time){now_ms, now_ms});
     }
@@ -159,6 +161,22 @@ Test(schedule, the_next_sender_keeps_retry_after_and_goes_on_halving)
     format = WEBHOOK_FORMAT_LANES;
     change_sender();
     cr_assert(await()->limit == 4 && now_ms == 601000);
+}
+
+Test(schedule, the_next_sender_holds_an_outage_only_against_lanes_that_were_silent_before)
+{
+    for (unsigned was_silent = 0; was_silent <= 1; was_silent++, end(), begin()) {
+        unsigned begun = 0;
+        wake(0, SCHEDULE_BUSY_MAX);
+        for (unsigned i = 0; i < was_silent * 9 * SCHEDULE_BUSY_MAX; i++)
+            FINISH(await(), ATTEMPT_FAILED);
+        for (unsigned i = 0; i < 9 * SCHEDULE_BUSY_MAX; i++)
+            FINISH(await(), ATTEMPT_UNREACHED);
+        change_sender();
+        while (next() != NULL)
+            begun++;
+        cr_assert(eq(u32, begun, was_silent ? 1 : SCHEDULE_BUSY_MAX));
+    }
 }
 
 /* A receiver that fails each lane below CROWD with this status after this time. */
