@@ -295,7 +295,7 @@ static void describe_failure(const struct state_view *view, struct bytes name, b
 
 /* A lane is also listed if its events are all of other types, so that the sender passes them. */
 static void put_lane(const struct state_view *view, const struct webhook_row *endpoint,
-                     struct bytes name, struct writer *out)
+                     struct bytes name, uint64_t wall_ms, struct writer *out)
 {
     struct position_row row = backlog_position(view, endpoint, name);
     struct webhook_lane lane = {.directory = name};
@@ -303,6 +303,9 @@ static void put_lane(const struct state_view *view, const struct webhook_row *en
     struct removal_row removal;
     (void)backlog_heal(view, endpoint, &row);
     lane.is_syncing = sync_is_due(view, endpoint, &row);
+    /* A pause that has ended by the log's time has also ended for a host whose clock is behind. */
+    if (row.next_ms <= view->counters.time_ms && row.next_ms > wall_ms)
+        row.next_ms = wall_ms;
     if ((row.failed > row.sequence && (row.type == 0 || lane.is_syncing)) || is_test(name))
         lane.failure = (struct webhook_failure){
             row.failed,  (uint32_t)row.status,     row.text, row.since_ms, row.next_ms,
@@ -374,7 +377,7 @@ bool backlog_list(const struct state_view *view, struct backlog_walk *walk, stru
             item.endpoint = backlog_describe(view, &row).webhook;
             webhook_item_put(out, &item);
         } else if (find_lane(view, e, walk->rank - 2, &lanes, &name)) {
-            put_lane(view, e, name, out);
+            put_lane(view, e, name, walk->wall_ms, out);
         } else if (walk->one) {
             return true;
         } else {

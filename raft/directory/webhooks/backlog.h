@@ -65,8 +65,9 @@ struct admin_object backlog_describe(const struct state_view *view, const struct
 /* A walk over the endpoints from `id` on, and over their lanes. It begins with zeros otherwise. */
 struct backlog_walk {
     uint64_t id;
-    uint64_t rank; /* of the next item of that endpoint; 0 is the endpoint itself */
-    bool one;      /* Only that endpoint is wanted. */
+    uint64_t rank;    /* of the next item of that endpoint; 0 is the endpoint itself */
+    bool one;         /* Only that endpoint is wanted. */
+    uint64_t wall_ms; /* the clock of this host */
 };
 
 /* Packs the next items (webhook_item_put), for about EVENTS_WORK. Returns true at the end. */

@@ -309,7 +309,8 @@ static bool describe_list(struct open_call *open, const struct call_list *ask)
     }
     if (ask->by == CALL_BY_WEBHOOKS) {
         open->kind = OPEN_WEBHOOKS;
-        open->webhooks = (struct backlog_walk){.id = ask->after + 1, .one = ask->limit != 0};
+        open->webhooks = (struct backlog_walk){
+            .id = ask->after + 1, .one = ask->limit != 0, .wall_ms = clock_wall_ms()};
     } else if (ask->by == CALL_BY_REFUSALS) {
         open->kind = OPEN_REFUSALS;
         open->refusals.rank = 0;

@@ -121,7 +121,8 @@ static struct listed {
     static uint8_t page[1u << 16];
     struct listed all = {.lanes = 0};
     struct writer out = writer_of(page, sizeof(page));
-    for (struct backlog_walk walk = {id, .one = true}; !backlog_list(s.view, &walk, &out);)
+    for (struct backlog_walk walk = {id, .one = true, .wall_ms = s.time_ms};
+         !backlog_list(s.view, &walk, &out);)
         continue;
     for (struct reader in = reader_of(writer_bytes(&out)); reader_left(&in) > 0;) {
         struct webhook_item item;
@@ -597,6 +598,18 @@ Test(backlog_5, a_change_ends_a_saved_pause_from_format_6)
     DO(WEBHOOK_CHANGE);
     must(listed().lane.failure.next_ms == DAY_MS && listed().lane.failure.type == 0);
     raise_format();
+    DO(WEBHOOK_CHANGE);
+    must(listed().lane.failure.next_ms == s.time_ms);
+}
+
+Test(backlog, a_change_ends_a_saved_pause_after_the_clock_was_set_back)
+{
+    s.time_ms += DAY_MS;
+    DO(WEBHOOK_CREATE);
+    add(1);
+    save("acme", 0, (struct webhook_failure){1, 429, .next_ms = 9 * DAY_MS});
+    s.time_ms -= DAY_MS;
+    must(listed().lane.failure.next_ms == 9 * DAY_MS);
     DO(WEBHOOK_CHANGE);
     must(listed().lane.failure.next_ms == s.time_ms);
 }
