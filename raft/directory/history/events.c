@@ -72,11 +72,14 @@ static void check_history(const struct state_view *view, const struct directory_
         bool is_link = event->type == EVENT_MEMBER_ADDED || event->type == EVENT_MEMBER_REMOVED;
         bool is_new = event->type == EVENT_USER_CREATED || event->type == EVENT_GROUP_CREATED;
         struct row user = ROW(TABLE_USERS, user, directory->number, .id = ref_id(event->ref));
+        /* An import may give out a reserved id that was erased while nobody had it. */
+        bool is_gone =
+            !view_get(view, &user) || (event->erases != 0 && user.user.version > event->version);
         assert(is_link == (event->group != 0));
         if (is_link || is_new || event->ref == 0 || event->type == EVENT_USER_ROLES_CHANGED)
             assert(event->document.len == 0);
         else if (event->document.len == 0)
-            assert(ref_type(event->ref) == ITEM_USER && !view_get(view, &user) &&
+            assert(ref_type(event->ref) == ITEM_USER && is_gone &&
                    view->counters.erased >= event->version);
         /* Rule 3: only the oldest row stands for expired events. */
         assert(event->type != EVENT_LOST || last.sequence == 0);

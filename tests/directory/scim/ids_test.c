@@ -1,4 +1,5 @@
 /* Ids that an import reserves and keeps. script_end() also saves and loads each state. */
+#include "raft/directory/history/events.h"
 #include "tests/directory/script.h"
 
 #include <criterion/criterion.h>
@@ -70,6 +71,16 @@ Test(ids, are_not_kept_for_a_second_resource_or_beyond_the_reserved_ones)
     cr_assert(keep(8, SCIM(SCIM_DELETE, ITEM_USER, .id = 7)).kind == USERS_REJECTED);
     cr_assert(RUN(&s, USERS_KEEP, keep, 8, T("junk")).kind == USERS_REJECTED);
     cr_assert(eq(u64, rows_in(&s, TABLE_USERS), 1));
+}
+
+Test(ids, that_were_erased_while_only_reserved_are_still_kept)
+{
+    script_end(&s);
+    s = script_begin(64, STATE_FORMAT_NOTICES);
+    reserve(ITEM_USER, 9);
+    cr_assert(RUN(&s, USERS_ERASE, erase, 7).kind == USERS_DONE);
+    cr_assert(is_made(keep(7, USER("a")), ITEM_USER, 7));
+    events_check(s.view);
 }
 
 Test(ids, of_an_earlier_directory_of_that_name_count_as_given)
