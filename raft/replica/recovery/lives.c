@@ -189,8 +189,11 @@ static void compare(struct lives *lives, const struct driver *driver, raft_node_
     if (life->seen_disk != wal_identity(driver->wal).disk)
         return; /* nothing, or one before it */
     bool us = life->seen_number == own_number(driver);
-    bool later_life = !us && (life->seen_start >= lives->start ||
-                              wal_start_differs(driver->wal, life->seen_start, life->seen_number));
+    bool differs = wal_start_differs(driver->wal, life->seen_start, life->seen_number);
+    bool later_life = !us && (life->seen_start >= lives->start || differs);
+    bool is_inverted =
+        life->seen_number == ~own_number(driver) ||
+        (differs && !wal_start_differs(driver->wal, life->seen_start, ~life->seen_number));
     bool later_term = raft_status(driver->raft).term.n < life->seen_term;
     if (later_life || later_term || has_acknowledged(driver, life))
         take_word(lives, driver, from, life);
@@ -201,7 +204,7 @@ static void compare(struct lives *lives, const struct driver *driver, raft_node_
      * begins in the old term of its snapshot. */
     struct raft_status status = raft_status(driver->raft);
     bool waits = status.recovering && !status.rolled_back && !status.floor.known;
-    if (waits && later_life && life->seen_number != ~own_number(driver))
+    if (waits && later_life && !is_inverted)
         report(lives, driver, driver_now_ms(driver));
 }
 
