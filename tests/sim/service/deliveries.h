@@ -11,7 +11,8 @@
  *  4. No false loss: events.lost names only expired events, one of which the endpoint was to get.
  *  5. Service: beside a healthy cluster, a directory that the receiver has not refused waits at
  *     most DELIVERIES_WAIT_US from the receiver's first answer. An answer to a request from before
- *     a change of the endpoint does not count, because the URL may have changed.
+ *     a change of the endpoint does not count, because the URL may have changed. The rule does not
+ *     excuse 16 directories that stall at once, which docs/webhooks.md does; see seed 9104729.
  *  6. In the end everything has arrived, also what a seek has asked for again. Every sync has
  *     finished, and its receiver equals the state.
  *  7. Only an endpoint with `sync` gets a message of a sync. A page lies between the event of its
