@@ -1,9 +1,14 @@
 #include "app/sender/schedule.h"
 
+#include "raft/base/json.h"
+
 #include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+/* This begins the error of a healthy lane that could not connect (rule 5). */
+#define NOT_SENT "not sent: "
 
 /* The most places, the time that a repeat uses up, and how far repeats may run ahead of the clock
  * (rule 3). Two places are always left for healthy lanes. */
@@ -117,10 +122,11 @@ void schedule_wake(struct schedule *s, struct bytes name)
         make_ready(s, lane);
 }
 
-static void keep_failure(struct lane *lane, struct webhook_failure failure)
+static void keep_failure(struct lane *lane, const char *prefix, struct webhook_failure failure)
 {
     struct writer text = writer_of(lane->text, sizeof(lane->text));
-    put_raw(&text, failure.text);
+    put_text(&text, prefix);
+    put_raw(&text, json_utf8_cut(failure.text, writer_room(&text)));
     lane->failure = failure;
     lane->failure.text = writer_bytes(&text);
 }
@@ -136,9 +142,8 @@ static void resume(struct schedule *s, struct lane *lane, const struct webhook_f
                    struct schedule_time now)
 {
     uint64_t next_ms = most(saved->next_ms, now.wall_ms);
-    keep_failure(lane, *saved);
-    /* Rule 5. Before WEBHOOK_FORMAT_LANES, no failure has `through` or a type. */
-    if (saved->status == 0 && saved->through == 0 && saved->type != 0)
+    keep_failure(lane, "", *saved);
+    if (saved->status == 0 && bytes_begin(saved->text, NOT_SENT))
         return;
     halve(lane, most(saved->through, saved->sequence) - saved->sequence + 1);
     if (saved->status == 0) {
@@ -311,7 +316,8 @@ static void note_endpoint(struct schedule *s, const struct lane *lane,
 static void note_failure(struct lane *lane, const struct attempt_outcome *outcome, uint64_t wall_ms)
 {
     bool is_same = lane->failure.sequence == outcome->sequence;
-    keep_failure(lane,
+    bool is_blameless = outcome->result == ATTEMPT_UNREACHED && lane->health == LANE_HEALTHY;
+    keep_failure(lane, is_blameless ? NOT_SENT : "",
                  (struct webhook_failure){.sequence = outcome->sequence,
                                           .through = outcome->through,
                                           .type = outcome->sync_type,
@@ -348,8 +354,6 @@ static void fail(struct schedule *s, struct lane *lane, const struct attempt_out
         if (outcome->count <= 1 && !(lane->rests_for_sync && lane->is_woken))
             ms = pause_ms(++lane->failures, SCHEDULE_PAUSE_MAX_MS, random);
         ms = most(ms, least(outcome->retry_after_ms, SCHEDULE_RETRY_AFTER_MS));
-    } else if (lane->health == LANE_HEALTHY) {
-        lane->failure.through = 0;
     }
     s->has_doubts |= lane->is_doubtful;
     lane->failure.next_ms =

@@ -16,7 +16,7 @@
  *     the endpoint's. The next answer therefore excuses it, once: it is tried without a pause.
  *  5. An endpoint that cannot be connected to is down, until a connection is made. It is probed at
  *     pauses that double up to SCHEDULE_PROBE_MAX_MS. That counts against no lane, also for the
- *     next sender: the failure of a healthy lane is saved without `through`.
+ *     next sender, which can tell from the text of the saved error.
  *  6. A lane is saved after each attempt. One with nothing to send or save takes no memory.
  *  7. A paused endpoint is sent tests only, and 410 pauses it. A test has one attempt, and waits
  *     for no pause.

@@ -43,9 +43,8 @@ enum webhook_pause {
  * if no answer came, and `text` is then the error, and otherwise the beginning of the answer.
  * `since_ms` is the time of the first failure of this event.
  *
- * The details are 0 before WEBHOOK_FORMAT_LANES. `through` is the last event of a failed request,
- * or 0 if the lane has only failed to connect. The node adds the others to a list: the event's
- * type, and the references of its subject and group.
+ * The details are 0 before WEBHOOK_FORMAT_LANES. `through` is the last event of a failed batch. The
+ * node adds the others to a list: the event's type, and the references of its subject and group.
  * For a message of a sync, the sender gives the type, and `sequence` follows the position.
  */
 #define WEBHOOK_FAILURE_FIELDS(F) \

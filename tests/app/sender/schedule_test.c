@@ -63,7 +63,6 @@ static struct lane *await(void)
 static void finish(struct lane *lane, struct attempt_outcome outcome)
 {
     must(lane != NULL);
-    outcome.through = outcome.through != 0 ? outcome.through : outcome.sequence;
     schedule_finish(&s, lane, &outcome, (struct schedule_time){now_ms, now_ms},
                     (uint32_t)chance_u64(&chance));
     if (named < CROWD / 10) /* A crowd is checked at the end. */
@@ -144,7 +143,6 @@ static void change_sender(void)
     while (reader_left(&in) > 0) {
         struct webhook_report report = get_webhook_report(&in);
         struct webhook_lane listed = {report.directory, .failure = report.failure};
-        listed.failure.type = format >= WEBHOOK_FORMAT_LANES;
         if (report.failure.sequence != 0)
             schedule_list(&s, &listed, 1, (struct schedule_time){now_ms, now_ms});
     }
@@ -171,7 +169,8 @@ Test(schedule, the_next_sender_holds_an_outage_only_against_lanes_that_were_sile
         for (unsigned i = 0; i < was_silent * 9 * SCHEDULE_BUSY_MAX; i++)
             FINISH(await(), ATTEMPT_FAILED);
         for (unsigned i = 0; i < 9 * SCHEDULE_BUSY_MAX; i++)
-            FINISH(await(), ATTEMPT_UNREACHED);
+            FINISH(await(), ATTEMPT_UNREACHED, .through = 8);
+        must(was_silent || TAILQ_FIRST(&s.unsaved)->failure.through == 8);
         change_sender();
         while (next() != NULL)
             begun++;
