@@ -381,7 +381,7 @@ bool backlog_list(const struct state_view *view, struct backlog_walk *walk, stru
         } else if (walk->one) {
             return true;
         } else {
-            *walk = (struct backlog_walk){.id = e->id + 1};
+            *walk = (struct backlog_walk){.id = e->id + 1, .wall_ms = walk->wall_ms};
         }
     }
     return false;

@@ -614,6 +614,22 @@ Test(backlog, a_change_ends_a_saved_pause_after_the_clock_was_set_back)
     must(listed().lane.failure.next_ms == s.time_ms);
 }
 
+Test(backlog, a_list_has_the_time_of_an_ended_pause_for_a_later_endpoint_too)
+{
+    struct writer out = room(1u << 16);
+    struct webhook_item item = {0};
+    s.time_ms += DAY_MS;
+    DO(WEBHOOK_CREATE);
+    DO(WEBHOOK_CREATE);
+    add(1);
+    save("acme", 0, (struct webhook_failure){1, 500, .next_ms = 7});
+    for (struct backlog_walk walk = {.wall_ms = s.time_ms}; !backlog_list(s.view, &walk, &out);)
+        continue;
+    for (struct reader in = reader_of(writer_bytes(&out)); reader_left(&in) > 0;)
+        webhook_item_get(&in, &item);
+    must(id == 2 && item.kind == WEBHOOK_LANE && item.lane.failure.next_ms == 7);
+}
+
 static struct users_command set_headers(const char *lines)
 {
     struct admin_object wanted = {ADMIN_WEBHOOK, ADMIN_BIT(ADMIN_WEBHOOK_headers),
