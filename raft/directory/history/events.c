@@ -56,6 +56,14 @@ void events_date_restored(struct state_view *view, uint64_t time_ms)
     view->counters.undated = 0;
 }
 
+/* The user of an erased event is gone, unless an import has reserved its id before the erasure and
+ * created it afterwards. */
+static bool has_no_older_user(const struct state_view *view, const struct event_row *event)
+{
+    struct row user = ROW(TABLE_USERS, user, event->directory, .id = ref_id(event->ref));
+    return !view_get(view, &user) || (event->erases != 0 && user.user.version > event->version);
+}
+
 static void check_history(const struct state_view *view, const struct directory_row *directory)
 {
     struct row row = row_of_directory(TABLE_EVENTS, directory->number);
@@ -71,15 +79,11 @@ static void check_history(const struct state_view *view, const struct directory_
         /* Rules 2 and 4: exactly updates and deletions have a document, unless it was erased. */
         bool is_link = event->type == EVENT_MEMBER_ADDED || event->type == EVENT_MEMBER_REMOVED;
         bool is_new = event->type == EVENT_USER_CREATED || event->type == EVENT_GROUP_CREATED;
-        struct row user = ROW(TABLE_USERS, user, directory->number, .id = ref_id(event->ref));
-        /* An import may give out a reserved id that was erased while nobody had it. */
-        bool is_gone =
-            !view_get(view, &user) || (event->erases != 0 && user.user.version > event->version);
         assert(is_link == (event->group != 0));
         if (is_link || is_new || event->ref == 0 || event->type == EVENT_USER_ROLES_CHANGED)
             assert(event->document.len == 0);
         else if (event->document.len == 0)
-            assert(ref_type(event->ref) == ITEM_USER && is_gone &&
+            assert(ref_type(event->ref) == ITEM_USER && has_no_older_user(view, event) &&
                    view->counters.erased >= event->version);
         /* Rule 3: only the oldest row stands for expired events. */
         assert(event->type != EVENT_LOST || last.sequence == 0);
