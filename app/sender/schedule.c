@@ -7,7 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* This begins the error of a healthy lane that could not connect (rule 5). */
+/* This begins the error of a healthy lane that could not connect (rule 5). It is saved, and the
+ * next sender looks for it, so do not reword it. */
 #define NOT_SENT "not sent: "
 
 /* The most places, the time that a repeat uses up, and how far repeats may run ahead of the clock

@@ -62,12 +62,12 @@ NODISCARD bool backlog_read(const struct state_view *view, struct bytes name,
 /* Takes a row of TABLE_WEBHOOKS, from which the object borrows. */
 struct admin_object backlog_describe(const struct state_view *view, const struct row *row);
 
-/* A walk over the endpoints from `id` on, and over their lanes. It begins with zeros otherwise. */
+/* A walk over the endpoints from `id` on, and over their lanes. `rank` begins at 0. */
 struct backlog_walk {
     uint64_t id;
     uint64_t rank;    /* of the next item of that endpoint; 0 is the endpoint itself */
     bool one;         /* Only that endpoint is wanted. */
-    uint64_t wall_ms; /* the clock of this host */
+    uint64_t wall_ms; /* this host's time, which only a failure's `next_ms` depends on */
 };
 
 /* Packs the next items (webhook_item_put), for about EVENTS_WORK. Returns true at the end. */

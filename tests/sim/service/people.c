@@ -200,7 +200,7 @@ static void check_seats(const struct state_view *view, const struct admin_direct
 {
     RULE(world_now, shown->active_users == now->active,
          "active_users is %" PRIu64 " instead of %" PRIu64, shown->active_users, now->active);
-    raise_to(&now->peak, old->active); /* They may have come before the format rose. */
+    raise_to(&now->peak, old->active); /* Users from before format 6 count too. */
     raise_to(&now->peak, now->active);
     raise_to(&now->deepest_loss, now->peak - now->active);
     now->is_marked = shown->mass_users != 0;
