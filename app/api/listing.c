@@ -75,8 +75,8 @@ static const char *look_for(struct exchange *x)
     return json_utf8_valid(list->text) ? NULL : "`name`, `email` and `prefix` must be UTF-8";
 }
 
-/* Reads "7-name-Alice" as where a search goes on. Returns false if the text is no such place. */
-static bool read_place(struct bytes text, struct call_list *list)
+/* Reads "7-name-Alice" as where a search goes on. Returns false if the text is no such cursor. */
+static bool read_cursor(struct bytes text, struct call_list *list)
 {
     struct reader in = reader_of(text);
     list->after = json_get_u64(&in);
@@ -102,7 +102,7 @@ static const char *read_begin(struct exchange *x)
                "by id";
     if (found == 0)
         return NULL;
-    return found > 0 && searches && read_place(writer_bytes(&out), list)
+    return found > 0 && searches && read_cursor(writer_bytes(&out), list)
                ? NULL
                : "`from` must be copied from the `Link` to the next page, with the same `prefix`, "
                  "and given once";
@@ -427,7 +427,7 @@ void listing_put_encoded(struct writer *out, struct bytes value)
 }
 
 /* Behind this user: as read_begin reads it. */
-static void put_place(struct writer *out, const struct exchange *x, struct reader *in)
+static void put_cursor(struct writer *out, const struct exchange *x, struct reader *in)
 {
     const struct call_list *list = &x->call.ask.list;
     const struct user last = user_get(in), *user = &last;
@@ -550,7 +550,7 @@ void listing_ask(struct exchange *x, const char *fault)
 
 void listing_get(struct exchange *x)
 {
-    static const struct listing_kind users = {"/users", CALL_BY_ID, put_user, put_place,
+    static const struct listing_kind users = {"/users", CALL_BY_ID, put_user, put_cursor,
                                               NO_SUCH_USER};
     const char *fault = listing_begin(x, &users);
     listing_ask(x, fault != NULL ? fault : read_query(x));

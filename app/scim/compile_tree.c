@@ -17,18 +17,18 @@
 #include <strings.h>
 
 /* Where in a document a value stands. */
-struct tree_place {
+struct tree_position {
     const struct attribute *attribute; /* NULL if unknown */
     const struct attribute *parent;    /* for details; NULL at the top */
     unsigned depth;                    /* the number of objects and arrays around it */
     enum patch_verb verb;              /* PATCH_ADD in a whole resource */
 };
 
-/* An object that is being filled; `place` is that of its members. */
+/* An object that is being filled; `position` is that of its members. */
 struct tree_object {
     struct json_object *object;
     const struct attribute *attributes;
-    struct tree_place place;
+    struct tree_position position;
 };
 
 /* The names that an object has had, ignoring ASCII case. Most objects need no hash table. */
@@ -146,21 +146,21 @@ bool compile_has_attributes(struct compiler *c, struct bytes value)
 
 /* --- values ----------------------------------------------------------------------------------- */
 
-static struct json_object *value_of(struct compiler *c, struct tree_place place,
+static struct json_object *value_of(struct compiler *c, struct tree_position position,
                                     struct bytes value);
 
-static struct json_object *refuse_value(struct compiler *c, const struct tree_place *place,
+static struct json_object *refuse_value(struct compiler *c, const struct tree_position *position,
                                         const char *wanted, const char *found)
 {
     compile_refuse(c, "invalidValue", "`%s%s%s` must %s, not %s",
-                   place->parent != NULL ? place->parent->name : "",
-                   place->parent != NULL ? "." : "", place->attribute->name, wanted, found);
+                   position->parent != NULL ? position->parent->name : "",
+                   position->parent != NULL ? "." : "", position->attribute->name, wanted, found);
     return NULL;
 }
 
-static bool may_nest(struct compiler *c, const struct tree_place *place)
+static bool may_nest(struct compiler *c, const struct tree_position *position)
 {
-    return place->depth < RESOURCE_DEPTH_MAX ||
+    return position->depth < RESOURCE_DEPTH_MAX ||
            compile_refuse(c, "invalidValue", "`%.*s` is nested deeper than %u levels",
                           QUOTED(c->attribute), RESOURCE_DEPTH_MAX);
 }
@@ -178,17 +178,18 @@ static void put_member(struct compiler *c, struct json_object *object, const cha
 static void add_member(struct compiler *c, struct bytes name, struct bytes value, void *context)
 {
     struct tree_object *into = context;
-    struct tree_place place = into->place;
-    place.attribute = attribute_find(into->attributes, name);
-    if (compile_has(place.attribute, ATTRIBUTE_READ_ONLY) ||
-        quirk_is_ignored(place.parent, place.attribute, value))
+    struct tree_position position = into->position;
+    position.attribute = attribute_find(into->attributes, name);
+    if (compile_has(position.attribute, ATTRIBUTE_READ_ONLY) ||
+        quirk_is_ignored(position.parent, position.attribute, value))
         return;
-    struct json_object *member = value_of(c, place, value);
-    if (member == NULL && (place.verb != PATCH_REPLACE || value.at[0] == '{'))
+    struct json_object *member = value_of(c, position, value);
+    if (member == NULL && (position.verb != PATCH_REPLACE || value.at[0] == '{'))
         return;
     grow(c, name.len + 4);
     put_member(c, into->object,
-               place.attribute != NULL ? place.attribute->name : (const char *)name.at, member);
+               position.attribute != NULL ? position.attribute->name : (const char *)name.at,
+               member);
 }
 
 /* Returns the object or array, or frees it if it is empty or the request has failed. */
@@ -217,7 +218,7 @@ static struct lh_entry *find_member(struct compiler *c, struct json_object *obje
 }
 
 /* If an element's `value` is a role in JSON text, this puts the role in its place. */
-static void read_role(struct compiler *c, const struct tree_place *place,
+static void read_role(struct compiler *c, const struct tree_position *position,
                       struct json_object *element)
 {
     struct json_object *value = json_object_object_get(element, "value");
@@ -227,7 +228,7 @@ static void read_role(struct compiler *c, const struct tree_place *place,
         return;
     struct bytes text =
         bytes_of(json_object_get_string(value), (size_t)json_object_get_string_len(value));
-    if (!quirk_role(place->attribute, text, &texts, &role))
+    if (!quirk_role(position->attribute, text, &texts, &role))
         return;
     if (c->role_texts != NULL) {
         put_text(c->role_texts, ",{\"value\":");
@@ -235,11 +236,11 @@ static void read_role(struct compiler *c, const struct tree_place *place,
         put_u8(c->role_texts, '}');
     }
     put_member(c, element, "value", string_of(c, role.value));
-    if (role.display.len > 0 && place->verb != PATCH_REMOVE &&
+    if (role.display.len > 0 && position->verb != PATCH_REMOVE &&
         json_object_object_get(element, "display") == NULL)
         put_member(c, element, "display", string_of(c, role.display));
     for (const struct quirk_extra *at = role.extras; at < role.extras + role.count; at++) {
-        const struct attribute *known = attribute_find(place->attribute->sub, at->name);
+        const struct attribute *known = attribute_find(position->attribute->sub, at->name);
         const char *name = known != NULL ? known->name : (const char *)at->name.at;
         if (!compile_is_password(at->name) && find_member(c, element, name) == NULL)
             put_member(c, element, name,
@@ -249,20 +250,20 @@ static void read_role(struct compiler *c, const struct tree_place *place,
     }
 }
 
-static struct json_object *object_of(struct compiler *c, struct tree_place place,
+static struct json_object *object_of(struct compiler *c, struct tree_position position,
                                      const struct attribute *attributes, struct bytes value)
 {
-    if (!may_nest(c, &place))
+    if (!may_nest(c, &position))
         return NULL;
-    struct tree_object into = {made(c, json_object_new_object()), attributes, place};
-    into.place.parent = place.attribute;
-    into.place.depth++;
-    const struct attribute *bare = quirk_bare_value(place.attribute, value);
+    struct tree_object into = {made(c, json_object_new_object()), attributes, position};
+    into.position.parent = position.attribute;
+    into.position.depth++;
+    const struct attribute *bare = quirk_bare_value(position.attribute, value);
     if (bare != NULL && !c->failed && !bytes_equal(value, bytes_of_text("\"\"")))
         add_member(c, bytes_of_text(bare->name), value, &into);
     else if (bare == NULL)
         compile_each(c, value, add_member, &into);
-    read_role(c, &place, into.object);
+    read_role(c, &position, into.object);
     return unless_empty(c, into.object);
 }
 
@@ -276,22 +277,22 @@ static bool fits_double(const char *number, size_t len)
     return errno == 0 || fpclassify(value) == FP_SUBNORMAL;
 }
 
-static struct json_object *scalar_of(struct compiler *c, const struct tree_place *place,
+static struct json_object *scalar_of(struct compiler *c, const struct tree_position *position,
                                      struct bytes value)
 {
-    const struct attribute *attribute = place->attribute;
+    const struct attribute *attribute = position->attribute;
     bool is_string = value.at[0] == '"', flag = value.at[0] == 't';
     bool is_flag = flag || value.at[0] == 'f';
     struct bytes text = is_string ? compile_text(c, value) : value;
     if (attribute != NULL && attribute->type == ATTRIBUTE_BOOLEAN) {
         if (!is_flag && !(is_string && quirk_boolean(text, &flag)))
-            return refuse_value(c, place, "be true or false", json_kind(value));
+            return refuse_value(c, position, "be true or false", json_kind(value));
         is_flag = true;
     } else if (attribute != NULL && !quirk_is_text(value)) {
-        return refuse_value(c, place, "be a string", json_kind(value));
+        return refuse_value(c, position, "be a string", json_kind(value));
     } else if (compile_has(attribute, ATTRIBUTE_REQUIRED) && is_string &&
                strspn((const char *)text.at, " \t\r\n") == text.len) {
-        return refuse_value(c, place, "have a value", "be blank");
+        return refuse_value(c, position, "have a value", "be blank");
     }
     if (!grow(c, text.len))
         return NULL;
@@ -302,7 +303,7 @@ static struct json_object *scalar_of(struct compiler *c, const struct tree_place
     /* json-c prints a number as the text that it is given. */
     memcpy(c->scratch, text.at, text.len);
     c->scratch[text.len] = '\0';
-    if (place->verb == PATCH_REMOVE || fits_double(c->scratch, text.len))
+    if (position->verb == PATCH_REMOVE || fits_double(c->scratch, text.len))
         return made(c, json_object_new_double_s(0, c->scratch));
     compile_refuse(c, "invalidValue", "`%.*s` has a number that a double cannot hold",
                    QUOTED(c->attribute));
@@ -310,39 +311,41 @@ static struct json_object *scalar_of(struct compiler *c, const struct tree_place
 }
 
 /* Reads the value of a single-valued attribute, or one element of a multi-valued one. */
-static struct json_object *single_of(struct compiler *c, struct tree_place place,
+static struct json_object *single_of(struct compiler *c, struct tree_position position,
                                      struct bytes value)
 {
-    const struct attribute *attribute = place.attribute;
-    if (quirk_clears(attribute == quirk_compared(place.parent) ? place.parent : attribute, value))
+    const struct attribute *attribute = position.attribute;
+    if (quirk_clears(attribute == quirk_compared(position.parent) ? position.parent : attribute,
+                     value))
         return NULL;
     value = quirk_unwrapped(attribute, value);
     if (compile_is_empty(value))
         return NULL;
     if (attribute == NULL)
-        return value.at[0] == '{' ? object_of(c, place, NULL, value) : scalar_of(c, &place, value);
+        return value.at[0] == '{' ? object_of(c, position, NULL, value)
+                                  : scalar_of(c, &position, value);
     if (attribute->type != ATTRIBUTE_COMPLEX)
-        return scalar_of(c, &place, value);
+        return scalar_of(c, &position, value);
     if (value.at[0] != '{' && quirk_bare_value(attribute, value) == NULL)
-        return refuse_value(c, &place,
+        return refuse_value(c, &position,
                             attribute->flags & ATTRIBUTE_PLURAL ? "hold objects" : "be an object",
                             json_kind(value));
-    return object_of(c, place, attribute->sub, value);
+    return object_of(c, position, attribute->sub, value);
 }
 
-static void add_element(struct compiler *c, struct json_object *array, struct tree_place place,
-                        struct bytes value, unsigned *primaries)
+static void add_element(struct compiler *c, struct json_object *array,
+                        struct tree_position position, struct bytes value, unsigned *primaries)
 {
-    place.depth++;
+    position.depth++;
     if (!charge(c, (struct bytes){0}, value))
         return;
     struct json_object *element =
-        place.attribute != NULL ? single_of(c, place, value) : value_of(c, place, value);
+        position.attribute != NULL ? single_of(c, position, value) : value_of(c, position, value);
     if (element == NULL)
         return;
-    if (place.attribute != NULL &&
+    if (position.attribute != NULL &&
         json_object_get_boolean(json_object_object_get(element, "primary")) && ++*primaries > 1)
-        refuse_value(c, &place, "have at most one primary element", "two");
+        refuse_value(c, &position, "have at most one primary element", "two");
     grow(c, 1);
     if (json_object_array_add(array, element) != 0) {
         compile_lack_memory(c);
@@ -350,24 +353,26 @@ static void add_element(struct compiler *c, struct json_object *array, struct tr
     }
 }
 
-static struct json_object *value_of(struct compiler *c, struct tree_place place, struct bytes value)
+static struct json_object *value_of(struct compiler *c, struct tree_position position,
+                                    struct bytes value)
 {
-    bool is_plural = place.attribute != NULL ? (place.attribute->flags & ATTRIBUTE_PLURAL) != 0
-                                             : value.at[0] == '[';
+    bool is_plural = position.attribute != NULL
+                         ? (position.attribute->flags & ATTRIBUTE_PLURAL) != 0
+                         : value.at[0] == '[';
     if (!is_plural || compile_is_empty(value))
-        return single_of(c, place, value);
+        return single_of(c, position, value);
     struct reader in = reader_of(value);
     bool is_array = json_open_array(&in);
     if (!is_array && !quirk_lone_element(value))
-        return refuse_value(c, &place, "be an array", json_kind(value));
-    if (!may_nest(c, &place))
+        return refuse_value(c, &position, "be an array", json_kind(value));
+    if (!may_nest(c, &position))
         return NULL;
     struct json_object *array = made(c, json_object_new_array());
     unsigned primaries = 0;
     if (!is_array)
-        add_element(c, array, place, value, &primaries);
+        add_element(c, array, position, value, &primaries);
     for (struct bytes element; is_array && !c->failed && json_next_element(&in, &element);)
-        add_element(c, array, place, element, &primaries);
+        add_element(c, array, position, element, &primaries);
     return unless_empty(c, array);
 }
 
@@ -380,7 +385,7 @@ static struct json_object *role_or_string(struct compiler *c, const struct scim_
     if (element == NULL)
         return string;
     put_member(c, element, "value", string);
-    read_role(c, &(struct tree_place){.attribute = path->attribute, .verb = PATCH_ADD}, element);
+    read_role(c, &(struct tree_position){.attribute = path->attribute, .verb = PATCH_ADD}, element);
     if (path->filter.len > 0 && json_object_object_length(element) > 1)
         return element;
     string = json_object_get(json_object_object_get(element, "value"));
@@ -393,15 +398,15 @@ static struct json_object *target_of(struct compiler *c, const struct scim_path 
                                      struct bytes value, enum patch_verb verb)
 {
     bool has_sub = path->sub.len > 0, has_filter = path->filter.len > 0;
-    struct tree_place place = {.verb = verb};
-    place.attribute = has_sub ? path->sub_attribute : path->attribute;
-    place.parent = has_sub ? path->attribute : NULL;
-    place.depth = 1u + (path->extension.len > 0) + has_filter + has_sub;
-    if (place.attribute != NULL && place.attribute == quirk_compared(place.parent))
-        return role_or_string(c, path, value_of(c, place, value));
+    struct tree_position position = {.verb = verb};
+    position.attribute = has_sub ? path->sub_attribute : path->attribute;
+    position.parent = has_sub ? path->attribute : NULL;
+    position.depth = 1u + (path->extension.len > 0) + has_filter + has_sub;
+    if (position.attribute != NULL && position.attribute == quirk_compared(position.parent))
+        return role_or_string(c, path, value_of(c, position, value));
     /* A filter selects elements, but the value for them may come in an array. */
-    return has_filter && !has_sub && value.at[0] != '[' ? single_of(c, place, value)
-                                                        : value_of(c, place, value);
+    return has_filter && !has_sub && value.at[0] != '[' ? single_of(c, position, value)
+                                                        : value_of(c, position, value);
 }
 
 /* Writes a tree, and frees it. */
@@ -522,7 +527,7 @@ static void add_attribute(struct compiler *c, struct bytes name, struct bytes va
     } else if (path.extension.len == 0) {
         visit_members(c, &resource->names, value, add_attribute, resource);
     } else {
-        struct tree_place top = {.depth = 1, .verb = PATCH_ADD};
+        struct tree_position top = {.depth = 1, .verb = PATCH_ADD};
         tree = object_of(c, top, attributes_of(c->type, path.extension), value);
     }
     if (tree == NULL)

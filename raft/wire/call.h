@@ -189,8 +189,8 @@
  * directory, from the first FOLLOW that names the number until a DROP does. It needs a scope, and
  * 0 takes no bytes.
  *
- * With `scim`, the changes are those of scim_changes_next, the place may have a `step`, and the
- * scope may name DIRECTORY_ALL. In the simple view, only a place among loaded users has a step.
+ * With `scim`, the changes are those of scim_changes_next, the cursor may have a `step`, and the
+ * scope may name DIRECTORY_ALL. In the simple view, only a cursor among loaded users has a step.
  *
  * With `scim` and the order of `events`, the changes are those of events_next.
  */
@@ -260,8 +260,8 @@ enum call_snapshot { CALL_SNAPSHOTS(CALL_ENUM_VALUE) };
 enum call_consistency { CALL_LINEARIZABLE = 1, CALL_STALE = 2 };
 enum call_feed {
     CALL_FEED_GOOD,
-    CALL_FEED_GONE,          /* tombstones or events after that place are missing */
-    CALL_FEED_OTHER_CLUSTER, /* the place is one of another cluster or directory */
+    CALL_FEED_GONE,          /* tombstones or events after that cursor are missing */
+    CALL_FEED_OTHER_CLUSTER, /* the cursor is one of another cluster or directory */
     CALL_FEED_NOT_YET,       /* not all members can keep tombstones, or events */
     CALL_FEED_OUTDATED,      /* to the sender: an endpoint has changed, or another node leads */
 };
@@ -281,8 +281,8 @@ enum call_by {
     /* These two are of the scope's directory: see language/login.h. */
     CALL_BY_GROUPS = 11, /* the summaries of groups after `after` whose names contain `text` */
     CALL_BY_LOGIN = 12,  /* answers the question in `text`; `total` counts up to 2 users */
-    /* One chunk of audit records of the directory `text`, or of all, from the place `after`. Its
-     * `changed` is the next place, and its `total` is 1 if more records follow. */
+    /* One chunk of audit records of the directory `text`, or of all, from the cursor `after`. Its
+     * `changed` is the next cursor, and its `total` is 1 if more records follow. */
     CALL_BY_AUDIT = 13,
     CALL_BY_AUDIT_DESCENDING = 14,
     CALL_BY_OVERVIEW = 15, /* see language/overview.h; the last chunk has the `total` */

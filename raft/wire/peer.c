@@ -230,14 +230,14 @@ static void get_control(struct reader *in, uint16_t kind, struct peer_control *v
     }
 }
 
-static bool is_place(uint64_t index, uint64_t term)
+static bool is_log_position(uint64_t index, uint64_t term)
 {
     return index <= RAFT_INDEX_MAX && term <= RAFT_TERM_MAX;
 }
 
 static bool is_offer(uint64_t index, uint64_t term)
 {
-    return index > 0 && term > 0 && is_place(index, term);
+    return index > 0 && term > 0 && is_log_position(index, term);
 }
 
 /* Every chunk but the last has contents and advances a position. */
@@ -257,7 +257,7 @@ static bool is_life(const struct peer_life *life)
     return life->asks <= 1 && life->rolled_back <= 1 && life->term <= RAFT_TERM_MAX &&
            life->disk != 0 && life->start > 0 && life->start <= PEER_START_MAX &&
            life->seen_start <= PEER_START_MAX && life->seen_term <= RAFT_TERM_MAX &&
-           is_place(life->seen_last, life->seen_last_term) &&
+           is_log_position(life->seen_last, life->seen_last_term) &&
            life->seen_last_term <= life->seen_term &&
            (saw || (life->seen_start | life->seen_number | life->seen_term) == 0);
 }
@@ -267,7 +267,7 @@ static bool control_valid(const struct peer_control *control)
     switch (control->kind) {
     case PEER_LOG_POSITION:
         return control->log_position.asks <= (PEER_POSITION_ASKS | PEER_POSITION_EMPTY) &&
-               is_place(control->log_position.last, control->log_position.term) &&
+               is_log_position(control->log_position.last, control->log_position.term) &&
                control->log_position.last_term <= control->log_position.term;
     case PEER_FORWARD:
         return control->forward.ticket.serial > 0;
@@ -301,8 +301,8 @@ static bool control_valid(const struct peer_control *control)
     case PEER_LIFE:
         return is_life(&control->life);
     case PEER_LEADING:
-        return is_place(control->leading.last, control->leading.term) &&
-               is_place(control->leading.seen_last, control->leading.seen_term);
+        return is_log_position(control->leading.last, control->leading.term) &&
+               is_log_position(control->leading.seen_last, control->leading.seen_term);
     case PEER_MEMBERS:
         return control->members.index <= RAFT_INDEX_MAX;
     case PEER_OLD_DIGEST:
@@ -311,7 +311,7 @@ static bool control_valid(const struct peer_control *control)
     case PEER_CHANGE_RESPONSE:
         return true; /* judged by who decodes what is in them */
     case PEER_ENTRY:
-        return is_place(control->entry.index, control->entry.term) &&
+        return is_log_position(control->entry.index, control->entry.term) &&
                control->entry.kind >= RAFT_NOOP && control->entry.kind <= RAFT_CONFIGURATION &&
                control->entry.payload.len <= RAFT_ENTRY_BYTES_MAX;
     }

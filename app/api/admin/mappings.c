@@ -11,7 +11,7 @@ static const struct listing_kind kind = {"/mappings", CALL_BY_FIELDS, objects_pu
 void mappings_get_all(struct exchange *x)
 {
     const char *fault = listing_begin(x, &kind);
-    struct writer after = writer_of(x->text, LISTING_PLACE_BYTES_MAX);
+    struct writer after = writer_of(x->text, LISTING_CURSOR_BYTES_MAX);
     int found = request_parameter(&x->request, "after", &after);
     uint64_t ref = ref_read(writer_bytes(&after));
     if (found < 0 || (found > 0 && ref_type(ref) != ITEM_GROUP))

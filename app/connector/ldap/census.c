@@ -22,7 +22,7 @@ uint32_t census_resolve(struct census *census, const char *dn)
     struct dn_folded folded;
     if (census->folded.count == 0)
         for (uint32_t i = 0; i < census->records->count; i++)
-            dn_index_add(&census->folded, dn_fold(census->place[i].dn, &folded), i);
+            dn_index_add(&census->folded, dn_fold(census->entries[i].dn, &folded), i);
     return only(&census->folded, dn_fold(dn, &folded));
 }
 
@@ -41,7 +41,7 @@ static uint32_t add(struct census *census, const struct dialect_entry *entry,
         session_fail(session, "The LDAP server cannot be copied: %s.", census->records->fault);
     if (record != next)
         return RECORD_NONE;
-    census->place[record] = (struct census_place){
+    census->entries[record] = (struct census_entry){
         dn_index_add(&census->dn[kind], entry->dn, record), entry->missing & census->guarded};
     if (record % 1000 == 0)
         run_progress("LDAP entries read", record);
@@ -134,14 +134,15 @@ static void visit_proven(void *context, const struct dialect_entry *entry)
 {
     const struct proof *proof = context;
     uint32_t record = only(&proof->census->dn[proof->kind], entry->dn);
-    if (record != RECORD_NONE && proof->census->place[record].unproven == proof->lacking)
-        proof->census->place[record].unproven = 0;
+    if (record != RECORD_NONE && proof->census->entries[record].unproven == proof->lacking)
+        proof->census->entries[record].unproven = 0;
 }
 
 static void prove_all_like(struct census *census, uint32_t record)
 {
     struct session *session = &census->session;
-    struct proof proof = {census, census->records->at[record].kind, census->place[record].unproven};
+    struct proof proof = {census, census->records->at[record].kind,
+                          census->entries[record].unproven};
     uint32_t all =
         census->guarded & (proof.kind == RECORD_USER ? DIALECT_OF_USER : DIALECT_OF_GROUP);
     char filter[SESSION_QUERY_BYTES] = "";
@@ -182,19 +183,19 @@ static void prove_absent_attributes(struct census *census)
 {
     struct session *session = &census->session;
     for (uint32_t i = 0; i < census->records->count && !session->failed; i++) {
-        uint32_t lacking = census->place[i].unproven;
+        uint32_t lacking = census->entries[i].unproven;
         if (lacking == 0)
             continue;
         prove_all_like(census, i);
         for (uint32_t j = i; j < census->records->count; j++) {
-            if (census->place[j].unproven != lacking)
+            if (census->entries[j].unproven != lacking)
                 continue;
-            struct session_search search = {.base = census->place[j].dn,
+            struct session_search search = {.base = census->entries[j].dn,
                                             .attributes = lacking,
                                             .visit = visit_unproven,
                                             .context = session};
             session_search(session, &search);
-            census->place[j].unproven = 0;
+            census->entries[j].unproven = 0;
         }
     }
 }
@@ -222,7 +223,7 @@ static void read_kind(struct census *census, enum record_class kind)
 
 int census_result(struct census *census, struct trouble *ret_trouble)
 {
-    if (census->place == NULL || census->dn[RECORD_USER].full || census->dn[RECORD_GROUP].full ||
+    if (census->entries == NULL || census->dn[RECORD_USER].full || census->dn[RECORD_GROUP].full ||
         census->folded.full || census->uid.full || census->primary.full || census->strays.full)
         return trouble_set(ret_trouble, "The names of the LDAP entries take too much memory. "
                                         "Narrow --base or the filters.");
@@ -237,8 +238,9 @@ int census_read(void *context, struct records *records, struct trouble *ret_trou
     struct census *census = context;
     struct session *session = &census->session;
     census->records = records;
-    census->place = calloc(RECORDS_MAX, sizeof *census->place); /* Unused pages take no memory. */
-    if (census->place == NULL)
+    census->entries =
+        calloc(RECORDS_MAX, sizeof *census->entries); /* Unused pages take no memory. */
+    if (census->entries == NULL)
         return census_result(census, ret_trouble);
     session_open(session, census->settings);
     for (uint32_t i = 0; i < DIALECT_ATTRIBUTES; i++)
@@ -257,7 +259,7 @@ int census_read(void *context, struct records *records, struct trouble *ret_trou
 void census_done(struct census *census)
 {
     tunnel_close(&census->session.tunnel);
-    free(census->place);
+    free(census->entries);
     dn_index_done(&census->dn[RECORD_USER]);
     dn_index_done(&census->dn[RECORD_GROUP]);
     dn_index_done(&census->folded);

@@ -4,7 +4,7 @@
 
 #include "app/connector/ldap/session.h"
 
-struct census_place {
+struct census_entry {
     const char *dn;
     uint32_t unproven; /* the guarded attributes that it lacked, until the server confirms that */
 };
@@ -14,7 +14,7 @@ struct census {
     const struct session_settings *settings;
     struct session session;
     struct records *records;
-    struct census_place *place;   /* by the record's number */
+    struct census_entry *entries; /* by the record's number */
     uint32_t guarded;             /* those of the dialect that the server's schema has */
     struct dn_index dn[2];        /* by kind, as the server spells them */
     struct dn_index folded;       /* all of those, once a member is spelt in another way */

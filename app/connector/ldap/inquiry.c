@@ -103,7 +103,7 @@ static void look_for_signs(struct inquiry *inquiry)
     struct session *session = inquiry->session;
     index_missing(inquiry);
     for (size_t i = 0; i < census->strays.count; i++)
-        examine(inquiry, census->place[census->strays.at[i].record].dn, census->strays.at[i].name,
+        examine(inquiry, census->entries[census->strays.at[i].record].dn, census->strays.at[i].name,
                 is_active_directory(inquiry));
     struct session_search search = {
         .base = session->base, .scope = LDAP_SCOPE_SUBTREE, .context = inquiry};
@@ -239,8 +239,8 @@ static void confirm_membership(struct inquiry *inquiry)
     inquiry->presence = PRESENCE_THERE;
     if (group == RECORD_NONE || member == RECORD_NONE)
         return;
-    inquiry->group_dn = census->place[group].dn;
-    struct session_search search = {.base = census->place[member].dn,
+    inquiry->group_dn = census->entries[group].dn;
+    struct session_search search = {.base = census->entries[member].dn,
                                     .attributes = DIALECT_BIT(KEY) | DIALECT_BIT(MEMBER_OF),
                                     .visit = visit_member,
                                     .context = inquiry};

@@ -158,7 +158,7 @@ static bool is_network(const char *word)
              strtoul(slash + 1, NULL, 10) <= (v6 ? 128u : 32u)));
 }
 
-static bool is_place(const char *word)
+static bool is_host_and_port(const char *word)
 {
     char host[ADDRESS_HOST_BYTES];
     uint16_t port;
@@ -191,7 +191,7 @@ static bool judge_lists(const struct edge *edge)
                        "not an address or network, such as 10.0.0.5 or 10.1.0.0/16") &&
            judge_words("ROLLCALL_FRONTS", edge->fronts, is_exact_address,
                        "not an address as nginx writes it, such as 10.0.0.5 or 2001:db8::5") &&
-           judge_words("ROLLCALL_FRONT_OF", edge->front_of, is_place,
+           judge_words("ROLLCALL_FRONT_OF", edge->front_of, is_host_and_port,
                        "not ADDR:PORT, as in 10.0.0.1:8080");
 }
 

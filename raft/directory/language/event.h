@@ -40,7 +40,7 @@ enum event_type { EVENT_TYPES(EVENT_ENUM) EVENT_TYPES_END };
     F(number, webhook)
 
 /*
- * An event. `after` and `step` are the reader's place once it has this one. `nonce` and `sequence`
+ * An event. `after` and `step` are the reader's cursor once it has this one. `nonce` and `sequence`
  * make up its id. EVENT_LOST stands for the sequence numbers from `first` to `sequence`. In an
  * EVENT_USER_DELETED, `first` is 1 if an erasure made it.
  *
@@ -81,7 +81,7 @@ enum event_order {
     EVENTS_ASCENDING = 1,
     EVENTS_DESCENDING,
     EVENTS_HEADS, /* over all directories: one event of each entry, without its resources */
-    EVENTS_END,   /* none: it only finds the place after all */
+    EVENTS_END,   /* none: it only finds the cursor after all */
 };
 
 #define EVENT_BYTES_MAX (2u * RESOURCE_DOCUMENT_BYTES_MAX + 2304u) /* of one that is packed */

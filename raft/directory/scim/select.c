@@ -224,7 +224,7 @@ static void examine(struct slice *slice, const struct row *row)
         s->limit--;
         s->linking = is_wanted(s->links, s->type) ? resource.ref : 0;
     }
-    s->total += matches && !s->is_placed;
+    s->total += matches && !s->is_counted;
     s->examined = ref_id(resource.ref);
 }
 
@@ -238,7 +238,7 @@ static struct map_range rows_after(const struct slice *slice, uint64_t id)
 }
 
 /* Counts an unfiltered type, and finds its page by rank. */
-static void place(struct slice *slice)
+static void count_and_seek(struct slice *slice)
 {
     struct selection *s = slice->selection;
     struct map_range all = rows_after(slice, 0), page = rows_after(slice, after_id(s));
@@ -247,7 +247,7 @@ static void place(struct slice *slice)
     struct row row;
     s->total += all.end - all.first;
     s->skip -= skipped;
-    s->is_placed = true;
+    s->is_counted = true;
     page.first += skipped;
     s->examined = USER_ID_MAX;
     if (view_first_row(slice->view, page, &cursor, &row))
@@ -258,8 +258,8 @@ static void place(struct slice *slice)
 static bool walk(struct slice *slice)
 {
     struct selection *s = slice->selection;
-    if (s->ref == 0 && s->filters[s->type].len == 0 && !s->is_placed)
-        place(slice);
+    if (s->ref == 0 && s->filters[s->type].len == 0 && !s->is_counted)
+        count_and_seek(slice);
     struct map_cursor cursor;
     for (bool scans = false; pack_links(slice) && may_go_on(slice);) {
         uint64_t id = scans ? ANY_ID : plan(slice);
@@ -267,7 +267,7 @@ static bool walk(struct slice *slice)
             map_seek(&cursor, &slice->view->rows, rows_after(slice, s->examined));
         scans = id == ANY_ID;
         struct row row = row_of_ref(s->directory, ref_of((enum item_type)s->type, id));
-        if (id == VALUES_NONE || (s->is_placed && s->limit == 0) ||
+        if (id == VALUES_NONE || (s->is_counted && s->limit == 0) ||
             (scans && !view_next(&cursor, &row)))
             return true;
         if (scans || view_get(slice->view, &row))
@@ -287,7 +287,7 @@ bool select_next(const struct state_view *view, struct selection *selection, str
         if (is_wanted(s->types, s->type) && !walk(&slice))
             return s->is_too_costly;
         s->examined = 0;
-        s->is_placed = false;
+        s->is_counted = false;
     }
     return true;
 }

@@ -27,7 +27,7 @@ struct selection {
     uint64_t total;     /* the matches so far */
     uint8_t type;       /* that is being walked */
     uint64_t examined;  /* the last id of that type that is done */
-    bool is_placed;     /* An unfiltered type is counted, and `examined` precedes its page. */
+    bool is_counted;    /* An unfiltered type is counted, and `examined` precedes its page. */
     bool hides;         /* The filter looks a person up, so rule 1 of matching.h applies. */
     bool is_too_costly; /* One resource took more than FILTER_WORK_MAX: the query has failed. */
     uint64_t linking, linked; /* the resource whose links are being packed, and the last of these */

@@ -135,9 +135,9 @@ bool audit_read(const struct state_view *view, struct audit_reader *reader, stru
     put_raw(&key, reader->directory);
     struct map_range range = map_prefix(&view->indexes, writer_bytes(&key));
     size_t prefix = writer_len(&key);
-    if (reader->place > view->counters.audited)
-        reader->place = view->counters.audited;
-    key_put_number(&key, reader->place);
+    if (reader->cursor > view->counters.audited)
+        reader->cursor = view->counters.audited;
+    key_put_number(&key, reader->cursor);
     *(reader->descends ? &range.end : &range.first) =
         map_rank_after(&view->indexes, writer_bytes(&key));
     for (uint32_t packed = 0; range.first < range.end; packed++) {
@@ -146,7 +146,7 @@ bool audit_read(const struct state_view *view, struct audit_reader *reader, stru
         struct audit_record record =
             record_at(view, reader->descends ? --range.end : range.first++, prefix);
         put_audit_record(out, record);
-        reader->place = record.sequence - reader->descends;
+        reader->cursor = record.sequence - reader->descends;
     }
     return false;
 }

@@ -39,11 +39,11 @@ void audit_expire(struct state_view *view, unsigned rows);
 
 struct audit_reader {
     struct bytes directory; /* empty for all */
-    uint64_t place;         /* between the record with this sequence number and the next */
+    uint64_t cursor;        /* between the record with this sequence number and the next */
     uint32_t limit;
     bool descends;
 };
-/* Packs the records that fit, and moves the place past them. A place beyond the end of the log
+/* Packs the records that fit, and moves the cursor past them. A cursor beyond the end of the log
  * counts as its end. Returns true if more records follow. */
 bool audit_read(const struct state_view *view, struct audit_reader *reader, struct writer *out);
 

@@ -98,7 +98,7 @@ static bool has_others_elsewhere(const struct peers *peers)
     if (address_read(peers->options.listen, host, &port) != 0)
         return false;
     for (uint32_t i = 0; i < RAFT_PEERS_MAX; i++) {
-        const char *other = peers->link[i].place.host;
+        const char *other = peers->link[i].target.host;
         if (other[0] != '\0' && strcmp(other, host) != 0 && !address_is_loopback(other))
             return true;
     }
@@ -265,11 +265,11 @@ static int add_link(struct peers *peers, raft_node_id id, const char *address)
         link++;
     if (link == peers->link + RAFT_PEERS_MAX)
         return -EAGAIN;
-    struct place place = {.port = 0};
-    if (address_read(address, place.host, &place.port) != 0)
+    struct link_address target = {.port = 0};
+    if (address_read(address, target.host, &target.port) != 0)
         return -EINVAL;
     /* The timer stays open, in its place. */
-    *link = (struct link){.peers = peers, .id = id, .place = place, .timer = link->timer};
+    *link = (struct link){.peers = peers, .id = id, .target = target, .timer = link->timer};
     link_start(link);
     return 0;
 }
@@ -303,14 +303,14 @@ int peers_start(struct peers *peers)
  * mistyped. */
 static void move_link(struct link *link, const char *address)
 {
-    const struct place *known = link->at_former ? &link->other : &link->place;
-    struct place place = {.port = 0};
-    if (address_read(address, place.host, &place.port) != 0 ||
-        (place.port == known->port && strcmp(place.host, known->host) == 0))
+    const struct link_address *known = link->at_former ? &link->other : &link->target;
+    struct link_address target = {.port = 0};
+    if (address_read(address, target.host, &target.port) != 0 ||
+        (target.port == known->port && strcmp(target.host, known->host) == 0))
         return;
     if (link->at_former || link->other.port == 0)
-        link->other = link->place;
-    link->place = place;
+        link->other = link->target;
+    link->target = target;
     link->at_former = false;
     link->moved = link->state != LINK_DOWN;
     link->refused = false;

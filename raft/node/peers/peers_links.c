@@ -43,9 +43,9 @@ static void on_retry(uv_timer_t *timer)
 {
     struct link *link = CONTAINER_OF(timer, struct link, timer);
     if (link->other.port != 0) {
-        struct place place = link->place;
-        link->place = link->other;
-        link->other = place;
+        struct link_address target = link->target;
+        link->target = link->other;
+        link->other = target;
         link->at_former = !link->at_former;
     }
     try_connect(link);
@@ -93,7 +93,7 @@ static void say_down(struct link *link, int error)
 {
     if (!link->told_down)
         log_event("peer_down", "peer=%" PRIu64 " address=%s:%u text=\"%s\"", link->id.n,
-                  link->place.host, link->place.port, uv_strerror(error));
+                  link->target.host, link->target.port, uv_strerror(error));
     link->told_down = true;
 }
 
@@ -107,7 +107,7 @@ static void say_refused(struct link *link, const char *text)
         snprintf(link->told_refused, sizeof(link->told_refused), "%s", text);
         link->told_refused_ms = now_ms;
         log_event("refused_by_peer", "peer=%" PRIu64 " address=%s:%u text=\"%s\"", link->id.n,
-                  link->place.host, link->place.port, text);
+                  link->target.host, link->target.port, text);
     }
     link->told_down = true; /* peer_up is said when it accepts */
 }
@@ -197,8 +197,8 @@ static void on_welcome(struct link *link)
     if (!link->at_former && !link->moved)
         link->other.port = 0;
     if (link->told_down || !link->was_up)
-        log_event("peer_up", "peer=%" PRIu64 " address=%s:%u", link->id.n, link->place.host,
-                  link->place.port);
+        log_event("peer_up", "peer=%" PRIu64 " address=%s:%u", link->id.n, link->target.host,
+                  link->target.port);
     link->told_down = false;
     link->was_up = true;
     peers->options.hooks->up(peers->options.context, link->id);
@@ -404,20 +404,20 @@ static void on_resolved(uv_getaddrinfo_t *resolve, int status, struct addrinfo *
 
 static void try_connect(struct link *link)
 {
-    const struct place *place = &link->place;
+    const struct link_address *target = &link->target;
     struct sockaddr_storage address;
     if (!is_wanted(link) || link->state != LINK_DOWN)
         return;
     link->addresses = link->address_at = 0;
     link->plain = link->moved = false;
-    if (address_is_numeric(place->host, place->port, &address)) {
+    if (address_is_numeric(target->host, target->port, &address)) {
         add_address(link, (const struct sockaddr *)&address);
         try_address(link);
         return;
     }
     link->state = LINK_RESOLVING;
-    int result = address_resolve(link->peers->options.loop, &link->resolve, place->host,
-                                 place->port, on_resolved);
+    int result = address_resolve(link->peers->options.loop, &link->resolve, target->host,
+                                 target->port, on_resolved);
     if (result != 0)
         on_resolved(&link->resolve, result, NULL);
 }

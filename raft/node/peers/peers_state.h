@@ -27,7 +27,7 @@ enum peer_link_state {
 #define PEERS_ANSWER_BYTES 256u
 
 /* Where a member is called. */
-struct place {
+struct link_address {
     char host[ADDRESS_HOST_BYTES];
     uint16_t port;
 };
@@ -37,10 +37,11 @@ struct link {
     struct peers *peers;
     raft_node_id id; /* 0: it is free, or will be when it is DOWN */
     enum peer_link_state state;
-    struct place place; /* its address; while there is another one, both in turn */
-    struct place other; /* its former address, until it answers at the new one; port 0: none */
-    bool at_former;     /* the two have changed places */
-    bool moved;         /* `place` is another one than this connection was made to */
+    struct link_address target; /* its address; while there is another one, both in turn */
+    struct link_address
+        other;      /* its former address, until it answers at the new one; port 0: none */
+    bool at_former; /* the two are swapped */
+    bool moved;     /* `target` is another one than this connection was made to */
     struct channel channel;
     uv_getaddrinfo_t resolve;
     uv_timer_t timer; /* the next try, or the end of this one; open as `tick` is */

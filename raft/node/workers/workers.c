@@ -24,7 +24,7 @@ void workers_free(struct workers *workers)
     free(workers);
 }
 
-/* A place is kept for later connections, because the replica may still name it. */
+/* A slot is kept for later connections, because the replica may still name it. */
 struct worker_connection *workers_connect(struct workers *workers, workers_sink *sink,
                                           void *context)
 {

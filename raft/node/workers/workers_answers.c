@@ -4,7 +4,7 @@
 struct replica_client workers_client(const struct worker_connection *connection, uint64_t call)
 {
     return (struct replica_client){
-        .connection = (uint64_t)connection->generation << 32 | connection->place,
+        .connection = (uint64_t)connection->generation << 32 | connection->slot,
         .call = call,
     };
 }

@@ -47,7 +47,7 @@ static void end_connection(struct worker_stream *connection, const char *why)
     if (connection->closing)
         return;
     if (why != NULL)
-        log_event("worker_dropped", "connection=%u text=\"%s\"", connection->calls->place, why);
+        log_event("worker_dropped", "connection=%u text=\"%s\"", connection->calls->slot, why);
     connection->closing = true;
     workers_disconnect(connection->calls);
     channel_close(&connection->channel);

@@ -130,10 +130,10 @@ struct share {
 
 struct worker_connection {
     struct workers *workers;
-    uint32_t place;
-    uint32_t generation; /* of this place: a client of an earlier one is nobody */
+    uint32_t slot;
+    uint32_t generation; /* of this slot; answers for an earlier generation are dropped */
     uint32_t version;    /* of its HELLO; 0 before that */
-    workers_sink *sink;  /* NULL: the place is free */
+    workers_sink *sink;  /* NULL: the slot is free */
     void *context;
     bool wants_to_send; /* It has read events as a sender of webhooks. */
     uint32_t calls[2];  /* how many are open, by `lasts` */
@@ -167,7 +167,7 @@ struct workers {
 /* --- workers_answers.c */
 
 /*
- * Whom the replica knows as its client: a connection's place and generation, and the number of the
+ * Whom the replica knows as its client: a connection's slot and generation, and the number of the
  * worker's call; this bit says that the call is a struct open_call.
  */
 #define CLIENT_IS_READ (UINT64_C(1) << 31)
@@ -259,7 +259,7 @@ void workers_send_backup(struct open_call *open);
 
 /* --- workers_feed.c */
 
-/* Returns true if the place of this FOLLOW belongs to another feed than the directory's. */
+/* Returns true if the cursor of this FOLLOW belongs to another feed than the directory's. */
 bool workers_is_foreign(const struct open_call *open, const struct directory_row *directory);
 /* Answers a FOLLOW from the current version, or lets it wait. */
 void workers_follow(struct open_call *open, const struct directory_row *directory);

@@ -207,7 +207,7 @@ void workers_send_audit(struct open_call *open)
     }
     bool more = audit_read(view, &open->audit, &out);
     struct call_users page = {
-        .changed = open->audit.place, .last = 1, .total = more, .users = writer_bytes(&out)};
+        .changed = open->audit.cursor, .last = 1, .total = more, .users = writer_bytes(&out)};
     workers_send_chunk(open, page, false);
 }
 

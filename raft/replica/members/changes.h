@@ -53,7 +53,7 @@ struct changes {
     uint32_t served;
     uint64_t looked_ms;
     uint64_t leads_ms; /* since when this node leads, about */
-    /* Since when a member's next step is wanted, by driver_peer; 0: there is none. The last place
+    /* Since when a member's next step is wanted, by driver_peer; 0: there is none. The last slot
      * is of members whom this node does not call, because it was told that they are none. */
     uint64_t wanted_ms[RAFT_PEERS_MAX + 1];
     const struct members *moved; /* see replica_move */

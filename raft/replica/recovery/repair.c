@@ -79,7 +79,7 @@ static bool put_back(struct repair *repair, const struct driver *driver, raft_in
     return true;
 }
 
-/* From another place each time: the first ones may be such that nobody has. */
+/* Each round begins at another lost entry, because no peer may have the first ones. */
 static uint32_t next_lost(const struct repair *repair, const struct driver *driver)
 {
     uint32_t lost = wal_lost_payloads(driver->wal);

@@ -22,7 +22,8 @@ static struct snapshot_send *find(struct snapshot_sends *sends, raft_node_id to)
     return NULL;
 }
 
-/* Its former place where there is one, which knows when it had its last piece. */
+/* Returns a free slot. The peer's former slot is preferred, because it has the time of the last
+ * piece. */
 static struct snapshot_send *new_offer(struct snapshot_sends *sends, raft_node_id to)
 {
     struct snapshot_send *found = NULL;
