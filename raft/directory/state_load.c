@@ -191,7 +191,7 @@ static bool add_event(struct state *state, const struct event_row *event)
            add_sequence(state, event->directory, event->sequence, event->version);
 }
 
-static bool add_grant(struct state *state, const struct grant_row *row)
+static bool add_mask(struct state *state, const struct mask_row *row)
 {
     return valid_id(ref_id(row->ref)) && row->mask != 0 &&
            add_sequence(state, row->directory, 0, 0);
@@ -368,8 +368,8 @@ static bool add(struct state *state, const struct row *row)
         return add_text(state, &row->text);
     case TABLE_EVENTS:
         return add_event(state, &row->event);
-    case TABLE_GRANTS:
-        return add_grant(state, &row->grant);
+    case TABLE_MASKS:
+        return add_mask(state, &row->role_mask);
     case TABLE_EXPIRED:
         return add_expired(state, &row->expired);
     case TABLE_LOST_TYPES:

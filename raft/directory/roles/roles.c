@@ -63,7 +63,7 @@ struct bytes roles_directory_of(const struct users_command *command)
 /* --- the invariant ---------------------------------------------------------------------------- */
 
 /* `made` has the role masks so far, and `open` those that are still to be handed to members. */
-static void hand_on(struct state_view *made, struct state_view *open, struct grant_row more)
+static void hand_on(struct state_view *made, struct state_view *open, struct mask_row more)
 {
     uint64_t mask = role_masks_get(made, more.directory, more.ref);
     if ((more.mask & ~mask) == 0)
@@ -87,18 +87,19 @@ static void check_directory(const struct state_view *view, const struct director
                links_group_exists(view, number, row.mapping.group));
         if (directory->grants != 0)
             hand_on(&made, &open,
-                    (struct grant_row){number, ref_of(ITEM_GROUP, row.mapping.group),
-                                       roles_mask(view, row.mapping.roles)});
+                    (struct mask_row){number, ref_of(ITEM_GROUP, row.mapping.group),
+                                      roles_mask(view, row.mapping.roles)});
     }
     while (view_first_row(&open, (struct map_range){0, 1}, &cursor, &row)) {
         (void)view_delete(&open, &row);
-        for (uint64_t ref = 0; (ref = links_members_next(view, number, row.grant.ref, ref)) != 0;)
-            hand_on(&made, &open, (struct grant_row){number, ref, row.grant.mask});
+        for (uint64_t ref = 0;
+             (ref = links_members_next(view, number, row.role_mask.ref, ref)) != 0;)
+            hand_on(&made, &open, (struct mask_row){number, ref, row.role_mask.mask});
     }
-    row = row_of_directory(TABLE_GRANTS, number);
+    row = row_of_directory(TABLE_MASKS, number);
     map_seek(&cursor, &view->rows, view_range(view, &row, 1));
     for (; view_next(&cursor, &row); count++)
-        assert(row.grant.mask == role_masks_get(&made, number, row.grant.ref));
+        assert(row.role_mask.mask == role_masks_get(&made, number, row.role_mask.ref));
     assert(count == made.rows.count);
     view_unpin(&made);
     view_unpin(&open);

@@ -9,20 +9,20 @@
 
 uint64_t role_masks_get(const struct state_view *view, uint64_t directory, uint64_t ref)
 {
-    struct row row = ROW(TABLE_GRANTS, grant, directory, .ref = ref);
-    return view_get(view, &row) ? row.grant.mask : 0;
+    struct row row = ROW(TABLE_MASKS, role_mask, directory, .ref = ref);
+    return view_get(view, &row) ? row.role_mask.mask : 0;
 }
 
 void role_masks_put(struct state_view *view, uint64_t directory, uint64_t ref, uint64_t mask)
 {
-    struct row row = ROW(TABLE_GRANTS, grant, directory, ref, mask);
+    struct row row = ROW(TABLE_MASKS, role_mask, directory, ref, mask);
     if (mask == 0) {
         (void)view_delete(view, &row);
         return;
     }
     uint64_t old = ref_type(ref) == ITEM_USER ? role_masks_get(view, directory, ref) : 0;
-    view_index_grant(&view->indexes, false, (struct grant_row){directory, ref, old & ~mask});
-    view_index_grant(&view->indexes, true, (struct grant_row){directory, ref, mask & ~old});
+    view_index_mask(&view->indexes, false, (struct mask_row){directory, ref, old & ~mask});
+    view_index_mask(&view->indexes, true, (struct mask_row){directory, ref, mask & ~old});
     view_store(view, &row);
 }
 

@@ -1,5 +1,5 @@
 /*
- * The role masks of users and groups, stored in TABLE_GRANTS, and an entry's pending changes to
+ * The role masks of users and groups, stored in TABLE_MASKS, and an entry's pending changes to
  * them. roles/update.c applies those at the entry's end. A mask has the bit 1 << slot for each
  * role.
  */

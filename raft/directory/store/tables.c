@@ -118,7 +118,7 @@ struct retention table_retention(enum table table)
 bool table_is_packed(unsigned table)
 {
     return table_retention((enum table)table).rows > 0 || table == TABLE_ANSWERS ||
-           table == TABLE_GRANTS || table == TABLE_EXPIRED || table == TABLE_AUDIT;
+           table == TABLE_MASKS || table == TABLE_EXPIRED || table == TABLE_AUDIT;
 }
 
 enum table_erasure table_erasure(enum table table)

@@ -73,7 +73,7 @@
         LASTS(STATE_TOMBSTONES_MS, DIRECTORY_TOKENS_MAX), IMPERSONAL) \
     T(TABLE_ROLES,       role_row,       role,       28, "roles",       STAYS, IMPERSONAL) \
     T(TABLE_MAPPINGS,    mapping_row,    mapping,    29, "mappings",    STAYS, IMPERSONAL) \
-    T(TABLE_GRANTS,      grant_row,      grant,      30, "grants",      STAYS, IMPERSONAL) \
+    T(TABLE_MASKS,       mask_row,       role_mask,  30, "grants",      STAYS, IMPERSONAL) \
     T(TABLE_AUDIT,       audit_row,      audit,      31, "audit",       STAYS, IMPERSONAL) \
     T(TABLE_SOURCES,     source_row,     source,     32, "sources",     STAYS, BY_CLEARING)
 
@@ -194,7 +194,7 @@
     K(number, directory) K(number, group) K(number, member) V(number, version)
 
 /* The roles that mappings give to a user or a group (roles/roles.h). `mask` is never 0. */
-#define TABLE_GRANTS_FIELDS(K, V) K(number, directory) K(number, ref) V(number, mask)
+#define TABLE_MASKS_FIELDS(K, V) K(number, directory) K(number, ref) V(number, mask)
 
 /* The tombstone of a membership. It goes if the member is added again. */
 #define TABLE_DEPARTURES_FIELDS(K, V) \

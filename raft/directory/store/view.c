@@ -299,12 +299,12 @@ static void index_source(struct map *indexes, bool add, const struct source_row 
     index_owner(indexes, add, INDEX_RUNS, source->hash, source->directory);
 }
 
-void view_index_grant(struct map *indexes, bool add, struct grant_row grant)
+void view_index_mask(struct map *indexes, bool add, struct mask_row row)
 {
     uint8_t buffer[MAP_KEY_MAX];
-    for (; grant.mask != 0 && ref_type(grant.ref) == ITEM_USER; grant.mask &= grant.mask - 1) {
-        struct writer key = view_index_key(buffer, INDEX_HOLDERS, grant.directory);
-        key_put_number(&key, (uint64_t)__builtin_ctzll(grant.mask));
+    for (; row.mask != 0 && ref_type(row.ref) == ITEM_USER; row.mask &= row.mask - 1) {
+        struct writer key = view_index_key(buffer, INDEX_HOLDERS, row.directory);
+        key_put_number(&key, (uint64_t)__builtin_ctzll(row.mask));
         map_add(indexes, writer_bytes(&key), add ? 1 : -1);
     }
 }
@@ -378,8 +378,8 @@ static void index_row(struct map *indexes, bool add, const struct row *row, bool
         if (is_inactive || person_is_unclaimed(&row->user))
             index_one(indexes, add, &key, NULL);
         view_index_loss(indexes, add, &row->user);
-    } else if (row->table == TABLE_GRANTS) {
-        view_index_grant(indexes, add, row->grant);
+    } else if (row->table == TABLE_MASKS) {
+        view_index_mask(indexes, add, row->role_mask);
     } else if (row->table == TABLE_MEMBERS) {
         index_member(indexes, add, &row->member);
     } else if (row->table == TABLE_KEYS) {

@@ -104,7 +104,7 @@ enum view_index {
     INDEX_ACCOUNTS,  /* account → the bytes of its audit records; and account, sequence */
     INDEX_UNCLAIMED, /* directory, id: of active users without an externalId */
     INDEX_WARNED,    /* 0, the name of a directory → from when and until when it has no warning */
-    INDEX_HOLDERS,   /* directory, slot of a role → the users whose grant has it */
+    INDEX_HOLDERS,   /* directory, slot of a role → the users whose role mask has it */
     INDEX_LOST_ROLES, /* directory, lost_ms, id: of active users that have lost roles */
     INDEX_LINKS,      /* length of the directory's name, the name, expiry, id: of set-up links */
     INDEX_WOKEN,      /* endpoint, the later of `sought` and `woken`, name: of lanes with either */
@@ -114,7 +114,7 @@ enum view_index {
 };
 
 /* These keep INDEX_HOLDERS and INDEX_LOST_ROLES, for callers of view_store. */
-void view_index_grant(struct map *indexes, bool add, struct grant_row grant);
+void view_index_mask(struct map *indexes, bool add, struct mask_row row);
 void view_index_loss(struct map *indexes, bool add, const struct user_row *user);
 
 /* Begins the key of an index with its first number. `buffer` backs the writer. */

@@ -81,7 +81,7 @@ Test(user_roles, a_long_ring_takes_linear_work)
     (void)work_of(mapping(1, "admin"), 1);
     cr_assert(lt(u64, toggle(1, GROUP(2), false, 1), 10 * count));
     cr_assert(lt(u64, toggle(1, GROUP(2), true, 1), 10 * count));
-    cr_assert(eq(u64, rows_in(&s, TABLE_GRANTS), 1));
+    cr_assert(eq(u64, rows_in(&s, TABLE_MASKS), 1));
 }
 
 Test(user_roles, dense_cycles_take_one_pass_for_all_roles)
@@ -144,7 +144,7 @@ Test(user_roles, a_directory_without_roles_follows_no_link)
     (void)work_of(linking(2, USER(1), USER(1000), false), 1000);
     uint64_t of_user = toggle(1, USER(1), false, 0);
     cr_assert(le(u64, toggle(1, GROUP(2), false, 0), of_user + 1));
-    cr_assert(eq(u64, rows_in(&s, TABLE_GRANTS), 0));
+    cr_assert(eq(u64, rows_in(&s, TABLE_MASKS), 0));
 }
 
 Test(user_roles, are_lost_above_the_quota_and_their_events_stay_bounded)
@@ -199,16 +199,16 @@ Test(user_roles, a_load_computes_them_in_slices_and_without_events)
     struct users_answer answer;
     unsigned slices = 0;
     for (; !state_apply_slice(s.state, s.view->index + 1, &request, 1, &answer); slices++)
-        must(rows_in(&s, TABLE_GRANTS) == 5);
-    must(slices > 10 && answer.kind == USERS_OBJECT && rows_in(&s, TABLE_GRANTS) == 10);
+        must(rows_in(&s, TABLE_MASKS) == 5);
+    must(slices > 10 && answer.kind == USERS_OBJECT && rows_in(&s, TABLE_MASKS) == 10);
     cr_assert(eq(u64, count_events((struct follower){.name = "moved"}), 1));
 }
 
 Test(user_roles, invalid_rows_do_not_load)
 {
     const struct row rows[] = {
-        {TABLE_GRANTS, .grant = {0, USER(1), 0}},
-        {TABLE_GRANTS, .grant = {0, GROUP(0), 1}},
+        {TABLE_MASKS, .role_mask = {0, USER(1), 0}},
+        {TABLE_MASKS, .role_mask = {0, GROUP(0), 1}},
         {TABLE_EVENTS, .event = {0, 1, 1, .type = EVENT_USER_ROLES_CHANGED, .roles = T("b a")}},
         {TABLE_EVENTS,
          .event = {0, 1, 1, .type = EVENT_USER_ROLES_CHANGED, .previous_roles = T("\"")}}};
