@@ -5,23 +5,23 @@
 
 /* --- retention -------------------------------------------------------------------------------- */
 
-enum { ACCOUNT_ADMINS, ACCOUNT_WRITERS, ACCOUNT_CUSTOMERS };
-#define ACCOUNT_SUPPORT (UINT64_C(1) << 52) /* beyond those of all directories */
+enum { BUDGET_ADMINS, BUDGET_WRITERS, BUDGET_CUSTOMERS };
+#define BUDGET_SUPPORT (UINT64_C(1) << 52) /* beyond those of all directories */
 
-static uint64_t account_of(const struct applying *entry, enum users_audit audit)
+static uint64_t budget_of(const struct applying *entry, enum users_audit audit)
 {
     if (entry->is_of_support)
-        return ACCOUNT_SUPPORT;
+        return BUDGET_SUPPORT;
     if (entry->is_bound)
-        return ACCOUNT_CUSTOMERS + 2 * entry->directory.number + entry->is_of_link;
-    return audit == AUDITED_AS_ADMIN ? ACCOUNT_ADMINS : ACCOUNT_WRITERS;
+        return BUDGET_CUSTOMERS + 2 * entry->directory.number + entry->is_of_link;
+    return audit == AUDITED_AS_ADMIN ? BUDGET_ADMINS : BUDGET_WRITERS;
 }
 
-static void trim(struct state_view *view, uint64_t account)
+static void trim(struct state_view *view, uint64_t budget)
 {
     uint8_t buffer[MAP_KEY_MAX];
-    struct writer key = view_index_key(buffer, INDEX_ACCOUNTS, account);
-    bool is_of_vendor = account < ACCOUNT_CUSTOMERS || account == ACCOUNT_SUPPORT;
+    struct writer key = view_index_key(buffer, INDEX_BUDGETS, budget);
+    bool is_of_vendor = budget < BUDGET_CUSTOMERS || budget == BUDGET_SUPPORT;
     uint64_t most = is_of_vendor ? AUDIT_VENDOR_BYTES : AUDIT_CUSTOMER_BYTES;
     for (struct bytes sum; map_get(&view->indexes, writer_bytes(&key), &sum);) {
         struct reader in = reader_of(sum);
@@ -82,7 +82,7 @@ void audit_add(const struct applying *entry, struct audit_act act)
     put_text(&out, ".");
     put_text(&out, act.verb);
     struct audit_row record = {.time_ms = entry->time_ms,
-                               .account = account_of(entry, audit),
+                               .account = budget_of(entry, audit),
                                .action = writer_bytes(&out),
                                .actor = entry->actor,
                                .token = entry->token != SOURCE_TOKEN_ID ? entry->token : 0,
@@ -96,7 +96,7 @@ void audit_add(const struct applying *entry, struct audit_act act)
 void audit_add_restored(struct state_view *view)
 {
     append(view, (struct audit_row){.time_ms = view->counters.time_ms,
-                                    .account = ACCOUNT_ADMINS,
+                                    .account = BUDGET_ADMINS,
                                     .action = bytes_of_text("cluster.restored"),
                                     .actor = bytes_of_text("rollcallctl")});
 }

@@ -1,7 +1,7 @@
 /*
  * The audit log, which begins with FORMAT_ADMIN.
  *
- * Each record counts for one account, and an account that is full loses its own oldest records.
+ * Each record counts against one budget, and a budget that is full loses its own oldest records.
  * Administrators, support and the vendor's other tokens have one each. Each directory has two: for
  * its set-up links, and for its other tokens. So nobody pushes out the records of a higher role or
  * of another customer.

@@ -104,7 +104,7 @@
  *   event_base   after a restore in format 7: every new sequence number is above it
  *   rise_6       the same entry as `rise_7` if it ended format 5, and otherwise 0
  *   backup_ms    after a restore in format 7: when the backup was made
- *   evicted      the audit records that full accounts have lost, from format 7 on
+ *   evicted      the audit records that full budgets have lost, from format 7 on
  */
 #define TABLE_COUNTERS_FIELDS(K, V) \
     K(number, id) V(number, format) V(number, time_ms) V(number, id_base) V(number, directories) \
@@ -306,7 +306,7 @@
 /* The roles that a group gives, as a list (language/role.h) that is not empty. */
 #define TABLE_MAPPINGS_FIELDS(K, V) K(number, directory) K(number, group) V(text, roles)
 
-/* A struct audit_record, and the account for which it counts (store/audit.h). */
+/* A struct audit_record. `account` is the stored name of its budget (store/audit.h). */
 #define TABLE_AUDIT_FIELDS(K, V) \
     K(number, sequence) V(number, time_ms) V(number, account) V(text, action) V(text, actor) \
     V(number, token) V(text, directory) V(hex, before) V(hex, after) V(number, user)

@@ -324,7 +324,7 @@ static void index_audit(struct map *indexes, bool add, const struct row *row)
 {
     uint8_t buffer[MAP_KEY_MAX];
     const struct audit_row *record = &row->audit;
-    struct writer key = view_index_key(buffer, INDEX_ACCOUNTS, record->account);
+    struct writer key = view_index_key(buffer, INDEX_BUDGETS, record->account);
     int64_t bytes = (int64_t)row_retained_bytes(row);
     map_add(indexes, writer_bytes(&key), add ? bytes : -bytes);
     key_put_number(&key, record->sequence);

@@ -101,7 +101,7 @@ enum view_index {
     INDEX_MANAGERS,  /* directory, id, table, id or sequence: of users and events whose document has
                         that user's name as their manager's */
     INDEX_AUDIT, /* length of the name, the name, sequence: by directory, and all without a name */
-    INDEX_ACCOUNTS,  /* account → the bytes of its audit records; and account, sequence */
+    INDEX_BUDGETS,   /* budget → the bytes of its audit records; and budget, sequence */
     INDEX_UNCLAIMED, /* directory, id: of active users without an externalId */
     INDEX_WARNED,    /* 0, the name of a directory → from when and until when it has no warning */
     INDEX_HOLDERS,   /* directory, slot of a role → the users whose role mask has it */
