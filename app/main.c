@@ -58,7 +58,7 @@ static void respond_no_token(struct exchange *x, const char *detail)
 static bool is_granted(struct exchange *x, enum token_role needed)
 {
     x->role = needed;
-    switch (access_judge(x->service->access, needed | x->support, &x->request, &x->scope)) {
+    switch (access_authorize(x->service->access, needed | x->support, &x->request, &x->scope)) {
     case ACCESS_GRANTED:
         return true;
     case ACCESS_REPLICATED:
@@ -238,9 +238,9 @@ static bool may_be_provider(const struct request *request)
 }
 
 /*
- * Who may ask is judged first: unauthenticated clients cannot probe which paths exist. Then 404 and
- * 405, here; the endpoint judges the rest. (The order of an axum server, which this one replaced:
- * tests/e2e/api/parity.txt.)
+ * Authorization comes first, so unauthenticated clients cannot probe which paths exist. Then 404
+ * and 405, here; the endpoint validates the rest. (The order of an axum server, which this one
+ * replaced: tests/e2e/api/parity.txt.)
  */
 static void serve(struct exchange *x)
 {

@@ -55,7 +55,7 @@ static bool majority_is_empty(const struct call_status_response *status)
 }
 
 /* `status` is NULL when the node did not give one, for the reason `why`. */
-static struct checks judge(const struct call_status_response *status, const char *why)
+static struct checks run_checks(const struct call_status_response *status, const char *why)
 {
     struct checks checks = {.fault = {[CHECK_NODE] = why}};
     for (unsigned i = CHECK_NODE + 1; i < CHECKS; i++)
@@ -127,7 +127,7 @@ static void answer_ready(struct exchange *x, const struct call_status_response *
 {
     static uint8_t store[1024];
     LENT struct writer out = writer_of(store, sizeof(store));
-    struct checks checks = judge(status, why);
+    struct checks checks = run_checks(status, why);
     unsigned excluded = 0;
     int bad = excluded_checks(&x->request, &excluded);
     assert(bad == 0); /* health_get_readyz has looked */

@@ -31,7 +31,7 @@ static bool would_pass(const struct exchange *x, enum token_role role, bool guar
     struct request request = x->request;
     struct access_scope scope;
     request.guarded = guarded;
-    return access_judge(x->service->access, role, &request, &scope) == ACCESS_GRANTED;
+    return access_authorize(x->service->access, role, &request, &scope) == ACCESS_GRANTED;
 }
 
 static void on_token(struct node_call *call, const struct node_answer *given)

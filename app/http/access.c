@@ -228,8 +228,8 @@ static const struct token *find_token(const struct access *access,
     return found;
 }
 
-static enum access_verdict judge_without_token(const struct access *access,
-                                               const struct request *request)
+static enum access_verdict authorize_without_token(const struct access *access,
+                                                   const struct request *request)
 {
     bool loopback = is_loopback(request->address);
     if (request->guarded)
@@ -238,8 +238,8 @@ static enum access_verdict judge_without_token(const struct access *access,
     return loopback || access->open ? ACCESS_GRANTED : ACCESS_UNSET;
 }
 
-enum access_verdict access_judge(const struct access *access, unsigned needed,
-                                 const struct request *request, struct access_scope *ret_scope)
+enum access_verdict access_authorize(const struct access *access, unsigned needed,
+                                     const struct request *request, struct access_scope *ret_scope)
 {
     *ret_scope = (struct access_scope){0};
     if (needed == TOKEN_NONE)
@@ -250,7 +250,7 @@ enum access_verdict access_judge(const struct access *access, unsigned needed,
     bool has_token = request->scim || request->astray ? form >= FORM_BEARER : form == FORM_BEARER;
     bool replicated = has_token && bytes_begin(text, TOKEN_PREFIX);
     if (access->path == NULL && !replicated && !request->scim)
-        return judge_without_token(access, request);
+        return authorize_without_token(access, request);
     if (!has_token)
         return ACCESS_NO_TOKEN;
     digest_sha256(text, ret_scope->hash);

@@ -68,8 +68,8 @@ NODISCARD int access_load(struct access *access, struct access_fault *ret_fault)
 
 /* Decides by the request's token and address whether it has the `needed` role (see route.h).
  * *ret_scope names the owner of a known token, even if its role does not suffice. */
-enum access_verdict access_judge(const struct access *access, unsigned needed,
-                                 const struct request *request, struct access_scope *ret_scope);
+enum access_verdict access_authorize(const struct access *access, unsigned needed,
+                                     const struct request *request, struct access_scope *ret_scope);
 
 /* Writes both halves of `Authorization: Basic`. Returns false if the request has no such header. */
 NODISCARD bool access_read_basic(const struct request *request, struct writer *user,

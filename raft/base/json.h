@@ -1,5 +1,5 @@
 /*
- * JSON text (RFC 8259), judged and written; no tree is built here.
+ * JSON text (RFC 8259), validated and written; no tree is built here.
  *
  * json_check is the strict reader that stands in front of any parser: one value, nothing after it
  * but white space, UTF-8 by RFC 3629, no raw control characters, surrogates in pairs, the number

@@ -324,7 +324,7 @@ void raft_on_damage(struct raft *raft, struct raft_output *out)
         raft_become_follower(raft, false, (raft_node_id){0}, out);
 }
 
-static void say_rolled_back(struct raft *raft, raft_index floor, struct raft_output *out)
+static void report_rolled_back(struct raft *raft, raft_index floor, struct raft_output *out)
 {
     struct raft_result *result = raft_add_result(out, RAFT_ROLLED_BACK);
     result->rolled_back.node = raft->options.self;
@@ -358,7 +358,7 @@ static void take_seen(struct raft *raft, struct raft_floor seen, struct raft_out
     raft->recovering = raft->rolled_back = true;
     drop_vote(raft);
     if (first)
-        say_rolled_back(raft, floor->index, out);
+        report_rolled_back(raft, floor->index, out);
 }
 
 static bool hard_state_differs(const struct raft *raft, const struct raft_hard_state *before)
@@ -409,7 +409,7 @@ void raft_on_forgot(struct raft *raft, const struct raft_message *m, struct raft
         !log_end_less(raft->floor.index, raft->floor.term, forgot->index, forgot->index_term))
         return;
     if (!raft->recovering)
-        say_rolled_back(raft, forgot->index, out);
+        report_rolled_back(raft, forgot->index, out);
     raft->recovering = raft->rolled_back = true;
     raft->floor = (struct raft_floor){true, forgot->index, forgot->index_term};
     drop_vote(raft);

@@ -197,7 +197,7 @@ static void answer_stale(struct raft *raft, const struct raft_message *m, struct
         raft_add_send(raft, m->from, RAFT_APPEND_ENTRIES_RESPONSE, out);
 }
 
-/* §5.1: whoever hears of a later term follows it. Votes and pre-votes judge for themselves. */
+/* §5.1: whoever hears of a later term follows it. Votes and pre-votes have their own rules. */
 static bool is_current(struct raft *raft, const struct raft_message *m, struct raft_output *out)
 {
     if (term_less(m->term, raft->term)) {

@@ -18,8 +18,8 @@
 #include <string.h>
 
 #define CALL 1u
-/* The notes that check --bounded keeps (directory/verify.h). */
-#define NOTES_MAX 100000u
+/* The rows and ids that check --bounded keeps for comparisons (directory/verify.h). */
+#define KEPT_MAX 100000u
 
 static struct backup_head head_of(const struct call_version_response *version)
 {
@@ -161,7 +161,7 @@ enum ctl_exit ctl_check(const struct ctl_arguments *arguments)
     struct fsm *fsm = state_fsm(state_new(STATE_ANSWERS_MAX), &legacy_ops);
     struct backup_reader reader;
     struct verifier verifier;
-    verifier_init(&verifier, fsm, arguments->bounded ? NOTES_MAX : UINT64_MAX);
+    verifier_init(&verifier, fsm, arguments->bounded ? KEPT_MAX : UINT64_MAX);
     int result = backup_check_file(&reader, arguments->path, &verifier.fsm, fsm);
     verifier_done(&verifier);
     if (result != 0) {

@@ -124,7 +124,7 @@ NODISCARD enum ctl_exit ctl_tls_issue(const struct ctl_arguments *arguments);
 NODISCARD enum ctl_exit ctl_tls_retire(const struct ctl_arguments *arguments);
 NODISCARD enum ctl_exit ctl_tls_show(const struct ctl_arguments *arguments);
 /* setup: what this host must know, from answers, and files for the others of its cluster; setup
- * --check judges it. */
+ * --check validates it. */
 NODISCARD enum ctl_exit ctl_setup(const struct ctl_arguments *arguments);
 /* setup host ID ADDR: the file with which another host joins, or gets a new certificate. */
 NODISCARD enum ctl_exit ctl_setup_host(const struct ctl_arguments *arguments);

@@ -362,7 +362,7 @@ static const char *next_word(const char *word)
 }
 
 /* An option that the command does not take, or misses. */
-static enum ctl_exit judge(const struct command *command, uint64_t given)
+static enum ctl_exit validate(const struct command *command, uint64_t given)
 {
     for (uint32_t row = 0; row < ARRAY_LEN(options); row++) {
         if ((given & BIT(row) & ~(command->needs | command->takes)) != 0)
@@ -421,7 +421,7 @@ static enum ctl_exit run(int count, char **words, struct ctl_arguments *argument
         }
         if (len < count && strstr(command->arguments, "...") == NULL)
             return refuse("", words[len], "is an unexpected argument");
-        enum ctl_exit code = judge(command, given);
+        enum ctl_exit code = validate(command, given);
         return code == CTL_DONE ? written(command->run(arguments)) : code;
     }
     return refuse_command(count, words);

@@ -35,7 +35,7 @@ static bool has_group(const struct verifier *v, uint64_t directory, uint64_t id)
 
 static bool is_new_id(struct verifier *v, uint64_t owner, struct bytes id)
 {
-    if (owner != v->ids_owner || v->ids.count >= v->notes_max)
+    if (owner != v->ids_owner || v->ids.count >= v->kept_max)
         map_drop(&v->ids);
     v->ids_owner = owner;
     return map_put(&v->ids, id, bytes_of_text(""));
@@ -99,7 +99,7 @@ static int load(struct fsm *fsm, struct map_row stored)
         v->passed[row.table]++;
         v->passed_digest += hash;
     }
-    if (state->view.rows.count + state->load.tallies.count + v->groups.count > v->notes_max) {
+    if (state->view.rows.count + state->load.tallies.count + v->groups.count > v->kept_max) {
         v->compares = false;
         map_drop(&state->load.tallies);
         map_drop(&v->groups);
@@ -121,11 +121,11 @@ static int loaded(struct fsm *fsm, const struct fsm_summary *summary)
                                                                : -EBADMSG; /* and the counters */
 }
 
-void verifier_init(struct verifier *verifier, struct fsm *kept, uint64_t notes_max)
+void verifier_init(struct verifier *verifier, struct fsm *kept, uint64_t kept_max)
 {
     static const struct fsm_ops ops = {.load = load, .loaded = loaded};
     *verifier =
-        (struct verifier){.fsm = {&ops}, .kept = kept, .notes_max = notes_max, .compares = true};
+        (struct verifier){.fsm = {&ops}, .kept = kept, .kept_max = kept_max, .compares = true};
 }
 
 void verifier_done(struct verifier *verifier)

@@ -2,9 +2,9 @@
  * Decides whether rows would load, without keeping them. They must come in the order of their keys.
  *
  * Each row is validated by the rules of state_load.c, and counts for the digest. The rules that
- * compare rows need notes: of each directory and group, of members whose group is deleted, and of
- * the ids of remembered requests. Beyond `notes_max` notes, these comparisons are given up.
- * Only the numbers of deleted directories that are still to be swept are kept regardless.
+ * compare rows keep each directory and group, the members whose group is deleted, and
+ * the ids of remembered requests. Beyond `kept_max` kept rows and ids, these comparisons are given
+ * up. Only the numbers of deleted directories that are still to be swept are kept regardless.
  */
 #ifndef ROLLCALL_DIRECTORY_VERIFY_H
 #define ROLLCALL_DIRECTORY_VERIFY_H
@@ -14,7 +14,7 @@
 struct verifier {
     struct fsm fsm; /* It has only `load` and `loaded`. It is first, because verify.c casts. */
     struct fsm *kept;
-    uint64_t notes_max;
+    uint64_t kept_max;
     bool compares;
 
     uint64_t digest;                                /* of all rows as they came */
@@ -29,7 +29,7 @@ struct verifier {
 
 /* `kept` is a new state, and stays the caller's. It gets at least the counters and `default`, and
  * is afterwards only good for reading these. */
-void verifier_init(struct verifier *verifier, struct fsm *kept, uint64_t notes_max);
+void verifier_init(struct verifier *verifier, struct fsm *kept, uint64_t kept_max);
 void verifier_done(struct verifier *verifier);
 
 #endif

@@ -186,7 +186,7 @@ int backup_open(struct backup_reader *reader, backup_read *read, void *context)
     return 0;
 }
 
-static int judge_end(struct backup_reader *reader, struct bytes payload)
+static int validate_end(struct backup_reader *reader, struct bytes payload)
 {
     struct backup_end end;
     uint8_t more;
@@ -231,7 +231,7 @@ static int load_blocks(struct backup_reader *reader, struct fsm *fsm, struct fsm
                             offset, phrase[0] != '\0' ? phrase : "it was written that way");
     }
     if (result == 0)
-        result = judge_end(reader, block.payload);
+        result = validate_end(reader, block.payload);
     if (result != 0)
         return result;
     struct fsm_summary summary = {reader->head.index, reader->head.rows, reader->head.digest};

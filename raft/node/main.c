@@ -373,7 +373,7 @@ static int open_log(struct node *node)
             recovered->cut_bytes > 0 ? "log_cut" : "log_damaged",
             "cut_bytes=%" PRIu64 " repaired=%" PRIu32 " lost_payloads=%" PRIu32 " text=\"%s\"",
             recovered->cut_bytes, recovered->repaired, recovered->lost_payloads, recovered->text);
-    boot_members_judge(node);
+    boot_members_warn(node);
     log_event("log_opened",
               "fresh=%d term=%" PRIu64 " start=%" PRIu64 " last=%" PRIu64 " recovering=%d",
               recovered->fresh, recovered->hard.term.n, recovered->start.n, recovered->last.n,
@@ -451,7 +451,7 @@ static int write_pid_file(const char *path)
 /* With the log open, and the members known: Redis, and who calls. */
 static int start_rest(struct node *node)
 {
-    int result = boot_restore_judge(node);
+    int result = boot_restore_validate(node);
     if (result != 0)
         return result;
     struct workers_options workers = {

@@ -118,7 +118,7 @@ NODISCARD int boot_members_read(struct node *node);
 /* Once the cluster is known: keeps the list. */
 void boot_members_keep(struct node *node);
 /* After the log was opened: says when the options are ignored. */
-void boot_members_judge(struct node *node);
+void boot_members_warn(struct node *node);
 /* Another node says that this one was removed: it is written down, and the node ends. */
 void boot_removed(void *context, raft_node_id by);
 /* That was so at an earlier start, which is said. */
@@ -151,8 +151,8 @@ void boot_judge_clock(struct node *node);
 void boot_compare_clock(uint64_t seen_ms);
 
 /* --- boot_restore.c: in this order, unless there is nothing to restore */
-NODISCARD int boot_restore_find(struct node *node);  /* before the log is opened, or made */
-NODISCARD int boot_restore_judge(struct node *node); /* after it */
+NODISCARD int boot_restore_find(struct node *node);     /* before the log is opened, or made */
+NODISCARD int boot_restore_validate(struct node *node); /* after it */
 bool boot_restores(const struct node *node);
 /* Redis holds nothing: saves the state there; ends in boot_restore_saved once it is durable. */
 void boot_restore_save(struct node *node);

@@ -49,8 +49,8 @@ uint8_t replica_member_state(const struct replica *replica, raft_node_id id)
     if (member == NULL)
         return 0;
     enum change_state state = changes_state(&replica->changes, &replica->driver, member);
-    bool judged = state == CHANGE_CATCHING_UP || state == CHANGE_READY;
-    return judged && raft_status(replica->raft).role != RAFT_LEADER ? 0 : (uint8_t)state;
+    bool needs_leader = state == CHANGE_CATCHING_UP || state == CHANGE_READY;
+    return needs_leader && raft_status(replica->raft).role != RAFT_LEADER ? 0 : (uint8_t)state;
 }
 
 bool replica_member_is_empty(const struct replica *replica, raft_node_id id)
@@ -60,7 +60,7 @@ bool replica_member_is_empty(const struct replica *replica, raft_node_id id)
 
 void replica_member_joins(struct replica *replica, raft_node_id id)
 {
-    rejoin_note_empty(&replica->rejoin, &replica->driver, id, true);
+    rejoin_record_empty(&replica->rejoin, &replica->driver, id, true);
 }
 
 const char *replica_member_version(const struct replica *replica, raft_node_id id)

@@ -482,7 +482,7 @@ static void forward_unsent(struct writes *writes, const struct driver *driver, r
     }
 }
 
-/* What others sent here finds no place: they shall know. */
+/* Refuses the unsent writes that other nodes forwarded, and tells those nodes why. */
 static void turn_away_forwarded(struct writes *writes, const struct driver *driver, uint8_t reason)
 {
     struct pending *next = NULL;

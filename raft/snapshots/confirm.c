@@ -40,7 +40,7 @@ static bool setting_is(const struct store_reply *settings, const char *name, con
 }
 
 /* The policies allkeys-… evict any key; volatile-… only keys that expire, and ours do not. */
-static void judge_settings(struct snapshots *snapshots)
+static void check_settings(struct snapshots *snapshots)
 {
     const struct snapshots_settings *settings = &snapshots->save.settings;
     if (settings->policy[0] == '\0')
@@ -72,7 +72,7 @@ static void on_append_settings(void *context, const struct store_reply *reply)
         settings->append_always = settings->append && setting_is(reply, "appendfsync", "always") &&
                                   setting_is(reply, "no-appendfsync-on-rewrite", "no");
     }
-    judge_settings(snapshots);
+    check_settings(snapshots);
     snapshots->save.then(snapshots);
 }
 
@@ -151,7 +151,7 @@ static void confirm_again(void *context)
  * A dump that is cancelled leaves the status of the one before, so only a new time of the last save
  * proves a file. That time counts seconds: if it is the same, one more dump follows a second later.
  */
-static void judge_dump(struct snapshots *snapshots, struct bytes info)
+static void check_dump(struct snapshots *snapshots, struct bytes info)
 {
     struct snapshots_save *save = &snapshots->save;
     char time[sizeof(save->last_save_time)];
@@ -188,7 +188,7 @@ static void on_background_info(void *context, const struct store_reply *reply)
     if (snapshots->failed)
         snapshots_end_save(snapshots);
     else if (info_says(reply->text, NO_DUMP_UNDER_WAY))
-        judge_dump(snapshots, reply->text);
+        check_dump(snapshots, reply->text);
     else
         await_dump(snapshots, ask_background_save);
 }
@@ -223,11 +223,11 @@ static void start_background_save(struct snapshots *snapshots, struct bytes info
 }
 
 /*
- * Judges an append-only file without WAITAOF. After CONFIG SET appendonly yes, Redis has no file to
+ * Checks an append-only file without WAITAOF. After CONFIG SET appendonly yes, Redis has no file to
  * load until its first rewrite has succeeded. INFO does not tell the first rewrite from later ones,
  * so the snapshot waits for the end of any rewrite.
  */
-static void judge_append_only_file(struct snapshots *snapshots, struct bytes info)
+static void check_append_only_file(struct snapshots *snapshots, struct bytes info)
 {
     struct snapshots_save *save = &snapshots->save;
     bool rewrites = !info_says(info, "aof_rewrite_in_progress:0") ||
@@ -260,7 +260,7 @@ static void on_append_only_info(void *context, const struct store_reply *reply)
     else if (info_says(reply->text, "aof_enabled:0"))
         start_background_save(snapshots, reply->text);
     else
-        judge_append_only_file(snapshots, reply->text);
+        check_append_only_file(snapshots, reply->text);
 }
 
 static void on_waitaof(void *context, const struct store_reply *reply)

@@ -28,7 +28,7 @@ static void save_pump(struct snapshots *snapshots);
 
 /* --- writing ---------------------------------------------------------------------------------- */
 
-static void judge_size(struct snapshots *snapshots, unsigned key, const struct store_reply *size)
+static void validate_size(struct snapshots *snapshots, unsigned key, const struct store_reply *size)
 {
     uint64_t wanted = snapshots->save.meta.fields[key % KEY_NEW];
     if (size->kind != STORE_INTEGER || (uint64_t)size->integer != wanted)
@@ -38,7 +38,7 @@ static void judge_size(struct snapshots *snapshots, unsigned key, const struct s
 }
 
 /* What it built upon may have been emptied under it, or somebody has added to it. */
-static void judge_exec(struct snapshots *snapshots, const struct store_reply *reply)
+static void validate_exec(struct snapshots *snapshots, const struct store_reply *reply)
 {
     if (reply->kind != STORE_LIST || reply->count < snapshots->tables) {
         snapshots_fail(snapshots, "Redis did not EXEC the snapshot: somebody else wrote %s",
@@ -53,7 +53,7 @@ static void judge_exec(struct snapshots *snapshots, const struct store_reply *re
     for (unsigned table = 1; table <= snapshots->tables; table++) { /* It ends with their HLEN. */
         struct store_reply size =
             store_reply_at(reply, reply->count - snapshots->tables + table - 1);
-        judge_size(snapshots, table, &size);
+        validate_size(snapshots, table, &size);
     }
     if (snapshots->failed)
         return;
@@ -83,7 +83,7 @@ static void on_exec(void *context, const struct store_reply *reply)
     struct snapshots *snapshots = context;
     bool here = snapshots_take(snapshots, reply);
     if (here)
-        judge_exec(snapshots, reply);
+        validate_exec(snapshots, reply);
     assert(snapshots->open == 0);
     if (!snapshots->failed)
         snapshots_confirm(snapshots);
@@ -324,7 +324,7 @@ static void on_new_size(void *context, const struct store_reply *reply)
     struct snapshots *snapshots = context;
     unsigned table = ++snapshots->sizes_had;
     if (snapshots_take_kind(snapshots, reply, STORE_INTEGER))
-        judge_size(snapshots, KEY_NEW + table, reply);
+        validate_size(snapshots, KEY_NEW + table, reply);
     if (table < snapshots->tables)
         return;
     if (snapshots->failed)

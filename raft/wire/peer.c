@@ -274,7 +274,7 @@ static bool control_valid(const struct peer_control *control)
     case PEER_OLD_FORWARD:
     case PEER_OLD_REFUSAL:
     case PEER_FORWARD_REFUSED:
-        return true; /* a request is judged by who decodes it; any reason may be a later version's
+        return true; /* Its decoder validates a request. Later versions may add reasons.
                       */
     case PEER_READS:
         return control->reads.account.len <= FSM_ACCOUNT_BYTES_MAX;
@@ -309,7 +309,7 @@ static bool control_valid(const struct peer_control *control)
     case PEER_ABOUT:
     case PEER_CHANGE:
     case PEER_CHANGE_RESPONSE:
-        return true; /* judged by who decodes what is in them */
+        return true; /* Their contents are validated when they are decoded. */
     case PEER_ENTRY:
         return is_log_position(control->entry.index, control->entry.term) &&
                control->entry.kind >= RAFT_NOOP && control->entry.kind <= RAFT_CONFIGURATION &&

@@ -219,7 +219,7 @@ static enum access_verdict judge(const struct access *access, struct request *re
     struct route route = route_find(request->method, request->path);
     request->guarded = route.guarded;
     request->scim = route.scim;
-    return access_judge(access, route.role | route.support, request, &scope);
+    return access_authorize(access, route.role | route.support, request, &scope);
 }
 
 static char letter_of(enum access_verdict verdict)

@@ -53,13 +53,13 @@ static bool takes(struct fsm *fsm, const struct map *rows, const struct map *ann
     return fsm_unpack(fsm, writer_bytes(&out)) >= 0 && fsm->ops->loaded(fsm, &summary) == 0;
 }
 
-static bool verifies(const struct map *rows, const struct map *announced, uint64_t notes_max)
+static bool verifies(const struct map *rows, const struct map *announced, uint64_t kept_max)
 {
     struct verifier v;
-    verifier_init(&v, state_fsm(state_new(ANSWERS_MAX), NULL), notes_max);
+    verifier_init(&v, state_fsm(state_new(ANSWERS_MAX), NULL), kept_max);
     bool is_good = takes(&v.fsm, rows, announced);
-    must(v.groups.count <= notes_max && v.ids.count <= notes_max);
-    must(directory_count(state_view(state_of(v.kept))) - 1 <= notes_max);
+    must(v.groups.count <= kept_max && v.ids.count <= kept_max);
+    must(directory_count(state_view(state_of(v.kept))) - 1 <= kept_max);
     must(v.users == 0 || !is_good); /* Ann's directory is deleted. */
     verifier_done(&v);
     fsm_destroy(v.kept);
@@ -73,9 +73,9 @@ static bool compare(const struct map *rows, const struct map *original)
     bool loads = takes(fsm, rows, rows);
     fsm_destroy(fsm);
     must(verifies(rows, rows, UINT64_MAX) == loads);
-    for (uint64_t notes_max = 1; notes_max < 20; notes_max += 3) {
-        must(!loads || verifies(rows, rows, notes_max));
-        must(verifies(rows, original, notes_max) == (rows == original));
+    for (uint64_t kept_max = 1; kept_max < 20; kept_max += 3) {
+        must(!loads || verifies(rows, rows, kept_max));
+        must(verifies(rows, original, kept_max) == (rows == original));
     }
     return loads;
 }

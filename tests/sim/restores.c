@@ -47,11 +47,11 @@ static void back_up(struct machine *machine, FILE *file)
 }
 
 /* Does what rollcallctl check does. */
-static void check(struct machine *machine, FILE *file, uint64_t notes_max)
+static void check(struct machine *machine, FILE *file, uint64_t kept_max)
 {
     struct verifier verifier;
     struct backup_reader reader;
-    verifier_init(&verifier, machine_new_state(machine), notes_max);
+    verifier_init(&verifier, machine_new_state(machine), kept_max);
     rewind(file);
     bool is_good =
         backup_open(&reader, read_file, file) == 0 && backup_load(&reader, &verifier.fsm) == 0;

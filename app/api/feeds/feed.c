@@ -210,7 +210,8 @@ static void answer_page(struct exchange *x, const struct call_changes *changes)
 static void watch(struct exchange *x, uint64_t index)
 {
     if (x->target.token.len == 0 && /* The node decides about replicated tokens. */
-        access_judge(x->service->access, TOKEN_READ, &x->request, &x->scope) != ACCESS_GRANTED) {
+        access_authorize(x->service->access, TOKEN_READ, &x->request, &x->scope) !=
+            ACCESS_GRANTED) {
         fail(x, "its token was revoked"); /* since the first page */
         return;
     }

@@ -443,7 +443,7 @@ static bool send_line(struct import *import, struct line *line, const struct use
     return true;
 }
 
-static bool judge(struct import *import, struct line *line, const struct users_answer *answer)
+static bool take_answer(struct import *import, struct line *line, const struct users_answer *answer)
 {
     if (answer->index > import->index)
         import->index = answer->index;
@@ -480,7 +480,7 @@ static bool settle_lines(struct import *import)
         else if (import->arguments->dry_run)
             import->journal.created++;
         else if (pipeline_take(import->pipeline, &answer))
-            good = judge(import, line, &answer);
+            good = take_answer(import, line, &answer);
         else
             return true;
         import->file.settled = line->row + 1;

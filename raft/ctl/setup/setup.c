@@ -104,7 +104,7 @@ static enum ctl_exit see_to_edge(const struct ctl_arguments *a, struct setup_fil
     return code;
 }
 
-/* A front passes requests on to nodes, which judge them, and has no node of its own. */
+/* A front passes requests on to nodes, which validate them, and has no node of its own. */
 static bool is_front(const struct conf *conf)
 {
     char value[CONF_VALUE_MAX];
@@ -293,7 +293,7 @@ static enum ctl_exit found(const struct ctl_arguments *a, const char *path,
     enum ctl_exit code = see_to_edge(a, files);
     if (code == CTL_DONE)
         code = see_to_tokens(files, path, &token);
-    if (code == CTL_DONE && !setup_judge(conf, path))
+    if (code == CTL_DONE && !setup_validate(conf, path))
         code = CTL_FAILED;
     if (code == CTL_DONE && token.shown[0] != '\0')
         printf("Clients send this token (Authorization: Bearer …). It is stored nowhere, so keep "
@@ -356,7 +356,7 @@ static enum ctl_exit join(const struct ctl_arguments *a, const char *path, struc
     enum ctl_exit code = own->len > 0 ? keep_settings(own, &files) : CTL_DONE;
     if (code == CTL_DONE)
         code = see_to_edge(a, &files);
-    if (code == CTL_DONE && (!setup_judge(conf, path) || !setup_files_install(&files, path)))
+    if (code == CTL_DONE && (!setup_validate(conf, path) || !setup_files_install(&files, path)))
         code = CTL_FAILED;
     if (code == CTL_DONE)
         printf("%s is not needed any more. Next, if this host is new:\n    %s\n", a->join, START);

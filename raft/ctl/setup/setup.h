@@ -1,5 +1,5 @@
 /*
- * setup: what a host must know, asked, written and judged.
+ * setup: what a host must know, asked, written and validated.
  *
  *     setup.c           from a few answers to the files of this host, and of the others
  *     setup_address.h   addresses, as they are typed
@@ -23,7 +23,7 @@ extern const struct settings setup_edge_settings;
 
 /* Says on stderr all that is wrong with settings; the environment is then as they say. The files
  * that they name need not be there yet. */
-NODISCARD bool setup_judge(const struct conf *conf, const char *path);
+NODISCARD bool setup_validate(const struct conf *conf, const char *path);
 /* Why nginx would not take this text for ROLLCALL_HTTPS: certificates and their key. NULL: it
  * would.
  */

@@ -1,6 +1,6 @@
 /*
- * setup --check: the file of a host's settings, judged by what reads them: the tables and rules of
- * node, workers and sender themselves, with the file as their environment.
+ * setup --check: the file of a host's settings, validated by what reads them: the tables and rules
+ * of node, workers and sender themselves, with the file as their environment.
  */
 #include "raft/node/peers/address.h"
 #include "raft/ctl/setup/certificate.h"
@@ -76,7 +76,7 @@ static const char *const of_units[] = {"ROLLCALL_DIR", "ROLLCALL_SOCKET", "ROLLC
 
 /* --- the lines -------------------------------------------------------------------------------- */
 
-static const char *judge_key(const char *key)
+static const char *validate_key(const char *key)
 {
     for (size_t i = 0; i < ARRAY_LEN(of_units); i++)
         if (strcmp(key, of_units[i]) == 0)
@@ -100,7 +100,7 @@ static bool become_environment(const struct conf *conf, const char *path)
                 unsetenv(readers[i]->row[row].environment);
     (void)setenv("ROLLCALL_WORKERS", "2", 1); /* of rollcall-app.service */
     while (conf_next(conf, &line)) {
-        const char *fault = line.fault != NULL ? line.fault : judge_key(line.key);
+        const char *fault = line.fault != NULL ? line.fault : validate_key(line.key);
         if (fault == NULL && setenv(line.key, line.value, 1) == 0)
             continue;
         fprintf(stderr, "rollcallctl: %s, line %u: %s\n", path, line.number,
@@ -166,8 +166,8 @@ static bool is_host_and_port(const char *word)
 }
 
 /* Words that are parted by spaces. */
-static bool judge_words(const char *key, const char *words, bool (*fits)(const char *word),
-                        const char *wanted)
+static bool validate_words(const char *key, const char *words, bool (*fits)(const char *word),
+                           const char *wanted)
 {
     char all[WORDS_BYTES_MAX + 1], text[320], *rest = NULL;
     snprintf(all, sizeof(all), "%s", words);
@@ -180,22 +180,23 @@ static bool judge_words(const char *key, const char *words, bool (*fits)(const c
     return true;
 }
 
-static bool judge_lists(const struct edge *edge)
+static bool validate_lists(const struct edge *edge)
 {
-    return judge_words("ROLLCALL_NAMES", edge->names, is_name,
-                       "not a host name (letters, digits, - and .)") &&
-           judge_words("ROLLCALL_ORIGINS", edge->origins, is_origin,
-                       "not an origin such as https://app.example.org or http://localhost:3000 "
-                       "(no path, trailing slash, default port or *; blanks separate origins)") &&
-           judge_words("ROLLCALL_WATCHERS", edge->watchers, is_network,
-                       "not an address or network, such as 10.0.0.5 or 10.1.0.0/16") &&
-           judge_words("ROLLCALL_FRONTS", edge->fronts, is_exact_address,
-                       "not an address as nginx writes it, such as 10.0.0.5 or 2001:db8::5") &&
-           judge_words("ROLLCALL_FRONT_OF", edge->front_of, is_host_and_port,
-                       "not ADDR:PORT, as in 10.0.0.1:8080");
+    return validate_words("ROLLCALL_NAMES", edge->names, is_name,
+                          "not a host name (letters, digits, - and .)") &&
+           validate_words(
+               "ROLLCALL_ORIGINS", edge->origins, is_origin,
+               "not an origin such as https://app.example.org or http://localhost:3000 "
+               "(no path, trailing slash, default port or *; blanks separate origins)") &&
+           validate_words("ROLLCALL_WATCHERS", edge->watchers, is_network,
+                          "not an address or network, such as 10.0.0.5 or 10.1.0.0/16") &&
+           validate_words("ROLLCALL_FRONTS", edge->fronts, is_exact_address,
+                          "not an address as nginx writes it, such as 10.0.0.5 or 2001:db8::5") &&
+           validate_words("ROLLCALL_FRONT_OF", edge->front_of, is_host_and_port,
+                          "not ADDR:PORT, as in 10.0.0.1:8080");
 }
 
-static bool judge_edge(const struct edge *edge, const struct options *app)
+static bool validate_edge(const struct edge *edge, const struct options *app)
 {
     char host[ADDRESS_HOST_BYTES];
     uint16_t port;
@@ -205,7 +206,7 @@ static bool judge_edge(const struct edge *edge, const struct options *app)
     if (edge->https[0] != '\0' && address_read(edge->https, host, &port) != 0)
         return refuse("ROLLCALL_HTTPS", "expected ADDR:PORT, as in 0.0.0.0:8443, or nothing");
     near = near && (edge->https[0] == '\0' || address_is_loopback(host));
-    if (!judge_lists(edge))
+    if (!validate_lists(edge))
         return false;
     return near || app->tokens != NULL || app->open_access || edge->front_of[0] != '\0' ||
            refuse("ROLLCALL_HTTP",
@@ -215,13 +216,13 @@ static bool judge_edge(const struct edge *edge, const struct options *app)
 
 /* --- the files that they name ----------------------------------------------------------------- */
 
-/* What is hidden from who asks here is for the part that reads it to judge. */
+/* A file that this user may not read is left to the program that needs it. */
 static bool is_hidden(const char *path)
 {
     return access(path, R_OK) != 0 && errno == EACCES;
 }
 
-static bool judge_tokens(const char *path)
+static bool validate_tokens(const char *path)
 {
     char what[SETUP_PATH_BYTES + 32];
     struct access access;
@@ -246,7 +247,7 @@ const char *setup_https_fault(const struct conf *text)
                               : NULL;
 }
 
-static bool judge_https(const char *conf)
+static bool validate_https(const char *conf)
 {
     static struct conf text;
     char path[SETUP_PATH_BYTES];
@@ -260,7 +261,7 @@ static bool judge_https(const char *conf)
 }
 
 /* Loaded as the node loads them. */
-static bool judge_certificates(const struct config *node)
+static bool validate_certificates(const struct config *node)
 {
     char why[TLS_TEXT_BYTES];
     struct tls_keys *keys;
@@ -273,7 +274,7 @@ static bool judge_certificates(const struct config *node)
     return true;
 }
 
-/* The host serves without Google, so these faults are warnings. The connector judges the key. */
+/* The host serves without Google, so these faults are warnings. The connector validates the key. */
 static void warn_of_google(void)
 {
     char name[] = "rollcallctl", *no_options[] = {name, NULL};
@@ -285,9 +286,9 @@ static void warn_of_google(void)
                 strerror(errno));
 }
 
-static bool judge_files(const struct all *all, const char *conf)
+static bool validate_files(const struct all *all, const char *conf)
 {
-    if (all->edge.https[0] != '\0' && !judge_https(conf))
+    if (all->edge.https[0] != '\0' && !validate_https(conf))
         return false;
     const char *ca = all->webhook_ca;
     const char *fault = ca != NULL && !is_hidden(ca) ? authorities_fault(ca) : NULL;
@@ -296,8 +297,8 @@ static bool judge_files(const struct all *all, const char *conf)
     if (fault != NULL)
         fprintf(stderr, "rollcallctl: warning: ROLLCALL_WEBHOOK_CA is ignored: %s\n", fault);
     warn_of_google();
-    return (all->app.tokens == NULL || judge_tokens(all->app.tokens)) &&
-           judge_certificates(&all->node);
+    return (all->app.tokens == NULL || validate_tokens(all->app.tokens)) &&
+           validate_certificates(&all->node);
 }
 
 /* --- this machine ----------------------------------------------------------------------------- */
@@ -340,7 +341,7 @@ static void advise(void)
 
 /* --- all of it -------------------------------------------------------------------------------- */
 
-static bool judge(const struct conf *conf, const char *path, struct all *ret_all)
+static bool validate(const struct conf *conf, const char *path, struct all *ret_all)
 {
     char name[] = "rollcallctl", *nobody[] = {name, NULL}; /* the environment alone speaks */
     bool good = become_environment(conf, path);
@@ -352,13 +353,13 @@ static bool judge(const struct conf *conf, const char *path, struct all *ret_all
     /* Without a supervisor nobody tells systemd that the workers are ready. */
     if (good && ret_all->app.workers == 0)
         return refuse("ROLLCALL_WORKERS", "it must be at least 1");
-    return good && judge_edge(&ret_all->edge, &ret_all->app);
+    return good && validate_edge(&ret_all->edge, &ret_all->app);
 }
 
-bool setup_judge(const struct conf *conf, const char *path)
+bool setup_validate(const struct conf *conf, const char *path)
 {
     static struct all all;
-    return judge(conf, path, &all) && setup_backup_valid(all.node.backup_dir);
+    return validate(conf, path, &all) && setup_backup_valid(all.node.backup_dir);
 }
 
 static enum ctl_exit check(const char *path, bool is_start)
@@ -370,7 +371,7 @@ static enum ctl_exit check(const char *path, bool is_start)
         return ctl_report(result == -ENOENT ? CTL_DAMAGED : CTL_FAILED, "%s: %s%s", path,
                           strerror(-result),
                           result == -ENOENT ? "; `rollcallctl setup` writes it" : "");
-    bool good = judge(&conf, path, &all) && judge_files(&all, path);
+    bool good = validate(&conf, path, &all) && validate_files(&all, path);
     bool can_back_up = good && setup_backup_valid(all.node.backup_dir);
     if (geteuid() == 0) /* nobody else could follow it */
         advise();

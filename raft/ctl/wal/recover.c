@@ -44,7 +44,7 @@ struct recovery {
     struct ctl_log log;
     struct fsm *fsm;
     raft_term term;                  /* of its last entry */
-    struct members members, decoded; /* then; and of an entry, to be judged */
+    struct members members, decoded; /* then; and of an entry, to be validated */
     uint64_t known;                  /* up to here it is the snapshot's, so committed */
     uint64_t commands;               /* taken from the log beyond that */
     bool log_is_behind; /* the snapshot came from another node: of the log nothing is taken */

@@ -185,7 +185,7 @@ void change_apply(struct applying *entry, const struct row *old, struct row *now
     else
         change_resource(entry, old, now);
     if (entry->command->kind != USERS_ADMIN) /* Going live is no mass removal. */
-        mass_removal_note(entry->view, old, now, entry->time_ms);
+        mass_removal_record(entry->view, old, now, entry->time_ms);
     if (event.type == 0)
         return;
     events_add(entry, event);

@@ -76,8 +76,8 @@ static bool is_active_user(const struct row *row)
     return row != NULL && row->table == TABLE_USERS && (row->user.flags & PERSON_INACTIVE) == 0;
 }
 
-void mass_removal_note(struct state_view *view, const struct row *old, const struct row *now,
-                       uint64_t now_ms)
+void mass_removal_record(struct state_view *view, const struct row *old, const struct row *now,
+                         uint64_t now_ms)
 {
     if (view->counters.format < FORMAT_ADMIN || !is_active_user(old) || is_active_user(now))
         return;

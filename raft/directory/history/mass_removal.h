@@ -4,9 +4,9 @@
 
 #include "raft/directory/store/view.h"
 
-/* Takes note of a change of a user, after it was made. `now` is NULL for a deletion. */
-void mass_removal_note(struct state_view *view, const struct row *old, const struct row *now,
-                       uint64_t now_ms);
+/* Records a change of a user, after it was made. `now` is NULL for a deletion. */
+void mass_removal_record(struct state_view *view, const struct row *old, const struct row *now,
+                         uint64_t now_ms);
 /* Ends the directory's mark, if it has one. The removals so far then count for no further mark. */
 void mass_removal_dismiss(struct state_view *view, uint64_t directory, uint64_t now_ms);
 /* Forgets the recent peaks, before users are deactivated on purpose. A mark stays. */

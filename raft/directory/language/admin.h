@@ -223,7 +223,7 @@ struct admin_field {
         .format = FORMAT_SUPPORT)
 
 /* `types` is as in struct event_choice, `paused` an enum webhook_pause, and `version` the entry
- * that last changed it. `old_secret` signs until `old_ms`. `since` and `step` are a cursor among the
+ * that last changed it. `old_secret` signs until `old_ms`. `since` and `step` are a cursor in the
  * events. A seek names the next event to be sent. The worker sets `new_secret` and `paused_by`.
  * `retry_epoch` is the entry that last ended all backoffs. While it is 0, `version` counts. */
 #define ADMIN_WEBHOOK_FIELDS(F, X) \

@@ -18,7 +18,7 @@
  * letters beyond ASCII (RFC 6531). 64 bytes before the '@', labels of 1 to 63 bytes after it, 254
  * bytes in all. Beyond ASCII whatever is surely no letter is refused: controls, blanks, what has no
  * width or turns the direction of writing, punctuation, symbols, what is private or unassigned for
- * ever. By a table, so that every node of every version judges alike.
+ * ever. By a table, so that every node of every version decides alike.
  */
 bool user_email_valid(struct bytes email);
 

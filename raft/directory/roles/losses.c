@@ -33,7 +33,7 @@ static uint64_t counted_from(const struct profile_row *profile, uint64_t now_ms)
     return profile->lost_since_ms != 0 ? profile->lost_floor_ms : window_start(profile, now_ms);
 }
 
-void losses_note_user(struct applying *entry, uint64_t id, uint64_t taken, uint64_t held)
+void losses_record(struct applying *entry, uint64_t id, uint64_t taken, uint64_t held)
 {
     struct row row = ROW(TABLE_USERS, user, entry->directory.number, .id = id);
     taken = is_of_provider(entry) ? taken : 0;

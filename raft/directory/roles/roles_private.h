@@ -38,8 +38,8 @@ void roles_end(struct state *state);
 
 /* --- losses.c --------------------------------------------------------------------------------- */
 
-/* Notes that an active user has lost the roles `taken`, and now has `held`. */
-void losses_note_user(struct applying *entry, uint64_t id, uint64_t taken, uint64_t held);
+/* Records that an active user has lost the roles `taken`, and now has `held`. */
+void losses_record(struct applying *entry, uint64_t id, uint64_t taken, uint64_t held);
 /* Updates the columns `lost_*` at the end of an entry. They may then borrow from `names`. */
 void losses_settle(const struct applying *entry, struct profile_row *profile, struct writer *names);
 void losses_dismiss(struct profile_row *profile, uint64_t now_ms);

@@ -85,7 +85,7 @@ static void finish_user(struct applying *entry, const struct roles_work *work)
         return;
     uint64_t taken = work->old & before & ~after;
     if (work->is_active && (taken != 0 || work->has_loss))
-        losses_note_user(entry, work->user, taken, after);
+        losses_record(entry, work->user, taken, after);
     event.roles = roles_put_names(&names, entry->view, after);
     event.previous_roles = roles_put_names(&names, entry->view, before);
     events_add(entry, event);

@@ -26,8 +26,8 @@ void ghosts_rewind(struct state_view *view, const struct webhook_row *endpoint);
 bool ghosts_find(const struct state_view *view, const struct webhook_row *endpoint,
                  const struct position_row *lane, struct removal_row *ret_row);
 /* Applies rule 3 to the lane that a seek has stored. */
-void ghosts_note_seek(struct state_view *view, const struct webhook_row *endpoint,
-                      const struct position_row *lane);
+void ghosts_record_seek(struct state_view *view, const struct webhook_row *endpoint,
+                        const struct position_row *lane);
 /* Returns the deletion of a name. If it expired before FORMAT_ORDER, it has only its numbers. */
 struct removal_row ghosts_removal(const struct state_view *view, const struct removed_row *removed);
 

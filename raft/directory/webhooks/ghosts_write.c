@@ -19,8 +19,8 @@ void ghosts_rewind(struct state_view *view, const struct webhook_row *endpoint)
     }
 }
 
-void ghosts_note_seek(struct state_view *view, const struct webhook_row *endpoint,
-                      const struct position_row *lane)
+void ghosts_record_seek(struct state_view *view, const struct webhook_row *endpoint,
+                        const struct position_row *lane)
 {
     struct row row = ROW(TABLE_REMOVED, removed, .name = lane->name);
     if (view->counters.format < FORMAT_ORDER ||

@@ -79,7 +79,7 @@ static struct users_answer seek(struct applying *entry, const struct webhook_end
         old.due = view->index;
     sync_store(&lane.position, sync_saved(&old));
     view_put(view, &lane);
-    ghosts_note_seek(view, endpoint, &lane.position);
+    ghosts_record_seek(view, endpoint, &lane.position);
     return ADMIN_ACCEPTED;
 }
 

@@ -180,7 +180,7 @@ bool boot_was_removed(const struct node *node)
     return true;
 }
 
-void boot_members_judge(struct node *node)
+void boot_members_warn(struct node *node)
 {
     struct record_identity identity = replica_identity(node->replica);
     if (!replica_members_ignored(node->replica))

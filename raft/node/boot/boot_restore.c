@@ -132,7 +132,7 @@ int boot_restore_find(struct node *node)
     return 0;
 }
 
-int boot_restore_judge(struct node *node)
+int boot_restore_validate(struct node *node)
 {
     struct restore *restore = &node->restore;
     if (restore->fsm == NULL)

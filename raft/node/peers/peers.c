@@ -326,7 +326,7 @@ void peers_update(struct peers *peers, const struct members *members)
         if (link->id.n != 0 && members_find(members, link->id) == NULL)
             link_leave(link);
     }
-    inlets_judge(peers);
+    inlets_revalidate(peers);
     for (uint32_t i = 0; i < members->count; i++) {
         const struct member *member = &members->member[i];
         const struct members *moved = peers->options.moved;

@@ -59,7 +59,7 @@ static void caller_address(const struct inlet *inlet, char ret_host[ADDRESS_HOST
 }
 
 /* Said once for each reason and caller: whoever is refused comes again and again. */
-static void say_refused(const struct inlet *inlet, uint64_t from, enum peer_refusal why)
+static void log_refused(const struct inlet *inlet, uint64_t from, enum peer_refusal why)
 {
     struct peers *peers = inlet->peers;
     const struct link *link = peers_link(peers, (raft_node_id){from});
@@ -80,7 +80,7 @@ static void say_refused(const struct inlet *inlet, uint64_t from, enum peer_refu
 }
 
 /* Whoever reaches the port can make handshakes fail, in many ways: the lines are bounded. */
-static void say_handshake_failed(const struct inlet *inlet)
+static void log_handshake_failed(const struct inlet *inlet)
 {
     struct peers *peers = inlet->peers;
     const char *why = tls_why(inlet->channel.tls);
@@ -106,7 +106,7 @@ static void refuse(struct inlet *inlet, uint64_t from, enum peer_refusal why)
         inlet->peers->measures.refused_frames++;
     else
         inlet->peers->measures.refused_greetings++;
-    say_refused(inlet, from, why);
+    log_refused(inlet, from, why);
     peer_refused_frame(&out, why);
     channel_say(&inlet->channel, writer_bytes(&out));
     close_inlet(inlet);
@@ -277,7 +277,7 @@ static void replace(struct inlet *older)
     welcome(waiting);
 }
 
-void inlets_judge(struct peers *peers)
+void inlets_revalidate(struct peers *peers)
 {
     const struct peers_hooks *hooks = peers->options.hooks;
     const struct members *members = hooks->members(peers->options.context);
@@ -455,7 +455,7 @@ static void on_ended(struct channel *channel, int error)
     struct inlet *inlet = CONTAINER_OF(channel, struct inlet, channel);
     if (error == UV_EPROTO && inlet->state == INLET_SILENT) {
         inlet->peers->measures.refused_greetings++;
-        say_handshake_failed(inlet);
+        log_handshake_failed(inlet);
     }
     close_inlet(inlet);
 }

@@ -89,7 +89,7 @@ static void on_closed(struct channel *channel)
         wait_and_retry(link);
 }
 
-static void say_down(struct link *link, int error)
+static void log_down(struct link *link, int error)
 {
     if (!link->told_down)
         log_event("peer_down", "peer=%" PRIu64 " address=%s:%u text=\"%s\"", link->id.n,
@@ -98,7 +98,7 @@ static void say_down(struct link *link, int error)
 }
 
 /* Once for each reason. */
-static void say_refused(struct link *link, const char *text)
+static void log_refused(struct link *link, const char *text)
 {
     uint64_t now_ms = uv_now(link->peers->options.loop);
     bool told = link->told_refused_ms != 0 && strcmp(link->told_refused, text) == 0 &&
@@ -138,7 +138,7 @@ static void go_down(struct link *link, int error)
         return;
     /* A refusal has a line of its own. And one address of several says nothing of the node. */
     if (!link->refused && link->address_at >= link->addresses && error != UV_ECANCELED)
-        say_down(link, error);
+        log_down(link, error);
     if (was_up)
         peers->options.hooks->lost(peers->options.context, link->id);
 }
@@ -210,7 +210,7 @@ static void on_refused(struct link *link, enum peer_refusal why)
     struct peers *peers = link->peers;
     peers->measures.refused_by++;
     link->refused = true;
-    say_refused(link, peer_refusal_at_caller(why));
+    log_refused(link, peer_refusal_at_caller(why));
     raft_node_id by = link->id;
     go_down(link, UV_ECONNREFUSED);
     if (why == PEER_REFUSAL_REMOVED)
@@ -262,7 +262,7 @@ static void distrust(struct link *link, const char *why)
     char text[TLS_TEXT_BYTES];
     snprintf(text, sizeof(text), "the TLS handshake failed: %.400s", why);
     link->refused = true;
-    say_refused(link, text);
+    log_refused(link, text);
     go_down(link, UV_EPROTO);
 }
 
@@ -397,7 +397,7 @@ static void on_resolved(uv_getaddrinfo_t *resolve, int status, struct addrinfo *
     if (link->addresses > 0) {
         try_address(link);
     } else {
-        say_down(link, status != 0 ? status : UV_EAI_NODATA);
+        log_down(link, status != 0 ? status : UV_EAI_NODATA);
         wait_and_retry(link);
     }
 }

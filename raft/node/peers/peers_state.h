@@ -38,8 +38,8 @@ struct link {
     raft_node_id id; /* 0: it is free, or will be when it is DOWN */
     enum peer_link_state state;
     struct link_address target; /* its address; while there is another one, both in turn */
-    struct link_address
-        other;      /* its former address, until it answers at the new one; port 0: none */
+    /* Its former address, until it answers at the new one. The port is 0 if there is none. */
+    struct link_address other;
     bool at_former; /* the two are swapped */
     bool moved;     /* `target` is another one than this connection was made to */
     struct channel channel;
@@ -140,7 +140,7 @@ bool claims_allow_founding(struct network *network);
 bool inlet_accept(struct peers *peers, int fd);
 void inlets_tick(struct peers *peers);
 /* The members are others now: who was removed is told, who is new may have greeted before. */
-void inlets_judge(struct peers *peers);
+void inlets_revalidate(struct peers *peers);
 /* The authorities are others now: who shows no certificate of theirs is cut off. */
 void inlets_renew(struct peers *peers);
 void inlets_close(struct peers *peers);

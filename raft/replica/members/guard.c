@@ -222,7 +222,7 @@ static enum guard_kind let_join(struct member *member, struct guard_result *ret)
     return GUARD_MEMBERS;
 }
 
-static enum guard_kind judge_add(const struct change *change, struct guard_result *ret)
+static enum guard_kind validate_add(const struct change *change, struct guard_result *ret)
 {
     struct member *member = find(&ret->members, change->id);
     if (member == NULL) {
@@ -264,14 +264,14 @@ static const struct member *replaced(const struct change *change, struct guard_r
     return old;
 }
 
-static enum guard_kind judge_replace(const struct driver *driver, const struct change *change,
-                                     struct guard_result *ret)
+static enum guard_kind validate_replace(const struct driver *driver, const struct change *change,
+                                        struct guard_result *ret)
 {
     struct member *member = find(&ret->members, change->id);
     raft_node_id gone = {change->replaced};
     bool votes = member != NULL && (member->roles & MEMBER_VOTER) != 0;
     if (members_is_retired(&ret->members, gone)) /* the rest of it is to be done */
-        return judge_add(change, ret);
+        return validate_add(change, ret);
     if (member != NULL && member->replaces.n == change->replaced)
         return is_at(member, change, ret) ? fulfilled(ret) : GUARD_REFUSED;
     const struct member *old = replaced(change, ret);
@@ -296,8 +296,8 @@ static enum guard_kind judge_replace(const struct driver *driver, const struct c
     return GUARD_MEMBERS;
 }
 
-static enum guard_kind judge_remove(const struct driver *driver, const struct change *change,
-                                    struct guard_result *ret)
+static enum guard_kind validate_remove(const struct driver *driver, const struct change *change,
+                                       struct guard_result *ret)
 {
     struct member *member = find(&ret->members, change->id);
     raft_node_id rest[RAFT_MEMBERS_MAX];
@@ -316,8 +316,8 @@ static enum guard_kind judge_remove(const struct driver *driver, const struct ch
     return GUARD_MEMBERS;
 }
 
-static enum guard_kind judge_demote(const struct driver *driver, struct member *member,
-                                    struct guard_result *ret)
+static enum guard_kind validate_demote(const struct driver *driver, struct member *member,
+                                       struct guard_result *ret)
 {
     raft_node_id rest[RAFT_MEMBERS_MAX];
     if (member->roles == MEMBER_LEARNER)
@@ -355,8 +355,8 @@ static bool may_stop(const struct driver *driver, const struct member *member)
 
 /* A running node moves first, because a wrong address would cut it off. If the others could not
  * agree on its new address without it, they agree on it before. */
-static enum guard_kind judge_address(const struct driver *driver, const struct change *change,
-                                     struct member *member, struct guard_result *ret)
+static enum guard_kind validate_address(const struct driver *driver, const struct change *change,
+                                        struct member *member, struct guard_result *ret)
 {
     if (change->address.len == 0)
         return refuse(ret, "an address is needed");
@@ -372,8 +372,8 @@ static enum guard_kind judge_address(const struct driver *driver, const struct c
     return GUARD_MEMBERS;
 }
 
-static enum guard_kind judge_lead(const struct driver *driver, const struct member *member,
-                                  struct guard_result *ret)
+static enum guard_kind validate_lead(const struct driver *driver, const struct member *member,
+                                     struct guard_result *ret)
 {
     if (member->id.n == driver->options.node)
         return GUARD_FULFILLED;
@@ -438,21 +438,21 @@ enum guard_kind guard_change(const struct driver *driver, const struct change *c
     case CHANGE_UNDRAIN:
         return GUARD_FULFILLED;
     case CHANGE_ADD:
-        return judge_add(change, ret);
+        return validate_add(change, ret);
     case CHANGE_REPLACE:
-        return judge_replace(driver, change, ret);
+        return validate_replace(driver, change, ret);
     case CHANGE_REMOVE:
-        return judge_remove(driver, change, ret);
+        return validate_remove(driver, change, ret);
     case CHANGE_PROMOTE:
         if ((member->roles & (MEMBER_VOTER | MEMBER_JOINING)) != 0)
             return fulfilled(ret);
         return let_join(member, ret);
     case CHANGE_DEMOTE:
-        return judge_demote(driver, member, ret);
+        return validate_demote(driver, member, ret);
     case CHANGE_ADDRESS:
-        return judge_address(driver, change, member, ret);
+        return validate_address(driver, change, member, ret);
     case CHANGE_LEAD:
-        return judge_lead(driver, member, ret);
+        return validate_lead(driver, member, ret);
     case CHANGE_DISK:
         if (member->disk != 0)
             return GUARD_FULFILLED;

@@ -211,7 +211,7 @@ int rejoin_received(struct rejoin *rejoin, const struct driver *driver, raft_nod
         return -EBADMSG; /* it learned its cluster after it greeted */
     bool asks = (log_position->asks & PEER_POSITION_ASKS) != 0;
     bool empty = who < RAFT_PEERS_MAX && says_empty(&driver->membership->peer[who], log_position);
-    rejoin_note_empty(rejoin, driver, from, empty);
+    rejoin_record_empty(rejoin, driver, from, empty);
     if (who < RAFT_PEERS_MAX)
         driver->membership->peer[who].disk = log_position->disk;
     /* Without its state it may be one that lost its hard state and Redis: the others have both. */
@@ -305,8 +305,8 @@ static void report_wait(struct rejoin *rejoin, const struct driver *driver, uint
     driver_log(driver, "voter_awaited", "%s", text);
 }
 
-void rejoin_note_empty(struct rejoin *rejoin, const struct driver *driver, raft_node_id peer,
-                       bool empty)
+void rejoin_record_empty(struct rejoin *rejoin, const struct driver *driver, raft_node_id peer,
+                         bool empty)
 {
     uint32_t who = driver_peer(driver, peer);
     if (who < RAFT_PEERS_MAX)

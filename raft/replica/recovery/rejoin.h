@@ -55,9 +55,9 @@ NODISCARD int rejoin_received(struct rejoin *rejoin, const struct driver *driver
 /* FLOOR_KNOWN, when all have answered twice. */
 bool rejoin_next(struct rejoin *rejoin, struct raft_event *ret_event);
 void rejoin_tick(struct rejoin *rejoin, const struct driver *driver, uint64_t now_ms);
-/* Notes for the reports whether this peer is empty. */
-void rejoin_note_empty(struct rejoin *rejoin, const struct driver *driver, raft_node_id peer,
-                       bool empty);
+/* Records for the reports whether this peer is empty. */
+void rejoin_record_empty(struct rejoin *rejoin, const struct driver *driver, raft_node_id peer,
+                         bool empty);
 bool rejoin_is_of_empty_majority(const struct rejoin *rejoin, const struct driver *driver,
                                  raft_node_id id);
 /* What was heard of the ends of logs counts no more: the node forgot something else. */

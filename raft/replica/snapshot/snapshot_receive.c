@@ -295,7 +295,7 @@ void snapshot_receive_requested(struct snapshot_receive *receive, const struct d
 }
 
 /* Every Redis was emptied while no process had the state in memory: people must bring it back. */
-static void judge_gone(struct snapshot_receive *receive, const struct driver *driver)
+static void check_gone(struct snapshot_receive *receive, const struct driver *driver)
 {
     if (!driver_lacks_state(driver) || receive->phase != RECEIVE_NONE) {
         memset(receive->lacks_state, 0, sizeof(receive->lacks_state));
@@ -318,7 +318,7 @@ void snapshot_receive_tick(struct snapshot_receive *receive, const struct driver
                            const struct repair *repair, uint64_t now_ms)
 {
     request_snapshot(receive, driver, repair, now_ms);
-    judge_gone(receive, driver);
+    check_gone(receive, driver);
     /* It also asks while it saves: the holder keeps what it offered as long as it is asked. */
     if (receive->phase == RECEIVE_FETCHING && now_ms - receive->heard_ms >= PIECE_LOST_MS)
         fetch_ends(receive, driver, "says no more");

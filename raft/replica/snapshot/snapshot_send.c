@@ -37,7 +37,7 @@ static struct snapshot_send *new_offer(struct snapshot_sends *sends, raft_node_i
     return found;
 }
 
-static void say(const struct driver *driver, struct snapshot_send *offer)
+static void send_offer(const struct driver *driver, struct snapshot_send *offer)
 {
     uint8_t members[MEMBERS_BYTES_MAX];
     struct writer out = writer_of(members, sizeof(members));
@@ -104,7 +104,7 @@ bool snapshot_send_begin(struct snapshot_sends *sends, const struct driver *driv
         .heard_ms = driver_now_ms(driver),
         .answered = node_id_equal(offer->to, to) ? offer->answered : 0,
     };
-    say(driver, offer);
+    send_offer(driver, offer);
     return true;
 }
 
@@ -180,7 +180,7 @@ void snapshot_send_tick(struct snapshot_sends *sends, const struct driver *drive
             is_withheld(sends, driver, offer->to))
             snapshot_send_ended(sends, offer->to, &lost);
         else if (now_ms - offer->sent_ms >= OFFER_AGAIN_MS)
-            say(driver, offer);
+            send_offer(driver, offer);
     }
 }
 

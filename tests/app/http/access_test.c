@@ -130,7 +130,7 @@ static enum access_verdict judge(const struct access *access, enum token_role ne
 {
     struct access_scope scope;
     struct request request = ask(authorization);
-    return access_judge(access, needed, &request, &scope);
+    return access_authorize(access, needed, &request, &scope);
 }
 
 /* Which path takes which role: access_table_test.c. */
@@ -212,7 +212,7 @@ Test(access, scim_takes_a_token_in_further_forms_and_says_which_came)
         struct access_scope scope;
         struct request request = ask(rows[i].authorization);
         request.scim = true;
-        cr_expect(eq(int, access_judge(&access, TOKEN_READ, &request, &scope), rows[i].verdict),
+        cr_expect(eq(int, access_authorize(&access, TOKEN_READ, &request, &scope), rows[i].verdict),
                   "%s", rows[i].authorization);
         cr_expect(strstr(access_describe(&request), rows[i].form) != NULL, "%s",
                   rows[i].authorization);
@@ -225,10 +225,11 @@ Test(access, scope_names_whoever_has_a_known_token_also_when_it_may_not)
     struct access access = access_of_three();
     struct access_scope scope;
     struct request request = ask("Bearer reader");
-    cr_assert(eq(int, access_judge(&access, TOKEN_WRITE, &request, &scope), ACCESS_TOO_SMALL));
+    cr_assert(eq(int, access_authorize(&access, TOKEN_WRITE, &request, &scope), ACCESS_TOO_SMALL));
     cr_expect(eq(str, scope.name, access.tokens[0].name));
     request = ask("Bearer nobody");
-    cr_assert(eq(int, access_judge(&access, TOKEN_READ, &request, &scope), ACCESS_UNKNOWN_TOKEN));
+    cr_assert(
+        eq(int, access_authorize(&access, TOKEN_READ, &request, &scope), ACCESS_UNKNOWN_TOKEN));
     cr_expect(eq(str, scope.name, ""));
     access_done(&access);
 }
@@ -239,20 +240,20 @@ Test(access, scope_is_the_tokens_own_and_zeros_without_one)
     struct access access = access_of_three();
     struct access_scope scope;
     struct request request = ask("Bearer reader");
-    cr_assert(eq(int, access_judge(&access, TOKEN_READ, &request, &scope), ACCESS_GRANTED));
+    cr_assert(eq(int, access_authorize(&access, TOKEN_READ, &request, &scope), ACCESS_GRANTED));
     char hex[33];
     for (size_t i = 0; i < sizeof(scope.at); i++)
         snprintf(hex + 2 * i, 3, "%02x", scope.at[i]);
     cr_expect(strncmp(hex, READER, 32) == 0, "%s", hex);
     request = ask("Bearer reader");
-    cr_assert(eq(int, access_judge(&access, TOKEN_NONE, &request, &scope), ACCESS_GRANTED));
+    cr_assert(eq(int, access_authorize(&access, TOKEN_NONE, &request, &scope), ACCESS_GRANTED));
     cr_expect(memcmp(&scope, &none, sizeof(scope)) == 0);
     access_done(&access);
 
     access_init(&access, NULL, true);
     memset(&scope, 1, sizeof(scope));
     request = ask("Bearer reader");
-    cr_assert(eq(int, access_judge(&access, TOKEN_READ, &request, &scope), ACCESS_GRANTED));
+    cr_assert(eq(int, access_authorize(&access, TOKEN_READ, &request, &scope), ACCESS_GRANTED));
     cr_expect(memcmp(&scope, &none, sizeof(scope)) == 0);
 }
 
@@ -284,10 +285,11 @@ Test(access, without_tokens_is_for_loopback_alone)
         struct access_scope scope;
         struct request request = ask("");
         request.address = bytes_of_text(rows[i].address);
-        cr_expect(eq(int, access_judge(&closed, TOKEN_WRITE, &request, &scope), rows[i].verdict),
-                  "%s", rows[i].address);
-        cr_expect(eq(int, access_judge(&open, TOKEN_WRITE, &request, &scope), ACCESS_GRANTED));
-        cr_expect(eq(int, access_judge(&closed, TOKEN_NONE, &request, &scope), ACCESS_GRANTED));
+        cr_expect(
+            eq(int, access_authorize(&closed, TOKEN_WRITE, &request, &scope), rows[i].verdict),
+            "%s", rows[i].address);
+        cr_expect(eq(int, access_authorize(&open, TOKEN_WRITE, &request, &scope), ACCESS_GRANTED));
+        cr_expect(eq(int, access_authorize(&closed, TOKEN_NONE, &request, &scope), ACCESS_GRANTED));
     }
 }
 
