@@ -82,11 +82,3 @@ void timestamp_add(struct writer *out, const char *name, uint64_t ms)
     }
     put_text(out, "Z\"");
 }
-
-void timestamp_add_or_null(struct writer *out, const char *name, uint64_t ms)
-{
-    if (ms != 0)
-        timestamp_add(out, name, ms);
-    else
-        json_add_null(out, name);
-}

@@ -12,7 +12,5 @@ bool timestamp_is_cut(struct bytes text);
 
 /* Adds a member to a JSON object: the time in UTC, with a fraction unless that is zero. */
 void timestamp_add(struct writer *out, const char *name, uint64_t ms);
-/* The same, but the time 0 is null. */
-void timestamp_add_or_null(struct writer *out, const char *name, uint64_t ms);
 
 #endif

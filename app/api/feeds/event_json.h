@@ -12,10 +12,9 @@
  * it. The reader becomes bad if there is no valid event. */
 struct event event_json_put(struct writer *out, struct reader *packed);
 
-/* Writes "evt_" and 32 hexadecimal digits. */
-#define EVENT_ID_BYTES 36u
 /* Adds the members of `data` to an open object. The documents must be valid. */
 void event_json_add_data(struct writer *out, const struct event *event);
+/* Writes "evt_" and 32 hexadecimal digits. */
 void event_json_put_id(struct writer *out, const struct event *event);
 
 /* Writes a resource of this directory without members and groups. It is the same for every client

@@ -28,8 +28,6 @@ void tokens_revoke_bound(struct state_view *view, struct bytes directory);
 
 struct admin_object catalogue_describe(const struct state_view *view, const struct row *row);
 struct users_answer catalogue_prepare(struct applying *entry, struct admin_change *change);
-/* Returns the slots that roles have, each as the bit 1 << slot. */
-uint64_t catalogue_slots(const struct state_view *view);
 /* Returns true if the catalogue lacks a role of the list, and then gives the refusal. */
 bool catalogue_lacks(const struct state_view *view, struct bytes roles,
                      struct users_answer *ret_refusal);

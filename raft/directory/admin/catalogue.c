@@ -12,7 +12,8 @@ struct admin_object catalogue_describe(const struct state_view *view, const stru
     return row_to_object(ADMIN_ROLE, row);
 }
 
-uint64_t catalogue_slots(const struct state_view *view)
+/* Returns the slots that roles have, each as the bit 1 << slot. */
+static uint64_t used_slots(const struct state_view *view)
 {
     struct row row = {.table = TABLE_ROLES};
     struct map_cursor cursor;
@@ -58,7 +59,7 @@ struct users_answer catalogue_prepare(struct applying *entry, struct admin_chang
         return ANSWER(USERS_ROLE_FAULT, role_fault, ROLE_EXISTS, role->name);
     if (view_count(entry->view, TABLE_ROLES) == ROLES_MAX)
         return ANSWER(USERS_OVER_LIMIT, over_limit, ROLES_MAX, ROLES_MAX);
-    role->slot = (uint64_t)__builtin_ctzll(~catalogue_slots(entry->view));
+    role->slot = (uint64_t)__builtin_ctzll(~used_slots(entry->view));
     role->created_ms = entry->time_ms;
     return ADMIN_ACCEPTED;
 }
