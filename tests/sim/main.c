@@ -291,7 +291,7 @@ static void check_coverage(void)
         if (names[kind] == NULL ||
             (kind == 0 ? tally->counts.losses : tally->counts.commands[kind]) > 0)
             continue;
-        fprintf(stderr, "no run had a successful %s: see tests/sim/service/customers.c\n",
+        fprintf(stderr, "no run had a successful %s: see tests/sim/service/customers/\n",
                 names[kind]);
         tally->failed++;
     }

@@ -4,7 +4,7 @@
  * simulated:
  *
  *   connections.c   the connections of a worker and of the sender to their node
- *   customers.c     clients that send every command and read, each text with its directory's mark
+ *   customers/      clients that send every command and read, each text with its directory's mark
  *   receivers.c     receivers that refuse, stall, limit bodies and vanish
  *   copies.c        the rows that those receivers keep
  *

@@ -55,7 +55,7 @@ const struct facts *truth_at(const struct truth *truth, uint64_t sequence);
 /* Returns the setting after the entry that gave this sequence number. */
 bool truth_is_live(const struct truth *truth, uint64_t sequence);
 struct facts truth_now(const struct truth *truth);
-/* Returns a hash of the attributes that customers.c varies, in a document or a SCIM resource. */
+/* Returns a hash of the attributes that the customers vary, in a document or a SCIM resource. */
 uint64_t truth_value(struct bytes json);
 
 #endif

@@ -1,0 +1,72 @@
+/* The operations of a source's administrator and of its connector. */
+#include "raft/directory/admin/sources.h"
+#include "tests/sim/service/customers/customer.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static void ask_source(struct customer *c, uint8_t verb, struct admin_source wanted)
+{
+    customer_submit(c, COMMAND(USERS_ADMIN, .admin = {verb, {ADMIN_SOURCE, .source = wanted}}));
+}
+
+static void continue_run(struct customer *c, struct source_row source, struct bytes code)
+{
+    char document[160];
+    uint64_t run = source.run + CHANCE(6);
+    snprintf(document, sizeof(document), "{\"displayName\":\"%s\"}", c->mark);
+    if (source.hash.len > 0 && !CHANCE(6)) {
+        c->scope.token =
+            bytes_of(memcpy(c->hash, source.hash.at, sizeof(c->hash)), sizeof(c->hash));
+        c->is_intruder = false;
+    }
+    if (CHANCE(source.proof.len > 0 && source.workspace.len == 0 ? 2 : 8))
+        ask_source(c, ADMIN_PIN, (struct admin_source){run, .workspace = code});
+    else if (CHANCE(2))
+        customer_submit(
+            c, COMMAND(USERS_SCIM, .run = run,
+                       .scim = {SCIM_CREATE, ITEM_GROUP, .change = bytes_of_text(document)}));
+    else
+        ask_source(c, ADMIN_END_RUN,
+                   (struct admin_source){run, .error = bytes_of_text(CHANCE(3) ? c->mark : ""),
+                                         .held = CHANCE(2) ? code : bytes_of_text(""),
+                                         .items = bytes_of_text("1 g1 g1:2")});
+}
+
+static void manage_source(struct customer *c, struct source_row source, struct bytes code)
+{
+    struct bytes admin = bytes_of_text(CHANCE(2) ? "a@it.example" : "b@it.example");
+    c->scope.token.len = 0;
+    if (sources_describe(c->view, &source).source.client_id.len == 0 && !CHANCE(8))
+        ask_source(c, ADMIN_ANNOUNCE, (struct admin_source){.client_id = code});
+    else if (source.type == SOURCE_NONE || CHANCE(4))
+        ask_source(c, ADMIN_PUT,
+                   (struct admin_source){.type = SOURCE_GOOGLE, .admin = admin, .proof = code});
+    else if (CHANCE(2))
+        ask_source(c, ADMIN_SYNC, (struct admin_source){.approved = code});
+    else
+        ask_source(c, CHANCE(3) ? ADMIN_DELETE : ADMIN_SYNC, (struct admin_source){0});
+}
+
+void customer_use_source(struct customer *c)
+{
+    struct source_row source = sources_get(c->view, c->directory.number);
+    struct bytes code = bytes_of_text(CHANCE(4) ? "a" : "b");
+    struct writer like = writer_of(c->whole, sizeof(c->whole));
+    put_admin_object(&like, (struct admin_object){ADMIN_SOURCE, .source.lists_held = 1});
+    if (CHANCE(10))
+        customer_ask(c, (struct call){CALL_LIST, .list = {.consistency = CALL_STALE,
+                                                          .by = CALL_BY_FIELDS,
+                                                          .text = writer_bytes(&like),
+                                                          .scope = c->scope}});
+    else if (source.type == SOURCE_NONE ? !CHANCE(4) : CHANCE(5))
+        manage_source(c, source, code);
+    else if ((source.running != 0) != CHANCE(8))
+        continue_run(c, source, code);
+    else if ((source.type == SOURCE_GOOGLE) != CHANCE(10))
+        ask_source(c, ADMIN_BEGIN_RUN,
+                   (struct admin_source){.type = SOURCE_GOOGLE,
+                                         .hash = ledger_hash(++ALL->serial, c->fresh)});
+    else
+        ask_source(c, ADMIN_BEGIN_RUN, (struct admin_source){.type = SOURCE_LDAP, .every = 1});
+}

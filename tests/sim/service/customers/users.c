@@ -1,0 +1,218 @@
+/* The operations that write and read users and groups. */
+#include "raft/directory/language/program.h"
+#include "raft/directory/language/warning.h"
+#include "tests/sim/service/customers/customer.h"
+
+#include <stdio.h>
+#include <string.h>
+
+uint64_t customer_any_id(const struct customer *c, enum item_type type)
+{
+    struct row row = {TABLE_USERS, .user = {.directory = c->directory.number}};
+    if (type == ITEM_GROUP)
+        row = (struct row){TABLE_GROUPS, .group = {.directory = c->directory.number}};
+    struct map_range range = view_range(c->view, &row, 1);
+    struct map_cursor cursor;
+    range.first += service_below(range.end - range.first);
+    if (!view_first_row(c->view, range, &cursor, &row))
+        return 1;
+    return type == ITEM_USER ? row.user.id : row.group.id;
+}
+
+void customer_write_plain(struct customer *c)
+{
+    struct user_texts texts = {.name = bytes_of_text(c->mark)};
+    uint64_t id = customer_any_id(c, ITEM_USER);
+    const struct users_command commands[] = {
+        COMMAND(USERS_CREATE, .create = {texts}), COMMAND(USERS_REPLACE, .replace = {id, texts}),
+        COMMAND(USERS_PATCH, .patch = {id, USERS_SETS_ALL, texts}),
+        COMMAND(USERS_DELETE, .delete = {id}),
+        COMMAND(USERS_ERASE, .erase = {id - (id > 1 && CHANCE(2))})};
+    customer_submit(c, commands[service_below(ARRAY_LEN(commands))]);
+}
+
+static void send_part(struct customer *c, const struct users_answer *answer)
+{
+    static uint8_t encoded[CUT_ENTRY_BYTES_MAX];
+    struct writer out = writer_of(encoded, sizeof(encoded));
+    bool is_last = c->part == cut_parts(&c->cut);
+    (void)answer;
+    cut_put(&out, &c->cut, c->part++);
+    c->then = is_last ? NULL : send_part;
+    customer_ask(
+        c, (struct call){CALL_WRITE, .write = {.request = is_last ? c->cut.id : customer_new_id(),
+                                               .command = writer_bytes(&out)}});
+}
+
+static void write_scim(struct customer *c, enum item_type type, const char *document,
+                       struct bytes members)
+{
+    uint64_t dice = service_below(10);
+    struct users_scim scim = {SCIM_REPLACE, type, customer_any_id(c, type), bytes_of_text(document),
+                              members};
+    if (dice < 3)
+        scim = (struct users_scim){SCIM_CREATE, type, 0, scim.change, members};
+    else if (dice == 3)
+        scim = (struct users_scim){SCIM_DELETE, type, .id = scim.id};
+    if (!CHANCE(8)) {
+        customer_submit(c, COMMAND(USERS_SCIM, .scim = scim));
+        return;
+    }
+    struct bytes whole = customer_encode(c, COMMAND(USERS_SCIM, .scim = scim));
+    c->cut = (struct cut){whole, customer_new_id(), whole.len / 2};
+    c->part = 0;
+    send_part(c, NULL);
+}
+
+/* A large user is costly to read, so that its directory's calls have to wait. */
+void customer_write_user(struct customer *c)
+{
+    static char document[LARGE_BYTES + 256];
+    size_t len = (size_t)snprintf(document, sizeof(document),
+                                  "{\"userName\":\"%s\",\"active\":%s,\"sites\":\"", c->mark,
+                                  CHANCE(3) ? "false" : "true");
+    size_t padding = c->name != 1 ? 1 : ALL->has_large ? LARGE_BYTES : 1000;
+    memset(document + len, ',', padding);
+    memcpy(document + len + padding, "\"}", 3);
+    write_scim(c, ITEM_USER, document, bytes_of_text(""));
+}
+
+/* Names, keys and emails come from so few that they meet. A third have no key. */
+void customer_write_identity(struct customer *c)
+{
+    char document[256], key[48] = "";
+    enum item_type type = CHANCE(8) ? ITEM_GROUP : ITEM_USER;
+    unsigned name = (unsigned)service_below(16), email = (unsigned)service_below(4);
+    if (!CHANCE(3))
+        snprintf(key, sizeof(key), ",\"externalId\":\"mark-%u-k%u\"", c->name,
+                 (unsigned)service_below(20));
+    if (type == ITEM_GROUP)
+        snprintf(document, sizeof(document), "{\"displayName\":\"mark-%u-n%u\"%s}", c->name,
+                 name / 4, key);
+    else
+        snprintf(document, sizeof(document),
+                 "{\"userName\":\"mark-%u-n%u\"%s,\"active\":%s,"
+                 "\"emails\":[{\"value\":\"mark-%u-%u@example.org\"}]}",
+                 c->name, name, key, CHANCE(3) ? "false" : "true", c->name, email);
+    if (CHANCE(2))
+        customer_submit(
+            c, COMMAND(USERS_SCIM, .scim = {SCIM_CREATE, type, .change = bytes_of_text(document)}));
+    else
+        write_scim(c, type, document, bytes_of_text(""));
+}
+
+void customer_write_group(struct customer *c)
+{
+    char document[96];
+    uint8_t members[512];
+    struct writer out = writer_of(members, sizeof(members));
+    uint64_t previous = 0,
+             first = ref_of(ITEM_USER, customer_any_id(c, CHANCE(2) ? ITEM_USER : ITEM_GROUP));
+    snprintf(document, sizeof(document), "{\"displayName\":\"%s\"}", c->mark);
+    put_u8(&out, MEMBERS_REPLACE);
+    for (uint64_t ref = first; ref < first + 24; ref += 1 + service_below(3))
+        member_change_put(&out, &previous, (struct member_change){ref, false});
+    write_scim(c, ITEM_GROUP, document, writer_bytes(&out));
+}
+
+/* Groups come to contain each other, and themselves. */
+void customer_change_member(struct customer *c)
+{
+    uint8_t members[32];
+    struct writer out = writer_of(members, sizeof(members));
+    struct row group = {TABLE_GROUPS,
+                        .group = {c->directory.number, .id = customer_any_id(c, ITEM_GROUP)}};
+    enum item_type type = CHANCE(3) ? ITEM_USER : ITEM_GROUP;
+    uint64_t previous = 0, ref = ref_of(type, customer_any_id(c, type));
+    struct row link = {TABLE_MEMBERS,
+                       .member = {c->directory.number, group.group.id, .member = ref}};
+    put_u8(&out, MEMBERS_AMEND);
+    member_change_put(&out, &previous, (struct member_change){ref, view_get(c->view, &link)});
+    if (view_get(c->view, &group))
+        customer_submit(c, COMMAND(USERS_SCIM, .scim = {SCIM_REPLACE, ITEM_GROUP, group.group.id,
+                                                        group.group.document, writer_bytes(&out)}));
+    else
+        customer_write_group(c);
+}
+
+static void remove_next(struct customer *c, const struct users_answer *answer)
+{
+    (void)answer;
+    c->then = --c->leavers > 0 ? remove_next : NULL;
+    customer_submit(c, COMMAND(USERS_SCIM, .scim = {SCIM_DELETE, ITEM_USER, .id = c->leaver++}));
+}
+
+void customer_remove_many(struct customer *c)
+{
+    struct row first = row_of_directory(TABLE_USERS, c->directory.number);
+    struct users_admin dismissal = {ADMIN_CHANGE,
+                                    {ADMIN_DIRECTORY, ADMIN_BIT(ADMIN_DIRECTORY_mass_removal),
+                                     .directory.name = service_name(c->name)}};
+    if (directory_profile(c->view, c->directory.number).mass_users != 0) {
+        customer_submit(c, COMMAND(USERS_ADMIN, .admin = dismissal));
+    } else if (search_count_by(c->view, c->directory.number, ACTIVITY_ACTIVE) >= 10 &&
+               view_find_from(c->view, &first, 1)) {
+        c->leaver = first.user.id;
+        c->leavers = 9 + service_below(20);
+        remove_next(c, NULL);
+    }
+}
+
+void customer_dismiss_warning(struct customer *c)
+{
+    struct admin_directory wanted = {service_name(c->name),
+                                     .warning = 1 + service_below(WARNING_KINDS)};
+    customer_submit(
+        c, COMMAND(USERS_ADMIN, .admin = {ADMIN_CHANGE, {ADMIN_DIRECTORY, .directory = wanted}}));
+}
+
+static void keep_id(struct customer *c, const struct users_answer *answer)
+{
+    uint8_t encoded[USERS_COMMAND_BYTES_MAX];
+    struct writer out = writer_of(encoded, sizeof(encoded));
+    uint64_t id = ref_id(answer->scim_done.ref) + 1;
+    users_command_put(&out, &COMMAND(USERS_CREATE, .create = {{.name = bytes_of_text(c->mark)}}));
+    if (id <= c->directory.last_id + 3)
+        customer_submit(c, COMMAND(USERS_KEEP, .keep = {id, writer_bytes(&out)}));
+}
+
+void customer_import_user(struct customer *c)
+{
+    c->then = keep_id;
+    customer_submit(
+        c, COMMAND(USERS_RESERVE, .reserve = {ref_of(ITEM_USER, c->directory.last_id + 3)}));
+}
+
+void customer_read_directory(struct customer *c)
+{
+    uint8_t consistency = CHANCE(2) ? CALL_STALE : CALL_LINEARIZABLE;
+    bool scim = !CHANCE(3);
+    const struct call calls[] = {
+        {CALL_QUERY, .query = {.consistency = consistency,
+                               .types = 3,
+                               .links = 3,
+                               .limit = 1000,
+                               .scope = c->scope}},
+        {CALL_LIST, .list = {.consistency = consistency,
+                             .by = CHANCE(3) ? CALL_BY_REFUSALS : CALL_BY_ID,
+                             .scope = c->scope}},
+        {CALL_FOLLOW, .follow = {.after = CHANCE(2) ? 0 : c->view->index,
+                                 .consistency = consistency,
+                                 .wait_ms = CHANCE(4) ? 200 : 0,
+                                 .scim = scim,
+                                 .events.order = scim && CHANCE(2) ? EVENTS_ASCENDING : 0,
+                                 .scope = c->scope}},
+        {CALL_FOLLOW,
+         .follow = {.consistency = consistency,
+                    .scim = true,
+                    .events = {EVENTS_DESCENDING, .filter = {1, c->view->counters.time_ms, "idp"}},
+                    .scope = c->scope}},
+        {CALL_LIST, .list = {.consistency = consistency,
+                             .limit = 100,
+                             .by = CALL_BY_AUDIT_DESCENDING,
+                             .after = UINT64_MAX,
+                             .text = service_name(c->name),
+                             .scope = c->scope}},
+        {CALL_AUTHORIZE, .authorize = {.role = TOKEN_READ, .scope = c->scope}}};
+    customer_ask(c, calls[service_below(ARRAY_LEN(calls))]);
+}
