@@ -114,22 +114,33 @@ def an_erasure_reaches_the_error(d):
     assert "ann" not in str([_source(d, "error"), ask(200, "GET", d.root + "/source/held")])
 
 
-def a_moved_source_goes_on_and_a_restored_one_waits(d):
+def _load_again(d):
     ctl = [os.environ["ROLLCALL_BIN"] + "/rollcallctl", "--socket", os.environ["N"] + "/raft.sock"]
+    name, file = name_of(d), f"{os.environ['D']}/{time.time_ns()}.backup"
+    subprocess.run(ctl + ["backup", file, "--directory", name], check=True, capture_output=True)
+    ask(204, "DELETE", f"{d.root}?confirm={name}")
+    subprocess.run(ctl + ["directory", "load", name, file], check=True, capture_output=True)
+
+
+def a_moved_source_goes_on_and_a_restored_one_waits(d):
     _report(d, error='"' * 1000, held={"id": "a", "items": [f"g{2**52}:g{2**52}"] * 1000})
     for frozen in True, False:
-        name, file, old = name_of(d), f"{os.environ['D']}/{frozen}.backup", _begin(d)
+        old = _begin(d)
         configure(d, frozen=frozen)
         ask(429 if frozen else 202, "POST", d.root + "/source/run")
-        subprocess.run(ctl + ["backup", file, "--directory", name], check=True, capture_output=True)
-        ask(204, "DELETE", f"{d.root}?confirm={name}")
-        subprocess.run(ctl + ["directory", "load", name, file], check=True, capture_output=True)
+        _load_again(d)
         same(_source(d, "state", "paused", "running"), ["held", not frozen, False])
         assert "source" in [one["kind"] for one in shown(d, "warnings")[0]]
     ask(409, "POST", d.root + "/source/runs", LDAP, d.bearer)
     ask(409, "POST", d.root + "/source/run", None, bearer(d, "setup"))
     ask(202, "POST", d.root + "/source/run")
     assert _begin(d) > old
+
+    _load_again(d)
+    same(_source(d, "paused"), [True])
+    ask(204, "DELETE", d.root + "/source", None, bearer(d, "setup"))
+    _begin(d)
+    same(_source(d, "paused", "running"), [False, True])
 
 
 def wrong_requests_name_their_fault(d):
