@@ -239,8 +239,7 @@ static bool may_be_provider(const struct request *request)
 
 /*
  * Authorization comes first, so unauthenticated clients cannot probe which paths exist. Then 404
- * and 405, here; the endpoint validates the rest. (The order of an axum server, which this one
- * replaced: tests/e2e/api/parity.txt.)
+ * and 405, here; the endpoint validates the rest. tests/e2e/api/parity.txt fixes this order.
  */
 static void serve(struct exchange *x)
 {

@@ -45,8 +45,8 @@ function notice(host, kind) {
   };
 }
 
-/** Returns a function that shows a directory's warnings in this place. @param {HTMLElement} place @param {Host} host */
-export function noticesIn(place, host) {
+/** Returns a function that shows a directory's warnings in `parent`. @param {HTMLElement} parent @param {Host} host */
+export function noticesIn(parent, host) {
   /** @type {Map<string, ReturnType<notice>>} */
   const notices = new Map();
   return (/** @type {any} */ info, /** @type {Provider | undefined} */ provider) => {
@@ -57,6 +57,6 @@ export function noticesIn(place, host) {
       notices.get(warning.kind)?.show(warning, provider);
     }
     notices.forEach(({element}, kind) => { element.hidden = !kinds.includes(kind); });
-    update(place, kinds, () => kinds.map(kind => notices.get(kind)?.element));
+    update(parent, kinds, () => kinds.map(kind => notices.get(kind)?.element));
   };
 }

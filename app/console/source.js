@@ -83,12 +83,12 @@ const scheduleOf = ({type, paused, running, requested, every}) => paused ? 'Read
   : !every && type === 'ldap' ? 'It is read only when the connector’s command is run.' : requested ? 'A run is waiting to begin.'
     : every ? `It is read every ${every % 60 ? counted(every, 'second') : counted(every / 60, 'minute')}.` : '';
 
-/** Returns a function that shows a source in this place, or hides the place. @param {HTMLElement} place @param {Host} host */
-export function sourceIn(place, host) {
+/** Returns a function that shows a source in `parent`, or hides that. @param {HTMLElement} parent @param {Host} host */
+export function sourceIn(parent, host) {
   const title = make('h2'), details = make('div'), schedule = make('p', {class: 'quiet'}), actions = make('div', {class: 'actions'});
-  place.append(title, details, schedule, actions);
+  parent.append(title, details, schedule, actions);
   return (/** @type {Source | undefined} */ source) => {
-    place.hidden = !source;
+    parent.hidden = !source;
     if (!source)
       return;
     const {type, admin, groups, error, held, approved, counts, paused, last_run: run, last_success: success} = source;

@@ -338,7 +338,7 @@ static void put_state_and_queues(struct writer *out, const struct metrics_source
                  directory_count(view));
     put_warnings(out, view, clock_wall_ms());
     metric_counter(out, "rollcall_audit_evictions_total",
-                   "Audit records that were removed because their account was full.",
+                   "Audit records that were removed because their budget was full.",
                    view->counters.evicted);
     metric_gauge(out, "rollcall_tokens", "Replicated tokens.", view_count(view, TABLE_TOKENS));
     metric_gauge(out, "rollcall_tokens_expiring",

@@ -274,8 +274,8 @@ static bool control_valid(const struct peer_control *control)
     case PEER_OLD_FORWARD:
     case PEER_OLD_REFUSAL:
     case PEER_FORWARD_REFUSED:
-        return true; /* Its decoder validates a request. Later versions may add reasons.
-                      */
+        /* A request is validated when it is decoded, and later versions may add reasons. */
+        return true;
     case PEER_READS:
         return control->reads.account.len <= FSM_ACCOUNT_BYTES_MAX;
     case PEER_SNAPSHOT_REQUEST:

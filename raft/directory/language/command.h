@@ -229,7 +229,7 @@ enum users_concern {
 };
 
 /* Whether a command leaves audit records of its erasures and its changes to administrative objects,
- * and for which account (store/audit.h). */
+ * and against which budget (store/audit.h). */
 enum users_audit { AUDITED_NEVER, AUDITED_AS_WRITE, AUDITED_AS_ADMIN };
 
 /* What holds for all commands of one kind. */

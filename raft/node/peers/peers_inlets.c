@@ -356,10 +356,10 @@ static void take_frame(struct inlet *inlet, struct frame frame)
 }
 
 /*
- * As much as one connection may say before the others, and the turn, have theirs. The loop comes
- * round at once for the rest.
+ * A connection is read only up to its share in each turn, so that it holds up no other. The loop
+ * comes round at once for the rest.
  */
-static bool has_said_its_share(struct inlet *inlet)
+static bool has_used_its_share(struct inlet *inlet)
 {
     if (inlet->turn_bytes < PEERS_SHARE_BYTES && inlet->turn_frames < PEERS_SHARE_FRAMES)
         return false;
@@ -374,7 +374,7 @@ static void take_frames(struct inlet *inlet)
     channel->paused = false;
     while (inlet->state == INLET_PRESENT && !channel->paused && frames_left(&channel->in) > 0) {
         struct frame frame;
-        channel->paused = has_said_its_share(inlet);
+        channel->paused = has_used_its_share(inlet);
         if (channel->paused)
             return;
         int result = frames_next(&channel->in, &frame);
