@@ -4,6 +4,7 @@
 #include <criterion/internal/ordered-set.h>
 #include <criterion/stats.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -39,6 +40,14 @@ struct progress {
 static struct progress progress[1024];
 static size_t suites;
 
+/* TESTS_SHARE does what --filter does. Criterion needs many seconds for a pattern as long as that
+ * of tests/long. */
+static bool is_in_share(const struct criterion_test *test)
+{
+    const char *pattern = getenv("TESTS_SHARE");
+    return pattern == NULL || fnmatch(pattern, test->data->identifier_, FNM_EXTMATCH) == 0;
+}
+
 ReportHook(PRE_ALL)(struct criterion_test_set *all)
 {
     FOREACH_SET(struct criterion_suite_set * suite, all->suites)
@@ -51,9 +60,11 @@ ReportHook(PRE_ALL)(struct criterion_test_set *all)
         {
             if (test->data->timeout < HANGS_AFTER_SECONDS)
                 test->data->timeout = HANGS_AFTER_SECONDS;
+            test->data->disabled |= !is_in_share(test);
             own->tests += !test->data->disabled;
         }
     }
+    unsetenv("TESTS_SHARE"); /* A test may run a test program. */
 }
 
 /* tests/run shows these lines as progress. Criterion's POST_SUITE comes too early for them: when
