@@ -74,7 +74,7 @@ struct node {
     enum call_snapshot snapshot_state;
     bool redis_was_down;
     char redis_why[128]; /* what was said last of that */
-    uint64_t look_ms;    /* when to look after the snapshot again */
+    uint64_t poll_ms;    /* when to poll the snapshot again */
     uint64_t rewrite_ms; /* when to continue the rewrite of Redis' files */
     bool rewrite_failed; /* The last one failed, which was logged. */
 };
@@ -100,7 +100,7 @@ NODISCARD int boot_open(struct node *node); /* Redis, and what loads from it */
 void boot_without_redis(struct node *node);
 /* The one for other nodes can never be used: the node ends. */
 void boot_refuse_address(void *context, int error);
-/* While it runs, each turn: looks now and then whether Redis still holds the snapshot. */
+/* Called in each turn. It polls now and then whether Redis still holds the snapshot. */
 void boot_tick(struct node *node);
 enum call_snapshot boot_snapshot_state(void *context);
 

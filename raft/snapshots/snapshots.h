@@ -121,16 +121,16 @@ void snapshots_save(struct snapshots *snapshots, struct fsm_version take_version
 /* Formats an error reply of Redis, followed by what the operator can do about it. */
 void snapshots_explain(struct bytes error, char *ret_text, size_t text_bytes);
 
-/* How often to call snapshots_look. */
-#define SNAPSHOTS_LOOK_MS 500u
+/* How often to call snapshots_poll. */
+#define SNAPSHOTS_POLL_MS 500u
 
 /*
  * Checks whether Redis still holds the last snapshot: each time its meta record and the number of
  * fields in its hashes, and the contents of the next few rows. Of an earlier release's snapshot it
- * checks only meta. Calls hooks.lost if something differs. Does nothing while a look, save or load
+ * checks only meta. Calls hooks.lost if something differs. Does nothing while a poll, save or load
  * is under way, or after a failed save.
  */
-void snapshots_look(struct snapshots *snapshots);
+void snapshots_poll(struct snapshots *snapshots);
 
 /*
  * Makes Redis replace its files, once it holds a snapshot of entry `index` or later. Call it with

@@ -93,8 +93,8 @@ struct snapshots_load {
     bool newer;                      /* It failed because a newer version wrote the snapshot. */
 };
 
-/* A look at what Redis holds, beside saves and loads: it counts its commands itself. */
-struct snapshots_look {
+/* A poll of Redis runs beside saves and loads, and counts its commands itself. */
+struct snapshots_poll {
     uint32_t open;
     bool bad; /* its result does not count, because of an error or a newer save */
     unsigned sizes_had;
@@ -148,7 +148,7 @@ struct snapshots {
     char text[SNAPSHOTS_TEXT_BYTES];
     struct snapshots_save save;
     struct snapshots_load load;
-    struct snapshots_look look;
+    struct snapshots_poll poll;
     struct snapshots_rewrite rewrite;
     /* The command that is being built, and its texts. */
     struct bytes word[STORE_ARGUMENTS_MAX];

@@ -253,7 +253,7 @@ static void turn(struct counter_node *node)
     node->inbox_bytes = 0;
     replica_turn(node->replica);
     fake_runner_drain(&node->runner);
-    snapshots_look(node->snapshots);
+    snapshots_poll(node->snapshots);
     fake_store_drain(&node->store);
 }
 

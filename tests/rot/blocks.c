@@ -25,7 +25,7 @@ static void try(struct trial *trial, const char *what, struct bytes value, bool 
     enum snapshots_found found = snapshots_rig_next_process(rig);
     rig->lost = 0;
     for (int look = 0; look < 8; look++)
-        snapshots_rig_look(rig);
+        snapshots_rig_poll(rig);
     trial->damages++;
     if (rig->lost != 1 ||
         (found != SNAPSHOTS_DAMAGED && !(is_forged && found == SNAPSHOTS_NEWER))) {

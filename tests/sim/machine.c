@@ -417,13 +417,13 @@ static void store_later(struct machine *machine)
 /* --- what happens ----------------------------------------------------------------------------- */
 
 /* As in boot.c. */
-static void look_after_store(struct machine *machine)
+static void poll_store(struct machine *machine)
 {
     uint64_t now_ms = machine_now_us(machine) / 1000;
-    if (now_ms < machine->look_ms || machine->store_down)
+    if (now_ms < machine->poll_ms || machine->store_down)
         return;
-    machine->look_ms = now_ms + SNAPSHOTS_LOOK_MS;
-    snapshots_look(machine->snapshots);
+    machine->poll_ms = now_ms + SNAPSHOTS_POLL_MS;
+    snapshots_poll(machine->snapshots);
 }
 
 static void turn(struct machine *machine, const struct sim_event *event)
@@ -438,7 +438,7 @@ static void turn(struct machine *machine, const struct sim_event *event)
         machine_consider_start(machine);
     } else if (machine->phase == MACHINE_RUNNING && event->number == machine->turn_at_us) {
         machine->turn_at_us = UINT64_MAX;
-        look_after_store(machine);
+        poll_store(machine);
         replica_turn(machine->replica);
         if (machine->workers != NULL)
             service_turn(machine);

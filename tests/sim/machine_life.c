@@ -254,7 +254,7 @@ void machine_start(struct machine *machine)
     machine->failed = machine->ready = machine->stopping = machine->load_asked = false;
     machine->joining = false;
     machine->turn_at_us = UINT64_MAX;
-    machine->look_ms = machine->snapshots_wanted = 0;
+    machine->poll_ms = machine->snapshots_wanted = 0;
     machine->paused_until_us = machine->busy_until_us = 0;
     machine->runner = (struct sim_runner){.runner = machine_runner()};
     machine->started_us = world->now_us;

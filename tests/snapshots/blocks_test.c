@@ -18,8 +18,8 @@ Test(snapshots_blocks, are_written_only_after_the_format_has_risen)
         must(snapshots_rig_save(rig) && rig->full == (save == 0));
         snapshots_rig_resume(rig);
     }
-    for (int look = 0; look < 10; look++)
-        snapshots_rig_look(rig);
+    for (int poll = 0; poll < 10; poll++)
+        snapshots_rig_poll(rig);
     must(meta_is(rig, "format", "6") && meta_is(rig, "events:blocks", ""));
     must(meta_is(rig, "layout", "") && fake_store_text(&rig->store, EVENTS, "7")[0] == '{');
 
@@ -133,8 +133,8 @@ Test(snapshots_blocks, hold_each_row_once_and_nothing_else_after_any_changes)
                         &held);
             must(map_equal(&held, &rows));
             map_drop(&held);
-            snapshots_rig_look(rig);
-            snapshots_rig_look(rig);
+            snapshots_rig_poll(rig);
+            snapshots_rig_poll(rig);
             must(rig->lost == 0);
         }
         map_drop(&rows);

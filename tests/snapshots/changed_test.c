@@ -67,29 +67,29 @@ Test(snapshots, find_any_field_changed_by_hand_when_they_are_loaded)
     }
 }
 
-/* 700 users and their answers are 1,400 rows, 256 a look. */
+/* 700 users and their answers are 1,400 rows, 256 a poll. */
 Test(snapshots, find_any_field_changed_by_hand_while_they_are_looked_after)
 {
     for (size_t i = 0; i < ARRAY_LEN(edits); i++) {
         struct snapshots_rig *rig = saved_rig();
-        for (int look = 0; look < 9; look++)
-            snapshots_rig_look(rig);
+        for (int poll = 0; poll < 9; poll++)
+            snapshots_rig_poll(rig);
         must(rig->lost == 0);
         make(rig, &edits[i]);
-        for (int look = 0; look < 7; look++)
-            snapshots_rig_look(rig);
+        for (int poll = 0; poll < 7; poll++)
+            snapshots_rig_poll(rig);
         if (rig->lost != 1 || rig->lost_text[0] == '\0')
             cr_fatal("%s %s = %s: told %u times: %s", edits[i].key, edits[i].field, edits[i].value,
                      rig->lost, rig->lost_text);
         must(snapshots_rig_save(rig) && rig->full);
         must(snapshots_rig_holds(rig, summary_of(rig->users)));
-        snapshots_rig_look(rig);
+        snapshots_rig_poll(rig);
         must(rig->lost == 1);
         snapshots_rig_free(rig);
     }
 }
 
-/* The first look finds what is gone: emptied, deleted key by key, or an older copy. */
+/* The first poll finds what is gone: emptied, deleted key by key, or an older copy. */
 Test(snapshots, that_are_gone_are_missed_at_once)
 {
     static const char *const keys[] = {META, USERS, COUNTERS, DIRECTORIES, REPLIES};
@@ -106,7 +106,7 @@ Test(snapshots, that_are_gone_are_missed_at_once)
         else
             fake_store_restore(&rig->store, &past);
         fake_db_clear(&past);
-        snapshots_rig_look(rig);
+        snapshots_rig_poll(rig);
         if (rig->lost != 1)
             cr_fatal("%zu: not missed", i);
         must(snapshots_rig_save(rig) && rig->full);
@@ -133,8 +133,8 @@ Test(snapshots, do_not_hide_what_was_changed_by_hand_under_a_difference)
             if (users != NULL)
                 state_free(users);
             if (durable && users == NULL) { /* it is found by looking, too */
-                for (int look = 0; look < 9; look++)
-                    snapshots_rig_look(rig);
+                for (int poll = 0; poll < 9; poll++)
+                    snapshots_rig_poll(rig);
                 must(rig->lost == 1);
             }
             must(snapshots_rig_save(rig));
@@ -144,8 +144,8 @@ Test(snapshots, do_not_hide_what_was_changed_by_hand_under_a_difference)
     }
 }
 
-/* A connection that ends, or an error, at any command of a look says nothing of the snapshot. */
-Test(snapshots, are_not_called_lost_by_a_look_that_fails)
+/* A connection that ends, or an error, at any command of a poll says nothing of the snapshot. */
+Test(snapshots, are_not_called_lost_by_a_poll_that_fails)
 {
     for (uint64_t at = 1; at < 6 + table_count(); at++) {
         for (int trouble = 0; trouble < 3; trouble++) {
@@ -154,10 +154,10 @@ Test(snapshots, are_not_called_lost_by_a_look_that_fails)
             *(trouble == 0   ? &rig->store.lose_before
               : trouble == 1 ? &rig->store.lose_after
                              : &rig->store.error_at) = number;
-            snapshots_rig_look(rig);
+            snapshots_rig_poll(rig);
             fake_store_connect(&rig->store);
             rig->store.lose_before = rig->store.lose_after = rig->store.error_at = 0;
-            snapshots_rig_look(rig);
+            snapshots_rig_poll(rig);
             must(rig->lost == 0);
             snapshots_rig_create(rig, 1);
             must(snapshots_rig_save(rig) && !rig->full);
@@ -166,17 +166,17 @@ Test(snapshots, are_not_called_lost_by_a_look_that_fails)
     }
 }
 
-/* A save that begins while a look is under way overtakes it. */
-Test(snapshots, are_not_called_lost_by_a_look_that_a_save_overtakes)
+/* A save that begins while a poll is under way overtakes it. */
+Test(snapshots, are_not_called_lost_by_a_poll_that_a_save_overtakes)
 {
     for (unsigned steps = 0; steps < 6 + table_count(); steps++) {
         struct snapshots_rig *rig = saved_rig();
         snapshots_rig_create(rig, 5);
-        snapshots_look(rig->snapshots);
+        snapshots_poll(rig->snapshots);
         for (unsigned i = 0; i < steps; i++)
             (void)fake_store_step(&rig->store);
         must(snapshots_rig_save(rig) && !rig->full && rig->lost == 0);
-        snapshots_rig_look(rig);
+        snapshots_rig_poll(rig);
         must(rig->lost == 0);
         snapshots_rig_free(rig);
     }

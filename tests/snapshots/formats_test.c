@@ -63,7 +63,7 @@ Test(snapshots, of_an_earlier_release_stay_until_a_save_replaces_them_whole)
         struct snapshots_rig *rig = old_rig();
         snapshots_rig_resume(rig);
         must(rig->index == 4 && snapshots_loaded_members(rig->snapshots)->count == 1);
-        snapshots_rig_look(rig);
+        snapshots_rig_poll(rig);
         snapshots_rig_create(rig, 3);
         snapshots_rig_begin_save(rig);
         for (int i = 0; i < steps && fake_store_step(&rig->store); i++)
@@ -86,7 +86,7 @@ Test(snapshots, of_an_earlier_release_are_missed_when_they_are_gone)
     struct snapshots_rig *rig = old_rig();
     snapshots_rig_resume(rig);
     fake_store_empty(&rig->store);
-    snapshots_rig_look(rig);
+    snapshots_rig_poll(rig);
     cr_assert(eq(u32, rig->lost, 1));
     snapshots_rig_free(rig);
 }

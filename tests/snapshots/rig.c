@@ -143,9 +143,9 @@ bool snapshots_rig_save(struct snapshots_rig *rig)
     return snapshots_rig_save_version(rig, version_of(rig->users));
 }
 
-void snapshots_rig_look(struct snapshots_rig *rig)
+void snapshots_rig_poll(struct snapshots_rig *rig)
 {
-    snapshots_look(rig->snapshots);
+    snapshots_poll(rig->snapshots);
     fake_store_drain(&rig->store);
 }
 

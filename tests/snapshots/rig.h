@@ -18,7 +18,7 @@
 
 #define SNAPSHOTS_RIG_ANSWERS 1024u
 
-/* Saves, loads and looks send an HLEN for each table. */
+/* Saves, loads and polls send an HLEN for each table. */
 static inline unsigned table_count(void)
 {
     unsigned count = 0;
@@ -94,8 +94,8 @@ bool snapshots_rig_save_version(struct snapshots_rig *rig, struct fsm_version ta
 /* Snapshots of another node or cluster, in the rig's store and heard by the rig. */
 struct snapshots *snapshots_rig_of(struct snapshots_rig *rig, const char *cluster, uint64_t node);
 
-/* Looks once, and hears of it. */
-void snapshots_rig_look(struct snapshots_rig *rig);
+/* Polls once, and delivers the replies. */
+void snapshots_rig_poll(struct snapshots_rig *rig);
 
 /* What another process that starts now would load; NULL unless it is a whole state. */
 struct state *snapshots_rig_load(struct snapshots_rig *rig);

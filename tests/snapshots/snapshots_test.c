@@ -53,7 +53,7 @@ Test(snapshots, load_what_was_saved_by_differences)
 static void save_and_count(struct snapshots_rig *rig, bool full, uint64_t saved[FSM_TABLES_MAX])
 {
     must(snapshots_rig_save(rig) && rig->full == full);
-    snapshots_rig_look(rig);
+    snapshots_rig_poll(rig);
     must(rig->lost == 0 && snapshots_rig_holds(rig, summary_of(rig->users)));
     for (unsigned table = 1; table <= table_count(); table++)
         saved[table] += strcmp(fake_store_text(&rig->store, META, table_name(table)), "0") != 0;

@@ -386,7 +386,7 @@ Test(snapshots, wait_for_a_store_that_refuses_and_call_nothing_damaged)
         rig->store.refuses = refusals[i];
         must(snapshots_rig_load(rig) == NULL && rig->found == SNAPSHOTS_REFUSED);
         must(strstr(rig->text, "Redis says: ") == rig->text && strchr(rig->text, ';') != NULL);
-        snapshots_rig_look(rig);
+        snapshots_rig_poll(rig);
         must(rig->lost == 0 || strncmp(refusals[i], "WRONGTYPE", 9) == 0);
         must(!snapshots_rig_save(rig));
         rig->store.refuses = NULL;

@@ -276,10 +276,10 @@ void boot_tick(struct node *node)
     boot_move_tick(node);
     boot_judge_clock(node);
     renew_redis(node, now_ms);
-    if (now_ms < node->look_ms || !redis_connected(node->redis))
+    if (now_ms < node->poll_ms || !redis_connected(node->redis))
         return;
-    node->look_ms = now_ms + SNAPSHOTS_LOOK_MS;
-    snapshots_look(node->snapshots);
+    node->poll_ms = now_ms + SNAPSHOTS_POLL_MS;
+    snapshots_poll(node->snapshots);
 }
 
 /* Returns true if this node would found a cluster alone, and other nodes can call it. */

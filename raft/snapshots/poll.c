@@ -1,9 +1,9 @@
 /*
- * Looking after what Redis holds: emptied, rolled back or changed by hand, it is to be noticed
- * while the state is still in memory to be written again, and not when it is needed.
+ * Polls Redis for a snapshot that was emptied, rolled back or changed by hand. The node must notice
+ * this while the state is still in memory and can be saved again, and not at its next start.
  *
- * Each look asks for what costs little, meta and the sizes of the hashes, and for a few rows,
- * which are compared to the letter; the next look asks for those after them, round and round.
+ * Each poll asks for the meta record, the sizes of the hashes and a few rows, which it compares
+ * byte by byte. The next poll asks for the following rows, and after the last row for the first.
  */
 #include "raft/snapshots/state.h"
 
@@ -11,25 +11,25 @@
 
 #include <inttypes.h>
 
-/* A look ends with the field that reaches so many rows. */
-#define LOOK_ROWS 256u
+/* A poll ends with the field that reaches so many rows. */
+#define POLL_ROWS 256u
 
 /* At the head of each reply's callback: false when there is nothing to compare. */
 static bool take(struct snapshots *snapshots, const struct store_reply *reply)
 {
-    struct snapshots_look *look = &snapshots->look;
-    assert(look->open > 0);
-    look->open--;
+    struct snapshots_poll *poll = &snapshots->poll;
+    assert(poll->open > 0);
+    poll->open--;
     bool is_error = reply != NULL && reply->kind == STORE_ERROR && !snapshots_is_wrong_type(reply);
     if (reply == NULL || is_error || snapshots->phase != SNAPSHOTS_IDLE || !snapshots->base_durable)
-        look->bad = true; /* a save has begun meanwhile, and looks for itself */
-    return !look->bad;
+        poll->bad = true; /* A save that has begun meanwhile makes its own checks. */
+    return !poll->bad;
 }
 
 static void send(struct snapshots *snapshots, size_t count, const struct bytes *words,
                  store_on_reply *on_reply)
 {
-    snapshots->look.open++;
+    snapshots->poll.open++;
     snapshots->store->command(snapshots->store, count, words, on_reply, snapshots);
 }
 
@@ -45,7 +45,7 @@ static void on_meta(void *context, const struct store_reply *reply)
 static void on_size(void *context, const struct store_reply *reply)
 {
     struct snapshots *snapshots = context;
-    unsigned table = ++snapshots->look.sizes_had;
+    unsigned table = ++snapshots->poll.sizes_had;
     uint64_t wanted = snapshots->held.fields[table];
     if (take(snapshots, reply) &&
         (reply->kind != STORE_INTEGER || (uint64_t)reply->integer != wanted))
@@ -56,20 +56,20 @@ static void on_size(void *context, const struct store_reply *reply)
 /* --- rows ------------------------------------------------------------------------------------- */
 
 /* A field of the base: one row, or a block. */
-struct look_field {
+struct poll_field {
     unsigned table;
     struct map_range rows;
     struct bytes name, value;
 };
 
 /* Encodes the field that holds the row of this rank. */
-static struct look_field field_at(const struct snapshots *snapshots, struct writer *texts,
+static struct poll_field field_at(const struct snapshots *snapshots, struct writer *texts,
                                   uint64_t rank)
 {
     struct map_cursor cursor;
     struct block_span span;
     struct map_row row;
-    struct look_field field = {.rows = {rank, rank + 1}};
+    struct poll_field field = {.rows = {rank, rank + 1}};
     map_seek(&cursor, &snapshots->base, field.rows);
     bool found = map_next(&cursor, &row);
     assert(found);
@@ -93,13 +93,13 @@ static struct look_field field_at(const struct snapshots *snapshots, struct writ
 static void on_rows(void *context, const struct store_reply *reply)
 {
     struct snapshots *snapshots = context;
-    struct map_range *asked = &snapshots->look.asked;
+    struct map_range *asked = &snapshots->poll.asked;
     if (!take(snapshots, reply) || reply->kind != STORE_LIST)
         return;
     for (size_t i = 0; i < reply->count && asked->first < asked->end; i++) {
         LENT struct writer texts = writer_of(snapshots->scratch, sizeof(snapshots->scratch));
         struct store_reply value = store_reply_at(reply, i);
-        struct look_field field = field_at(snapshots, &texts, asked->first);
+        struct poll_field field = field_at(snapshots, &texts, asked->first);
         asked->first = field.rows.end;
         if (value.kind == STORE_TEXT && bytes_equal(value.text, field.value))
             continue;
@@ -113,21 +113,21 @@ static void ask_fields(struct snapshots *snapshots, unsigned table, size_t words
 {
     snapshots->word[0] = bytes_of_text("HMGET");
     snapshots->word[1] = snapshots_key(snapshots, table);
-    if (words > 2 && !snapshots->look.bad)
+    if (words > 2 && !snapshots->poll.bad)
         send(snapshots, words, snapshots->word, on_rows);
 }
 
-/* Asks for the fields after those of the last look, with one HMGET for each table. */
+/* Asks for the fields after those of the last poll, with one HMGET for each table. */
 static void ask_rows(struct snapshots *snapshots)
 {
-    struct map_range *asked = &snapshots->look.asked;
+    struct map_range *asked = &snapshots->poll.asked;
     LENT struct writer texts = writer_of(snapshots->scratch, sizeof(snapshots->scratch));
     unsigned table = 0;
     size_t words = 2;
     asked->first = asked->end = asked->end < snapshots->base.count ? asked->end : 0;
-    while (asked->end < snapshots->base.count && asked->end - asked->first < LOOK_ROWS &&
+    while (asked->end < snapshots->base.count && asked->end - asked->first < POLL_ROWS &&
            writer_len(&texts) < SNAPSHOTS_BATCH_BYTES) {
-        struct look_field field = field_at(snapshots, &texts, asked->end);
+        struct poll_field field = field_at(snapshots, &texts, asked->end);
         if (field.table != table) {
             ask_fields(snapshots, table, words);
             table = field.table;
@@ -139,13 +139,13 @@ static void ask_rows(struct snapshots *snapshots)
     ask_fields(snapshots, table, words);
 }
 
-void snapshots_look(struct snapshots *snapshots)
+void snapshots_poll(struct snapshots *snapshots)
 {
-    struct snapshots_look *look = &snapshots->look;
-    if (snapshots->phase != SNAPSHOTS_IDLE || !snapshots->base_durable || look->open > 0)
+    struct snapshots_poll *poll = &snapshots->poll;
+    if (snapshots->phase != SNAPSHOTS_IDLE || !snapshots->base_durable || poll->open > 0)
         return;
-    look->bad = false;
-    look->sizes_had = 0;
+    poll->bad = false;
+    poll->sizes_had = 0;
     struct bytes meta[] = {bytes_of_text("HGETALL"), snapshots_key(snapshots, KEY_META)};
     send(snapshots, ARRAY_LEN(meta), meta, on_meta);
     if (snapshots->held.format < SNAPSHOTS_FORMAT_TEXT)
