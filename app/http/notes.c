@@ -227,9 +227,9 @@ static struct bytes directory_of(const struct exchange *x)
     if (x->noted.directory[0] != '\0')
         return bytes_of_text(x->noted.directory);
     bool is_of_file = x->target.token.len == 0; /* The state knows the role of any other token. */
-    bool only_looks = x->scope.role == TOKEN_ADMIN || x->scope.role == TOKEN_SUPPORT ||
-                      (x->scope.role == TOKEN_READ && is_of_file);
-    if ((only_looks && x->role == TOKEN_READ) || strcmp(x->scope.name, TOKEN_OF_CONSOLE) == 0)
+    bool is_vendor_side = x->scope.role == TOKEN_ADMIN || x->scope.role == TOKEN_SUPPORT ||
+                          (x->scope.role == TOKEN_READ && is_of_file);
+    if ((is_vendor_side && x->role == TOKEN_READ) || strcmp(x->scope.name, TOKEN_OF_CONSOLE) == 0)
         return (struct bytes){0};
     if (request->oauth && request->prefix.len > 0)
         return bytes_from(request->prefix, strlen("/directories/"));

@@ -211,7 +211,7 @@ static void on_prepare(uv_prepare_t *prepare)
 
 /* The service manager kills a node whose turns have stopped: the others elect a leader without it,
  * but those who are connected to it would wait. */
-static void say_alive(struct node *node)
+static void feed_watchdog(struct node *node)
 {
     uint64_t now = clock_ms();
     if (node->alive_every_ms == 0 || now - node->alive_ms < node->alive_every_ms)
@@ -221,7 +221,7 @@ static void say_alive(struct node *node)
 }
 
 /* Once for each term: a term has at most one leader (Election Safety, §5.2). */
-static void say_leader(struct node *node)
+static void log_leader(struct node *node)
 {
     struct raft_status status = replica_status(node->replica).raft;
     if (!status.leader_known || term_equal(status.term, node->leader_term))
@@ -234,7 +234,7 @@ static void say_leader(struct node *node)
 static void on_check(uv_check_t *check)
 {
     struct node *node = check->data;
-    say_alive(node);
+    feed_watchdog(node);
     if (node->phase == NODE_LOADING && !node->joining)
         boot_without_redis(node);
     if (node->phase == NODE_RUNNING)
@@ -244,7 +244,7 @@ static void on_check(uv_check_t *check)
         if (node->peers != NULL)
             peers_resume(node->peers);
         workers_socket_flush(&node->socket);
-        say_leader(node);
+        log_leader(node);
     }
     if (node->phase == NODE_STOPPING)
         node_stop_when_idle(node);
@@ -314,10 +314,10 @@ static int report_errno(int result)
 /* A log that is no good has its text; what else failed on the way has a reason besides. */
 static void report_open_failure(const char *dir, int error, const char *text)
 {
-    bool judged = error == -EBADMSG && text[0] != '\0';
+    bool has_cause = error == -EBADMSG && text[0] != '\0';
     fprintf(stderr, "rollcall-node: cannot open the log in %s: %s%s%s%s\n", dir,
-            judged ? text : strerror(-error), !judged && text[0] != '\0' ? " (" : "",
-            judged ? "" : text, !judged && text[0] != '\0' ? ")" : "");
+            has_cause ? text : strerror(-error), !has_cause && text[0] != '\0' ? " (" : "",
+            has_cause ? "" : text, !has_cause && text[0] != '\0' ? ")" : "");
 }
 
 static int open_log(struct node *node)

@@ -112,8 +112,8 @@ struct peer_sample {
     uint64_t lag, unsent_bytes;
 };
 
-static void look_at(const struct metrics_source *source, raft_node_id id,
-                    struct peer_sample *ret_peer)
+static void sample_peer(const struct metrics_source *source, raft_node_id id,
+                        struct peer_sample *ret_peer)
 {
     const struct raft *raft = replica_raft(source->replica);
     uint64_t last = raft_status(raft).last.n;
@@ -173,7 +173,7 @@ static void put_peers(struct writer *out, const struct metrics_source *source)
     uint32_t count = 0, members = raft_configuration_nodes(raft_configuration(raft), nodes);
     for (uint32_t i = 0; i < members; i++) {
         if (nodes[i].n != source->node)
-            look_at(source, nodes[i], &peers[count++]);
+            sample_peer(source, nodes[i], &peers[count++]);
     }
     metric_gauge(out, "rollcall_raft_members", "Members of the cluster, this node among them.",
                  count + 1);

@@ -310,7 +310,7 @@ static void count_terms(struct replica *replica, const struct raft_status *statu
 }
 
 /* Who leads has changed: what was sent to the one before may be lost. */
-static void look_for_leader(struct replica *replica)
+static void track_leader(struct replica *replica)
 {
     struct raft_status status = raft_status(replica->raft);
     if (status.leader_known == replica->leader_known &&
@@ -361,7 +361,7 @@ static void step_gathered(struct replica *replica, uint64_t now_ms)
     }
     if (now_ms >= replica->deadline_ms && may_tick(replica))
         step(replica, &(struct raft_event){.kind = RAFT_TICKED});
-    look_for_leader(replica);
+    track_leader(replica);
     while (changes_next(&replica->changes, driver, now_ms, &event))
         step(replica, &event);
     while (writes_next(&replica->writes, driver, &event))

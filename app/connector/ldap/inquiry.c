@@ -97,7 +97,7 @@ static void visit_parent(void *context, const struct dialect_entry *entry)
         trouble_set(&inquiry->census->sign, "The entries below %s are hidden." ADVICE, entry->dn);
 }
 
-static void look_for_signs(struct inquiry *inquiry)
+static void search_for_signs(struct inquiry *inquiry)
 {
     struct census *census = inquiry->census;
     struct session *session = inquiry->session;
@@ -182,7 +182,7 @@ static void confirm_entry(struct inquiry *inquiry)
         trouble_set(&census->sign, "%s still exists on the LDAP server, but is hidden." ADVICE,
                     absence->stored->field[RECORD_NAME]);
     if (!has_sign(inquiry) && !census->examined[absence->kind])
-        look_for_signs(inquiry);
+        search_for_signs(inquiry);
     census->examined[absence->kind] = true;
     if (has_sign(inquiry))
         inquiry->presence = PRESENCE_DOUBTFUL;

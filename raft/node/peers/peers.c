@@ -105,7 +105,7 @@ static bool has_others_elsewhere(const struct peers *peers)
     return false;
 }
 
-static void say_loopback(struct peers *peers)
+static void log_loopback(struct peers *peers)
 {
     if (!peers->told_loopback)
         log_event(
@@ -157,7 +157,7 @@ static void on_listen_resolved(uv_getaddrinfo_t *resolve, int status, struct add
         result = await_address(peers, status != 0 ? status : UV_EAI_NODATA);
     if (!peers->closing && at != NULL) {
         if (is_loopback(at->ai_addr) && has_others_elsewhere(peers))
-            say_loopback(peers);
+            log_loopback(peers);
         result = listen_at(peers, at->ai_addr);
     }
     uv_freeaddrinfo(found);

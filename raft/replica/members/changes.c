@@ -226,7 +226,7 @@ void changes_proposed(struct changes *changes, const struct driver *driver, bool
         return;
     }
     entries_drop_from(driver->entries, changes->proposed_index);
-    changes->looked_ms = driver_now_ms(driver) + TICK_MS; /* it would refuse it again at once */
+    changes->next_check_ms = driver_now_ms(driver) + TICK_MS; /* it would refuse it again at once */
 }
 
 /* To this node, or to whoever is furthest (0); again after an election timeout. */
@@ -394,7 +394,7 @@ bool changes_next(struct changes *changes, const struct driver *driver, uint64_t
                   struct raft_event *ret_event)
 {
     struct raft_status status = raft_status(driver->raft);
-    if (status.role != RAFT_LEADER || !status.settled || now_ms < changes->looked_ms)
+    if (status.role != RAFT_LEADER || !status.settled || now_ms < changes->next_check_ms)
         return false;
     tell_of_members(changes, driver, now_ms);
     if (!is_committed(driver) || driver->stopping ||
@@ -403,11 +403,12 @@ bool changes_next(struct changes *changes, const struct driver *driver, uint64_t
     bool found =
         serve(changes, driver, now_ms, ret_event) || carry_on(changes, driver, now_ms, ret_event);
     if (!found)
-        changes->looked_ms = now_ms + TICK_MS / 4;
+        changes->next_check_ms = now_ms + TICK_MS / 4;
     return found;
 }
 
-static void look_at_peers(struct changes *changes, const struct driver *driver, uint64_t now_ms)
+static void track_steady_peers(struct changes *changes, const struct driver *driver,
+                               uint64_t now_ms)
 {
     struct raft_status status = raft_status(driver->raft);
     for (uint32_t i = 0; i < RAFT_PEERS_MAX; i++) {
@@ -442,7 +443,7 @@ void changes_tick(struct changes *changes, const struct driver *driver, bool maj
     const struct member *self =
         members_find(membership_newest(driver->membership), (raft_node_id){driver->options.node});
     bool votes = self != NULL && (self->roles & MEMBER_VOTER) != 0;
-    look_at_peers(changes, driver, now_ms);
+    track_steady_peers(changes, driver, now_ms);
     if (status.role != RAFT_LEADER)
         changes->leads_ms = now_ms;
     for (uint32_t i = 0; i < CHANGES_WAITING_MAX; i++) {

@@ -51,7 +51,7 @@ struct changes {
     /* The request that needed the last change. It is answered before others are served, because an
      * opposite command would undo its change, and the two would alternate. */
     uint32_t served;
-    uint64_t looked_ms;
+    uint64_t next_check_ms;
     uint64_t leads_ms; /* since when this node leads, about */
     /* Since when a member's next step is wanted, by driver_peer; 0: there is none. The last slot
      * is of members whom this node does not call, because it was told that they are none. */

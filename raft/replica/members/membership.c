@@ -45,8 +45,8 @@ static void admit(struct membership *membership, const struct driver *driver,
     membership->voters += votes;
 }
 
-/* After each change of what is known. */
-static void look(struct membership *membership, const struct driver *driver)
+/* This must follow each change of the known configuration. */
+static void refresh_peers(struct membership *membership, const struct driver *driver)
 {
     const struct members *known = membership_known(membership, NULL);
     membership->others = membership->voters = 0;
@@ -70,7 +70,7 @@ void membership_begin(struct membership *membership, const struct driver *driver
         membership->at[0].members = *members;
     else
         membership->at[0].members = implied(driver);
-    look(membership, driver);
+    refresh_peers(membership, driver);
 }
 
 /* A snapshot is never of an earlier entry than what is applied. */
@@ -91,7 +91,7 @@ void membership_installed(struct membership *membership, const struct driver *dr
     if (!cluster_id_known(membership->at[0].members.cluster))
         membership->at[0].index.n = driver->applied;
     membership->at[0].members = *members;
-    look(membership, driver);
+    refresh_peers(membership, driver);
 }
 
 void membership_add(struct membership *membership, const struct driver *driver, raft_index index,
@@ -102,7 +102,7 @@ void membership_add(struct membership *membership, const struct driver *driver, 
     assert(membership->count < ARRAY_LEN(membership->at)); /* the core has room for no more */
     membership->at[membership->count].index = index;
     membership->at[membership->count++].members = *members;
-    look(membership, driver);
+    refresh_peers(membership, driver);
 }
 
 void membership_repaired(struct membership *membership, const struct driver *driver,
@@ -112,7 +112,7 @@ void membership_repaired(struct membership *membership, const struct driver *dri
         if (index_equal(membership->at[i].index, index))
             membership->at[i].members = *members;
     }
-    look(membership, driver);
+    refresh_peers(membership, driver);
 }
 
 void membership_truncate(struct membership *membership, const struct driver *driver,
@@ -121,7 +121,7 @@ void membership_truncate(struct membership *membership, const struct driver *dri
     while (membership->count > 1 &&
            !index_less(membership->at[membership->count - 1].index, first_gone))
         membership->count--;
-    look(membership, driver);
+    refresh_peers(membership, driver);
 }
 
 const struct members *membership_at(const struct membership *membership, raft_index index)
@@ -307,7 +307,7 @@ int membership_received(struct membership *membership, const struct driver *driv
         return 0;
     membership->told_index = index;
     membership->told = members;
-    look(membership, driver);
+    refresh_peers(membership, driver);
     return 0;
 }
 
