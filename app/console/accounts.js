@@ -2,7 +2,7 @@
 
 import {ask, nextQuery} from './api.js';
 import {keepLoaded} from './feed.js';
-import {button, count, download, make, named, say, toast, update} from './page.js';
+import {button, count, download, make, named, setText, toast, update} from './page.js';
 
 /**
  * @typedef {import('./mappings.js').Host} Host
@@ -45,7 +45,7 @@ export function accountPages(host, selection, total) {
     const isCut = all ? users.length < all : Boolean(nextQuery(answer));
     update(names, users, () => [accountList(users, selection)]);
     more.hidden = !isCut || most === SHOWN_MAX;
-    say(note, !answer.ok ? 'The names cannot be read at the moment.'
+    setText(note, !answer.ok ? 'The names cannot be read at the moment.'
       : !isCut ? `${count(users.length)} in all` : all ? `${count(users.length)} of ${count(all)}` : `The first ${count(users.length)}`);
   }, POLL_MS);
   return {element, reload};

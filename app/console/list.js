@@ -2,7 +2,7 @@
 
 import {ask, askAll, curl, explain, mayRetry} from './api.js';
 import {keepLoaded} from './feed.js';
-import {button, count, curlFooter, fill, make, say, showCurl, update} from './page.js';
+import {button, count, curlFooter, fill, make, setText, showCurl, update} from './page.js';
 
 /**
  * @typedef {import('./api.js').Answer} Answer
@@ -105,7 +105,7 @@ export function list({query, signal}, {name, search, columns, find, empty, notFo
       return;
     fill(notice, ...answer.ok ? [] : failure(answer, reload));
     if (!answer.ok)
-      return say(note, '');
+      return setText(note, '');
     pages = Math.max(1, Math.ceil(total / PAGE));
     if (page > pages)
       return go(pages);
@@ -114,7 +114,7 @@ export function list({query, signal}, {name, search, columns, find, empty, notFo
     [table.hidden, none.hidden, pager.hidden] = [total === 0, total > 0, pages === 1];
     update(none, [text, shown], () => shown ? ['Nothing is found with this filter.'] : text ? notFound(text) : empty);
     buttons.forEach((step, i) => { step.ariaDisabled = `${page === (i < 2 ? 1 : pages)}`; });
-    say(note, total === 0 ? '' : (pages > 1 ? `${count(skip + 1)} to ${count(skip + items.length)} of ` : '') +
+    setText(note, total === 0 ? '' : (pages > 1 ? `${count(skip + 1)} to ${count(skip + items.length)} of ` : '') +
       `${count(total)} ${text || shown ? 'found' : 'in all'}`);
   }
 

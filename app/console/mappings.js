@@ -4,7 +4,7 @@ import {ask, askAll, nextQuery} from './api.js';
 import {writeDialog} from './dialog.js';
 import {keepLoaded} from './feed.js';
 import {TYPING_MS} from './list.js';
-import {badge, button, count, counted, fill, make, named, say, toast, update} from './page.js';
+import {badge, button, count, counted, fill, make, named, setText, toast, update} from './page.js';
 
 /**
  * @typedef {import('./api.js').Answer} Answer
@@ -166,7 +166,7 @@ export function mappingEditor(host, onLoad) {
       return;
     rule.hidden = body.hidden;
     if ('ok' in choices || !answer.ok)
-      return say(notice, explain('ok' in choices ? choices : answer));
+      return setText(notice, explain('ok' in choices ? choices : answer));
     const all = new Map(choices.mapped.filter(group => group.displayName.toLowerCase().includes(lower)).concat(groups).map(group => [group.id, group]));
     const rank = (/** @type {Group} */ group) => Number(group.displayName.toLowerCase() !== lower);
     const found = [...all.values()].sort((a, b) => rank(a) - rank(b)), focused = document.activeElement?.getAttribute('data-group');
@@ -175,11 +175,11 @@ export function mappingEditor(host, onLoad) {
     if (focused)   // The group may have moved to the other list.
       /** @type {HTMLElement | null} */ (body.querySelector(`[data-group="${focused}"]`))?.focus({preventScroll: true});
     [rule.hidden, body.hidden] = [false, choices.roles.length === 0];
-    say(notice, '');
-    say(rule, ruleOf(choices));
-    say(gaps, gapsOf(choices).join());
+    setText(notice, '');
+    setText(rule, ruleOf(choices));
+    setText(gaps, gapsOf(choices).join());
     onLoad?.(choices);
-    say(note, found.length === 0 ? `No ${text ? 'such ' : ''}group has arrived. Groups must be assigned to the application in the provider.`
+    setText(note, found.length === 0 ? `No ${text ? 'such ' : ''}group has arrived. Groups must be assigned to the application in the provider.`
       : text && `${isAll ? '' : 'At least '}${count(found.length)} found`);
   }
 

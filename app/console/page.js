@@ -46,7 +46,7 @@ export const badge = (text, kind = '') => make('span', {class: `badge ${kind}`},
 export const href = (directory, ...rest) => `#/directories/${[directory, ...rest].map(encodeURIComponent).join('/')}`;
 
 /** Changes an element only if the text is new, so that a screen reader says it once. @param {Element} element @param {string} text */
-export function say(element, text) {
+export function setText(element, text) {
   if (element.textContent !== text)
     element.textContent = text;
 }
@@ -114,7 +114,7 @@ export function age() {
   for (const [section, {node, index, at}] of sources) {
     const old = Date.now() - at;
     section.classList.toggle('stale', old > STALE_MS);
-    say(section.querySelectorAll('.source')[0], `From node ${node} at index ${count(index)}` +
+    setText(section.querySelectorAll('.source')[0], `From node ${node} at index ${count(index)}` +
       (old > STALE_MS ? `, ${count(Math.round(old / 1000))} s ago` : ''));
   }
 }
@@ -142,10 +142,10 @@ export function download(name, parts) {
 
 export const curlFooter = () => make('footer', null, make('details'));
 
-/** Shows a command in the `details` of a footer. @param {HTMLElement} place @param {string} text */
-export function showCurl(place, text) {
-  const [details] = place.querySelectorAll('footer details');
+/** Shows a command in the `details` of a footer. @param {HTMLElement} container @param {string} text */
+export function showCurl(container, text) {
+  const [details] = container.querySelectorAll('footer details');
   if (!details.firstChild)
     details.append(make('summary', null, 'As a command'), copyable('', 'the command'));
-  say(details.querySelectorAll('code')[0], text);
+  setText(details.querySelectorAll('code')[0], text);
 }

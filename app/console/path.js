@@ -3,7 +3,7 @@
 import {accountPages, UNCLAIMED} from './accounts.js';
 import {arrivedOf, unclaimedOf} from './connection.js';
 import {mappingEditor} from './mappings.js';
-import {$, button, counted, make, say, update} from './page.js';
+import {$, button, counted, make, setText, update} from './page.js';
 import {personCheck} from './person.js';
 import {goLive} from './rehearsal.js';
 import {warningsOf} from './warnings.js';
@@ -94,10 +94,10 @@ export function setupPath(host, {mayMap, vendor, reload}) {
     if (key !== seen)
       readers.forEach(read => read());
     seen = key;
-    say($('arrived'), info.last_request ? arrivalInWords(info) : 'Nobody has arrived yet. This page counts people and groups as your provider sends them.');
-    say(titleIn('unclaimed'), isLive ? 'See who is still missing' : 'See who would lose access');
-    say($('loss'), lossInWords(info) + (unclaimed > 0 && !mayMap ? ` Ask ${vendor} for the names.` : ''));
-    say($('ending'), endInWords(info, isFinished, mayMap, vendor));
+    setText($('arrived'), info.last_request ? arrivalInWords(info) : 'Nobody has arrived yet. This page counts people and groups as your provider sends them.');
+    setText(titleIn('unclaimed'), isLive ? 'See who is still missing' : 'See who would lose access');
+    setText($('loss'), lossInWords(info) + (unclaimed > 0 && !mayMap ? ` Ask ${vendor} for the names.` : ''));
+    setText($('ending'), endInWords(info, isFinished, mayMap, vendor));
     $('end').classList.toggle('finished', isFinished);
     $('go-live').hidden = isLive || !mayMap;
     showStages([['connect', true, isConnected && !risk], ['arrive', true, hasArrived], ['roles', mayMap, hasRoles && !warnings.includes('roles_lost')],

@@ -2,7 +2,7 @@
 
 import {ask, hasToken, useToken} from './api.js';
 import {labelled, openDialog} from './dialog.js';
-import {$, button, make, say} from './page.js';
+import {$, button, make, setText} from './page.js';
 
 /** The answer of /whoami. @type {{name: string | null, role: string, directory: string | null}} */
 export const who = {name: null, role: '', directory: null};
@@ -19,7 +19,7 @@ export const seesDirectories = () => hasScim() && !who.directory;
 export async function identify() {
   const answer = await ask('/whoami');
   Object.assign(who, answer.ok ? answer.body : {name: null, role: '', directory: null});
-  say($('who'), who.name === null ? '' : `Token ${who.name}: ${who.role}${who.directory ? ` in ${who.directory}` : ''}`);
+  setText($('who'), who.name === null ? '' : `Token ${who.name}: ${who.role}${who.directory ? ` in ${who.directory}` : ''}`);
   return answer;
 }
 

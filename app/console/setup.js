@@ -5,7 +5,7 @@ import {hasExpired, inPlainWords, isOpen, refusalsOf, renewedExpiry, stateOf} fr
 import {openDialog} from './dialog.js';
 import {leaversChoice, leaversRisk} from './leavers.js';
 import {noticesIn} from './notices.js';
-import {$, badge, button, copyable, count, fill, link, make, named, say, toast, update, when} from './page.js';
+import {$, badge, button, copyable, count, fill, link, make, named, setText, toast, update, when} from './page.js';
 import {setupPath} from './path.js';
 import {providerOf, PROVIDERS, SOURCES, stepsOf} from './providers.js';
 import {sourceIn, sourcePath} from './source.js';
@@ -66,10 +66,10 @@ function showFailures() {
   }
   const all = [...merged.values()], shown = showsAll ? all : all.slice(0, FAILURES_SHOWN);
   $('failures').hidden = all.length === 0;
-  say($('failures-title'), refusalsOf(state)?.some(it => isOpen(it, state, serverNow())) ? 'Last failures' : 'Earlier failures');
+  setText($('failures-title'), refusalsOf(state)?.some(it => isOpen(it, state, serverNow())) ? 'Last failures' : 'Earlier failures');
   update($('failure-list'), shown, () => shown.map(failureItem));
   $('more').hidden = all.length <= FAILURES_SHOWN;
-  say($('more'), showsAll ? 'Show fewer' : `Show all ${all.length}`);
+  setText($('more'), showsAll ? 'Show fewer' : `Show all ${all.length}`);
 }
 
 // --- tokens ---
@@ -209,21 +209,21 @@ function end(title) {
   ending.abort();
   document.querySelector('dialog')?.close();
   $('page').remove();
-  say($('trouble'), '');
-  say($('title'), document.title = title);
-  say($('lead'), `${/expired/.test(title) ? '' : 'It may be incomplete, or may have been withdrawn. '}` +
+  setText($('trouble'), '');
+  setText($('title'), document.title = title);
+  setText($('lead'), `${/expired/.test(title) ? '' : 'It may be incomplete, or may have been withdrawn. '}` +
     `Please ask ${vendor()} for a new one. The link is only for setting up: a working connection does not depend on it.`);
 }
 
 function show() {
   const {info, tokens} = state, [{kind, headline, remark}] = stateOf(state, serverNow()), customer = info.display_name ?? info.name;
   document.title = ['Connect your identity provider', customer, brand].filter(Boolean).join(' · ');
-  say($('customer'), customer);
-  say($('lead'), `Your provider then keeps your users and groups up to date${brand ? ` in ${brand}` : ''}. ` +
+  setText($('customer'), customer);
+  setText($('lead'), `Your provider then keeps your users and groups up to date${brand ? ` in ${brand}` : ''}. ` +
     `Keep this link to yourself: whoever has it can change the connection${mayMap ? ' and people’s roles' : ''}.`);
   $('status').className = `card ${kind}`;
-  say($('headline'), headline);
-  say($('remark'), remark);
+  setText($('headline'), headline);
+  setText($('remark'), remark);
   showFailures();
   $('tokens').hidden = tokens.length === 0;
   update($('token-list'), [tokens, tokens.map(token => hasExpired(token, serverNow()))], () => tokens.toReversed().map(tokenItem));
@@ -251,7 +251,7 @@ async function identify() {
     if (mayRetry(answer))
       return answer;
     brand = answer.body?.name ?? null;
-    say($('vendor'), brand ?? '');
+    setText($('vendor'), brand ?? '');
   }
   if (directory)
     return null;
@@ -270,7 +270,7 @@ async function load() {
   const bad = failed ?? answers.find(({ok}) => !ok) ?? (source && mayRetry(source) && answers[0]?.body.match ? source : null);
   if (own !== loads || isOver || bad && endsOn(bad))
     return;
-  say($('trouble'), bad ? `${brand ?? 'The service'} cannot be reached at the moment. This page keeps trying.` : '');
+  setText($('trouble'), bad ? `${brand ?? 'The service'} cannot be reached at the moment. This page keeps trying.` : '');
   if (bad)
     return;
   [state.info, state.tokens, state.refusals] = answers.map(({body}) => body);

@@ -2,7 +2,7 @@
 
 import {ask} from './api.js';
 import {openDialog, writeDialog} from './dialog.js';
-import {button, count, counted, facts, make, named, say, toast, update, when} from './page.js';
+import {button, count, counted, facts, make, named, setText, toast, update, when} from './page.js';
 import {providerOf} from './providers.js';
 
 /**
@@ -93,8 +93,8 @@ export function sourceIn(parent, host) {
       return;
     const {type, admin, groups, error, held, approved, counts, paused, last_run: run, last_success: success} = source;
     const mayRun = host.mayChange && (paused ? !host.isForCustomer : type === 'google' || source.every > 0);
-    say(title, providerOf([], source)?.name ?? type);
-    say(schedule, scheduleOf(source));
+    setText(title, providerOf([], source)?.name ?? type);
+    setText(schedule, scheduleOf(source));
     update(details, [admin, groups, error, held, approved, run, success, counts], () => [
       error && make('p', {class: 'notice'}, named(error)),
       held && make('p', {class: 'marked'}, `Missing: ${heldInWords(held)}. ${approved ? 'Their removal is approved, and follows with the next run' : 'Their removal needs approval'}.`),

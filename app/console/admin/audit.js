@@ -3,7 +3,7 @@
 import {ask, curl} from '../api.js';
 import {keepLoaded} from '../feed.js';
 import {TYPING_MS, failure, hasWords, keepInUrl} from '../list.js';
-import {button, curlFooter, fill, heading, make, say, showCurl, update} from '../page.js';
+import {button, curlFooter, fill, heading, make, setText, showCurl, update} from '../page.js';
 import {recordRow} from './record.js';
 
 const PAGE = 25, SEARCH_PAGE = 250, SEARCH_PAGES_MAX = 20;
@@ -56,7 +56,7 @@ export function auditPage({root, query, signal}) {
     older = more ? next : '';
     fill(notice, ...answer.ok ? [] : failure(answer, reload));
     update(rows, records, () => records.map(recordRow));
-    say(note, !answer.ok || records.length > 0 ? '' : more ? 'Nothing is found so far. Older searches on.' : text ? 'Nothing is found.' : 'There are no records.');
+    setText(note, !answer.ok || records.length > 0 ? '' : more ? 'Nothing is found so far. Older searches on.' : text ? 'Nothing is found.' : 'There are no records.');
     [toNewer.ariaDisabled, toOlder.ariaDisabled, pager.hidden] = [`${cursors.length === 1}`, `${!more}`, cursors.length === 1 && !more];
     showCurl(footer, curl(answer.path));
   }

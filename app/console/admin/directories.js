@@ -8,7 +8,7 @@ import {eventList} from '../events/history.js';
 import {hasIdentity, identityFields, identitySection} from './identity.js';
 import {failure, findInOverview, hasWords, list} from '../list.js';
 import {noticesIn} from '../notices.js';
-import {badge, button, copyable, count, counted, facts, fill, heading, href, link, make, say, size, toast, update, when} from '../page.js';
+import {badge, button, copyable, count, counted, facts, fill, heading, href, link, make, setText, size, toast, update, when} from '../page.js';
 import {providerOf, PROVIDERS, stepsOf} from '../providers.js';
 import {refusalList} from './refusals.js';
 import {hasScim, isAdmin, maySupport, seesDirectories} from '../session.js';
@@ -278,12 +278,12 @@ export function directoryPage(view) {
     info = answer.body;
     if (!connect.firstChild)
       fill(connect, ...connection(info.scim_url, token));
-    say(root.querySelectorAll('h1')[0], info.display_name ?? directory);
+    setText(root.querySelectorAll('h1')[0], info.display_name ?? directory);
     frozen.hidden = !info.frozen;
-    say(freeze, info.frozen ? 'Thaw' : 'Freeze');
+    setText(freeze, info.frozen ? 'Thaw' : 'Freeze');
     update(identity, [info.live, info.match, info.leavers_lose_groups, info.unclaimed_users, info.users > 0], () => identitySection(view, info, reload));
-    say(users, usersOf(info));
-    say(groups, counted(info.groups, 'group'));
+    setText(users, usersOf(info));
+    setText(groups, counted(info.groups, 'group'));
     showSource(source);
     const {headline, provider} = await askConnection(info, source);
     showNotices(info, provider);

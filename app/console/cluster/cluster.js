@@ -1,7 +1,7 @@
 // How the cluster is, as /cluster and /metrics of each node that answers say. A front asks now one, now another.
 
 import {ask, allowed, curl, explain, held, pathOf, sleep} from '../api.js';
-import {$, count, from, make, say, showCurl, STALE_MS} from '../page.js';
+import {$, count, from, make, setText, showCurl, STALE_MS} from '../page.js';
 import {glide, mark, PERIOD_MS, Plot} from './plot.js';
 import {seesCluster, who} from '../session.js';
 
@@ -137,13 +137,13 @@ function showNodes(view) {
       make('td', {class: 'number'}, free >= 0 ? `${Math.floor(free * 100)} %` : '–'));
   };
   $('node-rows').replaceChildren(...view.members.map(row));
-  say($('nodes-hint'), performance.now() < 2 * STALE_MS || !view.leader || isRecent(views.get(view.leader)) ? ''
+  setText($('nodes-hint'), performance.now() < 2 * STALE_MS || !view.leader || isRecent(views.get(view.leader)) ? ''
     : `Node ${view.leader} leads, and knows how far behind the others are: open this page there.`);
 }
 
 function tell(mood, text, why) {
   $('sentence').className = mood;
-  say($('sentence'), text);
+  setText($('sentence'), text);
   if ($('reasons').textContent !== why.join(''))
     $('reasons').replaceChildren(...why.map(line => make('li', null, line)));
 }
@@ -155,7 +155,7 @@ function show(answers) {
   const [answer] = answers.sort((a, b) => !a.body.leader - !b.body.leader || b.body.term - a.body.term);
   const view = views.get(answer.node);
   plotWrites(view);
-  say($('cluster-name'), view.cluster);
+  setText($('cluster-name'), view.cluster);
   tell(...sentence(view), view.members.flatMap(member => troubles(view, member)));
   showNodes(view);
   from($('nodes'), answer);

@@ -1,7 +1,7 @@
 // Lines over the last minutes. They glide: the newest piece comes in while the next one is awaited.
 
 import {held} from '../api.js';
-import {$, make, say} from '../page.js';
+import {$, make, setText} from '../page.js';
 
 export const PERIOD_MS = 2000;   // between two values
 const SPAN_MS = 300000, GAP_MS = 15000;
@@ -76,7 +76,7 @@ export class Plot {
     }
     const wanted = pointed === null ? Date.now() : end - (1 - pointed) * span;
     const near = points.findLast(([at]) => at <= wanted);
-    say(this.value, wanted - near?.[0] < GAP_MS ? this.format(near[1]) : '–');
+    setText(this.value, wanted - near?.[0] < GAP_MS ? this.format(near[1]) : '–');
   }
 }
 
@@ -87,7 +87,7 @@ export function glide(note) {
   const span = Math.min(SPAN_MS, Math.max(60000, end - first));
   if (!held() && note.offsetParent) {
     plots.forEach(plot => plot.draw(end, span));
-    say(note, pointed === null ? `the last ${span < 90000 ? 'minute' : `${Math.round(span / 60000)} minutes`}`
+    setText(note, pointed === null ? `the last ${span < 90000 ? 'minute' : `${Math.round(span / 60000)} minutes`}`
       : `at ${new Date(end - (1 - pointed) * span).toLocaleTimeString('en-GB')}`);
   }
   setTimeout(glide, 60, note);

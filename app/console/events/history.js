@@ -6,14 +6,14 @@ import {labelled} from '../dialog.js';
 import {eventRow, moment, TYPES} from './event.js';
 import {ALL, keepLoaded} from '../feed.js';
 import {failure, keepInUrl, TYPING_MS} from '../list.js';
-import {button, count, curlFooter, fill, heading, href, link, make, say, showCurl} from '../page.js';
+import {button, count, curlFooter, fill, heading, href, link, make, setText, showCurl} from '../page.js';
 import {who} from '../session.js';
 import {REMOVALS} from '../warnings.js';
 
 /**
  * @typedef {import('./event.js').Event} Event
  * @typedef {import('../page.js').View} View
- * @typedef {{since?: string, below?: Event}} Place A page begins at the cursor `since`, with the events older than `below`.
+ * @typedef {{since?: string, below?: Event}} Position A page begins at the cursor `since`, with the events older than `below`.
  * @typedef {{type?: string, text?: string, actor?: string, from?: string, until?: string}} Choice `text` searches for a deleted user.
  */
 
@@ -37,8 +37,8 @@ function matches({data: {user, resource}}, text) {
 const isBelow = (event, other) => !other || (event.index - other.index || event.sequence - other.sequence) < 0;
 
 /**
- * Reads one page. `older` is the place of the next one, or null.
- * @param {View} view @param {Choice} choice @param {Place} place @param {number} most @param {() => boolean} isWanted
+ * Reads one page. `older` is the position of the next one, or null.
+ * @param {View} view @param {Choice} choice @param {Position} position @param {number} most @param {() => boolean} isWanted
  */
 async function readPage(view, {text, ...selection}, {since, below}, most, isWanted) {
   /** @type {Event[]} */
@@ -86,21 +86,21 @@ export function eventList(view, {most, none, choice = {}, isBrief}) {
   const rows = make('ol', {class: 'events', 'aria-label': 'Events'}), state = make('p', {class: 'quiet', role: 'status'}, 'Loading …');
   const notice = make('div', {class: 'notice', role: 'alert'}), lost = make('p', {class: 'marked', role: 'status'});
   const end = make('p', {class: 'quiet'}), footer = curlFooter();
-  /** The places of the pages from the newest to the one that is open. @type {Place[]} */
-  let places = [{}];
-  /** @type {Place | null} */
+  /** The positions of the pages from the newest to the one that is open. @type {Position[]} */
+  let positions = [{}];
+  /** @type {Position | null} */
   let older = null;
   let seen = '';   // the cursor of the newest event when the page was read
   let isShown = false;
   const isFiltered = () => Object.values(choice).some(Boolean);
-  const steps = [button('Newest', () => places.length > 1 && go([{}])), button('Newer', () => go(places.slice(0, -1))),
-    button('Older', () => older && go([...places, older]))];
+  const steps = [button('Newest', () => positions.length > 1 && go([{}])), button('Newer', () => go(positions.slice(0, -1))),
+    button('Older', () => older && go([...positions, older]))];
   const pager = make('div', {class: 'pager', hidden: true}, make('span', {class: 'actions'}, ...steps));
 
-  /** @param {Place[]} to */
+  /** @param {Position[]} to */
   function go(to, chosen = choice) {
-    [places, choice, older, seen, isShown] = [to, chosen, null, '', false];
-    say(lost, '');
+    [positions, choice, older, seen, isShown] = [to, chosen, null, '', false];
+    setText(lost, '');
     if (rows.getBoundingClientRect().top < 0)
       rows.scrollIntoView();
     reload();
@@ -108,18 +108,18 @@ export function eventList(view, {most, none, choice = {}, isBrief}) {
 
   /** A filter may read the whole history, so it runs again only after an event that concerns it. Erasing deletes. */
   async function hasNews() {
-    const wanted = places, type = choice.type && `${choice.type},user.deleted`;
+    const wanted = positions, type = choice.type && `${choice.type},user.deleted`;
     const news = seen ? await askEvents(view, {since: seen, type, limit: 1}) : null, [first] = news?.body?.events ?? [];
     const now = news?.ok && !news.body.more ? news : await askEvents(view, {since: 'now'});
-    if (wanted === places && now.ok)
+    if (wanted === positions && now.ok)
       seen = now.body.next;
     if (first?.type === 'events.lost')
-      say(lost, `Events ${count(first.data.first)} to ${count(first.data.last)} of ${first.directory} expired before this page could show them.`);
+      setText(lost, `Events ${count(first.data.first)} to ${count(first.data.last)} of ${first.directory} expired before this page could show them.`);
     return !isFiltered() || !isShown || first || now !== news;
   }
 
   async function load() {
-    const wanted = places, isWanted = () => wanted === places && !view.signal.aborted;
+    const wanted = positions, isWanted = () => wanted === positions && !view.signal.aborted;
     if (!view.id && !isBrief && !await hasNews())
       return;
     const page = await readPage(view, choice, wanted[wanted.length - 1], most, isWanted), {answer, events} = page;
@@ -129,16 +129,16 @@ export function eventList(view, {most, none, choice = {}, isBrief}) {
     fill(notice, ...answer.ok ? [] : failure(answer, reload));
     isShown = answer.ok;
     if (!answer.ok)
-      return say(state, '');
+      return setText(state, '');
     older = page.older;
     showRows(rows, events, view);
-    say(state, events.length > 0 ? '' : older ? 'Nothing is found so far. Choose Older to search further.'
-      : isFiltered() || places.length > 1 ? 'Nothing is found.' : none);
+    setText(state, events.length > 0 ? '' : older ? 'Nothing is found so far. Choose Older to search further.'
+      : isFiltered() || positions.length > 1 ? 'Nothing is found.' : none);
     fill(end, ...last);
     showCurl(footer, curl(answer.path));
-    pager.hidden = isBrief || !older && places.length === 1;
-    steps[1].hidden = places.length < 3;   // The newest page may have moved on, so the way back to it is not called Newer.
-    [steps[0].ariaDisabled, steps[2].ariaDisabled] = [`${places.length === 1}`, `${!older}`];
+    pager.hidden = isBrief || !older && positions.length === 1;
+    steps[1].hidden = positions.length < 3;   // The newest page may have moved on, so the way back to it is not called Newer.
+    [steps[0].ariaDisabled, steps[2].ariaDisabled] = [`${positions.length === 1}`, `${!older}`];
   }
 
   const reload = keepLoaded(view.signal, load, 5000);   // The feed does not tell of a changed mapping.

@@ -45,17 +45,17 @@ function rehearsedRoles({live, allowed, groups}) {
 
 /** Returns the roles of the view's user, and keeps them up to date. A directory without roles shows nothing. @param {import('../page.js').View} view */
 export function userRoles({directory, id, signal}) {
-  const place = make('div', {class: 'access'}), quiet = (/** @type {string} */ text) => make('p', {class: 'quiet'}, text);
+  const container = make('div', {class: 'access'}), quiet = (/** @type {string} */ text) => make('p', {class: 'quiet'}, text);
   keepLoaded(signal, async () => {
     const answer = await ask(`/directories/${directory}/access?id=${id}`);
     /** @type {Access | null} */
     const access = answer.ok ? {...answer.body, roles: answer.body.roles ?? rehearsedRoles(answer.body)} : null;
     const catalogue = access?.roles?.length && !who.directory ? await askAll('/roles') : null, roles = catalogue?.ok ? catalogue.body : [];
-    update(place, [access, roles], () => access && !access.roles ? [] : [make('h2', null, answer.body.roles === null ? 'Roles after going live' : 'Roles'),
+    update(container, [access, roles], () => access && !access.roles ? [] : [make('h2', null, answer.body.roles === null ? 'Roles after going live' : 'Roles'),
       !access?.roles ? quiet('The roles cannot be read at the moment.')
         : access.roles.length === 0 ? quiet(access.allowed ? 'No group gives the user a role.' : 'A disabled user has no role.')
           : make('ul', {class: 'plain'}, ...access.roles.map(role => make('li', null,
             make('span', null, make('b', null, named(titleOf(roles, role))), ...reasonFor(directory, access, role)))))]);
   }, 5000);
-  return place;
+  return container;
 }
