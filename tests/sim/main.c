@@ -10,8 +10,9 @@
  *     sim --heard FILE …                                writes a seed of tests/fuzz/driver_fuzz.c
  *     sim scenario [--story] FILE…                      what these files tell
  *     sim test FILE…                                    a fixed set of seeds, and the scenarios
- *     sim test --quick FILE…                            one in 50 of those seeds, and the scenarios
- *     sim test --long                                   the others, or SIM_LONG_SEEDS of each kind
+ *     sim test --quick FILE…                            one in 100 of those seeds, and the
+ * scenarios sim test --long                                   the others, or SIM_LONG_SEEDS of each
+ * kind
  *
  * A plain seed has two runs: one is compared with the model, and one reaches the receiver
  * (service/service.h).
@@ -43,7 +44,7 @@
 #define MEMBER_RUNS  150u
 #define SERVICE_RUNS 200u
 #define TWICE_RUNS   10u
-#define QUICK_SHARE  50u
+#define QUICK_SHARE  100u
 /* So many runs with a service must have had every command, a loss, and a stale row. */
 #define COVERING_RUNS 100u
 #define STORY_TAIL    120u
