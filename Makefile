@@ -41,7 +41,8 @@ ifeq ($(COMPILER),clang)
 WARNINGS += -Wcovered-switch-default -Wno-gnu-zero-variadic-macro-arguments
 endif
 SANITIZE := -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
-CFLAGS_release := -O2 -g -D_FORTIFY_SOURCE=3 -fstack-protector-strong -fstack-clash-protection -fPIE
+# -g1 gives functions and lines, and builds faster. `CFLAGS=-g LDFLAGS=-g` adds variables.
+CFLAGS_release := -O2 -g1 -D_FORTIFY_SOURCE=3 -fstack-protector-strong -fstack-clash-protection -fPIE
 # Programs are optimised across files. Tests are not, linking them would take longer than running
 # most of them: objects hold both.
 ifeq ($(VARIANT)-$(COMPILER),release-gcc)
