@@ -41,7 +41,7 @@ ifeq ($(COMPILER),clang)
 WARNINGS += -Wcovered-switch-default -Wno-gnu-zero-variadic-macro-arguments
 endif
 SANITIZE := -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
-# -g1 gives functions and lines, and builds faster. `CFLAGS=-g LDFLAGS=-g` adds variables.
+# -g1 records only functions and lines, which builds faster. For a debugger, add CFLAGS=-g LDFLAGS=-g.
 CFLAGS_release := -O2 -g1 -D_FORTIFY_SOURCE=3 -fstack-protector-strong -fstack-clash-protection -fPIE
 # Programs are optimised across files. Tests are not, linking them would take longer than running
 # most of them: objects hold both.

@@ -53,7 +53,7 @@ function showMenu(current) {
     make('a', {href: `#/${url.replace('*', directory)}`, 'aria-current': name === current && 'page'}, name)));
 }
 
-/** Ends the page that is open, and returns the place for the next one. */
+/** Ends the page that is open, and returns the container for the next one. */
 function clear() {
   leave.abort();
   leave = new AbortController();

@@ -311,7 +311,7 @@ static int report_errno(int result)
     return result;
 }
 
-/* A log that is no good has its text; what else failed on the way has a reason besides. */
+/* For a damaged log, `text` is the cause. Other failures also print strerror. */
 static void report_open_failure(const char *dir, int error, const char *text)
 {
     bool has_cause = error == -EBADMSG && text[0] != '\0';

@@ -100,7 +100,7 @@ NODISCARD int boot_open(struct node *node); /* Redis, and what loads from it */
 void boot_without_redis(struct node *node);
 /* The one for other nodes can never be used: the node ends. */
 void boot_refuse_address(void *context, int error);
-/* Called in each turn. It polls now and then whether Redis still holds the snapshot. */
+/* Called in each turn. It periodically checks that Redis still holds the snapshot. */
 void boot_tick(struct node *node);
 enum call_snapshot boot_snapshot_state(void *context);
 

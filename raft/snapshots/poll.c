@@ -1,6 +1,6 @@
 /*
- * Polls Redis for a snapshot that was emptied, rolled back or changed by hand. The node must notice
- * this while the state is still in memory and can be saved again, and not at its next start.
+ * Polls Redis to detect that the snapshot was emptied, rolled back or changed by hand. The node
+ * must notice this while the state is still in memory, so that it can save the state again.
  *
  * Each poll asks for the meta record, the sizes of the hashes and a few rows, which it compares
  * byte by byte. The next poll asks for the following rows, and after the last row for the first.

@@ -24,7 +24,7 @@ static void try(struct trial *trial, const char *what, struct bytes value, bool 
         (void)fake_db_delete(&rig->store.db, trial->key, trial->field);
     enum snapshots_found found = snapshots_rig_next_process(rig);
     rig->lost = 0;
-    for (int look = 0; look < 8; look++)
+    for (int poll = 0; poll < 8; poll++)
         snapshots_rig_poll(rig);
     trial->damages++;
     if (rig->lost != 1 ||

@@ -1,4 +1,4 @@
-/* Damage to the blocks of a snapshot in Redis. A load must refuse each, and a look must find it. */
+/* Damage to the blocks of a snapshot in Redis. A load must refuse each, and a poll must find it. */
 #ifndef ROLLCALL_TESTS_ROT_BLOCKS_H
 #define ROLLCALL_TESTS_ROT_BLOCKS_H
 

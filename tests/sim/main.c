@@ -10,9 +10,8 @@
  *     sim --heard FILE …                                writes a seed of tests/fuzz/driver_fuzz.c
  *     sim scenario [--story] FILE…                      what these files tell
  *     sim test FILE…                                    a fixed set of seeds, and the scenarios
- *     sim test --quick FILE…                            one in 100 of those seeds, and the
- * scenarios sim test --long                                   the others, or SIM_LONG_SEEDS of each
- * kind
+ *     sim test --quick FILE…                            1 % of those seeds, and the scenarios
+ *     sim test --long                                   the others, or SIM_LONG_SEEDS of each kind
  *
  * A plain seed has two runs: one is compared with the model, and one reaches the receiver
  * (service/service.h).

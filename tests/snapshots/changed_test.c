@@ -68,7 +68,7 @@ Test(snapshots, find_any_field_changed_by_hand_when_they_are_loaded)
 }
 
 /* 700 users and their answers are 1,400 rows, 256 a poll. */
-Test(snapshots, find_any_field_changed_by_hand_while_they_are_looked_after)
+Test(snapshots, find_any_field_changed_by_hand_while_they_are_polled)
 {
     for (size_t i = 0; i < ARRAY_LEN(edits); i++) {
         struct snapshots_rig *rig = saved_rig();
@@ -132,7 +132,7 @@ Test(snapshots, do_not_hide_what_was_changed_by_hand_under_a_difference)
                 must(rig->found == SNAPSHOTS_DAMAGED);
             if (users != NULL)
                 state_free(users);
-            if (durable && users == NULL) { /* it is found by looking, too */
+            if (durable && users == NULL) { /* A poll finds it too. */
                 for (int poll = 0; poll < 9; poll++)
                     snapshots_rig_poll(rig);
                 must(rig->lost == 1);
