@@ -56,7 +56,7 @@ export function auditPage({root, query, signal}) {
     older = more ? next : '';
     fill(notice, ...answer.ok ? [] : failure(answer, reload));
     update(rows, records, () => records.map(recordRow));
-    setText(note, !answer.ok || records.length > 0 ? '' : more ? 'Nothing is found so far. Older searches on.' : text ? 'Nothing is found.' : 'There are no records.');
+    setText(note, !answer.ok || records.length > 0 ? '' : more ? 'Nothing is found so far. Choose Older to search further.' : text ? 'Nothing is found.' : 'There are no records.');
     [toNewer.ariaDisabled, toOlder.ariaDisabled, pager.hidden] = [`${cursors.length === 1}`, `${!more}`, cursors.length === 1 && !more];
     showCurl(footer, curl(answer.path));
   }
