@@ -178,7 +178,7 @@ export function inPlainWords(refusal) {
   const verb = path.endsWith('.search') ? '' : {POST: 'added', PUT: 'changed', PATCH: 'changed', DELETE: 'removed'}[method];
   const failed = verb && /\/(users|groups)(\/|$)/i.test(path) ? `${named} could not be ${verb}` : 'A request could not be answered';
   const attribute = /`([^`]+)`/.exec(detail)?.[1] ?? /^(\w+): /.exec(detail)?.[1];
-  const mapping = 'Correct the attribute mapping in your provider, and send it again.';
+  const mapping = 'Correct the attribute mapping in your provider, and retry.';
 
   if (status < 300 && detail.startsWith('groups:'))
     return {what: `${named} was not added to its groups`, advice: 'Groups that are sent with a user are ignored. Have your provider send each group with its members.'};
@@ -188,7 +188,7 @@ export function inPlainWords(refusal) {
         'sync_delete_users. If this person has left, ask support to deactivate the account.'};
   if (status < 300)
     return {what: `${named} lacks some of its members`,
-      advice: 'They were not sent as users first. Assign them to the application, and send the group again.'};
+      advice: 'They were not provisioned first. Assign them to the application, and push the group again.'};
   if (status === 401 && detail.startsWith('client_id'))
     return {what: `The secret of the token “${token}” came with a wrong client ID`,
       advice: 'Each token has its own client ID, which is listed under Tokens. Enter it in your provider.'};
@@ -204,10 +204,10 @@ export function inPlainWords(refusal) {
   if (isAstray(refusal))
     return {what: 'Your provider uses a wrong URL', advice: 'Copy the URL from the steps again, and enter it unchanged.'};
   if (status === 404)
-    return {what: `${failed}: it does not exist here`, advice: 'It may have been deleted. If it should exist, have your provider send it anew.'};
+    return {what: `${failed}: it does not exist here`, advice: 'It may have been deleted. If it should exist, provision it again.'};
   if (status === 409 && /inactive user has none/.test(detail))
     return {what: `${failed}: an older account is deactivated`,
-      advice: 'If it is the same person, ask support to activate the account, and send the person again. If not, ask support to delete it, and assign the person anew.'};
+      advice: 'If it is the same person, ask support to activate the account, and provision the person again. If not, ask support to delete it, and assign the person anew.'};
   if (status === 409 && kind === 'user' && /externalId/.test(detail))
     return {what: `${failed}: the provider’s ID does not fit`, isTechnical: true,
       advice: 'Each person needs an externalId that is unique and never changes. Compare its mapping with the steps. ' +
@@ -219,7 +219,7 @@ export function inPlainWords(refusal) {
     return {what: `${failed}: the name is ${/reserved/.test(detail) ? 'reserved' : 'taken'}`,
       advice: /reserved/.test(detail) ? 'Choose another user name in your provider.' : kind === 'group'
         ? 'Another group has this name. Rename one of the two in your provider.'
-        : 'Another user has this user name, perhaps a deactivated one. Rename one of the two in your provider, and send it again.'};
+        : 'Another user has this user name, perhaps a deactivated one. Rename one of the two in your provider, and retry.'};
   if (status === 429 || status >= 502)
     return {what: `${failed}: ${/is frozen/.test(detail) ? 'changes were paused for maintenance' : 'the service was busy'}`,
       advice: 'If your provider does not try again by itself, retry its failed tasks.'};

@@ -24,14 +24,14 @@ function editGoogle(host, source) {
   const admin = make('input', {...VERBATIM, inputmode: 'email', value: source?.admin}), groups = make('textarea', {...VERBATIM, rows: 3}, source?.groups?.join('\n'));
   sourceDialog(host, {
     title: ['Google Workspace'], action: 'Save',
-    content: [labelled('Administrator’s address', admin), labelled('Groups’ addresses (optional)', groups),
+    content: [labelled('Administrator’s email', admin), labelled('Groups’ emails (optional)', groups),
       make('p', {class: 'quiet'}, 'Write one on each line. Only these groups and what they contain are copied, and people who drop out are deactivated. ' +
         'Without groups, everybody is copied.')],
     call() {
       const body = {type: 'google', admin: admin.value.trim(), groups: groups.value.match(/[^\s,;]+/g) ?? undefined};
       const wrong = [body.admin, ...body.groups ?? []].find(text => !/^[^\s@]+@[^\s@]+$/.test(text));
       return wrong === undefined ? {path: sourcePath(host.directory), method: 'PUT', body}
-        : wrong ? `“${wrong}” is not an email address.` : 'Enter the administrator’s address.';
+        : wrong ? `“${wrong}” is not an email address.` : 'Enter the administrator’s email.';
     },
   }, 'Saved.');
 }

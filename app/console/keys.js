@@ -77,7 +77,7 @@ export async function startAgain({directory, signal, explain, isForCustomer}, th
     explainPlainly: isForCustomer ? explainPlainly : undefined,
     content: [make('p', null, 'This forgets the IDs that the provider has sent, and revokes its tokens. Accounts, ' +
       'groups and their roles stay, but roles no longer wait for deleted groups. A rehearsal follows.'),
-    make('p', null, 'The provider must then send everybody again, with a new token. Until it has, no leaver is ' +
+    make('p', null, 'The provider must then provision everybody again, with a new token. Until it has, no leaver is ' +
       'deactivated, and no name or email may pass to another person.'), source.ok && choices],
     call() {
       const body = {source: choices.querySelector(':checked')?.getAttribute('value')};

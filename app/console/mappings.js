@@ -165,7 +165,7 @@ function groupList(title, open, reload) {
 function waitingList({directory, explain, isForCustomer, isReadOnly}, mappings, roles, reload) {
   const drop = (/** @type {Waiting} */ {group, displayName}) => writeDialog({
     title: ['Forget the roles of ', named(displayName), '?'], action: 'Forget the roles', danger: true,
-    content: [make('p', null, 'If the provider sends this group again, it will have no role.')],
+    content: [make('p', null, 'If this group is provisioned again, it will have no role.')],
     call: () => ({path: `/directories/${directory}/mappings/${group}`, method: 'DELETE'}),
     done: reload, explainPlainly: isForCustomer ? explain : undefined,
   });
@@ -176,7 +176,7 @@ function waitingList({directory, explain, isForCustomer, isReadOnly}, mappings, 
     !isReadOnly && button('Forget roles', () => drop(it),
       {class: 'small', 'aria-label': `Forget roles of ${it.displayName}`}));
   return mappings.length === 0 ? [] : [make('h3', null, 'Deleted groups'),
-    make('p', null, 'If the provider sends one of these again in time, it has these roles again.'),
+    make('p', null, 'If one of these is provisioned again in time, it has these roles again.'),
     make('ul', {class: 'plain', 'aria-label': 'Deleted groups'}, ...mappings.map(item))];
 }
 

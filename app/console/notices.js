@@ -30,7 +30,7 @@ export function remedyFor({steps, advice, forSource}, provider) {
 
 /** Returns the notice of one kind, which is hidden while there is no such warning. @param {Host} host @param {string} kind */
 function notice(host, kind) {
-  const {title, what, remedy, review} = kindOf(kind), label = 'Active people who have not been sent since';
+  const {title, what, remedy, review} = kindOf(kind), label = 'Active people not provisioned since';
   const cause = make('p', {class: 'marked'}), how = make('div'), people = make('div'), actions = make('div', {class: 'actions'});
   const element = make('section', {class: 'card warning', 'aria-label': title}, make('h2', {tabindex: -1}, title), cause,
     make('h3', null, host.isForCustomer ? 'What to do' : 'What the set-up page tells the customer'), how, people, actions);

@@ -70,8 +70,8 @@ export const PROVIDERS = [
     {text: 'Switch discovery off if your version offers that. It links people by name or email, ' +
       'and so can mistake a newcomer for a leaver. Then continue, without waiting for a request.'},
   ], provision: [
-    {text: 'Choose the groups to send under *Group filters*. Without a filter, authentik sends all groups.'},
-    {text: 'Bind the people or groups who should have access to your application. Without a binding, authentik sends all users.'},
+    {text: 'Choose the groups to provision under *Group filters*. Without a filter, it provisions all groups.'},
+    {text: 'Bind the people or groups who should have access to your application. Without a binding, all users are provisioned.'},
     {text: 'Under *Applications* > *Applications*, edit your application, and add the provider to its *Backchannel providers*.'},
   ]},
   {id: 'jumpcloud', name: 'JumpCloud', guide: 'https://jumpcloud.com/support/' +
@@ -118,7 +118,7 @@ export const PROVIDERS = [
   ]},
   {id: 'pocket-id', name: 'Pocket ID',
     guide: 'https://github.com/pocket-id/website/blob/f5b09c34/docs/configuration/scim.md', connect: [
-    {text: 'Under *OIDC Clients*, open the client, and choose its allowed groups. Without any, everybody is sent.'},
+    {text: 'Under *OIDC Clients*, open the client, and choose its allowed groups. Without any, everybody is provisioned.'},
     {text: 'Under *SCIM Provisioning*, enter these:', fields: {'SCIM Endpoint URL': 'url', 'SCIM Token': 'secret'}},
     {text: 'Pocket ID deletes every user and group that it sees here and does not know. If any were imported or came from ' +
       'another provider, ask support to release the keys before the first sync, and then create a new token.'},

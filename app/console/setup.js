@@ -197,7 +197,7 @@ function stepsFor(chosen) {
   if (source && !chosen.isSource)
     steps.prepend(make('p', {class: 'marked'}, `Disconnect ${providerOf([], source)?.name} first, or it will undo what this provider sends.`));
   else if (isOtherProvider(chosen))
-    steps.prepend(make('p', {class: 'marked'}, 'A provider has already sent people. To add or change to another, ' +
+    steps.prepend(make('p', {class: 'marked'}, 'A provider has already provisioned people. To add or change to another, ' +
       `ask ${vendor()} first: each needs its own directory, or they may remove each other’s people.`));
   steps.querySelector('details')?.toggleAttribute('open', $('steps').querySelector('details')?.open ?? false);
   for (const value of fresh ? steps.querySelectorAll('[data-value=secret]') : [])

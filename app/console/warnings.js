@@ -26,7 +26,7 @@ export const REMOVALS = 'user.deactivated,user.deleted';
 
 const ASSIGN = {
   okta: 'assign the people or their groups under *Assignments*. Then, under *Push Groups*, choose *Push now* for their groups.',
-  'entra-id': 'assign the people or their groups under *Users and groups*, and check the scoping filters. *Provision on-demand* sends one person at once.',
+  'entra-id': 'assign the people or their groups under *Users and groups*, and check the scoping filters. *Provision on-demand* adds one person at once.',
   authentik: 'bind the people or their groups to the application, and check that they are active.',
   scim: 'assign the people or their groups to the application, and check its filters.',
 };
@@ -35,7 +35,7 @@ const SELECT = 'Check that these people are active in your provider, and within 
 
 /** How each provider sends everybody after the keys were released. @type {Record<string, string>} */
 export const RESEND = {
-  okta: 'create a new app integration, because the old one skips the people whom it has sent. Link the groups by hand.',
+  okta: 'create a new app integration, because the old one skips the people it has provisioned. Link the groups by hand.',
   'entra-id': 'under *Provisioning*, choose *Restart provisioning*, and wait for the cycle to finish.',
   authentik: 'delete the entries under the SCIM provider’s *Provisioned Users* and *Provisioned Groups*, ' +
     'which are only its links, and run its sync. Otherwise it skips unchanged people.',
@@ -86,7 +86,7 @@ const KINDS = {
       authentik: 'keep the default user mapping, and base the sign-in’s *Subject mode* on the hashed id.',
       onelogin: 'set *externalId* to *{$user.id}* in the *SCIM JSON Template*.',
       pingone: 'map *User ID* to *externalId* in the rule, and to *sub* in the application.',
-      'pocket-id': 'check that people sign in through the installation that sends them.',
+      'pocket-id': 'check that people sign in through the installation that provisions them.',
       scim: 'map *externalId* to a permanent id, and have the sign-in send the same id.',
     },
     advice: 'An ID that has arrived cannot be replaced. So if you change externalId, choose “Start again”, or ask ' +
@@ -117,7 +117,7 @@ const KINDS = {
         .filter(Boolean).join(' and '), '. People who left or lost a role may still have their access.'],
     steps: {
       okta: 'correct the cause, and retry the failed tasks. For a group, choose *Push now*.',
-      'entra-id': 'correct the cause, and send each person or group with *Provision on-demand*.',
+      'entra-id': 'correct the cause, and use *Provision on-demand* for each person or group.',
       onelogin: 'correct the cause, and choose *Retry* for each person under the application’s *Users*.',
       'pocket-id': 'correct the cause, edit each person or group once more, and choose *Sync*.',
       scim: 'correct the cause, and send the change again.',
@@ -141,17 +141,17 @@ const KINDS = {
       '. People who left or lost a role in between may have their access back, and newcomers may be missing.'],
     steps: {
       okta: 'under *Assignments*, remove and assign again the people who joined or changed since the backup, which interrupts their access. ' +
-        '*Force Sync* skips what Okta has already sent. Then, under *Push Groups*, choose *Push now* for each group.',
+        '*Force Sync* skips what is already provisioned. Then, under *Push Groups*, choose *Push now* for each group.',
       'entra-id': RESEND['entra-id'], authentik: RESEND.authentik, 'pocket-id': RESEND['pocket-id'],
       scim: 'start a full sync of all users and groups.',
     },
-    advice: 'Providers do not repeat removals. So review the active people who have not been sent since, and the members of groups with roles. ' +
+    advice: 'Providers do not repeat removals. So review the active people not provisioned since, and the members of groups with roles. ' +
       'A provider may skip people who have not changed, so not everybody on that list has left. ' +
       'Tell support who must be removed, and when you are done. If your token is newer than the backup, create another one.',
     forSource: 'Ask support to resume the reading. The next run brings users and groups up to date, including removals. ' +
       'Check the roles of your groups, and tell support when you are done. A token or selection that is newer than the backup must be set up again.',
     review: 'confirmed=false',
-    dismissal: 'Wait until the customer has reviewed the people who were not sent again: their list ends with the notice.',
+    dismissal: 'Wait until the customer has reviewed the people not provisioned again: their list ends with the notice.',
   },
   source: {
     mark: 'source', state: 'changes do not arrive', title: 'Some changes do not arrive',
@@ -187,9 +187,9 @@ const KINDS = {
       roles.length > 0 && ` No group is left that gives anybody ${roles.map((/** @type {string} */ role) => `“\u2068${titleOf(role)}\u2069”`).join(', ')}.`],
     steps: {
       okta: 'check the groups’ members. Under *Push Groups*, add the groups that are missing, and choose *Push now* for the others.',
-      'entra-id': 'check the groups’ members, and assign the groups again under *Users and groups*. Only direct members are sent.',
+      'entra-id': 'check the groups’ members, and assign the groups again under *Users and groups*. Only direct members count.',
       authentik: 'check the groups’ members, and that the SCIM provider’s *Group filters* include the groups.',
-      scim: 'check the groups’ members, and send the groups again.',
+      scim: 'check the groups’ members, and push the groups again.',
     },
     advice: 'A group under “Deleted groups” gets its roles back when it returns. Any other deleted group does not: ' +
       'give them again in the step “Give roles”, or ask support for a link with that step. ' +
@@ -220,7 +220,7 @@ const KINDS = {
       okta: 'under *Push Groups*, choose *Unlink pushed group* and *Delete the group in the target app* for groups that are not needed here.',
       'entra-id': 'under *Users and groups*, remove the groups that give neither access nor a role here.',
       authentik: 'limit the SCIM provider’s *Group filters* to the groups that are needed here.',
-      scim: 'send only the groups and attributes that are needed here.',
+      scim: 'provision only the groups and attributes that are needed here.',
     },
     advice: 'Or ask support for a larger quota. Deactivated users still take room. This notice ends when a fifth of the room is free.',
     forSource: 'Select fewer groups, or ask support for a larger quota. Deactivated users still take room. This notice ends when a fifth of the room is free.',

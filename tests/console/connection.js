@@ -238,7 +238,7 @@ export async function annIsMissing() {
   await has(page, '1 found');
   await has(page, 'write in acme');
   await search(page, 'Zoe');
-  await has(page, 'The provider may not have sent it');
+  await has(page, 'It may not be provisioned');
   await search(page, 'lee');
   await has(page, /A.Lee@acme.example.” could not be added: the name is taken/);
   await link(page, 'Open user 1').click();

@@ -119,7 +119,7 @@ async function mapsWithoutRules(page, status) {
     await openStep(page, 'Give roles');
   await button(page, 'Choose roles of Night shift').click();
   await has(dialog(page), '64 of 64 roles shown');
-  for (const text of ['Add a rule', 'by an attribute', REVIEW, 'Own roles'])
+  for (const text of ['Add a rule', 'by an attribute', REVIEW, 'Custom roles'])
     await lacks(page, text);
 }
 

@@ -34,11 +34,11 @@ async function google() {
   await has(page, 'Match people by externalId');
   await send('PATCH', '/directories/acme', {match: 'externalId'});
   await button(page, 'Enter the administrator').click();
-  await field(page, 'Administrator’s address').fill('it@acme.example');
-  await field(page, 'Groups’ addresses (optional)').fill('staff');
+  await field(page, 'Administrator’s email').fill('it@acme.example');
+  await field(page, 'Groups’ emails (optional)').fill('staff');
   await button(page, 'Save').click();
   await has(page, '“staff” is not an email address.');
-  await field(page, 'Groups’ addresses (optional)').fill('staff@acme.example\n');
+  await field(page, 'Groups’ emails (optional)').fill('staff@acme.example\n');
   await button(page, 'Save').click();
   await has(page, 'Waiting for your proof');
   assert.equal(await copy(page, 'Client ID'), shell('jq -j .client_id "$ROLLCALL_GOOGLE_KEY_FILE"'));
@@ -141,7 +141,7 @@ async function ldap({fields, password}) {
   shell('"$ROLLCALL_BIN/rollcallctl" directory load corp $D/corp.backup --socket $D/node-1/raft.sock');
   const admin = await open({hash: 'directories/corp'});
   await has(admin, 'Ask support to resume the reading');
-  await lacks(admin, 'have not been sent since');
+  await lacks(admin, 'not provisioned since');
   await button(admin, 'Resume').click();
   await has(admin, 'A run is waiting to begin');
 

@@ -56,7 +56,7 @@ function edit(info, reload) {
 /** @param {any} info @param {() => void} reload */
 const goBack = ({name}, reload) => writeDialog({
   title: [`Go back to a rehearsal in ${name}?`], action: 'Go back', danger: true,
-  content: [make('p', null, 'Your application is told, and then also admits people whom the provider has not sent. ' +
+  content: [make('p', null, 'Your application is told, and then also admits people whom the provider has not provisioned. ' +
     'Deactivated users stay deactivated, and roles keep following the groups.')],
   call: () => ({path: `/directories/${name}`, method: 'PATCH', body: {live: false}}),
   done: reload,
@@ -73,7 +73,7 @@ export function identitySection({directory, signal}, info, reload) {
     live ? button('Rehearse', () => goBack(info, reload), {class: 'small'})
       : button('Go live', () => goLive({directory, signal, explain}, reload), {class: 'small primary'}))),
   facts([['Matched by', match], ['Leavers', `${info.leavers_lose_groups ? 'lose' : 'keep'} their groups`],
-    ['Unclaimed', byKey && link(`${users}?show=unclaimed`, counted(unclaimedOf(info), 'account'))],
+    ['Unmatched', byKey && link(`${users}?show=unclaimed`, counted(unclaimedOf(info), 'account'))],
     ['Forgotten?', byKey && live && mayWrite() &&
       link(`${users}?show=forgotten`, 'Find a disabled account to enable')]]),
   mayRelease && make('p', null,

@@ -23,7 +23,7 @@ function refusalCell(directory, refusal) {
 /** @param {import('../page.js').View} view */
 export const refusalList = view => list(view, {
   name: 'Refusals', search: 'Any part of a name or reason', everyMs: 2000, empty: ['No request has failed.'],
-  notFound: () => ['No failed request has this name. The provider may not have sent it: check that it is assigned there.'],
+  notFound: () => ['No failed request has this name. It may not be provisioned: check that it is assigned in the provider.'],
   async find(text, skip, limit) {
     const answer = await ask(`${pathOf(view.directory)}/refusals`);
     /** @type {import('../connection.js').Refusal[]} */
@@ -42,7 +42,7 @@ const missItem = (directory, miss) => make('li', null, make('span', null,
 /** @param {string} directory @param {Miss[]} all @param {import('../providers.js').Provider} [provider] */
 export const missList = (directory, all, provider) => [make('h2', null, 'Missed sign-ins'),
   all.some(({reason}) => !reason) &&
-    make('p', {class: 'quiet'}, 'Each lookup had the address of a user, but not that user’s externalId.'),
+    make('p', {class: 'quiet'}, 'Each lookup had the email of a user, but not that user’s externalId.'),
   make('ul', {class: 'plain people', 'aria-label': 'Missed sign-ins'}, ...all.map(miss => missItem(directory, miss))),
   ...reasonsIn(all).flatMap(reason => [make('h3', null, reason),
     make('p', {class: 'quiet'}, `The sign-in ${reasonOf(reason).cause}. The set-up page tells the customer:`),

@@ -35,7 +35,7 @@ function edit(path, old, reload) {
       if (old)
         return changed.length === 0 ? 'Nothing is changed.' : {path: `${path}/${old.name}`, method: 'PATCH', body};
       if (isOwn && !name.value.trim().startsWith('_'))
-        return 'The name of a directory’s own role begins with an underscore.';
+        return 'The name of a custom role begins with an underscore.';
       return name.value.trim() ? {path, method: 'POST', body: {name: name.value.trim(), ...body}}
         : 'Name must not be empty.';
     },
@@ -130,8 +130,8 @@ export function mappingsPage(view) {
     if (own.hidden || own.firstChild)
       return;
     const {element, create} = roleList(view, `/directories/${directory}/roles`,
-      'This directory has no roles of its own.', groups.reload);
-    fill(own, make('div', {class: 'pager'}, make('h2', null, 'Own roles'), create),
+      'This directory has no custom roles.', groups.reload);
+    fill(own, make('div', {class: 'pager'}, make('h2', null, 'Custom roles'), create),
       make('p', null, 'Only this customer sees these roles, and can give them beside those of the catalogue.'),
       element);
   });

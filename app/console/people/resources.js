@@ -59,8 +59,8 @@ export const SELECTIONS = new Map([
   ['', ['All users', '', {}]],
   ['active', ['Active users', 'active eq true', {active: 'true'}]],
   ['disabled', ['Disabled users', 'active eq false', {active: 'false'}]],
-  ['unclaimed', ['Active, unclaimed', 'active eq true and not (externalId pr)']],
-  ['forgotten', ['Disabled, never claimed', 'active eq false and not (externalId pr)']],
+  ['unclaimed', ['Active, unmatched', 'active eq true and not (externalId pr)']],
+  ['forgotten', ['Disabled, never matched', 'active eq false and not (externalId pr)']],
 ]);
 
 /** @param {string} directory @param {string} selection @returns {Find} */

@@ -56,7 +56,7 @@ function toggle(directory, user, reload) {
     title: [`${verb} `, named(nameOf(user)), '?'], action: `${verb} the user`,
     content: [make('p', null, `Applications see the user as ${active ? 'active' : 'inactive'}. `,
       !active && 'Its groups stay, unless leavers lose them in this directory. ',
-      active && !user.externalId ? 'It has no externalId, so the next person whom a provider sends with its user name or email may claim it.'
+      active && !user.externalId ? 'It has no externalId, so it may be matched to the next person provisioned with its user name or email.'
         : 'A connected provider may change this back.')],
     call: () => ({
       path: resourcePath(directory, 'Users', user.id), method: 'PATCH', body: patch({op: 'replace', path: 'active', value: active}),
