@@ -52,9 +52,10 @@
 #define FORMAT_EVIDENCE 8u /* sign-ins, events of warnings, releases of keys, own roles, rules */
 #define FORMAT_FITNESS  8u /* disks, handovers and floors are reported; forwards.h, rule 5 */
 
-/* After release 0.7.0 */
+/* Release 0.8.0 */
 #define FORMAT_REPORTS 9u /* sign-ins that an application reports, and the warning `sign_ins` */
 #define FORMAT_CAUSES  9u /* `cut_off`, narrower causes of other warnings, and `provider` */
+#define FORMAT_DENSE   9u /* Snapshots in Redis have memberships in blocks too. */
 
 #define FORMAT_NEWEST  9u
 _Static_assert(FORMAT_REPORTS <= FORMAT_NEWEST, "no rule begins after the newest format");

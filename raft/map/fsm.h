@@ -172,9 +172,10 @@ struct fsm_ops {
     /* Like `load`, for what the two functions above wrote. A call may take a second, because the
      * node does not serve yet. */
     int (*load_text)(struct fsm *fsm, unsigned table, struct bytes field, struct bytes value);
-    /* Returns true for a table that Redis holds in blocks and not as text. The answer is part of
-     * the snapshot's format. `load_packed` is `load_text` for its rows. Both may be NULL. */
-    bool (*is_packed)(unsigned table);
+    /* Returns true for a table that Redis holds in blocks and not as text, at a cluster format from
+     * FORMAT_BLOCKS on. The answer is part of the snapshot's format. `load_packed` is `load_text`
+     * for its rows. Both may be NULL. */
+    bool (*is_packed)(unsigned table, uint64_t format);
     int (*load_packed)(struct fsm *fsm, struct map_row row);
     /* After the last row: does a bounded part of the work that `loaded` would do at once, and
      * returns true if more is left. It may be NULL. */

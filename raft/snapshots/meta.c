@@ -4,9 +4,9 @@
  *     format cluster cluster_id node index term digest checksum
  *     members      as wire/members.h prints them
  *     rows         the number of all rows, and under the name of each table the number of its rows
- *     TABLE:blocks the number of blocks, for each table that has its rows in blocks (format 7)
+ *     TABLE:blocks the number of blocks, for each table that has its rows in blocks (from format 7)
  *     layout       the digest of the blocks' first keys. Two snapshots of the same rows can have
- *                  other blocks, and a difference fits only one of them (format 7)
+ *                  other blocks, and a difference fits only one of them (from format 7)
  *
  * The checksum is the sum of the CRC-32C of "NAME\0VALUE\0" for all other fields, so it can be
  * verified without knowing them. A later version may add tables. While such a table is empty, this
@@ -243,8 +243,8 @@ int snapshots_meta_read(const struct snapshots *snapshots, const struct store_re
     if (whole && !read_owner(snapshots, hash, meta))
         return refuse(meta, -EXDEV,
                       "is of another node or cluster (its cluster, cluster_id or node differ)");
-    if (!old && meta->format != SNAPSHOTS_FORMAT_TEXT && meta->format != SNAPSHOTS_FORMAT_BLOCKS)
-        return refuse(meta, meta->format > SNAPSHOTS_FORMAT_BLOCKS ? -EPROTONOSUPPORT : -EBADMSG,
+    if (!old && (meta->format < SNAPSHOTS_FORMAT_TEXT || meta->format > SNAPSHOTS_FORMAT_DENSE))
+        return refuse(meta, meta->format > SNAPSHOTS_FORMAT_DENSE ? -EPROTONOSUPPORT : -EBADMSG,
                       "has a format that this version does not know");
     if (!whole)
         return refuse(meta, -EBADMSG, "was changed or is damaged: its checksum differs");

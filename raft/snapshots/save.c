@@ -466,16 +466,25 @@ static void ask_held(struct snapshots *snapshots)
     snapshots_send(snapshots, ARRAY_LEN(given), given, on_given_to);
 }
 
+/* Returns the newest format of snapshots that every release of the cluster's format can read. */
+static uint64_t format_to_write(const struct snapshots *snapshots, const struct members *members)
+{
+    uint64_t restored = snapshots->restored_format;
+    uint64_t cluster_format = members->format > restored ? members->format : restored;
+    if (cluster_format >= FORMAT_DENSE)
+        return SNAPSHOTS_FORMAT_DENSE;
+    return cluster_format >= FORMAT_BLOCKS ? SNAPSHOTS_FORMAT_BLOCKS : SNAPSHOTS_FORMAT_TEXT;
+}
+
 void snapshots_save(struct snapshots *snapshots, struct fsm_version take_version, raft_term term,
                     const struct members *members)
 {
     assert(snapshots->phase == SNAPSHOTS_IDLE && snapshots->open == 0);
-    bool packs = members->format >= FORMAT_BLOCKS || snapshots->restored_format >= FORMAT_BLOCKS;
     snapshots->phase = SNAPSHOTS_ASKING;
     snapshots->failed = snapshots->away = snapshots->refused = false;
     snapshots->save = (struct snapshots_save){
         .rows = take_version.rows,
-        .meta = {.format = packs ? SNAPSHOTS_FORMAT_BLOCKS : SNAPSHOTS_FORMAT_TEXT,
+        .meta = {.format = format_to_write(snapshots, members),
                  .summary = fsm_summary_of(&take_version),
                  .term = term,
                  .members = *members},

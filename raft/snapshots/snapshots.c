@@ -50,8 +50,10 @@ struct snapshots *snapshots_new(struct store *store, const struct fsm_ops *ops, 
 bool snapshots_is_packed(const struct snapshots *snapshots, const struct snapshots_meta *meta,
                          unsigned table)
 {
-    return meta->format >= SNAPSHOTS_FORMAT_BLOCKS && snapshots->ops.is_packed != NULL &&
-           snapshots->ops.is_packed(table);
+    if (meta->format < SNAPSHOTS_FORMAT_BLOCKS || snapshots->ops.is_packed == NULL)
+        return false;
+    bool is_dense = meta->format >= SNAPSHOTS_FORMAT_DENSE;
+    return snapshots->ops.is_packed(table, is_dense ? FORMAT_DENSE : FORMAT_BLOCKS);
 }
 
 void snapshots_close_load(struct snapshots *snapshots)

@@ -4,7 +4,7 @@
  * Keys, all under "rollcall:CLUSTER:NODE:" so that nodes and clusters may share a server:
  *
  *     TABLE    hash   the rows of each table of the state machine, as text (map/fsm.h), or
- *                     from FORMAT_BLOCKS on for some tables in blocks (blocks.h)
+ *                     in blocks (blocks.h) for the tables that `is_packed` names
  *     server   hash   run_id
  *     meta     hash   what the snapshot is of, the number of rows in each table, and a checksum
  *

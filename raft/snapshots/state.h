@@ -7,7 +7,8 @@
 #include "raft/wire/record.h"
 
 #define SNAPSHOTS_FORMAT_TEXT   6u /* Every row is a field. Release 0.5.0 reads nothing later. */
-#define SNAPSHOTS_FORMAT_BLOCKS 7u
+#define SNAPSHOTS_FORMAT_BLOCKS 7u /* The tables of FORMAT_BLOCKS are in blocks. */
+#define SNAPSHOTS_FORMAT_DENSE  8u /* The tables of FORMAT_DENSE are in blocks. */
 
 /* A command that writes or reads rows ends with the row that reaches so many bytes. */
 #define SNAPSHOTS_BATCH_BYTES (192u << 10)

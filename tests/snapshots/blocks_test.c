@@ -39,6 +39,43 @@ Test(snapshots_blocks, are_written_at_once_for_a_restored_state_of_their_format)
     must(snapshots_rig_save(rig) && meta_is(rig, "format", "6"));
     snapshots_restore_format(rig->snapshots, FORMAT_BLOCKS);
     must(snapshots_rig_save(rig) && meta_is(rig, "format", "7"));
+    snapshots_restore_format(rig->snapshots, FORMAT_DENSE);
+    must(snapshots_rig_save(rig) && meta_is(rig, "format", "8"));
+    snapshots_rig_free(rig);
+}
+
+/* Saves one group that has the users `first` to `last`. */
+static bool save_members(struct snapshots_rig *rig, uint64_t first, uint64_t last)
+{
+    static struct view_buffer buffer;
+    struct map rows = {0};
+    for (uint64_t user = first; user <= last; user++) {
+        struct row member = {TABLE_MEMBERS, .member = {.group = 1, .member = 2 * user}};
+        struct map_row row;
+        must(view_encode(&member, &buffer, &row));
+        map_put(&rows, row.key, row.value);
+    }
+    return snapshots_rig_save_version(rig, (struct fsm_version){++rig->index, rows});
+}
+
+Test(snapshots_blocks, hold_memberships_only_after_the_format_has_risen_to_9)
+{
+    const char *memberships = "rollcall:test:1:memberships";
+    struct snapshots_rig *rig = snapshots_rig_with_history();
+    rig->format = FORMAT_DENSE - 1;
+    must(save_members(rig, 1, 640) && meta_is(rig, "format", "7"));
+    must(meta_is(rig, "memberships:blocks", ""));
+    must(fake_store_text(&rig->store, memberships, "1:14")[0] == '{');
+
+    rig->format = FORMAT_DENSE;
+    must(save_members(rig, 1, 640) && rig->full && meta_is(rig, "format", "8"));
+    must(meta_is(rig, "memberships", "640") && meta_is(rig, "memberships:blocks", "9"));
+    must(fake_store_text(&rig->store, memberships, "1:14")[0] == '\0');
+
+    must(save_members(rig, 2, 641) && !rig->full && meta_is(rig, "memberships:blocks", "9"));
+    for (int poll = 0; poll < 10; poll++)
+        snapshots_rig_poll(rig);
+    must(rig->lost == 0);
     snapshots_rig_free(rig);
 }
 
@@ -142,18 +179,23 @@ Test(snapshots_blocks, hold_each_row_once_and_nothing_else_after_any_changes)
     }
 }
 
-Test(snapshots_blocks, the_packed_tables_are_part_of_the_format)
+static bool packed_tables_are(uint64_t format, const char *expected)
 {
     char names[256];
     struct writer out = writer_of(names, sizeof(names));
     for (unsigned table = 1; table <= TABLE_SOURCES; table++) {
-        put_text(&out, table_is_packed(table) ? table_name(table) : "");
-        put_text(&out, table_is_packed(table) ? " " : "");
+        put_text(&out, table_is_packed(table, format) ? table_name(table) : "");
+        put_text(&out, table_is_packed(table, format) ? " " : "");
     }
-    must(bytes_equal(
-        writer_bytes(&out),
-        bytes_of_text("tombstones keys replies departures removals texts events expired "
-                      "refusals revoked grants audit ")));
+    return bytes_equal(writer_bytes(&out), bytes_of_text(expected));
+}
+
+Test(snapshots_blocks, the_packed_tables_are_part_of_the_format)
+{
+    must(packed_tables_are(FORMAT_BLOCKS, "tombstones keys replies departures removals texts "
+                                          "events expired refusals revoked grants audit "));
+    must(packed_tables_are(FORMAT_DENSE, "tombstones keys replies memberships departures removals "
+                                         "texts events expired refusals revoked grants audit "));
 }
 
 Test(snapshots_blocks, a_load_builds_the_indexes_in_many_turns)

@@ -160,7 +160,7 @@ static void expect_newer(struct snapshots_rig *rig, const char *what)
 Test(snapshots, with_a_later_format_table_or_field_are_called_newer)
 {
     struct snapshots_rig *rig = saved_rig();
-    fake_store_edit(&rig->store, META, "format", "8");
+    fake_store_edit(&rig->store, META, "format", "9");
     expect_newer(rig, "format");
     rig = saved_rig();
     add_table(rig, "planets", "8");
