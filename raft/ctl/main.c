@@ -187,7 +187,7 @@ static const char *const command_help[] = {
     "              [--match KEY] [--rehearse] [--leavers-lose-groups | --leavers-keep-groups]\n"
     "                                       changes these settings of a directory\n",
     "  directory go-live NAME               ends a rehearsal: roles apply, and matching by\n"
-    "                                       externalId deactivates the unclaimed users\n",
+    "                                       externalId deactivates the unmatched users\n",
     "  directory release-keys NAME          for another provider: begins a rehearsal, and\n"
     "                                       removes every externalId. If interrupted,\n"
     "                                       repeat it; exit code 3: some keys are left\n",

@@ -65,7 +65,7 @@ static const struct setting rows[] = {
      AT(server.name[DIALECT_DISPLAY_NAME]), 1, 99,
      "the attribute that becomes a user's displayName"},
     {"mail-attribute", "NAME", "ROLLCALL_LDAP_MAIL_ATTRIBUTE", NULL, SETTING_NAME,
-     AT(server.name[DIALECT_MAIL]), 1, 99, "the attribute that holds a user's address"},
+     AT(server.name[DIALECT_MAIL]), 1, 99, "the attribute that holds a user's email"},
     {"key-attribute", "NAME", "ROLLCALL_LDAP_KEY_ATTRIBUTE", NULL, SETTING_NAME,
      AT(server.name[DIALECT_KEY]), 1, 99,
      "on 389 Directory Server: nsUniqueId, entryUUID or ipaUniqueID"},
