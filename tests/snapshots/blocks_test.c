@@ -72,7 +72,7 @@ Test(snapshots_blocks, hold_memberships_only_after_the_format_has_risen_to_9)
     must(meta_is(rig, "memberships", "640") && meta_is(rig, "memberships:blocks", "9"));
     must(fake_store_text(&rig->store, memberships, "1:14")[0] == '\0');
 
-    must(save_members(rig, 2, 641) && !rig->full && meta_is(rig, "memberships:blocks", "9"));
+    must(save_members(rig, 2, 640) && !rig->full && meta_is(rig, "memberships:blocks", "9"));
     for (int poll = 0; poll < 10; poll++)
         snapshots_rig_poll(rig);
     must(rig->lost == 0);
