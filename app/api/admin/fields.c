@@ -127,6 +127,16 @@ static const char *read_field(struct fields_request *r, const struct admin_field
     return is_read && admin_field_valid(wanted, field) ? NULL : r->detail.what;
 }
 
+/* Returns true if the value is null, or a text that the field takes. `scratch` is not advanced. */
+static bool is_valid_text(enum admin_type type, const struct admin_field *field, struct bytes value,
+                          struct writer scratch)
+{
+    struct admin_object object = admin_empty(type);
+    ADMIN_BYTES(&object, field) = body_string(value, &scratch);
+    return !body_has(value) ||
+           (!admin_is_empty(&object, field) && admin_field_valid(&object, field));
+}
+
 struct admin_object fields_of_path(const struct exchange *x, enum admin_type type)
 {
     const struct admin_field *key = admin_resource(type)->fields;
@@ -171,6 +181,8 @@ bool fields_read(struct exchange *x, enum admin_type type, enum admin_verb verb,
             continue; /* Only the node can check a cursor, and sources.c reads a hold. */
         if (field->form == AS_MASS_REMOVAL && bytes_begin(values[i], "{") && r->values[0].len > 0)
             continue; /* A program may send back the whole directory that it has read. */
+        if ((field->use & IF_VALID) != 0 && !is_valid_text(type, field, values[i], store))
+            continue;
         r->command.admin.wanted.sets |= ADMIN_BIT(tags[i]);
         r->fault = read_field(r, field, values[i], &store);
     }

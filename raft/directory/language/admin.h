@@ -66,6 +66,7 @@ enum admin_use {
     OR_ABSENT = 1 << 25,
     NOT_NULL = 1 << 26, /* A request may leave it out, but cannot set it to null. */
     IF_KNOWN = 1 << 27, /* JSON has it only if the object has it. Released answers do not. */
+    IF_VALID = 1 << 28, /* A request's invalid text is ignored: 0.7.0 ignored the member. */
 };
 
 /* How JSON has a value (app/api/admin/fields.c). */
@@ -191,8 +192,8 @@ struct admin_field {
 /* See admin/announcement.c for `unannounced`, roles/kept.h for `kept_round`, and roles/losses.c for
  * `lost_until_ms`. */
 #define ADMIN_DIRECTORY_STORED(F, X) \
-    F(X, 21, text,   provider,      "provider",      AS_PLAIN, IS_SETTING | OR_ABSENT, 63, \
-        "a string of 1 to 63 bytes without control characters, such as \"okta\", or null", \
+    F(X, 21, text,   provider,      "provider",      AS_PLAIN, IS_SETTING | OR_ABSENT | IF_VALID, \
+        63, "a string of 1 to 63 bytes without control characters, such as \"okta\", or null", \
         directory_text_valid, .format = FORMAT_CAUSES, .links = OR_SUPPORT) \
     F(X, 22, number, provider_state, NULL,           AS_PLAIN, ON_LOAD, PROVIDER_DISMISSED, \
         .format = FORMAT_CAUSES) \

@@ -55,6 +55,17 @@ def bad_settings_are_explained(d):
         assert "claimed" in ask(400, "GET", f"{d.root}/users?{query}")["detail"]
 
 
+def an_invalid_provider_is_ignored_as_in_0_7_0(d):
+    configure(d, provider="okta")
+    for number, value in enumerate(("", {"name": "okta"}, ["okta"], 7, True, "a\n", "x" * 64,
+                                    "x" * 30000)):
+        changed = configure(d, provider=value, display_name=f"Acme {number}", match="externalId")
+        same([changed["provider"], changed["display_name"]], ["okta", f"Acme {number}"])
+        body = {"name": f"invalid-provider-{number}", "provider": value}
+        assert "provider" not in ask(201, "POST", "/directories", body)
+    assert "provider" not in configure(d, provider=None)
+
+
 def the_unclaimed_are_counted_and_listed_in_pages(d):
     _by_key(d)
     wanted = []
