@@ -7,6 +7,11 @@
 
 #define URN_CORE "urn:ietf:params:scim:schemas:core:2.0:"
 
+/* authentik splits a PATCH by `bulk.maxOperations`, although there is no /Bulk. Other directories
+ * wait while a PATCH is applied, so this number is smaller than what a PATCH may have. */
+#define OPERATIONS_ANNOUNCED 1000u
+_Static_assert(OPERATIONS_ANNOUNCED <= RESOURCE_OPERATIONS_MAX, "what is announced is accepted");
+
 static void add_text(struct writer *out, const char *name, const char *text)
 {
     json_add_string(out, name, bytes_of_text(text));
@@ -48,9 +53,8 @@ static void put_config(struct writer *out, struct bytes base)
                   "\"specUri\":\"https://www.rfc-editor.org/info/rfc6750\"}],"
                   "\"filter\":{\"supported\":true");
     json_add_u64(out, "maxResults", RESOURCE_PAGE_MAX);
-    /* authentik splits a PATCH by `maxOperations`, although there is no /Bulk. */
     put_text(out, "},\"bulk\":{\"supported\":false,\"maxPayloadSize\":0");
-    json_add_u64(out, "maxOperations", RESOURCE_OPERATIONS_MAX);
+    json_add_u64(out, "maxOperations", OPERATIONS_ANNOUNCED);
     json_end(out, '}');
     /* `pagination` of RFC 9865 §4 is left out, because python-scim's clients stop at it. */
     end_resource(out, "ServiceProviderConfig", base, "/ServiceProviderConfig", "");

@@ -34,7 +34,7 @@ Test(scim_discovery, the_configuration_says_what_is_supported)
     expect_values(DISCOVERY_CONFIG, "",
                   (const char *const[][2]){{"/patch/supported", "true"},
                                            {"/filter/maxResults", "1000"},
-                                           {"/bulk/maxOperations", "10000"},
+                                           {"/bulk/maxOperations", "1000"},
                                            {"/sort/supported", "false"},
                                            {"/meta/location", BASE "/ServiceProviderConfig"},
                                            {NULL}});

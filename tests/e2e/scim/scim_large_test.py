@@ -42,8 +42,11 @@ def authentik_pushes_a_group_of_10001(d: Directory) -> None:
     users = [str(number) for number in range(1, 10002)]
     _import(d, [{"schemas": [USER], "userName": "person" + user} for user in users])
     group = d.group(first := d.user())
-    same(_sync_as_authentik(d, group, users), 2)
+    same(_sync_as_authentik(d, group, users), 11)
     d.holds(group, first, *users)
+    # A client that was written for the limit of an earlier release sends more than is announced.
+    d.patch(other := d.group(), *[("add", "members", refs(user)) for user in users[:10000]])
+    d.holds(other, *users[:10000])
     d.send(413, "PATCH", path_of(group), patch_body(*[("add", "members", refs("1"))] * 10001))
 
 

@@ -209,7 +209,7 @@ def new_manager_drops_the_old_ref(d: Directory) -> None:
 def bulk_announces_the_operations_of_a_patch(d: Directory) -> None:
     for path in "/ServiceProviderConfig", "/serviceProviderConfig/":
         bulk = d.read(path)["bulk"]
-        same([bulk["supported"], bulk["maxOperations"]], [False, 10000])
+        same([bulk["supported"], bulk["maxOperations"]], [False, 1000])
 
 
 def empty_group_has_members(d: Directory) -> None:
