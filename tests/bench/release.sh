@@ -3,7 +3,7 @@
 # shellcheck shell=bash disable=SC2154,SC2034
 
 RELEASED=$PWD/build/bench/released # from tests/upgrade/build --optimised
-RELEASED_VERSION=0.6.0
+RELEASED_VERSION=0.7.0
 declare -A release_urls release_acknowledged release_unknown release_tokens
 
 RELEASE_SCIM_USERS=1000 # that the filter looks for
@@ -94,7 +94,7 @@ release_compare() {
         item) release_rows 'GET /users/{id}' item 0.9 ;;
         filter) release_rows 'SCIM filter on userName' filter 0.9 ;;
         post) release_rows 'POST /users' post 0.9 ;;
-        create) release_rows 'SCIM create' create 1.15 ;;
+        create) release_rows 'SCIM create' create 0.9 ;;
         esac
     done
     for side in tree released; do
