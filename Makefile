@@ -409,6 +409,7 @@ check-install: # nginx judges its configuration as it is when installed
 	@rm -rf build/check && $(MAKE) install DESTDIR=build/check PREFIX=/usr >/dev/null
 	@build/check/usr/share/rollcall/deploy/node config --dir $(abspath build/check/D) >/dev/null
 	@build/check/usr/share/rollcall/deploy/local config --dir $(abspath build/check/D) >/dev/null
+	@ls -L $(addprefix build/check/usr/share/rollcall/deploy/,$(notdir $(RELEASED_PATHS))) >/dev/null
 	@$(MAKE) install-connector DESTDIR=build/check PREFIX=/usr >/dev/null
 	@grep -rhoE 'share/doc/rollcall[A-Za-z/-]*\.md' $(addprefix deploy/,connector container manual units) | \
 	  (cd build/check/usr && xargs ls >/dev/null)
@@ -490,6 +491,9 @@ MAN   := $(DESTDIR)$(PREFIX)/share/man
 UNITS := $(abspath $(DESTDIR)$(PREFIX)/lib/systemd/system)
 MANUAL = deploy/manual -v version=$(VERSION)
 CONNECTOR_MANUAL = $(B)/rollcall-connector ldap --help | $(MANUAL) -v section=8 > $(MAN)/man8/rollcall-connector.8
+# Configurations of release 0.2.0 and earlier name these files directly in deploy/, so links stand there.
+RELEASED_PATHS := monitoring/alerts.yml monitoring/grafana.json $(patsubst %,nginx/%.conf,console errors fastcgi \
+                  front guard headers large listen log problems retries tls watchers workers)
 # Each package has the whole manual, because the pages link to one another.
 install_docs = find README.md CHANGELOG.md docs -type f | xargs -I {} install -D -m 644 {} $(DESTDIR)$(PREFIX)/share/doc/$(1)/{}
 
@@ -505,7 +509,7 @@ install: all ## into DESTDIR and PREFIX
 	  install -D -m 644 deploy/$$file $(DESTDIR)$(PREFIX)/share/doc/rollcall/$$file || exit; done
 	install -D -m 644 -t $(SHARE)/deploy/nginx $(wildcard deploy/nginx/*)
 	install -D -m 644 -t $(SHARE)/deploy/monitoring $(wildcard deploy/monitoring/*)
-	find deploy -maxdepth 1 -type l -exec cp -Pf -t $(SHARE)/deploy {} +
+	ln -sf -t $(SHARE)/deploy $(RELEASED_PATHS)
 	install -D -m 644 -t $(SHARE) nginx.conf
 	find app/console -type f | xargs -I {} install -D -m 644 {} $(SHARE)/{}
 	sed -i 's|/usr/local|$(PREFIX)|' $(SHARE)/deploy/nginx/console.conf
