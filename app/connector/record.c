@@ -173,6 +173,12 @@ void records_doubt(struct records *records, uint32_t number, const char *why)
         records->at[number].doubt = copy_reason(records, why);
 }
 
+void records_admit_none(struct records *records, const char *why)
+{
+    if (!records->admits_none)
+        records->admits_none = copy_reason(records, why);
+}
+
 void records_skip(struct records *records, const char *why)
 {
     if (records->skipped++ == 0)

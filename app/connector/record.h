@@ -63,6 +63,7 @@ struct records {
     const char *fault; /* NULL, or a clause such as "it has over 1,000,000 users and groups" */
     uint32_t skipped;
     const char *first_skip;  /* the first reason given to records_skip */
+    const char *admits_none; /* NULL, or the first reason given to records_admit_none */
     struct records *keyless; /* NULL, or the entries given to records_note_keyless */
 
     struct siphash_key seed;
@@ -91,6 +92,11 @@ uint32_t records_find(const struct records *records, enum record_class kind, str
  * sentence, and is copied. RECORD_NONE is ignored.
  */
 void records_doubt(struct records *records, uint32_t number, const char *why);
+/*
+ * Notes that the list may have people whom the scope should exclude. The run then puts every user
+ * in doubt who is not yet active in the directory under that key.
+ */
+void records_admit_none(struct records *records, const char *why);
 /* Counts an entry that cannot be added because it has no usable key. The sentence names it. */
 void records_skip(struct records *records, const char *why);
 /* Keeps a skipped entry's name and address, so that no other entry claims an account with them. */

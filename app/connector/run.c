@@ -129,6 +129,19 @@ static int read_directory(struct connector_run *run, struct error_text *ret_erro
     return 0;
 }
 
+/* A user in doubt is not created, claimed or reactivated. */
+static void doubt_newcomers(struct connector_run *run)
+{
+    for (uint32_t i = 0; i < run->source.count; i++) {
+        const struct record_item *record = &run->source.at[i];
+        if (record->kind != RECORD_USER || record->disabled)
+            continue;
+        uint32_t stored = records_find(&run->directory, RECORD_USER, bytes_of_text(record->key));
+        if (stored == RECORD_NONE || run->directory.at[stored].disabled)
+            records_doubt(&run->source, i, run->source.admits_none);
+    }
+}
+
 /* Returns false if an error leaves nothing to do, since nobody can be known to be disabled. */
 static bool read_both(struct connector_run *run)
 {
@@ -140,6 +153,8 @@ static bool read_both(struct connector_run *run)
         run->doubt.incomplete = true;
         append(&run->error, error.text);
     }
+    if (run->source.admits_none)
+        doubt_newcomers(run);
     return true;
 }
 
@@ -336,7 +351,8 @@ static void carry_out(struct connector_run *run)
     run->complete = !run->doubt.incomplete && !plan->stopped;
     if (!run->complete)
         return;
-    if (!run->options->dry_run && !plan->postponed && run->directory.users > 0)
+    if (!run->options->dry_run && !plan->postponed && !run->source.admits_none &&
+        run->directory.users > 0)
         reaffirm_users(run);
     explain_doubt(run);
     explain_new_keys(run);

@@ -200,3 +200,38 @@ def fault_a_moved_group_that_the_filter_excludes_admits_nobody(c, s):
     s.move(barred, "cn=p-barred", s.unit("Moved"))
     c.run(code=REFUSED, says="Correct the filter", **scope)
     assert c.active() == {"p0"}
+
+
+def fault_a_renamed_group_that_the_filter_excludes_holds_newcomers_but_no_leaver(c, s):
+    s.maintain_member_of()
+    groups, s.base = s.unit("Groups"), s.unit("Staff")
+    stays, disabled, deleted, never, former, older = s.users(f"q{i}" for i in range(6))
+    c.world.api("POST", c.path + "/users", {"name": "Q", "email": "q@mail.example"})
+    s.change(older, mail="q@mail.example")
+    barred = s.group("q-barred", [never, older], groups)
+    scope = dict(user_filter=f"(!(memberOf={barred}))")
+    c.run(**scope)
+    s.change(barred, "add", member=former)
+    c.run(**scope)
+
+    def admitted():
+        users = c.resources("Users")
+        return {u["userName"].split("@")[0] for u in users if u["active"] and u.get("externalId")}
+
+    renamed = s.move(barred, "cn=q-renamed", groups)
+    s.disable(disabled)
+    s.delete(deleted)
+    s.user("q6")
+    s.change(stays, title="Clerk")
+    c.run(code=REFUSED, says=barred, **scope)
+    assert admitted() == {"q0"} and c.resource("Users", stays)["title"] == "Clerk"
+    c.changes_nothing(REFUSED, "nobody is added or reactivated. Correct the filter", **scope)
+    c.run(user_filter=f"(!(memberOf={renamed}))")
+    assert admitted() == {"q0", "q6"}
+
+
+def fault_a_filter_that_excludes_all_members_names_no_group(c, s):
+    s.maintain_member_of()
+    s.user("r0")
+    c.run(user_filter="(!(memberOf=*))")
+    assert c.active() == {"r0"}

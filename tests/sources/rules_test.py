@@ -122,6 +122,24 @@ def test_a_run_confirms_its_people_after_a_load(c, s):
     c.run(says="writes 0,")
 
 
+def test_a_run_confirms_nobody_while_an_excluded_group_is_missing(c, s):
+    s.maintain_member_of()
+    people = staff(s, 2)
+    barred = s.group("barred")
+    scope = dict(user_filter=f"(!(memberOf={barred}))")
+    c.run(**scope)
+    c.world.back_up()
+    s.change(barred, "add", member=people[1])
+    s.move(barred, "cn=renamed")
+    c.world.delete(c.name)
+    c.world.ctl("directory", "load", c.name, f"{c.world.folder}/backup")
+    c.token_file.write_text(c.world.token("write", directory=c.name))
+    c.world.api("POST", c.path + "/source/run", {})
+    c.run(says="Correct the filter", **scope)
+    assert len(c.get("/users?confirmed=false")) == 2
+    s.restart()
+
+
 def test_another_scope_only_deactivates_disabled_people_until_it_is_approved(c, s):
     people = staff(s, 4)
     c.run()

@@ -106,6 +106,7 @@ static const struct selector *find_by_key(const struct selectors *selectors,
     return NULL;
 }
 
+/* A user who is active already, and has since joined the moved group, must gain nothing either. */
 static void doubt_excluded(const struct selectors *selectors, const struct selector *missing,
                            struct records *source, const char *why)
 {
@@ -136,12 +137,19 @@ void selectors_read(struct selectors *selectors, struct ldap_listing *listing,
         selector->missing = true;
         selector->approved = memo_note_hidden(memo, selector->dn);
         struct error_text why;
-        error_set(&why, "The group %s of %s is missing. Correct the filter.", selector->dn,
-                  session_filter_option(kind));
+        if (selector->negated && kind == RECORD_USER) {
+            error_set(&why,
+                      "The group %s that %s excludes is missing, so nobody is added or "
+                      "reactivated. Correct the filter, or let --bind-dn see the group.",
+                      selector->dn, session_filter_option(kind));
+            records_admit_none(listing->records, why.text);
+            doubt_excluded(selectors, selector, listing->records, why.text);
+        } else {
+            error_set(&why, "The group %s of %s is missing. Correct the filter.", selector->dn,
+                      session_filter_option(kind));
+        }
         display_clear();
         puts(why.text);
-        if (selector->negated && kind == RECORD_USER)
-            doubt_excluded(selectors, selector, listing->records, why.text);
     }
 }
 

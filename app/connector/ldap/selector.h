@@ -29,8 +29,8 @@ struct selectors {
 };
 
 /*
- * Looks the groups up after a complete listing, and prints the missing ones. The users whom a moved
- * group should exclude are put in doubt.
+ * Looks the groups up after a complete listing, and prints the missing ones. If the users' filter
+ * excludes a missing group, anybody may be its member, so the listing admits no newcomer.
  */
 void selectors_read(struct selectors *selectors, struct ldap_listing *listing,
                     enum record_class kind, struct source_memo *memo);
