@@ -32,19 +32,25 @@ struct bytes csv_trim(struct bytes text)
     return text;
 }
 
+static bool begins_with_sign(struct bytes text)
+{
+    /* The last four are the full-width signs, which East Asian spreadsheets accept. */
+    static const char *const signs[] = {
+        "=", "+", "-", "@", "\xef\xbc\x9d", "\xef\xbc\x8b", "\xef\xbc\x8d", "\xef\xbc\xa0"};
+    for (size_t i = 0; i < ARRAY_LEN(signs); i++) {
+        if (bytes_begin(text, signs[i]))
+            return true;
+    }
+    return false;
+}
+
 /* Blanks are skipped because spreadsheets may trim a cell; apostrophes, so that a text that looks
  * guarded is guarded again and csv_unguard() can be exact. */
 bool csv_needs_guard(struct bytes text)
 {
-    /* The last four are the full-width signs, which East Asian spreadsheets accept. */
-    static const char *const starts[] = {
-        "=",           "+", "-", "@", "\t", "\r", "\xef\xbc\x9d", "\xef\xbc\x8b", "\xef\xbc\x8d",
-        "\xef\xbc\xa0"};
     while (text.len > 0) {
-        for (size_t i = 0; i < ARRAY_LEN(starts); i++) {
-            if (bytes_begin(text, starts[i]))
-                return true;
-        }
+        if (begins_with_sign(text) || text.at[0] == '\t' || text.at[0] == '\r')
+            return true;
         size_t len = text.at[0] == '\'' ? 1 : csv_blank_len(text);
         if (len == 0)
             break;
@@ -56,6 +62,47 @@ bool csv_needs_guard(struct bytes text)
 struct bytes csv_unguard(struct bytes field)
 {
     return csv_needs_guard(field) && field.at[0] == '\'' ? bytes_from(field, 1) : field;
+}
+
+/* A spreadsheet that expects another separator ignores our quotes, and ends a cell at these. */
+static bool may_end_cell(uint8_t byte)
+{
+    return byte == ';' || byte == '\t' || byte == '\r' || byte == '\n';
+}
+
+/* Returns true if a cell may begin at this offset, and would be a formula. Quotes are skipped too,
+ * because they would open that cell. */
+static bool is_inner_formula(struct bytes text, size_t at)
+{
+    if (at == 0 || !may_end_cell(text.at[at - 1]))
+        return false;
+    text = bytes_from(text, at);
+    while (text.len > 0 && !may_end_cell(text.at[0])) {
+        size_t len = text.at[0] == '\'' || text.at[0] == '"' ? 1 : csv_blank_len(text);
+        if (len == 0)
+            break;
+        text = bytes_from(text, len);
+    }
+    return begins_with_sign(text);
+}
+
+bool csv_needs_inner_guard(struct bytes text)
+{
+    for (size_t i = 0; i < text.len; i++) {
+        if (is_inner_formula(text, i))
+            return true;
+    }
+    return false;
+}
+
+struct bytes csv_unguard_inner(struct bytes field, struct writer *store)
+{
+    size_t begin = writer_len(store);
+    for (size_t i = 0; i < field.len; i++) {
+        if (field.at[i] != '\'' || !is_inner_formula(field, i))
+            put_u8(store, field.at[i]);
+    }
+    return bytes_from(writer_bytes(store), begin);
 }
 
 /* --- writing ---------------------------------------------------------------------------------- */
@@ -82,6 +129,8 @@ void csv_put_field(struct writer *out, struct bytes text, enum csv_mode mode)
     put_u8(out, '"');
     put_text(out, guard);
     for (size_t i = 0; i < text.len; i++) {
+        if (mode == CSV_GUARDED && is_inner_formula(text, i))
+            put_u8(out, '\'');
         if (text.at[i] == '"')
             put_u8(out, '"');
         put_u8(out, text.at[i]);

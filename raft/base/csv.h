@@ -17,6 +17,10 @@ enum csv_mode {
     /*
      * A text that a spreadsheet would run as a formula gets a leading apostrophe: one that begins
      * with = + - @, a tab or a CR, also after any number of apostrophes and blanks.
+     *
+     * A spreadsheet that expects another separator may begin a cell within a text. So an inner
+     * apostrophe follows each semicolon, tab or line end that stands before = + - @, also before
+     * apostrophes, quotes and blanks that lead to one.
      */
     CSV_GUARDED,
     CSV_EXACT,
@@ -24,15 +28,19 @@ enum csv_mode {
 
 /* Writes one field, without a separator. A text that csv_trim() would shorten is quoted. */
 void csv_put_field(struct writer *out, struct bytes text, enum csv_mode mode);
-/* Returns a field without the apostrophe that CSV_GUARDED adds. Other apostrophes stay. */
+/* Returns a field without the leading apostrophe that CSV_GUARDED adds. Other apostrophes stay. */
 struct bytes csv_unguard(struct bytes field);
+/* Appends a field to `store` without the inner apostrophes of CSV_GUARDED, and returns the copy. */
+struct bytes csv_unguard_inner(struct bytes field, struct writer *store);
 /* Returns a UTF-8 text without ASCII controls, Unicode spaces and byte order marks at its ends. */
 struct bytes csv_trim(struct bytes text);
 
 /* Returns the length of the first character if csv_trim() would remove it, or 0. */
 size_t csv_blank_len(struct bytes text);
-/* Returns true if CSV_GUARDED adds an apostrophe to this text. */
+/* Returns true if CSV_GUARDED adds a leading apostrophe to this text. */
 bool csv_needs_guard(struct bytes text);
+/* Returns true if CSV_GUARDED adds an inner apostrophe to this text. */
+bool csv_needs_inner_guard(struct bytes text);
 /* Each of LF, CR LF, CR CR LF and a lone CR counts once. */
 uint64_t csv_count_line_ends(struct bytes text);
 

@@ -145,7 +145,7 @@ Test(csv, guards_formulas_so_that_the_guard_can_be_removed)
         {"'", "'"},
         {"", ""},
         {"Ann-Marie", "Ann-Marie"},
-        {"a;=1", "\"a;=1\""},
+        {"a;b", "\"a;b\""},
         {" Ann", "\" Ann\""},
         {"Ann\xc2\xa0", "\"Ann\xc2\xa0\""},
         {"Ann\xe3\x80\x80", "\"Ann\xe3\x80\x80\""},

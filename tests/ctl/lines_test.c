@@ -1,6 +1,7 @@
 /* The users that import finds in files, and what it writes for the rows that it refuses. */
 #include "raft/ctl/import/refused.h"
 #include "raft/ctl/import/source.h"
+#include "raft/directory/language/user_csv.h"
 
 #include <criterion/criterion.h>
 #include <criterion/new/assert.h>
@@ -282,4 +283,41 @@ Test(lines, that_are_refused_hold_no_formula_and_no_cut_record)
                  "{\"line\":1,\"reason\":\"x\",\"name\":[ 1]}\n"));
     memset(overlong + 5, 'a', CSV_RECORD_BYTES_MAX + 1);
     cr_expect(eq(str, refuse_all(overlong), "2,\"x\"\r\n"));
+}
+
+Test(lines, of_an_export_hold_no_formula_at_any_separator_and_come_back)
+{
+    static const struct {
+        const char *name, *email, *written;
+    } rows[] = {
+        {"x;=1+1", "", "\"7\",\"x;'=1+1\",\r\n"},
+        {"x;'=1+1", "", "\"7\",\"x;''=1+1\",\r\n"},
+        {"=1; \"+2;-3", "", "\"7\",\"'=1;' \"\"+2;'-3\",\r\n"},
+        {"x\r\n=1\r@2\t\xef\xbc\x9d", "", "\"7\",\"x\r\n'=1\r'@2\t'\xef\xbc\x9d\",\r\n"},
+        {"x;@", "=a@x.org", "\"7\",\"x;'@\",'=a@x.org\r\n"},
+        {"x;=1;'t Hart;", "", "\"7\",\"x;'=1;'t Hart;\",\r\n"},
+        {"Lee; Ann-Marie", "a@x.org", "7,\"Lee; Ann-Marie\",a@x.org\r\n"},
+        {"a\r\n\r\nb,=1", "", "7,\"a\r\n\r\nb,=1\",\r\n"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        char file[128] = "", expected[64];
+        struct writer out = writer_of(file, sizeof(file) - 1);
+        struct user user = {
+            .id = 7, .name = bytes_of_text(rows[i].name), .email = bytes_of_text(rows[i].email)};
+        put_text(&out, USER_CSV_HEAD);
+        user_csv_put(&out, &user, CSV_GUARDED);
+        cr_expect(eq(str, file + strlen(USER_CSV_HEAD), (char *)rows[i].written));
+        snprintf(expected, sizeof(expected), "2:%s/%s", rows[i].name, rows[i].email);
+        cr_expect(eq(str, read_all(writer_bytes(&out), NULL, NULL), expected));
+    }
+}
+
+Test(lines, lose_inner_apostrophes_only_beside_a_quoted_id)
+{
+    EXPECT(ROW("id,name,email\r\n7,\"x;'=1\",\r\n8,\"'=1;=2\",\r\n", "2:x;'=1/ 3:=1;=2/"),
+           ROW("\"name\"\n\"x;'=1\"\n", "2:x;'=1/"),
+           ROW("line,reason,id,name,email\r\n2,\"x\",\"7\",\"x;'=1\",\r\n", "2:x;=1/"),
+           {"id,name,email\r\n\"7\",\"x;'=1\",\r\n", "2:x;=1/", "id="});
+    cr_expect(eq(str, refuse_all("id,name,email\r\n\"7\",\"x;'=1\",\r\n"),
+                 "2,\"x\",\"7\",\"x;'=1\",\r\n"));
 }

@@ -14,7 +14,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static void check_record(struct bytes text)
 {
     static uint8_t store[CSV_RECORD_BYTES_MAX], again_store[CSV_RECORD_BYTES_MAX];
-    static uint8_t written[3 * CSV_RECORD_BYTES_MAX];
+    static uint8_t written[3 * CSV_RECORD_BYTES_MAX], unguarded[CSV_RECORD_BYTES_MAX];
     static struct csv_record record, again;
     csv_read(text, ',', store, &record);
     if (record.len == 0 || record.len > text.len)
@@ -33,7 +33,8 @@ static void check_record(struct bytes text)
     if (again.wrong != NULL || again.fields != record.fields || again.len != writer_len(&out))
         abort();
     for (uint32_t i = 0; i < record.fields; i++) {
-        if (!bytes_equal(csv_unguard(again.field[i]), record.field[i]))
+        struct writer copy = writer_of(unguarded, sizeof(unguarded));
+        if (!bytes_equal(csv_unguard_inner(csv_unguard(again.field[i]), &copy), record.field[i]))
             abort();
     }
 }

@@ -161,6 +161,16 @@ static struct bytes text_of(const struct sheet *sheet, uint32_t i)
     return sheet->exact ? text : csv_unguard(text);
 }
 
+/* An export quotes the id of a row to which it has added inner apostrophes (user_csv.h). */
+static bool has_quoted_id(const struct sheet *sheet, const struct columns *columns)
+{
+    for (uint32_t i = 0; i < sheet->record.fields && i < columns->count; i++) {
+        if (sheet->record.quoted[i] && strcmp(columns->at[i].name, "id") == 0)
+            return true;
+    }
+    return false;
+}
+
 static void take_cells(const struct sheet *sheet, struct columns *columns, struct import_row *row)
 {
     uint32_t fields = sheet->record.fields;
@@ -172,9 +182,15 @@ static void take_cells(const struct sheet *sheet, struct columns *columns, struc
         return;
     }
     row->is_short = fields < columns->count;
-    for (; row->cells < fields; row->cells++)
-        row->cell[row->cells] =
-            (struct cell){&columns->at[row->cells], text_of(sheet, row->cells), true};
+    bool has_inner_guards = !sheet->exact && has_quoted_id(sheet, columns);
+    /* csv_read() has the first half of the store. */
+    struct writer store = writer_of(row->store + CSV_RECORD_BYTES_MAX, CSV_RECORD_BYTES_MAX);
+    for (; row->cells < fields; row->cells++) {
+        struct bytes text = text_of(sheet, row->cells);
+        if (has_inner_guards)
+            text = csv_unguard_inner(text, &store);
+        row->cell[row->cells] = (struct cell){&columns->at[row->cells], text, true};
+    }
 }
 
 bool sheet_next(struct sheet *sheet, struct columns *columns, struct import_row *row)

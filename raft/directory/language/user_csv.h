@@ -1,4 +1,9 @@
-/* Users as CSV, below a line that names the columns. A missing email is an empty field. */
+/*
+ * Users as CSV, below a line that names the columns. A missing email is an empty field.
+ *
+ * A row with inner apostrophes (csv.h) has its id in quotes, and import removes them only from such
+ * a row. Exports up to 0.7.0 have neither, so in them the apostrophe of `x;'=1` is the user's own.
+ */
 #ifndef ROLLCALL_DIRECTORY_USER_CSV_H
 #define ROLLCALL_DIRECTORY_USER_CSV_H
 
