@@ -35,6 +35,7 @@ TYPES = """
         Fits<Old.Details, New.Details>,
         Fits<Old.Provider, New.Provider>,
         Fits<Old.Reason, New.Reason>,
+        Fits<New.Reason, Old.Reason>,
         Fits<Old.Role, New.Role>,
         Fits<Old.SignIn, New.SignIn>,
         Fits<New.Account, Old.Account>,

@@ -1,7 +1,7 @@
 // The errors that an application catches.
-import type { Detail, Reason } from './records.js';
+import type { Detail, MemberReason, Reason } from './records.js';
 
-const REFUSALS: Record<Reason, string> = {
+const REFUSALS: Record<Reason | MemberReason, string> = {
   inactive: 'your company has deactivated you',
   no_user: 'your company has not assigned you',
   no_account: 'you have no account',
@@ -20,14 +20,26 @@ export class Refused extends Error {
   readonly name = 'Refused';
 
   /**
+   * The cause, as a code for programs. It can also be a `MemberReason`, which `hasReason` tests.
+   * The type omits those, so that code of 0.7.0 that handles every `Reason` still compiles.
+   */
+  readonly reason: Reason;
+
+  /**
    * @param reason The cause, as a code for programs.
    * @param detail Why a sign-in found no account, if the application can do something about it.
    */
   constructor(
-    readonly reason: Reason,
+    reason: Reason | MemberReason,
     readonly detail?: Detail,
   ) {
     super(`You have no access, because ${REFUSALS[reason]}. Ask your administrator.`);
+    this.reason = reason as Reason;
+  }
+
+  /** Returns true if this is the cause. */
+  hasReason(reason: Reason | MemberReason): boolean {
+    return this.reason === reason;
   }
 }
 

@@ -9,6 +9,7 @@ export type {
   Claims,
   Detail,
   Details,
+  MemberReason,
   Profile,
   Provider,
   Reason,

@@ -2,4 +2,12 @@
 export type { Claims, Provider } from './rules/identity.js';
 export type { Answer, Message, Resource, Status } from './rules/messages.js';
 export type { Account, Customer, Profile } from './rules/records.js';
-export type { Connect, Detail, Details, Outcome, Reason, Step } from './rules/steps.js';
+export type {
+  Connect,
+  Detail,
+  Details,
+  MemberReason,
+  Outcome,
+  Reason,
+  Step,
+} from './rules/steps.js';

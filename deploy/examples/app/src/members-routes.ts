@@ -38,7 +38,7 @@ export function membersRoutes(
     try {
       await rollcall.invite(customer, email, name, 'member');
     } catch (error) {
-      throw error instanceof Refused && error.reason === 'exists' ? duplicate : error;
+      throw error instanceof Refused && error.hasReason('exists') ? duplicate : error;
     }
   }
 

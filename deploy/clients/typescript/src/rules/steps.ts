@@ -71,16 +71,17 @@ export type Reason =
   | 'no_claim'
   | 'other_issuer'
   | 'ambiguous'
-  | 'no_directory'
-  | 'declined'
-  | 'exists';
+  | 'no_directory';
+
+/** These reasons arise only with `provision`, or with a `create` that returns null. */
+export type MemberReason = 'declined' | 'exists';
 
 /** Why a sign-in found no account. The application may `add` a `newcomer`, and admit again. */
 export type Detail = 'untrusted_address' | 'newcomer';
 
 export type Verdict =
   | { kind: 'accepted'; account: Account }
-  | { kind: 'refused'; refusal: Reason; detail?: Detail }
+  | { kind: 'refused'; refusal: Reason | MemberReason; detail?: Detail }
   | { kind: 'done' }
   /** Nothing has changed. Decide again with the answer of /access to this query. */
   | { kind: 'question'; ask: Record<string, string> };
@@ -100,6 +101,6 @@ export function accepted(account: Account): Verdict {
   return { kind: 'accepted', account };
 }
 
-export function refused(refusal: Reason, detail?: Detail): Verdict {
+export function refused(refusal: Reason | MemberReason, detail?: Detail): Verdict {
   return { kind: 'refused', refusal, detail };
 }
