@@ -45,7 +45,8 @@ def authentik_pushes_a_group_of_10001(d: Directory) -> None:
     same(_sync_as_authentik(d, group, users), 11)
     d.holds(group, first, *users)
     # A client that was written for the limit of an earlier release sends more than is announced.
-    d.patch(other := d.group(name="others"), *[("add", "members", refs(user)) for user in users[:10000]])
+    other = d.group(name="others")
+    d.patch(other, *[("add", "members", refs(user)) for user in users[:10000]])
     d.holds(other, *users[:10000])
     d.send(413, "PATCH", path_of(group), patch_body(*[("add", "members", refs("1"))] * 10001))
 
