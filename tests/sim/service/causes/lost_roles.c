@@ -58,6 +58,17 @@ static void follow_provider(const struct step *step, struct cause_model *model, 
     }
 }
 
+/* A person may return in another job: the reactivation gives a role, and the old one goes later. */
+static void follow_reactivation(const struct step *step, struct item *user, uint64_t given)
+{
+    uint64_t gained = given & ~user->given;
+    if (user->given == 0 || gained == 0)
+        return;
+    user->gained = gained;
+    user->gained_ms = step->now_ms;
+    user->is_excused = true;
+}
+
 static void follow_user(const struct step *step, struct cause_model *model, struct item *user,
                         struct fact roles)
 {
@@ -71,6 +82,8 @@ static void follow_user(const struct step *step, struct cause_model *model, stru
     } else if (!is_active || !user->is_active) {
         user->may_lack = user->must_lack = 0;
         user->is_excused = false;
+        if (is_active && is_provider)
+            follow_reactivation(step, user, given);
     } else if (is_provider) {
         follow_provider(step, model, roles.ref, given);
     }
