@@ -80,8 +80,10 @@ static void delete_resource(struct applying *entry, const struct row *old)
                             is_user ? ITEM_USER : ITEM_GROUP,
                             is_user ? old->user.id : old->group.id, view->counters.time_ms,
                             document_text(document_member(document, "externalId"), &texts)));
-    if (!is_user)
+    if (!is_user) {
         end_mapping(entry, old->group.id);
+        entry->state->pending.deletes_group = true;
+    }
     (void)view_delete(view, old);
     if (entry->directory.grants != 0) {
         uint64_t ref =

@@ -84,10 +84,9 @@ static bool follow_exchange(const struct applying *entry, struct user_row *user,
         }
         return false;
     }
-    bool deletes = entry->command->kind == USERS_SCIM && entry->command->scim.verb == SCIM_DELETE;
     bool has_gained = user->gained_ms != 0 && entry->time_ms < user->gained_ms + WINDOW_MS &&
                       role_mask_has(change.held, user->gained_slot);
-    if (!role_mask_any(change.taken) || deletes || !has_gained)
+    if (!role_mask_any(change.taken) || entry->state->pending.deletes_group || !has_gained)
         return false;
     user->gained_ms = user->gained_slot = 0;
     return true;

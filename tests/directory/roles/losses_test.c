@@ -1,4 +1,5 @@
 /* Rules 5 to 7 of roles/losses.c, and the events of `roles_lost`. */
+#include "raft/directory/language/cut.h"
 #include "tests/directory/admin/warnings_support.h"
 
 /* User 1 is the only admin, nobody is a nurse, and users 2 to 13 work in the project. */
@@ -78,6 +79,22 @@ Test(losses, a_gain_excuses_neither_a_deletion_nor_a_much_later_loss)
     s.time_ms += 2 * HOUR_MS;
     quit(NURSES, 1);
     must(stands(WARNING_ROLES_LOST));
+}
+
+Test(losses, a_gain_excuses_no_deletion_that_arrives_in_stages)
+{
+    join(NURSES, 1);
+    struct users_command command = group_command(SCIM_DELETE, ADMINS, T(""));
+    struct writer whole = room(256);
+    users_command_put(&whole, &command);
+    struct cut cut = {writer_bytes(&whole), request_id_of(7), .part_bytes = 8};
+    for (uint32_t number = 0; number <= cut_parts(&cut); number++) {
+        struct writer part = room(256);
+        cut_put(&part, &cut, number);
+        must(users_command_decode(writer_bytes(&part), &command) == 0);
+        must(run(&s, command).kind == USERS_SCIM_DONE);
+    }
+    must(command.kind == USERS_FINISH && stands(WARNING_ROLES_LOST));
 }
 
 Test(losses, an_unclaimed_user_loses_nothing_in_a_rehearsal)
