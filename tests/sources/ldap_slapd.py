@@ -10,6 +10,7 @@ import subprocess
 import threading
 from contextlib import contextmanager, suppress
 from glob import glob
+from itertools import count
 from select import select
 
 import ldap_faults
@@ -365,6 +366,36 @@ def test_a_broken_connection_removes_nobody(c, s):
         for budget in 4000, 7000, 10000:
             threading.Thread(target=relay, args=[budget], daemon=True).start()
             c.changes_nothing(FAILED, "connection was lost", url=url)
+
+
+def test_a_connection_that_breaks_at_any_request_admits_no_excluded_person(c, s):
+    def relay(writes):
+        """Passes on so many writes of the connector, and returns True if it has cut off another."""
+        with listener.accept()[0] as client, socket.create_connection(("127.0.0.1", s.port)) as to:
+            with suppress(ConnectionError):
+                while data := (sender := select([client, to], [], [])[0][0]).recv(65536):
+                    if sender is client:
+                        if writes == 0:
+                            return True
+                        writes -= 1
+                    (to if sender is client else client).sendall(data)
+        return False
+    s.maintain_member_of()
+    _, excluded = s.users(["ann", "bob"])
+    barred = s.group("barred", [excluded])
+    scope = dict(user_filter=f"(!(memberOf={barred}))")
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        listener.settimeout(60)
+        command = c.command(url=f"ldap://127.0.0.1:{listener.getsockname()[1]}", **scope)
+        c.run(**scope)
+        s.move(barred, "cn=renamed")
+        for writes in count():
+            with subprocess.Popen(command) as connector:
+                was_cut = relay(writes)
+            assert c.active() == {"ann"}, writes
+            if not was_cut:
+                break
+    assert connector.returncode == REFUSED
 
 
 def slow_a_silent_server_is_given_up(c, s):

@@ -82,16 +82,19 @@ bool selectors_have_name(const struct selectors *selectors, const struct record_
 
 /* --- missing groups --------------------------------------------------------------------------- */
 
-/* A reader who may not see a group may still see the memberOf of its members. */
+/*
+ * Returns true unless the server shows that the group exists. The session keeps any error. A reader
+ * who may not see a group may still see the memberOf of its members.
+ */
 static bool is_missing(struct session *session, enum record_class kind,
                        const struct selector *selector)
 {
     char term[SESSION_QUERY_BYTES];
     struct session_search members = {.filter = term_of(selector, term)};
-    bool missing = session_test(session, selector->dn, NULL) == SESSION_ABSENT &&
-                   !session_search_all(session, &session->bases[kind], members);
-    session_recover(session);
-    return missing;
+    enum session_outcome outcome = session_test(session, selector->dn, NULL);
+    if (outcome == SESSION_ABSENT || outcome == SESSION_DENIED)
+        return !session_search_all(session, &session->bases[kind], members);
+    return session->failed;
 }
 
 /* Returns the selector that names this very group, or NULL. */
@@ -132,21 +135,30 @@ void selectors_read(struct selectors *selectors, struct ldap_listing *listing,
         selectors->at[i].group = ldap_listing_resolve(listing, selectors->at[i].dn);
     for (size_t i = 0; i < selectors->count; i++) {
         struct selector *selector = &selectors->at[i];
-        if (selector->group != RECORD_NONE || !is_missing(&listing->session, kind, selector))
+        if (selector->group != RECORD_NONE)
             continue;
-        selector->missing = true;
+        selector->missing = is_missing(&listing->session, kind, selector);
+        bool has_failed = session_recover(&listing->session);
+        if (!selector->missing)
+            continue;
         selector->approved = memo_note_hidden(memo, selector->dn);
+        bool excludes_users = selector->negated && kind == RECORD_USER;
         struct error_text why;
-        if (selector->negated && kind == RECORD_USER) {
+        if (has_failed) {
+            error_set(&why, "The group %s of %s could not be looked up. %s", selector->dn,
+                      session_filter_option(kind), listing->session.error.text);
+        } else if (excludes_users) {
             error_set(&why,
                       "The group %s that %s excludes is missing, so nobody is added or "
                       "reactivated. Correct the filter, or let --bind-dn see the group.",
                       selector->dn, session_filter_option(kind));
-            records_admit_none(listing->records, why.text);
-            doubt_excluded(selectors, selector, listing->records, why.text);
         } else {
             error_set(&why, "The group %s of %s is missing. Correct the filter.", selector->dn,
                       session_filter_option(kind));
+        }
+        if (excludes_users) {
+            records_admit_none(listing->records, why.text);
+            doubt_excluded(selectors, selector, listing->records, why.text);
         }
         display_clear();
         puts(why.text);

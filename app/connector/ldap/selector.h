@@ -17,7 +17,7 @@ struct selector {
     const char *dn;
     uint32_t group; /* the listing's record, or RECORD_NONE */
     bool negated;
-    bool missing;  /* No entry has this name, or is a member of it. */
+    bool missing;  /* The server has shown neither this group nor a member of it. */
     bool approved; /* A hold was approved while it was missing. */
 };
 
