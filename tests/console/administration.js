@@ -111,6 +111,7 @@ export async function connect() {
   await has(dialog(page), 'The name does not match.');
   await field(page, 'Type its name to confirm').fill('acme');
   await page.keyboard.press('Enter');
+  await titled(page, 'Directories');
   await has(page, '1 in all');
   assert.deepEqual((await get('/directories')).map(({name}) => name), ['default']);
   shell('"$ROLLCALL_BIN/rollcallctl" directory load acme $D/acme.backup --socket $D/node-1/raft.sock');

@@ -143,6 +143,7 @@ export async function groups() {
 
   await link(page, 'Inner').click();
   await act(page, 'Delete', {}, 'Delete the group');
+  await titled(page, 'Groups');
   await has(page, '1 in all');
 }
 
