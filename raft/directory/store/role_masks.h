@@ -25,6 +25,7 @@ struct pending_changes {
     bool has_new_rules;
     uint64_t returned; /* the group that has got a waiting mapping, or 0 */
     bool deletes_role; /* The deletion of an own role was accepted. */
+    /* The entry deletes a group. Its command does not show that if it came in stages. */
     bool deletes_group;
     struct role_mask
         taken; /* the roles that a user has lost, or that a deleted user or group had */
