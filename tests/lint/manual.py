@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 
 README_LINES = 109
-GUIDE_WORDS = 17600
+GUIDE_WORDS = 17500
 POINTER = re.compile(r'(?:"([^"\n]+)" in )?\b(docs/[\w/-]+\.md)(?:, "([^"\n]+)")?')
 
 
