@@ -285,6 +285,33 @@ Test(deploy, run_stops_all_of_it_on_ctrl_c_and_finds_the_users_again, .timeout =
     stack_stop(&stack);
 }
 
+/*
+ * Bash drops a SIGINT while it waits for a command substitution whose output has ended. This `stat`
+ * sends one at that moment, when the start measures the proxy's log.
+ */
+Test(deploy, run_stops_on_ctrl_c_during_a_command_substitution, .timeout = 60)
+{
+    struct stack stack = stack_prepare();
+
+    stack_shell(&stack,
+                "mkdir -p $D/bin $D/log && echo old >$D/log/nginx.log && cat >$D/bin/stat <<END\n"
+                "#!/bin/sh\n"
+                "$(command -v stat) \"\\$@\" || exit\n"
+                "case \\$* in *$D/log/nginx.log)\n"
+                "    exec >&-; sleep 0.2; kill -INT \\$(cat $D/run.pid); sleep 0.2\n"
+                "esac\n"
+                "END\n"
+                "chmod +x $D/bin/stat",
+                NULL, 0);
+    stack_shell(&stack,
+                "PATH=$D/bin:$PATH env --default-signal=INT " LOCAL
+                "run --nodes $NODES --dir $D --port $P >$D/run.out 2>&1 </dev/null & "
+                "echo $! >$D/run.pid; wait $!; grep -q stopping $D/run.out",
+                NULL, 0);
+    expect_nothing_runs(&stack);
+    stack_stop(&stack);
+}
+
 Test(deploy, up_twice_changes_nothing_and_down_twice_is_no_error, .timeout = 60)
 {
     struct stack stack = stack_start();
