@@ -38,22 +38,58 @@ bool memo_note_hidden(struct source_memo *memo, const char *name)
     return has_hidden(&memo->stored, hash);
 }
 
+static const struct memo_group *find_group(const struct memo_hashes *hashes, uint64_t name)
+{
+    for (uint32_t i = 0; i < hashes->groups; i++) {
+        if (hashes->group[i].name == name)
+            return &hashes->group[i];
+    }
+    return NULL;
+}
+
+static void add_group(struct memo_hashes *hashes, struct memo_group group)
+{
+    if (hashes->groups < MEMO_GROUPS_MAX && find_group(hashes, group.name) == NULL)
+        hashes->group[hashes->groups++] = group;
+}
+
+void memo_note_group(struct source_memo *memo, const char *name, const char *key)
+{
+    add_group(&memo->seen, (struct memo_group){hash_text(0, name), hash_text(0, key)});
+}
+
+bool memo_keep_group(struct source_memo *memo, const char *name)
+{
+    const struct memo_group *stored = find_group(&memo->stored, hash_text(0, name));
+    if (stored != NULL)
+        add_group(&memo->seen, *stored);
+    return stored != NULL;
+}
+
+bool memo_is_group(const struct source_memo *memo, const char *name, const char *key)
+{
+    const struct memo_group *stored = find_group(&memo->stored, hash_text(0, name));
+    return stored != NULL && stored->key == hash_text(0, key);
+}
+
 void memo_init(struct source_memo *memo, struct bytes text)
 {
-    *memo = (struct source_memo){0};
-    bool valid = text.len % DIGITS == 0;
-    uint64_t hash = 0;
+    uint64_t hash[MEMO_BYTES_MAX / DIGITS] = {0};
+    bool valid = text.len % DIGITS == 0 && text.len <= MEMO_BYTES_MAX;
     for (size_t i = 0; valid && i < text.len; i++) {
         unsigned c = text.at[i];
         valid = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
-        hash = hash << 4 | (c <= '9' ? c - '0' : c - 'a' + 10);
-        if (i + 1 == DIGITS)
-            memo->stored.scope = hash;
-        else if ((i + 1) % DIGITS == 0)
-            add_hidden(&memo->stored, hash);
+        hash[i / DIGITS] = hash[i / DIGITS] << 4 | (c <= '9' ? c - '0' : c - 'a' + 10);
     }
+    *memo = (struct source_memo){.stored.scope = valid ? hash[0] : UINT64_MAX};
     if (!valid)
-        memo->stored = (struct memo_hashes){.scope = UINT64_MAX};
+        return;
+
+    size_t count = text.len / DIGITS, at = 1;
+    for (; at < count && hash[at] != 0; at++)
+        add_hidden(&memo->stored, hash[at]);
+    for (at++; at + 1 < count; at += 2)
+        add_group(&memo->stored, (struct memo_group){hash[at], hash[at + 1]});
 }
 
 bool memo_has_other_scope(const struct source_memo *memo)
@@ -79,4 +115,13 @@ void memo_put(struct writer *out, const struct source_memo *memo, bool approved)
     put_hex(out, memo->seen.scope, DIGITS);
     for (uint32_t i = 0; i < next.count; i++)
         put_hex(out, next.hidden[i], DIGITS);
+
+    /* The zero takes the room of one container, and each group takes that of two. */
+    uint32_t room = next.count < MEMO_HIDDEN_MAX ? (MEMO_HIDDEN_MAX - next.count - 1) / 2 : 0;
+    for (uint32_t i = 0; i < memo->seen.groups && i < room; i++) {
+        if (i == 0)
+            put_hex(out, 0, DIGITS);
+        put_hex(out, memo->seen.group[i].name, DIGITS);
+        put_hex(out, memo->seen.group[i].key, DIGITS);
+    }
 }

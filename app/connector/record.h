@@ -97,7 +97,7 @@ void records_doubt(struct records *records, uint32_t number, const char *why);
  * in doubt who is not yet active in the directory under that key.
  */
 void records_admit_none(struct records *records, const char *why);
-/* Counts an entry that cannot be added because it has no usable key. The sentence names it. */
+/* Counts an entry that has no usable key, or has left its expected place. The sentence names it. */
 void records_skip(struct records *records, const char *why);
 /* Keeps a skipped entry's name and address, so that no other entry claims an account with them. */
 void records_note_keyless(struct records *records, const struct record_input *input);

@@ -230,6 +230,51 @@ def fault_a_renamed_group_that_the_filter_excludes_holds_newcomers_but_no_leaver
     assert admitted() == {"q0", "q6"}
 
 
+def fault_a_person_who_joins_a_renamed_group_that_the_filter_excludes_leaves(c, s):
+    s.maintain_member_of()
+    groups, archive, s.base = s.unit("Groups"), s.unit("Archive"), s.unit("Staff")
+    _, never, first, second, third = s.users(f"v{i}" for i in range(5))
+    barred, other = s.group("v-barred", [never], groups), s.group("v-other", [never], groups)
+    scope = dict(user_filter=f"(&(!(memberOf={barred}))(!(memberOf={other}))(cn=*))")
+    c.run(**scope)
+
+    renamed = s.move(barred, "cn=v-left (Ü*)", groups)
+    s.change(renamed, "add", member=first)
+    c.run(code=REFUSED, says="v-left (", **scope)
+    assert c.active() == {"v0", "v3", "v4"}
+
+    s.change(s.move(renamed, "cn=v-again", archive), "add", member=second)
+    s.change(s.move(other, "cn=v-other", s.base), "add", member=third)
+    c.run(code=REFUSED, says="Correct the filter", **scope)
+    assert c.active() == {"v0"}
+
+
+def fault_a_new_group_with_the_excluded_name_replaces_the_old_one(c, s):
+    s.maintain_member_of()
+    never, stays, leaves = s.users(["w0", "w1", "w2"])
+    barred = s.group("w-barred", [never])
+    scope = dict(user_filter=f"(!(memberOf={barred}))")
+    c.run(**scope)
+    s.change(s.move(barred, "cn=w-old"), "add", member=stays)
+    s.move(s.group("w-new", [never]), "cn=w-barred")
+    c.run(**scope)
+    s.change(s.move(barred, "cn=w-renamed"), "add", member=leaves)
+    c.run(code=REFUSED, says="w-renamed", **scope)
+    assert c.active() == {"w1"}
+
+
+def fault_a_deleted_group_that_the_filter_excludes_admits_nobody(c, s):
+    s.maintain_member_of()
+    groups, s.base = s.unit("Groups"), s.unit("Staff")
+    _, never = s.users(["x0", "x1"])
+    barred = s.group("x-barred", [never], groups)
+    scope = dict(user_filter=f"(!(memberOf={barred}))")
+    c.run(**scope)
+    s.delete(barred)
+    c.run(code=REFUSED, says="nobody is added or reactivated", **scope)
+    assert c.active() == {"x0"}
+
+
 def fault_a_filter_that_excludes_all_members_names_no_group(c, s):
     s.maintain_member_of()
     s.user("r0")

@@ -398,6 +398,41 @@ def test_a_connection_that_breaks_at_any_request_admits_no_excluded_person(c, s)
     assert connector.returncode == REFUSED
 
 
+def test_old_names_in_member_of_admit_no_excluded_person(c, s):
+    s.maintain_member_of()
+    root = s.base
+    groups, s.base = s.unit("Groups"), s.unit("Staff")
+    _, never, leaver = s.users(["ann", "bob", "cy"])
+    barred = s.group("barred", [never], groups)
+    scope = dict(user_filter=f"(!(memberOf={barred}))")
+    c.run(**scope)
+
+    second = s.move(groups, "ou=Second", root)
+    s.change(f"cn=barred,{second}", "add", member=leaver)
+    s.user("dee")
+    c.run(code=REFUSED, says="excludes both names", **scope)
+    assert c.active() == {"ann"}
+    third = s.move(second, "ou=Third", root)
+    c.changes_nothing(REFUSED, third, **scope)
+
+    s.move(third, "ou=Second", root)
+    both = dict(user_filter=f"(!(|(memberOf={barred})(memberOf=cn=barred,{second})))")
+    c.run(**both)
+    assert c.active() == {"ann", "dee"}
+
+
+def test_a_failed_search_for_an_excluded_group_is_reported(c, s):
+    s.maintain_member_of()
+    groups, s.base = s.unit("Groups"), s.unit("Staff")
+    _, never = s.users(["ann", "bob"])
+    *_, barred = [s.group(f"g{i}", [never], groups) for i in range(9)]
+    scope = dict(user_filter=f"(!(memberOf={barred}))")
+    c.run(**scope)
+    s.move(barred, "cn=renamed", groups)
+    s.restart(more="overlay memberof", limits="size=6")
+    c.changes_nothing(REFUSED, "size limit", **scope)
+
+
 def slow_a_silent_server_is_given_up(c, s):
     half, bound = b"\x30\x20\x02", bytes.fromhex("300c02010161070a010004000400")
     stages = [("ldap", half, False), ("ldaps", b"", False), ("ldaps", half, True),

@@ -135,8 +135,9 @@ def test_a_run_confirms_nobody_while_an_excluded_group_is_missing(c, s):
     c.world.ctl("directory", "load", c.name, f"{c.world.folder}/backup")
     c.token_file.write_text(c.world.token("write", directory=c.name))
     c.world.api("POST", c.path + "/source/run", {})
-    c.run(says="Correct the filter", **scope)
-    assert len(c.get("/users?confirmed=false")) == 2
+    c.run(code=REFUSED, says="Correct the filter", **scope)
+    assert c.active() == {"p0"}
+    assert len(c.get("/users?confirmed=false")) == 1
     s.restart()
 
 

@@ -3,6 +3,7 @@
 #include "app/connector/display.h"
 #include "app/connector/inventory.h"
 #include "app/connector/ldap/cutoff.h"
+#include "app/connector/ldap/exclusion.h"
 #include "app/connector/ldap/key.h"
 
 #include <stdio.h>
@@ -57,12 +58,18 @@ int ldap_reader_read(void *context, struct records *records, struct error_text *
         session_add_scope(session, memo);
     if (session->dialect.server == DIALECT_389 && reader->settings->name[DIALECT_KEY] == NULL)
         choose_key(reader, records->seed);
+    struct error_text advice;
+    exclusion_follow(session, memo, &advice);
     int result = ldap_listing_read(&reader->listing, records, ret_error);
     if (result != 0)
         return result;
     report_several_values(&reader->listing);
     for (enum record_class kind = RECORD_USER; kind <= RECORD_GROUP; kind++)
         selectors_read(&reader->selectors[kind], &reader->listing, kind, memo);
+    if (*advice.text != '\0') {
+        records_skip(records, advice.text);
+        records_admit_none(records, advice.text);
+    }
     /* This search visits every entry. A usual run needs it only to end an obsolete approval. */
     if (reader->dry_run || memo->stored.scope != memo->seen.scope || memo->stored.count > 0)
         report_hidden(reader);

@@ -42,7 +42,7 @@ static void add_term(struct selectors *selectors, const char *term, bool negated
                           .negated = negated};
 }
 
-static void parse_filter(struct selectors *selectors, const char *filter)
+void selectors_parse(struct selectors *selectors, const char *filter)
 {
     bool negated[SESSION_QUERY_BYTES] = {false}; /* by depth */
     size_t depth = 0;
@@ -82,6 +82,14 @@ bool selectors_have_name(const struct selectors *selectors, const struct record_
 
 /* --- missing groups --------------------------------------------------------------------------- */
 
+bool selector_has_members(struct session *session, enum record_class kind,
+                          const struct selector *selector)
+{
+    char term[SESSION_QUERY_BYTES];
+    struct session_search members = {.filter = term_of(selector, term)};
+    return session_search_all(session, &session->bases[kind], members);
+}
+
 /*
  * Returns true unless the server shows that the group exists. The session keeps any error. A reader
  * who may not see a group may still see the memberOf of its members.
@@ -89,11 +97,9 @@ bool selectors_have_name(const struct selectors *selectors, const struct record_
 static bool is_missing(struct session *session, enum record_class kind,
                        const struct selector *selector)
 {
-    char term[SESSION_QUERY_BYTES];
-    struct session_search members = {.filter = term_of(selector, term)};
     enum session_outcome outcome = session_test(session, selector->dn, NULL);
     if (outcome == SESSION_ABSENT || outcome == SESSION_DENIED)
-        return !session_search_all(session, &session->bases[kind], members);
+        return !selector_has_members(session, kind, selector);
     return session->failed;
 }
 
@@ -130,7 +136,7 @@ static void doubt_excluded(const struct selectors *selectors, const struct selec
 void selectors_read(struct selectors *selectors, struct ldap_listing *listing,
                     enum record_class kind, struct source_memo *memo)
 {
-    parse_filter(selectors, listing->session.filter[kind]);
+    selectors_parse(selectors, listing->session.filter[kind]);
     for (size_t i = 0; i < selectors->count; i++)
         selectors->at[i].group = ldap_listing_resolve(listing, selectors->at[i].dn);
     for (size_t i = 0; i < selectors->count; i++) {

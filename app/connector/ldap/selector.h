@@ -28,12 +28,17 @@ struct selectors {
     struct dn_index names; /* owns each `dn` */
 };
 
+/* Adds the groups of a valid filter in their order, without looking them up. */
+void selectors_parse(struct selectors *selectors, const char *filter);
 /*
  * Looks the groups up after a complete listing, and prints the missing ones. If the users' filter
  * excludes a missing group, anybody may be its member, so the listing admits no newcomer.
  */
 void selectors_read(struct selectors *selectors, struct ldap_listing *listing,
                     enum record_class kind, struct source_memo *memo);
+/* Returns true if an entry within this kind's bases matches the term. The session keeps errors. */
+bool selector_has_members(struct session *session, enum record_class kind,
+                          const struct selector *selector);
 /* Returns true if the filter names a group with this record's name, in any container. */
 bool selectors_have_name(const struct selectors *selectors, const struct record_item *group);
 /* Returns the name of a missing group that may have selected this absent entry, or NULL. */
