@@ -85,7 +85,7 @@ static bool follow_exchange(const struct applying *entry, struct user_row *user,
         return false;
     }
     bool has_gained = user->gained_ms != 0 && entry->time_ms < user->gained_ms + WINDOW_MS &&
-                      role_mask_has(change.held, user->gained_slot);
+                      role_mask_has(change.mapped, user->gained_slot);
     if (!role_mask_any(change.taken) || entry->state->pending.deletes_group || !has_gained)
         return false;
     user->gained_ms = user->gained_slot = 0;

@@ -51,9 +51,9 @@ void roles_end(struct state *state);
 
 /* --- losses.c --------------------------------------------------------------------------------- */
 
-/* What an entry has done to an active user. `taken` and `gained` never have the default role. */
+/* What an entry has done to an active user. Only `held` can have the default role. */
 struct roles_change {
-    struct role_mask taken, gained, held;
+    struct role_mask taken, gained, held, mapped;
     bool had_mapped_role;
 };
 void losses_record(struct applying *entry, uint64_t id, struct roles_change change);

@@ -109,7 +109,7 @@ static void finish_user(struct applying *entry, const struct roles_work *work)
         return;
     struct role_mask taken = role_mask_and(work->old, role_mask_without(before, after));
     struct roles_change change = {taken, role_mask_without(work->now, work->old), after,
-                                  .had_mapped_role = role_mask_any(work->old)};
+                                  .mapped = work->now, .had_mapped_role = role_mask_any(work->old)};
     if (work->is_active && (change.had_mapped_role || work->has_loss))
         losses_record(entry, work->user, change);
     if (is_unchanged)

@@ -81,6 +81,16 @@ Test(losses, a_gain_excuses_neither_a_deletion_nor_a_much_later_loss)
     must(stands(WARNING_ROLES_LOST));
 }
 
+Test(losses, a_gain_that_is_left_only_as_the_default_role_excuses_nothing)
+{
+    succeed(CHANGE(default_role, T("nurse")));
+    join(NURSES, 2);
+    join(NURSES, 1);
+    quit(NURSES, 1);
+    quit(ADMINS, 1);
+    must(stands(WARNING_ROLES_LOST));
+}
+
 Test(losses, a_gain_excuses_no_deletion_that_arrives_in_stages)
 {
     join(NURSES, 1);
