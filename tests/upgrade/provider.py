@@ -15,6 +15,7 @@ import json
 import pathlib
 import sys
 import threading
+import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
@@ -23,6 +24,7 @@ import warned  # noqa: E402
 
 CORE = "urn:ietf:params:scim:schemas:core:2.0:"
 PATCH = "urn:ietf:params:scim:api:messages:2.0:PatchOp"
+TRIES = 5
 ROLES = ["member"] if "roles" in sys.argv[3:] else []
 connection = http.client.HTTPConnection("127.0.0.1", int(sys.argv[1]), timeout=120)
 folder = pathlib.Path(sys.argv[2])
@@ -33,9 +35,14 @@ def ask(status: int | None, method: str, path: str, body: Any = None, **headers:
     headers = {name.replace("_", "-"): value for name, value in headers.items()}
     if body is not None:
         headers["Content-Type"] = "application/json"
-    connection.request(method, path, None if body is None else json.dumps(body), headers)
-    answer = connection.getresponse()
-    text = answer.read()
+    for _ in range(TRIES):
+        connection.request(method, path, None if body is None else json.dumps(body), headers)
+        answer = connection.getresponse()
+        text = answer.read()
+        if answer.status != 429:
+            break
+        # On a busy machine, a restarted node can take longer to catch up than a request may wait.
+        time.sleep(int(answer.headers["Retry-After"]))
     if answer.status not in ([status] if status else range(200, 300)):
         sys.exit(f"{method} {path}: expected {status or '2xx'}, got {answer.status} {text[:500]!r}")
     return json.loads(text) if text else None
