@@ -8,6 +8,7 @@ import hmac
 import json
 import os
 import pickle
+import socket
 import sqlite3
 import ssl
 import subprocess
@@ -195,16 +196,37 @@ def python_threads_share_one_tls_context_and_keep_their_connections():
 
 
 def python_leaves_the_parent_its_connection_after_a_fork():
+    script = Path(__file__).with_name("forking.py")
     with Scripted(tls=tls) as server:
-        api = Api(server.url, TOKEN, 60)
-        _echo(api, "before")
-        child = os.fork()
-        if child == 0:
-            os._exit(not passes(_echo, lambda: [api, "child", 10]))
-        _echo(api, "parent", 10)
-        same(os.waitpid(child, 0)[1], 0)
-        _echo(api, "after")
+        subprocess.run([sys.executable, "-B", script, server.url, TOKEN], check=True)
     same(len(server.connections), 2)
+
+
+def python_uses_tls_only_in_the_calling_thread():
+    threads = []
+
+    class RecordingSocket(ssl.SSLSocket):
+        def do_handshake(self):
+            threads.append(threading.get_ident())
+            super().do_handshake()
+
+    context = ssl.create_default_context()
+    context.sslsocket_class = RecordingSocket
+    with Scripted(tls=tls) as server:
+        _echo(Api(server.url, TOKEN, 60, library.HttpTransport(ssl_context=context)), "first")
+    same(threads, [threading.get_ident()])
+
+
+def python_does_not_wait_for_a_silent_tls_server():
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        api = Api(f"https://127.0.0.1:{silent.getsockname()[1]}", TOKEN, 1)
+        raises(library.Unavailable, _echo, api, "first")
+
+
+def python_refuses_a_certificate_for_another_name():
+    with Scripted(tls=tls) as server, raises(library.Unavailable) as caught:
+        _echo(Api(server.url.replace("127.0.0.1", "localhost"), TOKEN, 60), "first")
+    assert "Hostname mismatch" in str(caught.exception.__cause__)
 
 
 def python_replaces_a_connection_that_the_server_closed():

@@ -100,7 +100,7 @@ class HttpTransport:
                 # it again is safe, because each write is a DELETE or has an Idempotency-Key.
                 with suppress(ConnectionError, ssl.SSLError):
                     return exchange(kept)
-            return exchange(_connect(self._new_connection(server, proxy), deadline))
+            return exchange(self._open(server, proxy, deadline))
         except HTTPException as error:
             raise ConnectionError(str(error)) from error
 
@@ -128,6 +128,24 @@ class HttpTransport:
         if not url or urllib.request.proxy_bypass(server.netloc):
             return None
         return _parse_proxy(url)
+
+    def _open(
+        self, server: SplitResult, proxy: SplitResult | None, deadline: float
+    ) -> HTTPConnection:
+        connection = _connect(self._new_connection(server, proxy), deadline)
+        if server.scheme == "http":
+            return connection
+        # The caller's thread makes the handshake. A thread that has used OpenSSL takes one of its
+        # locks when it ends, and a child that is forked at that moment would wait for it forever.
+        try:
+            connection.sock.settimeout(_time_left(deadline))
+            connection.sock = self._ssl_context().wrap_socket(
+                connection.sock, server_hostname=server.hostname
+            )
+        except BaseException:
+            connection.close()
+            raise
+        return connection
 
     def _new_connection(self, server: SplitResult, proxy: SplitResult | None) -> HTTPConnection:
         host = proxy.hostname if proxy else server.netloc
@@ -213,7 +231,7 @@ def _connect(connection: HTTPConnection, deadline: float) -> HTTPConnection:
 
     def connect() -> None:
         try:
-            connection.connect()
+            HTTPConnection.connect(connection)  # This opens a proxy's tunnel, but starts no TLS.
             connected.set_result(connection)
         except Exception as error:
             connected.set_exception(error)
