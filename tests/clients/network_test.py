@@ -223,6 +223,23 @@ def python_does_not_wait_for_a_silent_tls_server():
         raises(library.Unavailable, _echo, api, "first")
 
 
+def python_has_time_to_retry_after_a_stalled_handshake():
+    timeouts = []
+
+    class StallingSocket(ssl.SSLSocket):
+        def do_handshake(self):
+            timeouts.append(self.gettimeout())
+            if len(timeouts) == 1:
+                raise TimeoutError("timed out")
+            super().do_handshake()
+
+    context = ssl.create_default_context()
+    context.sslsocket_class = StallingSocket
+    with Scripted(tls=tls) as server:
+        _echo(Api(server.url, TOKEN, 60, library.HttpTransport(ssl_context=context)), "first")
+    assert timeouts[0] <= 30, timeouts
+
+
 def python_refuses_a_certificate_for_another_name():
     with Scripted(tls=tls) as server, raises(library.Unavailable) as caught:
         _echo(Api(server.url.replace("127.0.0.1", "localhost"), TOKEN, 60), "first")

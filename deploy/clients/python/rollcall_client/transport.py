@@ -138,7 +138,8 @@ class HttpTransport:
         # The caller's thread makes the handshake. A thread that has used OpenSSL takes one of its
         # locks when it ends, and a child that is forked at that moment would wait for it forever.
         try:
-            connection.sock.settimeout(_time_left(deadline))
+            # If the handshake stalls, half of the time remains for another attempt.
+            connection.sock.settimeout(_time_left(deadline) / 2)
             connection.sock = self._ssl_context().wrap_socket(
                 connection.sock, server_hostname=server.hostname
             )
