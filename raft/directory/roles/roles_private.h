@@ -51,7 +51,7 @@ void roles_end(struct state *state);
 
 /* --- losses.c --------------------------------------------------------------------------------- */
 
-/* What an entry has done to an active user. Only `held` can have the default role. */
+/* What an entry has done to an active user. Only `held` counts a role given by default. */
 struct roles_change {
     struct role_mask taken, gained, held, mapped;
     bool had_mapped_role;
