@@ -24,6 +24,6 @@ child = os.fork()
 if child == 0:
     echo("child")
 else:
-    echo("parent")
+    # The parent stays idle, because a child would also drop a connection with a pending response.
     assert os.waitpid(child, 0)[1] == 0
     echo("after")

@@ -200,6 +200,9 @@ def python_leaves_the_parent_its_connection_after_a_fork():
     with Scripted(tls=tls) as server:
         subprocess.run([sys.executable, "-B", script, server.url, TOKEN], check=True)
     same(len(server.connections), 2)
+    first, second = server.connections
+    for one in server.requests:
+        assert one.connection is (second if one.path.startswith("/child") else first), one.path
 
 
 def python_uses_tls_only_in_the_calling_thread():

@@ -8,7 +8,7 @@ import time
 from collections import namedtuple
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-Request = namedtuple("Request", "method path headers body time")
+Request = namedtuple("Request", "method path headers body time connection")
 
 
 class Scripted(ThreadingHTTPServer):
@@ -43,7 +43,9 @@ class _Handler(BaseHTTPRequestHandler):
 
     def do_GET(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        request = Request(self.command, self.path, self.headers, body, time.monotonic())
+        request = Request(
+            self.command, self.path, self.headers, body, time.monotonic(), self.connection
+        )
         self.server.requests.append(request)
         steps = self.server.steps
         step = steps.pop(0) if steps else reply(200, json.dumps({"path": self.path}))
