@@ -57,7 +57,10 @@
 #define FORMAT_CAUSES  9u /* `cut_off`, narrower causes of other warnings, and `provider` */
 #define FORMAT_DENSE   9u /* Snapshots in Redis have memberships in blocks too. */
 
-#define FORMAT_NEWEST  9u
-_Static_assert(FORMAT_REPORTS <= FORMAT_NEWEST, "no rule begins after the newest format");
+/* Release 0.9.0 */
+#define FORMAT_ACTIVE 10u /* A PUT or PATCH at /users can change `active`. */
+
+#define FORMAT_NEWEST 10u
+_Static_assert(FORMAT_ACTIVE <= FORMAT_NEWEST, "no rule begins after the newest format");
 
 #endif
