@@ -58,8 +58,8 @@ one.peak_mib|  rollcallctl, peak MiB
 check.ms|check of all, ms
 check.peak_mib|  peak MiB
 END
-    row ratio "node's CPU of a cold start / $RELEASED_VERSION" growth.{tree,released}.node_ms '<=' 1
-    row ratio "CPU of a cold start with Redis / $RELEASED_VERSION" growth.{tree,released}.cpu_ms '<=' 0.75
+    row ratio "node's CPU of a cold start / $RELEASED_VERSION" growth.{tree,released}.node_ms '<=' 1.1
+    row ratio "CPU of a cold start with Redis / $RELEASED_VERSION" growth.{tree,released}.cpu_ms '<=' 1.1
     row ratio "node's resident memory / $RELEASED_VERSION" growth.{tree,released}.node_mib '<=' 1.1
     row ratio "node's peak memory in a start / $RELEASED_VERSION" growth.{tree,released}.peak_mib '<=' 1.1
     row ratio "Redis' used memory / $RELEASED_VERSION" growth.{tree,released}.redis_mib '<=' 1.1

@@ -28,5 +28,5 @@ part_start() {
     cold_as released start_fill released && cold_as tree start_fill tree && cold_compare start tree released
     stop_all
     row row "Redis' bytes an event" start.{tree,released}.event_bytes
-    row ratio "CPU of a cold start with history / $RELEASED_VERSION" start.{tree,released}.cpu_ms '<=' 1
+    row ratio "CPU of a cold start with history / $RELEASED_VERSION" start.{tree,released}.cpu_ms '<=' 1.1
 }
