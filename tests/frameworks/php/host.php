@@ -7,7 +7,7 @@ function route(string $path): ?array
 {
     if ($path === '/sign_in') {
         ['customer' => $customer, 'key' => $key] = $_POST;
-        $account = signIn(new PDO('pgsql:'), $customer, $key);
+        $account = signIn(new PDO(getenv('DSN')), $customer, $key);
         $_SESSION = $account === null ? [] : compact('customer', 'key', 'account');
         return $_SESSION ?: null;
     }

@@ -1,15 +1,20 @@
 """Runs the code of docs/guides/other-languages.md. The last two cases stop the cluster."""
 
 import re
+from collections.abc import Callable
 from contextlib import ExitStack
 from pathlib import Path
 
-from harness import cases_of, down, passes, report, shell, up
+from harness import down, passes, report, shell, up
 from life import CUSTOMER, Browser, Customer, Person, Stage, person
 from postgres import query
 from scim import same
 from vendor import ask
 from webhooks import ROOT
+
+HOST = Path(__file__).with_name("host.php")
+stage: Stage
+birch: Customer
 
 
 def _add_customer(name: str) -> Customer:
@@ -43,6 +48,16 @@ def one_key_has_an_account_at_each_customer() -> None:
     birch.assign(who)
     _add_customer("cedar").assign(who)
     assert _account(_sign_in(who)) != _account(_sign_in(who, customer="cedar"))
+
+
+def keys_that_a_collation_would_equate_have_their_own_accounts() -> None:
+    keys = ["00uAb", "00uaB", "00uÁb", "00uAb ", "k😀", "k😁", "k" * 1000 + "a", "k" * 1000 + "A"]
+    people = [person(f"similar{number}")._replace(key=key) for number, key in enumerate(keys)]
+    for who in people:
+        birch.assign(who)
+    accounts = [_account(_sign_in(who)) for who in people]
+    same(len(set(accounts)), len(keys))
+    same([_account(_sign_in(who)) for who in people], accounts)
 
 
 def a_leaver_is_out_although_access_answers_200_and_returns_to_the_account() -> None:
@@ -101,13 +116,36 @@ def an_outage_admits_nobody() -> None:
     same(session.get("/me").status, 503)
 
 
-with ExitStack() as cleanup:
-    stage = Stage(cleanup)
+# mariadb_test.py imports this module, in which the harness would then find no cases.
+CASES = [
+    case
+    for name, case in globals().items()
+    if getattr(case, "__module__", None) == __name__ and not name.startswith("_")
+]
+
+
+def code_of(language: str) -> list[str]:
     guide = Path(ROOT, "docs/guides/other-languages.md").read_text()
-    code = dict(re.findall(r"```(\w+)\n(.*?)```", guide, re.S))
-    query(code["sql"])
-    Path("access.php").write_text(code["php"])
-    stage.serve("php", "-q", "-S", f"127.0.0.1:{stage.port}", Path(__file__).with_name("host.php"))
-    ask(201, "POST", "/roles", {"name": "editor"})
-    birch = _add_customer(CUSTOMER)
-    report([passes(case, list) for case in cases_of(globals())])
+    return re.findall(rf"```{language}\n(.*?)```", guide, re.S)
+
+
+def use_postgres(_: Stage) -> str:
+    query(code_of("sql")[0])
+    Path("access.php").write_text(code_of("php")[0])
+    return "pgsql:"
+
+
+def run_cases(use_database: Callable[[Stage], str]) -> None:
+    """`use_database` creates the table and access.php, and returns the database's DSN."""
+    global stage, birch
+    with ExitStack() as cleanup:
+        stage = Stage(cleanup)
+        stage.variables["DSN"] = use_database(stage)
+        stage.serve("php", "-q", "-S", f"127.0.0.1:{stage.port}", HOST)
+        ask(201, "POST", "/roles", {"name": "editor"})
+        birch = _add_customer(CUSTOMER)
+        report([passes(case, list) for case in CASES])
+
+
+if __name__ == "__main__":
+    run_cases(use_postgres)
