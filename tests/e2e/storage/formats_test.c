@@ -27,9 +27,10 @@
 #define PEOPLE(what)    "\"$ROOT/tests/formats/people.py\" $((P + 1)) $FORMAT " what
 #define SAME_PEOPLE     PEOPLE("people") " | diff $FORMAT/people -"
 #define ATTENTION(what) "\"$ROOT/tests/formats/attention.py\" $((P + 1)) $FORMAT " what
-#define SAME_EVIDENCE                                                                             \
-    "[ ! -e $FORMAT/evidence ] || \"$ROOT/tests/formats/evidence.py\" $((P + 1)) $FORMAT show | " \
-    "diff $FORMAT/evidence -"
+#define SAME_EVIDENCE                                                                           \
+    "for kept in evidence reports; do [ ! -e $FORMAT/$kept ] || "                               \
+    "\"$ROOT/tests/formats/$kept.py\" $((P + 1)) $FORMAT show | diff $FORMAT/$kept - || exit; " \
+    "done"
 /* A backup ends with the digest of its rows. */
 #define SAME_DIGEST(file, other) "cmp <(tail -c 8 " file ") <(tail -c 8 " other ")"
 /* Makes the backup `file` from the stopped folder of node 1. */
@@ -151,6 +152,16 @@ static void replays_log_with_warnings(const char *release)
     operator_does(&stack, 0, NULL, HOOKS("resume"));
     operator_does(&stack, 0, NULL, ATTENTION("move $N/raft.sock") " && " ATTENTION("resume"));
     stack_stop(&stack);
+}
+
+Test(formats, the_folder_of_d11ee067_opens_whole_and_its_warnings_can_end, .timeout = 180)
+{
+    opens_folder_with_warnings("d11ee067");
+}
+
+Test(formats, the_log_of_d11ee067_outlives_the_rise_and_its_warnings_can_move, .timeout = 180)
+{
+    replays_log_with_warnings("d11ee067");
 }
 
 Test(formats, the_folder_of_d964ca97_opens_whole_and_its_warnings_can_end, .timeout = 180)
@@ -344,8 +355,9 @@ Test(formats, a_migration_can_be_repeated_and_refuses_a_damaged_log, .timeout = 
 
 Test(formats, the_backup_of_each_release_is_restored_whole, .timeout = 300)
 {
-    static const char *const releases[] = {"f6ed74a",  "0312f81",  "3974b0d",  "ef0e1a23",
-                                           "bf994858", "0e47e152", "a352c823", "d964ca97"};
+    static const char *const releases[] = {"f6ed74a",  "0312f81",  "3974b0d",
+                                           "ef0e1a23", "bf994858", "0e47e152",
+                                           "a352c823", "d964ca97", "d11ee067"};
 
     for (size_t i = 0; i < ARRAY_LEN(releases); i++) {
         struct stack stack = prepare(releases[i], 1);
