@@ -218,6 +218,57 @@ def a_killed_backend_fails_only_its_call(app, customer):
     app.call("admit", customer.name, claims("ann"))
 
 
+def in_typescript_timeouts_of_the_client_lose_no_write(*_):
+    subprocess.run(["node", rig.HERE / "stalls_pg.mjs", rig.host_command()[-1]], check=True)
+
+
+def _provision(count, *statements):
+    """Creates accounts in one transaction, after the statements. Returns the failures."""
+    app = Application(**rig.PROVISIONING)
+    app.call("migrate")
+    customer = Customer(app)
+    customer.go_live()
+    for number in range(count):
+        customer.assign(f"person{number}")
+    with app.transaction() as own:
+        for statement in statements:
+            own.call("sql", statement)
+        own.receive(customer)
+    same(query("SELECT count(*) FROM accounts"), [count])
+    return app.call("failures")
+
+
+def constraints_keep_their_modes_between_callbacks(*_):
+    # Each `changed` catches the violation of one constraint, and breaks another for a moment.
+    query("""
+        CREATE TABLE early (n INT UNIQUE DEFERRABLE INITIALLY IMMEDIATE);
+        CREATE TABLE late (n INT UNIQUE INITIALLY DEFERRED);
+        CREATE FUNCTION rely() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+            BEGIN INSERT INTO early VALUES (1), (1); EXCEPTION WHEN unique_violation THEN END;
+            INSERT INTO late VALUES (1), (1);
+            DELETE FROM late;
+            RETURN NEW;
+        END $$;
+        CREATE TRIGGER rely AFTER INSERT ON changes FOR EACH ROW EXECUTE FUNCTION rely()""")
+    same(_provision(30), [])
+    query("""TRUNCATE accounts; ALTER TABLE early RENAME TO swap;
+             ALTER TABLE late RENAME TO early; ALTER TABLE swap RENAME TO late""")
+    chosen = "SET CONSTRAINTS late_n_key IMMEDIATE", "SET CONSTRAINTS early_n_key DEFERRED"
+    same(_provision(3, *chosen), [])
+
+
+def a_deferred_check_is_repeated_a_bounded_number_of_times(*_):
+    query("""
+        CREATE SEQUENCE checks;
+        CREATE FUNCTION tally() RETURNS trigger LANGUAGE plpgsql AS
+            $$ BEGIN PERFORM nextval('checks'); RETURN NEW; END $$;
+        CREATE CONSTRAINT TRIGGER "Any name?" AFTER INSERT ON accounts INITIALLY DEFERRED
+            FOR EACH ROW WHEN (NEW.id = 1) EXECUTE FUNCTION tally()""")
+    same(_provision(60), [])
+    [checks] = query("SELECT last_value FROM checks")
+    assert checks <= 51, checks
+
+
 def a_swallowed_error_of_sql_fails_the_call(_, customer):
     careless = Application(swallows=True)
     customer.assign("ann")

@@ -1,4 +1,4 @@
-"""Runs databases.js with a PostgreSQL, in whose default database Prisma has made the tables."""
+"""Runs the scripts with a PostgreSQL, in whose default database Prisma has made the tables."""
 
 import subprocess
 
@@ -8,4 +8,5 @@ from postgres import postgres, query
 # Each adapter must choose READ COMMITTED itself.
 with postgres(default_transaction_isolation="serializable"):
     query(first_migration())
-    subprocess.run(["node", "--test-reporter", "spec", HERE / "databases.js"], check=True)
+    for script in "databases.js", "pools.js":
+        subprocess.run(["node", "--test-reporter", "spec", HERE / script], check=True)

@@ -35,21 +35,25 @@ export class Engine<C> {
 
   async transaction<T>(work: (sql: Sql<C>) => Promise<T>): Promise<T> {
     const { database } = this.options;
-    const run = async (sql: Sql<C>): Promise<T> => {
-      const result = await work(sql);
-      if (this.open || !database.verifiesCommit) await sql.requireNoFailure();
-      return result;
+    const run = (connection: C): Promise<T> => {
+      const sql = this.#sql(connection);
+      return sql.supervise(async () => {
+        if (this.open) await sql.requireTransaction();
+        const result = await work(sql);
+        if (this.open || !database.verifiesCommit) await sql.requireNoFailure();
+        return result;
+      });
     };
-    if (!this.open) return database.transaction((connection) => run(this.#sql(connection)));
-    const sql = this.#sql(this.open.connection);
-    await sql.requireTransaction();
-    return run(sql);
+    return this.open ? run(this.open.connection) : database.transaction(run);
   }
 
   /** Runs work that only reads the customer's records. */
   read<T>(customer: string, work: (store: Store<C>) => Promise<T>): Promise<T> {
     const { database } = this.options;
-    const run = (connection: C): Promise<T> => work(new Store(this.#sql(connection), customer));
+    const run = (connection: C): Promise<T> => {
+      const sql = this.#sql(connection);
+      return sql.supervise(() => work(new Store(sql, customer)));
+    };
     if (this.open) return run(this.open.connection);
     return database.borrow ? database.borrow(run) : database.transaction(run);
   }

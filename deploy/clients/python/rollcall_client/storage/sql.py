@@ -1,7 +1,7 @@
 """Statements on the connection that the application has passed."""
 from abc import ABC, abstractmethod
 from collections.abc import Iterator
-from contextlib import AbstractContextManager, contextmanager, nullcontext
+from contextlib import AbstractContextManager, contextmanager, nullcontext, suppress
 from functools import cached_property
 from itertools import chain
 from typing import Any, TypeVar
@@ -17,6 +17,20 @@ _IN_ERROR = 3
 
 _IN_FAILED_TRANSACTION = "25P02"
 
+#: PostgreSQL repeats a check that was rolled back, so a long transaction would take quadratic time.
+#: After this many checks, those of the constraints that are INITIALLY DEFERRED are made final.
+_REPEATED_CHECKS_MAX = 50
+_FINISH_CHECKS = """
+    DO $$ DECLARE names text; BEGIN
+      SELECT string_agg(name, ', ') INTO names FROM (
+        SELECT quote_ident(nspname) || '.' || quote_ident(conname) AS name
+        FROM pg_constraint JOIN pg_namespace ON pg_namespace.oid = connamespace
+        WHERE nspname = ANY (current_schemas(false)) GROUP BY 1 HAVING bool_and(condeferred)) found;
+      IF names IS NULL THEN RETURN; END IF;
+      EXECUTE 'SET CONSTRAINTS ' || names || ' IMMEDIATE';
+      EXECUTE 'SET CONSTRAINTS ' || names || ' DEFERRED';
+    END $$"""
+
 
 class Sql(ABC):
     """The module `drivers` has a subclass for each kind of connection."""
@@ -24,6 +38,7 @@ class Sql(ABC):
     def __init__(self, db: Any, lock_timeout: float) -> None:
         self.db = db
         self.lock_timeout = lock_timeout
+        self._checks = 0
 
     @property
     @abstractmethod
@@ -101,15 +116,24 @@ class Sql(ABC):
             )
 
     def check_constraints(self) -> None:
-        """A deferred constraint fails only at the commit, too late to roll back one callback."""
+        """A deferred constraint fails only at the commit, too late to roll back one callback.
+
+        Call this at the end of a `savepoint`, which releases the inner one too.
+        """
         self.flush()
-        if self._has_deferred_constraints:
-            self.run("SET CONSTRAINTS ALL IMMEDIATE")
-            self.run("SET CONSTRAINTS ALL DEFERRED")
+        if not self._has_deferrable_constraints:
+            return
+        # Only a rollback gives each constraint back the mode that the application has chosen.
+        self.run("SAVEPOINT rollcall_check")
+        self.run("SET CONSTRAINTS ALL IMMEDIATE")
+        self.run("ROLLBACK TO SAVEPOINT rollcall_check")
+        self._checks += 1
+        if self._checks % _REPEATED_CHECKS_MAX == 0:
+            self.run(_FINISH_CHECKS)
 
     @cached_property
-    def _has_deferred_constraints(self) -> bool:
-        query = "SELECT 1 FROM pg_constraint WHERE condeferred LIMIT 1"
+    def _has_deferrable_constraints(self) -> bool:
+        query = "SELECT 1 FROM pg_constraint WHERE condeferrable LIMIT 1"
         return not self.is_sqlite and bool(self.rows(query))
 
     @contextmanager
@@ -130,13 +154,30 @@ class Sql(ABC):
 
     @contextmanager
     def begin(self) -> Iterator[None]:
-        self.run("BEGIN")
         try:
+            self.run("BEGIN")
             yield
+            self.run("COMMIT")  # If this fails, SQLite keeps the transaction open.
         except BaseException:
-            self.run("ROLLBACK")
+            with suppress(Exception):  # The first error says more.
+                self._roll_back()
             raise
-        self.run("COMMIT")
+
+    def _roll_back(self) -> None:
+        """An open transaction would take in the application's next writes, and never commit."""
+        try:
+            if self.in_transaction():
+                self.run("ROLLBACK")
+        except BaseException:
+            self._discard()
+            raise
+
+    def _discard(self) -> None:
+        """Closes the connection. SQLAlchemy's `close` would return it to the pool."""
+        if hasattr(self.db, "invalidate"):
+            self.db.invalidate()
+        else:
+            self.db.close()
 
     def _status(self) -> int | None:
         """Only Psycopg reports the state of its transaction."""

@@ -15,7 +15,12 @@ export interface Database<C> {
   dialect?: Dialect;
   /** True if `transaction` throws when COMMIT rolls back. Otherwise the library checks before. */
   verifiesCommit?: boolean;
+  /** Runs before `migrate` changes PostgreSQL, and throws if the tables would be misplaced. */
+  checkSchema?(connection: C): Promise<void>;
 }
+
+/** The lent connections that their adapter closes if they are still busy after an error. */
+export const discardable = new WeakSet<object>();
 
 /** Both databases take this query, and answer it differently. */
 export const DIALECT_PROBE = 'SELECT CAST(1 = 1 AS TEXT) AS truth';
@@ -69,7 +74,7 @@ export async function atomically<T>(
     try {
       await run('ROLLBACK');
     } catch {
-      // The transaction has ended already, and the first error says why.
+      // SQLite has rolled back already, and PostgreSQL's adapter closes the connection.
     }
     throw error;
   }

@@ -18,6 +18,7 @@ export async function migrate<C>(sql: Sql<C>, reindex: boolean, keepsCopy: boole
     return;
   }
 
+  await sql.database.checkSchema?.(sql.connection);
   const isNew = (await missing(sql, TABLES)).length > 0;
   const indexes = isNew || reindex ? [...INDEXES, ERASURE_INDEX] : [];
   if ((await missing(sql, [...tables, ...indexes])).length === 0) return;

@@ -1,5 +1,5 @@
 // The adapter for the package `pg`.
-import { SWALLOWED_ERROR, atomically, withBorrow, type Database } from './database.js';
+import { SWALLOWED_ERROR, atomically, discardable, withBorrow, type Database } from './database.js';
 
 interface ErrorSource {
   on?(event: 'error', listener: () => void): unknown;
@@ -28,30 +28,62 @@ export function postgres<C extends PostgresClient = PostgresClient>(
 ): Database<C> {
   guard(pool);
 
-  async function borrow<T>(work: (client: C) => Promise<T>): Promise<T> {
+  async function connect(): Promise<C> {
     const client = await pool.connect();
     guard(client);
+    discardable.add(client);
+    return client;
+  }
+
+  /** After a timeout in the client, the connection may still be busy with the failed read. */
+  async function borrow<T>(work: (client: C) => Promise<T>): Promise<T> {
+    const client = await connect();
+    let isBroken = false;
     try {
       return await work(client);
+    } catch (error) {
+      isBroken = true;
+      throw error;
     } finally {
-      client.release();
+      release(client, isBroken);
+    }
+  }
+
+  /**
+   * If BEGIN, COMMIT or ROLLBACK fails, the transaction may be open. In the pool, it would take in
+   * the application's next writes, and never commit them.
+   */
+  async function transaction<T>(work: (client: C) => Promise<T>): Promise<T> {
+    const client = await connect();
+    let isBroken = false;
+    const run = (sql: string): Promise<void> =>
+      controlTransaction(client, sql).catch((error) => {
+        isBroken = true;
+        throw error;
+      });
+    try {
+      return await atomically(run, BEGIN, () => work(client));
+    } finally {
+      release(client, isBroken);
     }
   }
 
   return withBorrow<C>(borrow, {
     dialect: 'postgres',
     verifiesCommit: true,
-    transaction(work) {
-      return borrow((client) => {
-        const run = (sql: string): Promise<void> => controlTransaction(client, sql);
-        return atomically(run, BEGIN, () => work(client));
-      });
-    },
+    transaction,
     async query(client, sql, values) {
       const result = await client.query(numberParameters(sql), values);
       return result.rows;
     },
   });
+}
+
+/** Closes a broken connection, and returns any other to its pool. */
+function release(client: { release(destroy?: boolean): void }, isBroken: boolean): void {
+  discardable.delete(client);
+  if (isBroken) client.release(true);
+  else client.release();
 }
 
 /** Replaces each `?` by PostgreSQL's `$1`, `$2` and so on. */

@@ -16,6 +16,16 @@ export type PrismaTransaction<Client> = RawQueries &
 /** Prisma's defaults of 2 and 5 seconds are too short for a webhook that creates 100 accounts. */
 const LIMITS = { maxWait: 30_000, timeout: 120_000 };
 
+/** While nobody has chosen a search path, finds the tables in all schemas. */
+const PLACES = `
+  SELECT CAST(schemaname AS TEXT) AS schema, schemaname = current_schema() AS "isCurrent",
+    bool_or(indexname ~ '^rollcall_by_') AS "isMigrated"
+  FROM pg_indexes, pg_settings
+  WHERE tablename = 'rollcall_accounts' AND name = 'search_path' AND source = 'default'
+  GROUP BY schemaname ORDER BY schemaname`;
+
+type Place = { schema: string; isCurrent: boolean; isMigrated: boolean };
+
 /**
  * Returns the `database` for an application on Prisma, with PostgreSQL or SQLite. Copy the package's
  * `rollcall.prisma` into your schema, or Prisma's migrations drop the library's tables.
@@ -34,6 +44,7 @@ export function prisma<Client extends RawQueries & { $transaction: unknown }>(
   }
 
   return withBorrow<Connection>((work) => work(client), {
+    checkSchema,
     async transaction(work) {
       const level = (await isPostgres(client)) ? { isolationLevel: 'ReadCommitted' } : {};
       return (client.$transaction as Transact<Connection>)(work, { ...LIMITS, ...level });
@@ -47,4 +58,23 @@ export function prisma<Client extends RawQueries & { $transaction: unknown }>(
       return [];
     },
   });
+}
+
+/**
+ * Raw queries ignore the option `schema` of `@prisma/adapter-pg`. Applications with different schemas
+ * would share a second set of tables in `public`, and admit each other's accounts.
+ */
+async function checkSchema(connection: RawQueries): Promise<void> {
+  const places = (await connection.$queryRawUnsafe(PLACES)) as Place[];
+  const others = places.filter((place) => !place.isCurrent);
+  if (others.length === 0) return;
+  const message =
+    `rollcall_accounts is in the schema ${others.map((place) => place.schema).join(', ')}, ` +
+    "which Prisma's raw queries do not search. " +
+    "Name this application's schema in the pool's settings: options: '-c search_path=SCHEMA'.";
+  if (others.length === places.length) throw new Error(message);
+  // An application that already runs on the second set must keep starting.
+  if (others.some((place) => !place.isMigrated)) {
+    process.emitWarning(`${message} First move its rows of the tables rollcall_* there.`);
+  }
 }

@@ -3,6 +3,7 @@ import {
   DIALECT_PROBE,
   SWALLOWED_ERROR,
   dialectOf,
+  discardable,
   type Database,
   type Dialect,
   type Values,
@@ -11,10 +12,29 @@ import {
 /** The rows of one statement. SQLite allows 500 terms in a UNION. */
 const ROWS_MAX = 100;
 
+/**
+ * PostgreSQL repeats a check that was rolled back, so a long transaction would take quadratic time.
+ * After this many checks, those of the constraints that are INITIALLY DEFERRED are made final.
+ */
+const REPEATED_CHECKS_MAX = 50;
+const FINISH_CHECKS = `
+  DO $$ DECLARE names text; BEGIN
+    SELECT string_agg(name, ', ') INTO names FROM (
+      SELECT quote_ident(nspname) || '.' || quote_ident(conname) AS name
+      FROM pg_constraint JOIN pg_namespace ON pg_namespace.oid = connamespace
+      WHERE nspname = ANY (current_schemas(false)) GROUP BY 1 HAVING bool_and(condeferred)) found;
+    IF names IS NULL THEN RETURN; END IF;
+    EXECUTE 'SET CONSTRAINTS ' || names || ' IMMEDIATE';
+    EXECUTE 'SET CONSTRAINTS ' || names || ' DEFERRED';
+  END $$`;
+
 const detectedDialects = new WeakMap<object, Dialect>();
 
 export class Sql<C> {
-  #hasDeferredConstraints?: boolean;
+  #hasDeferrableConstraints?: boolean;
+  #checks = 0;
+  /** Set if a savepoint could not be rolled back. The transaction must not commit then. */
+  #failedRollback?: { error: unknown };
 
   constructor(
     readonly database: Database<C>,
@@ -27,6 +47,7 @@ export class Sql<C> {
   }
 
   async rows<Row = Record<string, string>>(query: string, ...values: Values): Promise<Row[]> {
+    if (this.#failedRollback) throw this.#failedRollback.error;
     return (await this.database.query(this.connection, query, values)) as Row[];
   }
 
@@ -64,6 +85,34 @@ export class Sql<C> {
     return dialect === 'sqlite';
   }
 
+  /** Runs the work of a transaction. If it throws, the connection is ready for the ROLLBACK. */
+  async supervise<T>(work: () => Promise<T>): Promise<T> {
+    try {
+      const result = await work();
+      if (this.#failedRollback) throw this.#failedRollback.error;
+      return result;
+    } catch (error) {
+      await this.#untilIdle();
+      throw error;
+    }
+  }
+
+  /**
+   * After `query_timeout` of `pg`, the statement goes on, and a ROLLBACK behind it times out unsent.
+   * Prisma and query builders would then keep the open transaction, so this waits for the statement.
+   */
+  async #untilIdle(): Promise<void> {
+    if (discardable.has(Object(this.connection))) return;
+    for (;;) {
+      try {
+        await this.database.query(this.connection, 'SELECT 1', []);
+        return;
+      } catch (error) {
+        if (!isClientTimeout(error)) return;
+      }
+    }
+  }
+
   /** If the work throws, only its own statements are rolled back, and the transaction can go on. */
   async savepoint<T>(work: () => Promise<T>): Promise<T> {
     await this.run('SAVEPOINT rollcall');
@@ -72,20 +121,37 @@ export class Sql<C> {
       await this.run('RELEASE SAVEPOINT rollcall');
       return result;
     } catch (error) {
-      await this.run('ROLLBACK TO SAVEPOINT rollcall');
-      await this.run('RELEASE SAVEPOINT rollcall');
+      await this.#rollBackSavepoint();
       throw error;
     }
   }
 
-  /** A deferred constraint fails only at the commit, too late to roll back one callback. */
+  async #rollBackSavepoint(): Promise<void> {
+    try {
+      await this.#untilIdle();
+      await this.run('ROLLBACK TO SAVEPOINT rollcall');
+      await this.run('RELEASE SAVEPOINT rollcall');
+    } catch (error) {
+      this.#failedRollback = { error };
+      throw error;
+    }
+  }
+
+  /**
+   * A deferred constraint fails only at the commit, too late to roll back one callback. Call this
+   * at the end of a `savepoint`, which releases the inner one too.
+   */
   async checkConstraints(): Promise<void> {
     if (await this.isSqlite()) return;
-    const query = 'SELECT 1 FROM pg_constraint WHERE condeferred LIMIT 1';
-    this.#hasDeferredConstraints ??= (await this.rows(query)).length > 0;
-    if (!this.#hasDeferredConstraints) return;
+    const query = 'SELECT 1 FROM pg_constraint WHERE condeferrable LIMIT 1';
+    this.#hasDeferrableConstraints ??= (await this.rows(query)).length > 0;
+    if (!this.#hasDeferrableConstraints) return;
+    // Only a rollback gives each constraint back the mode that the application has chosen.
+    await this.run('SAVEPOINT rollcall_check');
     await this.run('SET CONSTRAINTS ALL IMMEDIATE');
-    await this.run('SET CONSTRAINTS ALL DEFERRED');
+    await this.run('ROLLBACK TO SAVEPOINT rollcall_check');
+    this.#checks++;
+    if (this.#checks % REPEATED_CHECKS_MAX === 0) await this.run(FINISH_CHECKS);
   }
 
   /** After a failed statement, PostgreSQL would answer the application's COMMIT by rolling back. */
@@ -118,6 +184,12 @@ export function hasSqlState(error: unknown, state: string): boolean {
   const { code, meta, cause } = Object(error);
   const prismaCode = meta?.code ?? meta?.driverAdapterError?.cause?.originalCode;
   return code === state || prismaCode === state || (Boolean(cause) && hasSqlState(cause, state));
+}
+
+/** This error of `pg` has no code. */
+function isClientTimeout(error: unknown): boolean {
+  const { message, cause } = Object(error);
+  return /Query read timeout/.test(message) || (Boolean(cause) && isClientTimeout(cause));
 }
 
 export function* chunks<T>(list: T[], size: number): Generator<T[]> {

@@ -1,0 +1,80 @@
+#!/usr/bin/python3 -B
+# test: database/python_leaves_no_transaction_open nodes=0 needs=clients
+"""In autocommit mode, Python's library begins a transaction itself, and must always end it."""
+import sqlite3
+import sys
+from pathlib import Path
+from unittest import TestCase
+
+import psycopg2
+import sqlalchemy
+
+from harness import cases_of, passes, report
+from postgres import postgres, query
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "deploy/clients/python"))
+from rollcall_client import Rollcall  # noqa: E402
+from rollcall_client.testing import FakeServer  # noqa: E402
+
+rollcall = Rollcall(**FakeServer().options, tickets=True, create=lambda *_: None)
+raises = TestCase().assertRaisesRegex
+FAILS_AT_COMMIT = """
+    PRAGMA foreign_keys = ON;
+    CREATE TABLE orphans (id PRIMARY KEY, parent REFERENCES orphans DEFERRABLE INITIALLY DEFERRED);
+    CREATE TRIGGER orphan AFTER UPDATE ON rollcall_accounts
+        BEGIN INSERT INTO orphans VALUES (random(), 0); END"""
+
+
+def _engine(url: str, driver: object, **options: str) -> sqlalchemy.engine.Engine:
+    return sqlalchemy.create_engine(url, creator=lambda: driver, **options)
+
+
+def a_failed_commit_of_sqlite_is_rolled_back() -> None:
+    for wrap in (lambda db: db,
+                 lambda db: _engine("sqlite://", db, isolation_level="AUTOCOMMIT").connect()
+                 .connection):
+        driver = sqlite3.connect(":memory:")
+        with driver:
+            rollcall.migrate(driver)
+            rollcall.exempt(driver, "acme", "kim")
+        driver.executescript(FAILS_AT_COMMIT)
+        driver.isolation_level = None
+        db = wrap(driver)
+        with raises(Exception, "FOREIGN KEY"):
+            rollcall.check(db, "acme", "kim", lock=False)  # It writes the first ticket.
+        assert not driver.in_transaction
+
+
+def _interrupted(before: str = "", after: str = "") -> psycopg2.extensions.connection:
+    """Returns a connection that raises around these statements, as a signal's handler would."""
+    class Cursor(psycopg2.extensions.cursor):
+        def execute(self, sql: str, values: object = None) -> None:
+            if sql not in before.split():
+                super().execute(sql, values)
+            if sql in (*before.split(), after):
+                raise TimeoutError(sql)
+
+    db = psycopg2.connect("", cursor_factory=Cursor)
+    db.autocommit = True
+    return db
+
+
+def the_next_write_is_stored_after_an_interrupted_begin_or_commit() -> None:
+    for table, db in ("one", _interrupted(after="BEGIN")), ("two", _interrupted(before="COMMIT")):
+        with raises(TimeoutError, "BEGIN|COMMIT"):
+            rollcall.migrate(db)
+        db.cursor().execute(f"CREATE TABLE {table} ()")
+        assert query("SELECT to_regclass(%s)", table) == [table]
+
+
+def a_connection_that_cannot_roll_back_is_closed() -> None:
+    for wrap in lambda db: db, lambda db: _engine("postgresql+psycopg2://", db).raw_connection():
+        driver = _interrupted(before="COMMIT ROLLBACK")
+        db = wrap(driver)
+        with raises(TimeoutError, "COMMIT"):
+            rollcall.migrate(db)
+        assert driver.closed
+
+
+with postgres():
+    report([passes(case, list) for case in cases_of(globals())])
