@@ -32,7 +32,7 @@ struct bytes csv_trim(struct bytes text)
     return text;
 }
 
-static bool begins_with_sign(struct bytes text)
+bool csv_begins_with_sign(struct bytes text)
 {
     /* The last four are the full-width signs, which East Asian spreadsheets accept. */
     static const char *const signs[] = {
@@ -49,7 +49,7 @@ static bool begins_with_sign(struct bytes text)
 bool csv_needs_guard(struct bytes text)
 {
     while (text.len > 0) {
-        if (begins_with_sign(text) || text.at[0] == '\t' || text.at[0] == '\r')
+        if (csv_begins_with_sign(text) || text.at[0] == '\t' || text.at[0] == '\r')
             return true;
         size_t len = text.at[0] == '\'' ? 1 : csv_blank_len(text);
         if (len == 0)
@@ -83,7 +83,7 @@ static bool is_inner_formula(struct bytes text, size_t at)
             break;
         text = bytes_from(text, len);
     }
-    return begins_with_sign(text);
+    return csv_begins_with_sign(text);
 }
 
 bool csv_needs_inner_guard(struct bytes text)

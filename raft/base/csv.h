@@ -37,6 +37,8 @@ struct bytes csv_trim(struct bytes text);
 
 /* Returns the length of the first character if csv_trim() would remove it, or 0. */
 size_t csv_blank_len(struct bytes text);
+/* Returns true if the first character is = + - or @, also in its full-width form. */
+bool csv_begins_with_sign(struct bytes text);
 /* Returns true if CSV_GUARDED adds a leading apostrophe to this text. */
 bool csv_needs_guard(struct bytes text);
 /* Returns true if CSV_GUARDED adds an inner apostrophe to this text. */

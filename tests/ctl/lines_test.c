@@ -276,9 +276,9 @@ static char *refuse_all(const char *text)
 Test(lines, that_are_refused_hold_no_formula_and_no_cut_record)
 {
     static char overlong[2 * CSV_RECORD_BYTES_MAX] = "name\n";
-    cr_expect(eq(
-        str, refuse_all("name;team\n =1;\"@\"\"\"\n'=2;\n\"=3;+4\n\n-5;\n"),
-        "2;\"x\";'=1;\"'@\"\"\"\r\n3;\"x\";'=2;\r\n4;\"x\";\"'=3;'+4\r\n6;\"line 4: x\";'-5;\r\n"));
+    cr_expect(eq(str, refuse_all("name;team\n =1;\"@\"\"\"\n'=2;\n\"=3;+4\n\n-5;\n"),
+                 "2;\"x\";'=1;\"'@\"\"\"\r\n3;\"x\";'=2;\r\n4;\"x" SHEET_GUARD_NOTE
+                 "\";\"'=3;'+4\r\n6;\"line 4: x" SHEET_GUARD_NOTE "\";'-5;\r\n"));
     cr_expect(eq(str, refuse_all("[{\n\"name\": [\n1]\n}]"),
                  "{\"line\":1,\"reason\":\"x\",\"name\":[ 1]}\n"));
     memset(overlong + 5, 'a', CSV_RECORD_BYTES_MAX + 1);

@@ -14,6 +14,7 @@ static const struct {
     {"^[0-9]+[.,]0+$", "has decimal places"},
     /* With fewer zeros, too many sound keys would match. */
     {"^[1-9][0-9]{14}0{5,}$", "is rounded to 15 digits"},
+    {"^'[0-9]+'$", "stands between apostrophes"},
     {"^#(#+|N/A|NV|[A-Z/0]+[!?])$", "is an error value"},
 };
 

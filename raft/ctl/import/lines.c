@@ -42,7 +42,8 @@ struct survey {
     bool of_groups;      /* That list begins with a group. */
 };
 
-static void survey_cell(struct survey *survey, const struct cell *cell)
+/* `written` is the cell with its marks. */
+static void survey_cell(struct survey *survey, const struct cell *cell, struct bytes written)
 {
     struct column *column = cell->column;
     column->holds_objects |= !cell->string && bytes_begin(cell->text, "[") &&
@@ -50,7 +51,7 @@ static void survey_cell(struct survey *survey, const struct cell *cell)
     for (size_t i = 0; column->field == COLUMN_GROUPS && cell->string && i < cell->text.len; i++)
         column->holds_lists |= strchr(LINES_GROUP_SEPARATORS, cell->text.at[i]) != NULL;
     if (column->field <= COLUMN_FAMILY && cell->text.len > 0) {
-        survey->unprefixed |= cell->text.at[0] != '\'';
+        survey->unprefixed |= !bytes_begin(csv_trim(written), "'");
         survey->prefixed_email |= cell->text.at[0] == '\'' && column->field == COLUMN_EMAIL;
     } else if (column->field == COLUMN_UNKNOWN || column->field == COLUMN_LOGIN ||
                column_is_attribute(column->field)) {
@@ -87,7 +88,8 @@ static bool survey_rows(struct lines *lines, char why[static WHY_BYTES])
             cut->is_unclear |= cut->is_secondary && cut->field == COLUMN_ACTIVE;
         }
         for (uint32_t i = 0; i < row->cells; i++)
-            survey_cell(&survey, &row->cell[i]);
+            survey_cell(&survey, &row->cell[i],
+                        lines->csv ? lines->sheet.record.field[i] : row->cell[i].text);
         (void)row_user(row);
         if (row->fatal)
             return WHY(why, "line %" PRIu64 ": %.480s",

@@ -1,5 +1,6 @@
 #include "raft/ctl/import/refused.h"
 
+#include "raft/ctl/import/marks.h"
 #include "raft/ctl/import/source.h"
 
 #include <inttypes.h>
@@ -10,11 +11,9 @@
 /* Removes the fields `line` and `reason`, if an earlier import put them in front. */
 static struct bytes behind_reason(const struct lines *lines, struct bytes raw)
 {
-    const struct column *column = lines->columns.at;
     bool quoted = false;
     unsigned fields = 0;
-    if (lines->columns.count < 3 || column[0].field != COLUMN_NOTE ||
-        column[1].field != COLUMN_NOTE)
+    if (!lines->sheet.has_reasons)
         return raw;
     for (size_t i = 0; i < raw.len; i++) {
         quoted ^= raw.at[i] == '"';
@@ -25,14 +24,52 @@ static struct bytes behind_reason(const struct lines *lines, struct bytes raw)
     return raw;
 }
 
-/* A text that begins with an apostrophe is safe already, and must be imported as before. */
-static void put_guard(FILE *out, const struct sheet *sheet, struct bytes text)
+enum guard {
+    GUARD_BARE, /* A formula gets an apostrophe unless it has one. */
+    GUARD_ALL,  /* Each formula gets one, so that marks_unguard() restores the text. */
+};
+
+/* `quote` is written in the place of each quote. */
+static void put_guarded(FILE *out, const struct sheet *sheet, struct bytes text, enum guard guard,
+                        const char *quote)
 {
-    if (!sheet->exact && csv_needs_guard(text) && text.at[0] != '\'')
-        fputc('\'', out);
+    size_t sign = marks_find_formula(text, 0, sheet->separator);
+    for (size_t at = 0; at < text.len; at++) {
+        if (at == sign) {
+            if (guard == GUARD_ALL || !marks_is_guarded(text, sign))
+                fputc('\'', out);
+            sign = marks_find_formula(text, sign + 1, sheet->separator);
+        }
+        if (text.at[at] == '"')
+            fputs(quote, out);
+        else
+            fputc(text.at[at], out);
+    }
 }
 
-static void put_fields(FILE *out, const struct sheet *sheet, struct bytes raw)
+static bool has_bare_formula(const struct sheet *sheet, struct bytes text, size_t from)
+{
+    size_t sign = marks_find_formula(text, from, sheet->separator);
+    while (sign < text.len && marks_is_guarded(text, sign))
+        sign = marks_find_formula(text, sign + 1, sheet->separator);
+    return sign < text.len;
+}
+
+/* Without --exact, import removes the apostrophe of `'=1` from any file, so that needs no note. */
+static bool needs_note(const struct sheet *sheet, const struct csv_record *record)
+{
+    for (uint32_t i = sheet->has_reasons ? 2 : 0; i < record->fields; i++) {
+        struct bytes text = record->field[i];
+        text = record->quoted[i] || sheet->verbatim ? text : csv_trim(text);
+        bool is_usual =
+            !sheet->exact && csv_begins_with_sign(text) && marks_unwrap(text).len == text.len;
+        if (has_bare_formula(sheet, text, is_usual ? 1 : 0))
+            return true;
+    }
+    return false;
+}
+
+static void put_fields(FILE *out, const struct sheet *sheet, struct bytes raw, enum guard guard)
 {
     static uint8_t store[CSV_RECORD_BYTES_MAX];
     static struct csv_record record;
@@ -42,29 +79,16 @@ static void put_fields(FILE *out, const struct sheet *sheet, struct bytes raw)
         bool quoted = record.quoted[i] || (sheet->verbatim && csv_trim(text).len < text.len);
         text = quoted ? text : csv_trim(text);
         fprintf(out, "%c%s", sheet->separator, quoted ? "\"" : "");
-        put_guard(out, sheet, text);
-        for (size_t at = 0; at < text.len; at++) {
-            if (quoted && text.at[at] == '"')
-                fputc('"', out);
-            fputc(text.at[at], out);
-        }
+        put_guarded(out, sheet, text, guard, quoted ? "\"\"" : "\"");
         fputs(quoted ? "\"" : "", out);
     }
 }
 
-/* The quotes of a torn line are unreliable, so a cell may begin behind any separator. */
-static void put_torn(FILE *out, const struct sheet *sheet, struct bytes raw)
+/* A torn line keeps its quotes, so that the operator can correct them. */
+static void put_torn(FILE *out, const struct sheet *sheet, struct bytes raw, enum guard guard)
 {
-    for (size_t begin = 0, end = 0; end <= raw.len; end++) {
-        if (end < raw.len && raw.at[end] != (uint8_t)sheet->separator)
-            continue;
-        fputc(sheet->separator, out);
-        for (; begin < end && (raw.at[begin] == '"' || raw.at[begin] == ' '); begin++)
-            fputc(raw.at[begin], out);
-        put_guard(out, sheet, bytes_of(raw.at + begin, end - begin));
-        fwrite(raw.at + begin, 1, end - begin, out);
-        begin = end + 1;
-    }
+    fputc(sheet->separator, out);
+    put_guarded(out, sheet, raw, guard, "\"");
 }
 
 void refused_put_head(FILE *out, const struct lines *lines, bool marked)
@@ -72,7 +96,8 @@ void refused_put_head(FILE *out, const struct lines *lines, bool marked)
     if (!lines->csv)
         return;
     fprintf(out, "%sline%creason", marked ? SOURCE_MARK : "", lines->sheet.separator);
-    put_fields(out, &lines->sheet, behind_reason(lines, lines->sheet.head));
+    put_fields(out, &lines->sheet, behind_reason(lines, lines->sheet.head),
+               lines->sheet.has_reasons ? GUARD_BARE : GUARD_ALL);
     fputs("\r\n", out);
 }
 
@@ -80,14 +105,23 @@ void refused_put_head(FILE *out, const struct lines *lines, bool marked)
 static void put_row(FILE *out, const struct lines *lines, const struct line *line, uint64_t number,
                     struct bytes raw)
 {
-    fprintf(out, "%" PRIu64 "%c\"", number, lines->sheet.separator);
+    static uint8_t store[CSV_RECORD_BYTES_MAX];
+    static struct csv_record record;
+    const struct sheet *sheet = &lines->sheet;
+    csv_read(raw, sheet->separator, store, &record);
+    bool had_note = sheet_has_guard_note(sheet, &record);
+    bool gets_note =
+        !had_note && (line->torn ? has_bare_formula(sheet, raw, 0) : needs_note(sheet, &record));
+    enum guard guard = gets_note ? GUARD_ALL : GUARD_BARE;
+
+    fprintf(out, "%" PRIu64 "%c\"", number, sheet->separator);
     if (number != line->number)
         fprintf(out, "line %" PRIu64 ": ", line->number);
-    for (const char *at = line->why; *at != '\0'; at++)
-        fputc(*at == '"' ? '\'' : *at, out);
+    put_guarded(out, sheet, bytes_of_text(line->why), GUARD_BARE, "'");
+    fputs(had_note || gets_note ? SHEET_GUARD_NOTE : "", out);
     fputc('"', out);
     if (raw.len < CSV_RECORD_BYTES_MAX)
-        (line->torn ? put_torn : put_fields)(out, &lines->sheet, behind_reason(lines, raw));
+        (line->torn ? put_torn : put_fields)(out, sheet, behind_reason(lines, raw), guard);
     fputs("\r\n", out);
 }
 
@@ -128,6 +162,29 @@ static void put_members(struct writer *out, struct reader *in)
     }
 }
 
+/* The file's name does not show that it is JSON, so a spreadsheet may open it. Within a string,
+ * the sign of a formula is written as an escape. Any other sign belongs to a number. */
+static void put_escaped(FILE *file, struct bytes json)
+{
+    bool in_string = false, is_escaped = false;
+    size_t sign = marks_find_formula(json, 0, ',');
+    for (size_t at = 0; at < json.len; at++) {
+        uint8_t byte = json.at[at];
+        if (at != sign || !in_string) {
+            fputc(byte, file);
+        } else if (byte < 0x80) {
+            fprintf(file, "\\u%04x", byte);
+        } else { /* A full-width sign has three bytes, and lies below U+FF40. */
+            at += 2;
+            fprintf(file, "\\uff%02x", json.at[at] & 0x3fu);
+        }
+        if (at >= sign)
+            sign = marks_find_formula(json, at + 1, ',');
+        in_string ^= byte == '"' && !is_escaped;
+        is_escaped = byte == '\\' && !is_escaped;
+    }
+}
+
 static void put_object(FILE *file, const struct line *line)
 {
     static uint8_t store[JSON_STRING_BYTES_MAX(CSV_RECORD_BYTES_MAX + WHY_BYTES) + 128];
@@ -148,7 +205,7 @@ static void put_object(FILE *file, const struct line *line)
         json_add_string(&out, "text", raw);
     json_end(&out, '}');
     put_text(&out, "\n");
-    fwrite(store, 1, writer_len(&out), file);
+    put_escaped(file, writer_bytes(&out));
 }
 
 uint64_t refused_put(FILE *out, const struct lines *lines, const struct line *line)

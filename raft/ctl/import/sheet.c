@@ -1,11 +1,13 @@
 #include "raft/ctl/import/sheet.h"
 
+#include "raft/ctl/import/marks.h"
 #include "raft/ctl/import/source.h"
 #include "raft/directory/language/user_csv.h"
 
 #include <string.h>
 
 #define SEPARATORS ",;\t|"
+#define UNWRAP     "export the file again, or split it with a spreadsheet's Text to Columns"
 /* The header is searched in this many lines that are not blank. */
 #define TITLE_LINES_MAX 100u
 
@@ -27,6 +29,13 @@ static char declared_separator(struct bytes line)
     return declares ? (char)line.at[4] : '\0';
 }
 
+static void unguard_record(struct sheet *sheet, char separator)
+{
+    struct writer store = writer_of(sheet->unguarded, sizeof(sheet->unguarded));
+    for (uint32_t i = 0; i < sheet->record.fields; i++)
+        sheet->record.field[i] = marks_unguard(sheet->record.field[i], separator, &store);
+}
+
 /* --- the header ------------------------------------------------------------------------------- */
 
 /* Returns the number of different fields of a user that the record names. */
@@ -40,25 +49,66 @@ static unsigned count_fields(const struct csv_record *record, const struct colum
     return (unsigned)__builtin_popcount(seen);
 }
 
+static void read_header(struct sheet *sheet, const struct columns *columns, struct bytes text,
+                        char separator)
+{
+    static uint8_t store[CSV_RECORD_BYTES_MAX];
+    struct csv_record *record = &sheet->record;
+    csv_read(text, separator, store, record);
+    sheet->has_reasons = record->wrong == NULL && record->fields > 2 &&
+                         columns_describe(columns, record->field[0]).field == COLUMN_NOTE &&
+                         columns_describe(columns, record->field[1]).field == COLUMN_NOTE;
+    if (sheet->has_reasons)
+        unguard_record(sheet, separator);
+    for (uint32_t i = 0; i < record->fields; i++)
+        record->field[i] = marks_unwrap(record->field[i]);
+}
+
+/* A program that expects another separator reads each line as one cell, and saves it in quotes.
+ * Returns the number of fields of a user that such a line names, or 0 for any other record. */
+static unsigned count_wrapped_fields(const struct csv_record *record, const struct columns *columns)
+{
+    static uint8_t store[CSV_RECORD_BYTES_MAX];
+    static struct csv_record inner;
+    if (record->wrong != NULL || !record->quoted[0])
+        return 0;
+    for (uint32_t i = 1; i < record->fields; i++) {
+        if (record->field[i].len > 0)
+            return 0;
+    }
+    unsigned most = 0;
+    for (const char *separator = SEPARATORS; *separator != '\0'; separator++) {
+        csv_read(record->field[0], *separator, store, &inner);
+        unsigned fields = inner.fields > 1 || inner.quoted[0] ? count_fields(&inner, columns) : 0;
+        most = fields > most ? fields : most;
+    }
+    return most;
+}
+
 struct header_candidate {
     size_t at;
     char separator;
     unsigned fields; /* of a user, that it names */
     uint32_t columns;
+    bool is_wrapped; /* The header is within one quoted cell. */
 };
 
 static void try_header(struct sheet *sheet, const struct columns *columns, const char *separators,
                        struct header_candidate *best)
 {
-    static uint8_t store[CSV_RECORD_BYTES_MAX];
     struct bytes rest = bytes_from(sheet->text, sheet->at);
     rest.len = rest.len <= CSV_RECORD_BYTES_MAX ? rest.len : CSV_RECORD_BYTES_MAX + 1;
     for (; *separators != '\0'; separators++) {
-        csv_read(rest, *separators, store, &sheet->record);
+        read_header(sheet, columns, rest, *separators);
         unsigned fields = count_fields(&sheet->record, columns);
         bool wider = best->at == sheet->at && sheet->record.fields > best->columns;
         if (fields > best->fields || (fields > 0 && fields == best->fields && wider))
-            *best = (struct header_candidate){sheet->at, *separators, fields, sheet->record.fields};
+            *best = (struct header_candidate){sheet->at, *separators, fields, sheet->record.fields,
+                                              false};
+        /* The cell `Name [Required],Email` names one field, because the rest passes for a remark.
+         */
+        if (best->fields == 0 || (best->at == sheet->at && columns->chosen[0] == '\0'))
+            best->is_wrapped |= count_wrapped_fields(&sheet->record, columns) > best->fields;
     }
 }
 
@@ -74,7 +124,10 @@ static struct header_candidate find_header(struct sheet *sheet, const struct col
     for (unsigned lines = 0;
          lines < TITLE_LINES_MAX && sheet->at < sheet->text.len && best.fields < 2;) {
         struct bytes line = source_first_line(bytes_from(sheet->text, sheet->at));
-        if (row_holds_address(line, SEPARATORS "\""))
+        /* In FILE.refused, a guarded column such as `'@odata.type` looks like an address. */
+        bool is_ours = bytes_begin(line, "line") && line.len > strlen("line,") &&
+                       bytes_begin(bytes_from(line, strlen("line,")), "reason");
+        if (!is_ours && row_holds_address(line, SEPARATORS "\""))
             break;
         if (declared_separator(line) != '\0')
             declared[0] = declared_separator(line);
@@ -103,12 +156,13 @@ static bool refuse_header(struct sheet *sheet, char why[static WHY_BYTES])
 bool sheet_open(struct sheet *sheet, struct bytes text, bool exact, struct columns *columns,
                 char why[static WHY_BYTES])
 {
-    static uint8_t store[CSV_RECORD_BYTES_MAX];
     *sheet = (struct sheet){.text = text, .exact = exact};
     struct header_candidate header = find_header(sheet, columns);
+    if (header.is_wrapped)
+        return WHY(why, "each line is in quotes, so it is a single cell: " UNWRAP);
     if (header.fields == 0)
         return refuse_header(sheet, why);
-    csv_read(bytes_from(text, header.at), header.separator, store, &sheet->record);
+    read_header(sheet, columns, bytes_from(text, header.at), header.separator);
     for (uint32_t i = 0; i < sheet->record.fields; i++)
         columns->at[i] = columns_describe(columns, sheet->record.field[i]);
     columns->count = sheet->record.fields;
@@ -116,6 +170,9 @@ bool sheet_open(struct sheet *sheet, struct bytes text, bool exact, struct colum
     sheet->head = without_end(head);
     sheet->separator = header.separator;
     sheet->verbatim = exact || bytes_equal(head, bytes_of_text(USER_CSV_HEAD));
+    sheet->is_export = bytes_equal(
+        sheet->head, without_end(bytes_of_text(sheet->has_reasons ? "line,reason," USER_CSV_HEAD
+                                                                  : USER_CSV_HEAD)));
     sheet->at = header.at + head.len;
     return true;
 }
@@ -144,21 +201,31 @@ static bool is_header(const struct sheet *sheet, const struct columns *columns,
         return false;
     bool same = record->fields == columns->count;
     for (uint32_t i = 0; i < record->fields && same; i++)
-        same = columns_same_name(record->field[i], bytes_of_text(columns->at[i].name));
+        same =
+            columns_same_name(marks_unwrap(record->field[i]), bytes_of_text(columns->at[i].name));
     row->fatal = !same && record->fields > 1 && count_fields(record, columns) > 1;
     if (row->fatal)
         (void)WHY(row->why, "a second header names other columns: import the two lists apart");
     return same;
 }
 
-static struct bytes text_of(const struct sheet *sheet, uint32_t i)
+static struct bytes text_of(const struct sheet *sheet, const struct columns *columns, uint32_t i)
 {
     struct bytes text = sheet->record.field[i];
     if (!sheet->record.quoted[i] && !sheet->verbatim)
         text = csv_trim(text);
     if (sheet->prefixed && bytes_begin(text, "'"))
         return bytes_from(text, 1);
-    return sheet->exact ? text : csv_unguard(text);
+    if (sheet->exact)
+        return text;
+    return sheet->is_export ? csv_unguard(text) : marks_remove(text, &columns->at[i]);
+}
+
+bool sheet_has_guard_note(const struct sheet *sheet, const struct csv_record *record)
+{
+    return sheet->has_reasons && record->fields > 1 &&
+           memmem(record->field[1].at, record->field[1].len, SHEET_GUARD_NOTE,
+                  strlen(SHEET_GUARD_NOTE)) != NULL;
 }
 
 /* An export quotes the id of a row to which it has added inner apostrophes (user_csv.h). */
@@ -186,7 +253,7 @@ static void take_cells(const struct sheet *sheet, struct columns *columns, struc
     /* csv_read() has the first half of the store. */
     struct writer store = writer_of(row->store + CSV_RECORD_BYTES_MAX, CSV_RECORD_BYTES_MAX);
     for (; row->cells < fields; row->cells++) {
-        struct bytes text = text_of(sheet, row->cells);
+        struct bytes text = text_of(sheet, columns, row->cells);
         if (has_inner_guards)
             text = csv_unguard_inner(text, &store);
         row->cell[row->cells] = (struct cell){&columns->at[row->cells], text, true};
@@ -211,6 +278,10 @@ bool sheet_next(struct sheet *sheet, struct columns *columns, struct import_row 
         if (is_blank(record) || declared_separator(row->raw) != '\0' ||
             is_header(sheet, columns, row))
             continue;
+        if (columns->count > 1 && count_wrapped_fields(record, columns) > 1)
+            return !WHY(row->why, "it is a header whose whole line is in quotes: " UNWRAP);
+        if (sheet_has_guard_note(sheet, record))
+            unguard_record(sheet, sheet->separator);
         if (!row->fatal)
             take_cells(sheet, columns, row);
         return true;
@@ -266,7 +337,9 @@ void sheet_check_user(const struct sheet *sheet, const struct columns *columns,
     bool foreign = row->cells == 1 && (holds_any(row->cell[0].text, SEPARATORS, sheet->separator) ||
                                        row_holds_address(row->cell[0].text, ROW_WORD_DELIMITERS));
     bool bare = plausible && texts->email.len == 0;
-    if (row->is_short && (foreign || (bare && row_holds_address(name, ROW_WORD_DELIMITERS))))
+    if (row->is_short && foreign && joined && sheet->record.quoted[0])
+        (void)WHY(row->why, "it has 1 field, because the whole line is in quotes: " UNWRAP);
+    else if (row->is_short && (foreign || (bare && row_holds_address(name, ROW_WORD_DELIMITERS))))
         (void)WHY(row->why, "it has %u field%s, but the header has %u: check its separators",
                   row->cells, row->cells == 1 ? "" : "s", columns->count);
     else if (joined)

@@ -1,0 +1,26 @@
+/*
+ * The marks that make a spreadsheet take a cell as text.
+ *
+ * A spreadsheet that expects another separator ignores a file's quotes. So a formula can begin
+ * after any separator or line end, also after further blanks and quotes. FILE.refused has an
+ * apostrophe directly before the sign of each such formula: `a;=1` becomes `a;'=1`.
+ */
+#ifndef ROLLCALL_CTL_IMPORT_MARKS_H
+#define ROLLCALL_CTL_IMPORT_MARKS_H
+
+#include "raft/ctl/import/columns.h"
+
+/* Returns the offset of the next formula's sign, or the length of the text. `from` is 0, or
+ * follows the last sign. A formula that has an apostrophe counts too. */
+size_t marks_find_formula(struct bytes text, size_t from, char separator);
+/* Returns true if an apostrophe stands directly before this offset. */
+bool marks_is_guarded(struct bytes text, size_t sign);
+/* Appends the text to `store` with one apostrophe less before each formula. Returns the copy. */
+struct bytes marks_unguard(struct bytes text, char separator, struct writer *store);
+
+/* Returns `00417` for `="00417"`, and any other text as it is. */
+struct bytes marks_unwrap(struct bytes text);
+/* Returns a cell without its mark, which has the form `'00417`, `="00417"` or `'=1`. */
+struct bytes marks_remove(struct bytes text, const struct column *column);
+
+#endif
