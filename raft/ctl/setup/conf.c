@@ -1,5 +1,6 @@
 #include "raft/ctl/setup/conf.h"
 
+#include "raft/base/csv.h"
 #include "raft/sys/embed.h"
 #include "raft/sys/file.h"
 
@@ -26,22 +27,46 @@ int conf_read(struct conf *conf, const char *path)
 
 static size_t end_of_line(const struct conf *conf, size_t at)
 {
-    const char *end = memchr(conf->text + at, '\n', conf->len - at);
-    return end != NULL ? (size_t)(end - conf->text) : conf->len;
+    while (at < conf->len && conf->text[at] != '\n' && conf->text[at] != '\r')
+        at++;
+    return at;
+}
+
+/* systemd removes only spaces and tabs, so other blanks stay. */
+static struct bytes trim(struct bytes text)
+{
+    while (bytes_begin(text, " ") || bytes_begin(text, "\t"))
+        text = bytes_from(text, 1);
+    while (text.len > 0 && (text.at[text.len - 1] == ' ' || text.at[text.len - 1] == '\t'))
+        text.len--;
+    return text;
+}
+
+/* Returns false if the line has no `=`. */
+static bool split(struct bytes line, struct bytes *ret_key, struct bytes *ret_value)
+{
+    const uint8_t *equals = memchr(line.at, '=', line.len);
+    if (equals == NULL)
+        return false;
+    size_t key_len = (size_t)(equals - line.at);
+    *ret_key = trim(bytes_of(line.at, key_len));
+    *ret_value = trim(bytes_from(line, key_len + 1));
+    return true;
 }
 
 /* Where the line of this key begins: the last one that sets it, which counts, else one that says
  * the default. SIZE_MAX: there is none. */
 static size_t find(const struct conf *conf, const char *key)
 {
-    size_t key_len = strlen(key), found = SIZE_MAX;
+    size_t found = SIZE_MAX;
     bool is_set = false;
     for (size_t at = 0, end; at < conf->len; at = end + 1) {
         end = end_of_line(conf, at);
+        struct bytes name, value;
+        if (!split(bytes_of(conf->text + at, end - at), &name, &value))
+            continue;
         bool sets = conf->text[at] != '#';
-        size_t start = sets ? at : at + 1;
-        if (end - start <= key_len || memcmp(conf->text + start, key, key_len) != 0 ||
-            conf->text[start + key_len] != '=')
+        if (!bytes_equal(bytes_from(name, sets ? 0 : 1), bytes_of_text(key)))
             continue;
         if (sets || !is_set)
             found = at;
@@ -72,27 +97,31 @@ bool conf_set(struct conf *conf, const char *key, const char *value)
     return value != NULL || conf_set(conf, key, NULL); /* further lines that set it */
 }
 
-static const char *read_line(const char *at, size_t len, struct conf_line *line)
+static const char *read_line(struct bytes text, struct conf_line *line)
 {
     static const char of_key[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_";
-    const char *equals = memchr(at, '=', len);
-    size_t key_len = equals != NULL ? (size_t)(equals - at) : 0;
-    if (key_len == 0 || key_len >= sizeof(line->key))
+    struct bytes key, value;
+    if (!split(text, &key, &value) || key.len == 0 || key.len >= sizeof(line->key))
         return "expected KEY=value";
-    snprintf(line->key, sizeof(line->key), "%.*s", (int)key_len, at);
-    if (strspn(line->key, of_key) != key_len)
-        return "expected KEY=value, without blanks before or after the key";
-    size_t value_len = len - key_len - 1;
-    if (value_len >= sizeof(line->value))
+    if (csv_trim(key).len < key.len)
+        return "systemd would ignore this key, because a byte order mark or another invisible "
+               "character stands beside it: remove that";
+    snprintf(line->key, sizeof(line->key), "%.*s", (int)key.len, (const char *)key.at);
+    if (strspn(line->key, of_key) != key.len)
+        return "expected KEY=value, with only capitals, digits and _ in the key";
+    if (value.len >= sizeof(line->value))
         return "the value is too long";
-    snprintf(line->value, sizeof(line->value), "%.*s", (int)value_len, equals + 1);
-    if (strpbrk(line->value, "\"'\\\r") != NULL)
+    snprintf(line->value, sizeof(line->value), "%.*s", (int)value.len, (const char *)value.at);
+    if (strpbrk(line->value, "\"'\\") != NULL)
         return "the value must not contain quotes, backslashes or carriage returns";
-    if (strlen(line->value) != value_len)
-        return "the value contains a NUL";
-    while (value_len > 0 && line->value[value_len - 1] == ' ')
-        line->value[--value_len] = '\0';
     return NULL;
+}
+
+/* systemd passes over a line without a valid key, so invisible characters do no harm here. */
+static bool sets_nothing(struct bytes text)
+{
+    text = csv_trim(text);
+    return text.len == 0 || text.at[0] == '#' || text.at[0] == ';';
 }
 
 bool conf_get(const struct conf *conf, const char *key, char ret_value[CONF_VALUE_MAX])
@@ -111,14 +140,20 @@ bool conf_get(const struct conf *conf, const char *key, char ret_value[CONF_VALU
 bool conf_next(const struct conf *conf, struct conf_line *line)
 {
     while (line->next < conf->len) {
-        const char *at = conf->text + line->next;
-        size_t end = end_of_line(conf, line->next), len = end - line->next;
+        size_t end = end_of_line(conf, line->next);
+        struct bytes text = bytes_of(conf->text + line->next, end - line->next);
         line->number++;
-        line->next = end + 1;
-        if (len == 0 || at[0] == '#')
-            continue;
+        line->next =
+            end + (bytes_begin(bytes_of(conf->text + end, conf->len - end), "\r\n") ? 2 : 1);
         line->key[0] = line->value[0] = '\0';
-        line->fault = read_line(at, len, line);
+        if (memchr(text.at, '\0', text.len) != NULL) {
+            line->fault = "it contains a NUL, as UTF-16 does: save the file as UTF-8";
+            line->next = conf->len;
+            return true;
+        }
+        if (sets_nothing(text))
+            continue;
+        line->fault = read_line(text, line);
         return true;
     }
     return false;

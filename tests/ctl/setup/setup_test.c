@@ -399,6 +399,27 @@ Test(setup, refuses_what_would_not_start_and_writes_nothing)
     cr_assert(eq(int, mkdir(folder, 0700), 0));
 }
 
+Test(setup, reads_and_changes_settings_with_any_blanks_and_line_ends)
+{
+    static const char *const texts[] = {
+        " \n\t\n\u00a0\n  # a\n; b\nROLLCALL_WORKERS=3\n\x1a",
+        "\ufeff# a\r\n\r\nROLLCALL_WORKERS=3\r\n",
+        "# a\rROLLCALL_WORKERS=3\r# b\r",
+        "ROLLCALL_WORKERS=5\n\t ROLLCALL_WORKERS = 3\t\n",
+    };
+    for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
+        char value[CONF_VALUE_MAX];
+        write_text(texts[i]);
+        cr_assert(eq(int, setup_check(path), CTL_DONE), "text %zu", i);
+        expect_value("ROLLCALL_WORKERS", "3");
+        cr_assert(conf_set(&conf, "ROLLCALL_WORKERS", "4"));
+        cr_assert(conf_get(&conf, "ROLLCALL_WORKERS", value));
+        cr_assert(eq(str, value, "4"));
+        cr_assert(conf_set(&conf, "ROLLCALL_WORKERS", NULL));
+        cr_assert(not(conf_get(&conf, "ROLLCALL_WORKERS", value)));
+    }
+}
+
 Test(setup, check_names_the_line_that_is_wrong)
 {
     static const struct {
@@ -406,7 +427,10 @@ Test(setup, check_names_the_line_that_is_wrong)
     } bad[] = {
         {"\nROLLCALL_IDD=1\n", "line 2: this key is unknown"},
         {"ROLLCALL_ID=\"1\"\n", "line 1: the value must not contain"},
-        {"ROLLCALL_ID = 1\n", "line 1: expected KEY=value"},
+        {"export ROLLCALL_ID=1\n", "line 1: expected KEY=value"},
+        {"# a\r\n \r\nROLLCALL_IDD=1\r\n", "line 3: this key is unknown"},
+        {"# a\rROLLCALL_WORKERS=many\r", "ROLLCALL_WORKERS must be"},
+        {"\ufeffROLLCALL_ID=1\n", "line 1: systemd would ignore this key"},
         {"ROLLCALL_ID\n", "line 1: expected KEY=value"},
         {"ROLLCALL_DIR=/tmp\n", "the units set this"},
         {"ROLLCALL_ID=0\n", "ROLLCALL_ID must be"},
