@@ -2,6 +2,7 @@
 
 #include "app/http/digest.h"
 #include "raft/directory/language/scope.h"
+#include "raft/base/csv.h"
 #include "raft/sys/file.h"
 
 #include <errno.h>
@@ -54,7 +55,7 @@ static int read_tokens(struct bytes text, struct token *ret_tokens, size_t *ret_
         if (end == NULL)
             return fault(ret_fault, number,
                          "the last line has no newline: the file may be cut off");
-        struct bytes line = get_raw(&in, (size_t)(end - in.at));
+        struct bytes line = csv_trim(get_raw(&in, (size_t)(end - in.at)));
         (void)get_u8(&in);
         struct reader words = reader_of(line);
         struct bytes first = token_word(&words);

@@ -331,9 +331,10 @@ static void greet(struct redis *redis)
         return;
     }
     password[strcspn(password, "\r\n")] = '\0';
+    size_t mark_len = bytes_begin(bytes_of_text(password), "\ufeff") ? strlen("\ufeff") : 0;
     const struct bytes ping = bytes_of_text("PING");
     const struct bytes auth[] = {bytes_of_text("AUTH"), bytes_of_text(user),
-                                 bytes_of_text(password)};
+                                 bytes_of_text(password + mark_len)};
     int result = authenticates ? say(redis, ARRAY_LEN(auth), auth, on_first_reply, redis)
                                : say(redis, 1, &ping, on_first_reply, redis);
     explicit_bzero(password, sizeof(password));

@@ -105,7 +105,7 @@ static struct server server_with(bool tls, char *option, char *value)
     snprintf(server.port, sizeof(server.port), "%u", port_reserve());
     snprintf(server.address, sizeof(server.address), "127.0.0.1:%s", server.port);
     FILE *file = fopen(server.password_file, "we");
-    must(fputs(PASSWORD "\n", file) >= 0 && fclose(file) == 0);
+    must(fputs("\ufeff" PASSWORD "\r\n", file) >= 0 && fclose(file) == 0);
     write_certificate(&server);
     start(&server, tls);
     return server;

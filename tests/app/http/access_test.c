@@ -62,7 +62,7 @@ Test(access, file_that_is_no_good_is_refused_by_line_and_the_old_one_stays)
         {OTHER " read a\n" READER " write a\n", 2, "name is also"},
         {OTHER " read a", 1, "cut off"},
         {OTHER " read a\n#", 2, "cut off"},
-        {OTHER " read a\r\n", 1, "name"},
+        {"\ufeff" OTHER " read a\r\n\r\n" READER " write a\n", 3, "name is also"},
         {"secret in the clear\n", 1, "digits"},
     };
     struct access access = access_of_three();
