@@ -65,7 +65,8 @@ _Static_assert(HTML_BYTES_MAX + RESPONSE_HEAD_BYTES_MAX < FASTCGI_WRITE_BYTES_MA
       "page, remove every user from your copy that was on none of the pages.") \
     W(PROBLEM_PRECONDITION_FAILED, NOTHING, \
       "The user has changed since you read it, or its state does not match " \
-      "<code>If-Match</code> or <code>If-None-Match</code>.", \
+      "<code>If-Match</code> or <code>If-None-Match</code>. A weak tag never matches " \
+      "<code>If-Match</code>: if a compressing proxy has added <code>W/</code>, remove it.", \
       "GET it again, look at what others changed, and send the request with the new " \
       "<code>ETag</code>. (The <code>ETag</code> of this answer is the current one.)" KEPT) \
     W(PROBLEM_BODY_TOO_LARGE, NOTHING, \
