@@ -4,7 +4,7 @@
 #include "app/api/reading.h"
 #include "raft/directory/language/user_json.h"
 
-static void answer_item(struct exchange *x, const struct call_users *users)
+bool item_take(struct exchange *x, const struct call_users *users, struct user *ret_user)
 {
     node_client_cancel(x->service->node, &x->call); /* one that goes on is no list of one */
     struct reader in = reader_of(users->users);
@@ -14,12 +14,21 @@ static void answer_item(struct exchange *x, const struct call_users *users)
     if (!reader_done(&in)) {
         node_client_distrust(x->service->node, "its users cannot be read");
         respond_refused(x, "the node's answer could not be read");
-        return;
+        return false;
     }
     if (user.id != x->request.user_id) {
         respond_not_found(x, users->index, NO_SUCH_USER);
-        return;
+        return false;
     }
+    *ret_user = user;
+    return true;
+}
+
+static void answer_item(struct exchange *x, const struct call_users *users)
+{
+    struct user user;
+    if (!item_take(x, users, &user))
+        return;
     struct response response = reading_response(x, users->index, user.index);
     if (reading_answers(x, &response))
         return;
@@ -30,11 +39,16 @@ static void answer_item(struct exchange *x, const struct call_users *users)
     respond(x, &response);
 }
 
-void item_get(struct exchange *x)
+void item_ask(struct exchange *x, const char *fault,
+              void (*on_users)(struct exchange *x, const struct call_users *users))
 {
-    const char *fault = reading_begin(x);
     x->call.ask.list.after = x->request.user_id - 1;
     x->call.ask.list.limit = 1;
     x->call.ask.list.one = true;
-    reading_ask(x, fault, answer_item, respond_refusal);
+    reading_ask(x, fault, on_users, respond_refusal);
+}
+
+void item_get(struct exchange *x)
+{
+    item_ask(x, reading_begin(x), answer_item);
 }

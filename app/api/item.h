@@ -6,4 +6,10 @@
 
 void item_get(struct exchange *x);
 
+/* Narrows the list in x->call to the user of the path, and asks as reading_ask does. */
+void item_ask(struct exchange *x, const char *fault,
+              void (*on_users)(struct exchange *x, const struct call_users *users));
+/* Takes the user from the answer to that. Returns false if the request has got an error. */
+bool item_take(struct exchange *x, const struct call_users *users, struct user *ret_user);
+
 #endif

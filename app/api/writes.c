@@ -1,5 +1,6 @@
 #include "app/api/writes.h"
 
+#include "app/api/item.h"
 #include "app/api/reading.h"
 #include "app/api/staged.h"
 #include "app/http/idempotency.h"
@@ -253,13 +254,55 @@ static void take_result(struct exchange *x, struct bytes encoded)
                     "the node's answer does not fit this request, which may have been executed");
 }
 
+/* --- `active` before FORMAT_ACTIVE ------------------------------------------------------------ */
+
+static void on_user_read(struct exchange *x, const struct call_users *users)
+{
+    uint8_t copy[sizeof(x->command)]; /* Submitting overwrites the original. */
+    struct writer out = writer_of(copy, sizeof(copy));
+    struct users_command command;
+    put_raw(&out, x->refused_command);
+    int bad = users_command_decode(writer_bytes(&out), &command);
+    assert(bad == 0);
+
+    struct user user;
+    if (!item_take(x, users, &user))
+        return;
+    bool deactivates = (users_patch_of(&command).sets & USERS_SETS_INACTIVE) != 0;
+    if (user.inactive != deactivates) {
+        respond_refusal(x, node_refusal_of(CALL_FORMAT));
+        return;
+    }
+    command = users_without_active(command);
+    writes_submit(x, &command, NULL);
+}
+
+/* During an upgrade, the node refuses every command with `active`. A client may just be sending a
+ * user back as it was read, so the write goes on without `active` if the user has that value. */
+static void take_refusal(struct exchange *x, struct node_refusal refusal)
+{
+    if (refusal.reason == CALL_FORMAT && x->staged == NULL) {
+        struct users_command command = writes_command(x);
+        if ((users_patch_of(&command).sets & USERS_SETS_STATE) != 0) {
+            x->refused_command = x->call.ask.write.command;
+            x->call.ask = (struct call){
+                CALL_LIST, .list = {.consistency = CALL_LINEARIZABLE, .scope = x->target}};
+            item_ask(x, NULL, on_user_read);
+            return;
+        }
+    }
+    respond_refusal(x, refusal);
+}
+
+/* --- questions -------------------------------------------------------------------------------- */
+
 static void on_write_answer(struct node_call *call, const struct node_answer *answer)
 {
     struct exchange *x = exchange_of(call);
     if (answer->kind == NODE_WRITTEN)
         take_result(x, answer->written->answer);
     else if (answer->kind == NODE_REFUSED)
-        respond_refusal(x, answer->refused);
+        take_refusal(x, answer->refused);
     else if (answer->kind == NODE_DENIED)
         respond_denial(x, answer->denied->index, answer->denied->denial);
     else if (x->request.elsewhere) /* another node, asked under the same id, can tell */
@@ -268,8 +311,6 @@ static void on_write_answer(struct node_call *call, const struct node_answer *an
         respond_problem(x, PROBLEM_OUTCOME_UNKNOWN,
                         "the node did not say in time whether the write was executed");
 }
-
-/* --- questions -------------------------------------------------------------------------------- */
 
 /* Of another type; or `coded`, which no body here may be. */
 static void respond_media_type(struct exchange *x, bool patch, bool coded)
@@ -338,6 +379,8 @@ static bool read_body(struct exchange *x, bool patch, struct users_command *comm
         return false;
     int bad = patch ? body_read_patch(x->request.body, text, ret_user, &fault)
                     : body_read_user(x->request.body, text, ret_user, &fault);
+    if (bad == 0 && command->kind != USERS_CREATE)
+        bad = body_read_active(x->request.body, ret_user, &fault);
     if (bad != 0)
         respond_problem(x, fault.malformed ? PROBLEM_MALFORMED_JSON : PROBLEM_INVALID_USER,
                         fault.what);
@@ -425,7 +468,9 @@ void writes_put(struct exchange *x)
     struct body_user user;
     if (!read_body(x, false, &command, &text, &user) || !is_of_path(x, user.id))
         return;
-    command.replace = (struct users_replace){x->request.user_id, user.texts};
+    /* A program may send "active":true with every user, and must not readmit leavers by that. */
+    bool deactivates = (user.sets & USERS_SETS_INACTIVE) != 0;
+    command.replace = (struct users_replace){x->request.user_id, user.texts, deactivates};
     writes_submit(x, &command, NULL);
 }
 

@@ -159,3 +159,17 @@ int body_read_user(struct bytes text, struct body_text *store, struct body_user 
         *ret_user = user;
     return bad;
 }
+
+int body_read_active(struct bytes text, struct body_user *user, struct body_fault *ret_fault)
+{
+    static const struct body_form form = {1, .names = {"active"}};
+    struct bytes value;
+    int bad = body_read_object(text, &form, &value, ret_fault);
+    if (bad != 0 || !body_has(value))
+        return bad;
+    if (!bytes_begin(value, "true") && !bytes_begin(value, "false"))
+        return invalid(ret_fault, "active: it must be true, false or null, not %s",
+                       json_kind(value));
+    user->sets |= bytes_begin(value, "true") ? USERS_SETS_ACTIVE : USERS_SETS_INACTIVE;
+    return 0;
+}

@@ -45,6 +45,10 @@ NODISCARD int body_read_user(struct bytes text, struct body_text *store, struct 
 NODISCARD int body_read_patch(struct bytes text, struct body_text *store,
                               struct body_user *ret_user, struct body_fault *ret_fault);
 
+/* Adds `active` to the user's `sets`. -EBADMSG and *ret_fault unless it is a boolean or null. */
+NODISCARD int body_read_active(struct bytes text, struct body_user *user,
+                               struct body_fault *ret_fault);
+
 /* The members of an object. Others are refused if the form is `closed`, and else ignored. */
 struct body_form {
     size_t count;

@@ -82,6 +82,7 @@ struct exchange {
     struct preconditions conditions; /* borrowed from `tags` */
     uint8_t tags[PRECONDITIONS_BYTES];
     uint8_t command[USERS_COMMAND_BYTES_MAX]; /* what call.ask.write.command points to */
+    struct bytes refused_command;             /* in `command`, while writes.c reads the user */
     uint8_t text[LISTING_TEXTS_BYTES_MAX];    /* texts that must last as long as the call */
     const struct body_sender *sender; /* NULL: no body is being sent; else it uses one of: */
     union {

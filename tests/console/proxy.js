@@ -43,7 +43,7 @@ async function behindProxy(directives, story) {
 }
 
 /**
- * Adds 26 users, and uses the console to page, find, add, edit and delete.
+ * Adds 26 users, and uses the console to page, find, add, edit, disable, enable and delete.
  * @param {string} base @param {boolean} hasScim is false where the console can get no token.
  */
 async function useConsole(base, hasScim) {
@@ -70,6 +70,10 @@ async function useConsole(base, hasScim) {
   assert.equal((await get('/users/27')).email, 'ann@example.org');
   await act(page, 'Edit', {Email: ''}, 'Save');
   await lacks(page.locator('dl'), 'ann@example.org');
+  await act(page, 'Disable', {}, 'Disable the user');
+  await has(page.locator('h1'), 'disabled');
+  await act(page, 'Enable', {}, 'Enable the user');
+  await lacks(page.locator('h1'), 'disabled');
   assert.deepEqual(await get('/users/27'), {id: 27, name: 'Ann'});
   await act(page, 'Delete', {}, 'Delete the user');
   await has(page, 'of 26 in all');

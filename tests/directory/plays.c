@@ -148,7 +148,7 @@ static void set_command(struct chance *chance, const struct plays_style *style,
     unsigned dice = (unsigned)chance_below(chance, 100);
     if (dice < style->replace) {
         command->kind = USERS_REPLACE;
-        command->replace = (struct users_replace){id, texts};
+        command->replace = (struct users_replace){id, texts, false};
     } else if (dice < style->replace + style->patch) {
         uint8_t sets =
             (uint8_t)(chance_below(chance, 60) == 0 ? USERS_SETS_ALL + 1

@@ -165,15 +165,18 @@ static void set_command(struct draw *draw, uint64_t id, const struct user_texts 
                         struct users_command *command)
 {
     uint64_t dice = below(draw, 20);
+    bool has_active = draw->model->format >= FORMAT_ACTIVE;
     if (dice < 9) {
         command->kind = USERS_CREATE;
         command->create = (struct users_create){*texts};
     } else if (dice < 13) {
         command->kind = USERS_REPLACE;
-        command->replace = (struct users_replace){id, *texts};
+        command->replace = (struct users_replace){id, *texts, has_active && dice == 9};
     } else if (dice < 17) {
         command->kind = USERS_PATCH;
         command->patch = (struct users_patch){id, (uint8_t)below(draw, USERS_SETS_ALL + 1), *texts};
+        if (has_active && dice < 15)
+            command->patch.sets |= dice == 13 ? USERS_SETS_INACTIVE : USERS_SETS_ACTIVE;
     } else {
         bool erases = dice == 19 && draw->model->format >= FORMAT_BOUNDS;
         command->kind = erases ? USERS_ERASE : USERS_DELETE;

@@ -59,7 +59,8 @@ function toggle(directory, user, reload) {
       active && !user.externalId ? 'It has no externalId, so it may be matched to the next person provisioned with its user name or email.'
         : 'A connected provider may change this back.')],
     call: () => ({
-      path: resourcePath(directory, 'Users', user.id), method: 'PATCH', body: patch({op: 'replace', path: 'active', value: active}),
+      path: resourcePath(directory, 'Users', user.id), method: 'PATCH',
+      body: hasScim() ? patch({op: 'replace', path: 'active', value: active}) : {active},
     }),
     done() {
       toast(`${verb}d `, named(nameOf(user)), '.');
@@ -73,7 +74,7 @@ export function userPage(view) {
   const {directory} = view, memberships = make('div');
   resourcePage(view, 'Users', {
     section: make('section', {hidden: !hasScim()}, hasScim() && userRoles(view), memberships),
-    action: (user, reload) => hasScim() && toggle(directory, user, reload),
+    action: (user, reload) => toggle(directory, user, reload),
     show(user) {
       /** @type {{value: string, display: string}[]} */
       const groups = user.groups ?? [];

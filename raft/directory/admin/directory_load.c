@@ -74,6 +74,9 @@ static bool adopt(const struct state_view *view, struct load_row *load, struct r
         if (row->user.gained_ms != 0 || row->user.gained_slot != 0 ||
             (view->counters.format < FORMAT_CAUSES && row->user.kept_mark != 0))
             return false;
+        if (view->counters.format < FORMAT_ACTIVE && row->user.document.len == 0 &&
+            (row->user.flags & PERSON_INACTIVE) != 0)
+            return false;
         /* Slots differ between clusters, so any new role ends the loss. */
         MASK_SET(row->user.lost_mask, ROLE_MASK_NONE);
         if (!valid_user(&row->user) ||

@@ -269,6 +269,30 @@ static bool is_user(uint64_t id)
     return id >= 1 && id <= USER_ID_MAX;
 }
 
+struct users_patch users_patch_of(const struct users_command *command)
+{
+    if (command->kind != USERS_REPLACE)
+        return command->kind == USERS_PATCH ? command->patch : (struct users_patch){0};
+    const struct users_replace *replace = &command->replace;
+    uint8_t sets = replace->deactivates ? USERS_SETS_ALL | USERS_SETS_INACTIVE : USERS_SETS_ALL;
+    return (struct users_patch){replace->id, sets, replace->texts};
+}
+
+bool users_sets_valid(unsigned sets)
+{
+    unsigned state = sets & ~USERS_SETS_ALL;
+    return state == 0 || state == USERS_SETS_INACTIVE || state == USERS_SETS_ACTIVE;
+}
+
+struct users_command users_without_active(struct users_command command)
+{
+    if (command.kind == USERS_REPLACE)
+        command.replace.deactivates = false;
+    if (command.kind == USERS_PATCH)
+        command.patch.sets &= (uint8_t)~USERS_SETS_STATE;
+    return command;
+}
+
 static bool is_admin(struct users_command command)
 {
     const struct users_admin *admin = &command.admin;
@@ -286,7 +310,7 @@ bool users_command_valid(const struct users_command *command)
     case USERS_REPLACE:
         return is_user(command->replace.id) && user_texts_valid(&command->replace.texts);
     case USERS_PATCH:
-        return is_user(patch->id) && (patch->sets & ~(unsigned)USERS_SETS_ALL) == 0 &&
+        return is_user(patch->id) && users_sets_valid(patch->sets) &&
                user_texts_valid(&patch->texts);
     case USERS_DELETE:
         return is_user(command->delete.id);
@@ -339,6 +363,8 @@ struct users_traits users_traits_of(const struct users_command *command)
     struct users_traits traits = users_command_traits(command->kind);
     if (command->run != 0)
         traits.format = FORMAT_SOURCES;
+    if ((users_patch_of(command).sets & USERS_SETS_STATE) != 0)
+        traits.format = FORMAT_ACTIVE;
     if (command->kind == USERS_CREATE) {
         traits.role |= OR_SUPPORT;
         if (command->is_of_support)

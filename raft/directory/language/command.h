@@ -24,7 +24,8 @@
 /* clang-format off */
 /*
  * CREATE: a new user. REPLACE: PUT. PATCH: the texts that `sets` says, a bit 1 << enum user_text
- * each; the others stay. Tag 1 was CREATE before users had an email.
+ * each; the others stay. Tag 1 was CREATE before users had an email. From FORMAT_ACTIVE on, a
+ * REPLACE can also deactivate the user, and `sets` can have one bit of USERS_SETS_STATE.
  *
  * ADMIN does an enum admin_verb to an administrative object (admin.h). Its traits depend on
  * the type. SWEEP removes some rows of deleted directories; the leader proposes it.
@@ -95,7 +96,7 @@
         ADMIN, false, 8, DIRECTORY,     10, DONE,      NEVER)
 
 #define USERS_CREATE_FIELDS(F)  F(texts, texts)
-#define USERS_REPLACE_FIELDS(F) F(u64, id) F(texts, texts)
+#define USERS_REPLACE_FIELDS(F) F(u64, id) F(texts, texts) F(mark, deactivates)
 #define USERS_PATCH_FIELDS(F)   F(u64, id) F(u8, sets) F(texts, texts)
 #define USERS_DELETE_FIELDS(F)  F(u64, id)
 #define USERS_SWEEP_FIELDS(F)            F(u32, rows)
@@ -120,6 +121,10 @@
 
 #define USERS_SETS(text) ((uint8_t)(1u << (text)))
 #define USERS_SETS_ALL   ((1u << USER_TEXTS_COUNT) - 1)
+
+#define USERS_SETS_INACTIVE 0x40u
+#define USERS_SETS_ACTIVE   0x80u
+#define USERS_SETS_STATE    (USERS_SETS_INACTIVE | USERS_SETS_ACTIVE)
 
 /*
  * `etag` is the index of the last change of what the answer speaks of. CREATED, REPLACED, PATCHED,
@@ -321,6 +326,12 @@ uint64_t users_command_digest(const struct users_command *command);
 
 /* Returns the traits of its kind, or for an ADMIN those of its type, verb and fields. */
 struct users_traits users_traits_of(const struct users_command *command);
+/* Returns a REPLACE or a PATCH as a patch. For any other command, the patch sets nothing. */
+struct users_patch users_patch_of(const struct users_command *command);
+/* Returns true if a PATCH may have these `sets`. */
+bool users_sets_valid(unsigned sets);
+/* Returns the command that the same request gave before FORMAT_ACTIVE. */
+struct users_command users_without_active(struct users_command command);
 /* Returns the name of the directory that is the command's object, or else that of its scope. */
 struct bytes users_directory_of(const struct users_command *command);
 

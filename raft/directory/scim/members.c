@@ -370,6 +370,13 @@ uint64_t members_cost(const struct state_view *view, const struct users_command 
         command->admin.verb == ADMIN_DELETE &&
         directory_find(view, command->scope.directory, &directory))
         return MEMBER_WORK * losses_count(view, directory.number, 0);
+    struct users_patch patch = users_patch_of(command);
+    if ((patch.sets & USERS_SETS_INACTIVE) != 0 &&
+        directory_find(view, command->scope.directory, &directory) &&
+        leavers_quit(view, directory.number)) {
+        struct map_range groups = links_ranks(view, directory.number, ref_of(ITEM_USER, patch.id));
+        return LEAVE_WORK * (groups.end - groups.first);
+    }
     bool erases = command->kind == USERS_ERASE;
     bool writes = command->kind == USERS_SCIM && scim->verb != SCIM_DELETE;
     if ((command->kind != USERS_DELETE && command->kind != USERS_SCIM && !erases) ||

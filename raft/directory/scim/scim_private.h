@@ -8,6 +8,8 @@
 
 struct users_answer users_create(struct applying *entry);
 struct users_answer users_change(struct applying *entry, struct users_patch patch);
+/* Returns the answer to a PATCH of this user that has succeeded. */
+struct users_answer users_answer_patch(const struct applying *entry, uint64_t id);
 struct users_answer users_delete(struct applying *entry);
 struct users_answer users_erase(struct applying *entry);
 /* Reads the row of a user or a group, and checks the command's conditions. Like users_check_quota,

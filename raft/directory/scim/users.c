@@ -5,11 +5,14 @@
  *   2. NOT_FOUND, then CONDITION_FAILED: of the user, or for CREATE of the directory.
  *   3. REJECTED: invalid texts. Then EMAIL_TAKEN. A text that stays as it is passes both.
  *   4. SCIM_REFUSED, if the user's document would be too large.
- *   5. OVER_LIMIT, if the directory would grow beyond its quota.
+ *   5. OVER_LIMIT, if the texts would take the directory beyond its quota, or see check_return.
+ *
+ * Texts and `active` are stored as one change, after all checks.
  *
  * A command that changes nothing leaves the user's version as it was.
  */
 #include "raft/directory/history/history_private.h"
+#include "raft/directory/history/unsettled.h"
 #include "raft/directory/language/document.h"
 #include "raft/directory/scim/matching.h"
 #include "raft/directory/scim/scim_private.h"
@@ -124,17 +127,16 @@ static void merge_emails(struct user_row *user, uint64_t format)
         person_derive_in(format, user, texts);
 }
 
-/* Stores a user that has new texts, if the limits allow it. `old_row` is NULL for a new one. */
-static bool store(struct applying *entry, struct row *row, const struct row *old_row,
-                  struct users_answer *ret_answer)
+/* Makes the flags or the document follow new texts, and checks the limits. `old` is NULL for a new
+ * user. */
+static bool take_texts(const struct applying *entry, struct user_row *user,
+                       const struct user_row *old, struct users_answer *ret_answer)
 {
-    const struct user_row *old = old_row != NULL ? &old_row->user : NULL;
     static uint8_t edited[2 * MATCHING_EDIT_BYTES];
     struct writer out = writer_of(edited, sizeof(edited));
-    struct user_row *user = &row->user;
     uint64_t format = entry->view->counters.format;
     if (old == NULL || old->document.len == 0) {
-        user->flags = plain_flags(entry->view, user);
+        user->flags = (user->flags & PERSON_INACTIVE) | plain_flags(entry->view, user);
     } else {
         user->document = person_put_edited(&out, old, texts_of(user), format);
         user->document = matching_follow_email(entry->view, old, user, &out);
@@ -146,10 +148,29 @@ static bool store(struct applying *entry, struct row *row, const struct row *old
     if (size > 0 && old != NULL && !bytes_equal(old->email, user->email) && format >= FORMAT_BOUNDS)
         merge_emails(user, format);
     uint64_t old_bytes = old != NULL ? change_user_bytes(old) : 0;
-    if (!users_check_quota(entry, user, old_bytes, ret_answer))
-        return false;
-    change_apply(entry, old_row, row);
-    return true;
+    return users_check_quota(entry, user, old_bytes, ret_answer);
+}
+
+/* A deactivation by SCIM may add bytes beyond the quota (write.c). If that has added too many, the
+ * user stays inactive while the directory is full, or else it could grow without end. */
+static bool check_return(const struct applying *entry, const struct user_row *user,
+                         struct users_answer *ret_answer)
+{
+    uint64_t used = entry->directory.bytes, quota = entry->directory.quota_bytes;
+    return quota == 0 || used <= quota || user->excess <= STATE_DISABLE_BYTES_MAX ||
+           refuse(ret_answer, ANSWER(USERS_OVER_LIMIT, over_limit, used, quota));
+}
+
+/* A plain user gets no document, so that its userName goes on following its email. */
+static void toggle_active(struct user_row *user)
+{
+    static uint8_t edited[MATCHING_EDIT_BYTES];
+    struct writer out = writer_of(edited, sizeof(edited));
+    user->flags ^= PERSON_INACTIVE;
+    const char *value = person_simple(user).inactive ? "false" : "true";
+    if (user->document.len > 0)
+        user->document = person_put_with(&out, user->document, "active", bytes_of_text(value));
+    assert(!out.bad);
 }
 
 struct users_answer users_create(struct applying *entry)
@@ -162,8 +183,10 @@ struct users_answer users_create(struct applying *entry)
     if (!user_name_valid(texts->name) || !is_email(entry, texts->email) || id == 0)
         return ANSWER(USERS_REJECTED, rejected, 0);
     if (!check_conditions(entry, 0, entry->directory.changed, &answer) ||
-        !users_check_email(entry, &row.user, &answer) || !store(entry, &row, NULL, &answer))
+        !users_check_email(entry, &row.user, &answer) ||
+        !take_texts(entry, &row.user, NULL, &answer))
         return answer;
+    change_apply(entry, NULL, &row);
     entry->directory.last_id = larger(entry->directory.last_id, id);
     return ANSWER(USERS_CREATED, created, id, row.user.version);
 }
@@ -173,7 +196,7 @@ struct users_answer users_change(struct applying *entry, struct users_patch patc
 {
     struct users_answer answer;
     struct row row = ROW(TABLE_USERS, user, .directory = entry->directory.number, .id = patch.id);
-    if ((patch.sets & ~USERS_SETS_ALL) != 0)
+    if (!users_sets_valid(patch.sets))
         return ANSWER(USERS_REJECTED, rejected, patch.id <= USER_ID_MAX ? patch.id : 0);
     if (!users_find(entry, patch.id, &row, &answer))
         return answer;
@@ -189,14 +212,34 @@ struct users_answer users_change(struct applying *entry, struct users_patch patc
         return ANSWER(USERS_REJECTED, rejected, patch.id);
     if (new_email && !users_check_email(entry, &row.user, &answer))
         return answer;
-    if ((new_name || new_email) && !store(entry, &row, &old, &answer))
+    if ((new_name || new_email) && !take_texts(entry, &row.user, &old.user, &answer))
         return answer;
+    bool was_inactive = person_simple(&old.user).inactive;
+    bool toggles = (patch.sets & (was_inactive ? USERS_SETS_ACTIVE : USERS_SETS_INACTIVE)) != 0;
+    if (toggles && was_inactive && !check_return(entry, &old.user, &answer))
+        return answer;
+
+    if (toggles)
+        toggle_active(&row.user);
+    if (new_name || new_email || toggles)
+        change_apply(entry, &old, &row);
+    if ((patch.sets & USERS_SETS_STATE) != 0)
+        unsettled_follow_decision(entry, patch.id);
     bool inactive = person_simple(&row.user).inactive;
+    if (toggles && inactive)
+        members_follow_deactivation(entry, ref_of(ITEM_USER, patch.id));
     if (entry->command->kind == USERS_REPLACE)
         return ANSWER(USERS_REPLACED, replaced, patch.id, row.user.version, inactive);
-    (void)view_get(entry->view, &row); /* Storing has moved the texts that the row borrowed. */
-    return ANSWER(USERS_PATCHED, patched, patch.id, row.user.version, texts_of(&row.user),
-                  inactive);
+    return users_answer_patch(entry, patch.id);
+}
+
+struct users_answer users_answer_patch(const struct applying *entry, uint64_t id)
+{
+    struct row row = ROW(TABLE_USERS, user, .directory = entry->directory.number, .id = id);
+    bool found = view_get(entry->view, &row);
+    assert(found);
+    return ANSWER(USERS_PATCHED, patched, id, row.user.version, texts_of(&row.user),
+                  person_simple(&row.user).inactive);
 }
 
 struct users_answer users_delete(struct applying *entry)

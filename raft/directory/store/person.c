@@ -167,7 +167,7 @@ bool person_agrees(uint64_t format, const struct user_row *user)
 bool person_valid(const struct user_row *user)
 {
     if (user->document.len == 0)
-        return user->flags == 0 || user->flags == PERSON_NAMED_BY_ID;
+        return user->flags <= (PERSON_INACTIVE | PERSON_NAMED_BY_ID);
     if (!document_valid(user->document) || !has_text(document_member(user->document, "userName")))
         return false;
     return person_agrees(FORMAT_WORK_EMAIL - 1, user) || person_agrees(FORMAT_WORK_EMAIL, user);
@@ -288,7 +288,8 @@ struct bytes person_put_plain(struct writer *out, const struct user_row *user, b
         put_text(out, ",\"emails\":");
         put_new_emails(out, user->email);
     }
-    put_text(out, ",\"active\":true}");
+    put_text(out,
+             (user->flags & PERSON_INACTIVE) != 0 ? ",\"active\":false}" : ",\"active\":true}");
     return writer_since(out, start);
 }
 

@@ -12,7 +12,7 @@
 
 /* The `flags` of a user's row. The numbers are stored. */
 enum person_flag {
-    PERSON_INACTIVE = 1,    /* The document has "active":false. */
+    PERSON_INACTIVE = 1,    /* "active":false. A plain user can have it from FORMAT_ACTIVE on. */
     PERSON_NAMED_BY_ID = 2, /* The email of this plain user is another user's userName. */
 };
 

@@ -21,11 +21,11 @@ static struct writer plain_key(uint8_t buffer[MAP_KEY_MAX], uint64_t directory, 
     return key;
 }
 
-/* Moves `row` to the next plain user after this key that has no flag. */
+/* Moves `row` to the next plain user after this key that is not named by its id. */
 static bool next_unflagged(const struct state_view *view, struct writer key, struct row *row)
 {
     while ((row->user.id = next_id(view, key, row->user.id)) != VALUES_NONE)
-        if (view_get(view, row) && row->user.flags == 0)
+        if (view_get(view, row) && (row->user.flags & PERSON_NAMED_BY_ID) == 0)
             return true;
     return false;
 }
@@ -109,7 +109,8 @@ uint64_t values_rival(const struct state_view *view, const struct group_row *gro
 
 static bool may_be_named_by_email(const struct user_row *user)
 {
-    return user->document.len == 0 && user->email.len > 0 && user->flags == 0;
+    return user->document.len == 0 && user->email.len > 0 &&
+           (user->flags & PERSON_NAMED_BY_ID) == 0;
 }
 
 struct bytes values_document(const struct state_view *view, const struct user_row *user,
@@ -134,7 +135,7 @@ static bool settle_name(struct state_view *view, const struct user_row *user)
     bool moved = false;
     for (bool has_owner = next_unflagged(view, key, &row);
          has_owner && next_unflagged(view, key, &row); moved = true) {
-        row.user.flags = PERSON_NAMED_BY_ID;
+        row.user.flags |= PERSON_NAMED_BY_ID;
         view_put(view, &row);
     }
     return moved;

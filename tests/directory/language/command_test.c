@@ -312,8 +312,8 @@ Test(command, what_no_user_can_be_is_not_proposed)
         struct bytes e = by_name ? none : bad_emails[i - ARRAY_LEN(bad_names)];
         command = (struct users_command){.kind = USERS_CREATE, .create = {{.name = n, .email = e}}};
         cr_expect(not(users_command_valid(&command)), "create %zu", i);
-        command =
-            (struct users_command){.kind = USERS_REPLACE, .replace = {1, {.name = n, .email = e}}};
+        command = (struct users_command){.kind = USERS_REPLACE,
+                                         .replace = {1, .texts = {.name = n, .email = e}}};
         cr_expect(not(users_command_valid(&command)), "replace %zu", i);
         command =
             (struct users_command){.kind = USERS_PATCH, .patch = {1, 3, {.name = n, .email = e}}};
@@ -325,7 +325,8 @@ Test(command, what_no_user_can_be_is_not_proposed)
     for (uint64_t id = 0; id <= USER_ID_MAX + 1; id += USER_ID_MAX + 1) {
         command = (struct users_command){.kind = USERS_DELETE, .delete = {id}};
         cr_expect(not(users_command_valid(&command)));
-        command = (struct users_command){.kind = USERS_REPLACE, .replace = {id, {.name = good}}};
+        command =
+            (struct users_command){.kind = USERS_REPLACE, .replace = {id, .texts = {.name = good}}};
         cr_expect(not(users_command_valid(&command)));
     }
 }

@@ -65,7 +65,7 @@ static uint64_t bytes_of_user(const struct user *user, struct model_person perso
         return bytes_of_document(user, person.login);
     uint8_t json[USER_JSON_BYTES_MAX];
     struct writer out = writer_of(json, sizeof(json));
-    user_json_put(&out, user);
+    user_json_put(&out, &(struct user){.id = user->id, .texts = user->texts});
     return writer_len(&out);
 }
 
@@ -145,7 +145,7 @@ static struct users_answer change_user(const struct model *m, struct model_direc
                                        const struct users_command *command, struct users_patch wish)
 {
     struct users_answer answer;
-    if (wish.sets > USERS_SETS_ALL)
+    if ((wish.sets & ~USERS_SETS_STATE) > USERS_SETS_ALL)
         return RESULT(USERS_REJECTED, rejected, wish.id);
     struct user *user = target(d, command, wish.id, &answer);
     if (user == NULL)
@@ -165,6 +165,12 @@ static struct users_answer change_user(const struct model *m, struct model_direc
         *old = person;
         *user = now;
         user->index = m->index;
+    }
+    if ((wish.sets & (user->inactive ? USERS_SETS_ACTIVE : USERS_SETS_INACTIVE)) != 0) {
+        uint64_t others = d->bytes - bytes_of_user(user, *model_person(d, user));
+        user->inactive = !user->inactive;
+        user->index = m->index;
+        note_change(m, d, others + bytes_of_user(user, *model_person(d, user)));
     }
     if (command->kind == USERS_REPLACE)
         return RESULT(USERS_REPLACED, replaced, wish.id, user->index, user->inactive);
@@ -199,8 +205,8 @@ struct users_answer model_write_simple(const struct model *m, struct model_direc
         return delete_user(m, d, command, command->delete.id);
     if (command->kind == USERS_PATCH)
         return change_user(m, d, command, command->patch);
-    return change_user(m, d, command,
-                       (struct users_patch){replace->id, USERS_SETS_ALL, replace->texts});
+    uint8_t sets = replace->deactivates ? USERS_SETS_ALL | USERS_SETS_INACTIVE : USERS_SETS_ALL;
+    return change_user(m, d, command, (struct users_patch){replace->id, sets, replace->texts});
 }
 
 /* --- SCIM ------------------------------------------------------------------------------------- */

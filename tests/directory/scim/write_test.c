@@ -146,7 +146,7 @@ Test(scim_write, a_write_at_users_edits_the_document)
     cr_assert(add_user(&s, "", "C@D").kind == USERS_EMAIL_TAKEN);
     cr_assert(set_email(&s, 1, "a@b").kind == USERS_EMAIL_TAKEN);
     cr_assert(set_email(&s, 2, "A@b").kind == USERS_PATCHED, "what is shown is not checked");
-    cr_assert(RUN(&s, USERS_REPLACE, replace, 1, {T("N\n"), T("e@f")}).replaced.inactive);
+    cr_assert(RUN(&s, USERS_REPLACE, replace, 1, .texts = {T("N\n"), T("e@f")}).replaced.inactive);
     expect_json(resource(1).document,
                 "{'userName':'u','emails':[{'value':'a@b'},{'value':'e@f','primary':true}],"
                 "'active':false,'displayName':'N\\n'}");
@@ -208,6 +208,66 @@ Test(scim_write, disabling_and_deleting_are_never_refused_for_size)
     cr_assert(is_done(patch_user(&s, 2, "active", "false")));
     cr_assert(is_done(RUN(&s, USERS_SCIM, scim, SCIM_DELETE, ITEM_USER, .id = 1)));
     cr_assert(eq(u64, directory_of(&s, "").bytes, resource(2).document.len));
+}
+
+static struct users_answer set_state(uint64_t id, uint8_t sets)
+{
+    return RUN(&s, USERS_PATCH, patch, id, .sets = sets);
+}
+
+Test(scim_write, active_at_users_needs_format_10)
+{
+    (void)add_user(&s, "Ann", "ann@x");
+    state_skip(s.state, s.view->index + 1, FORMAT_CAUSES);
+    cr_assert(set_state(1, USERS_SETS_INACTIVE).kind == USERS_REJECTED);
+    cr_assert(RUN(&s, USERS_REPLACE, replace, 1, .deactivates = true).kind == USERS_REJECTED);
+    s.id = 7;
+    uint64_t first = set_state(1, 0).index;
+    state_skip(s.state, s.view->index + 1, FORMAT_ACTIVE);
+    s.id = 7;
+    cr_assert(eq(u64, set_state(1, USERS_SETS_ACTIVE).index, first));
+    cr_assert(set_state(1, USERS_SETS_STATE).kind == USERS_REJECTED);
+    cr_assert(set_state(1, USERS_SETS_INACTIVE).patched.inactive);
+}
+
+Test(scim_write, active_at_users_passes_the_quota_but_lets_no_user_grow_without_end)
+{
+    state_skip(s.state, s.view->index + 1, FORMAT_ACTIVE);
+    (void)post_user(&s, "{'userName':'u'}");
+    (void)RUN(&s, USERS_SET_QUOTA, set_quota, T("default"), 10);
+    cr_assert(set_state(1, USERS_SETS_INACTIVE).kind == USERS_PATCHED);
+    for (size_t size = 900; size <= 1800; size += 900) {
+        cr_assert(set_state(1, USERS_SETS_ACTIVE).kind == USERS_PATCHED);
+        const char *grown = padded("{'userName':'u','active':false,'title':'", size, "'}");
+        cr_assert(is_done(put_user(&s, 1, grown)));
+    }
+    cr_assert(set_state(1, USERS_SETS_ACTIVE).kind == USERS_OVER_LIMIT);
+}
+
+Test(scim_write, active_at_users_ends_many_memberships_in_slices)
+{
+    state_skip(s.state, s.view->index + 1, FORMAT_ACTIVE);
+    struct admin_object wanted = {ADMIN_DIRECTORY, ADMIN_BIT(ADMIN_DIRECTORY_leavers_lose_groups),
+                                  .directory = {.name = T("default"), .leavers_lose_groups = 1}};
+    cr_assert(RUN(&s, USERS_ADMIN, admin, ADMIN_CHANGE, wanted).kind == USERS_OBJECT);
+    (void)add_user(&s, "Ann", "ann@x");
+    uint8_t members[32];
+    struct writer out = writer_of(members, sizeof(members));
+    put_u8(&out, MEMBERS_AMEND);
+    member_change_put(&out, &(uint64_t){0}, (struct member_change){ref_of(ITEM_USER, 1), false});
+    for (size_t size = 1; size <= 50; size++)
+        cr_assert(is_done(RUN(&s, USERS_SCIM, scim, SCIM_CREATE, ITEM_GROUP, 0,
+                              quoted(padded("{'displayName':'", size, "'}")), writer_bytes(&out))));
+
+    struct users_request request = {
+        request_id_of(7), s.time_ms,
+        .command = {.kind = USERS_PATCH, .patch = {1, .sets = USERS_SETS_INACTIVE}}};
+    struct users_answer answer;
+    uint64_t index = s.view->index + 1, slices = 1;
+    while (!state_apply_slice(s.state, index, &request, 1, &answer))
+        slices++;
+    cr_assert(slices >= 50 && view_count(s.view, TABLE_MEMBERS) == 0);
+    cr_assert(answer.patched.inactive && bytes_equal(answer.patched.texts.email, T("ann@x")));
 }
 
 Test(scim_write, a_tombstone_keeps_the_external_id)

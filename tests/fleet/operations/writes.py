@@ -43,6 +43,19 @@ def toggle_user(a: Actor, d: Directory) -> None:
 
 
 @operation("provider", 6)
+def toggle_user_without_scim(a: Actor, d: Directory) -> None:
+    """The new name and `active` must be one event. Only a PATCH reactivates."""
+    user, method = a.user(d), a.choice(["PUT", "PATCH"])
+    old = d.rows[user]
+    name = f"{old['userName']} {d.text()}"
+    body = d.ask("GET", f"/users/{user}").json | {"name": name, "active": not old["active"]}
+    shown = d.ask(method, f"/users/{user}", body, token=d.token["token"]).json
+    is_active = method == "PATCH" and not old["active"]
+    assert shown.get("active", True) == is_active, f"{method} of {body} gives {shown}"
+    d.commit({user: old | {"displayName": name, "active": is_active}})
+
+
+@operation("provider", 6)
 def change_extension_and_roles(a: Actor, d: Directory) -> None:
     user, urn = a.user(d), a.choice(["urn:acme:hr", "urn:acme:1.0", "urn:acme:2.0:user"])
     east, west = ({"value": "editor", "site": site} for site in ("east", "west"))

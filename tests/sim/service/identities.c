@@ -263,6 +263,21 @@ static bool predict_scim(struct customer_model *model, const struct users_comman
     return true;
 }
 
+/* Does the same for any command. Of the writes at /users, it follows those without texts. */
+static bool predict(struct customer_model *model, const struct users_command *command,
+                    const struct users_answer *answer)
+{
+    if (command->kind == USERS_SCIM)
+        return predict_scim(model, command, answer);
+    if (answer->kind != USERS_PATCHED)
+        return true;
+    struct identity *user = find(&model->users, REF, ref_of(ITEM_USER, command->patch.id)).any;
+    if (user == NULL || (command->patch.sets & USERS_SETS_ALL) != 0)
+        return false;
+    set_active(model, user, command->patch.sets == USERS_SETS_ACTIVE);
+    return true;
+}
+
 static void configure(struct customer_model *model, const struct users_admin *admin)
 {
     struct model_settings *settings = &model->settings;
@@ -338,7 +353,7 @@ static void check_settings(const struct state_view *view, const struct row *row,
          "unclaimed_users is %" PRIu64 " instead of %zu", shown.unclaimed_users, unclaimed);
 }
 
-/* `command` is NULL unless it is a SCIM write in this directory, or has its settings. */
+/* `command` is NULL unless it is a SCIM write or a PATCH in this directory, or has its settings. */
 static void check_directory(const struct state_view *view, const struct row *row,
                             struct customer_model *model, const struct users_command *command,
                             const struct users_answer *answer)
@@ -353,8 +368,7 @@ static void check_directory(const struct state_view *view, const struct row *row
     read_rosters(view, &model->users, &now);
     if (command != NULL && answer->kind == USERS_OBJECT)
         configure(model, &command->admin);
-    if (command != NULL && model->is_known &&
-        (command->kind != USERS_SCIM || predict_scim(model, command, answer)))
+    if (command != NULL && model->is_known && predict(model, command, answer))
         compare_users(&model->users, &now.users);
     free(model->users.at);
     free(model->groups.at);
@@ -369,7 +383,7 @@ static void check_directory(const struct state_view *view, const struct row *row
 /* Returns the name of the directory for which the model follows the command, or SERVICE_NAMES. */
 static uint32_t target_of(const struct users_command *command)
 {
-    if (command->kind == USERS_SCIM)
+    if (command->kind == USERS_SCIM || command->kind == USERS_PATCH)
         return command->scope.directory.len > 0 ? service_name_of(command->scope.directory) : 0;
     if (command->kind == USERS_ADMIN && command->admin.wanted.type == ADMIN_DIRECTORY)
         return service_name_of(command->admin.wanted.directory.name);

@@ -95,6 +95,7 @@ static struct users_scim join_stages(const struct step *step, const struct users
 static void read_write(struct step *step, const struct users_command *command,
                        const struct users_answer *answer)
 {
+    step->sets_active = (users_patch_of(command).sets & USERS_SETS_STATE) != 0;
     if (answer->kind == USERS_REPLACED)
         step->written = ref_of(ITEM_USER, answer->replaced.id);
     if (answer->kind == USERS_PATCHED)

@@ -25,6 +25,7 @@ struct step {
     uint64_t written;             /* the user or group that it has written, or 0 */
     struct users_scim scim;       /* that has succeeded, also in stages; otherwise its verb is 0 */
     struct patch_operation patch; /* A simulated PATCH has one operation. */
+    bool sets_active;             /* It is a write at /users that names `active`. */
     bool has_note;                /* A simulated worker's entry has one. */
     struct note note;
     struct note_facts facts;

@@ -73,7 +73,7 @@ static bool has_key(const struct state_view *view, const struct step *step)
 static bool decides(const struct step *step)
 {
     if (step->scim.verb == 0)
-        return false;
+        return step->sets_active;
     if (has_key(step->view, step) && !has_key(step->before, step))
         return true;
     return step->scim.verb == SCIM_PATCH ? bytes_equal(step->patch.name, bytes_of_text("active"))

@@ -22,9 +22,14 @@ void customer_write_plain(struct customer *c)
 {
     struct user_texts texts = {.name = bytes_of_text(c->mark)};
     uint64_t id = customer_any_id(c, ITEM_USER);
+    static const uint8_t sets[] = {USERS_SETS_ALL, USERS_SETS_INACTIVE, USERS_SETS_ACTIVE,
+                                   USERS_SETS_ALL | USERS_SETS_INACTIVE};
+    size_t choice = c->view->counters.format >= FORMAT_ACTIVE ? service_below(ARRAY_LEN(sets)) : 0;
+    bool deactivates = sets[choice] == USERS_SETS_INACTIVE;
     const struct users_command commands[] = {
-        COMMAND(USERS_CREATE, .create = {texts}), COMMAND(USERS_REPLACE, .replace = {id, texts}),
-        COMMAND(USERS_PATCH, .patch = {id, USERS_SETS_ALL, texts}),
+        COMMAND(USERS_CREATE, .create = {texts}),
+        COMMAND(USERS_REPLACE, .replace = {id, texts, deactivates}),
+        COMMAND(USERS_PATCH, .patch = {id, sets[choice], texts}),
         COMMAND(USERS_DELETE, .delete = {id}),
         COMMAND(USERS_ERASE, .erase = {id - (id > 1 && CHANCE(2))})};
     customer_submit(c, commands[service_below(ARRAY_LEN(commands))]);
