@@ -114,6 +114,13 @@ class Announcements:
         self.catch_up()
         return self.former + self.possible
 
+    def await_end(self, kind: str) -> None:
+        def has_ended() -> bool:
+            self.catch_up()
+            return kind not in self.seen
+
+        wait_until(has_ended, lambda: f"the end of `{kind}` in {self.name}")
+
     def await_agreement(self, warnings: Callable[[], dict[str, Object]]) -> None:
         def is_announced() -> bool:
             self.catch_up()

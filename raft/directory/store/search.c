@@ -4,6 +4,8 @@
 #include "raft/base/work.h"
 #include "raft/directory/language/fold.h"
 #include "raft/directory/language/key.h"
+#include "raft/directory/language/warning.h"
+#include "raft/directory/language/warning_state.h"
 #include "raft/directory/store/links.h"
 #include "raft/directory/store/person.h"
 #include "raft/directory/store/values.h"
@@ -222,6 +224,18 @@ bool search_is_confirmed(const struct state_view *view, uint64_t directory, uint
     struct row row = user_key(directory, id);
     uint64_t restore_id = directory_profile(view, directory).restore_id;
     return restore_id == 0 || (view_get(view, &row) && row.user.restore_id == restore_id);
+}
+
+bool search_shows_confirmed(const struct state_view *view, uint64_t directory, uint64_t id)
+{
+    struct profile_row profile = directory_profile(view, directory);
+    if (profile.restore_id != 0 ||
+        warning_states_get(profile.warning_states, WARNING_RESTORED).announced == 0)
+        return search_is_confirmed(view, directory, id);
+    /* The dismissal has cleared `restore_id`. After a restore it was `id_base`. */
+    struct row row = user_key(directory, id);
+    return view_get(view, &row) && row.user.restore_id != 0 &&
+           row.user.restore_id == view->counters.id_base;
 }
 
 static bool has_activity(const struct state_view *view, const struct search *search,

@@ -40,6 +40,9 @@ bool search_get(const struct state_view *view, uint64_t directory, uint64_t id,
                 struct user *ret_user);
 /* Returns false if the directory warns of a restore, and the user was not written since. */
 bool search_is_confirmed(const struct state_view *view, uint64_t directory, uint64_t id);
+/* The same, for answers with a sequence number. A receiver tells by that number whether the warning
+ * stood, so a dismissal counts only from its event on. No write may depend on this function. */
+bool search_shows_confirmed(const struct state_view *view, uint64_t directory, uint64_t id);
 /* These return the number of users in O(log n). Only a search counts the confirmed ones. */
 uint64_t search_count(const struct state_view *view, uint64_t directory);
 uint64_t search_count_by(const struct state_view *view, uint64_t directory,

@@ -119,7 +119,8 @@ static bool pack_row(const struct state_view *view, const struct directory_row *
         events_describe_user(view, &item, person_has_old_email(user));
         item.had_roles = directory->grants != 0 && roles_of_user(view, user, &names);
         item.roles = writer_bytes(&names);
-        item.index = search_is_confirmed(view, directory->number, user->id) ? 0 : EVENT_UNCONFIRMED;
+        item.index =
+            search_shows_confirmed(view, directory->number, user->id) ? 0 : EVENT_UNCONFIRMED;
     } else if (row->table == TABLE_GROUPS) {
         const struct group_row *group = &row->group;
         item.step = (struct feed_step){SYNC_GROUPS, group->id, 0};

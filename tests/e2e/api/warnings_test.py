@@ -9,7 +9,7 @@ from collections import Counter
 from datetime import datetime
 from urllib.request import urlopen
 
-from scim import FRONT, patch_body, refs, request, run, same, wait_until
+from scim import FRONT, events, patch_body, refs, request, run, same, wait_until
 from vendor import account, ask, bearer, configure, entry, fitting, map_group, shown
 from webhooks import Endpoint, Receiver, name_of
 
@@ -45,6 +45,12 @@ def _unconfirmed(d, token=None):
     page = request("GET", d.root + "/users?confirmed=false&count=true", None, token)
     same(int(page.headers["Rollcall-Total"]), len(page.json))
     return [str(user["id"]) for user in page.json]
+
+
+def _end_of_restored(d):
+    """Returns the sequence number of the event that ends the warning, or None."""
+    return next((one["sequence"] for one in events(d.root, type="directory.warning_ended")[0]
+                 if one["data"]["warning"]["kind"] == "restored"), None)
 
 
 def a_second_load_keeps_the_time_of_a_gap_that_nobody_reviewed(d):
@@ -181,7 +187,21 @@ def lookups_and_pages_tell_who_was_written_since_a_load(d):
     ask(200, "POST", d.root + "/release-keys")
     same(confirmed(), [True, False])
     ask(204, "DELETE", d.root + "/warnings/restored")
+    wait_until(lambda: _end_of_restored(d))
     same(confirmed(), [True, True])
+
+
+def a_dismissal_confirms_a_user_only_from_its_event_on(d):
+    def look_up():
+        answers.append(ask(200, "GET", f"{d.root}/access?id={user}"))
+        return answers[-1]["confirmed"]
+
+    user, answers = d.user(), []
+    _reload(d)
+    ask(204, "DELETE", d.root + "/warnings/restored")
+    wait_until(look_up)
+    end = wait_until(lambda: _end_of_restored(d))
+    same([one["confirmed"] for one in answers], [one["sequence"] >= end for one in answers])
 
 
 def a_frozen_directory_moves_with_exactly_its_warnings(d):

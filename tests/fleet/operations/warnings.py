@@ -40,6 +40,7 @@ def lose_role(a: Actor, d: Directory) -> None:
 def dismiss_warning(a: Actor, d: Directory) -> None:
     wanted = warnings_of(d)
     kind = a.choice([*sorted(wanted.keys() - {"keys"}), "restored", "token", "delivery"])
+    was_restored = kind == "restored" and kind in d.warnings()
     is_refused = kind in ("unclaimed", "quota", "token", "delivery")
     tokens = ["", a.fleet.support_token]
     with link_of(d, may_map := a.randrange(4) > 0) as link:
@@ -55,6 +56,8 @@ def dismiss_warning(a: Actor, d: Directory) -> None:
     if kind == "restored":
         d.settings = d.settings._replace(attention=Attention())
     assert warnings_of(d) == wanted, f"{d.name} differs from {wanted} after dismissing {kind}"
+    if was_restored:
+        d.announced.await_end(kind)  # Only then does /access confirm everybody.
 
 
 @operation("provider")
