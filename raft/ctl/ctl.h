@@ -35,7 +35,7 @@ struct ctl_arguments {
     const char *display_name, *customer_id; /* NULL leaves them as they are. */
     bool has_directory;                     /* --directory was given */
     uint32_t match;                         /* an enum admin_match, if `has_match` */
-    bool has_match, rehearse, leavers_lose_groups, leavers_keep_groups;
+    bool has_match, rehearse, leavers_lose_groups, leavers_keep_groups, revoke_tokens;
     bool accept_loss, ignore_clock;
     bool bounded;     /* check */
     bool without_log; /* recover: the snapshot alone */
@@ -81,7 +81,7 @@ const char *ctl_read_format(const char *socket, uint32_t *ret_format);
 const char *ctl_check_clock(const struct ctl_arguments *arguments, uint64_t made_ms,
                             uint64_t sequence);
 /* Begins a rehearsal, removes the externalIds of all users and groups, and logs the result. */
-NODISCARD enum ctl_exit ctl_remove_keys(const char *socket, const char *directory, uint32_t format);
+NODISCARD enum ctl_exit ctl_remove_keys(const struct ctl_arguments *arguments, uint32_t format);
 
 /* backup FILE: all that was acknowledged, from a node that runs, into a file. */
 NODISCARD enum ctl_exit ctl_backup(const struct ctl_arguments *arguments);

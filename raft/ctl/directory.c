@@ -376,6 +376,8 @@ enum ctl_exit ctl_directory_release_keys(const struct ctl_arguments *arguments)
         why = ctl_read_format(arguments->socket, &format);
     if (why != NULL)
         return fail(arguments, why);
+    if (arguments->revoke_tokens && format < FORMAT_EVIDENCE)
+        return fail(arguments, "--revoke-tokens needs format 8; upgrade all nodes first");
     if (!confirm(arguments, "This removes the externalId of all its users and groups."))
         return fail(arguments, "the names differ, so nothing was changed");
     if (before.match != MATCH_EXTERNAL_ID)
@@ -383,7 +385,7 @@ enum ctl_exit ctl_directory_release_keys(const struct ctl_arguments *arguments)
             "matches_by_name",
             "text=\"a provider claims users only after `directory set %s --match externalId`\"",
             arguments->word[0]);
-    return ctl_remove_keys(arguments->socket, arguments->word[0], format);
+    return ctl_remove_keys(arguments, format);
 }
 
 enum ctl_exit ctl_directory_remove(const struct ctl_arguments *arguments)

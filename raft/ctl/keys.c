@@ -5,6 +5,7 @@
 #include "raft/ctl/caller.h"
 #include "raft/ctl/import/pipeline.h"
 #include "raft/directory/language/document.h"
+#include "raft/sys/clock.h"
 #include "raft/sys/log.h"
 
 #include <errno.h>
@@ -18,7 +19,7 @@ struct release {
     struct pipeline *pipeline;
     struct scope scope;
     unsigned open;
-    bool is_one_write;
+    bool is_one_write, revokes_tokens;
     uint64_t released[2], kept; /* `released` is indexed by enum item_type. */
 };
 
@@ -87,7 +88,8 @@ static int count_key(void *context, struct reader *in)
 
 static int release_at_once(struct release *r, struct bytes name)
 {
-    struct admin_directory wanted = {name, .source_choice = CHOICE_KEEP, .is_of_ctl = 1};
+    struct admin_directory wanted = {name, .source_choice = CHOICE_KEEP,
+                                     .is_of_ctl = !r->revokes_tokens};
     struct users_command command = {
         .kind = USERS_ADMIN, .admin = {ADMIN_RELEASE, {ADMIN_DIRECTORY, .directory = wanted}}};
     int result = caller_resources(&r->caller, r->scope, CALLER_ALL_TYPES, false, count_key, r);
@@ -145,11 +147,32 @@ static int report_kept(void *context, struct reader *in)
     return 0;
 }
 
-enum ctl_exit ctl_remove_keys(const char *socket, const char *directory, uint32_t format)
+static int report_token(void *context, struct reader *in)
 {
+    (void)context;
+    struct admin_token token = get_admin_object(in).token;
+    bool has_expired = token.expires_ms != 0 && token.expires_ms <= clock_wall_ms();
+    if (token.role == TOKEN_WRITE && !has_expired)
+        log_event("token_kept",
+                  "id=%" PRIu64 " name=%.*s text=\"this token can still write, and so put the old "
+                  "keys back. For another provider, repeat the command with --revoke-tokens\"",
+                  token.id, (int)token.name.len, (const char *)token.name.at);
+    return 0;
+}
+
+static int name_tokens(struct release *r, struct bytes directory)
+{
+    struct admin_object like = {ADMIN_TOKEN, .token.directory = directory};
+    return caller_objects(&r->caller, like, report_token, NULL);
+}
+
+enum ctl_exit ctl_remove_keys(const struct ctl_arguments *arguments, uint32_t format)
+{
+    const char *socket = arguments->socket, *directory = arguments->word[0];
     struct release r = {.pipeline = pipeline_new(socket), .scope = caller_scope(directory)};
     int result = r.pipeline != NULL ? caller_open(&r.caller, socket) : -ENOMEM;
     r.is_one_write = format >= FORMAT_EVIDENCE;
+    r.revokes_tokens = arguments->revoke_tokens;
     if (result == 0)
         result = name_source(&r, directory);
     if (result == 0)
@@ -157,6 +180,8 @@ enum ctl_exit ctl_remove_keys(const char *socket, const char *directory, uint32_
             (r.is_one_write ? release_at_once : release_by_patches)(&r, bytes_of_text(directory));
     if (result == 0)
         result = caller_resources(&r.caller, r.scope, CALLER_ALL_TYPES, false, report_kept, &r);
+    if (result == 0)
+        result = name_tokens(&r, bytes_of_text(directory));
     const char *next =
         r.kept > 0 ? "those above still have a key. Groups that share a name need theirs: rename "
                      "or delete all but one. If a provider still writes, revoke its token. Then "

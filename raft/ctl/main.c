@@ -51,6 +51,7 @@ enum option_row {
     REHEARSE,
     LOSE_GROUPS,
     KEEP_GROUPS,
+    REVOKE_TOKENS,
     CONFIG,
     CHECK,
     CHECK_START,
@@ -139,6 +140,8 @@ static const struct setting options[] = {
     [KEEP_GROUPS] = {"leavers-keep-groups", NULL, NULL, NULL, SETTING_YES_NO,
                      AT(leavers_keep_groups), 0, 0,
                      "a deactivated user keeps its memberships, as Entra ID needs; the default"},
+    [REVOKE_TOKENS] = {"revoke-tokens", NULL, NULL, NULL, SETTING_YES_NO, AT(revoke_tokens), 0, 0,
+                       "release-keys also revokes the providers' tokens"},
     [CONFIG] = {"config", "FILE", NULL, CTL_CONFIG, SETTING_TEXT, AT(config), 1, 4000,
                 "the file that setup writes and checks; tokens and tls/ are beside it"},
     [CHECK] = {"check", NULL, NULL, NULL, SETTING_YES_NO, AT(check), 0, 0,
@@ -188,7 +191,8 @@ static const char *const command_help[] = {
     "                                       changes these settings of a directory\n",
     "  directory go-live NAME               ends a rehearsal: roles apply, and matching by\n"
     "                                       externalId deactivates the unmatched users\n",
-    "  directory release-keys NAME          for another provider: begins a rehearsal, and\n"
+    "  directory release-keys NAME [--revoke-tokens]\n"
+    "                                       for another provider: begins a rehearsal, and\n"
     "                                       removes every externalId. If interrupted,\n"
     "                                       repeat it; exit code 3: some keys are left\n",
     "  directory freeze|thaw NAME           a frozen directory answers writes with 429\n",
@@ -325,7 +329,11 @@ static const struct command {
      ctl_directory_link},
     {{"directory", "token"}, "NAME", 0, BIT(SOCKET) | BIT(CONFIG) | BIT(ROLE), ctl_directory_token},
     {{"directory", "go-live"}, "NAME", 0, BIT(SOCKET), ctl_directory_go_live},
-    {{"directory", "release-keys"}, "NAME", 0, BIT(SOCKET), ctl_directory_release_keys},
+    {{"directory", "release-keys"},
+     "NAME",
+     0,
+     BIT(SOCKET) | BIT(REVOKE_TOKENS),
+     ctl_directory_release_keys},
     {{"directory", "freeze"}, "NAME", 0, BIT(SOCKET), ctl_directory_freeze},
     {{"directory", "thaw"}, "NAME", 0, BIT(SOCKET), ctl_directory_thaw},
     {{"directory", "load"}, "NAME FILE", 0, BIT(SOCKET) | BIT(IGNORE_CLOCK), ctl_directory_load},

@@ -242,10 +242,13 @@ class Directory:
     def release_keys(self, body: Object | None = None, token: str = "") -> None:
         shown = self.ask("POST", "/release-keys", body, token=token).json
         assert not shown["live"] and not any(shown["sign_ins"].values()), shown
+        self.replace_revoked_token()
+        self.commit_release()
+
+    def replace_revoked_token(self) -> None:
         self.scim("GET", "/Users", None, (401,))
         ledger.acknowledged[object()] = "token.deleted", str(self.token["id"])
         self.token = self.issue("write")
-        self.commit_release()
 
     def commit_release(self) -> None:
         events = [Event("directory.live", live=False)] if self.settings.live else []

@@ -8,7 +8,7 @@ import subprocess
 from pathlib import Path
 
 from scim import Directory, refs, run, same
-from vendor import account, ask, configure, entry, map_group, now, shown, told, unclaimed
+from vendor import account, ask, bearer, configure, entry, map_group, now, shown, told, unclaimed
 from webhooks import name_of
 
 ANN, BOB = "ann@x.example", "bob@x.example"
@@ -176,6 +176,18 @@ def an_interrupted_release_is_repeated(d):
         first.kill()
     assert "--match externalId" in _ctl(release)
     same(shown(d, "unclaimed_users", "live"), [5000, False])
+
+
+def a_release_names_the_tokens_that_can_write_or_revokes_them(d):
+    other, release = Directory("bystander"), f"directory release-keys {name_of(d)}"
+    reader = bearer(d, "read")
+    same(re.findall(r"token_kept id=\d+ name=(\S+)", _ctl(release)), ["idp"])
+    d.user(ANN, externalId="1")
+    said = _ctl(release + " --revoke-tokens")
+    assert "users=1 " in said and "token_kept" not in said, said
+    d.send(401, "POST", "/Users", {"userName": ANN, "externalId": "1"})
+    ask(200, "GET", d.root + "/users", None, reader)
+    other.user()
 
 
 run(globals())

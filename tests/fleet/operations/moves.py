@@ -115,7 +115,10 @@ def restore_any_backup(a: Actor, c: Clusters) -> None:
 @operation("operator")
 def dismiss_all_after_restore(a: Actor, c: Clusters) -> None:
     restore_any_backup(a, c)
+    warned = [d for d in c.living_in(c.second) if "restored" in d.warnings()]
     c.second.ctl("dismiss-restored")
+    for d in warned:
+        d.announced.await_end("restored")  # Only then does /access confirm everybody.
     for d in c.living_in(c.second):
         d.settings = d.settings._replace(attention=Attention())
         assert "restored" not in warnings_of(d), f"{d.name} has kept its warning"
@@ -159,7 +162,10 @@ def change_provider(a: Actor, c: Clusters) -> None:
     d = directory_in(a, c, a.choice(c.both))
     d.configure(match="externalId", live=True)
     user = d.add_user()
-    d.home.ctl("directory", "release-keys", d.name)
+    options = a.choice([[], ["--revoke-tokens"]])
+    d.home.ctl("directory", "release-keys", d.name, *options)
+    if options:
+        d.replace_revoked_token()
     d.commit_release()
     person = d.rows[user] | {"externalId": d.text()}
     d.scim("POST", "/Users", person, (201,))
