@@ -36,13 +36,13 @@ static struct bytes member_of(struct bytes object, const char *key)
     return bytes_of_text("null");
 }
 
-/* Entra ID sends "False", also as [{"value":"False"}]. */
-static bool is_false(struct bytes value)
+/* Entra ID sends "True", also as [{"value":"True"}]. */
+static bool is_true(struct bytes value)
 {
     value = quirk_single(value);
     if (bytes_begin(value, "{"))
         value = member_of(value, "\"value\"");
-    return equals(value, "false") || equals(value, "\"false\"");
+    return equals(value, "true") || equals(value, "\"true\"");
 }
 
 static bool has_inactive_member(struct bytes object)
@@ -50,7 +50,7 @@ static bool has_inactive_member(struct bytes object)
     struct reader in = reader_of(object);
     struct json_member member;
     for (bool is_object = json_open_object(&in); is_object && json_next_member(&in, &member);)
-        if (names_active(member.key) && is_false(member.value))
+        if (names_active(member.key) && !is_true(member.value))
             return true;
     return false;
 }
@@ -58,23 +58,25 @@ static bool has_inactive_member(struct bytes object)
 static bool has_inactive(struct bytes user)
 {
     user = quirk_single(user);
-    return has_inactive_member(user) || has_inactive_member(member_of(user, "\"" USER_URN "\""));
+    return has_inactive_member(user) || has_inactive_member(member_of(user, "\"" USER_URN "\"")) ||
+           has_inactive_member(member_of(user, "\"" USER_URN ":\""));
 }
 
 static bool operation_deactivates(struct bytes operation)
 {
     struct bytes path = member_of(operation, "\"path\""), value = member_of(operation, "\"value\"");
-    if (equals(path, "null") || equals(path, "\"\"") || equals(path, "\"" USER_URN "\""))
+    if (equals(path, "null") || equals(path, "\"\"") || equals(path, "\"" USER_URN "\"") ||
+        equals(path, "\"" USER_URN ":\""))
         return has_inactive(value);
-    return names_active(path) && is_false(value);
+    return names_active(path) && !is_true(value);
 }
 
 bool deactivation_is_in(struct bytes body)
 {
     struct json_error error;
     if (body.len == 0 || /* Most bodies need no parsing. */
-        (memmem(body.at, body.len, "alse", 4) == NULL &&
-         memmem(body.at, body.len, "ALSE", 4) == NULL))
+        (memmem(body.at, body.len, "ctiv", 4) == NULL &&
+         memmem(body.at, body.len, "CTIV", 4) == NULL))
         return false;
     if (bytes_begin(body, BYTE_ORDER_MARK))
         body = bytes_from(body, strlen(BYTE_ORDER_MARK));

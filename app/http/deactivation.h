@@ -4,8 +4,9 @@
 
 #include "raft/base/bytes.h"
 
-/* Returns true if these untrusted bytes are a SCIM user or PATCH that sets `active` to false. It
- * takes linear time, and no other fault of the body matters as long as it is JSON. */
+/* Returns true if these untrusted bytes are a SCIM user or PATCH that sets `active` to anything
+ * but true: a request that is refused for its form may spell false in any way. It takes linear
+ * time, and no other fault of the body matters as long as it is JSON. */
 bool deactivation_is_in(struct bytes body);
 
 #endif

@@ -21,6 +21,10 @@ Test(deactivation, is_recognised_in_the_forms_of_providers)
         {PATCH("{\"value\":[{\"urn:ietf:params:scim:schemas:core:2.0:User\":{\"active\":false}}]}"),
          true},
         {PATCH("{\"path\":\" active\",\"value\":[{\"value\":\"False\"}]}"), true},
+        {PATCH("{\"path\":\"active\",\"value\":[{\"value\":\"True\"}]}"), false},
+        {PATCH("{\"op\":\"replace\",\"path\":\"active\"}"), true},
+        {"{\"ACTIVE\":\"no\"}", true},
+        {"{\"title\":\"active\"}", false},
         {"false", false},
         {"", false},
     };

@@ -183,6 +183,17 @@ def _refuse_patch(d: Directory, user: str, *operations: tuple) -> None:
     d.send(400, "PATCH", f"/Users/{user}", patch_body(*operations, ("shred", "title", "x")))
 
 
+def any_refused_value_of_active_but_true_is_a_deactivation(d):
+    values = 0, "0", {"active": False}, "disabled", True, "True"
+    users = _staff(d, len(values))
+    for user, value in zip(users, values):
+        _refuse_patch(d, user, ("replace", "active", value))
+    warns(d, refused={"users": 6})
+    for user in users:
+        d.patch(user, ("replace", "title", "Baker"))
+    warns(d, refused={"users": 4})
+
+
 def only_a_write_of_active_settles_a_refused_deactivation(d):
     users = ann, bob, cy, di, ed = _staff(d, 5)
     _refuse_patch(d, ann, DEACTIVATE)
