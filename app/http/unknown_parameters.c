@@ -68,12 +68,8 @@ static bool is_near(struct bytes a, struct bytes b, unsigned edits)
     return false;
 }
 
-/* Returns the names that the client may have meant, separated by blanks; empty for none. */
-static struct bytes meant_by(struct bytes letters, const char *known)
+static struct bytes nearest(struct bytes letters, const char *known)
 {
-    for (size_t i = 0; i < ARRAY_LEN(usual); i++)
-        if (bytes_equal(letters, bytes_of_text(usual[i].word)))
-            return bytes_of_text(usual[i].instead);
     unsigned edits_max = letters.len >= MISSPELT_LETTERS_MIN ? EDITS_MAX : 0;
     for (unsigned edits = 0; edits <= edits_max; edits++) {
         /* Names after a semicolon came with a later release than their route. Similar names
@@ -85,6 +81,23 @@ static struct bytes meant_by(struct bytes letters, const char *known)
         }
     }
     return bytes_of_text("");
+}
+
+bool unknown_parameters_misspell(struct bytes name, const char *known)
+{
+    uint8_t folded[REQUEST_NAME_BYTES_MAX];
+    struct writer letters = writer_of(folded, sizeof(folded));
+    put_letters(&letters, name);
+    return !letters.bad && nearest(writer_bytes(&letters), known).len > 0;
+}
+
+/* Returns the names that the client may have meant, separated by blanks; empty for none. */
+static struct bytes meant_by(struct bytes letters, const char *known)
+{
+    for (size_t i = 0; i < ARRAY_LEN(usual); i++)
+        if (bytes_equal(letters, bytes_of_text(usual[i].word)))
+            return bytes_of_text(usual[i].instead);
+    return nearest(letters, known);
 }
 
 /* Writes those of the `meant` names that this endpoint has, or else all that it has. */

@@ -20,5 +20,7 @@
  */
 bool unknown_parameters_mislead(const struct request *request, const char *known,
                                 char ret_detail[static UNKNOWN_PARAMETERS_DETAIL_BYTES]);
+/* Returns true if an unknown name stands for the `known` one, by rule 2 or 3. */
+bool unknown_parameters_misspell(struct bytes name, const char *known);
 
 #endif

@@ -4,6 +4,7 @@
 #include "app/api/writes.h"
 #include "app/http/public_url.h"
 #include "app/http/timestamp.h"
+#include "app/http/unknown_parameters.h"
 #include "raft/sys/clock.h"
 
 #include <stdio.h>
@@ -148,6 +149,42 @@ struct admin_object fields_of_path(const struct exchange *x, enum admin_type typ
     return object;
 }
 
+static bool is_label(const struct admin_field *fields, struct bytes name)
+{
+    for (unsigned tag = 0; tag < ADMIN_TAGS; tag++)
+        if (fields[tag].label != NULL && bytes_equal(name, bytes_of_text(fields[tag].label)))
+            return true;
+    return false;
+}
+
+/* If the body, which is a valid object, misspells a name of the form, this answers the request and
+ * returns true. Read-only fields pass, because a program may send back what it has read. */
+static bool refuse_misspelling(struct exchange *x, const struct admin_field *fields,
+                               const struct body_form *form)
+{
+    struct bytes body = x->request.body;
+    const uint8_t *brace = memchr(body.at, '{', body.len); /* after any byte order mark */
+    struct reader in = reader_of(bytes_from(body, (size_t)(brace - body.at)));
+    struct json_member member;
+    for (bool is_object = json_open_object(&in); is_object && json_next_member(&in, &member);) {
+        uint8_t text[REQUEST_NAME_BYTES_MAX];
+        struct writer store = writer_of(text, sizeof(text));
+        struct bytes name = body_string(member.key, &store);
+        if (is_label(fields, name))
+            continue;
+        for (size_t i = 0; i < form->count; i++) {
+            if (!unknown_parameters_misspell(name, form->names[i]))
+                continue;
+            char detail[BODY_FAULT_BYTES_MAX];
+            snprintf(detail, sizeof(detail), "%.*s: this member is unknown; use `%s` instead",
+                     (int)name.len, name.at, form->names[i]);
+            respond_problem(x, PROBLEM_INVALID_BODY, detail);
+            return true;
+        }
+    }
+    return false;
+}
+
 bool fields_read(struct exchange *x, enum admin_type type, enum admin_verb verb,
                  struct fields_request *r)
 {
@@ -169,7 +206,7 @@ bool fields_read(struct exchange *x, enum admin_type type, enum admin_verb verb,
     if (form.count == 0 || (is_optional && x->request.body.len == 0 && !x->request.too_big))
         return (verb == ADMIN_DELETE || exchange_knows_query(x, "")) &&
                writes_read_fields(x, &r->command);
-    if (!writes_read_object(x, &r->command, &form, values))
+    if (!writes_read_object(x, &r->command, &form, values) || refuse_misspelling(x, fields, &form))
         return false;
     struct writer store = writer_of(r->texts, sizeof(r->texts));
     for (size_t i = 0; i < form.count && r->fault == NULL; i++) {

@@ -359,4 +359,16 @@ def a_newcomer_without_roles_is_announced(d):
     same([event["data"]["roles"] for event in found], [[]] * 3)
 
 
+def a_misspelt_setting_is_refused(d):
+    for wrong, right in (("mach", "match"), ("MATCH", "match"), ("mätch", "match"),
+                         ("lvie", "live"), ("customerId", "customer_id")):
+        for method, path in ("POST", "/directories"), ("PATCH", d.root):
+            same(ask(422, method, path, {"name": "misspelt", wrong: "externalId"})["detail"],
+                 f"{wrong}: this member is unknown; use `{right}` instead")
+    ask(404, "GET", "/directories/misspelt")
+    ask(422, "POST", "/roles", {"name": "misspelt", "descripton": "Reads"})
+    others = {"comment": 1, "page": 1, "liv": 1, "": 1, "match" * 99: 1}
+    ask(200, "PATCH", d.root, ask(200, "GET", d.root) | others)
+
+
 run(globals())
