@@ -73,7 +73,7 @@ def fill(scim: str, token: str, company: str) -> int:
 
 def add(url: str, admin: str, company: str) -> None:
     try:
-        send("POST", f"{url}/directories", admin, {"name": company})
+        send("POST", f"{url}/directories", admin, {"name": company, "match": "externalId"})
     except urllib.error.HTTPError as error:
         if error.code != 409:
             raise
