@@ -415,8 +415,8 @@ void compile_patch(struct compiler *c, struct bytes body)
     if (!compile_pick(c, body, names, 1, &operations))
         return;
     struct reader in = reader_of(operations);
-    if (operations.len == 0 || compile_is_empty(operations) || !json_open_array(&in)) {
-        compile_refuse(c, "invalidSyntax", "`Operations` must be an array of one or more objects");
+    if (operations.len == 0 || !json_open_array(&in)) {
+        compile_refuse(c, "invalidSyntax", "`Operations` must be an array of objects");
         return;
     }
     while (!c->failed && json_next_element(&in, &operation)) {

@@ -144,8 +144,11 @@ static bool parse_name(struct scim_parser *p, struct scim_path *path)
         path->extension = bytes_of_text(URN_ENTERPRISE);
     else if (!is_core(p, urn))
         path->extension = urn;
-    if (urn.len > 0 && urn.len == word.len) {
-        p->at += urn.len;
+    /* Ping's SDK names a whole schema by its URN and a final colon. */
+    bool has_final_colon = urn.len > 0 && urn.len + 1 == word.len && word.at[urn.len] == ':' &&
+                           memchr(urn.at, ':', urn.len) != NULL;
+    if (has_final_colon || (urn.len > 0 && urn.len == word.len)) {
+        p->at += word.len;
         return true;
     }
     p->at += urn.len + (urn.len > 0);

@@ -109,7 +109,7 @@ Test(compile, a_group_has_exactly_the_members_of_its_body)
 
 Test(compile, a_malformed_patch_is_refused_with_its_operation)
 {
-    patch("{}", "", "400 invalidSyntax: `Operations` must be an array*");
+    patch("{}", "", "{}");
     patch("{}", "7", "400 invalidSyntax: operation 1: it must be an object*");
     patch("{}", REMOVE("title") ",{'op':'remove'}", "400 noTarget: operation 2: *");
     patch("{}", OP("move", "title", "'t'"), "400 invalidSyntax: operation 1: `op`*");
