@@ -3,8 +3,6 @@
 #include "raft/base/json.h"
 
 #include <errno.h>
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 int reading_number(const struct request *request, const char *name, uint64_t min, uint64_t max,
@@ -100,12 +98,11 @@ struct response reading_response(const struct exchange *x, uint64_t index, uint6
     };
 }
 
-/* nginx weakens the tag of a list that it compresses. A 304 must repeat the tag of the 200 (RFC
- * 9110 §15.4.5), and the client's If-None-Match shows which form that had. */
-static bool has_weak_tag(const struct request *request, uint64_t etag)
+/* Returns true if If-None-Match has the response's tag: in its `weak` form, or else in any. */
+static bool has_tag(const struct request *request, const struct response *response, bool weak)
 {
-    char tag[32];
-    snprintf(tag, sizeof(tag), "W/\"%" PRIu64 "\"", etag);
+    char store[RESPONSE_TAG_BYTES];
+    const char *tag = response_tag(response, weak, store);
     for (uint32_t i = 0; i < request->if_none_match.count; i++)
         if (strstr(request->if_none_match.line[i], tag) != NULL)
             return true;
@@ -125,11 +122,13 @@ bool reading_answers(struct exchange *x, const struct response *response)
         return true;
     }
     /* A format without a tag must not be taken for the stored copy of the format that has one. */
-    if ((!response->etagged && wanted->if_none_match.kind != CONDITION_ANY) ||
-        !condition_matches(&wanted->if_none_match, response->etag))
+    if (wanted->if_none_match.kind != CONDITION_ANY &&
+        !(response->etagged && has_tag(&x->request, response, false)))
         return false;
     struct response not_modified = *response;
-    not_modified.weak = x->request.user_id == 0 && has_weak_tag(&x->request, response->etag);
+    /* nginx weakens the tag of a list that it compresses. A 304 must repeat the tag of the 200 (RFC
+     * 9110 §15.4.5), and the client's If-None-Match shows which form that had. */
+    not_modified.weak = x->request.user_id == 0 && has_tag(&x->request, response, true);
     not_modified.status = 304;
     not_modified.content_type = NULL;
     not_modified.length_is = LENGTH_NONE;

@@ -22,6 +22,10 @@ static const char *read_tag(const char *at, bool weakly, struct writer *tags)
         end++;
     struct reader opaque = reader_of(bytes_of(quote + 1, (size_t)(end - quote - 1)));
     uint64_t index = json_get_u64(&opaque);
+    if (reader_left(&opaque) > 0 && *opaque.at == '-') { /* Only reading.c compares the digest. */
+        (void)get_u8(&opaque);
+        (void)get_hex(&opaque, 16);
+    }
     if (reader_done(&opaque) && (weakly || !weak))
         put_u64(tags, index);
     return *end == '"' ? after_blanks(end + 1) : NULL;

@@ -107,8 +107,9 @@ void response_put(struct writer *out, const struct response *r)
         put_header(out, "Link", r->link);
     if (r->location.len > 0 || r->location_id != 0)
         put_location(out, r);
+    char tag[RESPONSE_TAG_BYTES];
     if (r->etagged)
-        put_number_header(out, "ETag", r->weak ? "W/\"" : "\"", r->etag, "\"");
+        put_text_header(out, "ETag", response_tag(r, r->weak, tag));
     if (r->at_index)
         put_number_header(out, "Raft-Index", "", r->raft_index, "");
     if (r->raft_node != 0)
@@ -223,4 +224,19 @@ void response_make_oauth_error(struct response *response)
     response->cache_control = "no-store";
     response->scim_type = NULL;
     response->body = writer_bytes(&body);
+}
+
+const char *response_tag(const struct response *r, bool weak, char store[static RESPONSE_TAG_BYTES])
+{
+    struct writer out = writer_of(store, RESPONSE_TAG_BYTES);
+    put_text(&out, weak ? "W/\"" : "\"");
+    put_decimal(&out, r->etag);
+    if (r->etag_digest != 0) {
+        put_u8(&out, '-');
+        put_hex(&out, r->etag_digest, 16);
+    }
+    put_u8(&out, '"');
+    put_u8(&out, '\0');
+    assert(!out.bad);
+    return store;
 }

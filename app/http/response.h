@@ -88,8 +88,9 @@ struct response {
     bool etagged;          /* ETag: "ETAG" */
     bool weak;             /* ETag: W/"ETAG" */
     uint64_t etag;
-    bool replayed; /* Idempotency-Replayed: true */
-    bool counted;  /* Rollcall-Total: */
+    uint64_t etag_digest; /* Unless it is 0, the tag is "ETAG-DIGEST", with 16 hex digits. */
+    bool replayed;        /* Idempotency-Replayed: true */
+    bool counted;         /* Rollcall-Total: */
     uint64_t total;
     bool at_index; /* the answer shows the state at `raft_index`, which may be 0 */
     uint64_t raft_index;
@@ -124,5 +125,10 @@ void response_make_oauth_error(struct response *response);
 
 /* Ends the loans of the bodies of errors, once the response has been written. */
 void response_release_errors(void);
+
+#define RESPONSE_TAG_BYTES 48u
+/* Returns the response's entity tag with its quotes, as a string in `store`. */
+const char *response_tag(const struct response *r, bool weak,
+                         char store[static RESPONSE_TAG_BYTES]);
 
 #endif

@@ -195,6 +195,22 @@ static void put_end(struct exchange *x)
 
 /* --- sending ---------------------------------------------------------------------------------- */
 
+/* A user's version does not cover its `groups`. So the tag of a read also has a digest of the body,
+ * unless the user has been without groups ever since that version; then this returns 0. */
+static uint64_t digest_for_tag(const struct scim_reply *r)
+{
+    if (r->of_write || ref_type(r->ref) != ITEM_USER ||
+        !projection_shows_links(&r->rendering.projection, ITEM_USER))
+        return 0;
+    if (!r->ended) /* The rest of a long body is unknown, but the index determines it. */
+        return r->index;
+    if (!r->rendering.has_links && !r->may_have_left)
+        return 0;
+    struct request_id digest = idempotency_digest(writer_bytes(&r->text));
+    struct reader in = reader_of(bytes_of(digest.at, sizeof(digest.at)));
+    return get_u64(&in) | 1;
+}
+
 /* `location` must live as long as the response. */
 static struct response response_of(const struct exchange *x, struct writer *location)
 {
@@ -206,6 +222,7 @@ static struct response response_of(const struct exchange *x, struct writer *loca
     response.replayed = r->replayed;
     response.etagged = response.weak = !is_list(x);
     if (response.etagged) {
+        response.etag_digest = digest_for_tag(r);
         render_location(location, r->rendering.base, r->ref);
         response.location = bytes_from(writer_bytes(location), public_url().len);
     }
@@ -364,6 +381,7 @@ static void on_answer(struct node_call *call, const struct node_answer *answer)
         r->chunk_len = writer_len(&copy);
         r->last = answer->users->last != 0;
         r->index = r->of_write ? r->index : answer->users->index;
+        r->may_have_left = answer->users->changed != 0;
         r->total = answer->users->total;
         go_on(x);
     } else if (answer->kind == NODE_DENIED) {

@@ -36,6 +36,7 @@ struct scim_reply {
     unsigned status;
     bool of_write, replayed;
     bool last, begun, ended; /* The last chunk has come; the head, and the end, are written. */
+    bool may_have_left;      /* The user that is read may have had other groups at its version. */
     uint64_t index;          /* of the write, or of the version that is read */
     uint64_t total;          /* of the last chunk */
     uint64_t chunk_ms;       /* when that came, counted from the request's beginning */

@@ -241,6 +241,7 @@
  * matches. A filter is empty for all of its type. `types` and `links` have the bit 1 << item_type
  * for each type that is wanted, and whose links are. With `ref`, only that resource is wanted. The
  * page begins after the reference `after`, leaves out `skip` matches, and has at most `limit`.
+ * If `ref` is a user, the answer's `changed` is 0 unless links_may_have_left holds for it.
  * With CALL_SEES_ALL in `links`, a provider's token finds what any other does.
  */
 #define CALL_SEES_ALL 0x80u

@@ -94,3 +94,50 @@ bool links_has(const struct state_view *view, uint64_t directory, uint64_t resou
                                .group = ref_id(group), .member = member)) &&
            links_group_exists(view, directory, ref_id(group));
 }
+
+/* The most rows of each table that links_may_have_left reads. */
+#define HISTORY_ROWS_MAX 64u
+
+/* A deleted group leaves no trace of its members, so every deletion of a group counts. */
+static bool may_have_deleted_group(const struct state_view *view, const struct user_row *user)
+{
+    struct row row = ROW(TABLE_TOMBSTONES, tombstone, user->directory, .version = user->version);
+    struct map_cursor cursor;
+    map_seek(&cursor, &view->rows, view_range_after(view, &row, 1));
+    for (unsigned rows = 1; view_next(&cursor, &row); rows++)
+        if (row.tombstone.type == ITEM_GROUP || rows == HISTORY_ROWS_MAX)
+            return true;
+    return false;
+}
+
+static bool may_have_departed(const struct state_view *view, const struct user_row *user)
+{
+    uint8_t buffer[MAP_KEY_MAX];
+    struct writer versions = view_index_key(buffer, INDEX_DEPARTURES, user->directory);
+    unsigned rows = 0;
+    for (uint64_t version = user->version;
+         (version = view_index_next(view, versions, version)) != 0;) {
+        struct writer groups = versions;
+        key_put_number(&groups, version);
+        for (uint64_t group = 0; (group = view_index_next(view, groups, group)) != 0;) {
+            struct row row = ROW(TABLE_DEPARTURES, departure, user->directory, .group = group,
+                                 .member = ref_of(ITEM_USER, user->id));
+            if (++rows == HISTORY_ROWS_MAX ||
+                (view_get(view, &row) && row.departure.version == version))
+                return true;
+        }
+    }
+    return false;
+}
+
+bool links_may_have_left(const struct state_view *view, const struct directory_row *directory,
+                         uint64_t id)
+{
+    struct row row = ROW(TABLE_USERS, user, directory->number, .id = id);
+    if (!view_get(view, &row))
+        return false;
+    bool has_expired =
+        directory->floor > row.user.version || directory->departures_floor > row.user.version;
+    return has_expired || may_have_deleted_group(view, &row.user) ||
+           may_have_departed(view, &row.user);
+}

@@ -22,6 +22,10 @@ uint64_t links_groups_next(const struct state_view *view, uint64_t directory, ui
 
 /* Returns true if `ref` is a member of the group, or a group of the user; with `ref` 0, any. */
 bool links_has(const struct state_view *view, uint64_t directory, uint64_t resource, uint64_t ref);
+/* Returns false if the user with this id has certainly lost no group since its own last change. The
+ * work is bounded, so it returns true where the history since then is long, or has expired. */
+bool links_may_have_left(const struct state_view *view, const struct directory_row *directory,
+                         uint64_t id);
 
 /*
  * These include the rows of deleted groups. The first counts the members of a group. The second

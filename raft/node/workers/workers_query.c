@@ -2,6 +2,8 @@
  * chunks follow. */
 #include "raft/node/workers/workers_state.h"
 
+#include "raft/directory/store/links.h"
+
 _Static_assert(SELECT_ITEM_BYTES_MAX <= CALL_CHUNK_BYTES_MAX, "a chunk holds any resource");
 
 static void begin(struct open_call *open, const struct directory_row *directory)
@@ -11,6 +13,8 @@ static void begin(struct open_call *open, const struct directory_row *directory)
                           (ask->links & CALL_SEES_ALL) == 0;
     open->directory = directory->number;
     open->query.changed = directory->changed;
+    if (ask->ref != 0 && ref_type(ask->ref) == ITEM_USER)
+        open->query.changed = links_may_have_left(workers_view(open), directory, ref_id(ask->ref));
     open->query.selection = (struct selection){.directory = directory->number,
                                                .etag_base = directory->etag_base,
                                                .is_of_provider = is_of_provider,

@@ -228,4 +228,65 @@ def equal_elements_are_stored_once(d: Directory) -> None:
     d.shows(user["id"], emails=[WORK, HOME], roles=refs("Admin"))
 
 
+def urn_with_a_final_colon_is_the_whole_schema(d: Directory) -> None:
+    for urn in ENTERPRISE, ACME, "urn:acme:hr", "urn:acme:1.0", "urn:acme:1.0:user:custom":
+        user = d.user(urn, **{urn: {"division": "East"}})
+        d.patch(user, ("remove", urn + ":"), ("replace", None, {"active": False}))
+        d.shows(user, active=False, **{urn: None})
+        d.patch(user, ("add", urn + ":", {"division": "West"}),
+                ("replace", urn + ":", {"department": "Deck"}),
+                ("add", None, {urn + ":": {"costCenter": "7"}}))
+        d.shows(user, **{urn: {"division": "West", "department": "Deck", "costCenter": "7"}})
+    same(d.patch(user, ("replace", USER + ":", {"title": "Cook"}))["title"], "Cook")
+    d.refuses(400, "invalidPath", "PATCH", path_of(user), patch_body(("remove", "title:")))
+
+
+def patch_without_operations_changes_nothing(d: Directory) -> None:
+    user = d.user()
+    for resource in user, d.group(user):
+        before = d.get(resource)
+        d.patch(resource)
+        same(d.get(resource), before)
+        d.send(412, "PATCH", path_of(resource), patch_body(), {"If-Match": 'W/"1"'})
+        for body in {}, {"Operations": None}, {"Operations": {}}:
+            d.refuses(400, "invalidSyntax", "PATCH", path_of(resource), body)
+    d.send(404, "PATCH", "/Users/99", patch_body())
+
+
+def _tag(d: Directory, user: str, status: int = 200, known: str = '"0"') -> str:
+    return d.send(status, "GET", path_of(user), None, {"If-None-Match": known}).headers["ETag"]
+
+
+def user_is_modified_whenever_its_groups_are(d: Directory) -> None:
+    user, other = d.users(2)
+    group, version, untouched = d.group(), d.get(user)["meta"]["version"], _tag(d, other)
+    tag = _tag(d, user, 304, version)
+    join = "add", "members", refs(user)
+    operations = join, ("replace", "displayName", "cooks"), ("remove", "members"), join
+    for step, operation in enumerate(operations):
+        d.patch(group, operation)
+        tag = _tag(d, user, 200, tag)
+        _tag(d, user, 200, version)  # Ping's SDK sends meta.version.
+        _tag(d, other, 304, untouched)
+        d.patch(group, ("add", "members", refs(d.user(f"new{step}"))))
+        same(_tag(d, user, 304, tag), tag)
+    _tag(d, user + "?excludedAttributes=groups", 304, version)
+    d.delete(group)
+    _tag(d, user, 200, tag)
+    _tag(d, user, 200, version)
+    for status in 200, 412:
+        d.send(status, "PATCH", path_of(user), patch_body(("add", "title", "x")), {"If-Match": tag})
+
+
+def long_lists_hide_no_lost_group(d: Directory) -> None:
+    user, other = d.users(2)
+    groups = [d.group(user, name=f"{number:0250}") for number in range(100)]
+    tag, version = _tag(d, user), _tag(d, other)
+    d.patch(groups[-1], ("remove", "members"))
+    _tag(d, user, 200, tag)
+    for group in *groups[:70], d.group(other):
+        d.patch(group, ("remove", "members"))
+    _tag(d, other, 200, version)
+
+
 run(globals())
