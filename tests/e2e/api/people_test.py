@@ -367,7 +367,7 @@ def a_misspelt_setting_is_refused(d):
                  f"{wrong}: this member is unknown; use `{right}` instead")
     ask(404, "GET", "/directories/misspelt")
     ask(422, "POST", "/roles", {"name": "misspelt", "descripton": "Reads"})
-    others = {"comment": 1, "page": 1, "liv": 1, "": 1, "match" * 99: 1}
+    others = {"comment": 1, "offset": 1, "liv": 1, "": 1, "match" * 99: 1}
     ask(200, "PATCH", d.root, ask(200, "GET", d.root) | others)
 
 
