@@ -423,7 +423,8 @@ static void tick(struct replica *replica, uint64_t now_ms)
         membership_tick(&replica->membership, driver);
         identity_follow(driver);
         compact(replica);
-        renewal_tick(&replica->renewal, driver, &replica->saves, replica->reads.ready, now_ms);
+        renewal_tick(&replica->renewal, driver, &replica->saves, replica->reads.ready,
+                     repair_needs_renewal(&replica->repair, driver), now_ms);
     }
     lives_tick(&replica->lives, driver, now_ms);
     rejoin_tick(&replica->rejoin, driver, now_ms);

@@ -36,6 +36,14 @@ bool repair_first(const struct driver *driver, raft_index *ret_index)
                                 raft_status(driver->raft).last, ret_index);
 }
 
+bool repair_needs_renewal(const struct repair *repair, const struct driver *driver)
+{
+    raft_index unapplied;
+    bool stays = wal_lost_payloads(driver->wal) > 0 &&
+                 (driver_alone(driver) || repair->tries >= REPAIR_TRIES_MAX);
+    return (stays || repair_has_gap(repair, driver)) && !repair_first(driver, &unapplied);
+}
+
 bool repair_next(struct repair *repair, const struct driver *driver, struct raft_event *ret_event)
 {
     raft_index first;
@@ -245,6 +253,8 @@ void repair_tick(struct repair *repair, const struct driver *driver, uint64_t no
 {
     if (wal_lost_payloads(driver->wal) > 0)
         from_memory(repair, driver);
+    else
+        repair->tries = 0; /* New damage gets all its tries. */
     sync(repair, driver);
     repair->looked = true;
     if (wal_lost_payloads(driver->wal) > 0 && !driver_alone(driver) &&

@@ -6,6 +6,9 @@
  * While a damaged entry is not applied here the core counts this node for less (core/raft.h,
  * DAMAGED NODES). If no node has such an entry any more, the state is fetched instead.
  *
+ * If every damaged entry is applied, and the node is alone or has asked REPAIR_TRIES_MAX times in
+ * vain, the damage is removed by compaction (snapshot/renewal.h). So is a gap that scrubbing finds.
+ *
  * And scrubbing: the log is read through in the background, so that damage is found while others
  * still have what it takes to repair it.
  */
@@ -41,6 +44,8 @@ bool repair_blocks_apply(const struct driver *driver);
 bool repair_is_hopeless(const struct repair *repair, const struct driver *driver);
 /* Returns true while the log has damage at which the next start would end it. */
 bool repair_has_gap(const struct repair *repair, const struct driver *driver);
+/* Returns true if the log has damage that only compaction can remove. */
+bool repair_needs_renewal(const struct repair *repair, const struct driver *driver);
 /* The first damaged entry that is not applied; false when there is none. */
 bool repair_first(const struct driver *driver, raft_index *ret_index);
 /* Another node asks for entries. -EAGAIN: somebody was answered in this turn. */

@@ -44,16 +44,34 @@ static uint64_t renew_log(struct renewal *renewal, const struct driver *driver)
     return 0;
 }
 
-void renewal_tick(struct renewal *renewal, const struct driver *driver, struct saves *saves,
-                  bool ready, uint64_t now_ms)
+/* (5) Returns the entry up to which the log must be cut, or 0. */
+static uint64_t drop_damage(struct renewal *renewal, const struct driver *driver, bool damaged)
 {
+    raft_index last = raft_status(driver->raft).last;
+    if (renewal->damaged_segment != 0 && wal_is_removed(driver->wal, renewal->damaged_segment)) {
+        driver_log(driver, "log_repaired", "the damaged part of the log is removed");
+        renewal->damaged_segment = 0;
+    }
+    if (renewal->damaged_segment == 0 && damaged) {
+        renewal->damaged_segment = wal_end_segment(driver->wal);
+        renewal->damaged_last = last;
+    }
+    return renewal->damaged_segment != 0 ? index_min(renewal->damaged_last, last).n : 0;
+}
+
+void renewal_tick(struct renewal *renewal, const struct driver *driver, struct saves *saves,
+                  bool ready, bool damaged, uint64_t now_ms)
+{
+    saves->cut_wanted = drop_damage(renewal, driver, ready && damaged);
     if (driver->options.erase_ms == 0)
         return;
     uint64_t erased = fsm_status(driver->fsm).erased;
     schedule(renewal, &renewal->log, erased, driver->options.erase_ms, now_ms);
     schedule(renewal, &renewal->store, erased, driver->options.erase_ms, now_ms);
     renewal->was_ready = ready;
-    saves->cut_wanted = renew_log(renewal, driver);
+    uint64_t cut = renew_log(renewal, driver);
+    if (cut != 0) /* An erasure has a deadline, so it goes first. */
+        saves->cut_wanted = cut;
     saves->last_wanted = renewal->store.under_way.index;
 }
 

@@ -11,6 +11,8 @@
  *   (3) The log is renewed by ending its segment, and by asking for snapshots until that segment
  *       can go. Nothing is removed here: saves_spare alone decides what the log can do without.
  *   (4) The store rewrites its files only after a durable snapshot has the erasure.
+ *   (5) If applied entries are damaged and cannot be repaired, the log is renewed as in (3), at
+ *       once and whatever the period is. The store is not renewed, and no erasure is pending.
  */
 #ifndef ROLLCALL_REPLICA_RENEWAL_H
 #define ROLLCALL_REPLICA_RENEWAL_H
@@ -33,11 +35,14 @@ struct renewal {
     bool was_ready;   /* at the last tick */
     uint64_t segment; /* that was ended for the log's renewal; 0: none */
     raft_index last;  /* of the log at that time */
+    /* (5) The segment that was ended because of damage, or 0, and the last entry at that time. */
+    uint64_t damaged_segment;
+    raft_index damaged_last;
 };
 
 /* Begins and continues renewals, and tells `saves` which snapshots they need. */
 void renewal_tick(struct renewal *renewal, const struct driver *driver, struct saves *saves,
-                  bool ready, uint64_t now_ms);
+                  bool ready, bool damaged, uint64_t now_ms);
 
 /* See replica_store_to_renew, replica_store_renewed and replica_store_lost. */
 uint64_t renewal_store_wanted(const struct renewal *renewal, const struct saves *saves);

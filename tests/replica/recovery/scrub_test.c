@@ -99,15 +99,15 @@ Test(replica_counter, reports_a_gap_in_its_log_and_scrubs_until_that_segment_is_
     /* The entry's header and the copy of it in the next sector are both lost. */
     memset(find_entry(node, 201) - RECORD_HEADER_BYTES, 0xff,
            DISK_SECTOR_BYTES + 4 * RECORD_HEADER_BYTES);
+    node->replica->saves.after_ms = UINT64_MAX; /* Without snapshots the segment must stay. */
     trio.clock_ms += 6 * HOUR_MS;
     counter_run(PASS_MS);
     cr_assert(replica_status(node->replica).log_has_gap);
     cr_assert(gt(u64, read_during(node, 1000), 0));
     cr_assert(eq(u64, replica_measures(node->replica).damage, 1));
 
-    for (uint8_t amount = 21; amount < 50; amount++)
-        cr_assert(counter_add(node, amount) > 0);
-    counter_run(PASS_MS);
+    node->replica->saves.after_ms = 0;
+    counter_run(PASS_MS); /* No further write is needed. */
     cr_assert(not(replica_status(node->replica).log_has_gap));
     cr_assert(eq(u64, read_during(node, 1000), 0));
 }

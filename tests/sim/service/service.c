@@ -1,7 +1,6 @@
 #include "raft/directory/language/document.h"
 #include "raft/directory/admin/query.h"
 #include "raft/node/workers/workers_state.h"
-#include "raft/replica/turn.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"
 #include "tests/sim/machine_state.h"
@@ -478,28 +477,6 @@ void service_inherit(struct world *world, struct world *old)
     customers_inherit(world->service->customers, old->service->customers);
 }
 
-/*
- * Returns true if the node's snapshot covers its damaged entries, and all other members have
- * dropped them. Such entries stay damaged until the node drops them too, and its doctor rightly
- * says so.
- */
-static bool is_beyond_repair(struct world *world, uint32_t id)
-{
-    const struct replica *replica = world->machine[id].replica;
-    struct replica_status status = replica_status(replica);
-    struct wal_lost_payload last;
-    if (status.log_has_gap || status.damaged_entries == 0 ||
-        !wal_lost_payload(replica->driver.wal, status.damaged_entries - 1, &last))
-        return false;
-    for (uint32_t other = 1; other <= world->nodes; other++) {
-        const struct machine *peer = &world->machine[other];
-        if (other != id && (nemesis_members(world) & 1u << other) != 0 && machine_up(peer) &&
-            peer->replica->driver.log_start < last.index.n)
-            return false;
-    }
-    return last.index.n <= status.snapshot_index;
-}
-
 /* The members have long been whole, so their doctors may report no fault of their own. */
 static void check_doctors(struct world *world)
 {
@@ -509,8 +486,6 @@ static void check_doctors(struct world *world)
         if (workers == NULL || (nemesis_members(world) & 1u << id) == 0)
             continue;
         for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
-            if (kinds[i] == DOCTOR_LOG && is_beyond_repair(world, id))
-                continue;
             const struct doctor_finding *finding = &workers->doctor.finding[kinds[i]];
             RULE(world, finding->state != CALL_FINDING_PROBLEM, "node %u still reports: %s", id,
                  finding->cause);
