@@ -124,16 +124,19 @@ static void say_missing(const struct opening *opening)
 #define ASK_FOR_FILES \
     "nothing was changed; restore the files, or the node from its peers or a backup"
 
-static int refuse_lost_payload(const struct opening *opening)
+static void say_snapshot_needed(const struct opening *opening)
 {
     const struct wal_map *map = &opening->judge.known.map;
     const struct wal_lost_payload *lost = &map->lost_payload[0];
-    wal_complain(opening->recovered,
-                 "%016" PRIx64 ".wal is damaged at offset %" PRIu64 ", in log entry %" PRIu64
-                 " of term %" PRIu64 " (%" PRIu32
-                 " such entries in all), which was durable: " ASK_FOR_FILES,
-                 lost->segment, lost->offset, lost->index.n, lost->term.n, map->lost);
-    return -EBADMSG;
+    wal_complain(
+        opening->recovered,
+        "%016" PRIx64 ".wal is damaged at offset %" PRIu64 ", in log entry %" PRIu64
+        " of term %" PRIu64 " (%" PRIu32
+        " such entries in all), which was durable: a single node starts only with a "
+        "snapshot of entry %" PRIu64
+        " or later; without one, restore the files, or the node from its peers or a backup",
+        lost->segment, lost->offset, lost->index.n, lost->term.n, map->lost,
+        opening->recovered->last_damaged.n);
 }
 
 static int refuse_short(const struct opening *opening)
@@ -187,7 +190,7 @@ static void say_repaired(const struct opening *opening)
     if (opening->judge.cut == 0 && opening->judge.untidy)
         wal_complain(recovered, "unused sectors after the end of the log were damaged");
     recovered->lost_payloads = map->lost;
-    if (map->lost > 0)
+    if (map->lost > 0 && !opening->wal->options.alone)
         wal_complain(recovered,
                      "%" PRIu32 " entries are damaged, the first is %" PRIu64 " in %016" PRIx64
                      ".wal at offset %" PRIu64 ": the node fetches them from other nodes",
@@ -203,8 +206,13 @@ static int decide(struct opening *opening)
         judge->lost || judge->ending == WAL_ENDS_SHORT || judge->ending == WAL_ENDS_RECOVERING;
 
     /* (12), (11) One that is alone cuts the last write only, and only where its end is known. */
-    if (alone && judge->known.map.lost > 0)
-        return refuse_lost_payload(opening);
+    const struct wal_map *map = &judge->known.map;
+    if (alone && map->lost > 0) {
+        opening->recovered->last_damaged = map->lost_payload[map->lost - 1].index;
+        say_snapshot_needed(opening);
+        if (!opening->wal->options.checks_snapshot)
+            return -EBADMSG;
+    }
     bool end_known = judge->end.known || judge->one_block_lost;
     if (alone && forgot && !(judge->ending == WAL_ENDS_RECOVERING && end_known))
         return refuse_short(opening);

@@ -41,8 +41,11 @@
  *       elsewhere, leaves the same picture; this cannot be detected here.)
  *
  * WHAT FOLLOWS FROM DAMAGE
- *  (12) In cases (8) and (10) a single node refuses to start, and changes nothing. In case (11) it
- *       cuts the log, and says so.
+ *  (12) In case (8) a single node starts only if the snapshot that it has loaded reaches the last
+ *       damaged entry, and has the same term as the log at the snapshot's end. In case (10) it
+ *       refuses to start, and changes nothing, because a missing record may be a truncation. In
+ *       case (11) it cuts the log, and says so; if the snapshot then ends after the log, the node
+ *       refuses to start.
  *  (13) A member of a cluster always opens its own log, and keeps lost payloads. If it cuts
  *       anything but a torn write, it is recovering (core/raft.h). Its floor is the old end of the
  *       log, if the last block's mirror shows it and nothing follows that block.
@@ -102,6 +105,7 @@ struct wal_options {
     uint64_t node;
     const char *cluster;
     bool alone;             /* a cluster of one: no other node can repair damage */
+    bool checks_snapshot;   /* The caller enforces (12). If not, case (8) is refused. */
     uint64_t generation;    /* a random number, for a new log */
     uint32_t segment_bytes; /* WAL_SEGMENT_BYTES; tests use less, at least 4096 */
     /* Everything up to the mark is durable. May be called from within wal_flush. */
@@ -125,6 +129,8 @@ struct wal_recovered {
     uint32_t repaired;      /* damaged headers and copies, in place */
     uint32_t lost_payloads; /* see wal_lost_payload */
     uint32_t damaged_hard_state_blocks;
+    /* (12) The entry that a single node's snapshot must reach. It is 0 for a member. */
+    raft_index last_damaged;
     char text[512]; /* for people: what was found, where, and what to do; else empty */
 };
 

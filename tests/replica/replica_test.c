@@ -533,6 +533,26 @@ Test(replica, refuses_a_state_that_the_log_does_not_reach)
     rig_free(rig);
 }
 
+Test(replica, starts_over_damage_only_with_a_state_that_has_it_in_the_same_term)
+{
+    struct rig *rig = ready_rig();
+    for (uint64_t i = 1; i <= 10; i++)
+        rig_insist(rig, i);
+    rig_close(rig);
+    uint64_t size, damaged = rig->request[2].index;
+    uint8_t *segment = fake_disk_bytes(&rig->disk, "0000000000000001.wal", &size);
+    uint8_t *name = memmem(segment, size, "user 2 ", strlen("user 2 "));
+    must(name != NULL);
+    *name ^= 1;
+    cr_assert(eq(int, start_with(rig, 0), -EBADMSG));
+    cr_assert(eq(int, start_with(rig, damaged - 1), -EBADMSG));
+    for (uint64_t state = damaged; state <= damaged + 1; state++) {
+        cr_assert(eq(int, start_in_term(rig, state, 2), -ESTALE));
+        cr_assert(eq(int, start_in_term(rig, state, 1), 0));
+    }
+    rig_free(rig);
+}
+
 Test(replica, refuses_a_state_of_another_history_than_the_logs)
 {
     struct rig *rig = ready_rig();

@@ -67,6 +67,7 @@ static void list_records(struct damages *list, const struct fake_file *file, int
             add(list, (struct damage){.kind = DAMAGE_PAYLOAD_BIT,
                                       .file = name,
                                       .offset = at + RECORD_HEADER_BYTES + bit / 8,
+                                      .entry = record.type == RECORD_ENTRY ? record.index.n : 0,
                                       .value = (uint8_t)(1 << bit % 8)});
         }
         drawn++;

@@ -30,6 +30,7 @@ struct damage {
     enum damage_kind kind;
     int file, other; /* of the disk's names */
     uint64_t offset, len;
+    uint64_t entry; /* For DAMAGE_PAYLOAD_BIT in an entry, this is its index; otherwise 0. */
     uint8_t value;
 };
 

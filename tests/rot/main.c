@@ -10,6 +10,10 @@
  * torn last batch it may cut, saying so). In a cluster of three the damaged node must be ready
  * within five seconds, with the state of the others, and no damaged entry left.
  *
+ * All of this is repeated with a snapshot of the first half of the users, whose entries the other
+ * nodes have dropped. One node may then refuse damaged payloads only after the snapshot. If it
+ * starts, it must get rid of the damage, and have all users after another power loss.
+ *
  * The nodes are those of the simulator: the code that runs in production on a disk, a network and a
  * Redis of the simulator's. Each damage is tried in a process of its own that begins where the
  * power was lost. Without --nodes, the blocks of a snapshot are damaged too (blocks.h).
@@ -34,13 +38,14 @@ enum outcome {
     REPAIRED, /* all are there, and it said what it found */
     CUT,      /* alone: the last batch is gone, and it said so */
     REFUSED,  /* it did not start, and said why */
-    LATE,     /* among three: not ready, or not the same, within the time */
+    LATE,     /* not ready, not the same, or still damaged after the time */
+    NEEDLESS, /* It did not start, although its snapshot has all damaged entries. */
     SILENT,   /* users are gone */
     BROKEN,   /* a rule of the simulator is broken, or the process died */
     OUTCOMES,
 };
-static const char *const outcome_names[OUTCOMES] = {"whole", "repaired", "cut",   "refused",
-                                                    "late",  "SILENT",   "BROKEN"};
+static const char *const outcome_names[OUTCOMES] = {"whole", "repaired", "cut",    "refused",
+                                                    "late",  "NEEDLESS", "SILENT", "BROKEN"};
 
 struct tally {
     uint64_t count[DAMAGE_KINDS][OUTCOMES];
@@ -67,8 +72,19 @@ static bool all_have(struct world *world, uint64_t users)
     return true;
 }
 
+static void save_snapshots(struct world *world)
+{
+    for (uint32_t id = 1; id <= world->nodes; id++)
+        machine_want_snapshot(&world->machine[id]);
+    world_run(world, world->now_us + SECOND_US);
+    for (uint32_t id = 1; id <= world->nodes; id++) {
+        if (world->machine[id].saved_index < USERS / 2 - 1)
+            fail("a snapshot is not saved");
+    }
+}
+
 /* A cluster whose last node has lost power, and whose every node has all users. */
-static struct world *prepare(uint32_t nodes)
+static struct world *prepare(uint32_t nodes, bool snapshots)
 {
     struct machine_settings settings = {
         .election_ms = 100,
@@ -92,6 +108,9 @@ static struct world *prepare(uint32_t nodes)
         clients_ask(world, op, 1);
         while (!all_have(world, user) && world->now_us < until_us && !world->broken)
             world_run(world, world->now_us + 1000);
+        /* A node drops entries only when two snapshots have them. */
+        if (snapshots && (user == USERS / 2 - 1 || user == USERS / 2))
+            save_snapshots(world);
     }
     if (world->broken || !all_have(world, USERS))
         fail(world->broken ? world->why : "the cluster does not get to work");
@@ -115,15 +134,34 @@ static bool same_as_others(struct world *world, uint32_t node)
     return users_at(world, node) == USERS;
 }
 
-static enum outcome judge_alone(struct world *world, uint32_t node)
+/* Returns true if the damage is one bit in an entry that the machine's snapshot has. */
+static bool is_covered(const struct machine *machine, const struct damage *damage)
+{
+    return damage->entry != 0 && damage->entry <= machine->saved_index;
+}
+
+static bool restarts_undamaged(struct world *world, uint32_t node)
+{
+    struct machine *machine = &world->machine[node];
+    machine_die(machine, MACHINE_POWER_LOST);
+    machine_start(machine);
+    world_run(world, world->now_us + 2 * SECOND_US);
+    return !world->broken && machine->recovered.lost_payloads == 0 && same_as_others(world, node);
+}
+
+static enum outcome judge_alone(struct world *world, uint32_t node, bool covered)
 {
     const struct machine *machine = &world->machine[node];
     bool said = machine->recovered.text[0] != '\0';
+    if (!machine_up(machine) && covered)
+        return NEEDLESS;
     if (!machine_up(machine))
         return world->counts.refused_to_start > 0 ? REFUSED : BROKEN;
     uint64_t users = users_at(world, node);
     if (world->broken && machine->recovered.cut_bytes == 0)
         return BROKEN; /* else the place of what was cut is taken by another entry */
+    if (users == USERS && machine->recovered.lost_payloads > 0)
+        return restarts_undamaged(world, node) ? REPAIRED : LATE;
     if (users == USERS)
         return said ? REPAIRED : WHOLE;
     /* The batch of the last user, or of the leader's opening entry after it. */
@@ -135,6 +173,7 @@ static enum outcome try(struct world *world, const struct damage *damage, uint64
 {
     uint32_t node = world->nodes;
     struct machine *machine = &world->machine[node];
+    bool covered = is_covered(machine, damage);
     damage_do(&machine->disk, damage);
     machine->disk_damaged = machine->disk_unsound = true;
     uint64_t began_us = world->now_us;
@@ -146,7 +185,7 @@ static enum outcome try(struct world *world, const struct damage *damage, uint64
         world_run(world, world->now_us + 1000);
     *ret_us = world->now_us - began_us;
     if (world->nodes == 1)
-        return judge_alone(world, node);
+        return judge_alone(world, node, covered);
     if (world->broken)
         return BROKEN;
     if (!same_as_others(world, node))
@@ -184,9 +223,10 @@ static struct report try_in_child(struct world *world, const struct damage *dama
     return report;
 }
 
-static void print_table(const struct tally *tally, uint32_t nodes, uint64_t *sums)
+static void print_table(const struct tally *tally, uint32_t nodes, bool snapshots, uint64_t *sums)
 {
-    printf("\n%s\n%-38s", nodes == 1 ? "One node" : "Three nodes, one of them damaged", "");
+    printf("\n%s%s\n%-38s", nodes == 1 ? "One node" : "Three nodes, one of them damaged",
+           snapshots ? ", with a snapshot" : "", "");
     for (int outcome = 0; outcome < OUTCOMES; outcome++)
         printf("%9s", outcome_names[outcome]);
     printf("\n");
@@ -226,9 +266,9 @@ static void add_up(const struct tally *tally, uint32_t nodes, struct sum *sum)
     }
 }
 
-static void rot(uint32_t nodes, uint64_t stride, bool verbose, struct sum *sum)
+static void rot(uint32_t nodes, bool snapshots, uint64_t stride, bool verbose, struct sum *sum)
 {
-    struct world *world = prepare(nodes);
+    struct world *world = prepare(nodes, snapshots);
     struct fake_disk *disk = &world->machine[nodes].disk;
     struct damages list = damage_list(disk, stride);
     struct tally tally = {.slowest_us = 0};
@@ -244,7 +284,7 @@ static void rot(uint32_t nodes, uint64_t stride, bool verbose, struct sum *sum)
                    damage->offset, report.text);
     }
     uint64_t sums[OUTCOMES] = {0};
-    print_table(&tally, nodes, sums);
+    print_table(&tally, nodes, snapshots, sums);
     if (nodes > 1) {
         printf("slowest to be ready: %" PRIu64 " ms (simulated)\n", tally.slowest_us / 1000);
     } else {
@@ -288,10 +328,12 @@ int main(int argc, char **argv)
     }
     /* Tables come from the kernel, zeroed as they are used: zeroing them took half of the time. */
     (void)mallopt(M_MMAP_THRESHOLD, 1 << 16);
-    if (nodes != 3)
-        rot(1, stride, verbose, &sum);
-    if (nodes != 1)
-        rot(3, stride, verbose, &sum);
+    for (uint32_t size = 1; size <= 3; size += 2) {
+        if (nodes != 0 && nodes != size)
+            continue;
+        rot(size, false, stride, verbose, &sum);
+        rot(size, true, stride, verbose, &sum);
+    }
     printf("\n%" PRIu64 " damages, by kinds:\n%" PRIu64 " passed, %" PRIu64 " failed\n",
            sum.damages, sum.passed, sum.failed);
     return sum.failed == 0 ? 0 : 1;

@@ -139,7 +139,7 @@ void machine_load(struct machine *machine)
 void machine_consider_start(struct machine *machine)
 {
     uint64_t waited_us = machine->world->now_us - machine->started_us;
-    bool whole = machine->recovered.start.n == 0;
+    bool whole = machine->recovered.start.n == 0 && machine->recovered.last_damaged.n == 0;
     if (machine->load_asked)
         return;
     bool refused = !machine->store_down && machine->world->now_us >= machine->load_after_us;

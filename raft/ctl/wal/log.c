@@ -89,7 +89,7 @@ static void ask_hard_state(struct ctl_log *log)
     }
 }
 
-int ctl_log_open(struct ctl_log *log, const char *path, bool alone)
+int ctl_log_open(struct ctl_log *log, const char *path, enum ctl_log_user user)
 {
     memset(log, 0, sizeof(*log));
     int result = overlay_open(path, &log->overlay);
@@ -103,7 +103,8 @@ int ctl_log_open(struct ctl_log *log, const char *path, bool alone)
     struct wal_options options = ctl_log_options(&log->runner, disk);
     options.node = log->node;
     options.cluster = log->cluster;
-    options.alone = alone;
+    options.alone = user != CTL_LOG_MEMBER;
+    options.checks_snapshot = user == CTL_LOG_ALONE_WITH_SNAPSHOT;
     options.segment_bytes = log->segment_bytes;
     return wal_open(&options, &log->wal, &log->recovered);
 }

@@ -74,7 +74,8 @@ static int take_lock(struct recovery *recovery)
 
 static int open_log(struct recovery *recovery)
 {
-    int result = ctl_log_open(&recovery->log, recovery->arguments->dir, true);
+    int result =
+        ctl_log_open(&recovery->log, recovery->arguments->dir, CTL_LOG_ALONE_WITH_SNAPSHOT);
     if (recovery->arguments->without_log)
         return recovery->log.owned
                    ? 0
@@ -105,8 +106,10 @@ static int load_snapshot(struct recovery *recovery)
         result =
             stored_load(redis, recovery->log.cluster, cluster_id_of(recovery), recovery->log.node,
                         recovery->fsm, &recovery->term, &recovery->members, text, sizeof(text));
-    bool log_does = recovery->log.recovered.start.n == 0 && !recovery->arguments->without_log;
-    if (result == 0 || (result == -ENODATA && log_does))
+    const struct wal_recovered *recovered = &recovery->log.recovered;
+    bool from_first = recovered->start.n == 0 && !recovery->arguments->without_log;
+    bool log_does = from_first && recovered->last_damaged.n == 0;
+    if (result == 0 || (result == -ENODATA && from_first))
         return 0;
     if (result == -ENODATA && recovery->arguments->without_log)
         snprintf(recovery->text, sizeof(recovery->text), "there is no snapshot: %s", text);
@@ -156,9 +159,15 @@ static int log_goes_on(struct recovery *recovery, raft_index state, bool *ret_go
     *ret_goes_on = false;
     if (index_less(state, recovered->start) || index_less(recovered->last, state))
         return 0;
-    int result = index_equal(state, recovered->start)
-                     ? 0
-                     : wal_read(recovery->log.wal, state, state, wal_take_term, &term);
+    /* If the snapshot ends with a damaged entry, that entry's header still has the term. */
+    struct wal_lost_payload lost;
+    bool is_lost = state.n > 0 && index_equal(state, recovered->last_damaged) &&
+                   wal_lost_payload(recovery->log.wal, recovered->lost_payloads - 1, &lost);
+    int result = 0;
+    if (is_lost)
+        term = lost.term;
+    else if (!index_equal(state, recovered->start))
+        result = wal_read(recovery->log.wal, state, state, wal_take_term, &term);
     *ret_goes_on = result == 0 && (state.n == 0 || term_equal(term, recovery->term));
     return result;
 }
@@ -190,6 +199,8 @@ static int replay(struct recovery *recovery)
                  recovered->start.n, state.n);
         return -ESTALE;
     }
+    if (index_less(state, recovered->last_damaged))
+        return refuse(recovery, -EBADMSG, recovered->text);
     bool goes_on;
     int result = log_goes_on(recovery, state, &goes_on);
     recovery->log_is_behind = result == 0 && !goes_on;

@@ -39,7 +39,7 @@ static int count_entry(void *context, raft_index index, raft_term term, enum raf
 static void look(const char *path, struct verdict *verdict)
 {
     memset(verdict, 0, sizeof(*verdict));
-    verdict->result = ctl_log_open(&verdict->log, path, true);
+    verdict->result = ctl_log_open(&verdict->log, path, CTL_LOG_ALONE);
     verdict->there = verdict->log.overlay != NULL;
     const struct wal_recovered *recovered = &verdict->log.recovered;
     snprintf(verdict->text, sizeof(verdict->text), "%s", recovered->text);
@@ -111,7 +111,7 @@ static void print_refused(const char *path, const struct verdict *verdict)
     struct ctl_log member;
     printf("verdict=refused dir=%s node=%" PRIu64 " cluster=%s text=\"%s\"", path,
            verdict->log.node, verdict->log.cluster, verdict->text);
-    int result = ctl_log_open(&member, path, false);
+    int result = ctl_log_open(&member, path, CTL_LOG_MEMBER);
     if (result == 0)
         printf(" member=opens start=%" PRIu64 " last=%" PRIu64 " lost_payloads=%" PRIu32
                " recovering=%d",

@@ -136,7 +136,7 @@ static void start_replica(struct node *node)
 /* The log alone holds everything: no snapshot is needed to start. */
 static bool log_is_whole(const struct node *node)
 {
-    return node->recovered.start.n == 0;
+    return node->recovered.start.n == 0 && node->recovered.last_damaged.n == 0;
 }
 
 static void new_state(struct node *node)
@@ -355,9 +355,12 @@ void boot_without_redis(struct node *node)
     } else if (!redis_connected(node->redis)) {
         char text[256];
         snprintf(text, sizeof(text),
-                 "Redis does not answer, and the log begins after entry %" PRIu64
+                 "Redis does not answer, and the log %s entry %" PRIu64
                  ": the node waits until Redis is started with its data",
-                 boot_restores(node) ? node->restore.status.index : node->recovered.start.n);
+                 node->recovered.last_damaged.n > 0 ? "is damaged in" : "begins after",
+                 boot_restores(node)
+                     ? node->restore.status.index
+                     : index_max(node->recovered.start, node->recovered.last_damaged).n);
         if (waited_ms >= REDIS_WAIT_MS)
             say_waiting(node, "redis_awaited", text);
     } else if (now_ms >= node->load_ms) {

@@ -68,6 +68,7 @@ int replica_open(const struct replica_options *options, struct replica **ret_rep
         .node = options->node,
         .cluster = options->cluster,
         .alone = identity_is_alone(options),
+        .checks_snapshot = true, /* See state_covers_damage. */
         .generation = options->random,
         .segment_bytes = options->segment_bytes,
         .on_durable = wal_is_durable,
@@ -215,6 +216,19 @@ static int state_fits_log(const struct replica *replica, const struct replica_st
                  "node from its peers or a backup",
                  state, last);
     return -ESTALE;
+}
+
+/* Rule (12) of wal.h: no peer can repair a single node's entries, so its state must have them. */
+static int state_covers_damage(const struct replica *replica, const struct replica_state *taken,
+                               char *ret_text, size_t text_bytes)
+{
+    uint64_t state = fsm_status(taken->fsm).index;
+    if (state >= replica->recovered.last_damaged.n)
+        return 0;
+    snprintf(ret_text, text_bytes, "the snapshot in Redis holds %s%" PRIu64 ", and %s",
+             state == 0 ? "nothing, index " : "only entries up to ", state,
+             replica->recovered.text);
+    return -EBADMSG;
 }
 
 static bool find_lost(const struct replica *replica, raft_index index,
@@ -491,6 +505,8 @@ int replica_start(struct replica *replica, const struct replica_state *take_stat
     raft_index last;
     assert(!take_state->restored || replica->recovered.last.n == 0);
     int result = state_fits_log(replica, take_state, ret_text, text_bytes);
+    if (result == 0)
+        result = state_covers_damage(replica, take_state, ret_text, text_bytes);
     if (result == 0 && !take_state->restored)
         result = state_is_of_log(replica, take_state, ret_text, text_bytes);
     if (result != 0)
@@ -516,6 +532,7 @@ int replica_start(struct replica *replica, const struct replica_state *take_stat
         return result;
     }
     uint64_t index = fsm_status(take_state->fsm).index;
+    assert(index >= replica->recovered.last_damaged.n);
     entries_reset(&replica->entries, index_next(last));
     replica->driver.fsm = take_state->fsm;
     replica->driver.applied = index;

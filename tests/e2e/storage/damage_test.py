@@ -1,0 +1,133 @@
+#!/usr/bin/python3 -B
+# test: damage/one_node_keeps_all_users_if_its_snapshot_covers_it nodes=1 covered
+#   ROLLCALL_DOCTOR_INTERVAL_MS=100 ROLLCALL_DOCTOR_IGNORE=disk,backups_off
+# test: damage/one_node_refuses_it_after_the_snapshot nodes=1 uncovered
+# test: damage/one_node_needs_redis_with_its_data nodes=1 without_redis
+#   ROLLCALL_DOCTOR_INTERVAL_MS=100 ROLLCALL_DOCTOR_IGNORE=disk,backups_off
+# test: damage/a_member_drops_what_its_peers_have_dropped nodes=3 member
+#   ROLLCALL_DOCTOR_INTERVAL_MS=100 ROLLCALL_DOCTOR_IGNORE=disk,backups_off
+"""Damages entries in the log of node 1, before and after the end of its snapshot."""
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any
+
+from harness import STACK, down, kill, shell, up
+from scim import FRONT, wait_until
+from web import CLOSE, Answer, send
+from webhooks import request
+
+NODE = STACK / "node-1"
+CTL = '"$ROLLCALL_BIN"/rollcallctl'
+RECOVER = f"{CTL} recover $D/file --dir $N/wal --redis $N/redis.sock --accept-loss 2>&1"
+
+
+def get(path: str, node: int = 1) -> Answer:
+    return send(FRONT + node, "GET", path, headers=CLOSE)
+
+
+def log_of(node: Path) -> str:
+    return (node / "log/raft.log").read_text()
+
+
+def create(first: int, last: int) -> None:
+    for number in range(first, last + 1):
+        request("POST", "/users", {"name": f"Sound {number:03}"}, 201)
+
+
+def save_snapshot(node: int) -> None:
+    folder = STACK / f"node-{node}"
+    assert get("/users", node).status == 200  # The node has now applied every write.
+    before = log_of(folder).count("event=snapshot_done")
+    shell(f"kill -USR1 $(cat {folder}/raft.pid)")
+    wait_until(lambda: log_of(folder).count("event=snapshot_done") > before)
+
+
+def create_around_snapshot() -> Any:
+    """Returns 40 users, of which the snapshot has the first 20."""
+    create(1, 20)
+    save_snapshot(1)
+    create(21, 40)
+    return get("/users").json
+
+
+def damage(*numbers: int) -> None:
+    segment = min(NODE.glob("wal/*.wal"))
+    content = segment.read_bytes()
+    for number in numbers:
+        assert b"Sound %03d" % number in content
+        content = content.replace(b"Sound %03d" % number, b"Wound %03d" % number)
+    segment.write_bytes(content)
+
+
+def heals(users: Any) -> None:
+    """The damage must end without a further write, and a restart must still find all users."""
+    wait_until(lambda: "the damaged part of the log is removed" in log_of(NODE))
+    wait_until(lambda: get("/doctor").status == 200)
+    assert get("/users").json == users
+    kill("raft", "KILL")
+    assert "verdict=opens" in shell(f"{CTL} wal verify $N/wal")
+    up()
+    assert get("/users").json == users
+
+
+def refuses(reason: str) -> None:
+    shell('! "$ROOT"/deploy/local up --dir $D --port $P')
+    refusal = log_of(NODE).partition("event=refused")[2]
+    assert reason in refusal and "is damaged at offset" in refusal, refusal
+
+
+def covered() -> None:
+    users = create_around_snapshot()
+    kill("raft", "KILL")
+    damage(1, 20)
+    assert " users=40 " in shell(RECOVER)
+    up()
+    heals(users)
+
+
+def uncovered() -> None:
+    create_around_snapshot()
+    kill("raft", "KILL")
+    damage(1, 21)
+    assert "is damaged at offset" in shell(RECOVER, 3)
+    refuses("holds only entries up to")
+
+
+def without_redis() -> None:
+    users = create_around_snapshot()
+    down()
+    damage(1)
+    shell("mv $N/redis kept")
+    refuses("holds nothing")
+    down()
+    shell("rm -r $N/redis && mv kept $N/redis")
+
+    command = ('exec "$ROLLCALL_BIN"/rollcall-node --id 1 --dir $N/wal --socket $N/raft.sock '
+               "--redis $N/redis.sock >>$N/log/raft.log 2>&1")
+    with subprocess.Popen(["bash", "-c", command]) as node:
+        try:
+            wait_until(lambda: node.poll() is not None or "redis_awaited" in log_of(NODE))
+            assert node.poll() is None, log_of(NODE)[-1500:]
+            shell('"$ROOT"/deploy/node redis --dir $N')
+            wait_until(lambda: "event=log_repaired" in log_of(NODE))
+        finally:
+            node.terminate()
+    up()
+    heals(users)
+
+
+def member() -> None:
+    for first in 1, 21:
+        create(first, first + 19)
+        for node in 1, 2, 3:
+            save_snapshot(node)
+    users = get("/users").json
+    kill("raft", "KILL")
+    damage(1)
+    up()
+    heals(users)
+
+
+globals()[sys.argv[1]]()
+print("passed")
