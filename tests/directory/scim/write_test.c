@@ -309,7 +309,7 @@ Test(scim_write, a_row_that_disagrees_with_its_document_is_not_loaded)
         {.name = T("v"), .document = good},
         {.name = T("u"), .email = T("a@b"), .document = good},
         {.name = T("u"), .flags = PERSON_INACTIVE, .document = good},
-        {.name = T("u"), .flags = PERSON_INACTIVE},
+        {.name = T("u"), .flags = PERSON_NAMED_BY_ID << 1},
         {.name = T("u"), .document = quoted("{'displayName':'u'}")},
         {.name = T("u"), .document = quoted("{'userName':'u' }")},
         {.name = T("u"), .document = good},
