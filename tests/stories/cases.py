@@ -214,16 +214,6 @@ def an_administrator_sees_a_warning_and_gets_a_new_link(world):
     wait_until("the warning ends", lambda: message not in visit(hers))
 
 
-def a_failed_delivery_is_not_shown_to_the_customer(world):
-    c = Customer(world, "undelivered")
-    for sequence, kind in enumerate(["delivery", "cut_off"], world.sequence(c.name) + 100):
-        event = {"type": "directory.warning", "directory": c.name, "sequence": sequence,
-                 "data": {"warning": {"kind": kind, "message": "This is a test."}}}
-        assert c.app("deliver", *c.app("sign", event))
-    shown = c.app("query", "SELECT kind FROM warnings WHERE customer = ?", c.name)
-    assert shown == [{"kind": "cut_off"}], shown
-
-
 def a_late_deletion_spares_the_directory_that_followed(world):
     c = Customer(world, "returned")
     session = c.sign_in()

@@ -43,9 +43,6 @@ async def save_team(db: AsyncSession, group: Group) -> None:
 
 
 async def warning(db: AsyncSession, customer: str, kind: str, message: str | None) -> None:
-    if kind == "delivery" and message:  # Only your staff can repair this.
-        logger.error("Webhooks for %s have failed: %s", customer, message)
-        return
     await db.execute(delete(notices).filter_by(customer=customer, kind=kind))
     if message:
         await db.execute(insert(notices).values(customer=customer, kind=kind, message=message))

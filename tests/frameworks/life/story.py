@@ -37,7 +37,7 @@ class Life:
             *self.app.extra_cases(),
             self.an_outage_of_rollcall_stops_only_sign_ins,
             self.the_application_survives_a_restart_of_postgresql,
-            self.warnings_go_to_the_customer_but_delivery_to_the_staff,
+            self.warnings_go_to_the_customer,
         ]
 
     def join(self, who: Person) -> tuple[str, str]:
@@ -236,17 +236,13 @@ class Life:
         self.set_active(user, False)
         self.expect_out(session)
 
-    def warnings_go_to_the_customer_but_delivery_to_the_staff(self) -> None:
-        """This is the last case, because the library then takes real events for repeats."""
-
+    def warnings_go_to_the_customer(self) -> None:
         def announce(sequence: int, event_type: str, kind: str) -> list[str]:
             event = {"type": event_type, "directory": self.customer.name, "sequence": sequence}
             warning = {"kind": kind, "message": f"A test of {kind}."}
             self.stage.deliver(event | {"data": {"warning": warning}})
             return query(f"SELECT kind FROM {self.app.notices_table} WHERE message LIKE 'A test%%'")
 
-        same(announce(10_001, "directory.warning", "delivery"), [])
-        wait_until(lambda: "A test of delivery." in self.stage.logged())
         same(announce(10_002, "directory.warning", "cut_off"), ["cut_off"])
         same(announce(10_003, "directory.warning_ended", "cut_off"), [])
 

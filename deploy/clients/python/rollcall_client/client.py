@@ -59,7 +59,7 @@ class Rollcall:
         changed: `changed(db, account)` copies the fields that the application needs.
         warning: `warning(db, customer, kind, message)` shows a warning to the customer's
             administrators, or removes it if `message` is None. docs/reference/warnings.md lists
-            the kinds, such as `cut_off`. Send `delivery` to your own staff instead.
+            the kinds, such as `cut_off`.
         group: `group(db, group)` creates, renames or closes a team. Accounts name a group only
             while it is open.
         profile: `profile(resource, customer)` selects an account's `profile` from its user's SCIM

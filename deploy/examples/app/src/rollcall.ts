@@ -41,9 +41,6 @@ function warning(
 ): void {
   if (!message) {
     connection.run('DELETE FROM warnings WHERE customer = ? AND kind = ?', [customer, kind]);
-  } else if (kind === 'delivery') {
-    // Only the vendor's staff can repair this.
-    console.error(`Webhooks for ${customer} have failed: ${message}`);
   } else {
     connection.run('REPLACE INTO warnings VALUES (?, ?, ?)', [customer, kind, message]);
   }

@@ -43,11 +43,6 @@ export const rollcall = new Rollcall({
   },
 
   async warning(tx, customer, kind, message) {
-    if (kind === 'delivery' && message) {
-      // Only your staff can repair this.
-      console.error(`Webhooks for ${customer} have failed: ${message}`);
-      return;
-    }
     await tx.notice.deleteMany({ where: { customer, kind } });
     if (message) await tx.notice.create({ data: { customer, kind, message } });
   },

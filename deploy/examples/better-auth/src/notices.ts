@@ -11,11 +11,6 @@ export async function warning(
   kind: WarningKind,
   message: string | null,
 ): Promise<void> {
-  if (kind === 'delivery' && message) {
-    // Only your staff can repair this.
-    console.error(`Webhooks for ${customer} have failed: ${message}`);
-    return;
-  }
   await db.query('DELETE FROM notices WHERE customer = $1 AND kind = $2', [customer, kind]);
   if (message) await db.query('INSERT INTO notices VALUES ($1, $2, $3)', [customer, kind, message]);
 }

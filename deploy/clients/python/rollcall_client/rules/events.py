@@ -41,7 +41,8 @@ def receive(draft: Draft, message: Message) -> None:
         return
     if isinstance(message, SyncPage) and message.sequence > customer.sequence:
         customer.warnings.pop("restored", None)  # A skipped event may have ended this warning.
-    customer.sequence = message.sequence
+    if not _is_early_warning(customer, message):
+        customer.sequence = message.sequence
 
     match message:
         case DirectoryDeleted():
@@ -52,6 +53,15 @@ def receive(draft: Draft, message: Message) -> None:
             _erase_user(draft, message.user, message.sequence)
         case _ if customer.connected:
             _apply(draft, message)
+
+
+def _is_early_warning(customer: Customer, message: Message) -> bool:
+    """A second endpoint may bring a warning while earlier events still wait at the first.
+
+    Storing that warning's sequence number would make those events look outdated.
+    """
+    is_warning = isinstance(message, (WarningBegan, WarningEnded))
+    return is_warning and message.sequence > customer.sequence + 1
 
 
 def _apply(draft: Draft, message: Message) -> None:

@@ -22,7 +22,7 @@ export function receive(draft: Draft, message: Message): void {
   if (message.type === 'sync.page' && message.sequence > customer.sequence) {
     delete customer.warnings.restored; // A skipped event may have ended this warning.
   }
-  customer.sequence = message.sequence;
+  if (!isEarlyWarning(customer, message)) customer.sequence = message.sequence;
 
   if (message.type === 'directory.deleted') {
     deleteDirectory(draft);
@@ -33,6 +33,15 @@ export function receive(draft: Draft, message: Message): void {
   } else if (customer.connected) {
     apply(draft, message);
   }
+}
+
+/**
+ * A second endpoint may bring a warning while earlier events still wait at the first. Storing that
+ * warning's sequence number would make those events look outdated.
+ */
+function isEarlyWarning(customer: Customer, { type, sequence }: Message): boolean {
+  const isWarning = type === 'directory.warning' || type === 'directory.warning_ended';
+  return isWarning && sequence > customer.sequence + 1;
 }
 
 function apply(draft: Draft, message: Message): void {
