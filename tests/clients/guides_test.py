@@ -53,6 +53,7 @@ ACCOUNTS, TEAMS, TEAM_MEMBERS = {
     "django": ("shop_member", "shop_team", "SELECT member_id FROM shop_member_teams WHERE team_id"),
     "express": ("accounts", "teams", "SELECT account FROM team_members WHERE team"),
 }[KIND]
+MEMBERSHIPS = {"django": "shop_member_teams (member_id, team_id)", "express": "team_members"}[KIND]
 GUIDE = Path(ROOT, f"docs/guides/{KIND}.md").read_text()
 FILES = dict(re.findall(r"```\w+\n\S+ (\S+)\n(.*?)```", GUIDE, re.S))
 FILES[HOST] = Path(__file__).with_name(HOST).read_text()
@@ -338,6 +339,30 @@ def sign_ins_that_race_a_dismissal_leave_no_session():
 def a_warning_becomes_a_notice():
     ask(200, "PATCH", BIRCH, {"quota_bytes": ask(200, "GET", BIRCH)["bytes"]})
     wait_until(lambda: any(query(f"SELECT message FROM {NOTICES} WHERE kind = 'quota'")))
+
+
+@_guide_only
+def teams_keep_their_members_when_the_directory_goes():
+    def members():
+        endpoint.drain()
+        return [query(f"{TEAM_MEMBERS} = (SELECT id FROM {TEAMS} WHERE name = %s)", name)
+                for name in ("Own", "Crew")]
+
+    ask(200, "PATCH", BIRCH, {"quota_bytes": 10_000_000})
+    user = _assign("ida")
+    [ida] = _accounts("ida")
+    [own] = query(f"INSERT INTO {TEAMS} (customer, name) VALUES ('birch', 'Own') RETURNING id")
+    query(f"INSERT INTO {MEMBERSHIPS} VALUES (%s, %s)", ida, own)
+    _push_group("Crew", "k-crew", user)
+    same(members(), [[ida], [ida]])
+
+    _call("disconnect")
+    ask(204, "DELETE", BIRCH + "?confirm=birch")
+    same([members(), _team("Crew")], [[[ida], [ida]], [ida]])
+    _connect(LAST_OFFICE)
+    same([members(), _team("Crew")], [[[ida], [ida]], None])
+    _push_group("Crew", "k-crew", _assign("ann"))
+    same(members(), [[ida], [ANN]])
 
 
 def a_customer_cancels_and_returns():

@@ -3,9 +3,10 @@
 # test: database/accounts_are_provisioned_in_typescript needs=clients typescript
 """Accounts, teams and profiles with `provision`, also when the application's callbacks fail."""
 from postgres import query
-from rig import OKTA, PROVISIONING, Application, calls, claims, creating, failing, run, sessions
+from rig import (OKTA, PROVISIONING, Application, Customer, calls, claims, creating, failing, run,
+                 sessions, signed)
 from rig_sender import Endpoint
-from scim import ENTERPRISE, Directory, refs, request, same
+from scim import ENTERPRISE, Directory, events, refs, request, same
 
 ANN = claims("ann")
 TABLES = ["rollcall_customers", "rollcall_accounts", "rollcall_items", "rollcall_memberships"]
@@ -290,6 +291,100 @@ def a_directory_that_others_recreated_provisions_nobody_of_the_old_one(app, cust
     Directory(customer.name, match="externalId")
     app.call("connect", customer.name, **OKTA)
     same(calls("create", "email"), [])
+
+
+def _disconnect_with_team(app, customer):
+    """Returns Ann's user and her group."""
+    [ann] = _provide(app, customer, "ann")
+    group = customer.group(ann, name="old")
+    app.receive(customer)
+    _history()
+    app.call("disconnect", customer.name)
+    same(_history(), [[group]])
+    return ann, group
+
+
+def teams_wait_until_the_customer_is_connected(app, _):
+    for call, options in ("connect", {}), ("adopt", {"sequence": 1}):
+        stranger = Customer()
+        group = stranger.group()
+        app.receive(stranger)
+        app.call("catch_up", stranger.name)
+        same(_history(), [])
+        app.call(call, stranger.name, **OKTA, **options)
+        same(_history(), [{group: True}])
+
+
+def teams_stand_still_between_disconnect_and_connect(app, customer):
+    ann, old = _disconnect_with_team(app, customer)
+    customer.patch(old, ("replace", "displayName", "renamed"))
+    customer.delete(old)
+    new = customer.group(ann)
+    app.receive(customer)
+    app.call("catch_up", customer.name)
+    same(app.call("check", customer.name, "1")["groups"], [old])
+    same(_history(), [])
+    app.call("connect", customer.name, **OKTA)
+    same(_history()[-3:], [{new: True}, [new], {old: False}])
+
+
+def connecting_the_same_directory_again_empties_no_team(app, customer):
+    _, group = _disconnect_with_team(app, customer)
+    app.call("connect", customer.name, **OKTA)
+    same(_history(), [[group]])
+
+
+def an_account_that_connect_does_not_link_leaves_its_teams(app, customer):
+    _disconnect_with_team(app, customer)
+    app.call("exempt", customer.name, "1")
+    app.call("connect", customer.name, **OKTA)
+    same(_history()[-1], [])
+
+
+def an_account_that_closes_after_disconnect_leaves_its_teams(app, customer):
+    _disconnect_with_team(app, customer)
+    app.call("add", customer.name, "1", open=False)
+    same(_history(), [[]])
+
+
+def a_new_directory_closes_the_old_teams_before_any_account_changes(app, customer):
+    _, group = _disconnect_with_team(app, customer)
+    same(request("DELETE", f"{customer.root}?confirm={customer.name}").status, 204)
+    app.call("connect", customer.name, **OKTA)
+    same(_history(), [{group: False}, [], []])
+
+
+def _reuse_group_id(app, customer):
+    """Replaces a disconnected customer's directory, and returns the id of a group of both."""
+    _, group = _disconnect_with_team(app, customer)
+    same(request("DELETE", f"{customer.root}?confirm={customer.name}").status, 204)
+    Directory(customer.name, match="externalId", live=False).group(name="new")
+    [created] = [one for one in events(customer.root, "")[0] if one["type"] == "group.created"]
+    # After a restore that has lost the directory, a cluster would give out this id again.
+    created["data"]["group"]["id"] = group
+    lost = created | {"type": "directory.lost", "sequence": created["sequence"] - 1, "data": {}}
+    app.call("receive", *signed([lost, created]))
+    app.call("catch_up", customer.name)
+    same(_history(), [])
+    return group
+
+
+def a_new_group_with_an_old_id_does_not_inherit_the_team(app, customer):
+    group = _reuse_group_id(app, customer)
+    app.call("connect", customer.name, **OKTA)
+    same(calls("group", "name"), ["old", "new"])
+    assert not any(calls("changed", "groups"))
+    same(_history()[0], {group: False})
+
+
+def an_old_team_closes_first_even_if_a_script_has_connected(app, customer):
+    group = _reuse_group_id(app, customer)
+    Application().call("connect", customer.name, **OKTA)
+    with failing("group", open=False):
+        app.call("catch_up", customer.name)
+    same(calls("group", "name"), [])
+    app.call("catch_up", customer.name)
+    same([calls("group", "id"), calls("group", "open")], [[group, group], [False, True]])
 
 
 def an_erased_person_is_in_no_table(app, customer):

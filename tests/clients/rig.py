@@ -41,7 +41,7 @@ KEY = b"the key that signs the webhooks"
 SECRET = "whsec_" + base64.b64encode(KEY).decode()
 PROVISIONING = {"provision": True, "tickets": True,
                 "callbacks": ["changed", "end_sessions", "group", "failed"]}
-TOKEN = request("POST", "/tokens", {"name": "rig", "role": "admin"}).json["token"]
+TOKEN = request("POST", "/tokens", {"name": "rig", "role": "admin"}, CLOSE).json["token"]
 BACKENDS = "pg_stat_activity WHERE usename = 'application'"
 TABLES = """
     DROP SCHEMA public CASCADE;
@@ -224,11 +224,16 @@ class Customer(Directory):
         """Returns body and headers of one batch with all new events. The node's sender would
         choose the moment and the size of a batch itself."""
         found, self.cursor = events(self.root, self.cursor)
-        body = json.dumps({"type": "batch", "data": found})
-        sent = str(int(time.time()))
-        signature = base64.b64encode(hmac.digest(KEY, f"id.{sent}.{body}".encode(), "sha256"))
-        return body, {"webhook-id": "id", "webhook-timestamp": sent,
-                      "webhook-signature": "v1," + signature.decode()}
+        return signed(found)
+
+
+def signed(messages):
+    """Returns body and headers of a batch."""
+    body = json.dumps({"type": "batch", "data": messages})
+    sent = str(int(time.time()))
+    signature = base64.b64encode(hmac.digest(KEY, f"id.{sent}.{body}".encode(), "sha256"))
+    return body, {"webhook-id": "id", "webhook-timestamp": sent,
+                  "webhook-signature": "v1," + signature.decode()}
 
 
 def claims(person):

@@ -2,7 +2,7 @@
 import logging
 
 from rollcall_client import Account, Group
-from sqlalchemy import delete, insert, literal, select, update
+from sqlalchemy import delete, exists, insert, literal, select, update
 from sqlalchemy.ext.asyncio import AsyncSession
 
 from tables import members, notices, team_members, teams
@@ -25,7 +25,9 @@ async def changed(db: AsyncSession, account: Account) -> None:
     joined = select(literal(member), teams.c.id).where(
         teams.c.customer == account.customer, teams.c.group_id.in_(account.groups)
     )
-    await db.execute(delete(team_members).filter_by(member=member))
+    # The application's own teams and closed teams have no group, and keep their members.
+    has_group = exists().where(teams.c.id == team_members.c.team, teams.c.group_id.is_not(None))
+    await db.execute(delete(team_members).filter_by(member=member).where(has_group))
     await db.execute(insert(team_members).from_select(["member", "team"], joined))
 
 
@@ -34,6 +36,8 @@ async def save_team(db: AsyncSession, group: Group) -> None:
     team = await db.scalar(known.filter_by(group_id=group.id))
     if not team and group.key:  # A group that is sent again reopens its team.
         team = await db.scalar(known.filter_by(group_id=None, key=group.key))
+        if team and group.open:  # `changed` adds the group's members.
+            await db.execute(delete(team_members).filter_by(team=team))
 
     values = {"group_id": group.id if group.open else None, "key": group.key, "name": group.name}
     if team:

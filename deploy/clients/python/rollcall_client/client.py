@@ -360,6 +360,8 @@ class Rollcall:
             if not writer.customer.issuer:
                 validate_name(customer)
                 writer.take(replace(validate_sign_in(issuer, provider, claim), sequence=sequence))
+                if writer.copy:
+                    writer.copy.groups.tell_all()
 
     def link(self, customer: str, **members: object) -> str:
         """Returns a new set-up link for the customer's administrator. The link is a secret.
@@ -433,7 +435,7 @@ class Rollcall:
         return self._take(db, customer, steps.Exempt(_id_of(account)))
 
     def disconnect(self, db: Any, customer: str) -> None:
-        """Stops following the directory. No account opens or closes.
+        """Stops following the directory. No account opens or closes, and teams stay as they are.
 
         Args:
             db: The connection.

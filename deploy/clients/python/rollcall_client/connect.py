@@ -54,9 +54,10 @@ def connect(
 
 def _record(writer: Writer, step: Connect, directory: Json) -> list[Account]:
     """Stores the connection, and returns the customer's accounts."""
-    accounts = writer.take(step).accounts
     is_outdated = step.created or step.rewound is not None
-    if writer.copy and writer.copy.connect(directory["created"], is_outdated):
+    is_emptied = writer.copy and writer.copy.connect(directory["created"], is_outdated)
+    accounts = writer.take(step).accounts
+    if writer.copy and is_emptied:
         writer.copy.stale.append([account.user_id for account in accounts if account.user_id])
     return accounts
 

@@ -30,13 +30,17 @@ class Writer:
         self._stored = customer  # The customer as the table has it.
         self._callbacks = Callbacks(app, store.sql, origin)
         #: The copy of the directory, if the options need one.
-        self.copy = Copy(store, self._callbacks) if app.keeps_copy else None
+        self.copy: Copy | None = None
+        if app.keeps_copy:
+            self.copy = Copy(store, self._callbacks, lambda: self.customer.connected)
         #: The ids of accounts whose `changed` has failed in this transaction.
         self._failed: set[str] = set()
 
     def take(self, step: Step, answers: Answers | None = None) -> Outcome:
         """Decides a step, and carries out its outcome."""
         answers = answers or {}
+        if self.copy and isinstance(step, steps.Connect):
+            self.copy.groups.close_former()
         accounts = self._load_scope(step, answers)
         outcome = decide(self.customer, accounts, step, answers, self.app.features)
         if isinstance(outcome.verdict, Question):
@@ -49,6 +53,8 @@ class Writer:
             if account is admitted and self.app.features.tickets and not account.ticket:
                 account.ticket = new_ticket(account)
             old = before.get(account.id)
+            if self._needs_describing(old, account):
+                self._describe(account, outcome.customer, step)
             self._write(old, account, account.id in outcome.ended, account is admitted)
 
         # A removed account keeps its user if `create` declines to replace it, so it comes later.
@@ -59,7 +65,7 @@ class Writer:
             write(account)
         created = None
         if added:
-            self._describe(added)
+            self._describe(added, outcome.customer)
             created = create(self._callbacks, self.store, added)
             if not created:
                 return replace(outcome, verdict=Refusal("declined"))
@@ -82,7 +88,7 @@ class Writer:
         if not old:
             return
         account = copy(old)
-        self._describe(account)
+        self._describe(account, self.customer)
         self._write(old, account, ends_sessions=False, repeats_owed=account.id not in self._failed)
 
     def save_customer(self) -> None:
@@ -112,8 +118,6 @@ class Writer:
         self, old: Account | None, account: Account, ends_sessions: bool, repeats_owed: bool
     ) -> None:
         """With `repeats_owed`, a failed `changed` is repeated even if the record is unchanged."""
-        if self._needs_describing(old, account):
-            self._describe(account)
         is_repeat = account.owed and (repeats_owed or old != account)
         tells = not account.removed and (is_repeat or _is_news(old, account))
         if tells:
@@ -141,15 +145,25 @@ class Writer:
         user_id = _describing_user(account)
         if not old or _describing_user(old) != user_id:
             return True
-        return bool(self.copy and user_id and self.copy.stale.has(user_id)) and old != account
+        if not user_id:
+            return bool(account.groups)
+        return bool(self.copy and self.copy.stale.has(user_id)) and old != account
 
-    def _describe(self, account: Account) -> None:
+    def _describe(self, account: Account, customer: Customer, step: Step | None = None) -> None:
+        """While a customer is not connected, its open accounts keep the groups that they had."""
+        kept = account.groups if account.open and not account.removed else []
         user_id = _describing_user(account)
         if not user_id:
             account.groups = []
             account.profile = None
         elif self.copy:
             self.copy.describe(account, user_id)
+
+        if not customer.connected:
+            account.groups = kept
+        elif self.copy and not user_id and isinstance(step, steps.Connect):
+            # `connect` links the account in a later step. Its teams must not be empty meanwhile.
+            account.groups = self.copy.groups.filter_open(kept)
 
     def _set_customer(self, customer: Customer) -> None:
         before = self.customer.warnings

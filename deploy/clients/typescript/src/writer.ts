@@ -26,7 +26,7 @@ export class Writer<C> {
     origin: Origin,
   ) {
     this.#callbacks = new Callbacks(app, store.sql, origin);
-    if (keepsCopy(app)) this.copy = new Copy(store, this.#callbacks);
+    if (keepsCopy(app)) this.copy = new Copy(store, this.#callbacks, () => this.customer.connected);
     this.#stored = customer;
   }
 
@@ -51,6 +51,7 @@ export class Writer<C> {
   /** Decides a step, and carries out its outcome. */
   async take(step: Step): Promise<Outcome> {
     const { tickets, provision } = this.app;
+    if (step.do === 'connect') await this.copy?.groups.closeFormer();
     const accounts = await this.#loadScope(step);
     const outcome = decide(this.customer, accounts, { ...step, tickets, provision });
     if (outcome.kind === 'question') return outcome;
@@ -61,7 +62,11 @@ export class Writer<C> {
     const write = async (account: Account): Promise<void> => {
       const isAdmitted = isAdmission && account === outcome.account;
       if (isAdmitted && tickets) account.ticket ??= newTicket(account);
-      await this.#write(before.get(account.id), account, ended.has(account.id), isAdmitted);
+      const old = before.get(account.id);
+      if (this.#needsDescribing(old, account)) {
+        await this.#describe(account, outcome.customer, step);
+      }
+      await this.#write(old, account, ended.has(account.id), isAdmitted);
     };
 
     // A removed account keeps its user if `create` declines to replace it, so it is written later.
@@ -69,7 +74,7 @@ export class Writer<C> {
     const removed = outcome.accounts.filter((account) => account.removed);
     const added = outcome.accounts.find((account) => !account.id);
     for (const account of inOrderOfWriting(present)) await write(account);
-    if (added) await this.#describe(added);
+    if (added) await this.#describe(added, outcome.customer);
     const created = added && (await create(this.#callbacks, this.store, added));
     if (added && !created) return { ...outcome, kind: 'refused', refusal: 'declined' };
     for (const account of removed) await write(account);
@@ -90,7 +95,7 @@ export class Writer<C> {
     const old = this.store.isShared ? await this.store.account(stored.id) : stored;
     if (!old) return;
     const account = { ...old };
-    await this.#describe(account);
+    await this.#describe(account, this.customer);
     await this.#write(old, account, false, !this.#failed.has(account.id));
   }
 
@@ -121,7 +126,6 @@ export class Writer<C> {
     endsSessions: boolean,
     repeatsOwed: boolean,
   ): Promise<void> {
-    if (this.#needsDescribing(old, account)) await this.#describe(account);
     const isRepeat = account.owed && (repeatsOwed || !isDeepStrictEqual(old, account));
     const tells = !account.removed && (isRepeat || isNews(old, account));
     if (tells) delete account.owed;
@@ -153,17 +157,27 @@ export class Writer<C> {
   #needsDescribing(old: Account | undefined, account: Account): boolean {
     const userId = describingUser(account);
     if (!old || describingUser(old) !== userId) return true;
+    if (!userId && account.groups?.length) return true;
     if (!this.copy || isDeepStrictEqual(old, account)) return false;
     return !account.groups || (userId !== null && this.copy.stale.has(userId));
   }
 
-  async #describe(account: Account): Promise<void> {
+  /** While a customer is not connected, its open accounts keep the groups that they had. */
+  async #describe(account: Account, customer: Customer, step?: Step): Promise<void> {
+    const kept = account.open && !account.removed ? (account.groups ?? []) : [];
     const userId = describingUser(account);
     if (this.copy && userId) {
       await this.copy.describe(account, userId);
     } else if (!userId && (this.copy || account.groups || account.profile)) {
       account.groups = [];
       account.profile = null;
+    }
+
+    if (!customer.connected && account.groups) {
+      account.groups = kept;
+    } else if (this.copy && !userId && step?.do === 'connect') {
+      // `connect` links the account in a later step. Its teams must not be empty meanwhile.
+      account.groups = await this.copy.groups.filterOpen(kept);
     }
   }
 

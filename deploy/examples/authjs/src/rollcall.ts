@@ -22,8 +22,10 @@ export const rollcall = new Rollcall({
   },
 
   async changed(tx, { customer, id, name, email, groups, erased }) {
+    // The application's own teams and closed teams have no group, and keep their members.
+    const kept = { groupId: null, members: { some: { id } } };
     const teams = await tx.team.findMany({
-      where: { customer, groupId: { in: groups ?? [] } },
+      where: { OR: [kept, { customer, groupId: { in: groups ?? [] } }] },
       select: { id: true },
     });
     await tx.user.update({
@@ -39,7 +41,9 @@ export const rollcall = new Rollcall({
     if (key) team ??= await tx.team.findFirst({ where: { customer, groupId: null, key } });
     team ??= await tx.team.create({ data: { customer, name } });
     const groupId = open ? id : null;
-    await tx.team.update({ where: { id: team.id }, data: { groupId, key, name } });
+    // A reopened team starts empty, and `changed` adds the group's members.
+    const members = open && !team.groupId ? { set: [] } : undefined;
+    await tx.team.update({ where: { id: team.id }, data: { groupId, key, name, members } });
   },
 
   async warning(tx, customer, kind, message) {

@@ -8,25 +8,37 @@ export async function organizationOf(db: PoolClient, customer: string): Promise<
   return rows[0].id;
 }
 
-/** A deleted group leaves an empty team, which a new group with the same key takes over. */
+/** A deleted group leaves a closed team, which a new group with the same key takes over. */
 export async function group(
   db: PoolClient,
   { customer, id, key, name, open }: Group,
 ): Promise<void> {
-  const values = [await organizationOf(db, customer), id, key, name];
-  const { rowCount } = await db.query(
-    `UPDATE team SET "groupId" = $5, "groupKey" = $3, name = $4 WHERE id = (
-       SELECT id FROM team WHERE "organizationId" = $1
-       AND ("groupId" = $2 OR "groupId" IS NULL AND "groupKey" = $3)
-       ORDER BY "groupId" NULLS LAST LIMIT 1)`,
-    [...values, open ? id : null],
+  const organizationId = await organizationOf(db, customer);
+  const { rows } = await db.query(
+    `SELECT id, "groupId" FROM team WHERE "organizationId" = $1
+     AND ("groupId" = $2 OR "groupId" IS NULL AND "groupKey" = $3)
+     ORDER BY "groupId" NULLS LAST LIMIT 1`,
+    [organizationId, id, key],
   );
-  if (rowCount || !open) return;
+  const [team] = rows;
+  if (team) {
+    if (open && !team.groupId) await emptyTeam(db, team.id);
+    const update = 'UPDATE team SET "groupId" = $2, "groupKey" = $3, name = $4 WHERE id = $1';
+    await db.query(update, [team.id, open ? id : null, key, name]);
+    return;
+  }
+  if (!open) return;
   await db.query(
     `INSERT INTO team (id, "organizationId", "groupId", "groupKey", name, "memberCount", "createdAt")
      VALUES (gen_random_uuid(), $1, $2, $3, $4, 0, now())`,
-    values,
+    [organizationId, id, key, name],
   );
+}
+
+/** A reopened team may have a former directory's members. `changed` adds those of the group. */
+async function emptyTeam(db: PoolClient, id: string): Promise<void> {
+  await db.query('DELETE FROM "teamMember" WHERE "teamId" = $1', [id]);
+  await db.query('UPDATE team SET "memberCount" = 0 WHERE id = $1', [id]);
 }
 
 /** Only a leaver also loses the teams that were made in the application. */

@@ -4,6 +4,7 @@ Each item has the sequence number of its last message, and a sync deletes what i
 """
 import json
 import math
+from collections.abc import Callable
 from dataclasses import dataclass, replace
 
 from ..callbacks import Callbacks
@@ -54,9 +55,11 @@ class _Directory:
 
 
 class Copy:
-    def __init__(self, store: Store, callbacks: Callbacks) -> None:
+    def __init__(
+        self, store: Store, callbacks: Callbacks, is_connected: Callable[[], bool]
+    ) -> None:
         self.users = copied_users(store)
-        self.groups = Groups(store, callbacks, self._touch)
+        self.groups = Groups(store, callbacks, self._touch, is_connected)
         self._memberships = Memberships(store)
         self._directory = Items(store, "directory", lambda data: _Directory(data["created"]))
         #: Users whose accounts may have outdated groups or an outdated profile.
@@ -67,6 +70,7 @@ class Copy:
         self._stale_groups: set[str] = set()
         self._customer = store.name
         self._callbacks = callbacks
+        self._is_connected = is_connected
 
     def apply(self, message: Message) -> None:
         """Applies a message that is not outdated."""
@@ -90,6 +94,8 @@ class Copy:
             case messages.SyncFinished():
                 self._delete_older(message.start)
             case messages.DirectoryDeleted() | messages.DirectoryLost():
+                if not self._is_connected():
+                    self.groups.retire_all()
                 self.clear()
 
     def load(self, user_ids: list[str]) -> None:
@@ -116,6 +122,7 @@ class Copy:
         copied = self._directory.get(self._customer)
         must_clear = is_outdated or (copied is not None and copied.created != created)
         if must_clear:
+            self.groups.retire_all()
             self.clear()
         self._directory.put(self._customer, _Directory(created))
         self._directory.flush()

@@ -2,6 +2,10 @@
 
 The application hears of a group before any account names it, and of its deletion after the last
 account has left it.
+
+While a customer is not connected, the application hears nothing, so its teams can outlast their
+directory. A new directory gives the same ids to other groups. Those former teams are therefore
+kept apart, and close with their members in them when the customer connects.
 """
 from collections.abc import Callable
 from dataclasses import asdict, dataclass, replace
@@ -31,7 +35,7 @@ class CopiedGroup:
         return asdict(self)
 
 
-def copied_groups(store: Store) -> Items[CopiedGroup]:
+def copied_groups(store: Store, kind: str = "group") -> Items[CopiedGroup]:
     def parse(group: Json) -> Group:
         return Group(group["customer"], group["id"], group["key"], group["name"], group["open"])
 
@@ -39,19 +43,29 @@ def copied_groups(store: Store) -> Items[CopiedGroup]:
         told = parse(data["told"]) if data["told"] else None
         return CopiedGroup(parse(data["group"]), told, data["sequence"])
 
-    return Items(store, "group", from_json)
+    return Items(store, kind, from_json)
 
 
 class Groups:
     """`touch` notes that the accounts in a group must be brought up to date."""
 
-    def __init__(self, store: Store, callbacks: Callbacks, touch: Callable[[str], None]) -> None:
+    def __init__(
+        self,
+        store: Store,
+        callbacks: Callbacks,
+        touch: Callable[[str], None],
+        is_connected: Callable[[], bool],
+    ) -> None:
         self.items = copied_groups(store)
         #: Deleted groups that accounts may still name.
         self.closing = Backlog(store, "closing", CLOSED_PER_TRANSACTION)
         self._customer = store.name
         self._callbacks = callbacks
         self._touch = touch
+        self._is_connected = is_connected
+        self._former = copied_groups(store, "former_group")
+        #: The ids of former teams that have failed to close, once this transaction has tried.
+        self._unclosed: set[str] | None = None
         #: The keys whose last call in this transaction has closed a team.
         self._closed_keys: set[str | None] = set()
 
@@ -61,6 +75,8 @@ class Groups:
         key = summary.external_id and summary.external_id.replace("\0", "\ufffd")
         group = Group(self._customer, summary.id, key, summary.name, open=True)
         old = self.items.get(group.id)
+        if old and not old.group.open and not self._is_connected():
+            self._keep_as_former([old])
         told = old.told if old and old.group.open else None
         self.items.put(group.id, CopiedGroup(group, told, sequence))
         self.tell(group.id)
@@ -80,10 +96,34 @@ class Groups:
         for group_id in ids:
             self.delete(group_id)
 
+    def retire_all(self) -> None:
+        """Deletes all groups, and leaves their teams to `close_former`."""
+        self._keep_as_former(self.items.all())
+        self.items.clear()
+
+    def close_former(self) -> set[str]:
+        """Closes the former teams, and returns the ids of those whose callback has failed."""
+        if self._unclosed is None:
+            self._unclosed = set()
+            for item in self._former.all():
+                if self._call(item.group):
+                    self._former.delete(item.group.id)
+                else:
+                    self._unclosed.add(item.group.id)
+        return self._unclosed
+
+    def tell_all(self) -> None:
+        for item in self.items.all():
+            if item.is_owed:
+                self.tell(item.group.id)
+
     def tell(self, group_id: str) -> None:
         """Tells the application of a group that it does not have in its present form."""
         item = self.items.get(group_id)
-        if not item or not item.is_owed:
+        if not item or not item.is_owed or not self._is_connected():
+            return
+        # A script without callbacks may have connected the customer, and left former teams open.
+        if not item.told and group_id in self.close_former():
             return
         if not item.group.open:
             self.closing.add(group_id)
@@ -117,11 +157,17 @@ class Groups:
         items = [self.items.get(group_id) for group_id in ids]
         return [item.group.id for item in items if item and item.told and item.group.open]
 
+    def _keep_as_former(self, items: list[CopiedGroup]) -> None:
+        for item in items:
+            if item.told:
+                self._former.put(item.told.id, replace(item, group=replace(item.told, open=False)))
+        self._former.flush()
+
     def _close(self, group_id: str) -> None:
         item = self.items.get(group_id)
         if not item or item.group.open:
             return
-        if not item.told or self._call(item.group):
+        if not item.told or (self._is_connected() and self._call(item.group)):
             self.items.delete(group_id)
 
     def _call(self, group: Group) -> bool:

@@ -39,9 +39,7 @@ def load_scope(store: Store, customer: Customer, step: Step, answers: Answers) -
             return store.accounts(_matches_of([step.person]))
         case Message():
             return [] if is_outdated(customer, step) else _load_scope_of_message(store, step)
-        case steps.Settle():
-            return store.all_accounts() if step.status.live else []
-        case steps.Connect() | steps.Disconnect():
+        case steps.Connect() | steps.Settle() | steps.Disconnect():
             return store.all_accounts()
 
 

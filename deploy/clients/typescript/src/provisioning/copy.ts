@@ -32,9 +32,10 @@ export class Copy<C> {
   constructor(
     readonly store: Store<C>,
     readonly callbacks: Callbacks<C>,
+    readonly isConnected: () => boolean,
   ) {
     this.users = new Items(store, 'user');
-    this.groups = new Groups(store, callbacks, (id) => this.#touch(id));
+    this.groups = new Groups(store, callbacks, (id) => this.#touch(id), isConnected);
     this.#memberships = new Memberships(store);
     this.#directory = new Items(store, 'directory');
     this.stale = new Backlog(store, 'stale', REFRESHED_PER_TRANSACTION);
@@ -68,6 +69,7 @@ export class Copy<C> {
         return this.#deleteOlder(message.data.from);
       case 'directory.deleted':
       case 'directory.lost':
+        if (!this.isConnected()) await this.groups.retireAll();
         return this.clear();
     }
   }
@@ -97,7 +99,10 @@ export class Copy<C> {
   async connect(created: string, isOutdated: boolean): Promise<boolean> {
     const copied = await this.#directory.get(this.store.name);
     const mustClear = isOutdated || (copied !== null && copied.created !== created);
-    if (mustClear) await this.clear();
+    if (mustClear) {
+      await this.groups.retireAll();
+      await this.clear();
+    }
     this.#directory.put(this.store.name, { created });
     await this.#directory.flush();
     return mustClear;

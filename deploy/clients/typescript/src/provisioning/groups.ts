@@ -1,5 +1,9 @@
 // The copy's groups, and the calls of `group`. The application hears of a group before any account
 // names it, and of its deletion after the last account has left it.
+//
+// While a customer is not connected, the application hears nothing, so its teams can outlast their
+// directory. A new directory gives the same ids to other groups. Those former teams are therefore
+// kept apart, and close with their members in them when the customer connects.
 import { isDeepStrictEqual } from 'node:util';
 import type { Callbacks } from '../callbacks.js';
 import type { Group } from '../options.js';
@@ -27,13 +31,18 @@ export class Groups<C> {
   readonly closing: Backlog<C>;
   /** The keys whose last call in this transaction has closed a team. */
   readonly #closedKeys = new Set<string | null>();
+  readonly #former: Items<C, CopiedGroup>;
+  /** The ids of former teams that have failed to close, once this transaction has tried. */
+  #unclosed?: Set<string>;
 
   /** @param touch Notes that the accounts in a group must be brought up to date. */
   constructor(
     readonly store: Store<C>,
     readonly callbacks: Callbacks<C>,
     readonly touch: (id: string) => void,
+    readonly isConnected: () => boolean,
   ) {
+    this.#former = new Items(store, 'former_group');
     this.items = new Items(store, 'group');
     this.closing = new Backlog(store, 'closing', CLOSED_PER_TRANSACTION);
   }
@@ -44,6 +53,7 @@ export class Groups<C> {
     const key = externalId?.replaceAll('\0', '\ufffd') ?? null;
     const group = { customer: this.store.name, id, key, name: displayName, open: true };
     const old = await this.items.get(id);
+    if (old && !old.group.open && !this.isConnected()) await this.#keepAsFormer([old]);
     this.items.put(id, { group, told: old?.group.open ? old.told : null, sequence });
     await this.tell(id);
   }
@@ -64,10 +74,38 @@ export class Groups<C> {
     for (const id of ids) await this.delete(id);
   }
 
+  /** Deletes all groups, and leaves their teams to `closeFormer`. */
+  async retireAll(): Promise<void> {
+    await this.#keepAsFormer(await this.items.all());
+    await this.items.clear();
+  }
+
+  /** Closes the former teams, and returns the ids of those whose callback has failed. */
+  async closeFormer(): Promise<Set<string>> {
+    if (this.#unclosed) return this.#unclosed;
+    this.#unclosed = new Set();
+    for (const { group } of await this.#former.all()) {
+      if (await this.#call(group)) {
+        await this.#former.delete(group.id);
+      } else {
+        this.#unclosed.add(group.id);
+      }
+    }
+    return this.#unclosed;
+  }
+
+  async tellAll(): Promise<void> {
+    for (const item of await this.items.all()) {
+      if (isOwed(item)) await this.tell(item.group.id);
+    }
+  }
+
   /** Tells the application of a group that it does not have in its present form. */
   async tell(id: string): Promise<void> {
     const item = await this.items.get(id);
-    if (!item || !isOwed(item)) return;
+    if (!item || !isOwed(item) || !this.isConnected()) return;
+    // A script without callbacks may have connected the customer, and left former teams open.
+    if (!item.told && (await this.closeFormer()).has(id)) return;
     if (!item.group.open) return this.closing.add(id);
     if (!(await this.#call(item.group))) return;
     this.items.put(id, { ...item, told: item.group });
@@ -104,9 +142,17 @@ export class Groups<C> {
     return open;
   }
 
+  async #keepAsFormer(items: CopiedGroup[]): Promise<void> {
+    for (const { told, sequence } of items) {
+      if (told) this.#former.put(told.id, { group: { ...told, open: false }, told, sequence });
+    }
+    await this.#former.flush();
+  }
+
   async #close(id: string): Promise<void> {
     const item = await this.items.get(id);
     if (!item || item.group.open) return;
+    if (item.told && !this.isConnected()) return;
     if (!item.told || (await this.#call(item.group))) await this.items.delete(id);
   }
 
