@@ -22,6 +22,7 @@ struct release {
     unsigned format;
 };
 
+static const struct release with_reports = {"0.8.0", FORMAT_REPORTS};
 static const struct release with_evidence = {"0.7.0", FORMAT_EVIDENCE};
 static const struct release with_warnings = {"0.6.0", FORMAT_WARNINGS};
 static const struct release with_roles = {"0.5.0", FORMAT_ADMIN};
@@ -99,6 +100,26 @@ static void expect_no_format_9(struct stack *stack)
                   "ask '' -X PATCH --json '{\"provider\":\"okta\"}'");
 }
 
+/* In shell: creates a user at node 1. `ask METHOD BODY` prints the status, and then the user's name
+ * and whether it is active. */
+#define ASK_ACTIVE                                                                   \
+    "at=localhost:$((P + 1))/directories; "                                          \
+    "curl -so /dev/null $at --json '{\"name\":\"leavers\"}'; at=$at/leavers/users; " \
+    "at=$at/$(curl -sSf $at --json '{\"name\":\"ann\"}' | jq .id); "                 \
+    "ask() { curl -so /dev/null -w '%{http_code} ' -X $1 $at --json \"$2\"; "        \
+    "curl -sSf $at | jq -j '\"\\(.name) \\(.active != false), \"'; }; "
+
+/* A refused change of `active` does not change the name either. A program that sends the present
+ * value goes on working. */
+static void expect_no_format_10(struct stack *stack)
+{
+    operator_does(stack, 0, "503 ann true, 503 ann true, 200 bob true, 200 cyd true, ",
+                  ASK_ACTIVE "ask PATCH '{\"name\":\"bob\",\"active\":false}'; "
+                             "ask PUT '{\"name\":\"bob\",\"active\":false}'; "
+                             "ask PUT '{\"name\":\"bob\",\"active\":true}'; "
+                             "ask PATCH '{\"name\":\"cyd\",\"active\":true}'");
+}
+
 static void expect_no_later_format(struct stack *stack)
 {
     if (old.format < with_roles.format)
@@ -107,8 +128,10 @@ static void expect_no_later_format(struct stack *stack)
         operator_does(stack, 0, "503 503 503 503 503 503 503 503 503 503 ", ASK_FORMAT_7);
     if (old.format < with_evidence.format)
         expect_no_format_8(stack);
-    else
+    else if (old.format < with_reports.format)
         expect_no_format_9(stack);
+    else
+        expect_no_format_10(stack);
 }
 
 /* What runs is stopped by its own version's deploy/node, and started by the other's. */
@@ -195,7 +218,7 @@ static void use(struct release release)
     const char *from = getenv("UPGRADE_FROM");
 
     old = release;
-    if (from != NULL && strcmp(from, "last") == 0 && old.format < with_evidence.format) {
+    if (from != NULL && strcmp(from, "last") == 0 && old.format < with_reports.format) {
         fprintf(stderr, "skipped: .ci/release runs the upgrade from %s\n", old.version);
         cr_skip_test("UPGRADE_FROM is last: .ci/release runs this upgrade");
     }
@@ -305,6 +328,9 @@ static void must_have_risen_whole(const struct stack *stack)
                   ASK_REPORTS "until curl -s $at/reports/sign-ins | grep no_claim; do "
                               "ask /access?missed=no_claim; sleep 0.1; done; "
                               "curl -s $at/reports/sign-ins | jq -c 'map(.reason)'");
+    operator_does(stack, 0, "200 bob false, 200 bob true, ",
+                  ASK_ACTIVE "ask PUT '{\"name\":\"bob\",\"active\":false}'; "
+                             "ask PATCH '{\"active\":true}'");
     operator_does(stack, 22, "422", POST("/users", "{\"name\":\"another request\"}") KEY);
     operator_does(stack, 0, "\"user\":{\"id\":1,",
                   "curl -sSf \"localhost:$P/changes?limit=1&since=$(cat $D/cursor)\"");
@@ -334,6 +360,11 @@ static void host_by_host(struct release release)
     refuse_old(&stack, NODES);
     must_agree(&stack, CTL);
     stack_stop(&stack);
+}
+
+Test(upgrade, from_0_8_0_no_request_fails_and_active_waits_for_the_rise, .timeout = 600)
+{
+    host_by_host(with_reports);
 }
 
 Test(upgrade, from_0_7_0_no_request_fails_and_reports_wait_for_the_rise, .timeout = 600)
@@ -399,6 +430,8 @@ static void there_and_back(struct release release)
     await_provider(&stack, 18);
     move_warnings(&stack, CTL, 1);
     lead(&stack, 1);
+    if (old.format == with_reports.format)
+        expect_no_format_10(&stack);
     move_warnings(&stack, OLD_CTL, NODES);
     await_provider(&stack, 18);
     snprintf(field, sizeof field, " format=%u ", old.format);
@@ -427,6 +460,11 @@ static void there_and_back(struct release release)
                   "[ $(grep -c event=snapshot_loaded $N/log/raft.log) -gt $(cat $D/loads) ] && "
                   "! grep -E 'event=(snapshot_deferred|[a-z_]*damaged)' $N/log/raft.log");
     stack_stop(&stack);
+}
+
+Test(upgrade, all_can_go_back_to_0_8_0_after_a_refused_deactivation, .timeout = 600)
+{
+    there_and_back(with_reports);
 }
 
 Test(upgrade, all_can_go_back_to_0_7_0_with_the_same_warnings, .timeout = 600)
@@ -484,6 +522,11 @@ static void refuses_later_format(struct release release)
     stack_down(&stack);
     operator_does(&stack, 1, "newer version", "rm -r $N/redis; " OLD "local up --dir $D --port $P");
     stack_stop(&stack);
+}
+
+Test(upgrade, release_0_8_0_refuses_log_snapshot_and_backup_of_a_later_format, .timeout = 120)
+{
+    refuses_later_format(with_reports);
 }
 
 Test(upgrade, release_0_7_0_refuses_log_snapshot_and_backup_of_a_later_format, .timeout = 120)
