@@ -5,10 +5,18 @@
 # test: clients/the_released_express_application_runs_unchanged needs=clients express upgraded
 # test: clients/old_and_new_processes_of_django_share_the_tables needs=clients django mixed
 # test: clients/old_and_new_processes_of_express_share_the_tables needs=clients express mixed
+# test: clients/the_django_guide_of_0_8_0_runs_unchanged needs=clients
+#   needs=0.8.0 RELEASE=0.8.0 django upgraded
+# test: clients/the_express_guide_of_0_8_0_runs_unchanged needs=clients
+#   needs=0.8.0 RELEASE=0.8.0 express upgraded
+# test: clients/processes_of_django_share_the_tables_with_0_8_0 needs=clients
+#   needs=0.8.0 RELEASE=0.8.0 django mixed
+# test: clients/processes_of_express_share_the_tables_with_0_8_0 needs=clients
+#   needs=0.8.0 RELEASE=0.8.0 express mixed
 """Installs a package of `make clients` outside the checkout, and runs its guide's code on
 PostgreSQL. The cases follow one customer, so their order matters.
 
-With a second argument, the application is that of release 0.7.0. See PLANS."""
+With a second argument, the application is that of the release in RELEASE. See PLANS."""
 import itertools
 import json
 import os
@@ -25,7 +33,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from harness import cases_of, down, passes, report
-from packages import RELEASED, install
+from packages import RELEASE, RELEASE_TREE, RELEASED, install
 from postgres import postgres, query
 from scim import FRONT, patch_body, same, wait_until
 from vendor import ask, bearer
@@ -43,8 +51,11 @@ PLANS = {
     "record": ("old", ["old"], "old"),
 }
 FIRST_OFFICE, SERVERS, LAST_OFFICE = PLANS[PLAN]
-IS_GUIDE = PLAN == "guide"
-RACES = 10 if IS_GUIDE else 3
+IS_CURRENT = PLAN == "guide"
+# The application of 0.7.0 is a copy. The others are read from their guides.
+IS_GUIDE = IS_CURRENT or RELEASE != "0.7.0"
+TREE = RELEASE_TREE if IS_GUIDE and not IS_CURRENT else ROOT
+RACES = 10 if IS_CURRENT else 3
 LANGUAGE, HOST, SESSIONS, NOTICES = {
     "django": ("python", "django_host.py", "shop_visit", "shop_notice"),
     "express": ("typescript", "express_host.js", "sessions", "notices"),
@@ -54,9 +65,9 @@ ACCOUNTS, TEAMS, TEAM_MEMBERS = {
     "express": ("accounts", "teams", "SELECT account FROM team_members WHERE team"),
 }[KIND]
 MEMBERSHIPS = {"django": "shop_member_teams (member_id, team_id)", "express": "team_members"}[KIND]
-GUIDE = Path(ROOT, f"docs/guides/{KIND}.md").read_text()
+GUIDE = Path(TREE, f"docs/guides/{KIND}.md").read_text()
 FILES = dict(re.findall(r"```\w+\n\S+ (\S+)\n(.*?)```", GUIDE, re.S))
-FILES[HOST] = Path(__file__).with_name(HOST).read_text()
+FILES[HOST] = Path(TREE, "tests/clients", HOST).read_text()
 ANN, BOB, KIM = 1, 2, 3
 ports, turns = [], itertools.count()
 
@@ -183,7 +194,12 @@ def _constraint(table, rule):
 
 
 def _guide_only(case):
-    """Leaves a case out for the released applications, which do not provision."""
+    """Leaves a case out for the released applications."""
+    return case if IS_CURRENT else None
+
+
+def _with_provisioning(case):
+    """Leaves a case out for the applications of 0.7.0, which do not provision."""
     return case if IS_GUIDE else None
 
 
@@ -221,7 +237,7 @@ def a_deleted_person_returns_to_the_account_and_an_heir_gets_another():
     same(_me(_sign_in("fox", "k-cy")), account)
 
 
-@_guide_only
+@_with_provisioning
 def an_assigned_person_has_an_account_and_teams_before_signing_in():
     user = _assign("dee")
     sales = _push_group("Sales", "k-sales", user)
@@ -242,7 +258,7 @@ def an_assigned_person_has_an_account_and_teams_before_signing_in():
     same(_team("Sales"), [])
 
 
-@_guide_only
+@_with_provisioning
 def a_member_is_invited_and_removed_and_returns():
     invited = _request("/invite", "birch", "eve@b.example")
     _push_group("Legal", "k-legal", _assign("eve"))
@@ -290,13 +306,13 @@ def _survives_failing_callbacks(prefix, account_rule, team_rule):
                    "(SELECT user_id FROM shop_member)"), [0])
 
 
-@_guide_only
+@_with_provisioning
 def failing_callbacks_hold_up_no_leaver_and_are_repeated():
     _survives_failing_callbacks("now", account_rule="CHECK (email NOTNULL AND email !~ 'bad')",
                                 team_rule="CHECK (name !~ 'bad')")
 
 
-@_guide_only
+@_with_provisioning
 def a_deferred_foreign_key_holds_up_no_leaver():
     query("CREATE TABLE nothing (customer text, value text, PRIMARY KEY (customer, value))")
     rule = "FOREIGN KEY (customer, {}) REFERENCES nothing MATCH FULL INITIALLY DEFERRED"
@@ -389,6 +405,9 @@ def _record():
     """Brings accounts into many states, and stores the library's tables for released_test.py."""
     going_live_keeps_the_assigned_and_the_guests()
     a_deleted_person_returns_to_the_account_and_an_heir_gets_another()
+    if IS_GUIDE:
+        an_assigned_person_has_an_account_and_teams_before_signing_in()
+        a_member_is_invited_and_removed_and_returns()
     users = {name: _assign(name) for name in ("zoë", "leaver", "erased")}
     assert all(map(_sign_in, ["zoë", "leaver", "erased"]))
     _dismiss(users["leaver"])

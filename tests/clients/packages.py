@@ -4,7 +4,10 @@ import os
 import subprocess
 from pathlib import Path
 
-RELEASED = Path(__file__).resolve().with_name("released") / "0.7.0"
+RELEASE = os.environ.get("RELEASE", "0.7.0")
+RELEASED = Path(__file__).resolve().with_name("released") / RELEASE
+RELEASE_TREE = RELEASED.parents[3] / "build/upgrade" / RELEASE
+OLD_LIBRARIES = RELEASED if RELEASE == "0.7.0" else RELEASE_TREE / "deploy/clients"
 
 PYTHON = """
     /usr/bin/python3 -m venv --system-site-packages --without-pip venv
@@ -22,6 +25,19 @@ TYPESCRIPT = """
     new) tar -xf "$ROOT"/build/clients/*.tgz && mv package node_modules/rollcall-client ;;
     old) cp -r "$RELEASED"/typescript node_modules/rollcall-client ;;
     esac
+    if [ -e node_modules/rollcall-client/src ]; then
+        tools=$ROOT/deploy/examples/app/node_modules
+        dist=$ROOT/build/released-client-$RELEASE
+        { # The first test compiles the release for all.
+            flock 9
+            if [ ! -e "$dist" ]; then
+                "$tools"/.bin/tsc -p "$RELEASED"/typescript --noCheck --typeRoots "$tools"/@types \\
+                    --outDir "$dist.new"
+                mv "$dist.new" "$dist"
+            fi
+        } 9>"$dist.lock"
+        cp -rT "$dist" node_modules/rollcall-client/dist
+    fi
     ln -s "$ROOT"/tests/console/node_modules/{express,pg} node_modules
     test -e node_modules/rollcall-client/dist/index.d.ts"""
 
@@ -35,6 +51,6 @@ def install(language, library):
     folder = Path(library).resolve()
     folder.mkdir()
     script = PYTHON if language == "python" else TYPESCRIPT
-    variables = os.environ | {"LIBRARY": library, "RELEASED": RELEASED}
+    variables = os.environ | {"LIBRARY": library, "RELEASED": OLD_LIBRARIES}
     subprocess.check_output(["bash", "-ec", script], cwd=folder, env=variables)
     return folder / "venv/bin/python" if language == "python" else "node"

@@ -10,6 +10,7 @@ const rollcall = new library.Rollcall({
   database: library.postgres(pool),
   create: () => 'new',
   endSessions() {},
+  ...JSON.parse(process.argv[3]) && { provision: true, tickets: true, failed() {} },
 });
 
 async function call(name, ...parameters) {

@@ -38,5 +38,7 @@ def call(name, *arguments):
 
 
 db = psycopg2.connect("")
-rollcall = library.Rollcall(sys.argv[1], "t", create=lambda *_: "new", end_sessions=lambda *_: None)
+provisioning = {"provision": True, "tickets": True, "failed": lambda *_: None}
+rollcall = library.Rollcall(sys.argv[1], "t", create=lambda *_: "new", end_sessions=lambda *_: None,
+                            **provisioning if json.loads(sys.argv[2]) else {})
 print(json.dumps([call(*one) for one in json.load(sys.stdin)], default=vars))

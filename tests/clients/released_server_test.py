@@ -1,14 +1,18 @@
 #!/usr/bin/python3 -B
-# test: database/python_works_with_0_7_0 nodes=0 needs=clients needs=0.7.0 python
-# test: database/typescript_works_with_0_7_0 nodes=0 needs=clients needs=0.7.0 typescript
-"""Runs tests of today's libraries against 0.7.0's server, which answers a report with 400."""
+# test: database/python_works_with_0_7_0 nodes=0 needs=clients needs=0.7.0 python 0.7.0
+# test: database/typescript_works_with_0_7_0 nodes=0 needs=clients needs=0.7.0 typescript 0.7.0
+# test: database/python_works_with_0_8_0 nodes=0 needs=clients needs=0.8.0 python 0.8.0
+# test: database/typescript_works_with_0_8_0 nodes=0 needs=clients needs=0.8.0 typescript 0.8.0
+"""Runs tests of today's libraries against a released server. 0.7.0 answers a report with 400."""
 import os
 import subprocess
 import sys
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-RELEASE = HERE.parents[1] / "build/upgrade/0.7.0"
+LANGUAGE, VERSION = sys.argv[1:]
+RELEASE = HERE.parents[1] / "build/upgrade" / VERSION
+VARIABLES = {"RELEASED_SERVER": "yes"} if VERSION == "0.7.0" else {}
 
 
 def deploy(*words: str) -> None:
@@ -19,7 +23,6 @@ def deploy(*words: str) -> None:
 try:
     deploy("up", "--nodes", "1", "--port", os.environ["P"])
     for script in ("sign_ins_test.py", "members_test.py"):
-        subprocess.run([HERE / script, sys.argv[1]], check=True,
-                       env=os.environ | {"RELEASED_SERVER": "yes"})
+        subprocess.run([HERE / script, LANGUAGE], check=True, env=os.environ | VARIABLES)
 finally:
     deploy("down")

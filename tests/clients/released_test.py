@@ -1,10 +1,15 @@
 #!/usr/bin/python3 -B
 # test: clients/python_keeps_the_released_rows_and_exports nodes=0 needs=clients python
 # test: clients/typescript_keeps_the_released_rows_and_exports nodes=0 needs=clients typescript
-"""Compares a package of `make clients` with release 0.7.0, on the databases of that release."""
+# test: clients/python_keeps_the_rows_and_exports_of_0_8_0 nodes=0 needs=clients
+#   needs=0.8.0 RELEASE=0.8.0 python
+# test: clients/typescript_keeps_the_rows_and_exports_of_0_8_0 nodes=0 needs=clients
+#   needs=0.8.0 RELEASE=0.8.0 typescript
+"""Compares a package of `make clients` with a release, on the databases of that release."""
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -12,7 +17,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from harness import cases_of, passes, report
-from packages import RELEASED, install
+from packages import RELEASE, RELEASED, install
 from postgres import postgres, query
 from scim import same
 from scripted import Scripted
@@ -20,7 +25,9 @@ from scripted import Scripted
 LANGUAGE = sys.argv[1]
 SUFFIX = "py" if LANGUAGE == "python" else "mjs"
 HOST = Path(__file__).resolve().with_name(f"released_host.{SUFFIX}")
-TSC = HOST.parents[2] / "deploy/examples/app/node_modules/.bin/tsc"
+TOOLS = HOST.parents[2] / "deploy/examples/app/node_modules"
+PROVISIONS = RELEASE != "0.7.0"
+TABLES = ["customers", "accounts"] + (["items", "memberships"] if PROVISIONS else [])
 # This compiles if the new types accept what an application passed, and give what it received.
 TYPES = """
     import type * as Old from './old/node_modules/rollcall-client/dist/index.js';
@@ -42,30 +49,56 @@ TYPES = """
         Fits<New.Rollcall<Db>, Omit<Old.Rollcall<Db>, 'within'>>,
         Fits<Pick<typeof New, Values>, Pick<typeof Old, Values>>,
     ];"""
+# An application both makes and reads values of these types, so they must not become wider either.
+EXACT_TYPES = """
+    Account AdmitOptions Claims ConnectOptions Database<Db> Detail Details Group MemberReason
+    Options<Db> PrismaTransaction<Db> Profile Provider Reason Resource Role SamlProfile SignIn
+    WarningKind""".split()
+AROUND_CASTS = """
+    declare const signIn: New.SignIn, options: New.Options<Db>, db: Db, account: New.Account;"""
 LATER_FIELDS = "ticket groups profile provided previous_id removed withheld owed".split()
 
 
 def _without_unused_fields(account):
-    """A Python account has the fields of later features too. They must be empty here."""
+    """A Python account has the fields of unused features too, which are empty."""
     return {name: value for name, value in account.items() if value or name not in LATER_FIELDS}
 
 
 def _run(library, *calls):
-    command = [runners[library], HOST.name, server.url]
+    command = [runners[library], HOST.name, server.url, json.dumps(PROVISIONS)]
     output = subprocess.check_output(command, cwd=library, input=json.dumps(calls), text=True)
     return json.loads(output, object_hook=_without_unused_fields)
 
 
 def _rows(table):
     rows = query(f"SELECT to_json(t) FROM rollcall_{table} t ORDER BY t")
-    return [row | {"data": json.loads(row["data"])} for row in rows]
+    return [row | {"data": json.loads(row.get("data", "null"))} for row in rows]
+
+
+def _tables():
+    return [_rows(table) for table in TABLES]
+
+
+def _without_secrets(value):
+    """New tickets are random."""
+    return json.loads(re.sub(r'"ticket": "[^"]+"', '"ticket": true', json.dumps(value)))
+
+
+def _compile(*files):
+    options = "--strict --skipLibCheck --module nodenext --target es2022 --types node".split()
+    subprocess.run([TOOLS / ".bin/tsc", *options, "--typeRoots", TOOLS / "@types", *files],
+                   check=True)
+
+
+def _empty():
+    query("DROP SCHEMA public CASCADE; CREATE SCHEMA public")
 
 
 def _restore(writer):
     """Loads the tables that the released library of this language wrote. Returns the accounts."""
-    query("DROP SCHEMA public CASCADE; CREATE SCHEMA public")
+    _empty()
     query((RELEASED / f"{writer}.sql").read_text())
-    accounts = [row["data"] for row in _rows("accounts")]
+    accounts = [row["data"] for row in _rows("accounts") if not row["data"].get("removed")]
     assert accounts
     return accounts
 
@@ -77,21 +110,30 @@ def _for_each(accounts, call):
 def the_stored_databases_open_whole_before_and_after_a_migration():
     for writer in "python", "typescript":
         accounts = _restore(writer)
-        before = [_rows("customers"), _rows("accounts")]
-        reads = _for_each(accounts, "add")  # Without details, it returns the stored account.
+        before = _tables()
+        assert all(before)
+        if PROVISIONS:
+            reads = _for_each(accounts, "get")
+            reads += [["valid", one["ticket"]] for one in accounts if one.get("ticket")]
+            accounts = _run("old", *reads)
+            assert all(accounts)
+        else:
+            reads = _for_each(accounts, "add")  # Without details, it returns the stored account.
         same(_run("new", *reads, ["migrate"], *reads), [*accounts, None, *accounts])
-        same([_rows("customers"), _rows("accounts")], before)
+        same(_tables(), before)
 
 
 def both_libraries_rewrite_the_stored_rows_alike():
     outcomes = []
     for library in "new", "old":
         accounts = _restore(LANGUAGE)
+        if PROVISIONS:  # 0.8.0 wrongly emptied `groups` at this step, so both begin after it.
+            _run("old", ["disconnect", "birch"])
         calls = [["disconnect", "birch"], ["add", "cedar", "1"]]
         calls += _for_each(accounts, "check") + _for_each(accounts, "exempt")
         results = _run(library, *calls)
         read_by_old = _run("old", *_for_each(accounts, "check"))
-        outcomes.append([results, read_by_old, _rows("customers"), _rows("accounts")])
+        outcomes.append(_without_secrets([results, read_by_old, *_tables()]))
     for new, old in zip(*outcomes):
         same(new, old)
 
@@ -101,10 +143,35 @@ def all_released_exports_exist():
     [new] = _run("new", ["exports"])
     assert "Rollcall" in old
     same(sorted(set(old) - set(new)), [])
+
+
+def _in_typescript(case):
+    return case if LANGUAGE == "typescript" else None
+
+
+def _since_0_8_0(case):
+    return case if PROVISIONS else None
+
+
+@_in_typescript
+def the_released_types_fit_and_the_casts_of_the_manual_compile():
+    manual = (HOST.parents[2] / "docs/reference/libraries.md").read_text()
+    [casts] = re.findall(r"written for 0.7.0.*?```ts(.*?)```", manual, re.S)
+    pairs = [f"Fits<Old.{name}, New.{name}>, Fits<New.{name}, Old.{name}>" for name in EXACT_TYPES]
+    exact = f"type Exact = [{', '.join(pairs)}];" if PROVISIONS else ""
+    Path("types.mts").write_text(TYPES + AROUND_CASTS + casts + exact)
+    _compile("types.mts")
+
+
+@_since_0_8_0
+def a_program_that_uses_every_export_runs_on_both_libraries():
+    source = RELEASED / ("program.py" if LANGUAGE == "python" else "program.mts")
+    copies = [shutil.copy(source, library) for library in runners]
     if LANGUAGE == "typescript":
-        Path("types.mts").write_text(TYPES)
-        options = "--noEmit --strict --skipLibCheck --module nodenext --lib es2022".split()
-        subprocess.run([TSC, *options, "types.mts"], check=True)
+        _compile(*copies)
+    for library, runner in runners.items():
+        _empty()
+        subprocess.run([runner, f"program.{SUFFIX}"], cwd=library, check=True)
 
 
 with TemporaryDirectory() as folder, postgres(), Scripted() as server:
