@@ -216,6 +216,8 @@ static int decide(struct opening *opening)
     bool end_known = judge->end.known || judge->one_block_lost;
     if (alone && forgot && !(judge->ending == WAL_ENDS_RECOVERING && end_known))
         return refuse_short(opening);
+    if (alone && forgot)
+        opening->recovered->uncut_end = judge->end;
 
     /* (13) A member goes on, and is recovering. */
     if (judge->lost) {

@@ -44,8 +44,9 @@
  *  (12) In case (8) a single node starts only if the snapshot that it has loaded reaches the last
  *       damaged entry, and has the same term as the log at the snapshot's end. In case (10) it
  *       refuses to start, and changes nothing, because a missing record may be a truncation. In
- *       case (11) it cuts the log, and says so; if the snapshot then ends after the log, the node
- *       refuses to start.
+ *       case (11) it cuts the log, and says so. If the snapshot ends with the index and term at
+ *       which the log ended before this cut, the log begins again there. Any other snapshot that
+ *       ends after the log is refused.
  *  (13) A member of a cluster always opens its own log, and keeps lost payloads. If it cuts
  *       anything but a torn write, it is recovering (core/raft.h). Its floor is the old end of the
  *       log, if the last block's mirror shows it and nothing follows that block.
@@ -131,6 +132,8 @@ struct wal_recovered {
     uint32_t damaged_hard_state_blocks;
     /* (12) The entry that a single node's snapshot must reach. It is 0 for a member. */
     raft_index last_damaged;
+    /* (12) Where a single node's log ended before its damaged last write was cut. */
+    struct raft_floor uncut_end;
     char text[512]; /* for people: what was found, where, and what to do; else empty */
 };
 

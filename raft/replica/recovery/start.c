@@ -191,6 +191,14 @@ static void log_missing_state(const struct replica *replica)
                replica->driver.applied);
 }
 
+/* Rule (12) of wal.h: returns true if the state has all entries that were cut at this start. */
+static bool state_replaces_cut(const struct replica *replica, const struct replica_state *state)
+{
+    struct raft_floor end = replica->recovered.uncut_end;
+    return end.known && index_less(replica->recovered.last, end.index) &&
+           fsm_status(state->fsm).index == end.index.n && term_equal(state->term, end.term);
+}
+
 /*
  * Alone, the state must lie within the log: what the log lacks before it, or has lost after it, is
  * gone. Among others both can be had from them. What was restored begins a log.
@@ -201,6 +209,8 @@ static int state_fits_log(const struct replica *replica, const struct replica_st
     uint64_t start = replica->recovered.start.n, last = replica->recovered.last.n;
     uint64_t state = fsm_status(taken->fsm).index;
     if (taken->restored || !driver_alone(&replica->driver) || (state >= start && state <= last))
+        return 0;
+    if (state_replaces_cut(replica, taken))
         return 0;
     if (state < start)
         snprintf(ret_text, text_bytes,
@@ -335,6 +345,8 @@ static int choose_start(struct replica *replica, const struct replica_state *sta
     *ret_drop_log = state->restored || (!driver_alone(&replica->driver) &&
                                         (index_less(recovered->last, index) ||
                                          (has && index.n > 0 && !term_equal(term, state->term))));
+    if (state_replaces_cut(replica, state))
+        *ret_drop_log = true;
     if (*ret_drop_log)
         saved->log_start_term = state->term;
     if (index_less(index, recovered->start) && !*ret_drop_log) {

@@ -1,6 +1,8 @@
 #!/usr/bin/python3 -B
 # test: damage/one_node_keeps_all_users_if_its_snapshot_covers_it nodes=1 covered
 #   ROLLCALL_DOCTOR_INTERVAL_MS=100 ROLLCALL_DOCTOR_IGNORE=disk,backups_off
+# test: damage/one_node_keeps_a_last_write_that_its_snapshot_has nodes=1 last_write
+# test: damage/one_node_refuses_an_old_copy_with_a_damaged_end nodes=1 old_copy
 # test: damage/one_node_refuses_it_after_the_snapshot nodes=1 uncovered
 # test: damage/one_node_needs_redis_with_its_data nodes=1 without_redis
 #   ROLLCALL_DOCTOR_INTERVAL_MS=100 ROLLCALL_DOCTOR_IGNORE=disk,backups_off
@@ -84,6 +86,31 @@ def covered() -> None:
     assert " users=40 " in shell(RECOVER)
     up()
     heals(users)
+
+
+def last_write() -> None:
+    create(1, 20)
+    save_snapshot(1)
+    kill("raft", "KILL")
+    damage(1, 20)
+    up()
+    assert "is cut at offset" in log_of(NODE)
+    create(21, 21)
+    kill("raft", "KILL")
+    up()
+    assert [user["name"] for user in get("/users").json] == [f"Sound {n:03}" for n in range(1, 22)]
+
+
+def old_copy() -> None:
+    create(1, 20)
+    shell("cp -a $N/wal kept")
+    create(21, 21)
+    save_snapshot(1)
+    kill("raft", "KILL")
+    shell("rm -r $N/wal && mv kept $N/wal")
+    damage(20)
+    shell('! "$ROOT"/deploy/local up --dir $D --port $P')
+    assert "is an old copy" in log_of(NODE)
 
 
 def uncovered() -> None:
