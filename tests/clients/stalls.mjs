@@ -88,6 +88,14 @@ export function stallCases({ pg, Rollcall, FakeServer }, name, adapt) {
         });
     }
 
+    it(`${name} fails a read at its first timeout, because no transaction is open`, async test => {
+        const { database, rollcall } = await prepare(test);
+        const { mock } = test.mock.method(database, 'query');
+        mock.mockImplementationOnce(() => Promise.reject(new Error('Query read timeout')));
+        await assert.rejects(rollcall.get('acme', 'kim'), /timeout/);
+        assert.equal(mock.callCount(), 1);
+    });
+
     it(`${name} commits no write of a callback that has timed out`, async test => {
         const { fake, rollcall, stall, notes } = await prepare(test);
         const deliver = () => fake.deliver((body, headers) => rollcall.receive(body, headers));

@@ -55,7 +55,9 @@ export class Engine<C> {
       return sql.supervise(() => work(new Store(sql, customer)));
     };
     if (this.open) return run(this.open.connection);
-    return database.borrow ? database.borrow(run) : database.transaction(run);
+    if (!database.borrow) return database.transaction(run);
+    // Without a transaction, nothing must be rolled back, so a timeout ends the call at once.
+    return database.borrow((connection) => work(new Store(this.#sql(connection), customer)));
   }
 
   /** Runs work in a transaction that holds the customer's lock. */
