@@ -257,14 +257,44 @@ def constraints_keep_their_modes_between_callbacks(*_):
     same(_provision(3, *chosen), [])
 
 
-def a_deferred_check_is_repeated_a_bounded_number_of_times(*_):
-    query("""
+def _count_checks(table):
+    """Counts in the sequence `checks` how often the table's row with the id 1 is checked."""
+    query(f"""
         CREATE SEQUENCE checks;
         CREATE FUNCTION tally() RETURNS trigger LANGUAGE plpgsql AS
             $$ BEGIN PERFORM nextval('checks'); RETURN NEW; END $$;
-        CREATE CONSTRAINT TRIGGER "Any name?" AFTER INSERT ON accounts INITIALLY DEFERRED
+        CREATE CONSTRAINT TRIGGER "Any name?" AFTER INSERT ON {table} INITIALLY DEFERRED
             FOR EACH ROW WHEN (NEW.id = 1) EXECUTE FUNCTION tally()""")
+
+
+def a_deferred_check_is_repeated_a_bounded_number_of_times(*_):
+    _count_checks("accounts")
     same(_provision(60), [])
+    [checks] = query("SELECT last_value FROM checks")
+    assert checks <= 51, checks
+
+
+def a_deferred_check_is_bounded_outside_the_search_path(*_):
+    query("CREATE SCHEMA audit; CREATE TABLE audit.log (id INT)")
+    rig.cleanup.callback(query, "DROP SCHEMA audit CASCADE")
+    _count_checks("audit.log")
+    same(_provision(60, "INSERT INTO audit.log VALUES (1)"), [])
+    [checks] = query("SELECT last_value FROM checks")
+    assert checks <= 51, checks
+
+
+def a_deferred_check_is_bounded_across_the_calls_of_a_transaction(*_):
+    _count_checks("accounts")
+    app = Application(**rig.PROVISIONING)
+    app.call("migrate")
+    customer = Customer(app)
+    customer.go_live()
+    with app.transaction() as own:
+        for number in range(40):
+            customer.assign(f"person{number}")
+            if number % 10 == 9:
+                own.receive(customer)
+    same(query("SELECT count(*) FROM accounts"), [40])
     [checks] = query("SELECT last_value FROM checks")
     assert checks <= 51, checks
 

@@ -18,14 +18,20 @@ _IN_ERROR = 3
 _IN_FAILED_TRANSACTION = "25P02"
 
 #: PostgreSQL repeats a check that was rolled back, so a long transaction would take quadratic time.
-#: After this many checks, those of the constraints that are INITIALLY DEFERRED are made final.
+#: After this many checks, the INITIALLY DEFERRED ones of the written tables are made final.
 _REPEATED_CHECKS_MAX = 50
+#: The transaction holds the count, because it may span many calls of the library.
+_COUNT_CHECK = """SELECT set_config('rollcall.checks',
+    CAST(CAST(concat('0', current_setting('rollcall.checks', true)) AS INT) + 1 AS TEXT), true)"""
 _FINISH_CHECKS = """
-    DO $$ DECLARE names text; BEGIN
+    DO $$ DECLARE names text; written oid[]; BEGIN
+      SELECT array_agg(relation) INTO written FROM pg_locks
+      WHERE pid = pg_backend_pid() AND mode = 'RowExclusiveLock';
       SELECT string_agg(name, ', ') INTO names FROM (
         SELECT quote_ident(nspname) || '.' || quote_ident(conname) AS name
         FROM pg_constraint JOIN pg_namespace ON pg_namespace.oid = connamespace
-        WHERE nspname = ANY (current_schemas(false)) GROUP BY 1 HAVING bool_and(condeferred)) found;
+        WHERE has_schema_privilege(connamespace, 'USAGE') GROUP BY 1
+        HAVING bool_and(condeferred) AND bool_or(ARRAY[conrelid, confrelid] && written)) found;
       IF names IS NULL THEN RETURN; END IF;
       EXECUTE 'SET CONSTRAINTS ' || names || ' IMMEDIATE';
       EXECUTE 'SET CONSTRAINTS ' || names || ' DEFERRED';
@@ -38,7 +44,6 @@ class Sql(ABC):
     def __init__(self, db: Any, lock_timeout: float) -> None:
         self.db = db
         self.lock_timeout = lock_timeout
-        self._checks = 0
 
     @property
     @abstractmethod
@@ -127,8 +132,8 @@ class Sql(ABC):
         self.run("SAVEPOINT rollcall_check")
         self.run("SET CONSTRAINTS ALL IMMEDIATE")
         self.run("ROLLBACK TO SAVEPOINT rollcall_check")
-        self._checks += 1
-        if self._checks % _REPEATED_CHECKS_MAX == 0:
+        [checks] = self.column(_COUNT_CHECK)
+        if int(checks) % _REPEATED_CHECKS_MAX == 0:
             self.run(_FINISH_CHECKS)
 
     @cached_property

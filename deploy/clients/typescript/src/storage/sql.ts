@@ -14,15 +14,21 @@ const ROWS_MAX = 100;
 
 /**
  * PostgreSQL repeats a check that was rolled back, so a long transaction would take quadratic time.
- * After this many checks, those of the constraints that are INITIALLY DEFERRED are made final.
+ * After this many checks, the INITIALLY DEFERRED ones of the written tables are made final.
  */
 const REPEATED_CHECKS_MAX = 50;
+/** The transaction holds the count, because it may span many calls of the library. */
+const COUNT_CHECK = `SELECT set_config('rollcall.checks',
+  CAST(CAST(concat('0', current_setting('rollcall.checks', true)) AS INT) + 1 AS TEXT), true)`;
 const FINISH_CHECKS = `
-  DO $$ DECLARE names text; BEGIN
+  DO $$ DECLARE names text; written oid[]; BEGIN
+    SELECT array_agg(relation) INTO written FROM pg_locks
+    WHERE pid = pg_backend_pid() AND mode = 'RowExclusiveLock';
     SELECT string_agg(name, ', ') INTO names FROM (
       SELECT quote_ident(nspname) || '.' || quote_ident(conname) AS name
       FROM pg_constraint JOIN pg_namespace ON pg_namespace.oid = connamespace
-      WHERE nspname = ANY (current_schemas(false)) GROUP BY 1 HAVING bool_and(condeferred)) found;
+      WHERE has_schema_privilege(connamespace, 'USAGE') GROUP BY 1
+      HAVING bool_and(condeferred) AND bool_or(ARRAY[conrelid, confrelid] && written)) found;
     IF names IS NULL THEN RETURN; END IF;
     EXECUTE 'SET CONSTRAINTS ' || names || ' IMMEDIATE';
     EXECUTE 'SET CONSTRAINTS ' || names || ' DEFERRED';
@@ -32,7 +38,6 @@ const detectedDialects = new WeakMap<object, Dialect>();
 
 export class Sql<C> {
   #hasDeferrableConstraints?: boolean;
-  #checks = 0;
   /** Set if a savepoint could not be rolled back. The transaction must not commit then. */
   #failedRollback?: { error: unknown };
 
@@ -150,8 +155,8 @@ export class Sql<C> {
     await this.run('SAVEPOINT rollcall_check');
     await this.run('SET CONSTRAINTS ALL IMMEDIATE');
     await this.run('ROLLBACK TO SAVEPOINT rollcall_check');
-    this.#checks++;
-    if (this.#checks % REPEATED_CHECKS_MAX === 0) await this.run(FINISH_CHECKS);
+    const [count] = await this.rows(`${COUNT_CHECK} AS checks`);
+    if (Number(count?.checks) % REPEATED_CHECKS_MAX === 0) await this.run(FINISH_CHECKS);
   }
 
   /** After a failed statement, PostgreSQL would answer the application's COMMIT by rolling back. */
