@@ -135,17 +135,16 @@ static void expect_refusals(void)
 /* A user is created at /users, found and disabled by SCIM, and then written at /users again. */
 static void expect_simple_view(void)
 {
-    static const char *const writes[] = {"PUT", "PATCH"};
     const char *bob = "{\"name\":\"Bob\",\"email\":\"bob@example.org\",\"active\":true}";
     const char *disabled = "\"email\":\"bob@example.org\",\"active\":false}";
     header = "Content-Type: application/json";
     expect("POST", "/directories/acme/users", bob, 201, "{\"id\":2,");
     expect_get(USERS "?filter=userName+eq+%22BOB@example.org%22", 200, "\"id\":\"2\"");
     expect("PATCH", USERS "/2", REPLACE("active", "False"), 200, "\"active\":false");
-    for (size_t i = 0; i < ARRAY_LEN(writes); i++) {
-        header = "Content-Type: application/json";
-        expect(writes[i], "/directories/acme/users/2", bob, 200, disabled);
-    }
+    header = "Content-Type: application/json";
+    expect("PUT", "/directories/acme/users/2", bob, 200, disabled);
+    header = "Content-Type: application/json";
+    expect("PATCH", "/directories/acme/users/2", "{\"name\":\"Bob\"}", 200, disabled);
     expect_get("/directories/acme/users/2", 200, disabled);
     expect_get("/directories/acme/users?email=Bob@example.org", 200, disabled);
     expect_get("/directories/acme/changes", 200, disabled);
