@@ -31,7 +31,7 @@ def is_outdated(customer: Customer, message: Message) -> bool:
     """A repeated or late message must not undo a newer one."""
     # A message of a sync has the sequence number of the event before it.
     if isinstance(message, (SyncPage, SyncFinished)):
-        return message.sequence < customer.sequence
+        return message.sequence < _sequence_before_warnings(customer)
     return message.sequence <= customer.sequence
 
 
@@ -41,8 +41,7 @@ def receive(draft: Draft, message: Message) -> None:
         return
     if isinstance(message, SyncPage) and message.sequence > customer.sequence:
         customer.warnings.pop("restored", None)  # A skipped event may have ended this warning.
-    if not _is_early_warning(customer, message):
-        customer.sequence = message.sequence
+    _advance(customer, message)
 
     match message:
         case DirectoryDeleted():
@@ -55,13 +54,28 @@ def receive(draft: Draft, message: Message) -> None:
             _apply(draft, message)
 
 
-def _is_early_warning(customer: Customer, message: Message) -> bool:
-    """A second endpoint may bring a warning while earlier events still wait at the first.
+def _advance(customer: Customer, message: Message) -> None:
+    """A second endpoint may bring a warning while earlier messages still wait at the first.
 
-    Storing that warning's sequence number would make those events look outdated.
+    Those must not look outdated, so a warning's number is stored only if it is the next one.
     """
-    is_warning = isinstance(message, (WarningBegan, WarningEnded))
-    return is_warning and message.sequence > customer.sequence + 1
+    sequence = message.sequence
+    if isinstance(message, (WarningBegan, WarningEnded)):
+        if sequence == customer.sequence + 1:
+            first = _sequence_before_warnings(customer) + 1
+            customer.trailing_warnings = {"first": first, "last": sequence}
+            customer.sequence = sequence
+    elif sequence >= customer.sequence:
+        customer.trailing_warnings = None
+        customer.sequence = sequence
+
+
+def _sequence_before_warnings(customer: Customer) -> int:
+    """A sync uses up no numbers, so even a warning with the next number may have overtaken it."""
+    trailing = customer.trailing_warnings
+    if trailing and trailing["last"] == customer.sequence:
+        return trailing["first"] - 1
+    return customer.sequence
 
 
 def _apply(draft: Draft, message: Message) -> None:
@@ -82,7 +96,9 @@ def _apply(draft: Draft, message: Message) -> None:
                 follow(draft, person, Evidence.STATE)
         case SyncFinished():
             _close_missing(draft, message.start)
-            settle(draft, message.status)
+            was_overtaken = message.sequence < draft.customer.sequence
+            warnings = None if was_overtaken else message.status.warnings
+            settle(draft, replace(message.status, warnings=warnings))
         case LiveChanged():
             settle(draft, message.status)
         case WarningBegan():

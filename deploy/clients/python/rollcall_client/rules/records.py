@@ -17,6 +17,7 @@ OPTIONAL_FIELDS = {
     "owed",
     "live",
     "aliases",
+    "trailing_warnings",
 }
 
 
@@ -88,6 +89,11 @@ class DeletedUser(TypedDict):
     key: str
 
 
+class SequenceRange(TypedDict):
+    first: int
+    last: int
+
+
 @dataclass
 class Customer:
     name: str
@@ -108,6 +114,8 @@ class Customer:
     live: bool = False
     #: Further issuers of the same tenant.
     aliases: list[str] = field(default_factory=list)
+    #: The sequence numbers of the warnings that were applied since the last other message.
+    trailing_warnings: SequenceRange | None = None
 
 
 def stored_form(record: Account | Customer) -> dict[str, Any]:

@@ -13,7 +13,8 @@ import type { Parameter } from './steps.js';
 /** A repeated or late message must not undo a newer one. */
 export function isOutdated(customer: Customer, { type, sequence }: Message): boolean {
   // A message of a sync has the sequence number of the event before it.
-  return type.startsWith('sync.') ? sequence < customer.sequence : sequence <= customer.sequence;
+  if (type.startsWith('sync.')) return sequence < sequenceBeforeWarnings(customer);
+  return sequence <= customer.sequence;
 }
 
 export function receive(draft: Draft, message: Message): void {
@@ -22,7 +23,7 @@ export function receive(draft: Draft, message: Message): void {
   if (message.type === 'sync.page' && message.sequence > customer.sequence) {
     delete customer.warnings.restored; // A skipped event may have ended this warning.
   }
-  if (!isEarlyWarning(customer, message)) customer.sequence = message.sequence;
+  advance(customer, message);
 
   if (message.type === 'directory.deleted') {
     deleteDirectory(draft);
@@ -36,12 +37,23 @@ export function receive(draft: Draft, message: Message): void {
 }
 
 /**
- * A second endpoint may bring a warning while earlier events still wait at the first. Storing that
- * warning's sequence number would make those events look outdated.
+ * A second endpoint may bring a warning while earlier messages still wait at the first. Those must
+ * not look outdated, so a warning's number is stored only if it is the next one.
  */
-function isEarlyWarning(customer: Customer, { type, sequence }: Message): boolean {
-  const isWarning = type === 'directory.warning' || type === 'directory.warning_ended';
-  return isWarning && sequence > customer.sequence + 1;
+function advance(customer: Customer, { type, sequence }: Message): void {
+  if (type === 'directory.warning' || type === 'directory.warning_ended') {
+    if (sequence !== customer.sequence + 1) return;
+    customer.trailing_warnings = { first: sequenceBeforeWarnings(customer) + 1, last: sequence };
+    customer.sequence = sequence;
+  } else if (sequence >= customer.sequence) {
+    delete customer.trailing_warnings;
+    customer.sequence = sequence;
+  }
+}
+
+/** A sync uses up no numbers, so even a warning with the next number may have overtaken it. */
+function sequenceBeforeWarnings({ sequence, trailing_warnings: trailing }: Customer): number {
+  return trailing?.last === sequence ? trailing.first - 1 : sequence;
 }
 
 function apply(draft: Draft, message: Message): void {
@@ -69,10 +81,12 @@ function apply(draft: Draft, message: Message): void {
     case 'sync.page':
       for (const person of message.data.users) follow(draft, { ...person, sequence }, 'state');
       break;
-    case 'sync.finished':
+    case 'sync.finished': {
+      const wasOvertaken = sequence < draft.customer.sequence;
       closeMissing(draft, message.data.from);
-      settle(draft, message.data);
+      settle(draft, wasOvertaken ? { live: message.data.live } : message.data);
       break;
+    }
     case 'directory.live':
       settle(draft, message.data);
       break;

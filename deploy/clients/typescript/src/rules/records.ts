@@ -84,6 +84,8 @@ export type Customer = {
   deleted: { id: string; key: string }[];
   /** The directory is live. Only provisioning stores this. */
   live?: boolean;
+  /** The sequence numbers of the warnings that were applied since the last other message. */
+  trailing_warnings?: { first: number; last: number };
 };
 
 export function newCustomer(name: string): Customer {
