@@ -73,35 +73,35 @@ src = $(sort $(wildcard $(foreach depth,* */* */*/*,$(addsuffix /$(depth).c,$(1)
 obj = $(patsubst %.c,$(B)/obj/%.o,$(1))
 
 PURE := $(call src,$(addprefix raft/,base core map directory legacy wire))
-CALL := $(call src,raft/base raft/directory/language) raft/wire/call.c
+CALL := $(call src,raft/base raft/directory/protocol) raft/wire/call.c
 SYS  := $(call src,raft/sys)
 PROCESS := raft/node/main.c $(wildcard raft/node/boot/boot*.c)
 WAL  := $(call src,raft/wal)
 # The driver and what it stands on: all of a node that knows no libuv and no sockets.
-DRIVER := $(filter-out raft/wal/disk_posix.c,$(WAL)) $(call src,raft/snapshots raft/replica)
+DRIVER := $(filter-out raft/wal/disk_posix.c,$(WAL)) $(call src,raft/redis raft/replica)
 NODE := $(sort $(SYS) $(WAL) $(DRIVER) $(filter-out $(PROCESS),$(call src,raft/node)))
 # It judges the settings of all programs, and reads and writes SCIM resources as the worker does.
-CTL  := $(filter-out raft/ctl/main.c,$(call src,raft/ctl)) app/options.c app/http/access.c app/http/digest.c \
-        $(addprefix app/scim/,attributes.c fault.c parse.c quirks.c render.c urn.c) $(wildcard app/scim/compile*.c) app/http/timestamp.c \
-        app/sender/authorities.c app/sender/networks.c app/sender/sender_options.c app/connector/google/daemon_options.c
-APP  := $(filter-out app/main.c app/sender/% app/connector/%,$(call src,app))
+CTL  := $(filter-out app/ctl/main.c,$(call src,app/ctl)) app/shared/options.c app/worker/http/access.c app/shared/digest.c \
+        $(addprefix app/shared/scim/,attributes.c fault.c parse.c quirks.c render.c urn.c) $(wildcard app/shared/scim/compile*.c) app/shared/timestamp.c \
+        app/shared/authorities.c app/shared/networks.c app/shared/sender_options.c app/shared/daemon_options.c
+APP  := $(filter-out app/worker/main.c app/sender/% app/connector/%,$(call src,app))
 # The parts of the sender that need neither a node nor libcurl, and all of it.
 SENDER_PURE := $(addprefix app/sender/,networks.c schedule.c sender_options.c sync_json.c)
-SENDER := $(call src,app/sender app/node) $(wildcard app/api/feeds/*_json.c) app/options.c app/scim/attributes.c app/scim/render.c \
-          $(addprefix app/http/,digest.c public_url.c timestamp.c)
+SENDER := $(call src,app/sender app/shared/node) $(wildcard app/worker/api/feeds/*_json.c) app/shared/options.c app/shared/scim/attributes.c app/shared/scim/render.c \
+          $(addprefix app/worker/http/,digest.c public_url.c timestamp.c)
 # The parts of the connector that unit tests link, and all of it.
 CONNECTOR_CORE := $(filter-out app/connector/main.c,$(wildcard app/connector/*.c))
-CONNECTOR := $(call src,app/connector app/node) app/http/digest.c
+CONNECTOR := $(call src,app/connector app/shared/node) app/shared/digest.c
 OURS := $(PURE) $(call src,$(addprefix raft/,sys wal snapshots replica node ctl) app)
 
-UNIT_TESTS := $(filter-out tests/core/seeds_main.c,$(call src,$(addprefix tests/,base sys core map directory legacy wire wal snapshots replica node ctl app)))
-CLUSTER    := $(filter-out %_test.c,$(wildcard tests/core/cluster*.c))
+UNIT_TESTS := $(filter-out tests/unit/raft/core/seeds_main.c,$(call src,$(addprefix tests/,base sys core map directory legacy wire wal snapshots replica node ctl app)))
+CLUSTER    := $(filter-out %_test.c,$(wildcard tests/unit/raft/core/cluster*.c))
 E2E_TESTS  := $(call src,tests/e2e)
-SIM        := $(call src,tests/sim) tests/wal/fake_disk.c tests/snapshots/fake_store.c tests/snapshots/fake_db.c \
-              $(call src,tests/directory/model) tests/wal/newer.c raft/node/backup.c raft/node/doctor.c raft/sys/frames.c \
-              $(filter-out %_socket.c,$(call src,raft/node/workers)) \
-              $(filter-out app/node/% app/sender/% app/options.c,$(SENDER)) $(addprefix app/sender/,attempt.c schedule.c sender.c sync_json.c)
-CRASH      := $(call src,tests/crash raft/snapshots) tests/wal/fake_disk.c $(addprefix tests/snapshots/,rig.c fake_store.c fake_db.c)
+SIM        := $(call src,tests/sim) tests/unit/raft/wal/fake_disk.c tests/unit/raft/redis/fake_store.c tests/unit/raft/redis/fake_db.c \
+              $(call src,tests/unit/raft/directory/model) tests/unit/raft/wal/newer.c raft/node/backup.c raft/node/doctor.c raft/sys/frames.c \
+              $(filter-out %_socket.c,$(call src,raft/node/calls)) \
+              $(filter-out app/shared/node/% app/sender/% app/shared/options.c,$(SENDER)) $(addprefix app/sender/,attempt.c schedule.c sender.c sync_json.c)
+CRASH      := $(call src,tests/crash raft/redis) tests/unit/raft/wal/fake_disk.c $(addprefix tests/unit/raft/redis/,rig.c fake_store.c fake_db.c)
 FUZZERS    := $(patsubst tests/fuzz/%_fuzz.c,%,$(wildcard tests/fuzz/*_fuzz.c))
 C_FILES     = $(shell find app raft tests -name node_modules -prune -o -name '*.[ch]' -print)
 
@@ -117,10 +117,10 @@ all: $(PROGRAMS) ## build the programs (the default)
 $(B)/rollcall-node: $(call obj,$(PROCESS) $(PURE) $(NODE))
 	$(LINK) $(NODE_LIBS)
 
-$(B)/rollcallctl: $(call obj,raft/ctl/main.c $(CTL) $(PURE) $(NODE))
+$(B)/rollcallctl: $(call obj,app/ctl/main.c $(CTL) $(PURE) $(NODE))
 	$(LINK) $(NODE_LIBS) $(call libs,json-c)
 
-$(B)/rollcall-app: $(call obj,app/main.c $(CALL) $(SYS) $(APP))
+$(B)/rollcall-app: $(call obj,app/worker/main.c $(CALL) $(SYS) $(APP))
 	$(LINK) $(APP_LIBS)
 
 $(B)/rollcall-sender: $(call obj,$(SENDER) $(CALL) $(SYS))
@@ -132,7 +132,7 @@ $(B)/rollcall-connector: $(call obj,$(CONNECTOR) $(CALL) $(SYS))
 $(B)/test-unit: $(call obj,tests/runner.c $(UNIT_TESTS) $(PURE) $(NODE) $(sort $(CTL) $(APP) $(SENDER_PURE) $(CONNECTOR_CORE)))
 	$(LINK) $(NODE_LIBS) $(APP_LIBS) $(call libs,libcurl criterion)
 
-$(B)/test-e2e: $(call obj,tests/runner.c $(E2E_TESTS) tests/wal/newer.c tests/wal/fake_disk.c $(PURE) $(WAL))
+$(B)/test-e2e: $(call obj,tests/runner.c $(E2E_TESTS) tests/unit/raft/wal/newer.c tests/unit/raft/wal/fake_disk.c $(PURE) $(WAL))
 	$(LINK) $(call libs,libcurl json-c libutf8proc criterion)
 
 # Runs a test program, and ends what it leaves behind.
@@ -142,10 +142,10 @@ $(B)/reap: $(call obj,tests/reap.c)
 $(B)/fleet: | $(B)/flags
 	@ln -sfr tests/fleet/main.py $@
 
-$(B)/test-core: $(call obj,tests/runner.c $(filter tests/core/%,$(UNIT_TESTS)) $(call src,raft/base raft/core))
+$(B)/test-core: $(call obj,tests/runner.c $(filter tests/unit/raft/core/%,$(UNIT_TESTS)) $(call src,raft/base raft/core))
 	$(LINK) $(call libs,criterion)
 
-$(B)/seeds: $(call obj,tests/core/seeds_main.c $(CLUSTER) $(call src,raft/base raft/core))
+$(B)/seeds: $(call obj,tests/unit/raft/core/seeds_main.c $(CLUSTER) $(call src,raft/base raft/core))
 	$(LINK)
 
 $(B)/sim: $(call obj,$(SIM) $(PURE) $(DRIVER))
@@ -153,7 +153,7 @@ $(B)/sim: $(call obj,$(SIM) $(PURE) $(DRIVER))
 
 # The same with its own main: the simulator's nodes, and every damage to their files.
 ROT := $(filter-out tests/sim/main.c tests/sim/run.c tests/sim/scenario%,$(SIM)) $(call src,tests/rot) \
-       tests/snapshots/rig.c
+       tests/unit/raft/redis/rig.c
 $(B)/rot: $(call obj,$(ROT) $(PURE) $(DRIVER))
 	$(LINK) $(call libs,libcrypto libutf8proc)
 
@@ -178,9 +178,9 @@ $(B)/obj/%.o: %.c $(B)/flags
 	$(Q)$(CC) $(CFLAGS_ALL) $(CFLAGS_FILE) -MMD -MP -c -o $@ $<
 
 # The compiler does not see that these take in a file, nor the optimiser across files their names.
-$(B)/obj/app/api/documents.o: app/openapi.json
-$(B)/obj/raft/ctl/setup/conf.o: deploy/rollcall.conf
-$(B)/obj/app/api/documents.o $(B)/obj/raft/ctl/setup/conf.o: CFLAGS_FILE := -fno-lto
+$(B)/obj/app/worker/api/documents.o: app/openapi.json
+$(B)/obj/app/ctl/setup/conf.o: deploy/rollcall.conf
+$(B)/obj/app/worker/api/documents.o $(B)/obj/app/ctl/setup/conf.o: CFLAGS_FILE := -fno-lto
 
 # Criterion's macros convert and shadow as they like.
 NOT_CRITERIONS := -Wno-conversion -Wno-shadow -Wno-pedantic -Wno-missing-prototypes -Wno-write-strings
@@ -229,7 +229,7 @@ $(EXAMPLE)/dist/main.js: $(EXAMPLE)/node_modules/.package-lock.json $(EXAMPLE_SO
 .PHONY: clients
 clients: example ## the libraries for applications in build/clients: an npm tarball and a wheel
 	@deploy/packages clients
-	@deploy/clients/pack $(EXAMPLE)/node_modules build/clients
+	@app/clients/pack $(EXAMPLE)/node_modules build/clients
 
 # tests/run starts them in this order, two at a time beside the end-to-end tests.
 TEST_PROGRAMS := $(addprefix $(B)/,test-unit sim fleet crash rot test-e2e)

@@ -85,7 +85,7 @@ check_address() { # option, value
 }
 
 # Succeeds for http[s]://HOST[:PORT][/PATH], and leaves host, :port and path in BASH_REMATCH. The rules are those of
-# app/options.c.
+# app/shared/options.c.
 is_url() {
     local LC_ALL=C pattern='^https?://([a-z0-9][a-z0-9.-]*|\[[0-9a-f:.]+\])(:[1-9][0-9]{0,4})?((/[a-z0-9._~%-]+)*/?)$'
     [[ ${#1} -le 200 && ${1,,} =~ $pattern ]] && [ "0${BASH_REMATCH[2]#:}" -le 65535 ]

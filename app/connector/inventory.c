@@ -2,8 +2,8 @@
 
 #include "app/connector/display.h"
 #include "app/connector/pick.h"
-#include "raft/directory/language/resource.h"
-#include "raft/directory/language/user.h"
+#include "raft/directory/protocol/resource.h"
+#include "raft/directory/protocol/user.h"
 
 #include <errno.h>
 #include <string.h>

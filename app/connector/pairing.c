@@ -1,8 +1,8 @@
 #include "app/connector/pairing.h"
 
-#include "raft/directory/language/fold.h"
-#include "raft/directory/language/guest.h"
-#include "raft/directory/language/user.h"
+#include "raft/directory/protocol/fold.h"
+#include "raft/directory/protocol/guest.h"
+#include "raft/directory/protocol/user.h"
 
 #include <stdlib.h>
 #include <string.h>

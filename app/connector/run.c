@@ -4,7 +4,7 @@
 #include "app/connector/doubt.h"
 #include "app/connector/inventory.h"
 #include "app/connector/pick.h"
-#include "raft/directory/language/resource.h"
+#include "raft/directory/protocol/resource.h"
 #include "raft/sys/clock.h"
 
 #include <errno.h>

@@ -1,8 +1,8 @@
 /* backup FILE: as a worker would, over the node's socket; and check FILE. */
-#include "raft/ctl/ctl.h"
+#include "app/ctl/ctl.h"
 
-#include "raft/ctl/caller.h"
-#include "raft/ctl/target.h"
+#include "app/ctl/caller.h"
+#include "app/ctl/target.h"
 #include "raft/node/backup.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"

@@ -1,5 +1,5 @@
-#include "raft/ctl/caller.h"
-#include "raft/ctl/target.h"
+#include "app/ctl/caller.h"
+#include "app/ctl/target.h"
 
 #include <errno.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-#include "raft/ctl/ctl.h"
+#include "app/ctl/ctl.h"
 
 #include "raft/base/json.h"
 

@@ -1,11 +1,11 @@
 /* The commands for directories, their replicated tokens and their set-up links. */
-#include "raft/ctl/ctl.h"
+#include "app/ctl/ctl.h"
 
 #include "raft/base/json.h"
-#include "raft/ctl/caller.h"
-#include "raft/ctl/setup/conf.h"
-#include "raft/ctl/import/pipeline.h"
-#include "raft/ctl/setup/issue.h"
+#include "app/ctl/caller.h"
+#include "app/ctl/setup/conf.h"
+#include "app/ctl/import/pipeline.h"
+#include "app/ctl/setup/issue.h"
 #include "raft/directory/state.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"

@@ -1,10 +1,10 @@
 /* dismiss-restored: one dismissal for each directory that has the warning `restored`. A run that
  * was interrupted is simply repeated. */
-#include "raft/ctl/ctl.h"
+#include "app/ctl/ctl.h"
 
-#include "raft/ctl/caller.h"
-#include "raft/ctl/import/pipeline.h"
-#include "raft/directory/language/warning.h"
+#include "app/ctl/caller.h"
+#include "app/ctl/import/pipeline.h"
+#include "raft/directory/protocol/warning.h"
 #include "raft/sys/log.h"
 
 #include <errno.h>

@@ -1,11 +1,11 @@
 /* doctor: the findings of the node (node/doctor.h) and of `setup --check`, with remedies. */
-#include "raft/ctl/ctl.h"
+#include "app/ctl/ctl.h"
 
 #include "raft/base/json.h"
-#include "raft/ctl/caller.h"
-#include "raft/ctl/doctor_edge.h"
-#include "raft/ctl/doctor_remedies.h"
-#include "raft/ctl/setup/findings.h"
+#include "app/ctl/caller.h"
+#include "app/ctl/doctor_edge.h"
+#include "app/ctl/doctor_remedies.h"
+#include "app/ctl/setup/findings.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
-#include "raft/ctl/doctor_edge.h"
+#include "app/ctl/doctor_edge.h"
 
-#include "raft/ctl/caller.h"
+#include "app/ctl/caller.h"
 
 #include <errno.h>
 #include <limits.h>

@@ -1,4 +1,4 @@
-#include "raft/ctl/doctor_remedies.h"
+#include "app/ctl/doctor_remedies.h"
 
 static const struct remedy {
     const char *package;

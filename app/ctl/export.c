@@ -1,13 +1,13 @@
 /* export FILE: all users of one version, as fresh as GET /users, one a line; with --scim, and its
  * groups. */
-#include "raft/ctl/ctl.h"
+#include "app/ctl/ctl.h"
 
-#include "app/scim/render.h"
-#include "raft/ctl/caller.h"
-#include "raft/ctl/target.h"
+#include "app/shared/scim/render.h"
+#include "app/ctl/caller.h"
+#include "app/ctl/target.h"
 #include "raft/sys/log.h"
-#include "raft/directory/language/user_csv.h"
-#include "raft/directory/language/user_json.h"
+#include "raft/directory/protocol/user_csv.h"
+#include "raft/directory/protocol/user_json.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -1,10 +1,10 @@
 /* Removes the externalIds of a directory's users and groups. From FORMAT_EVIDENCE on that is one
  * write. Before it, each key takes a patch, and a run that was interrupted is simply repeated. */
-#include "raft/ctl/ctl.h"
+#include "app/ctl/ctl.h"
 
-#include "raft/ctl/caller.h"
-#include "raft/ctl/import/pipeline.h"
-#include "raft/directory/language/document.h"
+#include "app/ctl/caller.h"
+#include "app/ctl/import/pipeline.h"
+#include "raft/directory/protocol/document.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"
 

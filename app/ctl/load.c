@@ -1,13 +1,13 @@
 /* directory load NAME FILE: sends one directory of a backup to a running cluster. */
-#include "raft/ctl/ctl.h"
+#include "app/ctl/ctl.h"
 
-#include "raft/ctl/caller.h"
-#include "raft/ctl/import/pipeline.h"
+#include "app/ctl/caller.h"
+#include "app/ctl/import/pipeline.h"
 #include "raft/directory/admin/query.h"
 #include "raft/directory/admin/sources.h"
 #include "raft/directory/fsm.h"
 #include "raft/directory/history/sequence.h"
-#include "raft/directory/language/warning.h"
+#include "raft/directory/protocol/warning.h"
 #include "raft/directory/roles/roles.h"
 #include "raft/directory/store/links.h"
 #include "raft/legacy/legacy.h"

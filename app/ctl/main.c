@@ -1,7 +1,7 @@
 /* rollcallctl: reads what was asked, and has it done. */
-#include "raft/ctl/ctl.h"
+#include "app/ctl/ctl.h"
 
-#include "raft/directory/language/scope.h"
+#include "raft/directory/protocol/scope.h"
 #include "raft/sys/settings.h"
 #include "raft/sys/streams.h"
 #include "raft/wire/backup.h"

@@ -4,10 +4,10 @@
  * A command is asked until the leader has it written down; from then on the cluster sees to it, and
  * this only watches.
  */
-#include "raft/ctl/ctl.h"
+#include "app/ctl/ctl.h"
 
 #include "raft/base/json.h"
-#include "raft/ctl/caller.h"
+#include "app/ctl/caller.h"
 #include "raft/node/peers/address.h"
 #include "raft/sys/clock.h"
 

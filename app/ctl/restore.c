@@ -3,9 +3,9 @@
  * name that a node looks for at its first start. The new cluster has a name of its own, so that no
  * node of the old one, with all that it remembers, can ever take part in it.
  */
-#include "raft/ctl/ctl.h"
+#include "app/ctl/ctl.h"
 
-#include "raft/ctl/target.h"
+#include "app/ctl/target.h"
 #include "raft/node/backup.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"

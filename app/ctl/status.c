@@ -1,8 +1,8 @@
 /* status: what a node says of itself and of the others, over the socket where its workers call. */
-#include "raft/ctl/ctl.h"
+#include "app/ctl/ctl.h"
 
 #include "raft/base/json.h"
-#include "raft/ctl/caller.h"
+#include "app/ctl/caller.h"
 #include "raft/sys/log.h"
 
 #include <inttypes.h>

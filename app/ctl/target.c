@@ -1,4 +1,4 @@
-#include "raft/ctl/target.h"
+#include "app/ctl/target.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,8 +1,8 @@
 #include "app/sender/attempt.h"
 
-#include "app/api/feeds/event_json.h"
-#include "app/http/digest.h"
-#include "app/http/timestamp.h"
+#include "app/shared/event_json.h"
+#include "app/shared/digest.h"
+#include "app/shared/timestamp.h"
 #include "app/sender/sync_json.h"
 #include "raft/base/json.h"
 #include "raft/base/siphash.h"

@@ -1,5 +1,5 @@
 /* rollcall-sender: the process that runs a sender on libuv. */
-#include "app/http/public_url.h"
+#include "app/shared/public_url.h"
 #include "app/sender/post.h"
 #include "app/sender/sender.h"
 #include "raft/sys/log.h"

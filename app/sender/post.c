@@ -1,6 +1,6 @@
 #include "app/sender/post.h"
 
-#include "app/sender/authorities.h"
+#include "app/shared/authorities.h"
 #include "raft/base/json.h"
 
 #include <ctype.h>

@@ -5,8 +5,8 @@
 #ifndef ROLLCALL_APP_SENDER_POST_H
 #define ROLLCALL_APP_SENDER_POST_H
 
-#include "app/sender/sender_options.h"
-#include "raft/directory/language/webhook.h"
+#include "app/shared/sender_options.h"
+#include "raft/directory/protocol/webhook.h"
 
 #include <uv.h>
 

@@ -26,8 +26,8 @@
 #ifndef ROLLCALL_APP_SENDER_SCHEDULE_H
 #define ROLLCALL_APP_SENDER_SCHEDULE_H
 
-#include "raft/directory/language/scope.h"
-#include "raft/directory/language/webhook.h"
+#include "raft/directory/protocol/scope.h"
+#include "raft/directory/protocol/webhook.h"
 
 #include <sys/queue.h>
 

@@ -14,7 +14,7 @@
 #ifndef ROLLCALL_APP_SENDER_SENDER_H
 #define ROLLCALL_APP_SENDER_SENDER_H
 
-#include "app/node/node_client.h"
+#include "app/shared/node/node_client.h"
 
 #define SENDER_DEADLINE_MS 5000u /* of its calls */
 

@@ -1,8 +1,8 @@
 #include "app/sender/sync_json.h"
 
-#include "app/api/feeds/warning_json.h"
-#include "raft/directory/language/document.h"
-#include "raft/directory/language/scope.h"
+#include "app/shared/warning_json.h"
+#include "raft/directory/protocol/document.h"
+#include "raft/directory/protocol/scope.h"
 
 #define END_BYTES_MAX 256u /* of what follows the last item */
 

@@ -2,8 +2,8 @@
 #ifndef ROLLCALL_APP_SENDER_SYNC_JSON_H
 #define ROLLCALL_APP_SENDER_SYNC_JSON_H
 
-#include "app/api/feeds/event_json.h"
-#include "raft/directory/language/sync_scan.h"
+#include "app/shared/event_json.h"
+#include "raft/directory/protocol/sync_scan.h"
 
 #define SYNC_JSON_BYTES_MAX (SYNC_PAGE_BYTES + EVENT_JSON_BYTES_MAX)
 

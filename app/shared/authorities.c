@@ -1,4 +1,4 @@
-#include "app/sender/authorities.h"
+#include "app/shared/authorities.h"
 
 #include "raft/sys/log.h"
 

@@ -1,4 +1,4 @@
-#include "app/connector/google/daemon_options.h"
+#include "app/shared/daemon_options.h"
 
 #define AT(member) offsetof(struct daemon_options, member)
 

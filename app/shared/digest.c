@@ -1,4 +1,4 @@
-#include "app/http/digest.h"
+#include "app/shared/digest.h"
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>

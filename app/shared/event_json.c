@@ -1,13 +1,13 @@
-#include "app/api/feeds/event_json.h"
+#include "app/shared/event_json.h"
 
-#include "app/api/feeds/warning_json.h"
-#include "app/http/public_url.h"
-#include "app/http/timestamp.h"
-#include "raft/directory/language/document.h"
-#include "raft/directory/language/guest.h"
-#include "raft/directory/language/role.h"
-#include "raft/directory/language/scope.h"
-#include "raft/directory/language/user.h"
+#include "app/shared/warning_json.h"
+#include "app/shared/public_url.h"
+#include "app/shared/timestamp.h"
+#include "raft/directory/protocol/document.h"
+#include "raft/directory/protocol/guest.h"
+#include "raft/directory/protocol/role.h"
+#include "raft/directory/protocol/scope.h"
+#include "raft/directory/protocol/user.h"
 
 #include <stdlib.h>
 #include <string.h>

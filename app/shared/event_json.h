@@ -2,8 +2,8 @@
 #ifndef ROLLCALL_APP_EVENT_JSON_H
 #define ROLLCALL_APP_EVENT_JSON_H
 
-#include "app/scim/render.h"
-#include "raft/directory/language/event.h"
+#include "app/shared/scim/render.h"
+#include "raft/directory/protocol/event.h"
 
 /* The resource, its names once more, the old values, and the names of new attributes. */
 #define EVENT_JSON_BYTES_MAX (RENDER_BYTES_MAX + 2u * RESOURCE_DOCUMENT_BYTES_MAX + (32u << 10))

@@ -1,4 +1,4 @@
-#include "app/sender/networks.h"
+#include "app/shared/networks.h"
 
 #include "raft/base/json.h"
 

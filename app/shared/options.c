@@ -1,4 +1,4 @@
-#include "app/options.h"
+#include "app/shared/options.h"
 
 #include "raft/base/json.h"
 

@@ -1,4 +1,4 @@
-#include "app/http/public_url.h"
+#include "app/shared/public_url.h"
 
 static const char *base = "";
 

@@ -1,6 +1,6 @@
-#include "app/sender/sender_options.h"
+#include "app/shared/sender_options.h"
 
-#include "app/options.h"
+#include "app/shared/options.h"
 
 #include <ctype.h>
 #include <errno.h>

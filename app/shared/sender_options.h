@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_APP_SENDER_OPTIONS_H
 #define ROLLCALL_APP_SENDER_OPTIONS_H
 
-#include "app/sender/networks.h"
+#include "app/shared/networks.h"
 #include "raft/sys/settings.h"
 
 /* A text that is not set is NULL. */

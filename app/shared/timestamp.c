@@ -1,4 +1,4 @@
-#include "app/http/timestamp.h"
+#include "app/shared/timestamp.h"
 
 #include "raft/base/json.h"
 

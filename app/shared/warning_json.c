@@ -1,6 +1,6 @@
-#include "app/api/feeds/warning_json.h"
+#include "app/shared/warning_json.h"
 
-#include "app/http/timestamp.h"
+#include "app/shared/timestamp.h"
 #include "raft/base/json.h"
 
 #include <string.h>

@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_APP_WARNING_JSON_H
 #define ROLLCALL_APP_WARNING_JSON_H
 
-#include "raft/directory/language/warning.h"
+#include "raft/directory/protocol/warning.h"
 
 /* Adds one warning. If it has ended, it has no details. */
 void warning_json_add(struct writer *out, const char *label, struct warning warning,

@@ -41,7 +41,7 @@
 #define FORMAT_NAMES    7u /* An empty displayName is no name; imported leavers share emails. */
 #define FORMAT_PEOPLE   7u /* matching by key, rehearsals, a roles event for each new user */
 #define FORMAT_WOKEN    7u /* A lane records the entry that gave it work without an event. */
-#define FORMAT_BLOCKS   7u /* Snapshots in Redis have blocks (snapshots/blocks.h). */
+#define FORMAT_BLOCKS   7u /* Snapshots in Redis have blocks (redis/blocks.h). */
 #define FORMAT_RETRY    7u /* typed failures of webhooks; only a PATCH ends all backoffs */
 
 #define FORMAT_WARNINGS 7u /* warnings; a reserve beyond the quota for removing a member */

@@ -6,7 +6,7 @@
 #include "raft/base/fair.h"
 #include "raft/directory/admin/query.h"
 #include "raft/directory/cost.h"
-#include "raft/directory/language/document.h"
+#include "raft/directory/protocol/document.h"
 #include "raft/directory/roles/roles_private.h"
 #include "raft/directory/scim/scim_private.h"
 #include "raft/directory/store/values.h"

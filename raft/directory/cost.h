@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_DIRECTORY_COST_H
 #define ROLLCALL_DIRECTORY_COST_H
 
-#include "raft/directory/language/command.h"
+#include "raft/directory/protocol/command.h"
 #include "raft/directory/store/view.h"
 #include "raft/map/fsm.h"
 

@@ -9,7 +9,7 @@
 #ifndef ROLLCALL_DIRECTORY_STATE_H
 #define ROLLCALL_DIRECTORY_STATE_H
 
-#include "raft/directory/language/command.h"
+#include "raft/directory/protocol/command.h"
 #include "raft/directory/store/bounds.h"
 #include "raft/directory/store/view.h"
 #include "raft/map/fsm.h"

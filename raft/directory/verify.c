@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "raft/directory/fsm.h"
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/key.h"
 #include "raft/directory/store/store_private.h"
 
 #define GROUP_KEY_BYTES 18u

@@ -4,7 +4,7 @@
  */
 #include "raft/legacy/legacy.h"
 
-#include "raft/directory/language/command.h"
+#include "raft/directory/protocol/command.h"
 
 #include <errno.h>
 #include <string.h>

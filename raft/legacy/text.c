@@ -8,8 +8,8 @@
  */
 #include "raft/legacy/load.h"
 
-#include "raft/directory/language/key.h"
-#include "raft/directory/language/user_json.h"
+#include "raft/directory/protocol/key.h"
+#include "raft/directory/protocol/user_json.h"
 #include "raft/legacy/legacy.h"
 
 enum { INDEXES, USERS, ANSWERS };

@@ -6,7 +6,7 @@
  * snapshots, transfers and backups store. The first byte of a key is the number of its table.
  *
  * The state embeds a struct fsm. Arguments are borrowed for the call. raft/directory/fsm.c is the
- * directory's machine, and tests/replica/counter.c a minimal one.
+ * directory's machine, and tests/unit/raft/replica/counter.c a minimal one.
  */
 #ifndef ROLLCALL_MAP_FSM_H
 #define ROLLCALL_MAP_FSM_H
@@ -164,7 +164,7 @@ struct fsm_ops {
     int (*loaded)(struct fsm *fsm, const struct fsm_summary *summary);
 
     /* Rows as text for Redis, where a table is a hash. Tables are numbered without gaps, and
-     * `table_name` returns NULL after the last. No name is that of a field in snapshots/meta.c.
+     * `table_name` returns NULL after the last. No name is that of a field in redis/meta.c.
      * `field_put` needs only the key, so that it also names a row that was removed. */
     const char *(*table_name)(unsigned table);
     void (*field_put)(struct writer *out, struct bytes key);

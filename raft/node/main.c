@@ -6,7 +6,7 @@
 #include "raft/base/crc32c.h"
 #include "raft/node/backup.h"
 #include "raft/node/node.h"
-#include "raft/directory/language/fold.h"
+#include "raft/directory/protocol/fold.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"
 #include "raft/sys/notify.h"

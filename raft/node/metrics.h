@@ -7,7 +7,7 @@
 #define ROLLCALL_NODE_METRICS_H
 
 #include "raft/node/peers/peers.h"
-#include "raft/node/workers/workers.h"
+#include "raft/node/calls/workers.h"
 
 /* Snapshots to Redis since the process began. */
 struct metrics_saves {

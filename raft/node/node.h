@@ -10,9 +10,9 @@
 #include "raft/node/peers/peers.h"
 #include "raft/node/redis.h"
 #include "raft/node/runner_threads.h"
-#include "raft/node/workers/workers_socket.h"
+#include "raft/node/calls/workers_socket.h"
 #include "raft/node/replica_users.h"
-#include "raft/snapshots/snapshots.h"
+#include "raft/redis/snapshots.h"
 #include "raft/sys/signals.h"
 #include "raft/wal/disk_posix.h"
 

@@ -2,7 +2,7 @@
 #include "raft/node/redis.h"
 
 #include "raft/node/peers/channel.h"
-#include "raft/snapshots/snapshots.h"
+#include "raft/redis/snapshots.h"
 #include "raft/sys/file.h"
 
 #include <hiredis/hiredis.h>

@@ -6,7 +6,7 @@
 #ifndef ROLLCALL_NODE_REDIS_H
 #define ROLLCALL_NODE_REDIS_H
 
-#include "raft/snapshots/store.h"
+#include "raft/redis/store.h"
 
 #include <uv.h>
 

@@ -1,4 +1,4 @@
-#include "raft/snapshots/blocks.h"
+#include "raft/redis/blocks.h"
 
 #include "raft/base/crc32c.h"
 

@@ -2,7 +2,7 @@
  * What counts: how Redis is set, and whether a snapshot that was written is on its disk. See
  * snapshots.h.
  */
-#include "raft/snapshots/state.h"
+#include "raft/redis/state.h"
 
 #include <string.h>
 

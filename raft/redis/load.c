@@ -1,5 +1,5 @@
 /* Loading: meta and sizes, then HSCAN of one hash after another, then the sums are compared. */
-#include "raft/snapshots/state.h"
+#include "raft/redis/state.h"
 
 #include "raft/base/loan.h"
 

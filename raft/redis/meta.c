@@ -16,7 +16,7 @@
  * Their checksum is one CRC over the fields in a fixed order. Format 2 also lacks `cluster_id`, and
  * has `configuration` instead of `members`.
  */
-#include "raft/snapshots/state.h"
+#include "raft/redis/state.h"
 
 #include "raft/base/crc32c.h"
 #include "raft/base/loan.h"

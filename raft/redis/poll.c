@@ -5,7 +5,7 @@
  * Each poll asks for the meta record, the sizes of the hashes and a few rows, which it compares
  * byte by byte. The next poll asks for the following rows, and after the last row for the first.
  */
-#include "raft/snapshots/state.h"
+#include "raft/redis/state.h"
 
 #include "raft/base/loan.h"
 

@@ -2,7 +2,7 @@
  * Why a save or load failed. A Redis that answers, but no data, says nothing of the snapshot: it is
  * waited for, and people are told what to do.
  */
-#include "raft/snapshots/state.h"
+#include "raft/redis/state.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -7,7 +7,7 @@
  * snapshots that no member renews. They may be a running cluster's, so they are only reported.
  * No command is sent during a save, whose transaction it would join.
  */
-#include "raft/snapshots/state.h"
+#include "raft/redis/state.h"
 
 #include <errno.h>
 #include <stdlib.h>

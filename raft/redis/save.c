@@ -1,5 +1,5 @@
-/* Saving: ask what Redis holds, write what differs, EXEC; then snapshots/confirm.c. */
-#include "raft/snapshots/state.h"
+/* Saving: ask what Redis holds, write what differs, EXEC; then redis/confirm.c. */
+#include "raft/redis/state.h"
 
 #include "raft/base/formats.h"
 #include "raft/base/loan.h"

@@ -1,5 +1,5 @@
 /* What saving and loading share. */
-#include "raft/snapshots/state.h"
+#include "raft/redis/state.h"
 
 #include "raft/base/json.h"
 

@@ -53,7 +53,7 @@
 
 #include "raft/core/types.h"
 #include "raft/map/fsm.h"
-#include "raft/snapshots/store.h"
+#include "raft/redis/store.h"
 #include "raft/wire/members.h"
 
 /*

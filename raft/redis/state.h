@@ -2,8 +2,8 @@
 #ifndef ROLLCALL_SNAPSHOTS_STATE_H
 #define ROLLCALL_SNAPSHOTS_STATE_H
 
-#include "raft/snapshots/blocks.h"
-#include "raft/snapshots/snapshots.h"
+#include "raft/redis/blocks.h"
+#include "raft/redis/snapshots.h"
 #include "raft/wire/record.h"
 
 #define SNAPSHOTS_FORMAT_TEXT   6u /* Every row is a field. Release 0.5.0 reads nothing later. */
@@ -156,7 +156,7 @@ struct snapshots {
     uint8_t scratch[SNAPSHOTS_BATCH_BYTES + FSM_TEXT_BYTES_MAX];
 };
 
-/* --- snapshots/snapshots.c -------------------------------------------------------------------- */
+/* --- redis/snapshots.c ------------------------------------------------------------------------ */
 
 /* The key as an argument. */
 struct bytes snapshots_key(const struct snapshots *snapshots, unsigned key);
@@ -203,7 +203,7 @@ struct bytes snapshots_row_field(const struct snapshots *snapshots, struct write
 struct bytes snapshots_row_value(const struct snapshots *snapshots, struct writer *texts,
                                  struct map_row row);
 
-/* --- snapshots/meta.c ------------------------------------------------------------------------- */
+/* --- redis/meta.c ----------------------------------------------------------------------------- */
 
 /* Sends the HSET of this record. */
 void snapshots_meta_write(struct snapshots *snapshots, const struct snapshots_meta *meta,
@@ -216,7 +216,7 @@ bool snapshots_meta_is_of_base(const struct snapshots *snapshots, const struct s
 /* Calls snapshots_lose with a text that says what Redis holds instead of the base. */
 void snapshots_lose_to(struct snapshots *snapshots, const struct store_reply *hash);
 
-/* --- snapshots/refusal.c ---------------------------------------------------------------------- */
+/* --- redis/refusal.c -------------------------------------------------------------------------- */
 
 /* Marks this save or load as failed, and keeps the first reason. */
 void snapshots_fail(struct snapshots *snapshots, const char *format, ...) PRINTF_LIKE(2, 3);
@@ -226,7 +226,7 @@ void snapshots_refuse(struct snapshots *snapshots, const struct store_reply *rep
 /* A reply to one of our keys that holds something else than a hash. */
 bool snapshots_is_wrong_type(const struct store_reply *reply);
 
-/* --- snapshots/confirm.c ---------------------------------------------------------------------- */
+/* --- redis/confirm.c -------------------------------------------------------------------------- */
 
 /* Reads the settings of Redis into save.settings, then calls `then`. Fails the save if no snapshot
  * can count with these settings. */

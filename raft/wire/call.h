@@ -52,9 +52,9 @@
 #define ROLLCALL_WIRE_CALL_H
 
 #include "raft/base/frame.h"
-#include "raft/directory/language/command.h"
-#include "raft/directory/language/event.h"
-#include "raft/directory/language/login.h"
+#include "raft/directory/protocol/command.h"
+#include "raft/directory/protocol/event.h"
+#include "raft/directory/protocol/login.h"
 #include "raft/wire/reason.h"
 
 /* A node speaks both versions, and repeats that of HELLO. rollcallctl needs only the first, which
@@ -237,7 +237,7 @@
     F(u64, call) F(u64, index) F(u8, denial) F(bytes, name) F(actor, directory)
 /*
  * Finds SCIM resources in the order of their ids, users before groups, and is answered like a LIST:
- * with resource items (language/resource.h), and in the last chunk with the `total` of all
+ * with resource items (protocol/resource.h), and in the last chunk with the `total` of all
  * matches. A filter is empty for all of its type. `types` and `links` have the bit 1 << item_type
  * for each type that is wanted, and whose links are. With `ref`, only that resource is wanted. The
  * page begins after the reference `after`, leaves out `skip` matches, and has at most `limit`.
@@ -304,16 +304,16 @@ enum call_by {
     CALL_BY_CUSTOMER = 8,    /* as BY_DETAILS: the one whose customer_id is `text` */
     CALL_BY_REFUSALS = 9,    /* of the scope's directory, for any role */
     CALL_BY_FIELDS = 10,     /* the objects that match the one in `text`: see admin_walk */
-    /* These two are of the scope's directory: see language/login.h. */
+    /* These two are of the scope's directory: see protocol/login.h. */
     CALL_BY_GROUPS = 11, /* the summaries of groups after `after` whose names contain `text` */
     CALL_BY_LOGIN = 12,  /* answers the question in `text`; `total` counts up to 2 users */
     /* One chunk of audit records of the directory `text`, or of all, from the cursor `after`. Its
      * `changed` is the next cursor, and its `total` is 1 if more records follow. */
     CALL_BY_AUDIT = 13,
     CALL_BY_AUDIT_DESCENDING = 14,
-    CALL_BY_OVERVIEW = 15, /* see language/overview.h; the last chunk has the `total` */
+    CALL_BY_OVERVIEW = 15, /* see protocol/overview.h; the last chunk has the `total` */
     CALL_BY_SIGN_INS = 16, /* the misses of the scope's directory: see sign_ins_list */
-    /* Pages of language/review.h, after the user `after`. */
+    /* Pages of protocol/review.h, after the user `after`. */
     CALL_BY_ACCESS = 17, /* `text` is a role, or empty */
     CALL_BY_VALUES = 18, /* `text` is an attribute */
 };

@@ -76,7 +76,8 @@ static struct peer_ticket get_ticket(struct reader *in)
     return (struct peer_ticket){process, get_u64(in)};
 }
 
-/* SCHEMA_CODEC also makes printers, which only tests need: see tests/wire/peer_print.h. */
+/* SCHEMA_CODEC also makes printers, which only tests need: see tests/unit/raft/wire/peer_print.h.
+ */
 #undef SCHEMA_PRINT
 #define SCHEMA_PRINT(type, name) (void)out, (void)value;
 

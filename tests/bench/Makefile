@@ -16,7 +16,7 @@ all: $(PROGRAMS) $(B)/peer_load
 $(B)/quorum_floor: LIBS := -lpthread
 $(B)/libraft_load: LIBS := -lraft -luv
 $(B)/noop_fastcgi: LIBS := -lfcgi
-$(B)/node_load $(B)/floor_node: $(call objects,raft/base/*.c raft/directory/language/*.c raft/wire/call.c)
+$(B)/node_load $(B)/floor_node: $(call objects,raft/base/*.c raft/directory/protocol/*.c raft/wire/call.c)
 $(B)/wal_flushes: $(call objects,raft/base/*.c raft/wire/record.c)
 $(B)/node_load: $(call objects,tests/bench/node_client.c)
 $(B)/state_rows $(B)/scim_rows $(B)/event_rows: $(call objects,raft/base/*.c raft/map/*.c raft/directory/*.c raft/directory/*/*.c)

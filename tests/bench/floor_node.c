@@ -8,7 +8,7 @@
  *
  * It also stands in for a node while the bench itself is worked on.
  */
-#include "raft/directory/language/command.h"
+#include "raft/directory/protocol/command.h"
 #include "raft/wire/call.h"
 #include "tests/bench/samples.h"
 

@@ -5,7 +5,7 @@
 #ifndef ROLLCALL_BENCH_NODE_CLIENT_H
 #define ROLLCALL_BENCH_NODE_CLIENT_H
 
-#include "raft/directory/language/command.h"
+#include "raft/directory/protocol/command.h"
 #include "raft/wire/call.h"
 
 /* How a client waits for bytes: asleep in the kernel, or asking again and again. */

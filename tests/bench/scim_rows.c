@@ -5,7 +5,7 @@
  *     scim_rows [USERS]
  */
 #include "tests/bench/samples.h"
-#include "tests/directory/people.h"
+#include "tests/unit/raft/directory/people.h"
 
 #include <malloc.h>
 #include <stdio.h>

@@ -7,7 +7,7 @@
 #include "raft/directory/admin/query.h"
 #include "raft/directory/fsm.h"
 #include "tests/bench/samples.h"
-#include "tests/directory/people.h"
+#include "tests/unit/raft/directory/people.h"
 
 #include <malloc.h>
 #include <stdio.h>

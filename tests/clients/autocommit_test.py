@@ -12,7 +12,7 @@ import sqlalchemy
 from harness import cases_of, passes, report
 from postgres import postgres, query
 
-sys.path.append(str(Path(__file__).resolve().parents[2] / "deploy/clients/python"))
+sys.path.append(str(Path(__file__).resolve().parents[2] / "app/clients/python"))
 from rollcall_client import Rollcall  # noqa: E402
 from rollcall_client.testing import FakeServer  # noqa: E402
 

@@ -12,7 +12,7 @@ from scim import FRONT, request, run, same
 from vendor import access, ask, bearer, configure
 
 HERE = Path(__file__).resolve().parent
-sys.path.append(str(HERE.parents[1] / "deploy/clients/python"))
+sys.path.append(str(HERE.parents[1] / "app/clients/python"))
 from rollcall_client import ApiError, Rollcall  # noqa: E402
 
 URL, TOKEN = f"http://127.0.0.1:{FRONT}", bearer(None, "support")["Authorization"].split()[1]

@@ -14,7 +14,7 @@ from pathlib import Path
 from unittest import TestCase
 
 HERE = Path(__file__).resolve().parent
-sys.path.append(str(HERE.parents[1] / "deploy/clients/python"))
+sys.path.append(str(HERE.parents[1] / "app/clients/python"))
 import rollcall_client as library  # noqa: E402
 
 # By the first part of the path: the status, the body, and the error that they must cause.

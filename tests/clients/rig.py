@@ -10,7 +10,7 @@
     run(globals())
 
 The script's first argument is `python` or `typescript`. Calls and options have Python's names,
-without `db`. CASES is a pattern that selects cases. LIBRARIES names a copy of deploy/clients to
+without `db`. CASES is a pattern that selects cases. LIBRARIES names a copy of app/clients to
 test instead, whose TypeScript is compiled.
 """
 import base64

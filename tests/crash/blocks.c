@@ -1,7 +1,7 @@
 #include "tests/crash/blocks.h"
 
-#include "raft/snapshots/blocks.h"
-#include "tests/snapshots/rig.h"
+#include "raft/redis/blocks.h"
+#include "tests/unit/raft/redis/rig.h"
 
 #include <stdio.h>
 

@@ -1,6 +1,6 @@
 #include "tests/crash/states.h"
 
-#include "tests/wal/fake_disk.h"
+#include "tests/unit/raft/wal/fake_disk.h"
 
 #include <inttypes.h>
 #include <stdio.h>

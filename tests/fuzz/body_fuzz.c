@@ -2,9 +2,9 @@
  * Bodies: a user or a patch that is taken is within its limits, and is taken again as the same when
  * it is written as we write it. The worker's own source is compiled in.
  */
-#include "app/http/body.c" /* NOLINT(bugprone-suspicious-include) */
+#include "app/worker/http/body.c" /* NOLINT(bugprone-suspicious-include) */
 
-#include "raft/directory/language/user_json.h"
+#include "raft/directory/protocol/user_json.h"
 
 #include <stdlib.h>
 

@@ -2,8 +2,8 @@
  * Reads the input as the body of a PUT and of a PATCH, for users and for groups. What is accepted
  * must be valid to the state machine, and a document must compile to itself.
  */
-#include "app/scim/compile.h"
-#include "raft/directory/language/document.h"
+#include "app/shared/scim/compile.h"
+#include "raft/directory/protocol/document.h"
 
 #include <stdlib.h>
 

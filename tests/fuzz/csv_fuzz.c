@@ -3,8 +3,8 @@
  * and each line is a user that the directory takes, or has a reason. What a record of CSV says is
  * what is written again.
  */
-#include "raft/ctl/import/refused.h"
-#include "raft/ctl/import/source.h"
+#include "app/ctl/import/refused.h"
+#include "app/ctl/import/source.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -21,10 +21,10 @@
 #include "raft/replica/turn.h"
 
 #ifndef DRIVER_FUZZ_LINKED /* fuzzers are linked with what they test and nothing else */
-#include "tests/wal/fake_disk.c"
+#include "tests/unit/raft/wal/fake_disk.c"
 #endif
 #include "tests/fuzz/driver_steps.h"
-#include "tests/wal/fake_disk.h"
+#include "tests/unit/raft/wal/fake_disk.h"
 
 #include <errno.h>
 #include <stdio.h>

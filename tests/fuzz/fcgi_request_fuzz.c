@@ -3,7 +3,7 @@
  * so at no shorter length, whatever the bytes. The worker's own source is compiled in, since the
  * fuzzers are linked with nothing of app/.
  */
-#include "app/fastcgi/fcgi_request.c" /* NOLINT(bugprone-suspicious-include) */
+#include "app/worker/fastcgi/fcgi_request.c" /* NOLINT(bugprone-suspicious-include) */
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,8 +2,8 @@
  * Reads the input as a SCIM filter and as a path, for users and for groups. What is accepted must
  * fit the promised room and be valid to the state machine; a refusal must give a position.
  */
-#include "app/scim/parse.h"
-#include "raft/directory/language/document.h"
+#include "app/shared/scim/parse.h"
+#include "raft/directory/protocol/document.h"
 
 #include <stdlib.h>
 #include <string.h>

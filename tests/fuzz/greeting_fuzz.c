@@ -3,7 +3,7 @@
  * node is content with (off, accept, require), byte 1 where the rest is cut in two. No input may
  * end the process, and without a certificate nothing is received in the name of a node.
  */
-#include "raft/ctl/ctl.h"
+#include "app/ctl/ctl.h"
 #include "raft/node/peers/peers.h"
 
 #include <arpa/inet.h>

@@ -4,9 +4,9 @@
  * write it. The worker's own sources are compiled in, since the fuzzers are linked only with the
  * parts of app/ that rollcallctl uses.
  */
-#include "app/http/idempotency.c" /* NOLINT(bugprone-suspicious-include) */
+#include "app/worker/http/idempotency.c" /* NOLINT(bugprone-suspicious-include) */
 #define skip_blanks skip_blanks_of_conditions
-#include "app/http/preconditions.c" /* NOLINT(bugprone-suspicious-include) */
+#include "app/worker/http/preconditions.c" /* NOLINT(bugprone-suspicious-include) */
 #undef skip_blanks
 
 #include <stdlib.h>

@@ -2,7 +2,7 @@
  * Compiled filters and PATCH operations on any document: what passes validation must not crash, and
  * a patched document is valid again. An input is a document, a line break, and a program.
  */
-#include "raft/directory/language/document.h"
+#include "raft/directory/protocol/document.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -16,7 +16,7 @@
 #include "raft/wire/record.h"
 
 /* One object: fuzzers are linked with what they test and nothing else. */
-#include "tests/wal/fake_disk.c"
+#include "tests/unit/raft/wal/fake_disk.c"
 
 #include <stdio.h>
 

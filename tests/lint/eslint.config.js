@@ -6,6 +6,6 @@ export default [
     js.configs.recommended,
     { languageOptions: { globals: globals.browser } },
     // Tests run in Node.js, and pass functions to the browser.
-    { files: ['tests/**', 'deploy/**'], languageOptions: { globals: globals.node } },
+    { files: ['tests/**', 'deploy/**', 'app/clients/**'], languageOptions: { globals: globals.node } },
     ...typescript.configs.recommended.map(config => ({ ...config, files: ['**/*.ts'] })),
 ];

@@ -1,8 +1,8 @@
 #include "tests/rot/blocks.h"
 
 #include "raft/base/crc32c.h"
-#include "raft/snapshots/blocks.h"
-#include "tests/snapshots/rig.h"
+#include "raft/redis/blocks.h"
+#include "tests/unit/raft/redis/rig.h"
 
 #include <stdio.h>
 

@@ -8,7 +8,7 @@
  * operation has a place before one that had ended when it began. That is checked at each answer,
  * and that a write's answer is the model's (rules.h).
  *
- * A client cuts some SCIM commands into parts, as a worker does (raft/directory/language/cut.h).
+ * A client cuts some SCIM commands into parts, as a worker does (raft/directory/protocol/cut.h).
  * Each STAGE is a request of its own. A retry may begin again at the first, and a few parts are
  * left out.
  *

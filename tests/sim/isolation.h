@@ -21,7 +21,7 @@ struct world;
 void isolation_check_entry(struct world *world, const struct map *before,
                            const struct state_view *after, const struct users_command *command,
                            const struct users_answer *answer);
-/* Carries out the read with this number at a node, as raft/node/workers/workers_open.c does. */
+/* Carries out the read with this number at a node, as raft/node/calls/workers_open.c does. */
 void isolation_check_read(struct world *world, uint32_t node, uint64_t request);
 /* Answers the replica's hook `concerns` for that read, as the node does. */
 bool isolation_concerns(struct world *world, uint32_t node, uint64_t request, struct bytes command);

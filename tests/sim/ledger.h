@@ -1,8 +1,8 @@
 /*
  * The ledger records which directories, tokens and versions of items exist after which entries.
- * The model (tests/directory/model/model.h) has only the newest state, but a node may read any
- * older one, so reads and feeds are compared with the ledger. It is filled from the clients'
- * commands and the model, and calls nothing of the product.
+ * The model (tests/unit/raft/directory/model/model.h) has only the newest state, but a node may
+ * read any older one, so reads and feeds are compared with the ledger. It is filled from the
+ * clients' commands and the model, and calls nothing of the product.
  *
  * Recording checks that the ids of one type rise under each directory name. That holds across a
  * removal of the directory, and across a restore that loses entries. Ids of tokens rise, too.
@@ -13,7 +13,7 @@
 #define ROLLCALL_TESTS_SIM_LEDGER_H
 
 #include "raft/directory/admin/query.h"
-#include "tests/directory/model/model.h"
+#include "tests/unit/raft/directory/model/model.h"
 
 /* The clients use this many names of directories. Name 0 is `default`. */
 #define LEDGER_NAMES 4u

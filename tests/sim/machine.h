@@ -9,11 +9,11 @@
 #define ROLLCALL_TESTS_SIM_MACHINE_H
 
 #include "raft/node/replica_users.h"
-#include "raft/snapshots/snapshots.h"
+#include "raft/redis/snapshots.h"
 #include "tests/sim/net.h"
 #include "tests/sim/queue.h"
-#include "tests/snapshots/fake_store.h"
-#include "tests/wal/fake_disk.h"
+#include "tests/unit/raft/redis/fake_store.h"
+#include "tests/unit/raft/wal/fake_disk.h"
 
 #define MACHINE_CLUSTER "sim"
 

@@ -1,6 +1,6 @@
 #include "raft/core/state.h"
 #include "raft/replica/turn.h"
-#include "tests/core/configuration_at.h"
+#include "tests/unit/raft/core/configuration_at.h"
 #include "tests/sim/world.h"
 
 #include <stdio.h>

@@ -2,7 +2,7 @@
 
 #include "raft/wire/peer.h"
 #include "tests/fuzz/driver_steps.h"
-#include "tests/wire/peer_print.h"
+#include "tests/unit/raft/wire/peer_print.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -14,7 +14,8 @@
  *                 is on a majority's disks
  *   once          no request is executed by two entries
  *   model         the first time that an entry is applied anywhere, its answer and the state after
- *                 it are those of plain lists (tests/directory/model/model.h) that apply it too
+ *                 it are those of plain lists (tests/unit/raft/directory/model/model.h) that apply
+ * it too
  *
  * clients.h, isolation.h, ledger.h, mirrors.h, resources.h, upgrades.h and watchers.h have the
  * other rules.
@@ -23,7 +24,7 @@
 #define ROLLCALL_TESTS_SIM_RULES_H
 
 #include "raft/node/replica_users.h"
-#include "tests/directory/model/model.h"
+#include "tests/unit/raft/directory/model/model.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/net.h"
 

@@ -3,7 +3,7 @@
 
 #include "raft/directory/store/store_private.h"
 #include "raft/wire/record.h"
-#include "tests/wal/newer.h"
+#include "tests/unit/raft/wal/newer.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -14,7 +14,7 @@
 
 #include "tests/sim/net.h"
 
-#include "raft/directory/language/command.h"
+#include "raft/directory/protocol/command.h"
 
 /* One seed in so many begins at an earlier format. */
 #define UPGRADES_EVERY 5u

@@ -1,7 +1,7 @@
 #include "tests/sim/wishes.h"
 
-#include "raft/directory/language/cut.h"
-#include "raft/directory/language/program.h"
+#include "raft/directory/protocol/cut.h"
+#include "raft/directory/protocol/program.h"
 #include "tests/sim/world.h"
 
 #include <stdio.h>

@@ -14,7 +14,7 @@ from urllib.parse import urlsplit
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "deploy/examples"), str(ROOT / "tests/fleet"), str(ROOT / "tests/e2e"),
-             str(ROOT / "deploy/clients/python")]
+             str(ROOT / "app/clients/python")]
 from host import PythonHost  # noqa: E402
 from shifted import shift_programs  # noqa: E402
 from origins import Google, GoogleOrigin, LdapOrigin, Slapd  # noqa: E402, F401

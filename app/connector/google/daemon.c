@@ -17,7 +17,7 @@
 #include "app/connector/google/daemon_child.h"
 #include "app/connector/google/daemon_node.h"
 #include "app/connector/http.h"
-#include "app/http/digest.h"
+#include "app/shared/digest.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"
 #include "raft/sys/notify.h"

@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_APP_CONNECTOR_DAEMON_CHILD_H
 #define ROLLCALL_APP_CONNECTOR_DAEMON_CHILD_H
 
-#include "app/connector/google/daemon_options.h"
+#include "app/shared/daemon_options.h"
 #include "app/connector/google/google.h"
 
 #include <sys/types.h>

@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_APP_CONNECTOR_DAEMON_NODE_H
 #define ROLLCALL_APP_CONNECTOR_DAEMON_NODE_H
 
-#include "app/node/node_client.h"
+#include "app/shared/node/node_client.h"
 
 #define DAEMON_TICK_MS 250u
 

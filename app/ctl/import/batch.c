@@ -1,6 +1,6 @@
 /* The files of one import command. Each step is taken for all of them before the next one. */
-#include "raft/ctl/import/import.h"
-#include "raft/ctl/import/linker.h"
+#include "app/ctl/import/import.h"
+#include "app/ctl/import/linker.h"
 #include "raft/directory/state.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"

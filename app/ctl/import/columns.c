@@ -1,4 +1,4 @@
-#include "raft/ctl/import/columns.h"
+#include "app/ctl/import/columns.h"
 
 #include <string.h>
 

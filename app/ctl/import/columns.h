@@ -6,8 +6,8 @@
 #define ROLLCALL_CTL_IMPORT_COLUMNS_H
 
 #include "raft/base/csv.h"
-#include "raft/ctl/import/why.h"
-#include "raft/directory/language/user.h"
+#include "app/ctl/import/why.h"
+#include "raft/directory/protocol/user.h"
 
 #define COLUMN_NAME_BYTES 96u
 

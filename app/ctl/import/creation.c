@@ -1,7 +1,7 @@
-#include "raft/ctl/import/creation.h"
+#include "app/ctl/import/creation.h"
 
-#include "raft/ctl/import/entity.h"
-#include "raft/ctl/import/profile.h"
+#include "app/ctl/import/entity.h"
+#include "app/ctl/import/profile.h"
 #include "raft/directory/store/person.h"
 #include "raft/sys/log.h"
 

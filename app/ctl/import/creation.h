@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_CTL_IMPORT_CREATION_H
 #define ROLLCALL_CTL_IMPORT_CREATION_H
 
-#include "raft/ctl/import/relink.h"
+#include "app/ctl/import/relink.h"
 
 #define CREATION_OLD_FORMAT "the cluster stores no attributes until all its nodes are upgraded"
 #define CREATION_ORPHAN                                                                       \

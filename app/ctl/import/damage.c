@@ -1,4 +1,4 @@
-#include "raft/ctl/import/damage.h"
+#include "app/ctl/import/damage.h"
 
 #include <regex.h>
 #include <string.h>

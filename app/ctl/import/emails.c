@@ -1,8 +1,8 @@
-#include "raft/ctl/import/emails.h"
+#include "app/ctl/import/emails.h"
 
 #include "raft/base/siphash.h"
-#include "raft/directory/language/document.h"
-#include "raft/directory/language/fold.h"
+#include "raft/directory/protocol/document.h"
+#include "raft/directory/protocol/fold.h"
 #include "raft/directory/store/person.h"
 
 #include <errno.h>

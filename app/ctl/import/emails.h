@@ -6,8 +6,8 @@
 #ifndef ROLLCALL_CTL_IMPORT_EMAILS_H
 #define ROLLCALL_CTL_IMPORT_EMAILS_H
 
-#include "raft/ctl/caller.h"
-#include "raft/ctl/import/why.h"
+#include "app/ctl/caller.h"
+#include "app/ctl/import/why.h"
 
 /* A zeroed set is empty. */
 struct emails {

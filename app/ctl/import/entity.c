@@ -1,9 +1,9 @@
-#include "raft/ctl/import/entity.h"
+#include "app/ctl/import/entity.h"
 
-#include "app/scim/attributes.h"
-#include "app/scim/compile.h"
-#include "raft/ctl/import/status.h"
-#include "raft/directory/language/document.h"
+#include "app/shared/scim/attributes.h"
+#include "app/shared/scim/compile.h"
+#include "app/ctl/import/status.h"
+#include "raft/directory/protocol/document.h"
 #include "raft/directory/store/person.h"
 
 #include <stdlib.h>

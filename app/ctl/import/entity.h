@@ -2,8 +2,8 @@
 #ifndef ROLLCALL_CTL_IMPORT_ENTITY_H
 #define ROLLCALL_CTL_IMPORT_ENTITY_H
 
-#include "raft/ctl/import/row.h"
-#include "raft/directory/language/command.h"
+#include "app/ctl/import/row.h"
+#include "raft/directory/protocol/command.h"
 
 /* Returns the value of a member of a valid JSON object, ignoring ASCII case, or nothing. */
 struct bytes entity_member(struct bytes object, const char *name);

@@ -1,8 +1,8 @@
 /* The import of one file: its text, its journal, and its lines. */
-#include "raft/ctl/import/import.h"
+#include "app/ctl/import/import.h"
 
 #include "raft/base/siphash.h"
-#include "raft/ctl/import/refused.h"
+#include "app/ctl/import/refused.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"
 #include "raft/directory/state.h"

@@ -16,12 +16,12 @@
 #ifndef ROLLCALL_CTL_IMPORT_IMPORT_H
 #define ROLLCALL_CTL_IMPORT_IMPORT_H
 
-#include "raft/ctl/ctl.h"
-#include "raft/ctl/import/creation.h"
-#include "raft/ctl/import/emails.h"
-#include "raft/ctl/import/journal.h"
-#include "raft/ctl/import/pipeline.h"
-#include "raft/ctl/import/source.h"
+#include "app/ctl/ctl.h"
+#include "app/ctl/import/creation.h"
+#include "app/ctl/import/emails.h"
+#include "app/ctl/import/journal.h"
+#include "app/ctl/import/pipeline.h"
+#include "app/ctl/import/source.h"
 
 #define PATH_BYTES 4096u
 

@@ -1,4 +1,4 @@
-#include "raft/ctl/import/journal.h"
+#include "app/ctl/import/journal.h"
 
 #include "raft/base/json.h"
 

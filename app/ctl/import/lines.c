@@ -1,8 +1,8 @@
-#include "raft/ctl/import/lines.h"
+#include "app/ctl/import/lines.h"
 
-#include "raft/ctl/import/entity.h"
-#include "raft/ctl/import/source.h"
-#include "raft/ctl/import/status.h"
+#include "app/ctl/import/entity.h"
+#include "app/ctl/import/source.h"
+#include "app/ctl/import/status.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -5,8 +5,8 @@
 #ifndef ROLLCALL_CTL_IMPORT_LINES_H
 #define ROLLCALL_CTL_IMPORT_LINES_H
 
-#include "raft/ctl/import/objects.h"
-#include "raft/ctl/import/sheet.h"
+#include "app/ctl/import/objects.h"
+#include "app/ctl/import/sheet.h"
 
 /* What separates the groups in a cell. A column that has none of these takes commas. */
 #define LINES_GROUP_SEPARATORS "|;\r\n"

@@ -1,9 +1,9 @@
-#include "raft/ctl/import/linker.h"
+#include "app/ctl/import/linker.h"
 
-#include "app/scim/attributes.h"
-#include "raft/ctl/caller.h"
-#include "raft/ctl/import/entity.h"
-#include "raft/directory/language/document.h"
+#include "app/shared/scim/attributes.h"
+#include "app/ctl/caller.h"
+#include "app/ctl/import/entity.h"
+#include "raft/directory/protocol/document.h"
 #include "raft/directory/store/person.h"
 #include "raft/sys/log.h"
 

@@ -2,8 +2,8 @@
 #ifndef ROLLCALL_CTL_IMPORT_LINKER_H
 #define ROLLCALL_CTL_IMPORT_LINKER_H
 
-#include "raft/ctl/import/memberships.h"
-#include "raft/ctl/import/pipeline.h"
+#include "app/ctl/import/memberships.h"
+#include "app/ctl/import/pipeline.h"
 
 struct linker {
     struct pipeline *pipeline; /* NULL in a dry run */

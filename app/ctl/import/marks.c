@@ -1,4 +1,4 @@
-#include "raft/ctl/import/marks.h"
+#include "app/ctl/import/marks.h"
 
 #include <ctype.h>
 #include <string.h>

@@ -8,7 +8,7 @@
 #ifndef ROLLCALL_CTL_IMPORT_MARKS_H
 #define ROLLCALL_CTL_IMPORT_MARKS_H
 
-#include "raft/ctl/import/columns.h"
+#include "app/ctl/import/columns.h"
 
 /* Returns the offset of the next formula's sign, or the length of the text. `from` is 0, or
  * follows the last sign. A formula that has an apostrophe counts too. */

@@ -1,9 +1,9 @@
-#include "raft/ctl/import/memberships.h"
+#include "app/ctl/import/memberships.h"
 
-#include "app/scim/attributes.h"
+#include "app/shared/scim/attributes.h"
 #include "raft/base/siphash.h"
-#include "raft/ctl/import/entity.h"
-#include "raft/directory/language/fold.h"
+#include "app/ctl/import/entity.h"
+#include "raft/directory/protocol/fold.h"
 
 #include <search.h>
 #include <stdlib.h>

@@ -5,7 +5,7 @@
 #ifndef ROLLCALL_CTL_IMPORT_MEMBERSHIPS_H
 #define ROLLCALL_CTL_IMPORT_MEMBERSHIPS_H
 
-#include "raft/ctl/import/relink.h"
+#include "app/ctl/import/relink.h"
 
 struct named_group {
     struct named_group *next; /* in the order of their first mention */

@@ -6,7 +6,7 @@
 #ifndef ROLLCALL_CTL_IMPORT_OBJECTS_H
 #define ROLLCALL_CTL_IMPORT_OBJECTS_H
 
-#include "raft/ctl/import/row.h"
+#include "app/ctl/import/row.h"
 
 /* What the object around an array says about it. */
 struct objects_page {

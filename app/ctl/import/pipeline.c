@@ -1,6 +1,6 @@
-#include "raft/ctl/import/pipeline.h"
+#include "app/ctl/import/pipeline.h"
 
-#include "raft/ctl/caller.h"
+#include "app/ctl/caller.h"
 #include "raft/directory/state.h"
 #include "raft/sys/clock.h"
 

@@ -1,7 +1,7 @@
-#include "raft/ctl/import/profile.h"
+#include "app/ctl/import/profile.h"
 
-#include "app/scim/attributes.h"
-#include "raft/ctl/import/status.h"
+#include "app/shared/scim/attributes.h"
+#include "app/ctl/import/status.h"
 #include "raft/directory/store/person.h"
 
 /* A nickname need not be unique, and `user-N` belongs to the user with that id. */

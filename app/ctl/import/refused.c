@@ -1,7 +1,7 @@
-#include "raft/ctl/import/refused.h"
+#include "app/ctl/import/refused.h"
 
-#include "raft/ctl/import/marks.h"
-#include "raft/ctl/import/source.h"
+#include "app/ctl/import/marks.h"
+#include "app/ctl/import/source.h"
 
 #include <inttypes.h>
 #include <string.h>

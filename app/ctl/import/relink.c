@@ -1,8 +1,8 @@
-#include "raft/ctl/import/relink.h"
+#include "app/ctl/import/relink.h"
 
-#include "app/scim/attributes.h"
+#include "app/shared/scim/attributes.h"
 #include "raft/base/siphash.h"
-#include "raft/ctl/import/entity.h"
+#include "app/ctl/import/entity.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -6,8 +6,8 @@
 #ifndef ROLLCALL_CTL_IMPORT_RELINK_H
 #define ROLLCALL_CTL_IMPORT_RELINK_H
 
-#include "raft/ctl/import/lines.h"
-#include "raft/directory/language/command.h"
+#include "app/ctl/import/lines.h"
+#include "raft/directory/protocol/command.h"
 
 /* Room for the text of an id. A longer one is compared as JSON. */
 #define RELINK_ID_BYTES 1024u

@@ -1,6 +1,6 @@
-#include "raft/ctl/import/row.h"
+#include "app/ctl/import/row.h"
 
-#include "raft/ctl/import/damage.h"
+#include "app/ctl/import/damage.h"
 
 #include <string.h>
 

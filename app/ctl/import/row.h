@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_CTL_IMPORT_ROW_H
 #define ROLLCALL_CTL_IMPORT_ROW_H
 
-#include "raft/ctl/import/columns.h"
+#include "app/ctl/import/columns.h"
 
 struct cell {
     struct column *column;

@@ -1,8 +1,8 @@
-#include "raft/ctl/import/sheet.h"
+#include "app/ctl/import/sheet.h"
 
-#include "raft/ctl/import/marks.h"
-#include "raft/ctl/import/source.h"
-#include "raft/directory/language/user_csv.h"
+#include "app/ctl/import/marks.h"
+#include "app/ctl/import/source.h"
+#include "raft/directory/protocol/user_csv.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_CTL_IMPORT_SHEET_H
 #define ROLLCALL_CTL_IMPORT_SHEET_H
 
-#include "raft/ctl/import/row.h"
+#include "app/ctl/import/row.h"
 
 /* In FILE.refused, this ends the reason of a row in which each formula got an apostrophe (marks.h).
  * Unlike quotes, it survives when a spreadsheet saves the file. */

@@ -1,8 +1,8 @@
-#include "raft/ctl/import/source.h"
+#include "app/ctl/import/source.h"
 
 #include "raft/base/csv.h"
 #include "raft/base/json.h"
-#include "raft/directory/language/user.h"
+#include "raft/directory/protocol/user.h"
 
 #include <errno.h>
 #include <iconv.h>

@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_CTL_IMPORT_SOURCE_H
 #define ROLLCALL_CTL_IMPORT_SOURCE_H
 
-#include "raft/ctl/import/why.h"
+#include "app/ctl/import/why.h"
 
 #define SOURCE_MARK "\xef\xbb\xbf"
 /* Reading stops at a line of this length, so that a wrong file cannot fill the memory. */

@@ -1,4 +1,4 @@
-#include "raft/ctl/import/status.h"
+#include "app/ctl/import/status.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_CTL_IMPORT_STATUS_H
 #define ROLLCALL_CTL_IMPORT_STATUS_H
 
-#include "raft/ctl/import/row.h"
+#include "app/ctl/import/row.h"
 
 /* Among the cells of a row, the highest counts. If that is STATUS_MISSING, the status is unknown.
  */

@@ -1,4 +1,4 @@
-#include "raft/ctl/setup/certificate.h"
+#include "app/ctl/setup/certificate.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -1,4 +1,4 @@
-#include "raft/ctl/setup/conf.h"
+#include "app/ctl/setup/conf.h"
 
 #include "raft/base/csv.h"
 #include "raft/sys/embed.h"

@@ -1,6 +1,6 @@
-#include "raft/ctl/setup/exposure.h"
+#include "app/ctl/setup/exposure.h"
 
-#include "raft/ctl/setup/certificate.h"
+#include "app/ctl/setup/certificate.h"
 #include "raft/sys/clock.h"
 
 #include <stdarg.h>

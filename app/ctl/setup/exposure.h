@@ -3,9 +3,9 @@
 #ifndef ROLLCALL_CTL_EXPOSURE_H
 #define ROLLCALL_CTL_EXPOSURE_H
 
-#include "app/options.h"
-#include "raft/ctl/setup/findings.h"
-#include "raft/ctl/setup/setup.h"
+#include "app/shared/options.h"
+#include "app/ctl/setup/findings.h"
+#include "app/ctl/setup/setup.h"
 
 /* Both set the finding's state, cause and remedy. */
 void exposure_check_tokens(const struct edge *edge, const struct options *app, const char *conf,

@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_CTL_FINDINGS_H
 #define ROLLCALL_CTL_FINDINGS_H
 
-#include "raft/ctl/setup/setup_container.h"
+#include "app/ctl/setup/setup_container.h"
 
 enum setup_topic { SETUP_TOPIC_SETTINGS, SETUP_TOPIC_TOKENS, SETUP_TOPIC_HTTPS, SETUP_TOPICS };
 

@@ -3,7 +3,7 @@
 #define ROLLCALL_CTL_ISSUE_H
 
 #include "raft/base/token.h"
-#include "raft/ctl/setup/certificate.h"
+#include "app/ctl/setup/certificate.h"
 
 /* Draws a secret that begins with `prefix`, and hashes it. False: it failed, which was said. */
 #define TOKEN_SECRET_BYTES 64u

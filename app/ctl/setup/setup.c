@@ -1,8 +1,8 @@
 /* setup: from a few answers, typed or asked for, to the files that each host needs. */
-#include "raft/ctl/setup/setup.h"
+#include "app/ctl/setup/setup.h"
 
-#include "raft/ctl/setup/issue.h"
-#include "raft/ctl/setup/setup_address.h"
+#include "app/ctl/setup/issue.h"
+#include "app/ctl/setup/setup_address.h"
 
 #include <errno.h>
 #include <stdio.h>

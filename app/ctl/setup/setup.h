@@ -12,8 +12,8 @@
 #ifndef ROLLCALL_CTL_SETUP_H
 #define ROLLCALL_CTL_SETUP_H
 
-#include "raft/ctl/ctl.h"
-#include "raft/ctl/setup/setup_files.h"
+#include "app/ctl/ctl.h"
+#include "app/ctl/setup/setup_files.h"
 #include "raft/sys/settings.h"
 
 /* What nginx is started with: deploy/edge reads it from the environment. */

@@ -1,5 +1,5 @@
 #include "raft/node/peers/address.h"
-#include "raft/ctl/setup/setup_address.h"
+#include "app/ctl/setup/setup_address.h"
 
 #include "raft/core/types.h"
 

@@ -1,4 +1,4 @@
-#include "raft/ctl/setup/setup_backup.h"
+#include "app/ctl/setup/setup_backup.h"
 
 #include <errno.h>
 #include <limits.h>

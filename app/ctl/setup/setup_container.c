@@ -1,6 +1,6 @@
-#include "raft/ctl/setup/setup_container.h"
+#include "app/ctl/setup/setup_container.h"
 
-#include "raft/ctl/setup/setup_files.h"
+#include "app/ctl/setup/setup_files.h"
 
 #include <stdio.h>
 #include <stdlib.h>

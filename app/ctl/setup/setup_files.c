@@ -1,6 +1,6 @@
-#include "raft/ctl/setup/setup_files.h"
+#include "app/ctl/setup/setup_files.h"
 
-#include "raft/ctl/target.h"
+#include "app/ctl/target.h"
 
 #include <errno.h>
 #include <stdio.h>

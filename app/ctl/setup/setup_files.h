@@ -13,7 +13,7 @@
 #ifndef ROLLCALL_CTL_SETUP_FILES_H
 #define ROLLCALL_CTL_SETUP_FILES_H
 
-#include "raft/ctl/setup/conf.h"
+#include "app/ctl/setup/conf.h"
 
 #define SETUP_PATH_BYTES 4096u
 

@@ -1,6 +1,6 @@
-#include "raft/ctl/setup/setup_sender.h"
+#include "app/ctl/setup/setup_sender.h"
 
-#include "app/sender/sender_options.h"
+#include "app/shared/sender_options.h"
 
 #include <stdio.h>
 

@@ -5,9 +5,9 @@
  *     ca.key  ca.crt                       the authority; ca.crt has older ones, too, after --renew
  *     node-ID/node.key node.crt ca.crt     what the host of that node gets, and nothing else
  */
-#include "raft/ctl/ctl.h"
-#include "raft/ctl/setup/issue.h"
-#include "raft/ctl/target.h"
+#include "app/ctl/ctl.h"
+#include "app/ctl/setup/issue.h"
+#include "app/ctl/target.h"
 #include "raft/sys/file.h"
 
 #include <errno.h>

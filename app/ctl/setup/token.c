@@ -1,8 +1,8 @@
-/* token NAME: draws what a client shows (app/http/access.h), and the line that a server knows it
- * by. */
-#include "raft/ctl/ctl.h"
+/* token NAME: draws what a client shows (app/worker/http/access.h), and the line that a server
+ * knows it by. */
+#include "app/ctl/ctl.h"
 
-#include "raft/ctl/setup/issue.h"
+#include "app/ctl/setup/issue.h"
 
 #include <errno.h>
 #include <openssl/evp.h>

@@ -1,4 +1,4 @@
-#include "raft/ctl/wal/log.h"
+#include "app/ctl/wal/log.h"
 
 #include "raft/wal/hard_state.h"
 #include "raft/wire/record.h"

@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_CTL_LOG_H
 #define ROLLCALL_CTL_LOG_H
 
-#include "raft/ctl/wal/overlay.h"
+#include "app/ctl/wal/overlay.h"
 #include "raft/wal/wal.h"
 
 struct ctl_log {

@@ -7,10 +7,10 @@
  * snapshot in Redis as it is. The log has no configuration, so the next leader appends the first
  * (core/raft.h, FOUNDING). The cluster's id is derived from its name, which all its nodes share.
  */
-#include "raft/ctl/ctl.h"
+#include "app/ctl/ctl.h"
 
 #include "raft/base/siphash.h"
-#include "raft/ctl/wal/log.h"
+#include "app/ctl/wal/log.h"
 #include "raft/legacy/legacy.h"
 #include "raft/sys/log.h"
 #include "raft/wal/disk_posix.h"

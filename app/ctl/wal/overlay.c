@@ -1,4 +1,4 @@
-#include "raft/ctl/wal/overlay.h"
+#include "app/ctl/wal/overlay.h"
 
 #include "raft/sys/file.h"
 #include "raft/sys/log.h"

@@ -14,11 +14,11 @@
  * The directory is only read (through an overlay, under its lock), but for one line a recovery in
  * its file "recovered": what was taken, and from where on it was not known to be committed.
  */
-#include "raft/ctl/ctl.h"
+#include "app/ctl/ctl.h"
 
-#include "raft/ctl/wal/log.h"
-#include "raft/ctl/wal/stored.h"
-#include "raft/ctl/target.h"
+#include "app/ctl/wal/log.h"
+#include "app/ctl/wal/stored.h"
+#include "app/ctl/target.h"
 #include "raft/node/backup.h"
 #include "raft/sys/file.h"
 #include "raft/sys/log.h"

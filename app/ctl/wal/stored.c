@@ -1,7 +1,7 @@
-#include "raft/ctl/wal/stored.h"
+#include "app/ctl/wal/stored.h"
 
 #include "raft/node/redis.h"
-#include "raft/snapshots/snapshots.h"
+#include "raft/redis/snapshots.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -3,11 +3,11 @@
  * damage is said, and what comes after it is found again by its checksum. It judges records by
  * themselves; whether the log would open is for `wal verify` to say.
  */
-#include "raft/ctl/ctl.h"
+#include "app/ctl/ctl.h"
 
-#include "raft/ctl/wal/overlay.h"
+#include "app/ctl/wal/overlay.h"
 #include "raft/sys/log.h"
-#include "raft/directory/language/command.h"
+#include "raft/directory/protocol/command.h"
 #include "raft/wal/hard_state.h"
 #include "raft/wal/segments.h"
 #include "raft/wal/tail_copy.h"

@@ -5,9 +5,9 @@
  * Beside a node that runs, what is looked at changes meanwhile: a bad verdict counts when it comes
  * twice in a row, word for word.
  */
-#include "raft/ctl/ctl.h"
+#include "app/ctl/ctl.h"
 
-#include "raft/ctl/wal/log.h"
+#include "app/ctl/wal/log.h"
 #include "raft/node/backup.h"
 #include "raft/sys/log.h"
 

@@ -1,6 +1,6 @@
-#include "app/node/node_client.h"
+#include "app/shared/node/node_client.h"
 
-#include "app/node/node_link.h"
+#include "app/shared/node/node_link.h"
 
 #include <errno.h>
 #include <stdlib.h>

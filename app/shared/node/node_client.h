@@ -32,7 +32,7 @@
 #ifndef ROLLCALL_APP_NODE_CLIENT_H
 #define ROLLCALL_APP_NODE_CLIENT_H
 
-#include "app/node/node_limit.h"
+#include "app/shared/node/node_limit.h"
 #include "raft/wire/call.h"
 
 #include <sys/queue.h>

@@ -1,5 +1,5 @@
 /* The limit of calls that wait for the node; node_limit.h has the rule. */
-#include "app/node/node_limit.h"
+#include "app/shared/node/node_limit.h"
 
 void node_limit_answered(struct node_limit *limit, uint64_t now_ms)
 {

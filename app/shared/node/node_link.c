@@ -1,4 +1,4 @@
-#include "app/node/node_link.h"
+#include "app/shared/node/node_link.h"
 
 #include "raft/base/loan.h"
 #include "raft/sys/frames.h"

@@ -1,4 +1,4 @@
-#include "app/scim/attributes.h"
+#include "app/shared/scim/attributes.h"
 
 #include <string.h>
 #include <strings.h>

@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_APP_SCIM_ATTRIBUTES_H
 #define ROLLCALL_APP_SCIM_ATTRIBUTES_H
 
-#include "raft/directory/language/resource.h"
+#include "raft/directory/protocol/resource.h"
 
 #define URN_USER       "urn:ietf:params:scim:schemas:core:2.0:User"
 #define URN_GROUP      "urn:ietf:params:scim:schemas:core:2.0:Group"

@@ -1,4 +1,4 @@
-#include "app/scim/compile_private.h"
+#include "app/shared/scim/compile_private.h"
 
 #include <stdlib.h>
 

@@ -2,8 +2,8 @@
 #ifndef ROLLCALL_APP_SCIM_COMPILE_H
 #define ROLLCALL_APP_SCIM_COMPILE_H
 
-#include "app/scim/fault.h"
-#include "raft/directory/language/command.h"
+#include "app/shared/scim/fault.h"
+#include "raft/directory/protocol/command.h"
 
 /* So many of the `groups` of a user are read. */
 #define COMPILE_GROUPS_MAX 8192u

@@ -1,6 +1,6 @@
 /* Folds all operations on a group's members into one change of members (resource.h). */
-#include "app/scim/compile_private.h"
-#include "app/scim/quirks.h"
+#include "app/shared/scim/compile_private.h"
+#include "app/shared/scim/quirks.h"
 
 #include <stdlib.h>
 

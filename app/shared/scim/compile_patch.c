@@ -1,7 +1,7 @@
 /* Compiles a PatchOp message (RFC 7644 §3.5.2) to the operations of program.h. */
-#include "app/scim/compile_private.h"
-#include "app/scim/quirks.h"
-#include "app/scim/urn.h"
+#include "app/shared/scim/compile_private.h"
+#include "app/shared/scim/quirks.h"
+#include "app/shared/scim/urn.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -8,8 +8,8 @@
 #ifndef ROLLCALL_APP_SCIM_COMPILE_PRIVATE_H
 #define ROLLCALL_APP_SCIM_COMPILE_PRIVATE_H
 
-#include "app/scim/compile.h"
-#include "app/scim/parse.h"
+#include "app/shared/scim/compile.h"
+#include "app/shared/scim/parse.h"
 #include "raft/base/json.h"
 
 #define COMPILE_OPERATIONS_BYTES_MAX (1u << 20)

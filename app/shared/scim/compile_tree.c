@@ -5,9 +5,9 @@
  * at a NUL, clamps large integers and corrupts some surrogate pairs. NULL stands for an absent
  * value, and is also returned after a failure.
  */
-#include "app/scim/compile_private.h"
-#include "app/scim/quirks.h"
-#include "app/scim/urn.h"
+#include "app/shared/scim/compile_private.h"
+#include "app/shared/scim/quirks.h"
+#include "app/shared/scim/urn.h"
 
 #include <errno.h>
 #include <json-c/json.h>

@@ -1,5 +1,5 @@
 /* What all parts of scim_compile share: refusing a body, and reading its text. */
-#include "app/scim/compile_private.h"
+#include "app/shared/scim/compile_private.h"
 
 #include <stdarg.h>
 #include <stdio.h>

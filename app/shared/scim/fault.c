@@ -1,4 +1,4 @@
-#include "app/scim/fault.h"
+#include "app/shared/scim/fault.h"
 
 #include "raft/base/json.h"
 

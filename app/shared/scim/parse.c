@@ -9,13 +9,13 @@
  * Brackets do not nest, and a name inside them is that of a sub-attribute. The parser writes a
  * node's operand first, and then inserts the node before it. A chain of `and` or `or` is one node.
  */
-#include "app/scim/parse.h"
+#include "app/shared/scim/parse.h"
 
-#include "app/http/timestamp.h"
-#include "app/scim/quirks.h"
-#include "app/scim/urn.h"
+#include "app/shared/timestamp.h"
+#include "app/shared/scim/quirks.h"
+#include "app/shared/scim/urn.h"
 #include "raft/base/json.h"
-#include "raft/directory/language/fold.h"
+#include "raft/directory/protocol/fold.h"
 
 #include <ctype.h>
 #include <string.h>

@@ -2,9 +2,9 @@
 #ifndef ROLLCALL_APP_SCIM_PARSE_H
 #define ROLLCALL_APP_SCIM_PARSE_H
 
-#include "app/scim/attributes.h"
-#include "app/scim/fault.h"
-#include "raft/directory/language/program.h"
+#include "app/shared/scim/attributes.h"
+#include "app/shared/scim/fault.h"
+#include "raft/directory/protocol/program.h"
 
 /* Room that suffices for the compiled filters of a path of `len` bytes. */
 #define SCIM_PATH_BYTES(len) (4 * ((size_t)(len) + FILTER_TEXT_BYTES_MAX) + 128)

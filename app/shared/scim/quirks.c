@@ -10,7 +10,7 @@
  * of its own (goauthentik/authentik#11249) and Entra ID leaves extensions out [attributes]. In an
  * operation without a path, each name is read as a path, as Entra ID means it [compatibility].
  */
-#include "app/scim/quirks.h"
+#include "app/shared/scim/quirks.h"
 
 #include "raft/base/json.h"
 

@@ -2,8 +2,8 @@
 #ifndef ROLLCALL_APP_SCIM_QUIRKS_H
 #define ROLLCALL_APP_SCIM_QUIRKS_H
 
-#include "app/scim/attributes.h"
-#include "raft/directory/language/program.h"
+#include "app/shared/scim/attributes.h"
+#include "raft/directory/protocol/program.h"
 
 /* --- names and filters ------------------------------------------------------------------------ */
 

@@ -1,7 +1,7 @@
-#include "app/scim/render.h"
+#include "app/shared/scim/render.h"
 
-#include "app/http/timestamp.h"
-#include "app/scim/attributes.h"
+#include "app/shared/timestamp.h"
+#include "app/shared/scim/attributes.h"
 #include "raft/base/json.h"
 #include "raft/base/loan.h"
 

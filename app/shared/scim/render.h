@@ -7,7 +7,7 @@
 #ifndef ROLLCALL_APP_SCIM_RENDER_H
 #define ROLLCALL_APP_SCIM_RENDER_H
 
-#include "raft/directory/language/resource.h"
+#include "raft/directory/protocol/resource.h"
 
 #define RENDER_BASE_BYTES_MAX 1024u
 /* No resource takes more, apart from its links, and no link does. */

@@ -1,6 +1,6 @@
-#include "app/scim/urn.h"
+#include "app/shared/scim/urn.h"
 
-#include "app/scim/quirks.h"
+#include "app/shared/scim/quirks.h"
 #include "raft/base/json.h"
 
 #include <ctype.h>

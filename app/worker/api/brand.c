@@ -1,6 +1,6 @@
-#include "app/api/brand.h"
+#include "app/worker/api/brand.h"
 
-#include "app/options.h"
+#include "app/shared/options.h"
 #include "raft/base/json.h"
 
 static const char *brand = "";

@@ -3,7 +3,7 @@
 #ifndef ROLLCALL_APP_BRAND_H
 #define ROLLCALL_APP_BRAND_H
 
-#include "app/http/exchange.h"
+#include "app/worker/http/exchange.h"
 
 /* `name` is NULL or was accepted by options_read(), and must stay valid. */
 void brand_set(const char *name);

@@ -1,7 +1,7 @@
-#include "app/api/documents.h"
+#include "app/worker/api/documents.h"
 
-#include "app/http/page.h"
-#include "app/http/public_url.h"
+#include "app/worker/http/page.h"
+#include "app/shared/public_url.h"
 #include "raft/sys/embed.h"
 
 #include <stdlib.h>

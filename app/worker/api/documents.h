@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_APP_DOCUMENTS_H
 #define ROLLCALL_APP_DOCUMENTS_H
 
-#include "app/http/exchange.h"
+#include "app/worker/http/exchange.h"
 
 void documents_get_openapi(struct exchange *x);
 

@@ -1,4 +1,4 @@
-#include "app/api/health.h"
+#include "app/worker/api/health.h"
 
 #include "raft/base/json.h"
 #include "raft/base/loan.h"

@@ -5,7 +5,7 @@
 #ifndef ROLLCALL_APP_HEALTH_H
 #define ROLLCALL_APP_HEALTH_H
 
-#include "app/http/exchange.h"
+#include "app/worker/http/exchange.h"
 
 /* Needs nothing but this process. */
 void health_get_livez(struct exchange *x);

@@ -1,8 +1,8 @@
 /* GET and HEAD of /users/{id}: the list of that one. */
-#include "app/api/item.h"
+#include "app/worker/api/item.h"
 
-#include "app/api/reading.h"
-#include "raft/directory/language/user_json.h"
+#include "app/worker/api/reading.h"
+#include "raft/directory/protocol/user_json.h"
 
 bool item_take(struct exchange *x, const struct call_users *users, struct user *ret_user)
 {

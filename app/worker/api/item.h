@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_APP_ITEM_H
 #define ROLLCALL_APP_ITEM_H
 
-#include "app/http/exchange.h"
+#include "app/worker/http/exchange.h"
 
 void item_get(struct exchange *x);
 

@@ -1,12 +1,12 @@
-#include "app/api/listing.h"
+#include "app/worker/api/listing.h"
 
-#include "app/http/exchange.h"
-#include "app/http/public_url.h"
-#include "app/api/reading.h"
+#include "app/worker/http/exchange.h"
+#include "app/shared/public_url.h"
+#include "app/worker/api/reading.h"
 #include "raft/base/loan.h"
 #include "raft/sys/log.h"
-#include "raft/directory/language/fold.h"
-#include "raft/directory/language/user_csv.h"
+#include "raft/directory/protocol/fold.h"
+#include "raft/directory/protocol/user_csv.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -18,7 +18,7 @@
 #define ROLLCALL_APP_LISTING_H
 
 #include "raft/base/csv.h"
-#include "raft/directory/language/user_json.h"
+#include "raft/directory/protocol/user_json.h"
 #include "raft/wire/call.h"
 
 /* A quote that is never closed: a syntax error in JSON, NDJSON and CSV alike. */

@@ -1,11 +1,11 @@
 /* The answer is gathered in x->page, so that a client never gets half of it. */
-#include "app/api/login.h"
+#include "app/worker/api/login.h"
 
-#include "app/api/feeds/event_json.h"
-#include "app/api/reading.h"
-#include "raft/directory/language/document.h"
-#include "raft/directory/language/login.h"
-#include "raft/directory/language/role.h"
+#include "app/shared/event_json.h"
+#include "app/worker/api/reading.h"
+#include "raft/directory/protocol/document.h"
+#include "raft/directory/protocol/login.h"
+#include "raft/directory/protocol/role.h"
 
 #include <stdlib.h>
 #include <string.h>

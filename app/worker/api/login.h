@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_APP_LOGIN_H
 #define ROLLCALL_APP_LOGIN_H
 
-#include "app/http/exchange.h"
+#include "app/worker/http/exchange.h"
 
 void login_get(struct exchange *x);
 

@@ -1,7 +1,7 @@
-#include "app/api/metrics.h"
+#include "app/worker/api/metrics.h"
 
-#include "app/http/counts.h"
-#include "app/http/page.h"
+#include "app/worker/fastcgi/counts.h"
+#include "app/worker/http/page.h"
 
 #include <stdlib.h>
 

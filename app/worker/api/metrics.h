@@ -6,7 +6,7 @@
 #ifndef ROLLCALL_APP_METRICS_H
 #define ROLLCALL_APP_METRICS_H
 
-#include "app/http/exchange.h"
+#include "app/worker/http/exchange.h"
 
 void metrics_get(struct exchange *x);
 

@@ -1,4 +1,4 @@
-#include "app/api/reading.h"
+#include "app/worker/api/reading.h"
 
 #include "raft/base/json.h"
 

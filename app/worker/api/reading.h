@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_APP_READING_H
 #define ROLLCALL_APP_READING_H
 
-#include "app/http/exchange.h"
+#include "app/worker/http/exchange.h"
 
 /* Reads a decimal number from `min` to `max`. Returns 1, 0 if the parameter is missing, or -EINVAL.
  */

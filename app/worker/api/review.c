@@ -1,11 +1,11 @@
 /* A page is gathered in x->page, so that a slow client holds no version in the node. */
-#include "app/api/review.h"
+#include "app/worker/api/review.h"
 
-#include "app/api/login.h"
-#include "app/api/reading.h"
+#include "app/worker/api/login.h"
+#include "app/worker/api/reading.h"
 #include "raft/base/json.h"
-#include "raft/directory/language/review.h"
-#include "raft/directory/language/rule.h"
+#include "raft/directory/protocol/review.h"
+#include "raft/directory/protocol/rule.h"
 
 #include <stdlib.h>
 

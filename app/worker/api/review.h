@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_APP_REVIEW_H
 #define ROLLCALL_APP_REVIEW_H
 
-#include "app/http/exchange.h"
+#include "app/worker/http/exchange.h"
 
 void review_get_access(struct exchange *x);
 void review_get_values(struct exchange *x);

@@ -1,7 +1,7 @@
-#include "app/api/staged.h"
+#include "app/worker/api/staged.h"
 
-#include "app/http/exchange.h"
-#include "raft/directory/language/cut.h"
+#include "app/worker/http/exchange.h"
+#include "raft/directory/protocol/cut.h"
 
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
 /*
  * Writes whose command does not fit into one entry. It is kept on the heap, and sent in several,
- * one after the other (raft/directory/language/cut.h).
+ * one after the other (raft/directory/protocol/cut.h).
  *
  * Until the last entry is sent nothing is executed, so any failure before it is a refusal. An entry
  * whose outcome is unknown is sent again until the deadline, unless nginx can ask another node.
@@ -8,7 +8,7 @@
 #ifndef ROLLCALL_APP_STAGED_H
 #define ROLLCALL_APP_STAGED_H
 
-#include "app/node/node_client.h"
+#include "app/shared/node/node_client.h"
 
 /* What the commands of all connections may take together. Those whose token the node has not
  * accepted yet get no more than half of it. */

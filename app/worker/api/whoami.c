@@ -1,5 +1,5 @@
 /* /whoami: what the request's token may do, so that a client need not find out by trying. */
-#include "app/api/whoami.h"
+#include "app/worker/api/whoami.h"
 
 #include "raft/base/json.h"
 

@@ -1,11 +1,11 @@
-#include "app/api/writes.h"
+#include "app/worker/api/writes.h"
 
-#include "app/api/item.h"
-#include "app/api/reading.h"
-#include "app/api/staged.h"
-#include "app/http/idempotency.h"
-#include "raft/directory/language/cut.h"
-#include "raft/directory/language/user_json.h"
+#include "app/worker/api/item.h"
+#include "app/worker/api/reading.h"
+#include "app/worker/api/staged.h"
+#include "app/worker/http/idempotency.h"
+#include "raft/directory/protocol/cut.h"
+#include "raft/directory/protocol/user_json.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -6,8 +6,8 @@
 #ifndef ROLLCALL_APP_WRITES_H
 #define ROLLCALL_APP_WRITES_H
 
-#include "app/http/body.h"
-#include "app/http/exchange.h"
+#include "app/worker/http/body.h"
+#include "app/worker/http/exchange.h"
 
 void writes_post(struct exchange *x);
 void writes_put(struct exchange *x);

@@ -1,6 +1,6 @@
-#include "app/fastcgi/acceptor.h"
+#include "app/worker/fastcgi/acceptor.h"
 
-#include "app/fastcgi/fastcgi.h"
+#include "app/worker/fastcgi/fastcgi.h"
 #include "raft/sys/log.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
-#include "app/fastcgi/fastcgi.h"
+#include "app/worker/fastcgi/fastcgi.h"
 
-#include "app/fastcgi/acceptor.h"
-#include "app/fastcgi/fcgi_request.h"
+#include "app/worker/fastcgi/acceptor.h"
+#include "app/worker/fastcgi/fcgi_request.h"
 #include "raft/base/loan.h"
 #include "raft/sys/log.h"
 

@@ -111,7 +111,7 @@ void fastcgi_abort(struct connection *connection);
 /*
  * Separates the answer from its connection: sends what was written, and closes connection and
  * exchange. The caller owns the returned descriptor, and must end the request itself
- * (app/api/feeds/watchers.c). -1: the peer is gone.
+ * (app/worker/api/feeds/watchers.c). -1: the peer is gone.
  */
 int fastcgi_release(struct connection *connection, uint16_t *ret_request);
 

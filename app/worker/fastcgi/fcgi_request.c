@@ -1,4 +1,4 @@
-#include "app/fastcgi/fcgi_request.h"
+#include "app/worker/fastcgi/fcgi_request.h"
 
 #include <fastcgi.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-#include "app/fastcgi/supervisor.h"
+#include "app/worker/fastcgi/supervisor.h"
 
 #include "raft/sys/clock.h"
 #include "raft/sys/file.h"

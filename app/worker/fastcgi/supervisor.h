@@ -16,8 +16,8 @@
 #ifndef ROLLCALL_APP_SUPERVISOR_H
 #define ROLLCALL_APP_SUPERVISOR_H
 
-#include "app/http/counts.h"
-#include "app/options.h"
+#include "app/worker/fastcgi/counts.h"
+#include "app/shared/options.h"
 
 #include <signal.h>
 

@@ -1,7 +1,7 @@
-#include "app/http/access.h"
+#include "app/worker/http/access.h"
 
-#include "app/http/digest.h"
-#include "raft/directory/language/scope.h"
+#include "app/shared/digest.h"
+#include "raft/directory/protocol/scope.h"
 #include "raft/base/csv.h"
 #include "raft/sys/file.h"
 

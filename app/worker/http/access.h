@@ -18,7 +18,7 @@
 #ifndef ROLLCALL_APP_ACCESS_H
 #define ROLLCALL_APP_ACCESS_H
 
-#include "app/http/request.h"
+#include "app/worker/http/request.h"
 #include "raft/base/token.h"
 
 #define ACCESS_TOKENS_MAX 1024u

@@ -9,7 +9,7 @@
 #define ROLLCALL_APP_BODY_H
 
 #include "raft/base/json.h"
-#include "raft/directory/language/command.h"
+#include "raft/directory/protocol/command.h"
 
 /* Enough for every message that is written here. */
 #define BODY_FAULT_BYTES_MAX 256u

@@ -1,6 +1,6 @@
-#include "app/http/deactivation.h"
+#include "app/worker/http/deactivation.h"
 
-#include "app/scim/quirks.h"
+#include "app/shared/scim/quirks.h"
 #include "raft/base/json.h"
 #include "raft/base/token.h"
 

@@ -1,7 +1,7 @@
-#include "app/http/exchange.h"
+#include "app/worker/http/exchange.h"
 
-#include "app/http/route.h"
-#include "app/http/unknown_parameters.h"
+#include "app/worker/http/route.h"
+#include "app/worker/http/unknown_parameters.h"
 #include "raft/base/loan.h"
 #include "raft/sys/clock.h"
 

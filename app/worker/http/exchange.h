@@ -7,20 +7,20 @@
 #ifndef ROLLCALL_APP_EXCHANGE_H
 #define ROLLCALL_APP_EXCHANGE_H
 
-#include "app/http/access.h"
-#include "app/http/counts.h"
-#include "app/fastcgi/fastcgi.h"
-#include "app/api/admin/webhooks.h"
-#include "app/api/feeds/feed.h"
-#include "app/api/listing.h"
-#include "app/node/node_client.h"
-#include "app/http/notes.h"
-#include "app/http/pacing.h"
-#include "app/http/page.h"
-#include "app/http/preconditions.h"
-#include "app/http/request.h"
-#include "app/http/response.h"
-#include "raft/directory/language/command.h"
+#include "app/worker/http/access.h"
+#include "app/worker/fastcgi/counts.h"
+#include "app/worker/fastcgi/fastcgi.h"
+#include "app/worker/api/admin/webhooks.h"
+#include "app/worker/api/feeds/feed.h"
+#include "app/worker/api/listing.h"
+#include "app/shared/node/node_client.h"
+#include "app/worker/http/notes.h"
+#include "app/worker/http/pacing.h"
+#include "app/worker/http/page.h"
+#include "app/worker/http/preconditions.h"
+#include "app/worker/http/request.h"
+#include "app/worker/http/response.h"
+#include "raft/directory/protocol/command.h"
 
 /* A write is answered within this time of its arrival. deploy/nginx/large.conf waits longer. */
 #define EXCHANGE_WRITE_MS 50000u
@@ -91,7 +91,7 @@ struct exchange {
         struct writer chunks; /* of a list that is answered whole */
         struct feed feed;
         struct webhooks_request webhooks;
-        struct scim_reply *scim; /* app/scim/reply.h */
+        struct scim_reply *scim; /* app/worker/api/scim/reply.h */
     };
 };
 

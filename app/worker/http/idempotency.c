@@ -1,7 +1,7 @@
-#include "app/http/idempotency.h"
+#include "app/worker/http/idempotency.h"
 
-#include "app/fastcgi/fcgi_request.h"
-#include "app/http/digest.h"
+#include "app/worker/fastcgi/fcgi_request.h"
+#include "app/shared/digest.h"
 #include "raft/base/loan.h"
 
 #include <string.h>

@@ -10,8 +10,8 @@
 #ifndef ROLLCALL_APP_IDEMPOTENCY_H
 #define ROLLCALL_APP_IDEMPOTENCY_H
 
-#include "app/http/request.h"
-#include "raft/directory/language/command.h"
+#include "app/worker/http/request.h"
+#include "raft/directory/protocol/command.h"
 
 #define IDEMPOTENCY_KEY_BYTES_MAX 255u
 #define IDEMPOTENCY_SCOPE_BYTES   16u

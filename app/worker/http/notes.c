@@ -1,8 +1,8 @@
-#include "app/http/notes.h"
+#include "app/worker/http/notes.h"
 
-#include "app/http/deactivation.h"
-#include "app/http/route.h"
-#include "app/scim/fault.h"
+#include "app/worker/http/deactivation.h"
+#include "app/worker/http/route.h"
+#include "app/shared/scim/fault.h"
 #include "raft/base/loan.h"
 #include "raft/base/siphash.h"
 #include "raft/sys/clock.h"

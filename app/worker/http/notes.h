@@ -1,5 +1,5 @@
 /*
- * What a worker tells the cluster about its requests (raft/directory/language/note.h): why SCIM
+ * What a worker tells the cluster about its requests (raft/directory/protocol/note.h): why SCIM
  * and OAuth requests failed, which tokens and directories are in use, and what sign-ins found. It
  * is best effort. No request waits for it, and a worker sends at most one entry of
  * NOTES_ENTRY_BYTES a second, in which directories take turns. A token that the cluster does not
@@ -8,8 +8,8 @@
 #ifndef ROLLCALL_APP_NOTES_H
 #define ROLLCALL_APP_NOTES_H
 
-#include "app/node/node_client.h"
-#include "raft/directory/language/note.h"
+#include "app/shared/node/node_client.h"
+#include "raft/directory/protocol/note.h"
 
 #define NOTES_WAITING_MAX 1024u
 #define NOTES_ENTRY_BYTES (32u << 10)

@@ -1,4 +1,4 @@
-#include "app/http/pacing.h"
+#include "app/worker/http/pacing.h"
 
 #include "raft/sys/clock.h"
 

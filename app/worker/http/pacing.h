@@ -11,7 +11,7 @@
 #ifndef ROLLCALL_APP_PACING_H
 #define ROLLCALL_APP_PACING_H
 
-#include "app/node/node_client.h"
+#include "app/shared/node/node_client.h"
 #include "raft/base/fair.h"
 
 #define PACING_LONG_BYTES    2048u

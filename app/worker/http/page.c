@@ -1,6 +1,6 @@
-#include "app/http/page.h"
+#include "app/worker/http/page.h"
 
-#include "app/http/exchange.h"
+#include "app/worker/http/exchange.h"
 #include "raft/base/loan.h"
 
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "app/http/preconditions.h"
+#include "app/worker/http/preconditions.h"
 
 #include "raft/base/json.h"
 

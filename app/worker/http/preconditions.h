@@ -1,5 +1,5 @@
 /*
- * The header fields If-Match and If-None-Match → conditions (directory/language/condition.h). RFC
+ * The header fields If-Match and If-None-Match → conditions (directory/protocol/condition.h). RFC
  * 9110 §13.1, §8.8.3: "*", or a list of entity tags, on one line or several, with W/ before weak
  * ones.
  *
@@ -11,8 +11,8 @@
 #ifndef ROLLCALL_APP_PRECONDITIONS_H
 #define ROLLCALL_APP_PRECONDITIONS_H
 
-#include "app/http/request.h"
-#include "raft/directory/language/condition.h"
+#include "app/worker/http/request.h"
+#include "raft/directory/protocol/condition.h"
 
 struct preconditions {
     struct condition if_match, if_none_match;

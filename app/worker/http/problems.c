@@ -1,6 +1,6 @@
-#include "app/http/problems.h"
+#include "app/worker/http/problems.h"
 
-#include "app/http/public_url.h"
+#include "app/shared/public_url.h"
 
 /* Most bytes of a page; the longest is the index. */
 #define HTML_BYTES_MAX ((8u << 10) + PROBLEMS_COUNT * OPTIONS_URL_BYTES_MAX)

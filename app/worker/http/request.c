@@ -1,7 +1,7 @@
-#include "app/http/request.h"
+#include "app/worker/http/request.h"
 
-#include "app/fastcgi/fcgi_request.h"
-#include "app/options.h"
+#include "app/worker/fastcgi/fcgi_request.h"
+#include "app/shared/options.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
-#include "app/http/response.h"
+#include "app/worker/http/response.h"
 
-#include "app/http/public_url.h"
+#include "app/shared/public_url.h"
 #include "raft/base/json.h"
 #include "raft/base/loan.h"
 

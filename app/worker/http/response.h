@@ -7,7 +7,7 @@
 #ifndef ROLLCALL_APP_RESPONSE_H
 #define ROLLCALL_APP_RESPONSE_H
 
-#include "app/options.h"
+#include "app/shared/options.h"
 #include "raft/base/bytes.h"
 
 /* Maximum size of status line and headers; a Link to the next page may be long. nginx accepts 16

@@ -1,8 +1,8 @@
-#include "app/http/route.h"
+#include "app/worker/http/route.h"
 
-#include "app/http/problems.h"
-#include "app/http/routes.h"
-#include "app/scim/attributes.h"
+#include "app/worker/http/problems.h"
+#include "app/worker/http/routes.h"
+#include "app/shared/scim/attributes.h"
 
 #include <string.h>
 #include <strings.h>

@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_APP_ROUTES_H
 #define ROLLCALL_APP_ROUTES_H
 
-#include "app/http/route.h"
+#include "app/worker/http/route.h"
 
 /* Which set-up links may ask, always only about their own directory. */
 enum routes_link {

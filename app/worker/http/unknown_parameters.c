@@ -1,4 +1,4 @@
-#include "app/http/unknown_parameters.h"
+#include "app/worker/http/unknown_parameters.h"
 
 #include <ctype.h>
 #include <string.h>

@@ -10,7 +10,7 @@
 #ifndef ROLLCALL_APP_UNKNOWN_PARAMETERS_H
 #define ROLLCALL_APP_UNKNOWN_PARAMETERS_H
 
-#include "app/http/request.h"
+#include "app/worker/http/request.h"
 
 #define UNKNOWN_PARAMETERS_DETAIL_BYTES 256u
 

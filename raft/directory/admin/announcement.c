@@ -15,7 +15,7 @@
  */
 #include "raft/directory/admin/warnings.h"
 #include "raft/directory/history/history_private.h"
-#include "raft/directory/language/event.h"
+#include "raft/directory/protocol/event.h"
 
 #define BEGIN_PAUSE_MS (UINT64_C(3600) * 1000)
 #define LOSS_PAUSE_MS  (UINT64_C(20) * 1000)

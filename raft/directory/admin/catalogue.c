@@ -2,7 +2,7 @@
  * directory or a load names; only the unswept rows of a deleted directory may name others. */
 #include "raft/directory/admin/admin_private.h"
 #include "raft/directory/history/unsettled.h"
-#include "raft/directory/language/mapping.h"
+#include "raft/directory/protocol/mapping.h"
 #include "raft/directory/roles/roles_private.h"
 #include "raft/directory/scim/scim_private.h"
 #include "raft/directory/store/links.h"

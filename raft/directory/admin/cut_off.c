@@ -3,7 +3,7 @@
 #include "raft/directory/admin/admin_private.h"
 #include "raft/directory/admin/sources.h"
 #include "raft/directory/admin/warnings.h"
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/key.h"
 #include "raft/directory/scim/matching.h"
 
 /* A token's `worked_ms` may lag by so much, so that most writes leave its row alone. */

@@ -8,7 +8,7 @@
 #include "raft/directory/history/history_private.h"
 #include "raft/directory/history/mass_removal.h"
 #include "raft/directory/history/sign_ins.h"
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/key.h"
 #include "raft/directory/roles/kept.h"
 #include "raft/directory/scim/scim_private.h"
 #include "raft/directory/store/links.h"

@@ -5,8 +5,8 @@
 #include "raft/directory/admin/admin_private.h"
 #include "raft/directory/admin/marks.h"
 #include "raft/directory/admin/warnings.h"
-#include "raft/directory/language/fold.h"
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/fold.h"
+#include "raft/directory/protocol/key.h"
 
 #define TEXTS_BYTES_MAX (FOLD_GROWTH * 3 * DIRECTORY_TEXT_BYTES_MAX + OVERVIEW_MARKS_BYTES_MAX)
 

@@ -1,5 +1,5 @@
 /*
- * Reads a page of an overview (language/overview.h). Directories with warnings come first, and then
+ * Reads a page of an overview (protocol/overview.h). Directories with warnings come first, and then
  * the others, both by name. Tokens are in the order of their ids.
  *
  * A plain page is found by rank, so it costs its own rows and a look at each warned directory
@@ -8,7 +8,7 @@
 #ifndef ROLLCALL_DIRECTORY_OVERVIEW_WALK_H
 #define ROLLCALL_DIRECTORY_OVERVIEW_WALK_H
 
-#include "raft/directory/language/overview.h"
+#include "raft/directory/protocol/overview.h"
 #include "raft/directory/store/view.h"
 
 /* All steps of a walk need the same version. The members after `now_ms` begin as 0. */

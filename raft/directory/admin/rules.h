@@ -1,4 +1,4 @@
-/* Replacing the rules of a directory (language/rule.h), and the warning `roles_kept`. */
+/* Replacing the rules of a directory (protocol/rule.h), and the warning `roles_kept`. */
 #ifndef ROLLCALL_DIRECTORY_ADMIN_RULES_H
 #define ROLLCALL_DIRECTORY_ADMIN_RULES_H
 

@@ -18,7 +18,7 @@
 #include "raft/directory/admin/sources.h"
 
 #include "raft/directory/admin/cut_off.h"
-#include "raft/directory/language/warning.h"
+#include "raft/directory/protocol/warning.h"
 #include "raft/directory/store/store_private.h"
 
 #define TAG(name) ADMIN_BIT(ADMIN_SOURCE_##name)

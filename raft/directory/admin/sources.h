@@ -1,4 +1,4 @@
-/* The sources of directories (language/source.h), for the rest of the state machine. */
+/* The sources of directories (protocol/source.h), for the rest of the state machine. */
 #ifndef ROLLCALL_DIRECTORY_ADMIN_SOURCES_H
 #define ROLLCALL_DIRECTORY_ADMIN_SOURCES_H
 

@@ -1,7 +1,7 @@
 /* Reading sources in one version of the state. */
 #include "raft/directory/admin/sources.h"
 
-#include "raft/directory/language/mapping.h"
+#include "raft/directory/protocol/mapping.h"
 #include "raft/directory/store/store_private.h"
 
 #define GRACE_MS       UINT64_C(60000)

@@ -2,8 +2,8 @@
 #include "raft/directory/admin/admin_private.h"
 #include "raft/directory/admin/cut_off.h"
 #include "raft/directory/admin/sources.h"
-#include "raft/directory/language/key.h"
-#include "raft/directory/language/warning.h"
+#include "raft/directory/protocol/key.h"
+#include "raft/directory/protocol/warning.h"
 
 static struct token_info info_of(const struct token_row *token)
 {

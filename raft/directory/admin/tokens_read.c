@@ -1,6 +1,6 @@
 /* Finding a directory's tokens, and revoked secrets. */
 #include "raft/directory/admin/admin_private.h"
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/key.h"
 
 uint64_t tokens_next_bound(const struct state_view *view, struct bytes directory, uint64_t after)
 {

@@ -1,7 +1,7 @@
 /* Storing the cause of a warning, and finding those in a directory's tokens and lanes. */
 #include "raft/directory/admin/sources.h"
 #include "raft/directory/admin/warnings.h"
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/key.h"
 #include "raft/directory/store/store_private.h"
 #include "raft/directory/webhooks/backlog.h"
 

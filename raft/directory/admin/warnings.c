@@ -8,7 +8,7 @@
 #include "raft/directory/admin/sources.h"
 #include "raft/directory/history/mass_removal.h"
 #include "raft/directory/history/unsettled.h"
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/key.h"
 #include "raft/directory/roles/roles_private.h"
 
 #define QUOTA_PERCENT 80u

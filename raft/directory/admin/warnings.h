@@ -1,5 +1,5 @@
 /*
- * The warnings of a directory (language/warning.h), from FORMAT_WARNINGS on. They are part of
+ * The warnings of a directory (protocol/warning.h), from FORMAT_WARNINGS on. They are part of
  * its profile, and warnings_settle decides them at the end of each entry.
  *
  *   mass_removal  history/mass_removal.c begins it. It ends when the users are back.
@@ -24,7 +24,7 @@
 #define ROLLCALL_DIRECTORY_WARNINGS_H
 
 #include "raft/directory/admin/query.h"
-#include "raft/directory/language/warning.h"
+#include "raft/directory/protocol/warning.h"
 
 /* The answer to a write is remembered, and has room for so many bytes of lost roles. */
 #define WARNINGS_ANSWER_ROLES_BYTES 192u

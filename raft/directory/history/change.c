@@ -7,9 +7,9 @@
 #include "raft/directory/history/history_private.h"
 #include "raft/directory/history/mass_removal.h"
 #include "raft/directory/history/unsettled.h"
-#include "raft/directory/language/document.h"
-#include "raft/directory/language/mapping.h"
-#include "raft/directory/language/user_json.h"
+#include "raft/directory/protocol/document.h"
+#include "raft/directory/protocol/mapping.h"
+#include "raft/directory/protocol/user_json.h"
 #include "raft/directory/store/person.h"
 #include "raft/directory/store/values.h"
 

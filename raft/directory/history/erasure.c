@@ -11,8 +11,8 @@
 #include "raft/directory/history/history_private.h"
 #include "raft/directory/history/sign_ins.h"
 #include "raft/directory/store/change_index.h"
-#include "raft/directory/language/document.h"
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/document.h"
+#include "raft/directory/protocol/key.h"
 #include "raft/directory/store/person.h"
 
 static struct map_range traces_of(const struct state_view *view, uint64_t directory, uint64_t id)

@@ -2,8 +2,8 @@
  * history of any length. */
 #include "raft/directory/history/events.h"
 
-#include "raft/directory/language/document.h"
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/document.h"
+#include "raft/directory/protocol/key.h"
 #include "raft/directory/store/change_index.h"
 #include "raft/directory/store/lost_events.h"
 #include "raft/directory/store/person.h"

@@ -9,7 +9,7 @@
  */
 #include "raft/directory/history/mass_removal.h"
 
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/key.h"
 #include "raft/directory/store/person.h"
 #include "raft/directory/store/store_private.h"
 

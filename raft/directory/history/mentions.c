@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "raft/directory/language/document.h"
-#include "raft/directory/language/fold.h"
+#include "raft/directory/protocol/document.h"
+#include "raft/directory/protocol/fold.h"
 
 /* Only so much of a name is compared, so that one is found although its refusal has cut it. */
 #define PHRASE_BYTES_MAX 64u

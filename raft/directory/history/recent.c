@@ -1,6 +1,6 @@
 #include "raft/directory/history/recent.h"
 
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/key.h"
 
 /* Returns the key of the act's only row. Its version is 0 if there is none. */
 static struct row key_of(const struct state_view *view, uint64_t directory, uint64_t act)

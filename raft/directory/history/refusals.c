@@ -1,10 +1,10 @@
 /* The notes of workers: the refusals of a directory, and the last use of directories and tokens. */
-#include "raft/directory/language/note.h"
+#include "raft/directory/protocol/note.h"
 
 #include "raft/directory/history/history_private.h"
 #include "raft/directory/history/refusals.h"
-#include "raft/directory/language/document.h"
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/document.h"
+#include "raft/directory/protocol/key.h"
 #include "raft/directory/store/change_index.h"
 #include "raft/directory/store/person.h"
 #include "raft/directory/store/value_index.h"

@@ -2,8 +2,8 @@
 
 #include "raft/directory/history/history_private.h"
 #include "raft/directory/history/recent.h"
-#include "raft/directory/language/document.h"
-#include "raft/directory/language/login.h"
+#include "raft/directory/protocol/document.h"
+#include "raft/directory/protocol/login.h"
 #include "raft/directory/store/valid.h"
 #include "raft/directory/store/values.h"
 

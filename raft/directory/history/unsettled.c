@@ -1,7 +1,7 @@
 #include "raft/directory/history/unsettled.h"
 
 #include "raft/directory/history/recent.h"
-#include "raft/directory/language/source.h"
+#include "raft/directory/protocol/source.h"
 #include "raft/directory/store/valid.h"
 #include "raft/directory/store/values.h"
 

@@ -1,12 +1,12 @@
-#include "raft/directory/language/admin.h"
+#include "raft/directory/protocol/admin.h"
 
 #include <string.h>
 
 #include "raft/base/json.h"
-#include "raft/directory/language/event.h"
-#include "raft/directory/language/user.h"
-#include "raft/directory/language/warning.h"
-#include "raft/directory/language/webhook.h"
+#include "raft/directory/protocol/event.h"
+#include "raft/directory/protocol/user.h"
+#include "raft/directory/protocol/warning.h"
+#include "raft/directory/protocol/webhook.h"
 
 static bool is_token_name(struct bytes name)
 {

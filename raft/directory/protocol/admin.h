@@ -8,11 +8,11 @@
 #ifndef ROLLCALL_DIRECTORY_LANGUAGE_ADMIN_H
 #define ROLLCALL_DIRECTORY_LANGUAGE_ADMIN_H
 
-#include "raft/directory/language/role.h"
-#include "raft/directory/language/rule.h"
-#include "raft/directory/language/scope.h"
-#include "raft/directory/language/source.h"
-#include "raft/directory/language/warning_state.h"
+#include "raft/directory/protocol/role.h"
+#include "raft/directory/protocol/rule.h"
+#include "raft/directory/protocol/scope.h"
+#include "raft/directory/protocol/source.h"
+#include "raft/directory/protocol/warning_state.h"
 
 #define ADMIN_TAGS      64u
 #define ADMIN_BYTES_MAX 6656u /* of an encoded object whose values are valid, without `items` */
@@ -69,7 +69,7 @@ enum admin_use {
     IF_VALID = 1 << 28, /* A request's invalid text is ignored: 0.7.0 ignored the member. */
 };
 
-/* How JSON has a value (app/api/admin/fields.c). */
+/* How JSON has a value (app/worker/api/admin/fields.c). */
 enum admin_form {
     AS_PLAIN, /* a string, or a positive integer */
     AS_FLAG,

@@ -1,8 +1,8 @@
-#include "raft/directory/language/audit_record.h"
+#include "raft/directory/protocol/audit_record.h"
 
 #include "raft/base/json.h"
-#include "raft/directory/language/mapping.h"
-#include "raft/directory/language/webhook.h"
+#include "raft/directory/protocol/mapping.h"
+#include "raft/directory/protocol/webhook.h"
 
 SCHEMA_FIELD_CODEC(audit_record, AUDIT_RECORD_FIELDS)
 

@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_DIRECTORY_AUDIT_RECORD_H
 #define ROLLCALL_DIRECTORY_AUDIT_RECORD_H
 
-#include "raft/directory/language/admin.h"
+#include "raft/directory/protocol/admin.h"
 
 /* clang-format off */
 /* `before` and `after` are encoded objects (admin.h), or empty. An erasure has `user` instead. */

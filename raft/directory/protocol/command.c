@@ -1,11 +1,11 @@
-#include "raft/directory/language/command.h"
+#include "raft/directory/protocol/command.h"
 
 #include <errno.h>
 #include <string.h>
 
 #include "raft/base/siphash.h"
 #include "raft/base/work.h"
-#include "raft/directory/language/warning.h"
+#include "raft/directory/protocol/warning.h"
 #include "raft/map/fsm.h"
 
 static void put_mark(struct writer *out, bool mark)

@@ -7,12 +7,12 @@
 #ifndef ROLLCALL_DIRECTORY_COMMAND_H
 #define ROLLCALL_DIRECTORY_COMMAND_H
 
-#include "raft/directory/language/condition.h"
-#include "raft/directory/language/released.h"
-#include "raft/directory/language/resource.h"
-#include "raft/directory/language/scope.h"
-#include "raft/directory/language/user.h"
-#include "raft/directory/language/webhook.h"
+#include "raft/directory/protocol/condition.h"
+#include "raft/directory/protocol/released.h"
+#include "raft/directory/protocol/resource.h"
+#include "raft/directory/protocol/scope.h"
+#include "raft/directory/protocol/user.h"
+#include "raft/directory/protocol/webhook.h"
 
 /* Largest encoded command, and largest request: the command, its id and time. SCIM commands and
  * their stages are limited only by the size of a log entry. The object of an ADMIN comes on top. */
@@ -30,8 +30,8 @@
  * ADMIN does an enum admin_verb to an administrative object (admin.h). Its traits depend on
  * the type. SWEEP removes some rows of deleted directories; the leader proposes it.
  *
- * SCIM writes a user or a group (language/resource.h); `verb` is an enum scim_verb. `change` is the
- * document, or for a PATCH the operations (language/program.h); `members` is a change of members. A
+ * SCIM writes a user or a group (protocol/resource.h); `verb` is an enum scim_verb. `change` is the
+ * document, or for a PATCH the operations (protocol/program.h); `members` is a change of members. A
  * SCIM command that is too large for one entry is cut into STAGEs, and FINISH then carries it out.
  *
  * RESERVE and KEEP let an import keep ids (ids.c). RESERVE gives up all ids of a type up to `ref`,

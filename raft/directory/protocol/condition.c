@@ -1,4 +1,4 @@
-#include "raft/directory/language/condition.h"
+#include "raft/directory/protocol/condition.h"
 
 bool condition_matches(const struct condition *condition, uint64_t tag)
 {

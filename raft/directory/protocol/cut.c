@@ -1,4 +1,4 @@
-#include "raft/directory/language/cut.h"
+#include "raft/directory/protocol/cut.h"
 
 #include "raft/base/siphash.h"
 

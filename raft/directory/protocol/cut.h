@@ -8,7 +8,7 @@
 #ifndef ROLLCALL_DIRECTORY_CUT_H
 #define ROLLCALL_DIRECTORY_CUT_H
 
-#include "raft/directory/language/command.h"
+#include "raft/directory/protocol/command.h"
 
 #define CUT_PART_BYTES (56u << 10)
 /* The largest command has 1 MiB of operations, and 250,000 members of at most 9 bytes. */

@@ -1,8 +1,8 @@
-#include "raft/directory/language/document_private.h"
+#include "raft/directory/protocol/document_private.h"
 
 #include "raft/base/siphash.h"
 #include "raft/base/work.h"
-#include "raft/directory/language/user.h"
+#include "raft/directory/protocol/user.h"
 
 #include <string.h>
 #ifdef __SSE2__

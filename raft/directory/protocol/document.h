@@ -4,8 +4,8 @@
 
 #include "raft/base/json.h"
 #include "raft/base/work.h"
-#include "raft/directory/language/program.h"
-#include "raft/directory/language/resource.h"
+#include "raft/directory/protocol/program.h"
+#include "raft/directory/protocol/resource.h"
 
 /* --- document.c ------------------------------------------------------------------------------- */
 

@@ -6,7 +6,7 @@
 #ifndef ROLLCALL_DIRECTORY_DOCUMENT_PRIVATE_H
 #define ROLLCALL_DIRECTORY_DOCUMENT_PRIVATE_H
 
-#include "raft/directory/language/document.h"
+#include "raft/directory/protocol/document.h"
 
 #define NAME_OF(text) ((struct bytes){(const uint8_t *)(text), sizeof(text) - 1})
 

@@ -1,6 +1,6 @@
 /* What may be an email. */
 #include "raft/base/json.h"
-#include "raft/directory/language/command.h"
+#include "raft/directory/protocol/command.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
-#include "raft/directory/language/event.h"
+#include "raft/directory/protocol/event.h"
 
-#include "raft/directory/language/key.h"
-#include "raft/directory/language/sync_scan.h"
+#include "raft/directory/protocol/key.h"
+#include "raft/directory/protocol/sync_scan.h"
 
 #define put_number   key_put_number
 #define get_number   key_get_number

@@ -2,8 +2,8 @@
 #ifndef ROLLCALL_DIRECTORY_EVENT_H
 #define ROLLCALL_DIRECTORY_EVENT_H
 
-#include "raft/directory/language/resource.h"
-#include "raft/directory/language/scope.h"
+#include "raft/directory/protocol/resource.h"
+#include "raft/directory/protocol/scope.h"
 
 /* clang-format off */
 /* The numbers are stored. */

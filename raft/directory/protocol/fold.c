@@ -1,4 +1,4 @@
-#include "raft/directory/language/fold.h"
+#include "raft/directory/protocol/fold.h"
 
 #include "raft/base/crc32c.h"
 #include "raft/base/work.h"
@@ -10,7 +10,8 @@
  * The code points beyond ASCII that are given to utf8proc. Each range is a run of code points that
  * Unicode 15.0 assigns, cut down to the first and the last that folding changes, reorders or
  * composes. U+11A7 is left out, because utf8proc 2.8 drops it after a Hangul syllable. The table
- * never changes. tests/directory/language/fold_test.c checks it with that version (Unicode 15.0).
+ * never changes. tests/unit/raft/directory/protocol/fold_test.c checks it with that version
+ * (Unicode 15.0).
  */
 /* clang-format off */
 static const struct { int32_t first, last; } ranges[] = {

@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_DIRECTORY_GUEST_H
 #define ROLLCALL_DIRECTORY_GUEST_H
 
-#include "raft/directory/language/user.h"
+#include "raft/directory/protocol/user.h"
 
 static inline bool guest_is_name(struct bytes address)
 {

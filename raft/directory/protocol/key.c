@@ -1,9 +1,9 @@
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/key.h"
 
 #include <endian.h>
 #include <string.h>
 
-#include "raft/directory/language/fold.h"
+#include "raft/directory/protocol/fold.h"
 
 inline void key_put_number(struct writer *out, uint64_t number)
 {

@@ -1,4 +1,4 @@
-#include "raft/directory/language/login.h"
+#include "raft/directory/protocol/login.h"
 
 #include "raft/base/json.h"
 

@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_DIRECTORY_LOGIN_H
 #define ROLLCALL_DIRECTORY_LOGIN_H
 
-#include "raft/directory/language/resource.h"
+#include "raft/directory/protocol/resource.h"
 
 /* A question is one of these bytes, and then the value. */
 enum login_key { LOGIN_USER_NAME, LOGIN_ID, LOGIN_EXTERNAL_ID, LOGIN_EMAIL, LOGIN_KEYS };

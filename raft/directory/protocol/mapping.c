@@ -1,8 +1,8 @@
-#include "raft/directory/language/mapping.h"
+#include "raft/directory/protocol/mapping.h"
 
 #include <string.h>
 
-#include "raft/directory/language/document.h"
+#include "raft/directory/protocol/document.h"
 
 /* Returns as many whole characters between the quotes of a JSON string as fit in `max` bytes. */
 static struct bytes shown(struct bytes json, size_t max)

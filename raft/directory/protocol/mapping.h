@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_DIRECTORY_LANGUAGE_MAPPING_H
 #define ROLLCALL_DIRECTORY_LANGUAGE_MAPPING_H
 
-#include "raft/directory/language/admin.h"
+#include "raft/directory/protocol/admin.h"
 
 /* Sets the name and the externalId, which borrow from the group's document. */
 void mapping_name_group(struct admin_mapping *mapping, struct bytes document, uint64_t format);

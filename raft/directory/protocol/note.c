@@ -1,10 +1,10 @@
-#include "raft/directory/language/note.h"
+#include "raft/directory/protocol/note.h"
 
 #include "raft/base/json.h"
 #include "raft/base/siphash.h"
 #include "raft/base/token.h"
-#include "raft/directory/language/resource.h"
-#include "raft/directory/language/user.h"
+#include "raft/directory/protocol/resource.h"
+#include "raft/directory/protocol/user.h"
 
 SCHEMA_FIELD_CODEC(refusal, REFUSAL_FIELDS)
 SCHEMA_FIELD_CODEC(note, NOTE_FIELDS)

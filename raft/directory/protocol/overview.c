@@ -1,6 +1,6 @@
-#include "raft/directory/language/overview.h"
+#include "raft/directory/protocol/overview.h"
 
-#include "raft/directory/language/warning.h"
+#include "raft/directory/protocol/warning.h"
 
 void overview_put_marks(struct writer *out, uint32_t marks)
 {

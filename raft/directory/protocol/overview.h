@@ -5,7 +5,7 @@
 #ifndef ROLLCALL_DIRECTORY_OVERVIEW_H
 #define ROLLCALL_DIRECTORY_OVERVIEW_H
 
-#include "raft/directory/language/admin.h"
+#include "raft/directory/protocol/admin.h"
 
 #define OVERVIEW_SEARCH_BYTES_MAX 256u
 

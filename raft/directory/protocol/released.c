@@ -1,7 +1,7 @@
-#include "raft/directory/language/released.h"
+#include "raft/directory/protocol/released.h"
 
-#include "raft/directory/language/command.h"
-#include "raft/directory/language/event.h"
+#include "raft/directory/protocol/command.h"
+#include "raft/directory/protocol/event.h"
 
 /* clang-format off */
 #define ENDPOINT_FIELDS(F) \

@@ -5,7 +5,7 @@
 #ifndef ROLLCALL_DIRECTORY_LANGUAGE_RELEASED_H
 #define ROLLCALL_DIRECTORY_LANGUAGE_RELEASED_H
 
-#include "raft/directory/language/admin.h"
+#include "raft/directory/protocol/admin.h"
 
 /* clang-format off */
 /* These are rows of USERS_COMMANDS. */

@@ -1,8 +1,8 @@
-#include "raft/directory/language/resource.h"
+#include "raft/directory/protocol/resource.h"
 
 #include "raft/base/json.h"
-#include "raft/directory/language/key.h"
-#include "raft/directory/language/user.h"
+#include "raft/directory/protocol/key.h"
+#include "raft/directory/protocol/user.h"
 
 RESOURCE_ITEMS(SCHEMA_FAMILY_CODEC)
 

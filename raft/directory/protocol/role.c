@@ -1,4 +1,4 @@
-#include "raft/directory/language/role.h"
+#include "raft/directory/protocol/role.h"
 
 #include <string.h>
 

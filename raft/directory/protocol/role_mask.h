@@ -3,7 +3,7 @@
 #ifndef ROLLCALL_DIRECTORY_LANGUAGE_ROLE_MASK_H
 #define ROLLCALL_DIRECTORY_LANGUAGE_ROLE_MASK_H
 
-#include "raft/directory/language/role.h"
+#include "raft/directory/protocol/role.h"
 
 #define ROLE_MASK_WORDS (ROLE_SLOTS / 64)
 #define ROLE_MASK_NONE  ((struct role_mask){{0}})

@@ -1,11 +1,11 @@
-#include "raft/directory/language/rule.h"
+#include "raft/directory/protocol/rule.h"
 
 #include <string.h>
 
 #include "raft/base/siphash.h"
-#include "raft/directory/language/document_private.h"
-#include "raft/directory/language/fold.h"
-#include "raft/directory/language/scope.h"
+#include "raft/directory/protocol/document_private.h"
+#include "raft/directory/protocol/fold.h"
+#include "raft/directory/protocol/scope.h"
 
 SCHEMA_FIELD_CODEC(role_rule, RULE_FIELDS)
 

@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_DIRECTORY_LANGUAGE_RULE_H
 #define ROLLCALL_DIRECTORY_LANGUAGE_RULE_H
 
-#include "raft/directory/language/role.h"
+#include "raft/directory/protocol/role.h"
 
 #define RULES_MAX                256u
 #define RULES_ATTRIBUTES_MAX     4u

@@ -1,4 +1,4 @@
-#include "raft/directory/language/scope.h"
+#include "raft/directory/protocol/scope.h"
 
 #include "raft/base/json.h"
 

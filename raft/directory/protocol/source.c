@@ -1,9 +1,9 @@
-#include "raft/directory/language/source.h"
+#include "raft/directory/protocol/source.h"
 
 #include <string.h>
 
-#include "raft/directory/language/admin.h"
-#include "raft/directory/language/resource.h"
+#include "raft/directory/protocol/admin.h"
+#include "raft/directory/protocol/resource.h"
 
 static struct bytes take_until(struct bytes *text, uint8_t separator)
 {

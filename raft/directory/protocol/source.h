@@ -24,7 +24,7 @@
 #ifndef ROLLCALL_DIRECTORY_LANGUAGE_SOURCE_H
 #define ROLLCALL_DIRECTORY_LANGUAGE_SOURCE_H
 
-#include "raft/directory/language/user.h"
+#include "raft/directory/protocol/user.h"
 
 #define SOURCE_GROUPS_BYTES_MAX 3000u
 #define SOURCE_REPORT_BYTES_MAX 1000u /* of an error */

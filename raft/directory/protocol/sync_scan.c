@@ -1,4 +1,4 @@
-#include "raft/directory/language/sync_scan.h"
+#include "raft/directory/protocol/sync_scan.h"
 
 SCHEMA_FIELD_CODEC(sync_scan, SYNC_SCAN_FIELDS)
 

@@ -1,4 +1,4 @@
-#include "raft/directory/language/user.h"
+#include "raft/directory/protocol/user.h"
 
 /* --- texts ------------------------------------------------------------------------------------ */
 

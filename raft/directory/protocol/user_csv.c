@@ -1,4 +1,4 @@
-#include "raft/directory/language/user_csv.h"
+#include "raft/directory/protocol/user_csv.h"
 
 void user_csv_put(struct writer *out, const struct user *user, enum csv_mode mode)
 {

@@ -8,7 +8,7 @@
 #define ROLLCALL_DIRECTORY_USER_CSV_H
 
 #include "raft/base/csv.h"
-#include "raft/directory/language/user.h"
+#include "raft/directory/protocol/user.h"
 
 #define USER_CSV_HEAD "id,name,email\r\n"
 

@@ -1,4 +1,4 @@
-#include "raft/directory/language/user_json.h"
+#include "raft/directory/protocol/user_json.h"
 
 #define NAME  ",\"name\":"
 #define EMAIL ",\"email\":"

@@ -4,7 +4,7 @@
 #define ROLLCALL_DIRECTORY_USER_JSON_H
 
 #include "raft/base/json.h"
-#include "raft/directory/language/command.h"
+#include "raft/directory/protocol/command.h"
 
 /* The most bytes that user_json_put writes. */
 #define USER_JSON_BYTES_MAX (76u + JSON_STRING_BYTES_MAX(USER_TEXTS_BYTES_MAX))

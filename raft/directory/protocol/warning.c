@@ -1,6 +1,6 @@
-#include "raft/directory/language/warning.h"
+#include "raft/directory/protocol/warning.h"
 
-#include "raft/directory/language/note.h"
+#include "raft/directory/protocol/note.h"
 
 /* clang-format off */
 #define BY_ITSELF "this warning ends by itself"

@@ -5,7 +5,7 @@
 #ifndef ROLLCALL_DIRECTORY_WARNING_H
 #define ROLLCALL_DIRECTORY_WARNING_H
 
-#include "raft/directory/language/overview.h"
+#include "raft/directory/protocol/overview.h"
 
 /* The numbers are stored. The kinds from WARNING_KEYS on begin with FORMAT_EVIDENCE. */
 enum warning_kind {

@@ -1,8 +1,8 @@
-#include "raft/directory/language/warning_state.h"
+#include "raft/directory/protocol/warning_state.h"
 
 #include <string.h>
 
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/key.h"
 
 union all_states {
     uint64_t numbers[WARNING_STATES_MAX * WARNING_STATE_NUMBERS];

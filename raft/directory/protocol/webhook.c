@@ -1,8 +1,8 @@
-#include "raft/directory/language/webhook.h"
+#include "raft/directory/protocol/webhook.h"
 
 #include "raft/base/json.h"
 #include "raft/base/siphash.h"
-#include "raft/directory/language/released.h"
+#include "raft/directory/protocol/released.h"
 
 #define STATUS_HAS_DETAILS (UINT32_C(1) << 31)
 #define STATUS_IS_TYPED    (UINT32_C(1) << 30)

@@ -7,8 +7,8 @@
 #ifndef ROLLCALL_DIRECTORY_WEBHOOK_H
 #define ROLLCALL_DIRECTORY_WEBHOOK_H
 
-#include "raft/directory/language/admin.h"
-#include "raft/directory/language/sync_scan.h"
+#include "raft/directory/protocol/admin.h"
+#include "raft/directory/protocol/sync_scan.h"
 
 #define WEBHOOKS_MAX             100u
 #define WEBHOOK_URL_BYTES_MAX    1024u

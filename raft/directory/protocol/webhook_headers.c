@@ -1,5 +1,5 @@
 /* The headers of an endpoint, as lines. */
-#include "raft/directory/language/webhook.h"
+#include "raft/directory/protocol/webhook.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 #include "raft/directory/roles/kept.h"
 
 #include "raft/base/siphash.h"
-#include "raft/directory/language/document.h"
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/document.h"
+#include "raft/directory/protocol/key.h"
 
 #define ENTRA_TYPE "\"WindowsAzureActiveDirectoryRole\""
 /* The named roles are kept as a bit for each hash, so that the comparison takes linear time. */

@@ -19,7 +19,7 @@
  *  7. Unless the loss is large, readers take the warning as ended from `lost_until_ms` on.
  */
 #include "raft/directory/history/mass_removal.h"
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/key.h"
 #include "raft/directory/roles/roles_private.h"
 #include "raft/directory/store/person.h"
 

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/key.h"
 #include "raft/directory/store/links.h"
 #include "raft/directory/store/person.h"
 #include "raft/directory/store/rule_index.h"

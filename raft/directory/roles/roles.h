@@ -1,10 +1,10 @@
 /*
  * The roles of users. `directory` is the number of a directory, and names are a list as in
- * language/role.h.
+ * protocol/role.h.
  *
  *  1. The role mask (store/role_masks.h) of a user or a group has the roles of the mappings of all
  *     groups that contain it, at any depth, and of its own mapping. A user's also has those of
- *     the rules (language/rule.h) that apply to it.
+ *     the rules (protocol/rule.h) that apply to it.
  *  2. An active user has the roles of its role mask, or without any the directory's default role.
  *     An inactive user has none.
  *  3. Rule 1 holds again at the end of each entry. Each user whose roles then differ gets one
@@ -17,7 +17,7 @@
 #ifndef ROLLCALL_DIRECTORY_ROLES_H
 #define ROLLCALL_DIRECTORY_ROLES_H
 
-#include "raft/directory/language/role.h"
+#include "raft/directory/protocol/role.h"
 #include "raft/directory/store/view.h"
 
 /* Writes the user's roles. Returns false if its directory has none yet (rule 5). */

@@ -1,7 +1,7 @@
 #include "raft/directory/roles/waiting.h"
 
-#include "raft/directory/language/key.h"
-#include "raft/directory/language/mapping.h"
+#include "raft/directory/protocol/key.h"
+#include "raft/directory/protocol/mapping.h"
 #include "raft/directory/roles/roles_private.h"
 #include "raft/directory/store/person.h"
 #include "raft/directory/store/valid.h"

@@ -1,7 +1,7 @@
 /* One directory's feed merges four ordered sources. The feed over all has one: its own index. */
 #include "raft/directory/scim/changes.h"
 
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/key.h"
 #include "raft/directory/scim/select.h"
 #include "raft/directory/store/change_index.h"
 #include "raft/directory/store/links.h"

@@ -5,8 +5,8 @@
  * Elements are compared by hashes of 64 bits, in a table that serves one array or list at a time.
  */
 #include "raft/base/siphash.h"
-#include "raft/directory/language/document_private.h"
-#include "raft/directory/language/fold.h"
+#include "raft/directory/protocol/document_private.h"
+#include "raft/directory/protocol/fold.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* Evaluates compiled filters (RFC 7644 §3.4.2.2) on the text of a document. */
-#include "raft/directory/language/document_private.h"
-#include "raft/directory/language/fold.h"
+#include "raft/directory/protocol/document_private.h"
+#include "raft/directory/protocol/fold.h"
 
 #include <string.h>
 

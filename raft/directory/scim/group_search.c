@@ -1,7 +1,7 @@
 #include "raft/directory/scim/group_search.h"
 
-#include "raft/directory/language/document.h"
-#include "raft/directory/language/role.h"
+#include "raft/directory/protocol/document.h"
+#include "raft/directory/protocol/role.h"
 #include "raft/directory/roles/roles.h"
 #include "raft/directory/scim/select.h"
 #include "raft/directory/store/links.h"

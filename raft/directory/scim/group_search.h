@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_DIRECTORY_SCIM_GROUP_SEARCH_H
 #define ROLLCALL_DIRECTORY_SCIM_GROUP_SEARCH_H
 
-#include "raft/directory/language/login.h"
+#include "raft/directory/protocol/login.h"
 #include "raft/directory/store/view.h"
 
 struct group_search {

@@ -8,7 +8,7 @@
  * empty. Given values are copied in by the same steps, which leaves no null, empty array, empty
  * object or repeated name in them.
  */
-#include "raft/directory/language/document_private.h"
+#include "raft/directory/protocol/document_private.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_DIRECTORY_SCIM_REVIEW_WALK_H
 #define ROLLCALL_DIRECTORY_SCIM_REVIEW_WALK_H
 
-#include "raft/directory/language/review.h"
+#include "raft/directory/protocol/review.h"
 #include "raft/directory/scim/ancestry.h"
 
 struct review_walk {

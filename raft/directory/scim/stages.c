@@ -9,7 +9,7 @@
  *     directory removes it, and so does a SWEEP.
  *  5. A directory has at most STATE_STAGES_MAX parts.
  */
-#include "raft/directory/language/cut.h"
+#include "raft/directory/protocol/cut.h"
 #include "raft/directory/scim/scim_private.h"
 #include "raft/directory/store/allocate.h"
 

@@ -1,7 +1,7 @@
 #include "raft/directory/scim/takeover.h"
 
 #include "raft/directory/history/history_private.h"
-#include "raft/directory/language/document.h"
+#include "raft/directory/protocol/document.h"
 #include "raft/directory/roles/roles.h"
 #include "raft/directory/scim/matching.h"
 #include "raft/directory/store/person.h"

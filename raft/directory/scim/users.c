@@ -13,7 +13,7 @@
  */
 #include "raft/directory/history/history_private.h"
 #include "raft/directory/history/unsettled.h"
-#include "raft/directory/language/document.h"
+#include "raft/directory/protocol/document.h"
 #include "raft/directory/scim/matching.h"
 #include "raft/directory/scim/scim_private.h"
 #include "raft/directory/store/person.h"

@@ -11,7 +11,7 @@
  */
 #include "raft/directory/history/history_private.h"
 #include "raft/directory/history/unsettled.h"
-#include "raft/directory/language/document.h"
+#include "raft/directory/protocol/document.h"
 #include "raft/directory/roles/kept.h"
 #include "raft/directory/roles/roles.h"
 #include "raft/directory/scim/matching.h"

@@ -1,6 +1,6 @@
 #include "raft/directory/store/audit.h"
 
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/key.h"
 #include "raft/directory/store/store_private.h"
 
 /* --- retention -------------------------------------------------------------------------------- */

@@ -9,7 +9,7 @@
 #ifndef ROLLCALL_DIRECTORY_AUDIT_H
 #define ROLLCALL_DIRECTORY_AUDIT_H
 
-#include "raft/directory/language/audit_record.h"
+#include "raft/directory/protocol/audit_record.h"
 #include "raft/directory/store/view.h"
 
 #define AUDIT_AGE_MS         (UINT64_C(400) * 24 * 3600 * 1000)

@@ -1,6 +1,6 @@
 #include "raft/directory/store/change_index.h"
 
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/key.h"
 #include "raft/directory/store/view.h"
 
 struct bytes change_index_key(uint8_t buffer[CHANGE_KEY_BYTES_MAX], uint8_t index,

@@ -1,7 +1,7 @@
 /* The change feed: the indexes of users and of deleted users, merged by version. */
 #include "raft/directory/store/search.h"
 
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/key.h"
 
 static void seek(struct map_cursor *cursor, const struct state_view *view, enum view_index index,
                  uint64_t directory, uint64_t after, uint64_t id)

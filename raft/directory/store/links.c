@@ -1,6 +1,6 @@
 #include "raft/directory/store/links.h"
 
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/key.h"
 #include "raft/directory/store/store_private.h"
 
 bool links_group_exists(const struct state_view *view, uint64_t directory, uint64_t id)

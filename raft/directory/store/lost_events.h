@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_DIRECTORY_LOST_EVENTS_H
 #define ROLLCALL_DIRECTORY_LOST_EVENTS_H
 
-#include "raft/directory/language/event.h"
+#include "raft/directory/protocol/event.h"
 #include "raft/directory/store/view.h"
 
 /* So many rows of TABLE_EXPIRED let a reader without a sequence number learn what it has lost. */

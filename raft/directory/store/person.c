@@ -1,8 +1,8 @@
 #include "raft/directory/store/person.h"
 
 #include "raft/base/siphash.h"
-#include "raft/directory/language/document.h"
-#include "raft/directory/language/guest.h"
+#include "raft/directory/protocol/document.h"
+#include "raft/directory/protocol/guest.h"
 
 /* --- reading ---------------------------------------------------------------------------------- */
 

@@ -7,7 +7,7 @@
 #ifndef ROLLCALL_DIRECTORY_PERSON_H
 #define ROLLCALL_DIRECTORY_PERSON_H
 
-#include "raft/directory/language/user.h"
+#include "raft/directory/protocol/user.h"
 #include "raft/directory/store/tables.h"
 
 /* The `flags` of a user's row. The numbers are stored. */

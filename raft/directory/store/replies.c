@@ -7,7 +7,7 @@
  * directory, which expire like its keys (retention.c). Before it, keys are evicted like answers.
  * A change to these rules needs a new format of the cluster.
  */
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/key.h"
 #include "raft/directory/store/store_private.h"
 
 /* The bytes of text that are allowed for each answer that may be remembered. */

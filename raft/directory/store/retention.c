@@ -7,7 +7,7 @@
  * make up EXPIRE_BYTES. That is more than it can add, so a backlog shrinks. Departures and events
  * make room for themselves (history/change.c), so they need only the former.
  */
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/key.h"
 #include "raft/directory/store/lost_events.h"
 #include "raft/directory/store/store_private.h"
 

@@ -1,7 +1,7 @@
 #include "raft/directory/store/rule_index.h"
 
-#include "raft/directory/language/fold.h"
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/fold.h"
+#include "raft/directory/protocol/key.h"
 
 _Static_assert(32 + FOLD_GROWTH * RULE_VALUE_BYTES_MAX < MAP_KEY_MAX, "no rule has a cut key");
 _Static_assert(RULES_MAX <= 256, "a position is one byte");

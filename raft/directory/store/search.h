@@ -3,7 +3,7 @@
 #define ROLLCALL_DIRECTORY_SEARCH_H
 
 #include "raft/base/work.h"
-#include "raft/directory/language/command.h"
+#include "raft/directory/protocol/command.h"
 #include "raft/directory/store/view.h"
 
 /*

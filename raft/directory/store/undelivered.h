@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_DIRECTORY_UNDELIVERED_H
 #define ROLLCALL_DIRECTORY_UNDELIVERED_H
 
-#include "raft/directory/language/event.h"
+#include "raft/directory/protocol/event.h"
 #include "raft/directory/store/view.h"
 
 /* Returns the bit 1 << type for each type that the endpoint gets. EVENT_LOST is always among them.

@@ -3,7 +3,7 @@
 #define ROLLCALL_DIRECTORY_VALID_H
 
 #include "raft/base/json.h"
-#include "raft/directory/language/scope.h"
+#include "raft/directory/protocol/scope.h"
 #include "raft/directory/store/person.h"
 
 static inline bool valid_id(uint64_t id)

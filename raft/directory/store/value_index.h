@@ -5,7 +5,7 @@
 #ifndef ROLLCALL_DIRECTORY_VALUE_INDEX_H
 #define ROLLCALL_DIRECTORY_VALUE_INDEX_H
 
-#include "raft/directory/language/fold.h"
+#include "raft/directory/protocol/fold.h"
 #include "raft/directory/store/view.h"
 
 /* External ids are exact. Values of the other kinds are folded (fold.h). */

@@ -1,6 +1,6 @@
 #include "raft/directory/store/values.h"
 
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/key.h"
 #include "raft/directory/store/person.h"
 
 /* --- finding ---------------------------------------------------------------------------------- */

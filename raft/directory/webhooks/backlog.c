@@ -1,6 +1,6 @@
 #include "raft/directory/webhooks/backlog.h"
 
-#include "raft/directory/language/key.h"
+#include "raft/directory/protocol/key.h"
 #include "raft/directory/store/change_index.h"
 #include "raft/directory/store/lost_events.h"
 #include "raft/directory/store/store_private.h"

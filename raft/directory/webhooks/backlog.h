@@ -18,8 +18,8 @@
 #define ROLLCALL_DIRECTORY_WEBHOOKS_BACKLOG_H
 
 #include "raft/directory/history/events.h"
-#include "raft/directory/language/command.h"
-#include "raft/directory/language/webhook.h"
+#include "raft/directory/protocol/command.h"
+#include "raft/directory/protocol/webhook.h"
 
 /* A restore raises `id_base`, and so pauses every endpoint. */
 static inline enum webhook_pause backlog_pause(const struct state_view *view,

@@ -1,6 +1,6 @@
 #include "raft/directory/webhooks/sync.h"
 
-#include "raft/directory/language/warning.h"
+#include "raft/directory/protocol/warning.h"
 #include "raft/directory/roles/roles.h"
 #include "raft/directory/store/change_index.h"
 #include "raft/directory/store/links.h"

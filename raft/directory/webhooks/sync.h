@@ -9,7 +9,7 @@
  *  3. A receiver answers 2xx to a page that it ignores, because another sender has delivered a
  *     later event. So a page counts only if no new leader has begun since it was read, and
  *     sync.finished needs a linearizable read. A node serves only one sender
- *     (node/workers/workers_feed.c).
+ *     (node/calls/workers_feed.c).
  *  4. A frozen directory may have moved to another cluster, whose events have the same effect. Its
  *     sync.finished waits until it is thawed.
  *  5. After a restore, all lanes wait until SYNC_NAMES_LANE has named the directories. Later

@@ -1,5 +1,5 @@
 /* The life of struct workers, and of its connections. */
-#include "raft/node/workers/workers_state.h"
+#include "raft/node/calls/workers_state.h"
 
 #include <stdlib.h>
 

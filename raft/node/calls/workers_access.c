@@ -12,9 +12,9 @@
  *  4. A WRITE with an actor waits for a linearizable read while a later format is known than the
  *     applied one, so that its events do not lose the actor.
  */
-#include "raft/node/workers/workers_state.h"
+#include "raft/node/calls/workers_state.h"
 
-#include "raft/directory/language/document.h"
+#include "raft/directory/protocol/document.h"
 #include "raft/sys/log.h"
 
 #include <inttypes.h>

@@ -1,5 +1,5 @@
 /* Who asked, and the way back to them. */
-#include "raft/node/workers/workers_state.h"
+#include "raft/node/calls/workers_state.h"
 
 struct replica_client workers_client(const struct worker_connection *connection, uint64_t call)
 {

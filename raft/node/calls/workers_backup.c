@@ -1,5 +1,5 @@
 /* One version, or one directory of it, for rollcallctl backup: piece by piece, like a list. */
-#include "raft/node/workers/workers_state.h"
+#include "raft/node/calls/workers_state.h"
 
 #include "raft/directory/admin/query.h"
 #include "raft/directory/fsm.h"

@@ -1,5 +1,5 @@
 /* What workers call for, and what becomes of it. */
-#include "raft/node/workers/workers_state.h"
+#include "raft/node/calls/workers_state.h"
 #include "raft/sys/log.h"
 #include "raft/wire/change.h"
 

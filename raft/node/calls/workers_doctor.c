@@ -1,5 +1,5 @@
 /* Gathers the facts for the doctor (node/doctor.h), and logs when a problem begins or ends. */
-#include "raft/node/workers/workers_state.h"
+#include "raft/node/calls/workers_state.h"
 
 #include "raft/sys/log.h"
 

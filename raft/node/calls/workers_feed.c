@@ -2,7 +2,7 @@
  * The change feeds and the events of a directory, page by page. A worker that has read it to
  * its end asks to be told what comes next.
  */
-#include "raft/node/workers/workers_state.h"
+#include "raft/node/calls/workers_state.h"
 
 #include "raft/directory/history/events.h"
 #include "raft/directory/scim/changes.h"

@@ -1,6 +1,6 @@
 /* The chunks of a lookup at login, an access review, the missed sign-ins, and a search for groups.
  */
-#include "raft/node/workers/workers_state.h"
+#include "raft/node/calls/workers_state.h"
 
 #include "raft/directory/history/sign_ins.h"
 

@@ -1,5 +1,5 @@
 /* The open calls of all connections, and the shares of their directories: limits and queues. */
-#include "raft/node/workers/workers_state.h"
+#include "raft/node/calls/workers_state.h"
 
 #include <stdlib.h>
 

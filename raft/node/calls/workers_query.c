@@ -1,6 +1,6 @@
 /* The chunks of a QUERY. The first is read from the current version, which is pinned only if more
  * chunks follow. */
-#include "raft/node/workers/workers_state.h"
+#include "raft/node/calls/workers_state.h"
 
 #include "raft/directory/store/links.h"
 

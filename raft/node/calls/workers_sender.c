@@ -3,7 +3,7 @@
  * to lead. It cannot know whether that voter's sender works. Therefore each try goes to the next
  * voter and doubles the wait, so that a cluster without any sender seldom changes its leader.
  */
-#include "raft/node/workers/workers_state.h"
+#include "raft/node/calls/workers_state.h"
 
 #include "raft/sys/log.h"
 #include "raft/wire/change.h"

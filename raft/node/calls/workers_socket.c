@@ -1,8 +1,8 @@
-#include "raft/node/workers/workers_socket.h"
+#include "raft/node/calls/workers_socket.h"
 
-#include "raft/directory/language/program.h"
+#include "raft/directory/protocol/program.h"
 #include "raft/node/peers/channel.h"
-#include "raft/node/workers/workers_state.h"
+#include "raft/node/calls/workers_state.h"
 #include "raft/sys/log.h"
 
 #include <errno.h>

@@ -6,7 +6,7 @@
 #ifndef ROLLCALL_NODE_WORKERS_SOCKET_H
 #define ROLLCALL_NODE_WORKERS_SOCKET_H
 
-#include "raft/node/workers/workers.h"
+#include "raft/node/calls/workers.h"
 
 #include <sys/queue.h>
 #include <uv.h>

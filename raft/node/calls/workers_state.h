@@ -13,7 +13,7 @@
 #include "raft/directory/scim/select.h"
 #include "raft/directory/store/audit.h"
 #include "raft/directory/webhooks/backlog.h"
-#include "raft/node/workers/workers.h"
+#include "raft/node/calls/workers.h"
 #include "raft/sys/clock.h"
 
 #include <sys/queue.h>

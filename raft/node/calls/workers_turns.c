@@ -3,7 +3,7 @@
  * until the budget is spent. A FOLLOW that waits is queued when an entry concerns its directory or
  * its token, so other writes cost it nothing.
  */
-#include "raft/node/workers/workers_state.h"
+#include "raft/node/calls/workers_state.h"
 
 /* How often the FOLLOWs that wait are checked for their time. */
 #define SCAN_MS 100u

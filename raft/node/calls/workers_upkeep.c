@@ -6,7 +6,7 @@
  * directories. ANNOUNCE adds the events of warnings. Its rounds go first, so that no long sweep
  * delays them.
  */
-#include "raft/node/workers/workers_state.h"
+#include "raft/node/calls/workers_state.h"
 
 #include "raft/directory/admin/warnings.h"
 

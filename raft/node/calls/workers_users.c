@@ -2,7 +2,7 @@
  * chunks follow. */
 #include "raft/directory/admin/warnings.h"
 #include "raft/directory/history/refusals.h"
-#include "raft/node/workers/workers_state.h"
+#include "raft/node/calls/workers_state.h"
 
 /* A scan that has found nothing sends one of so many chunks, and every one after this time. */
 #define SILENT_CHUNKS 8u

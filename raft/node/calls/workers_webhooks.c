@@ -1,6 +1,6 @@
 /* The endpoints of webhooks with their backlogs: as the chunks of a LIST, and summed up for
  * metrics and the doctor. */
-#include "raft/node/workers/workers_state.h"
+#include "raft/node/calls/workers_state.h"
 
 #include <stdlib.h>
 

@@ -60,7 +60,7 @@ class Stack:
             "PGPORT": str(pg_port),
             "PGUSER": "postgres",
             "POLIS_DATABASE": f"postgres://postgres@127.0.0.1:{pg_port}/polis",
-            "PYTHONPATH": str(ROOT / "deploy/clients/python"),
+            "PYTHONPATH": str(ROOT / "app/clients/python"),
         }
         self._start_postgres(pg_port)
         self.scim = self._start_polis() if side == "polis" else self._start_rollcall(side, batch)

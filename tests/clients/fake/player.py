@@ -3,7 +3,7 @@ import json
 import sys
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[3] / "deploy/clients/python"))
+sys.path.append(str(Path(__file__).resolve().parents[3] / "app/clients/python"))
 from rollcall_client.testing import FakeServer  # noqa: E402
 
 fake = FakeServer()

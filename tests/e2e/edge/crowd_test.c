@@ -1,6 +1,6 @@
 /* nginx' places for requests under way (deploy/nginx/workers.conf), and the requests that find
  * none. */
-#include "app/node/node_limit.h"
+#include "app/shared/node/node_limit.h"
 #include "tests/e2e/http.h"
 #include "tests/e2e/load.h"
 #include "tests/e2e/operator.h"

@@ -1,6 +1,9 @@
 #!/usr/bin/python3 -B
 # test: scim/tells_what_happened_as_events nodes=3
-"""/events through nginx, workers and three nodes. tests/directory/history has the state's rules."""
+"""/events through nginx, workers and three nodes.
+
+tests/unit/raft/directory/history has the state's rules.
+"""
 import http.client
 import json
 import os

@@ -5,7 +5,7 @@
 #include "raft/wal/disk_posix.h"
 #include "raft/wal/wal.h"
 #include "tests/e2e/operator.h"
-#include "tests/wal/newer.h"
+#include "tests/unit/raft/wal/newer.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* A real Redis as others run it: with a restricted user, or reconfigured while it serves. */
-#include "raft/snapshots/snapshots.h"
+#include "raft/redis/snapshots.h"
 #include "tests/e2e/operator.h"
 
 #include <criterion/criterion.h>

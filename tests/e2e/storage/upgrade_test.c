@@ -6,7 +6,7 @@
 #include "tests/e2e/load.h"
 #include "tests/e2e/operator.h"
 
-#include "raft/directory/language/webhook.h"
+#include "raft/directory/protocol/webhook.h"
 #include "raft/wire/peer.h"
 
 #include <criterion/criterion.h>

@@ -2,7 +2,7 @@
 
 #include "raft/directory/admin/sources.h"
 #include "raft/directory/admin/warnings.h"
-#include "raft/directory/language/event.h"
+#include "raft/directory/protocol/event.h"
 #include "raft/directory/store/person.h"
 #include "tests/sim/service/people.h"
 

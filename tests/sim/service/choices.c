@@ -1,6 +1,6 @@
 #include "tests/sim/service/choices.h"
 
-#include "raft/directory/language/document.h"
+#include "raft/directory/protocol/document.h"
 #include "tests/sim/service/people.h"
 
 #include <strings.h>

@@ -1,6 +1,6 @@
 /*
- * app/node/node_client.h over a simulated socket. Calls and answers travel as frames, and each end
- * takes them from one reused buffer, in pieces of any size, as a real connection does.
+ * app/shared/node/node_client.h over a simulated socket. Calls and answers travel as frames, and
+ * each end takes them from one reused buffer, in pieces of any size, as a real connection does.
  */
 #include "raft/sys/frames.h"
 #include "tests/sim/machine_state.h"

@@ -1,6 +1,6 @@
 #include "tests/sim/service/copies.h"
 
-#include "raft/directory/language/document.h"
+#include "raft/directory/protocol/document.h"
 #include "tests/sim/service/people.h"
 
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 #include "tests/sim/service/deliveries.h"
 
 #include "raft/directory/webhooks/backlog.h"
-#include "raft/directory/language/document.h"
+#include "raft/directory/protocol/document.h"
 #include "raft/directory/webhooks/sync.h"
 #include "tests/sim/service/copies.h"
 

@@ -1,6 +1,6 @@
 #include "tests/sim/service/evidence.h"
 
-#include "raft/directory/language/warning.h"
+#include "raft/directory/protocol/warning.h"
 #include "raft/directory/store/person.h"
 
 #define DAY_MS UINT64_C(86400000)

@@ -2,7 +2,7 @@
 
 #include "raft/base/siphash.h"
 #include "raft/directory/admin/query.h"
-#include "raft/directory/language/document.h"
+#include "raft/directory/protocol/document.h"
 #include "raft/directory/store/person.h"
 #include "raft/directory/store/values.h"
 

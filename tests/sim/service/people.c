@@ -1,7 +1,7 @@
 #include "tests/sim/service/people.h"
 
 #include "raft/directory/admin/query.h"
-#include "raft/directory/language/document.h"
+#include "raft/directory/protocol/document.h"
 #include "raft/directory/roles/roles.h"
 #include "raft/directory/store/person.h"
 #include "tests/sim/service/choices.h"

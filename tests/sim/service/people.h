@@ -34,7 +34,7 @@ void people_add_roles(struct facts *facts, uint32_t name);
 /* Returns a fact for each user, if roles apply. Its `value` has the user's roles. Its `stamp` has
  * those that groups and rules give it, active or not, and PEOPLE_ACTIVE. */
 const struct facts *people_roles(uint32_t name);
-/* Returns a set of roles as a list of language/role.h. The text lasts for ever. */
+/* Returns a set of roles as a list of protocol/role.h. The text lasts for ever. */
 struct bytes people_list(uint64_t roles);
 uint64_t people_set_of(struct bytes list);
 /* Returns the set of the common roles and the directory's own. */

@@ -1,6 +1,6 @@
-#include "raft/directory/language/document.h"
+#include "raft/directory/protocol/document.h"
 #include "raft/directory/admin/query.h"
-#include "raft/node/workers/workers_state.h"
+#include "raft/node/calls/workers_state.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"
 #include "tests/sim/machine_state.h"

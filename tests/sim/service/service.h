@@ -1,6 +1,6 @@
 /*
  * A run that reaches the receiver. Each machine also runs the node's handling of calls
- * (raft/node/workers) and a sender (app/sender), under the faults of any run. These parts are
+ * (raft/node/calls) and a sender (app/sender), under the faults of any run. These parts are
  * simulated:
  *
  *   connections.c   the connections of a worker and of the sender to their node
@@ -17,7 +17,7 @@
 #ifndef ROLLCALL_TESTS_SIM_SERVICE_H
 #define ROLLCALL_TESTS_SIM_SERVICE_H
 
-#include "raft/node/workers/workers.h"
+#include "raft/node/calls/workers.h"
 
 #define SERVICE_RESTORES_EVERY 6u /* seeds */
 

@@ -2,7 +2,7 @@
 
 #include "raft/base/siphash.h"
 #include "raft/directory/history/sequence.h"
-#include "raft/directory/language/document.h"
+#include "raft/directory/protocol/document.h"
 #include "raft/directory/store/person.h"
 #include "raft/directory/store/values.h"
 #include "tests/sim/service/identities.h"

@@ -1,7 +1,7 @@
-#include "tests/app/fake_node.h"
+#include "tests/unit/app/fake_node.h"
 
 #include "raft/sys/frames.h"
-#include "raft/directory/language/command.h"
+#include "raft/directory/protocol/command.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_APP_ADMIN_H
 #define ROLLCALL_APP_ADMIN_H
 
-#include "app/http/exchange.h"
+#include "app/worker/http/exchange.h"
 
 /* These two are the functions of a struct listing_kind of objects. */
 void objects_put(struct writer *out, const struct exchange *x, struct reader *in);

@@ -1,10 +1,10 @@
 /* /audit: a page of the audit log is one chunk of the node. */
-#include "app/api/admin/admin.h"
+#include "app/worker/api/admin/admin.h"
 
-#include "app/api/feeds/event_json.h"
-#include "app/api/reading.h"
-#include "app/http/timestamp.h"
-#include "raft/directory/language/audit_record.h"
+#include "app/shared/event_json.h"
+#include "app/worker/api/reading.h"
+#include "app/shared/timestamp.h"
+#include "raft/directory/protocol/audit_record.h"
 
 #include <stdlib.h>
 

@@ -1,8 +1,8 @@
 /* /directories and /directories/{name}. */
-#include "app/api/admin/admin.h"
+#include "app/worker/api/admin/admin.h"
 
-#include "app/api/reading.h"
-#include "app/api/writes.h"
+#include "app/worker/api/reading.h"
+#include "app/worker/api/writes.h"
 #include "raft/sys/clock.h"
 
 #define PATH "/directories"

@@ -1,10 +1,10 @@
-#include "app/api/admin/fields.h"
+#include "app/worker/api/admin/fields.h"
 
-#include "app/api/admin/admin.h"
-#include "app/api/writes.h"
-#include "app/http/public_url.h"
-#include "app/http/timestamp.h"
-#include "app/http/unknown_parameters.h"
+#include "app/worker/api/admin/admin.h"
+#include "app/worker/api/writes.h"
+#include "app/shared/public_url.h"
+#include "app/shared/timestamp.h"
+#include "app/worker/http/unknown_parameters.h"
 #include "raft/sys/clock.h"
 
 #include <stdio.h>

@@ -1,8 +1,8 @@
-/* Administrative objects as JSON, by their tables of fields (raft/directory/language/admin.h). */
+/* Administrative objects as JSON, by their tables of fields (raft/directory/protocol/admin.h). */
 #ifndef ROLLCALL_APP_ADMIN_FIELDS_H
 #define ROLLCALL_APP_ADMIN_FIELDS_H
 
-#include "app/http/body.h"
+#include "app/worker/http/body.h"
 
 struct exchange;
 

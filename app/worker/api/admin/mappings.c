@@ -1,8 +1,8 @@
 /* /mappings and /mappings/{group} of a directory: the roles that its groups give. */
-#include "app/api/admin/admin.h"
+#include "app/worker/api/admin/admin.h"
 
-#include "app/api/reading.h"
-#include "app/api/writes.h"
+#include "app/worker/api/reading.h"
+#include "app/worker/api/writes.h"
 #include "raft/sys/clock.h"
 
 #define NO_SUCH_MAPPING "no group with this id has a mapping in this directory"

@@ -1,9 +1,9 @@
 /* POST /oauth/token: the client credentials grant of RFC 6749 §4.4. A client is a replicated token.
  */
-#include "app/api/admin/admin.h"
+#include "app/worker/api/admin/admin.h"
 
-#include "app/api/writes.h"
-#include "app/http/digest.h"
+#include "app/worker/api/writes.h"
+#include "app/shared/digest.h"
 #include "raft/sys/clock.h"
 
 #define VALUE_BYTES_MAX 256u

@@ -1,8 +1,8 @@
 /* What the routes of all administrative resources share: lists, single objects and writes. */
-#include "app/api/admin/admin.h"
+#include "app/worker/api/admin/admin.h"
 
-#include "app/api/reading.h"
-#include "app/api/writes.h"
+#include "app/worker/api/reading.h"
+#include "app/worker/api/writes.h"
 
 static void put_key(struct writer *out, const struct admin_object *object)
 {

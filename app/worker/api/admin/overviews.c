@@ -1,8 +1,8 @@
-/* /directories and /tokens with `offset`, `search` or `filter`: see language/overview.h. */
-#include "app/api/admin/admin.h"
+/* /directories and /tokens with `offset`, `search` or `filter`: see protocol/overview.h. */
+#include "app/worker/api/admin/admin.h"
 
-#include "app/api/reading.h"
-#include "raft/directory/language/overview.h"
+#include "app/worker/api/reading.h"
+#include "raft/directory/protocol/overview.h"
 
 #define DEFAULT_LIMIT 100u
 

@@ -1,8 +1,8 @@
 /* /refusals: the last failures of a directory's SCIM requests. */
-#include "app/api/admin/admin.h"
+#include "app/worker/api/admin/admin.h"
 
-#include "app/api/reading.h"
-#include "app/http/timestamp.h"
+#include "app/worker/api/reading.h"
+#include "app/shared/timestamp.h"
 
 _Static_assert(JSON_STRING_BYTES_MAX(NOTE_BYTES_MAX) < LISTING_ITEM_BYTES_MAX, "a refusal fits");
 

@@ -1,8 +1,8 @@
 /* /roles and /roles/{role}: the vendor's catalogue, and under a directory its own roles. */
-#include "app/api/admin/admin.h"
+#include "app/worker/api/admin/admin.h"
 
-#include "app/api/reading.h"
-#include "app/api/writes.h"
+#include "app/worker/api/reading.h"
+#include "app/worker/api/writes.h"
 
 #include <stdio.h>
 

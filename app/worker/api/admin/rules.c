@@ -1,8 +1,8 @@
 /* /rules of a directory: the roles that attributes give. The list is read and replaced whole. */
-#include "app/api/admin/admin.h"
+#include "app/worker/api/admin/admin.h"
 
-#include "app/api/reading.h"
-#include "app/api/writes.h"
+#include "app/worker/api/reading.h"
+#include "app/worker/api/writes.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* /sign-ins: the last reports, and lookups that missed the user whose address was their hint. */
-#include "app/api/admin/admin.h"
+#include "app/worker/api/admin/admin.h"
 
-#include "app/api/feeds/event_json.h"
-#include "app/http/timestamp.h"
+#include "app/shared/event_json.h"
+#include "app/shared/timestamp.h"
 
 static void put_item(struct writer *out, const struct exchange *x, struct reader *in)
 {

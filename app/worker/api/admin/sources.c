@@ -1,9 +1,9 @@
 /* The /source of a directory: its settings and state, its runs, and the removals that it holds. */
-#include "app/api/admin/admin.h"
+#include "app/worker/api/admin/admin.h"
 
-#include "app/api/feeds/event_json.h"
-#include "app/api/reading.h"
-#include "app/api/writes.h"
+#include "app/shared/event_json.h"
+#include "app/worker/api/reading.h"
+#include "app/worker/api/writes.h"
 #include "raft/sys/clock.h"
 
 #include <stdlib.h>

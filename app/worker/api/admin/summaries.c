@@ -1,9 +1,9 @@
 /* /groups: the names, sizes and roles of a directory's groups. */
-#include "app/api/admin/admin.h"
+#include "app/worker/api/admin/admin.h"
 
-#include "app/api/feeds/event_json.h"
-#include "raft/directory/language/login.h"
-#include "raft/directory/language/role.h"
+#include "app/shared/event_json.h"
+#include "raft/directory/protocol/login.h"
+#include "raft/directory/protocol/role.h"
 
 _Static_assert(JSON_STRING_BYTES_MAX(GROUP_NAME_BYTES_SHOWN + GROUP_KEY_BYTES_SHOWN) +
                        ROLE_LIST_BYTES_MAX + (size_t)2 * ROLES_MAX + 256 <

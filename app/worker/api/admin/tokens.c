@@ -1,11 +1,11 @@
 /* /tokens and /tokens/{id}. A secret exists only in the exchange of the request that creates it. */
-#include "app/api/admin/admin.h"
+#include "app/worker/api/admin/admin.h"
 
-#include "app/http/digest.h"
-#include "app/http/idempotency.h"
-#include "app/http/public_url.h"
-#include "app/api/reading.h"
-#include "app/api/writes.h"
+#include "app/shared/digest.h"
+#include "app/worker/http/idempotency.h"
+#include "app/shared/public_url.h"
+#include "app/worker/api/reading.h"
+#include "app/worker/api/writes.h"
 #include "raft/sys/clock.h"
 
 #include <sys/random.h>

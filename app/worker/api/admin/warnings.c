@@ -1,8 +1,8 @@
 /* The `warnings` of a directory, and DELETE of its /warnings/{kind}. */
-#include "app/api/admin/admin.h"
+#include "app/worker/api/admin/admin.h"
 
-#include "app/api/feeds/warning_json.h"
-#include "app/api/writes.h"
+#include "app/shared/warning_json.h"
+#include "app/worker/api/writes.h"
 #include "raft/sys/clock.h"
 
 void warnings_add(struct writer *out, const char *label, const struct admin_directory *directory)

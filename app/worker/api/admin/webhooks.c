@@ -1,8 +1,8 @@
 /* The writes under /webhooks. */
-#include "app/api/admin/webhooks.h"
+#include "app/worker/api/admin/webhooks.h"
 
-#include "app/api/admin/admin.h"
-#include "app/api/writes.h"
+#include "app/worker/api/admin/admin.h"
+#include "app/worker/api/writes.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_APP_WEBHOOKS_H
 #define ROLLCALL_APP_WEBHOOKS_H
 
-#include "app/api/admin/fields.h"
+#include "app/worker/api/admin/fields.h"
 
 #define WEBHOOKS_PATH   "/webhooks"
 #define NO_SUCH_WEBHOOK "there is no endpoint with this id"

@@ -1,11 +1,11 @@
 /* Endpoints as JSON. The node sends each with its lanes, which are summed up here. */
-#include "app/api/admin/webhooks.h"
+#include "app/worker/api/admin/webhooks.h"
 
-#include "app/api/feeds/event_json.h"
-#include "app/api/reading.h"
-#include "app/http/digest.h"
-#include "app/http/timestamp.h"
-#include "raft/directory/language/event.h"
+#include "app/shared/event_json.h"
+#include "app/worker/api/reading.h"
+#include "app/shared/digest.h"
+#include "app/shared/timestamp.h"
+#include "raft/directory/protocol/event.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* Reading the URL and the headers of an endpoint. */
-#include "app/api/admin/webhooks.h"
+#include "app/worker/api/admin/webhooks.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>

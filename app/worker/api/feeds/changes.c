@@ -1,4 +1,4 @@
-#include "app/api/feeds/changes.h"
+#include "app/worker/api/feeds/changes.h"
 
 #include <errno.h>
 

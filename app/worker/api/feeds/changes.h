@@ -12,8 +12,8 @@
 #ifndef ROLLCALL_APP_CHANGES_H
 #define ROLLCALL_APP_CHANGES_H
 
-#include "app/api/feeds/event_json.h"
-#include "raft/directory/language/user_json.h"
+#include "app/shared/event_json.h"
+#include "raft/directory/protocol/user_json.h"
 
 enum feed_view { VIEW_SIMPLE, VIEW_SCIM, VIEW_EVENTS };
 

@@ -1,9 +1,9 @@
-#include "app/api/feeds/feed.h"
+#include "app/worker/api/feeds/feed.h"
 
-#include "app/http/exchange.h"
-#include "app/http/timestamp.h"
-#include "app/api/feeds/watchers.h"
-#include "app/api/reading.h"
+#include "app/worker/http/exchange.h"
+#include "app/shared/timestamp.h"
+#include "app/worker/api/feeds/watchers.h"
+#include "app/worker/api/reading.h"
 #include "raft/base/loan.h"
 #include "raft/sys/log.h"
 

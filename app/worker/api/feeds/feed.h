@@ -9,7 +9,7 @@
 #ifndef ROLLCALL_APP_FEED_H
 #define ROLLCALL_APP_FEED_H
 
-#include "app/api/feeds/changes.h"
+#include "app/worker/api/feeds/changes.h"
 
 #define FEED_LIMIT_MAX  1000u
 #define FEED_WAIT_S_MAX 60u

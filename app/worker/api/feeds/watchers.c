@@ -1,6 +1,6 @@
-#include "app/api/feeds/watchers.h"
+#include "app/worker/api/feeds/watchers.h"
 
-#include "app/http/exchange.h"
+#include "app/worker/http/exchange.h"
 #include "raft/base/loan.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"

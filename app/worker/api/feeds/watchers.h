@@ -21,9 +21,9 @@
 #ifndef ROLLCALL_APP_WATCHERS_H
 #define ROLLCALL_APP_WATCHERS_H
 
-#include "app/api/feeds/changes.h"
-#include "app/http/counts.h"
-#include "app/http/pacing.h"
+#include "app/worker/api/feeds/changes.h"
+#include "app/worker/fastcgi/counts.h"
+#include "app/worker/http/pacing.h"
 #include "raft/base/token.h"
 
 /* Of one worker. */

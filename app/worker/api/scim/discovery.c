@@ -1,6 +1,6 @@
-#include "app/scim/discovery.h"
+#include "app/worker/api/scim/discovery.h"
 
-#include "app/scim/attributes.h"
+#include "app/shared/scim/attributes.h"
 #include "raft/base/json.h"
 
 #include <string.h>

@@ -5,7 +5,7 @@
 #ifndef ROLLCALL_APP_SCIM_ENDPOINTS_H
 #define ROLLCALL_APP_SCIM_ENDPOINTS_H
 
-#include "app/http/exchange.h"
+#include "app/worker/http/exchange.h"
 
 /* GET of one resource; GET of a list, and POST to .search. */
 void endpoints_get(struct exchange *x);

@@ -1,8 +1,8 @@
-#include "app/scim/parameters.h"
+#include "app/worker/api/scim/parameters.h"
 
-#include "app/http/idempotency.h"
-#include "app/scim/discovery.h"
-#include "app/scim/parse.h"
+#include "app/worker/http/idempotency.h"
+#include "app/worker/api/scim/discovery.h"
+#include "app/shared/scim/parse.h"
 #include "raft/base/json.h"
 
 #include <errno.h>

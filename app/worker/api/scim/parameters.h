@@ -5,7 +5,7 @@
 #ifndef ROLLCALL_APP_SCIM_PARAMETERS_H
 #define ROLLCALL_APP_SCIM_PARAMETERS_H
 
-#include "app/scim/reply.h"
+#include "app/worker/api/scim/reply.h"
 
 /* `search` is empty, or a valid JSON object. Both functions fill in x->scim. */
 NODISCARD bool parameters_read_projection(struct exchange *x, struct bytes search,

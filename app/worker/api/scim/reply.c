@@ -1,11 +1,11 @@
-#include "app/scim/reply.h"
+#include "app/worker/api/scim/reply.h"
 
-#include "app/api/reading.h"
-#include "app/http/idempotency.h"
-#include "app/http/public_url.h"
-#include "app/http/route.h"
+#include "app/worker/api/reading.h"
+#include "app/worker/http/idempotency.h"
+#include "app/shared/public_url.h"
+#include "app/worker/http/route.h"
 #include "raft/base/loan.h"
-#include "raft/directory/language/document.h"
+#include "raft/directory/protocol/document.h"
 #include "raft/sys/log.h"
 
 #include <stddef.h>

@@ -8,10 +8,10 @@
 #ifndef ROLLCALL_APP_SCIM_REPLY_H
 #define ROLLCALL_APP_SCIM_REPLY_H
 
-#include "app/http/exchange.h"
-#include "app/scim/fault.h"
-#include "app/scim/render.h"
-#include "raft/directory/language/program.h"
+#include "app/worker/http/exchange.h"
+#include "app/shared/scim/fault.h"
+#include "app/shared/scim/render.h"
+#include "raft/directory/protocol/program.h"
 
 /* What the parameters of a request may take as text, beside its filters. */
 #define REPLY_PARAMETERS_BYTES_MAX (16u << 10)

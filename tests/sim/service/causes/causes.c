@@ -1,7 +1,7 @@
 /* Reads each entry for the models of this folder. */
 #include "tests/sim/service/causes/causes.h"
 
-#include "raft/directory/language/cut.h"
+#include "raft/directory/protocol/cut.h"
 #include "raft/directory/store/person.h"
 #include "tests/sim/service/causes/models.h"
 

@@ -6,7 +6,7 @@
  *     keys and a dismissal end all marks.
  *  3. The warning stands exactly while a marked user is active, and a rule reads `roles.value`.
  */
-#include "raft/directory/language/document.h"
+#include "raft/directory/protocol/document.h"
 #include "raft/directory/store/values.h"
 #include "tests/sim/service/causes/models.h"
 #include "tests/sim/service/choices.h"

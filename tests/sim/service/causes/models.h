@@ -2,9 +2,9 @@
 #ifndef ROLLCALL_TESTS_SIM_CAUSES_MODELS_H
 #define ROLLCALL_TESTS_SIM_CAUSES_MODELS_H
 
-#include "raft/directory/language/note.h"
-#include "raft/directory/language/program.h"
-#include "raft/directory/language/warning.h"
+#include "raft/directory/protocol/note.h"
+#include "raft/directory/protocol/program.h"
+#include "raft/directory/protocol/warning.h"
 #include "tests/sim/service/people.h"
 
 #define MINUTE_MS   UINT64_C(60000)

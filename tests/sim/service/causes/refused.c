@@ -7,7 +7,7 @@
  *  3. From format 9 on, a write settles a refused removal only if it names `active` or gives a key.
  *     The end of its mapping settles a group, and a superseded token does not count.
  */
-#include "raft/directory/language/document.h"
+#include "raft/directory/protocol/document.h"
 #include "raft/directory/store/person.h"
 #include "raft/directory/store/values.h"
 #include "tests/sim/service/causes/models.h"

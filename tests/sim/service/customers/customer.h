@@ -6,7 +6,7 @@
 #ifndef ROLLCALL_TESTS_SIM_CUSTOMER_H
 #define ROLLCALL_TESTS_SIM_CUSTOMER_H
 
-#include "raft/directory/language/cut.h"
+#include "raft/directory/protocol/cut.h"
 #include "tests/sim/service/choices.h"
 #include "tests/sim/service/people.h"
 

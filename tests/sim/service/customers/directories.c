@@ -1,5 +1,5 @@
 /* The operations that administer directories and their tokens. */
-#include "raft/directory/language/overview.h"
+#include "raft/directory/protocol/overview.h"
 #include "tests/sim/service/customers/customer.h"
 
 #include <stdio.h>

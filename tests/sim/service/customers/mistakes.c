@@ -1,6 +1,6 @@
 /* The operations that begin and end warnings: workers' notes, PATCHes, and dismissals. */
-#include "raft/directory/language/program.h"
-#include "raft/directory/language/warning.h"
+#include "raft/directory/protocol/program.h"
+#include "raft/directory/protocol/warning.h"
 #include "tests/sim/service/customers/customer.h"
 
 #define DAY_MS            UINT64_C(86400000)

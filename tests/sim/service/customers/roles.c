@@ -1,5 +1,5 @@
 /* The operations on roles, mappings and rules, and the reads that show roles. */
-#include "raft/directory/language/login.h"
+#include "raft/directory/protocol/login.h"
 #include "tests/sim/service/customers/customer.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* The operations that write and read users and groups. */
-#include "raft/directory/language/program.h"
+#include "raft/directory/protocol/program.h"
 #include "tests/sim/service/customers/customer.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* The plan's rules, one by one. */
-#include "tests/app/connector/world.h"
+#include "tests/unit/app/connector/world.h"
 
 static void begin(void)
 {

@@ -1,5 +1,5 @@
 /* Seeded histories of a small company whose names collide often. PLAN_SEEDS sets their number. */
-#include "tests/app/connector/world.h"
+#include "tests/unit/app/connector/world.h"
 
 enum { USERS = 8, GROUPS = 6, ALL = USERS + GROUPS, NAMES = 10, ROUNDS = 6, IDS = 64 };
 

@@ -1,7 +1,7 @@
 /* The limits of a record set. The large ones are reached by setting its counters. */
 #include "app/connector/record.h"
 
-#include "tests/directory/scim/programs.h"
+#include "tests/unit/raft/directory/scim/programs.h"
 
 static struct records set;
 

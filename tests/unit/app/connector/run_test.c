@@ -1,7 +1,7 @@
 /* Runs against a scripted HTTP server on loopback. */
 #include "app/connector/run.h"
 
-#include "tests/directory/scim/programs.h"
+#include "tests/unit/raft/directory/scim/programs.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

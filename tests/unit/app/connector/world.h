@@ -4,11 +4,11 @@
 
 #include "app/connector/doubt.h"
 #include "app/connector/inventory.h"
-#include "app/scim/compile.h"
-#include "app/scim/render.h"
+#include "app/shared/scim/compile.h"
+#include "app/shared/scim/render.h"
 #include "raft/directory/store/values.h"
-#include "tests/directory/scim/members_support.h"
-#include "tests/directory/scim/programs.h"
+#include "tests/unit/raft/directory/scim/members_support.h"
+#include "tests/unit/raft/directory/scim/programs.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 /* The attributes that import takes from columns, and the SCIM resources and links that it finds. */
-#include "app/scim/attributes.h"
-#include "raft/ctl/import/creation.h"
-#include "raft/ctl/import/entity.h"
-#include "raft/ctl/import/memberships.h"
-#include "raft/ctl/import/profile.h"
+#include "app/shared/scim/attributes.h"
+#include "app/ctl/import/creation.h"
+#include "app/ctl/import/entity.h"
+#include "app/ctl/import/memberships.h"
+#include "app/ctl/import/profile.h"
 
 #include <criterion/criterion.h>
 #include <criterion/new/assert.h>

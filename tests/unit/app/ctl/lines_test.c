@@ -1,7 +1,7 @@
 /* The users that import finds in files, and what it writes for the rows that it refuses. */
-#include "raft/ctl/import/refused.h"
-#include "raft/ctl/import/source.h"
-#include "raft/directory/language/user_csv.h"
+#include "app/ctl/import/refused.h"
+#include "app/ctl/import/source.h"
+#include "raft/directory/protocol/user_csv.h"
 
 #include <criterion/criterion.h>
 #include <criterion/new/assert.h>

@@ -1,6 +1,6 @@
 /* Files of rollcallctl: whole or not there, and nothing else is written. */
-#include "raft/ctl/target.h"
-#include "tests/directory/support.h"
+#include "app/ctl/target.h"
+#include "tests/unit/raft/directory/support.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -1,9 +1,9 @@
 /* wal verify and wal dump: over logs that are good, torn and rotten; and nothing is written. */
-#include "raft/ctl/ctl.h"
-#include "raft/ctl/wal/log.h"
+#include "app/ctl/ctl.h"
+#include "app/ctl/wal/log.h"
 #include "raft/wal/disk_posix.h"
 #include "raft/wal/wal.h"
-#include "tests/directory/support.h"
+#include "tests/unit/raft/directory/support.h"
 
 #include <dirent.h>
 #include <errno.h>

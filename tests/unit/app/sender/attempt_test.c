@@ -8,7 +8,7 @@
 #define log_event            fake_log
 #include "app/sender/attempt.c" // NOLINT(bugprone-suspicious-include)
 
-#include "tests/directory/support.h"
+#include "tests/unit/raft/directory/support.h"
 
 static struct receiver endpoint;
 static struct attempts shared;

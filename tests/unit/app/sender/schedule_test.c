@@ -1,7 +1,7 @@
 /* The rules of schedule.h: each by an example, and all together in seeded plays. */
 #include "app/sender/schedule.h"
 
-#include "tests/directory/support.h"
+#include "tests/unit/raft/directory/support.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
 #define node_client_node      scripted_node
 #include "app/sender/sender.c" // NOLINT(bugprone-suspicious-include)
 
-#include "tests/directory/support.h"
+#include "tests/unit/raft/directory/support.h"
 
 static struct sender *tested;
 

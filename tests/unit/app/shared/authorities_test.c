@@ -1,5 +1,5 @@
 /* tests/e2e/webhooks/post_test.py has real certificates and connections. */
-#include "app/sender/authorities.h"
+#include "app/shared/authorities.h"
 
 #include <criterion/criterion.h>
 #include <criterion/redirect.h>

@@ -1,5 +1,5 @@
 /* The guard on addresses, as a pure function: nothing here opens a socket. */
-#include "app/sender/networks.h"
+#include "app/shared/networks.h"
 
 #include <arpa/inet.h>
 #include <criterion/criterion.h>

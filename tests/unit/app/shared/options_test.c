@@ -1,4 +1,4 @@
-#include "app/options.h"
+#include "app/shared/options.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-#include "app/sender/sender_options.h"
+#include "app/shared/sender_options.h"
 
 #include <criterion/criterion.h>
 

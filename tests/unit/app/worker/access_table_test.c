@@ -2,9 +2,9 @@
  * Who may ask for what, written out: every method at every path, and at paths where there is
  * nothing, by everybody who may come. The tokens are those of access_test.c.
  */
-#include "app/http/route.h"
+#include "app/worker/http/route.h"
 
-#include "tests/app/stage.h"
+#include "tests/unit/app/worker/stage.h"
 
 #include <ctype.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
  * What conditions, lookups and min_index become on their way to the node, and what its answers
  * become on theirs: the real worker, a fake node.
  */
-#include "tests/app/stage.h"
+#include "tests/unit/app/worker/stage.h"
 
 #include <stdio.h>
 #include <stdlib.h>

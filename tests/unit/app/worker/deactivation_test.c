@@ -1,4 +1,4 @@
-#include "app/http/deactivation.h"
+#include "app/worker/http/deactivation.h"
 
 #include <criterion/criterion.h>
 

@@ -3,9 +3,9 @@
  * it lives, answers what is well formed with a status that it has, or closes; and serves a good
  * request on the next connection.
  */
-#include "tests/app/stage.h"
+#include "tests/unit/app/worker/stage.h"
 
-#include "tests/directory/support.h"
+#include "tests/unit/raft/directory/support.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* What the worker does when its node is away, silent, broken or wrong. */
-#include "app/node/node_client.h"
-#include "tests/app/stage.h"
+#include "app/shared/node/node_client.h"
+#include "tests/unit/app/worker/stage.h"
 
 #include <poll.h>
 #include <signal.h>

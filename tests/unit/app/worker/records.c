@@ -1,4 +1,4 @@
-#include "tests/app/records.h"
+#include "tests/unit/app/worker/records.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-#include "tests/app/stage.h"
+#include "tests/unit/app/worker/stage.h"
 
 #include "tests/port.h"
 

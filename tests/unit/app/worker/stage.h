@@ -7,8 +7,8 @@
 #ifndef ROLLCALL_TESTS_APP_STAGE_H
 #define ROLLCALL_TESTS_APP_STAGE_H
 
-#include "tests/app/fake_node.h"
-#include "tests/app/records.h"
+#include "tests/unit/app/fake_node.h"
+#include "tests/unit/app/worker/records.h"
 #include "tests/patience.h"
 
 #include <sys/types.h>

@@ -1,5 +1,5 @@
 /* The worker as one process: what it answers, and what it does when its node or its peers fail. */
-#include "tests/app/stage.h"
+#include "tests/unit/app/worker/stage.h"
 
 #include <errno.h>
 #include <poll.h>

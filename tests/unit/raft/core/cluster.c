@@ -1,6 +1,6 @@
 /* What happens to a cluster, and for how long. */
-#include "tests/core/cluster_state.h"
-#include "tests/core/configuration_at.h"
+#include "tests/unit/raft/core/cluster_state.h"
+#include "tests/unit/raft/core/configuration_at.h"
 
 #include <string.h>
 

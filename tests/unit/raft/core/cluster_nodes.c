@@ -1,4 +1,4 @@
-#include "tests/core/cluster_state.h"
+#include "tests/unit/raft/core/cluster_state.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_TESTS_CLUSTER_STATE_H
 #define ROLLCALL_TESTS_CLUSTER_STATE_H
 
-#include "tests/core/cluster.h"
+#include "tests/unit/raft/core/cluster.h"
 
 #include <stdio.h>
 #include <stdlib.h>

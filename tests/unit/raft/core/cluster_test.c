@@ -1,4 +1,4 @@
-#include "tests/core/cluster.h"
+#include "tests/unit/raft/core/cluster.h"
 
 #include <criterion/criterion.h>
 

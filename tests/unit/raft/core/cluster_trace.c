@@ -1,5 +1,5 @@
 /* A story told: one line a step, what happened and what came of it. */
-#include "tests/core/cluster_state.h"
+#include "tests/unit/raft/core/cluster_state.h"
 
 static const char *event_name(const struct raft_event *e)
 {

@@ -4,7 +4,7 @@
  * drivers' own; one that was sent before the round of asking began proves nothing, and is not
  * counted.
  */
-#include "tests/core/cluster_state.h"
+#include "tests/unit/raft/core/cluster_state.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* §5.1, §5.2 for a cluster of one: terms, and the vote that counts when storage has it. */
-#include "tests/core/support.h"
+#include "tests/unit/raft/core/support.h"
 
 #include <stdlib.h>
 

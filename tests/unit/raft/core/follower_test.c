@@ -1,5 +1,5 @@
 /* §5.3 from the follower's side: what it takes, what it turns away, and what it says it has. */
-#include "tests/core/support.h"
+#include "tests/unit/raft/core/support.h"
 
 static const struct raft_append_entries_response *gave(const struct node *node, uint64_t to)
 {

@@ -1,5 +1,5 @@
 /* What no node that follows the rules says: nothing of it ends a process, or uses numbers up. */
-#include "tests/core/support.h"
+#include "tests/unit/raft/core/support.h"
 
 /* --- one message after the other -------------------------------------------------------------- */
 

@@ -1,5 +1,5 @@
 /* §5.3, §5.4.2 from the leader's side among several: what it counts, and when it leads no more. */
-#include "tests/core/support.h"
+#include "tests/unit/raft/core/support.h"
 
 static uint64_t commit(const struct node *node)
 {

@@ -1,6 +1,6 @@
 #include "raft/core/log.h"
 
-#include "tests/core/support.h"
+#include "tests/unit/raft/core/support.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* Thesis §4: who decides, from when on, and how it changes without two majorities apart. */
-#include "tests/core/support.h"
-#include "tests/core/configuration_at.h"
+#include "tests/unit/raft/core/support.h"
+#include "tests/unit/raft/core/configuration_at.h"
 
 static bool changed(const struct node *node)
 {

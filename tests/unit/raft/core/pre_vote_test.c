@@ -1,6 +1,6 @@
 /* Thesis §9.6 and §6: an election is asked about first, and who hears a leader is content with it.
  */
-#include "tests/core/support.h"
+#include "tests/unit/raft/core/support.h"
 
 static const struct raft_request_pre_vote_response *answer(const struct node *node, uint64_t to)
 {

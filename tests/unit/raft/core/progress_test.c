@@ -1,5 +1,5 @@
 /* What the leader sends to one peer: probing, streaming within a window, and snapshots. */
-#include "tests/core/support.h"
+#include "tests/unit/raft/core/support.h"
 
 #include <stdlib.h>
 

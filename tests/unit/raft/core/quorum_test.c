@@ -1,6 +1,6 @@
 #include "raft/core/quorum.h"
 
-#include "tests/core/support.h"
+#include "tests/unit/raft/core/support.h"
 
 #include <criterion/theories.h>
 

@@ -1,5 +1,5 @@
 /* The contract of raft.h as a whole: start, determinism, and a driver that does anything. */
-#include "tests/core/support.h"
+#include "tests/unit/raft/core/support.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* Thesis §6.4: no read before the term's first commit, and none at an index that is behind. */
-#include "tests/core/support.h"
+#include "tests/unit/raft/core/support.h"
 
 static struct node leader_of_an_old_log(struct raft_mark *ret_noop)
 {

@@ -1,7 +1,7 @@
 /* A node whose storage forgot what it said, or is damaged (raft.h, RECOVERING NODES), and its
  * leader.
  */
-#include "tests/core/support.h"
+#include "tests/unit/raft/core/support.h"
 
 /* Node 1 of three voters, in `term`, of a log of these terms, recovering. */
 static struct node recovering(uint64_t term, const uint64_t *terms, size_t entries)

@@ -1,5 +1,5 @@
 /* §5.3, §5.4.2: what a leader may call committed, and what it may not take. */
-#include "tests/core/support.h"
+#include "tests/unit/raft/core/support.h"
 
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
 /* A disk that was put back to an earlier copy (raft.h, ROLLED BACK and DIVERGED NODES). */
-#include "tests/core/support.h"
+#include "tests/unit/raft/core/support.h"
 
 static uint32_t said(const struct node *node, enum raft_result_kind kind)
 {

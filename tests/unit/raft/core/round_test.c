@@ -1,5 +1,5 @@
 /* Thesis §6.4 among several: a read waits for a round of asking that began after it came in. */
-#include "tests/core/support.h"
+#include "tests/unit/raft/core/support.h"
 
 static bool ready(const struct node *node, uint64_t token, uint64_t index)
 {

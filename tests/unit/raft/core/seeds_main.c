@@ -1,11 +1,11 @@
 /*
- * Runs stories of tests/core/cluster.h, a range of seeds at a time, and says which of them broke:
- *   seeds [--first] [--harder N] [--trace] FROM TO
+ * Runs stories of tests/unit/raft/core/cluster.h, a range of seeds at a time, and says which of
+ * them broke: seeds [--first] [--harder N] [--trace] FROM TO
  * --first stops at the first that breaks, and says after how many seeds and steps; --harder makes
  * faults N times as frequent; --trace tells each step on stderr. Each failure leaves its own words
  * on stderr before its line here.
  */
-#include "tests/core/cluster.h"
+#include "tests/unit/raft/core/cluster.h"
 
 #include <stdbool.h>
 #include <stdio.h>

@@ -1,4 +1,4 @@
-#include "tests/core/support.h"
+#include "tests/unit/raft/core/support.h"
 
 #include "raft/core/quorum.h"
 

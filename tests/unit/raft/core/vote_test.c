@@ -1,5 +1,5 @@
 /* §5.2, §5.4.1 among several: who gets a vote, and when it may be said. */
-#include "tests/core/support.h"
+#include "tests/unit/raft/core/support.h"
 
 static bool gave_vote(const struct node *node, uint64_t to)
 {

@@ -2,7 +2,7 @@
 #include "raft/directory/excerpt.h"
 
 #include "raft/directory/fsm.h"
-#include "tests/directory/script.h"
+#include "tests/unit/raft/directory/script.h"
 
 #include <errno.h>
 

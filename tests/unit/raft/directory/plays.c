@@ -1,4 +1,4 @@
-#include "tests/directory/plays.h"
+#include "tests/unit/raft/directory/plays.h"
 
 #include "raft/directory/fsm.h"
 

@@ -2,8 +2,8 @@
 #ifndef ROLLCALL_TESTS_USERS_PLAYS_H
 #define ROLLCALL_TESTS_USERS_PLAYS_H
 
-#include "tests/directory/model/model.h"
-#include "tests/directory/support.h"
+#include "tests/unit/raft/directory/model/model.h"
+#include "tests/unit/raft/directory/support.h"
 
 /* Of 100 requests so many are … (the rest are creations), and of 100 so many have a key. */
 struct plays_style {

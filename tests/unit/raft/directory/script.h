@@ -3,7 +3,7 @@
 #define ROLLCALL_TESTS_DIRECTORY_SCRIPT_H
 
 #include "raft/directory/webhooks/backlog.h"
-#include "tests/directory/support.h"
+#include "tests/unit/raft/directory/support.h"
 
 #define T(text) bytes_of_text(text)
 

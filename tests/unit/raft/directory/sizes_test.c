@@ -1,6 +1,6 @@
 /* What the state takes of the heap, with all indexes and with malloc's own overhead. */
-#include "tests/directory/people.h"
-#include "tests/directory/support.h"
+#include "tests/unit/raft/directory/people.h"
+#include "tests/unit/raft/directory/support.h"
 
 #include <malloc.h>
 #include <stdio.h>

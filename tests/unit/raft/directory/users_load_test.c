@@ -3,8 +3,8 @@
 
 #include "raft/directory/fsm.h"
 #include "raft/map/batch.h"
-#include "tests/directory/people.h"
-#include "tests/directory/script.h"
+#include "tests/unit/raft/directory/people.h"
+#include "tests/unit/raft/directory/script.h"
 
 #define ANSWERS_MAX 128u
 

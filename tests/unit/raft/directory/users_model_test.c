@@ -2,12 +2,12 @@
  * The state beside a model of plain lists (model.h), under random requests of every kind in several
  * directories, repetitions, clocks that leap, pins, lists, searches, feeds and loads.
  */
-#include "tests/directory/model/model.h"
+#include "tests/unit/raft/directory/model/model.h"
 
 #include "raft/directory/fsm.h"
-#include "raft/directory/language/fold.h"
-#include "raft/directory/language/key.h"
-#include "tests/directory/plays.h"
+#include "raft/directory/protocol/fold.h"
+#include "raft/directory/protocol/key.h"
+#include "tests/unit/raft/directory/plays.h"
 
 #include <stdlib.h>
 

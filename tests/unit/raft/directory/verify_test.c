@@ -2,7 +2,7 @@
 #include "raft/directory/verify.h"
 
 #include "raft/directory/fsm.h"
-#include "tests/directory/script.h"
+#include "tests/unit/raft/directory/script.h"
 
 #define ANSWERS_MAX        64u
 #define A(TABLE, arm, ...) ((struct row){TABLE, .arm = {__VA_ARGS__}})

@@ -3,7 +3,7 @@
 
 #include "raft/base/siphash.h"
 #include "raft/directory/fsm.h"
-#include "tests/directory/support.h"
+#include "tests/unit/raft/directory/support.h"
 
 #include <errno.h>
 

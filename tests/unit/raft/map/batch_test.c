@@ -1,6 +1,6 @@
 #include "raft/map/batch.h"
 
-#include "tests/core/support.h"
+#include "tests/unit/raft/core/support.h"
 
 static void append(void *context, struct map_row row)
 {

@@ -6,7 +6,7 @@
 
 #include "raft/base/siphash.h"
 #include "raft/map/page.h"
-#include "tests/core/support.h"
+#include "tests/unit/raft/core/support.h"
 
 #define ROWS 100000u
 

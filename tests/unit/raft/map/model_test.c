@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "raft/map/page.h"
-#include "tests/core/support.h"
+#include "tests/unit/raft/core/support.h"
 
 #define KEYS_MAX 12000u
 #define VERSIONS 8u

@@ -4,7 +4,7 @@
 #include "raft/base/crc32c.h"
 #include "raft/directory/fsm.h"
 #include "raft/legacy/legacy.h"
-#include "tests/directory/support.h"
+#include "tests/unit/raft/directory/support.h"
 
 #include <errno.h>
 #include <fcntl.h>

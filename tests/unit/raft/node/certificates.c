@@ -1,7 +1,7 @@
-#include "tests/node/certificates.h"
+#include "tests/unit/raft/node/certificates.h"
 
-#include "raft/ctl/ctl.h"
-#include "tests/directory/support.h"
+#include "app/ctl/ctl.h"
+#include "tests/unit/raft/directory/support.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* The table of problems. tests/e2e/operations/doctor_test.py causes them on real hosts. */
 #include "raft/node/doctor.h"
 
-#include "raft/ctl/doctor_remedies.h"
+#include "app/ctl/doctor_remedies.h"
 #include "raft/sys/file.h"
 
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "tests/node/net_rig.h"
+#include "tests/unit/raft/node/net_rig.h"
 
 #include "raft/node/peers/address.h"
 

@@ -8,7 +8,7 @@
 #include "tests/port.h"
 #include "raft/wire/peer.h"
 #include "tests/patience.h"
-#include "tests/directory/support.h"
+#include "tests/unit/raft/directory/support.h"
 
 #define FRAMES_MAX 4096u
 

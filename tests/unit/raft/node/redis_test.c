@@ -1,7 +1,7 @@
 /* A real Redis: over its socket, over TCP with a password, and with TLS. */
 #include "raft/node/redis.h"
 
-#include "tests/node/net_rig.h"
+#include "tests/unit/raft/node/net_rig.h"
 
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>

@@ -2,8 +2,8 @@
 #include "raft/node/peers/address.h"
 #include "raft/node/peers/join.h"
 #include "raft/node/peers/peers_state.h"
-#include "tests/node/certificates.h"
-#include "tests/node/net_rig.h"
+#include "tests/unit/raft/node/certificates.h"
+#include "tests/unit/raft/node/net_rig.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

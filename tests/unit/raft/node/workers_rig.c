@@ -1,4 +1,4 @@
-#include "tests/node/workers_rig.h"
+#include "tests/unit/raft/node/workers_rig.h"
 
 #include "raft/node/metrics.h"
 #include "tests/patience.h"

@@ -7,10 +7,10 @@
 #define ROLLCALL_TESTS_WORKERS_RIG_H
 
 #include "raft/node/runner_threads.h"
-#include "raft/node/workers/workers_socket.h"
+#include "raft/node/calls/workers_socket.h"
 #include "raft/sys/frames.h"
 #include "raft/wal/disk_posix.h"
-#include "tests/directory/support.h"
+#include "tests/unit/raft/directory/support.h"
 
 struct workers_rig {
     char directory[64], path[96];

@@ -1,6 +1,6 @@
 /* Blocks: when they are written, what a difference rewrites, and their two rules. */
-#include "raft/snapshots/blocks.h"
-#include "tests/snapshots/rig.h"
+#include "raft/redis/blocks.h"
+#include "tests/unit/raft/redis/rig.h"
 
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
  * A store that somebody else writes to, empties, or sets to forget: it is noticed while the state
  * is still here, told, written anew; and never hidden by what is saved afterwards.
  */
-#include "tests/snapshots/rig.h"
+#include "tests/unit/raft/redis/rig.h"
 
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
 /* The proof that a dump has written a file. */
-#include "tests/snapshots/rig.h"
+#include "tests/unit/raft/redis/rig.h"
 
 #include <string.h>
 

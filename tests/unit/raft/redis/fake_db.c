@@ -1,4 +1,4 @@
-#include "tests/snapshots/fake_db.h"
+#include "tests/unit/raft/redis/fake_db.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,8 +3,8 @@
 #define ROLLCALL_TESTS_SNAPSHOTS_FAKE_REPLY_H
 
 #include "raft/base/json.h"
-#include "raft/snapshots/store.h"
-#include "tests/snapshots/fake_db.h"
+#include "raft/redis/store.h"
+#include "tests/unit/raft/redis/fake_db.h"
 
 #include <stdio.h>
 #include <stdlib.h>

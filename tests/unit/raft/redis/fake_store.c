@@ -1,6 +1,6 @@
-#include "tests/snapshots/fake_store.h"
+#include "tests/unit/raft/redis/fake_store.h"
 
-#include "tests/snapshots/fake_reply.h"
+#include "tests/unit/raft/redis/fake_reply.h"
 
 #include <fnmatch.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /*
- * A Redis behind raft/snapshots/store.h that forgets and fails on demand.
+ * A Redis behind raft/redis/store.h that forgets and fails on demand.
  *
  * Commands wait in a queue until the test lets the next one run; so the test says how slow it is.
  * It keeps what it holds apart from what it would find again after a crash: that is the append-only
@@ -21,8 +21,8 @@
 #ifndef ROLLCALL_TESTS_SNAPSHOTS_FAKE_STORE_H
 #define ROLLCALL_TESTS_SNAPSHOTS_FAKE_STORE_H
 
-#include "raft/snapshots/store.h"
-#include "tests/snapshots/fake_db.h"
+#include "raft/redis/store.h"
+#include "tests/unit/raft/redis/fake_db.h"
 
 #define FAKE_COMMANDS 128
 #define FAKE_WATCHED  128

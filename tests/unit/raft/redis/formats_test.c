@@ -1,5 +1,5 @@
 /* Snapshots that an earlier release or a later version wrote. */
-#include "tests/snapshots/rig.h"
+#include "tests/unit/raft/redis/rig.h"
 
 #include "raft/base/crc32c.h"
 

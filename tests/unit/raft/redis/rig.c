@@ -1,4 +1,4 @@
-#include "tests/snapshots/rig.h"
+#include "tests/unit/raft/redis/rig.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -7,9 +7,9 @@
 
 #include "raft/directory/fsm.h"
 #include "raft/legacy/legacy.h"
-#include "raft/snapshots/snapshots.h"
-#include "tests/directory/support.h"
-#include "tests/snapshots/fake_store.h"
+#include "raft/redis/snapshots.h"
+#include "tests/unit/raft/directory/support.h"
+#include "tests/unit/raft/redis/fake_store.h"
 
 #define META                  "rollcall:test:1:meta"
 #define USERS                 "rollcall:test:1:users"

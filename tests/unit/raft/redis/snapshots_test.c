@@ -1,8 +1,8 @@
 /* What is saved is what is loaded, and what is loaded is whole. */
-#include "raft/directory/language/login.h"
-#include "tests/snapshots/rig.h"
+#include "raft/directory/protocol/login.h"
+#include "tests/unit/raft/redis/rig.h"
 
-#include "tests/directory/plays.h"
+#include "tests/unit/raft/directory/plays.h"
 
 #include <stdlib.h>
 

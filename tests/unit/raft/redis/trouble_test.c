@@ -3,7 +3,7 @@
  * what is called durable is found by the next process, after a crash of the store too; and what is
  * found is always one whole state, the one saved before or the one being saved.
  */
-#include "tests/snapshots/rig.h"
+#include "tests/unit/raft/redis/rig.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,9 +3,9 @@
  * tests measure turns and waits without depending on the machine.
  */
 #include "raft/replica/admission.h"
-#include "tests/directory/scim/members_support.h"
-#include "tests/directory/scim/programs.h"
-#include "tests/replica/rig.h"
+#include "tests/unit/raft/directory/scim/members_support.h"
+#include "tests/unit/raft/directory/scim/programs.h"
+#include "tests/unit/raft/replica/rig.h"
 
 enum { USERS = 4000, GROUPS = 4, CLIENTS = 48, QUIET = CLIENTS };
 /* A turn ends within the entry that spends its budget. The costliest one is a refused PATCH. */

@@ -2,7 +2,7 @@
  * The table of totals has one row, with the total and the time. The table of replies has a row for
  * each request: its amount, and the total after it. In Redis, fields and values are hexadecimal.
  */
-#include "tests/replica/counter.h"
+#include "tests/unit/raft/replica/counter.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "tests/replica/counter_rig.h"
+#include "tests/unit/raft/replica/counter_rig.h"
 
 #include <errno.h>
 #include <string.h>

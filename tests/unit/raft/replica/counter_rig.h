@@ -4,11 +4,11 @@
 #define ROLLCALL_TESTS_REPLICA_COUNTER_RIG_H
 
 #include "raft/replica/turn.h"
-#include "raft/snapshots/snapshots.h"
+#include "raft/redis/snapshots.h"
 #include "raft/wire/peer.h"
-#include "tests/replica/counter.h"
-#include "tests/snapshots/fake_store.h"
-#include "tests/wal/fake_disk.h"
+#include "tests/unit/raft/replica/counter.h"
+#include "tests/unit/raft/redis/fake_store.h"
+#include "tests/unit/raft/wal/fake_disk.h"
 
 #define NODES    3u
 #define ERASE_MS 8000u

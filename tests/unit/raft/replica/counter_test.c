@@ -1,6 +1,6 @@
 /* The driver, snapshots and backups need nothing of the directory. */
 #include "raft/node/backup.h"
-#include "tests/replica/counter_rig.h"
+#include "tests/unit/raft/replica/counter_rig.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
  * Crashes. The model is what clients were told: whoever was told of a user finds it after every
  * recovery, once, with its id; whoever asks again with the same request id gets the same answer.
  */
-#include "tests/replica/rig.h"
+#include "tests/unit/raft/replica/rig.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* The fuzzer of the driver for some seconds, from its seeds, without a compiler's help. */
-#include "tests/directory/support.h"
+#include "tests/unit/raft/directory/support.h"
 
 #define DRIVER_FUZZ_LINKED
 #include "tests/fuzz/driver_fuzz.c"

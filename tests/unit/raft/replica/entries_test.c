@@ -1,7 +1,7 @@
 #include "raft/replica/entries.h"
 
 #include "raft/base/loan.h"
-#include "tests/directory/support.h"
+#include "tests/unit/raft/directory/support.h"
 
 #include <stdlib.h>
 

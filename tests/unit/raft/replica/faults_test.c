@@ -6,7 +6,7 @@
  */
 #include "raft/wal/hard_state.h"
 #include "raft/wire/peer.h"
-#include "tests/replica/rig.h"
+#include "tests/unit/raft/replica/rig.h"
 
 #include <errno.h>
 #include <stdio.h>

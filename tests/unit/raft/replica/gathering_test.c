@@ -1,5 +1,5 @@
 /* A leader gathers writes while its last proposal is uncommitted. */
-#include "tests/replica/member_rig.h"
+#include "tests/unit/raft/replica/member_rig.h"
 
 static struct member_rig *member;
 static uint64_t settled; /* the last index before the test's writes */

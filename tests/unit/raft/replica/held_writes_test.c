@@ -1,5 +1,5 @@
 /* Writes that the leader holds or refuses, and the tickets of forwarded writes. */
-#include "tests/replica/counter_rig.h"
+#include "tests/unit/raft/replica/counter_rig.h"
 
 #include <criterion/criterion.h>
 #include <criterion/new/assert.h>

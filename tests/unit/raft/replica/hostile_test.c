@@ -1,5 +1,5 @@
 /* Node 1 of three, and frames that no node that follows the rules sends it, or too many of them. */
-#include "tests/replica/member_rig.h"
+#include "tests/unit/raft/replica/member_rig.h"
 
 #include <errno.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-#include "tests/replica/member_rig.h"
+#include "tests/unit/raft/replica/member_rig.h"
 
 #include "raft/directory/admin/query.h"
 

@@ -7,7 +7,7 @@
 
 #include "raft/replica/turn.h"
 #include "raft/wire/change.h"
-#include "tests/replica/rig.h"
+#include "tests/unit/raft/replica/rig.h"
 
 struct member_rig {
     struct network network;

@@ -1,7 +1,7 @@
 /* The driver: what it promises its clients, turn by turn. */
 #include "raft/replica/turn.h"
 #include "raft/wal/state.h"
-#include "tests/replica/rig.h"
+#include "tests/unit/raft/replica/rig.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* A log that is new begins after a state that was restored, wherever the first start is cut off. */
-#include "tests/replica/rig.h"
+#include "tests/unit/raft/replica/rig.h"
 
 #include <stdlib.h>
 

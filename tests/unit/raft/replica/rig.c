@@ -1,4 +1,4 @@
-#include "tests/replica/rig.h"
+#include "tests/unit/raft/replica/rig.h"
 
 #include "raft/legacy/legacy.h"
 

@@ -7,10 +7,10 @@
 #define ROLLCALL_TESTS_REPLICA_RIG_H
 
 #include "raft/node/replica_users.h"
-#include "raft/snapshots/snapshots.h"
-#include "tests/snapshots/fake_store.h"
-#include "tests/directory/support.h"
-#include "tests/wal/fake_disk.h"
+#include "raft/redis/snapshots.h"
+#include "tests/unit/raft/redis/fake_store.h"
+#include "tests/unit/raft/directory/support.h"
+#include "tests/unit/raft/wal/fake_disk.h"
 
 #define RIG_SEGMENT      8192u
 #define RIG_ANSWERS_MAX  (1u << 14)

@@ -1,6 +1,6 @@
 /* A follower applies one entry over many turns, and other things happen meanwhile. */
-#include "tests/directory/scim/members_support.h"
-#include "tests/replica/member_rig.h"
+#include "tests/unit/raft/directory/scim/members_support.h"
+#include "tests/unit/raft/replica/member_rig.h"
 
 enum { USERS = 100, LONG_ENTRY = USERS + 2 };
 

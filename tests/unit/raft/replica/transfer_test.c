@@ -1,5 +1,5 @@
 /* Node 1 of three sends its state to another, piece by piece. */
-#include "tests/replica/member_rig.h"
+#include "tests/unit/raft/replica/member_rig.h"
 
 /* Every tenth name is longer than the rig's pieces. */
 Test(replica_transfer, sends_all_rows_in_pieces)

@@ -1,6 +1,6 @@
 /* Node 1 of three in a cluster whose format has not risen to FORMAT_ROWS. */
 #include "raft/node/backup.h"
-#include "tests/replica/member_rig.h"
+#include "tests/unit/raft/replica/member_rig.h"
 
 #include <errno.h>
 #include <fcntl.h>

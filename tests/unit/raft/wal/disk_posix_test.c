@@ -1,6 +1,6 @@
 #include "raft/wal/disk_posix.h"
 
-#include "tests/directory/support.h"
+#include "tests/unit/raft/directory/support.h"
 
 #include <errno.h>
 #include <stdio.h>

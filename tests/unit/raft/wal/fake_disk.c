@@ -1,4 +1,4 @@
-#include "tests/wal/fake_disk.h"
+#include "tests/unit/raft/wal/fake_disk.h"
 
 #include "raft/wire/record.h"
 

@@ -1,7 +1,7 @@
-#include "tests/wal/newer.h"
+#include "tests/unit/raft/wal/newer.h"
 
 #include "raft/wal/wal.h"
-#include "tests/wal/fake_disk.h"
+#include "tests/unit/raft/wal/fake_disk.h"
 
 static void on_durable(void *context, struct raft_mark mark)
 {

@@ -1,4 +1,4 @@
-#include "tests/wal/rot_rig.h"
+#include "tests/unit/raft/wal/rot_rig.h"
 
 #include <criterion/criterion.h>
 #include <errno.h>

@@ -6,7 +6,7 @@
 #include "raft/wal/wal.h"
 #include "raft/wire/record.h"
 
-#include "tests/wal/fake_disk.h"
+#include "tests/unit/raft/wal/fake_disk.h"
 
 #define ROT_SEGMENT 8192u
 #define ROT_ENTRIES 256u

@@ -3,7 +3,7 @@
  * are damaged in every way, one at a time, and it is opened by a node that is alone and by a member
  * of a cluster. Whatever comes of it, nothing is less than it was without being said.
  */
-#include "tests/wal/rot_rig.h"
+#include "tests/unit/raft/wal/rot_rig.h"
 
 #include "raft/base/crc32c.h"
 

@@ -1,7 +1,7 @@
 #include "raft/wal/wal.h"
 
 #include "raft/wire/record.h"
-#include "tests/wal/fake_disk.h"
+#include "tests/unit/raft/wal/fake_disk.h"
 
 #include <criterion/criterion.h>
 #include <errno.h>

@@ -1,5 +1,5 @@
 #include "raft/wire/peer.h"
-#include "tests/wire/peer_print.h"
+#include "tests/unit/raft/wire/peer_print.h"
 
 #include <criterion/criterion.h>
 #include <stdlib.h>

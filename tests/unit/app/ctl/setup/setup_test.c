@@ -1,13 +1,13 @@
 /* What `rollcallctl setup` writes, and what its --check says of it. */
-#include "app/connector/google/daemon_options.h"
-#include "app/options.h"
-#include "raft/ctl/setup/certificate.h"
-#include "raft/ctl/setup/findings.h"
-#include "raft/ctl/setup/issue.h"
-#include "raft/ctl/setup/setup.h"
-#include "raft/ctl/setup/setup_backup.h"
-#include "raft/ctl/setup/setup_address.h"
-#include "raft/ctl/setup/setup_sender.h"
+#include "app/shared/daemon_options.h"
+#include "app/shared/options.h"
+#include "app/ctl/setup/certificate.h"
+#include "app/ctl/setup/findings.h"
+#include "app/ctl/setup/issue.h"
+#include "app/ctl/setup/setup.h"
+#include "app/ctl/setup/setup_backup.h"
+#include "app/ctl/setup/setup_address.h"
+#include "app/ctl/setup/setup_sender.h"
 #include "raft/node/config.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
-#include "app/node/node_client.h"
+#include "app/shared/node/node_client.h"
 
-#include "tests/app/fake_node.h"
+#include "tests/unit/app/fake_node.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* How many calls may wait for the node, by a clock that the test sets. */
-#include "app/node/node_limit.h"
+#include "app/shared/node/node_limit.h"
 
 #include <criterion/criterion.h>
 

@@ -3,9 +3,9 @@
 #ifndef ROLLCALL_TESTS_APP_SCIM_COMPILE_SUPPORT_H
 #define ROLLCALL_TESTS_APP_SCIM_COMPILE_SUPPORT_H
 
-#include "app/scim/compile.h"
-#include "app/scim/parse.h"
-#include "raft/directory/language/document.h"
+#include "app/shared/scim/compile.h"
+#include "app/shared/scim/parse.h"
+#include "raft/directory/protocol/document.h"
 
 #include <stdio.h>
 #include <stdlib.h>

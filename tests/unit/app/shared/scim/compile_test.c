@@ -1,4 +1,4 @@
-#include "tests/app/scim/compile_support.h"
+#include "tests/unit/app/shared/scim/compile_support.h"
 
 #define SLOW_TO_FOLD "\xe1\xbe\x82" /* U+1F82, which decomposes into four code points */
 

@@ -1,8 +1,8 @@
 /* What filters and paths compile to, what they match, and how they are refused. */
-#include "app/http/timestamp.h"
-#include "app/scim/parse.h"
-#include "raft/directory/language/document.h"
-#include "tests/wal/fake_disk.h"
+#include "app/shared/timestamp.h"
+#include "app/shared/scim/parse.h"
+#include "raft/directory/protocol/document.h"
+#include "tests/unit/raft/wal/fake_disk.h"
 
 #include <stdio.h>
 #include <stdlib.h>

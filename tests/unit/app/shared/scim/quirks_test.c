@@ -1,5 +1,5 @@
 /* Each spelling of a name or a value, in each kind of request, must give the same result. */
-#include "tests/app/scim/compile_support.h"
+#include "tests/unit/app/shared/scim/compile_support.h"
 
 /* --- where a URN ends ------------------------------------------------------------------------- */
 

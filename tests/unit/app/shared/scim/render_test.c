@@ -1,6 +1,6 @@
-#include "app/scim/render.h"
+#include "app/shared/scim/render.h"
 
-#include "app/scim/attributes.h"
+#include "app/shared/scim/attributes.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>

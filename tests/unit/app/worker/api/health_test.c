@@ -1,5 +1,5 @@
 /* What a worker says of its own health and its node's; see also worker_test.c. */
-#include "tests/app/stage.h"
+#include "tests/unit/app/worker/stage.h"
 
 #include <stdlib.h>
 #include <string.h>

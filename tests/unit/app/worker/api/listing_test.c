@@ -1,5 +1,5 @@
 /* Long lists: whole, cut, slow and given up, in memory that does not grow. */
-#include "tests/app/stage.h"
+#include "tests/unit/app/worker/stage.h"
 
 #include <signal.h>
 #include <stdio.h>

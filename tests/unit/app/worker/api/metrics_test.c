@@ -1,5 +1,5 @@
 /* GET /metrics of the real worker, with a fake node behind it. */
-#include "tests/app/stage.h"
+#include "tests/unit/app/worker/stage.h"
 
 #include <signal.h>
 #include <stdio.h>

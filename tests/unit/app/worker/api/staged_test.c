@@ -1,6 +1,6 @@
 /* Large writes at the worker: how it reads their bodies, and what it answers if the node fails. */
-#include "app/fastcgi/fcgi_request.h"
-#include "tests/app/stage.h"
+#include "app/worker/fastcgi/fcgi_request.h"
+#include "tests/unit/app/worker/stage.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* What POST, PUT, PATCH and DELETE take, and what they make of the node's answers. */
-#include "tests/app/stage.h"
+#include "tests/unit/app/worker/stage.h"
 
 #include <stdlib.h>
 #include <string.h>

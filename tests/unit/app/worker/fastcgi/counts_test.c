@@ -1,4 +1,4 @@
-#include "app/http/counts.h"
+#include "app/worker/fastcgi/counts.h"
 
 #include <errno.h>
 #include <stdlib.h>

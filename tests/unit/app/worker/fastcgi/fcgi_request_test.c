@@ -1,6 +1,6 @@
-#include "app/fastcgi/fcgi_request.h"
+#include "app/worker/fastcgi/fcgi_request.h"
 
-#include "tests/app/records.h"
+#include "tests/unit/app/worker/records.h"
 
 #include <stdlib.h>
 #include <string.h>

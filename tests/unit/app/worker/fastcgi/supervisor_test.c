@@ -1,6 +1,6 @@
 /* The parent of the workers, and workers behind the real nginx while they are stopped and killed.
  */
-#include "tests/app/stage.h"
+#include "tests/unit/app/worker/stage.h"
 
 #include <signal.h>
 #include <stdatomic.h>

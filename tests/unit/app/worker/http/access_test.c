@@ -1,8 +1,8 @@
 /* Who may ask for what. The tokens here are "reader", "writer" and "admin", whose SHA-256 these
  * are. */
-#include "app/http/access.h"
+#include "app/worker/http/access.h"
 
-#include "tests/app/stage.h"
+#include "tests/unit/app/worker/stage.h"
 
 #include <errno.h>
 #include <signal.h>

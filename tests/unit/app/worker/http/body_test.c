@@ -1,4 +1,4 @@
-#include "app/http/body.h"
+#include "app/worker/http/body.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* What all answers have in common. */
-#include "tests/app/stage.h"
+#include "tests/unit/app/worker/stage.h"
 
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
 /* Idempotency-Key: what is one, and what it stands for. */
-#include "app/http/idempotency.h"
+#include "app/worker/http/idempotency.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* A real worker that one directory floods with bodies that are slow to read. */
-#include "app/http/pacing.h"
-#include "tests/app/stage.h"
+#include "app/worker/http/pacing.h"
+#include "tests/unit/app/worker/stage.h"
 
 #include <criterion/criterion.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* If-Match and If-None-Match, by the grammar of RFC 9110 §8.8.3, §13.1 and §5.6.1.2. */
-#include "app/http/preconditions.h"
+#include "app/worker/http/preconditions.h"
 
 #include <stdio.h>
 #include <string.h>

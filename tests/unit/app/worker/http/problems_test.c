@@ -1,8 +1,8 @@
 /* The pages to which problem documents lead, and the document that describes the API. */
-#include "app/http/problems.h"
-#include "app/http/route.h"
+#include "app/worker/http/problems.h"
+#include "app/worker/http/route.h"
 #include "raft/base/json.h"
-#include "tests/app/stage.h"
+#include "tests/unit/app/worker/stage.h"
 
 #include <stdio.h>
 #include <stdlib.h>

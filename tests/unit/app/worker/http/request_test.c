@@ -1,4 +1,4 @@
-#include "app/http/request.h"
+#include "app/worker/http/request.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,4 +1,4 @@
-#include "app/http/response.h"
+#include "app/worker/http/response.h"
 
 #include "raft/base/json.h"
 

@@ -1,12 +1,12 @@
-#include "app/http/route.h"
+#include "app/worker/http/route.h"
 
-#include "app/api/documents.h"
-#include "app/api/health.h"
-#include "app/api/item.h"
-#include "app/api/listing.h"
-#include "app/api/metrics.h"
-#include "app/http/problems.h"
-#include "app/api/writes.h"
+#include "app/worker/api/documents.h"
+#include "app/worker/api/health.h"
+#include "app/worker/api/item.h"
+#include "app/worker/api/listing.h"
+#include "app/worker/api/metrics.h"
+#include "app/worker/http/problems.h"
+#include "app/worker/api/writes.h"
 
 #include <criterion/criterion.h>
 #include <criterion/new/assert.h>

@@ -1,5 +1,5 @@
 /* Which query parameters the real worker ignores, and which it refuses. */
-#include "tests/app/stage.h"
+#include "tests/unit/app/worker/stage.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* The rules of warnings and their events that need a clock. */
 #include "raft/directory/admin/sources.h"
 #include "raft/directory/admin/warnings.h"
-#include "tests/directory/history/events_support.h"
+#include "tests/unit/raft/directory/history/events_support.h"
 
 #define HOUR_MS (DAY_MS / 24)
 #define SET(member, value)                                           \

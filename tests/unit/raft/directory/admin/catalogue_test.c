@@ -1,6 +1,6 @@
 /* Roles and mappings in the state. tests/e2e/api/catalogue_test.py has their routes. */
 #include "raft/directory/cost.h"
-#include "tests/directory/history/events_support.h"
+#include "tests/unit/raft/directory/history/events_support.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #include "raft/directory/admin/cut_off.h"
 
 #include "raft/directory/admin/sources.h"
-#include "tests/directory/admin/warnings_support.h"
+#include "tests/unit/raft/directory/admin/warnings_support.h"
 
 enum { OLD = 1, NEW, READER, UNBOUND };
 

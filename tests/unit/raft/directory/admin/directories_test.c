@@ -1,6 +1,6 @@
 #include <stdio.h>
 
-#include "tests/directory/script.h"
+#include "tests/unit/raft/directory/script.h"
 
 Test(directories, each_has_its_own_ids_emails_keys_and_etag)
 {

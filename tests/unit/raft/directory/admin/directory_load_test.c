@@ -1,6 +1,6 @@
 /* Loading one directory, and freezing one. */
 #include "raft/directory/scim/changes.h"
-#include "tests/directory/history/events_support.h"
+#include "tests/unit/raft/directory/history/events_support.h"
 
 #define ROWS_BYTES 8192u
 

@@ -1,8 +1,8 @@
 /* When the warnings `keys`, `sign_ins` and `refused` begin and end, also if notes arrive late. */
 #include "raft/directory/history/sign_ins.h"
-#include "raft/directory/language/login.h"
-#include "raft/directory/language/warning.h"
-#include "tests/directory/history/events_support.h"
+#include "raft/directory/protocol/login.h"
+#include "raft/directory/protocol/warning.h"
+#include "tests/unit/raft/directory/history/events_support.h"
 
 #define ANN "{'userName':'ann','externalId':'A','active':true}"
 

@@ -1,6 +1,6 @@
 /* The command with tagged fields, beside the released commands that say the same. */
 #include "raft/directory/admin/warnings.h"
-#include "tests/directory/history/events_support.h"
+#include "tests/unit/raft/directory/history/events_support.h"
 
 #define ADMIN(verb, type, ...)                                                      \
     {                                                                               \

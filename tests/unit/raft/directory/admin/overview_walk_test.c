@@ -1,7 +1,7 @@
 /* The order and the cost of pages. tests/console/overview.js has the marks and the API. */
 #include "raft/directory/admin/overview_walk.h"
 
-#include "tests/directory/history/events_support.h"
+#include "tests/unit/raft/directory/history/events_support.h"
 
 #include <stdio.h>
 

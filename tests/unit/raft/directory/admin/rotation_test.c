@@ -1,6 +1,6 @@
 /* Which secrets of a webhook endpoint the sender is given, and until when. */
 #include "raft/directory/webhooks/backlog.h"
-#include "tests/directory/history/events_support.h"
+#include "tests/unit/raft/directory/history/events_support.h"
 
 TestSuite(rotation, .fini = end, .timeout = 60);
 

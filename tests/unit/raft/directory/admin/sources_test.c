@@ -1,7 +1,7 @@
 /* The rules of sources that need Google's calls, or a clock. */
 #include "raft/directory/admin/sources.h"
 #include "raft/directory/admin/warnings.h"
-#include "tests/directory/history/events_support.h"
+#include "tests/unit/raft/directory/history/events_support.h"
 
 #define RUN_TOKEN       9
 #define ASK(verb, ...)  ask(verb, (struct admin_source){__VA_ARGS__})

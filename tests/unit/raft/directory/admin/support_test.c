@@ -1,5 +1,5 @@
 /* The role `support` and set-up links in the state. tests/e2e/api/support_test.py has the API. */
-#include "tests/directory/history/events_support.h"
+#include "tests/unit/raft/directory/history/events_support.h"
 
 #include <string.h>
 

@@ -1,4 +1,4 @@
-#include "tests/directory/script.h"
+#include "tests/unit/raft/directory/script.h"
 
 static struct users_answer issue(struct script *s, uint8_t secret, enum token_role role,
                                  const char *directory)

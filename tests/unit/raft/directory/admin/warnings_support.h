@@ -3,7 +3,7 @@
 #define ROLLCALL_TESTS_DIRECTORY_ADMIN_WARNINGS_SUPPORT_H
 
 #include "raft/directory/admin/warnings.h"
-#include "tests/directory/history/events_support.h"
+#include "tests/unit/raft/directory/history/events_support.h"
 
 #define MINUTE_MS  UINT64_C(60000)
 #define HOUR_MS    (60 * MINUTE_MS)

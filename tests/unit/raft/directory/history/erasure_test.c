@@ -1,7 +1,7 @@
 /* After an erasure, no row has an attribute of the person. */
 #include <stdio.h>
 
-#include "tests/directory/history/events_support.h"
+#include "tests/unit/raft/directory/history/events_support.h"
 
 TestSuite(erasure, .fini = end, .timeout = 120);
 

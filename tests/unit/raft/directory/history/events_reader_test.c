@@ -1,5 +1,5 @@
 /* Selecting events, their expiry, and what readers are told of those that they have lost. */
-#include "tests/directory/history/events_support.h"
+#include "tests/unit/raft/directory/history/events_support.h"
 
 #define EVENTS_MAX 4096u
 

@@ -3,9 +3,9 @@
 #define ROLLCALL_TESTS_DIRECTORY_HISTORY_EVENTS_SUPPORT_H
 
 #include "raft/directory/history/events.h"
-#include "raft/directory/language/cut.h"
-#include "tests/directory/scim/members_support.h"
-#include "tests/directory/scim/people_support.h"
+#include "raft/directory/protocol/cut.h"
+#include "tests/unit/raft/directory/scim/members_support.h"
+#include "tests/unit/raft/directory/scim/people_support.h"
 
 #define MIB    (UINT64_C(1) << 20)
 #define DAY_MS (UINT64_C(24) * 3600 * 1000)

@@ -1,5 +1,5 @@
 /* Which events a write gives, and what they say. */
-#include "tests/directory/history/events_support.h"
+#include "tests/unit/raft/directory/history/events_support.h"
 
 #include <errno.h>
 

@@ -1,7 +1,7 @@
 /* When a directory gets the mark of a mass removal, and how its active users are counted. */
 #include "raft/directory/admin/warnings.h"
-#include "tests/directory/history/events_support.h"
-#include "tests/directory/plays.h"
+#include "tests/unit/raft/directory/history/events_support.h"
+#include "tests/unit/raft/directory/plays.h"
 
 #define MINUTE_MS UINT64_C(60000)
 

@@ -1,7 +1,7 @@
 /* A user of release 0.4.0 shows its first address, until an event announces the work address. */
-#include "raft/directory/language/login.h"
+#include "raft/directory/protocol/login.h"
 #include "raft/directory/scim/ancestry.h"
-#include "tests/directory/history/events_support.h"
+#include "tests/unit/raft/directory/history/events_support.h"
 
 #define ANN(more)                                             \
     "{'userName':'ann','emails':[{'value':'home@a.example'}," \

@@ -2,8 +2,8 @@
 #include <stdio.h>
 
 #include "raft/directory/history/refusals.h"
-#include "raft/directory/language/note.h"
-#include "tests/directory/history/events_support.h"
+#include "raft/directory/protocol/note.h"
+#include "tests/unit/raft/directory/history/events_support.h"
 
 static void setup(void)
 {

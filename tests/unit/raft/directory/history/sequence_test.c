@@ -1,7 +1,7 @@
 /* Restores, loads and reclaims are ordered by the clock, in states that do not know each other. */
 #include "raft/directory/history/sequence.h"
 
-#include "tests/directory/history/events_support.h"
+#include "tests/unit/raft/directory/history/events_support.h"
 
 #define ADMIN(verb, ...) \
     RUN(&s, USERS_ADMIN, admin, verb, {ADMIN_DIRECTORY, .directory = {__VA_ARGS__}})

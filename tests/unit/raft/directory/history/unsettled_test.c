@@ -1,5 +1,5 @@
 /* What settles a refused write from FORMAT_CAUSES on. */
-#include "tests/directory/admin/warnings_support.h"
+#include "tests/unit/raft/directory/admin/warnings_support.h"
 
 static void setup(void)
 {

@@ -1,4 +1,4 @@
-#include "tests/directory/model/model_private.h"
+#include "tests/unit/raft/directory/model/model_private.h"
 
 #define PAGE 64u /* Answers and keys are evicted in pages of this many. */
 

@@ -1,5 +1,5 @@
 /* Compares a version of the state with the model. */
-#include "tests/directory/model/model.h"
+#include "tests/unit/raft/directory/model/model.h"
 
 #include "raft/directory/admin/query.h"
 

@@ -1,5 +1,5 @@
 /* The model's groups. A command makes a whole new list of members, which then replaces the old. */
-#include "tests/directory/model/model_private.h"
+#include "tests/unit/raft/directory/model/model_private.h"
 
 struct model_group *model_group(const struct model_directory *d, uint64_t id)
 {

@@ -2,7 +2,7 @@
 #ifndef ROLLCALL_TESTS_DIRECTORY_MODEL_PRIVATE_H
 #define ROLLCALL_TESTS_DIRECTORY_MODEL_PRIVATE_H
 
-#include "tests/directory/model/model.h"
+#include "tests/unit/raft/directory/model/model.h"
 
 #include <stdlib.h>
 #include <string.h>

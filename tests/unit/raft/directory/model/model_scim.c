@@ -1,7 +1,7 @@
 /* How the model reads SCIM commands, and keeps the parts of those that take several entries. */
-#include "tests/directory/model/model_private.h"
+#include "tests/unit/raft/directory/model/model_private.h"
 
-#include "raft/directory/language/program.h"
+#include "raft/directory/protocol/program.h"
 
 /* `value` begins with the attribute's JSON value. */
 static void set(struct model_document *document, struct bytes name, struct bytes value)

@@ -1,7 +1,7 @@
 /* The model's users, as /users and as SCIM write them. */
-#include "tests/directory/model/model_private.h"
+#include "tests/unit/raft/directory/model/model_private.h"
 
-#include "raft/directory/language/user_json.h"
+#include "raft/directory/protocol/user_json.h"
 
 #include <inttypes.h>
 #include <stdio.h>

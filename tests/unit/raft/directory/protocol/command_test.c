@@ -1,8 +1,8 @@
-#include "raft/directory/language/command.h"
+#include "raft/directory/protocol/command.h"
 
 #include <errno.h>
 
-#include "tests/directory/support.h"
+#include "tests/unit/raft/directory/support.h"
 
 static struct users_request request(void)
 {

@@ -1,5 +1,5 @@
-#include "raft/directory/language/document_private.h"
-#include "tests/directory/scim/programs.h"
+#include "raft/directory/protocol/document_private.h"
+#include "tests/unit/raft/directory/scim/programs.h"
 
 Test(document, accepts_only_compact_objects)
 {

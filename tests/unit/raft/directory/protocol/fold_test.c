@@ -1,6 +1,6 @@
-#include "raft/directory/language/fold.h"
+#include "raft/directory/protocol/fold.h"
 
-#include "tests/directory/support.h"
+#include "tests/unit/raft/directory/support.h"
 
 #include <stdlib.h>
 #include <utf8proc.h>

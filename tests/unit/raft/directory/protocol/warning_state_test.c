@@ -1,4 +1,4 @@
-#include "raft/directory/language/warning_state.h"
+#include "raft/directory/protocol/warning_state.h"
 
 #include <criterion/criterion.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* The marks of roles/kept.h, and the warning `roles_kept`. */
-#include "tests/directory/admin/warnings_support.h"
+#include "tests/unit/raft/directory/admin/warnings_support.h"
 
 #define ROLE(value) "{'type':'WindowsAzureActiveDirectoryRole','value':'" value "'}"
 

@@ -1,6 +1,6 @@
 /* Rules 5 to 7 of roles/losses.c, and the events of `roles_lost`. */
-#include "raft/directory/language/cut.h"
-#include "tests/directory/admin/warnings_support.h"
+#include "raft/directory/protocol/cut.h"
+#include "tests/unit/raft/directory/admin/warnings_support.h"
 
 /* User 1 is the only admin, nobody is a nurse, and users 2 to 13 work in the project. */
 enum { ADMINS = 1, NURSES, PROJECT };

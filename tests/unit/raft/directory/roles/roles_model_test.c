@@ -3,7 +3,7 @@
  * roles and their events are compared with a model that computes them from scratch.
  */
 #include "raft/directory/roles/roles.h"
-#include "tests/directory/history/events_support.h"
+#include "tests/unit/raft/directory/history/events_support.h"
 
 enum { IDS = 24, REFS = 2 * IDS + 2, COMMON = 4, NAMES = 7, NO_ROLES = 1 << NAMES };
 

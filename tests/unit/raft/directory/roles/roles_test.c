@@ -2,8 +2,8 @@
 #include "raft/directory/roles/roles.h"
 
 #include "raft/directory/cost.h"
-#include "tests/directory/history/events_support.h"
-#include "tests/directory/scim/people_support.h"
+#include "tests/unit/raft/directory/history/events_support.h"
+#include "tests/unit/raft/directory/scim/people_support.h"
 
 #define ADMIN(...) ((struct users_command){.kind = USERS_ADMIN, .admin = {__VA_ARGS__}})
 

@@ -4,7 +4,7 @@
 #include "raft/directory/history/events.h"
 #include "raft/directory/scim/group_search.h"
 #include "raft/directory/scim/select.h"
-#include "tests/directory/scim/members_support.h"
+#include "tests/unit/raft/directory/scim/members_support.h"
 
 TestSuite(ancestry, .timeout = 120);
 

@@ -1,7 +1,7 @@
 /* The feed in the SCIM view: consumers that apply it end with the state's own rows. */
 #include "raft/directory/scim/changes.h"
 
-#include "tests/directory/scim/members_support.h"
+#include "tests/unit/raft/directory/scim/members_support.h"
 
 enum { DIRECTORIES = 3, IDS = 48, REFS = 2 * IDS, CONSUMERS = 8, STEPS = 250, SEEDS = 150 };
 

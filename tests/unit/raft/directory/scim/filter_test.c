@@ -1,4 +1,4 @@
-#include "tests/directory/scim/programs.h"
+#include "tests/unit/raft/directory/scim/programs.h"
 
 #include <stdio.h>
 

@@ -1,7 +1,7 @@
 /* The rules for SCIM writes that begin with FORMAT_BOUNDS, and their absence before it. */
-#include "app/scim/attributes.h"
-#include "raft/directory/language/document_private.h"
-#include "tests/directory/scim/people_support.h"
+#include "app/shared/scim/attributes.h"
+#include "raft/directory/protocol/document_private.h"
+#include "tests/unit/raft/directory/scim/people_support.h"
 
 static struct script s;
 

@@ -1,6 +1,6 @@
 /* The rules for SCIM writes that begin with format 6, and their absence before it. */
 #include "raft/directory/store/person.h"
-#include "tests/directory/scim/people_support.h"
+#include "tests/unit/raft/directory/scim/people_support.h"
 
 static struct script s;
 

@@ -1,6 +1,6 @@
 /* Ids that an import reserves and keeps. script_end() also saves and loads each state. */
 #include "raft/directory/history/events.h"
-#include "tests/directory/script.h"
+#include "tests/unit/raft/directory/script.h"
 
 #include <criterion/criterion.h>
 #include <criterion/new/assert.h>

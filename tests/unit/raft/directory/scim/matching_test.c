@@ -3,8 +3,8 @@
 
 #include "raft/directory/roles/roles.h"
 #include "raft/directory/store/values.h"
-#include "tests/directory/scim/members_support.h"
-#include "tests/directory/scim/people_support.h"
+#include "tests/unit/raft/directory/scim/members_support.h"
+#include "tests/unit/raft/directory/scim/people_support.h"
 
 #define ADMIN(...) ((struct users_command){.kind = USERS_ADMIN, .admin = {__VA_ARGS__}})
 #define SETTING(member, value)                                                 \

@@ -5,7 +5,7 @@
 #include <errno.h>
 
 #include "raft/directory/fsm.h"
-#include "tests/directory/scim/members_support.h"
+#include "tests/unit/raft/directory/scim/members_support.h"
 
 enum { IDS = 40, REFS = 2 * IDS + 2, KEPT = 1u << 12 };
 

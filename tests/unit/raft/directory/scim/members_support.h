@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "raft/directory/store/links.h"
-#include "tests/directory/script.h"
+#include "tests/unit/raft/directory/script.h"
 
 #define USER(id)  ref_of(ITEM_USER, id)
 #define GROUP(id) ref_of(ITEM_GROUP, id)

@@ -2,7 +2,7 @@
 #include <errno.h>
 #include <malloc.h>
 
-#include "tests/directory/scim/members_support.h"
+#include "tests/unit/raft/directory/scim/members_support.h"
 
 static const struct bytes nobody;
 

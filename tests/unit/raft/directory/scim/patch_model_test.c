@@ -1,5 +1,5 @@
 /* Compares patch_apply with a naive model on json-c trees, for seeded random operations. */
-#include "tests/directory/scim/programs.h"
+#include "tests/unit/raft/directory/scim/programs.h"
 
 #include <ctype.h>
 #include <json-c/json.h>

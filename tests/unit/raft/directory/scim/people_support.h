@@ -3,8 +3,8 @@
 #define ROLLCALL_TESTS_DIRECTORY_SCIM_PEOPLE_SUPPORT_H
 
 #include "raft/directory/scim/select.h"
-#include "tests/directory/scim/programs.h"
-#include "tests/directory/script.h"
+#include "tests/unit/raft/directory/scim/programs.h"
+#include "tests/unit/raft/directory/script.h"
 
 static inline struct users_answer post_user(struct script *script, const char *document)
 {

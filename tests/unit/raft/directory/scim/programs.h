@@ -2,8 +2,8 @@
 #ifndef ROLLCALL_TESTS_SCIM_PROGRAMS_H
 #define ROLLCALL_TESTS_SCIM_PROGRAMS_H
 
-#include "raft/directory/language/document.h"
-#include "tests/directory/support.h"
+#include "raft/directory/protocol/document.h"
+#include "tests/unit/raft/directory/support.h"
 
 static inline struct writer room(size_t len)
 {

@@ -1,7 +1,7 @@
 /* Queries, compared with a walk over all ids that uses neither indexes nor ranks. */
-#include "raft/directory/language/fold.h"
+#include "raft/directory/protocol/fold.h"
 #include "raft/directory/store/links.h"
-#include "tests/directory/scim/people_support.h"
+#include "tests/unit/raft/directory/scim/people_support.h"
 
 #include <stdio.h>
 

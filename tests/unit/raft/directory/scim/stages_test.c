@@ -1,8 +1,8 @@
 /* Commands that take several entries: the numbered rules of stages.c. */
 #include <criterion/criterion.h>
 
-#include "raft/directory/language/cut.h"
-#include "tests/directory/scim/members_support.h"
+#include "raft/directory/protocol/cut.h"
+#include "tests/unit/raft/directory/scim/members_support.h"
 
 enum { USERS = 40, PART_BYTES = 32 };
 

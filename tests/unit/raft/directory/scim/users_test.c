@@ -1,4 +1,4 @@
-#include "tests/directory/script.h"
+#include "tests/unit/raft/directory/script.h"
 
 static bool has(const struct state_view *view, uint64_t id, uint64_t version, const char *name)
 {

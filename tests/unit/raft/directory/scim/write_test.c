@@ -1,7 +1,7 @@
 /* Users under SCIM commands, and /users as the simple view of them. */
 #include "raft/directory/fsm.h"
-#include "raft/directory/language/user_json.h"
-#include "tests/directory/scim/people_support.h"
+#include "raft/directory/protocol/user_json.h"
+#include "tests/unit/raft/directory/scim/people_support.h"
 
 #include <errno.h>
 

@@ -1,6 +1,6 @@
 /* The audit log in the state. tests/e2e/api/audit_test.py has its route and most actions. */
 #include "raft/directory/store/audit.h"
-#include "tests/directory/history/events_support.h"
+#include "tests/unit/raft/directory/history/events_support.h"
 
 #include <errno.h>
 

@@ -1,6 +1,6 @@
 /* What a directory can take of memory and work is bounded, from FORMAT_BOUNDS on. */
-#include "tests/directory/scim/members_support.h"
-#include "tests/directory/scim/people_support.h"
+#include "tests/unit/raft/directory/scim/members_support.h"
+#include "tests/unit/raft/directory/scim/people_support.h"
 
 #define MIB (UINT64_C(1) << 20)
 

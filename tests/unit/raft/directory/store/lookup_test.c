@@ -1,6 +1,6 @@
 #include "raft/directory/store/lookup.h"
 
-#include "tests/directory/support.h"
+#include "tests/unit/raft/directory/support.h"
 
 #define CAPACITY 20000u
 

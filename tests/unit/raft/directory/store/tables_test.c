@@ -4,8 +4,8 @@
 #include <errno.h>
 #include <string.h>
 
-#include "raft/directory/language/key.h"
-#include "tests/core/support.h"
+#include "raft/directory/protocol/key.h"
+#include "tests/unit/raft/core/support.h"
 
 #define RAW(text) bytes_of(text, sizeof(text) - 1)
 

@@ -1,5 +1,5 @@
 /* The change feed and searches, case by case; users_model_test.c compares it with arrays. */
-#include "tests/directory/support.h"
+#include "tests/unit/raft/directory/support.h"
 
 #define KEPT 64u /* tombstones, of a state that remembers so many answers */
 

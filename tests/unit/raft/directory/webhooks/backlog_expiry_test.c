@@ -1,5 +1,5 @@
 /* Events that expire before they are delivered, and the room that delays this. */
-#include "tests/directory/webhooks/backlog_support.h"
+#include "tests/unit/raft/directory/webhooks/backlog_support.h"
 
 /* --- losses of other types -------------------------------------------------------------------- */
 

@@ -1,5 +1,5 @@
 /* A lane's saved failure and pause, and the headers of an endpoint. */
-#include "tests/directory/webhooks/backlog_support.h"
+#include "tests/unit/raft/directory/webhooks/backlog_support.h"
 
 #include <errno.h>
 

@@ -1,5 +1,5 @@
 /* Positions beyond the end of a lane, and lanes that belong to other endpoints. */
-#include "tests/directory/webhooks/backlog_support.h"
+#include "tests/unit/raft/directory/webhooks/backlog_support.h"
 
 Test(backlog, a_position_beyond_the_end_is_neither_saved_nor_believed, IN_FORMAT_6)
 {

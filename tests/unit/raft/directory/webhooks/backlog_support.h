@@ -3,7 +3,7 @@
 #define ROLLCALL_TESTS_DIRECTORY_WEBHOOKS_BACKLOG_SUPPORT_H
 
 #include "raft/directory/webhooks/backlog.h"
-#include "tests/directory/history/events_support.h"
+#include "tests/unit/raft/directory/history/events_support.h"
 
 static uint64_t id; /* of the endpoint */
 

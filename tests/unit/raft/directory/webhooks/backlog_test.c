@@ -1,5 +1,5 @@
 /* Endpoints and their lanes in the state, as the sender reads and saves them. */
-#include "tests/directory/webhooks/backlog_support.h"
+#include "tests/unit/raft/directory/webhooks/backlog_support.h"
 
 Test(backlog, begins_now_or_at_a_cursor_which_may_lie_inside_an_entry, IN_FORMAT_6)
 {

@@ -1,6 +1,6 @@
 /* When the warning `delivery` begins and ends. */
-#include "tests/directory/admin/warnings_support.h"
-#include "tests/directory/webhooks/backlog_support.h"
+#include "tests/unit/raft/directory/admin/warnings_support.h"
+#include "tests/unit/raft/directory/webhooks/backlog_support.h"
 
 static void setup(void)
 {

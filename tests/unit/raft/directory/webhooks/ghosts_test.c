@@ -1,7 +1,7 @@
 /* Which deletions an endpoint gets: in a whole sync, and from the time before an upgrade. */
 #include "raft/directory/webhooks/ghosts.h"
 
-#include "tests/directory/history/events_support.h"
+#include "tests/unit/raft/directory/history/events_support.h"
 
 #define ACME(verb, ...) \
     admin(verb,         \

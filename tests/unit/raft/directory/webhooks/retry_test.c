@@ -1,7 +1,7 @@
 /* Typed failures and the retry epoch in the state. */
 #include "raft/directory/webhooks/backlog.h"
 
-#include "tests/directory/history/events_support.h"
+#include "tests/unit/raft/directory/history/events_support.h"
 
 TestSuite(webhook_retry, .fini = end, .timeout = 60);
 

@@ -2,7 +2,7 @@
 #include "raft/directory/webhooks/sync.h"
 
 #include "raft/directory/webhooks/backlog.h"
-#include "tests/directory/history/events_support.h"
+#include "tests/unit/raft/directory/history/events_support.h"
 
 #define ADMIN(verb, ...) (void)RUN(&s, USERS_ADMIN, admin, verb, {__VA_ARGS__})
 

@@ -2,8 +2,8 @@
 #ifndef ROLLCALL_TESTS_NODE_WORKERS_ADMIN_H
 #define ROLLCALL_TESTS_NODE_WORKERS_ADMIN_H
 
-#include "raft/node/workers/workers_state.h"
-#include "tests/node/workers_rig.h"
+#include "raft/node/calls/workers_state.h"
+#include "tests/unit/raft/node/workers_rig.h"
 
 #define ACME   bytes_of_text("acme")
 #define SECRET bytes_of_text("0123456789abcdef0123456789abcdef")

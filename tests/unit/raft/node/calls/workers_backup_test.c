@@ -1,6 +1,6 @@
 /* A whole version over the socket, while writes go on. */
 #include "raft/directory/fsm.h"
-#include "tests/node/workers_rig.h"
+#include "tests/unit/raft/node/workers_rig.h"
 
 #include <stdlib.h>
 

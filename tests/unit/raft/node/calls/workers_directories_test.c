@@ -1,10 +1,10 @@
 /* Directories and replicated tokens over the workers' socket: access, limits and turns. */
 #include "raft/core/state.h"
-#include "raft/directory/language/program.h"
+#include "raft/directory/protocol/program.h"
 #include "raft/directory/store/store_private.h"
-#include "raft/node/workers/workers_state.h"
+#include "raft/node/calls/workers_state.h"
 #include "raft/replica/turn.h"
-#include "tests/node/workers/workers_admin.h"
+#include "tests/unit/raft/node/calls/workers_admin.h"
 #include "tests/patience.h"
 
 static struct workers_rig *rig;

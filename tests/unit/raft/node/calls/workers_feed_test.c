@@ -1,7 +1,7 @@
 /* The change feed over the workers' socket. */
 #include "raft/core/state.h"
 #include "raft/replica/turn.h"
-#include "tests/node/workers_rig.h"
+#include "tests/unit/raft/node/workers_rig.h"
 
 static void write_user(struct worker *worker, uint64_t number, const char *name)
 {

@@ -1,6 +1,6 @@
 /* The sender's reads of lanes over the workers' socket. */
-#include "raft/node/workers/workers_state.h"
-#include "tests/node/workers/workers_admin.h"
+#include "raft/node/calls/workers_state.h"
+#include "tests/unit/raft/node/calls/workers_admin.h"
 
 #include <stdio.h>
 

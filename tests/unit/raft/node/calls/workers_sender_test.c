@@ -1,6 +1,6 @@
 /* A node serves one sender of webhooks at a time. */
-#include "raft/node/workers/workers_state.h"
-#include "tests/node/workers/workers_admin.h"
+#include "raft/node/calls/workers_state.h"
+#include "tests/unit/raft/node/calls/workers_admin.h"
 
 static uint8_t follow(struct worker *sender)
 {

@@ -1,5 +1,5 @@
 #include "raft/directory/admin/query.h"
-#include "tests/node/workers_rig.h"
+#include "tests/unit/raft/node/workers_rig.h"
 
 #include <errno.h>
 #include <sys/socket.h>

@@ -1,8 +1,8 @@
 /* One call for a request, in CALL_VERSION_WORKER: what a WRITE shows, and when it is denied. */
 #include "raft/core/state.h"
-#include "raft/node/workers/workers_state.h"
+#include "raft/node/calls/workers_state.h"
 #include "raft/replica/turn.h"
-#include "tests/node/workers/workers_admin.h"
+#include "tests/unit/raft/node/calls/workers_admin.h"
 
 #include <stdio.h>
 

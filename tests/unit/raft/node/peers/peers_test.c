@@ -1,5 +1,5 @@
 /* Nodes over real sockets: who is let in, what is lost, and what comes back. */
-#include "tests/node/net_rig.h"
+#include "tests/unit/raft/node/net_rig.h"
 
 #include <arpa/inet.h>
 #include <criterion/new/assert.h>

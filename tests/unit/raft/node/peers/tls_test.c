@@ -1,6 +1,6 @@
 /* TLS between nodes: sessions in memory, and what files are refused. */
-#include "tests/node/certificates.h"
-#include "tests/directory/support.h"
+#include "tests/unit/raft/node/certificates.h"
+#include "tests/unit/raft/directory/support.h"
 
 #include <errno.h>
 #include <openssl/pem.h>

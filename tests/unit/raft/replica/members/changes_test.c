@@ -1,5 +1,5 @@
 /* Membership commands, asked of a leader whose others are the test. */
-#include "tests/replica/member_rig.h"
+#include "tests/unit/raft/replica/member_rig.h"
 
 #include <stdio.h>
 #include <string.h>

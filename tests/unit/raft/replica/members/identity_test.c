@@ -1,6 +1,6 @@
 /* Which cluster and which members a directory knows, and that options do not change them. */
-#include "tests/replica/rig.h"
-#include "tests/wal/newer.h"
+#include "tests/unit/raft/replica/rig.h"
+#include "tests/unit/raft/wal/newer.h"
 
 #include <errno.h>
 #include <string.h>

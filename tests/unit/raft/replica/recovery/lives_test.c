@@ -1,5 +1,5 @@
 /* What members say that they saw of a node, and what it makes of it. */
-#include "tests/replica/member_rig.h"
+#include "tests/unit/raft/replica/member_rig.h"
 
 #include <errno.h>
 

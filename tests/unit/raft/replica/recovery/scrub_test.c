@@ -1,5 +1,5 @@
 /* When and how fast replicas read their logs to find damage. */
-#include "tests/replica/counter_rig.h"
+#include "tests/unit/raft/replica/counter_rig.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* The renewal of the log and the store after an erasure. */
-#include "tests/replica/counter_rig.h"
+#include "tests/unit/raft/replica/counter_rig.h"
 
 #include <criterion/criterion.h>
 #include <criterion/new/assert.h>

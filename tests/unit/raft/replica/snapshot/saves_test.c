@@ -1,5 +1,5 @@
 /* When the driver asks for snapshots, and what it lets go of when they are durable. */
-#include "tests/replica/member_rig.h"
+#include "tests/unit/raft/replica/member_rig.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* What the worker itself decides about directories and tokens, and what it sends to the node. */
-#include "app/http/access.h"
-#include "app/http/digest.h"
-#include "tests/app/stage.h"
+#include "app/worker/http/access.h"
+#include "app/shared/digest.h"
+#include "tests/unit/app/worker/stage.h"
 
 #include <stdlib.h>
 #include <string.h>

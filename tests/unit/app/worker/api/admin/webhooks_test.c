@@ -1,6 +1,6 @@
 /* The URLs and headers that an endpoint may have. tests/e2e/webhooks/webhooks_test.py has the
  * routes. */
-#include "app/api/admin/webhooks.h"
+#include "app/worker/api/admin/webhooks.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
-#include "app/api/feeds/changes.h"
-#include "tests/directory/support.h"
+#include "app/worker/api/feeds/changes.h"
+#include "tests/unit/raft/directory/support.h"
 
 static struct bytes text_of(const struct cursor *cursor, uint8_t *at)
 {

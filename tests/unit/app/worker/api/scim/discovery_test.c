@@ -1,5 +1,5 @@
-#include "app/scim/attributes.h"
-#include "app/scim/discovery.h"
+#include "app/shared/scim/attributes.h"
+#include "app/worker/api/scim/discovery.h"
 #include "raft/base/json.h"
 
 #include <string.h>

@@ -1,6 +1,6 @@
 /* The calls that a SCIM request takes, and what its client gets if the node's answer is missing,
  * broken, cut off or a refusal. */
-#include "tests/app/stage.h"
+#include "tests/unit/app/worker/stage.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>
