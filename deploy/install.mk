@@ -1,0 +1,78 @@
+# Installation, the Debian packages and the container image. The Makefile includes this file.
+
+SHARE := $(DESTDIR)$(PREFIX)/share/rollcall
+MAN   := $(DESTDIR)$(PREFIX)/share/man
+UNITS := $(abspath $(DESTDIR)$(PREFIX)/lib/systemd/system)
+MANUAL = deploy/manual -v version=$(VERSION)
+CONNECTOR_MANUAL = $(B)/rollcall-connector ldap --help | $(MANUAL) -v section=8 > $(MAN)/man8/rollcall-connector.8
+# Configurations of release 0.2.0 and earlier name these files directly in deploy/, so links stand there.
+RELEASED_PATHS := monitoring/alerts.yml monitoring/grafana.json $(patsubst %,nginx/%.conf,console errors fastcgi \
+                  front guard headers large listen log problems retries tls watchers workers)
+# Each package has the whole manual, because the pages link to one another.
+install_docs = find README.md CHANGELOG.md docs -type f | xargs -I {} install -D -m 644 {} $(DESTDIR)$(PREFIX)/share/doc/$(1)/{}
+
+.PHONY: install install-connector deb check-deb image
+install: all ## into DESTDIR and PREFIX
+	install -D -m 755 -t $(DESTDIR)$(PREFIX)/bin $(PROGRAMS)
+	install -D -m 755 -t $(SHARE)/deploy deploy/local deploy/node deploy/edge deploy/pause deploy/rotate deploy/certbot-hook \
+	  deploy/packages deploy/backup
+	install -D -m 644 -t $(SHARE)/deploy $(addprefix deploy/,parts.sh remote.sh logrotate.conf redis.conf rollcall.conf)
+	install -D -m 755 -t $(DESTDIR)$(PREFIX)/share/doc/rollcall/examples $(wildcard deploy/examples/*.py) deploy/examples/from-polis
+	install -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/rollcall/examples deploy/examples/clusters.conf
+	for file in $(EXAMPLE_SOURCE:deploy/%=%); do \
+	  install -D -m 644 deploy/$$file $(DESTDIR)$(PREFIX)/share/doc/rollcall/$$file || exit; done
+	install -D -m 644 -t $(SHARE)/deploy/nginx $(wildcard deploy/nginx/*)
+	install -D -m 644 -t $(SHARE)/deploy/monitoring $(wildcard deploy/monitoring/*)
+	ln -sf -t $(SHARE)/deploy $(RELEASED_PATHS)
+	install -D -m 644 -t $(SHARE) nginx.conf
+	find app/console -type f | xargs -I {} install -D -m 644 {} $(SHARE)/{}
+	sed -i 's|/usr/local|$(PREFIX)|' $(SHARE)/deploy/nginx/console.conf
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/rollcall LICENSE app/openapi.json
+	$(call install_docs,rollcall)
+	ln -sf README.md $(DESTDIR)$(PREFIX)/share/doc/rollcall/RUNBOOK.md
+	install -D -m 644 deploy/completion $(DESTDIR)$(PREFIX)/share/bash-completion/completions/rollcallctl
+	install -d $(UNITS)/rollcall-.service.d $(UNITS)/rollcall-backup.service.d $(UNITS)/rollcall-backup-copy.service.d \
+	  $(MAN)/man1 $(MAN)/man5 $(MAN)/man8
+	cd deploy/units && for unit in *.* *.d/*; do [ -d $$unit ] || \
+	  sed 's|/usr/local|$(PREFIX)|g' $$unit > $(UNITS)/$$unit || exit; done
+	$(B)/rollcallctl --help | $(MANUAL) -v section=1 > $(MAN)/man1/rollcallctl.1
+	$(MANUAL) -v section=5 deploy/rollcall.conf > $(MAN)/man5/rollcall.conf.5
+	for name in rollcall-node rollcall-app rollcall-sender; do \
+	  $(B)/$$name --help | $(MANUAL) -v section=8 > $(MAN)/man8/$$name.8 || exit; done
+	$(CONNECTOR_MANUAL)
+
+install-connector: $(B)/rollcall-connector ## only the connector for LDAP, with its unit and settings
+	install -D -m 755 -t $(DESTDIR)$(PREFIX)/bin $<
+	install -D -m 644 -t $(UNITS)/rollcall-connector.service.d deploy/units/rollcall-.service.d/sandbox.conf
+	sed 's|/usr/local|$(PREFIX)|g' deploy/connector/rollcall-connector.service > $(UNITS)/rollcall-connector.service
+	[ -e $(DESTDIR)/etc/rollcall-connector/ldap.conf ] || \
+	  install -D -m 644 -t $(DESTDIR)/etc/rollcall-connector deploy/connector/ldap.conf
+	$(call install_docs,rollcall-connector)
+	install -d $(MAN)/man8
+	$(CONNECTOR_MANUAL)
+
+# Native packages are built in a tree that is called NAME-VERSION, whose debian/ is deploy/debian here.
+DEB := build/deb/rollcall-$(VERSION)
+deb: ## the packages of server and connector for this release of Debian, in build/deb
+	@deploy/packages build deb
+	@rm -rf build/deb && mkdir -p $(DEB)
+	@tar -c --exclude=./build --exclude=./.git --exclude=./deploy/debian --exclude=node_modules . | tar -x -C $(DEB)
+	@cp -r deploy/debian $(DEB)/debian
+	@cd $(DEB) && env -u MAKEFLAGS -u MAKELEVEL dpkg-buildpackage -b -us -uc -jauto > ../build.log 2>&1 || \
+	  { tail -n 40 ../build.log; exit 1; }
+	@rm -rf $(DEB) && ls build/deb/*.deb
+
+# What Debian's own tools say of the package; and a second build has the same bytes.
+check-deb: deb
+	@lintian --allow-root --fail-on error,warning build/deb/*.changes
+	@blhc --all build/deb/build.log
+	@sha256sum build/deb/*.deb >build/deb.sums
+	@$(MAKE) deb >/dev/null && sha256sum --check --quiet build/deb.sums
+	@echo "  OK    lintian, hardening, the same bytes from a second build"
+
+# A client may be installed without an engine. podman keeps the health check only in Docker's format.
+ENGINE ?= $(shell for engine in docker podman; do $$engine info >/dev/null 2>&1 && echo $$engine && break; done)
+IMAGE  ?= rollcall
+image: ## a container image, with Docker or podman: ENGINE=, IMAGE=, BASE=
+	BUILDAH_FORMAT=docker $(or $(ENGINE),$(error neither `docker info` nor `podman info` succeeds: install or start one)) \
+	  build -f deploy/container/Dockerfile -t $(IMAGE) $(if $(BASE),--build-arg BASE=$(BASE)) .

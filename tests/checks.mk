@@ -1,0 +1,110 @@
+# The static checks, and the manual's site. The Makefile includes this file.
+
+C_FILES = $(shell find app raft tests -name node_modules -prune -o -name '*.[ch]' -print)
+
+.PHONY: check check-tree check-format check-install format lint tidy compdb
+check check-clang: export WERROR := yes
+check: ## warnings of both compilers, check-tree, formatting, nginx.conf
+	@deploy/packages build run test check
+	@$(MAKE) all tests
+	@$(MAKE) check-clang check-tree check-format check-mutants check-schema check-install
+
+check-tree: ## layering, purity, headers, sizes, banned calls
+	@tests/check build/release
+
+# This only collects clang's warnings. The tests run what gcc builds.
+check-clang:
+	@$(MAKE) VARIANT=debug COMPILER=clang check-syntax
+check-syntax:
+	@printf '%s\n' $(OURS) | xargs -P $(shell nproc) -n 8 $(CC) $(CFLAGS_ALL) -fsyntax-only
+	@find tests -name '*.c' ! -path 'tests/bench/*' ! -path '*/node_modules/*' | \
+	  xargs -P $(shell nproc) -n 8 $(CC) $(CFLAGS_ALL) $(NOT_CRITERIONS) -fsyntax-only
+	@echo "  OK    $(COMPILER) warns of nothing"
+
+check-format:
+	@clang-format --dry-run -Werror $(C_FILES) && echo "  OK    format"
+
+check-mutants: # each still fits the tree, and compiles
+	@tests/mutants/run --check && echo "  OK    mutants fit the tree and compile"
+
+check-schema:
+	@tests/schema/run --check build/release
+
+check-install: # nginx judges its configuration as it is when installed
+	@rm -rf build/check && $(MAKE) install DESTDIR=build/check PREFIX=/usr >/dev/null
+	@build/check/usr/share/rollcall/deploy/node config --dir $(abspath build/check/D) >/dev/null
+	@build/check/usr/share/rollcall/deploy/local config --dir $(abspath build/check/D) >/dev/null
+	@ls -L $(addprefix build/check/usr/share/rollcall/deploy/,$(notdir $(RELEASED_PATHS))) >/dev/null
+	@$(MAKE) install-connector DESTDIR=build/check PREFIX=/usr >/dev/null
+	@grep -rhoE 'share/doc/rollcall[A-Za-z/-]*\.md' $(addprefix deploy/,connector container manual units) | \
+	  (cd build/check/usr && xargs ls >/dev/null)
+	@echo "  OK    install, nginx.conf, the pages that units and manual pages name"
+
+format: ## clang-format on every C file, Prettier and Black on the libraries
+	@deploy/packages check lint
+	$(Q)clang-format -i $(C_FILES)
+	@tests/lint/format
+
+# Left out: what asks for Annex K; what -Wconversion judges better; known false alarms; that a chain of
+# refusals refuses for one reason at two places; that members stand as one reads them, not as they pack.
+NOT_TIDY := bugprone-easily-swappable-parameters bugprone-reserved-identifier bugprone-sizeof-expression \
+            bugprone-implicit-widening-of-multiplication-result bugprone-narrowing-conversions \
+            clang-analyzer-security.insecureAPI.DeprecatedOrUnsafeBufferHandling \
+            clang-analyzer-valist.Uninitialized bugprone-branch-clone \
+            clang-analyzer-optin.performance.Padding
+comma := ,
+TIDY := -*,bugprone-*,clang-analyzer-*$(subst $() ,,$(NOT_TIDY:%=$(comma)-%))
+
+# Left to clang-tidy, which follows a value into functions and knows that a loop runs: what is
+# initialised, and what is nought.
+NOT_CPPCHECK := uninitvar legacyUninitvar zerodivcond
+
+lint: ## clang-tidy, cppcheck, links of the manual, and the linters of new files
+	@deploy/packages build test check lint docs
+	@$(MAKE) linters
+	@$(MAKE) all tidy example
+	@$(MAKE) cppcheck
+	@echo "  OK    clang-tidy, cppcheck"
+
+.PHONY: linters cppcheck check-gates
+linters:
+	@tests/lint/run --quiet --warnings-as-errors='*' --checks='$(TIDY)' -- -std=c17 $(CPPFLAGS_OWN)
+
+cppcheck:
+	@cppcheck -j$(shell nproc) --quiet --error-exitcode=1 --inline-suppr $(NOT_CPPCHECK:%=--suppress=%) \
+	  --enable=warning,performance,portability --std=c11 -I. -D_GNU_SOURCE --include=tests/lint/cppcheck.inc \
+	  --suppressions-list=tests/lint/cppcheck.txt $(OURS)
+
+check-gates: all ## each static check must reject a faulty input
+	@deploy/packages run check lint docs
+	@tests/lint/gates
+
+# A file is judged again when its object had to be made again.
+tidy: $(OURS:%.c=build/lint/%) ; @:
+
+build/lint/%: $(B)/obj/%.o
+	@mkdir -p $(@D)
+	@echo "  TIDY  $*.c"
+	$(Q)tests/lint/tidy $*.c --quiet --warnings-as-errors='*' --checks='$(TIDY)' -- -std=c17 $(CPPFLAGS_OWN) \
+	  2>$@.log || { cat $@.log; exit 1; }
+	@$(if $(ANALYSED),:,touch $@)
+
+compdb: ## compile_commands.json for editors
+	bear -- $(MAKE) -B VARIANT=debug all tests
+
+# --- the manual ----------------------------------------------------------------------------------
+
+.PHONY: docs reference check-docs
+docs: ## the manual as a searchable site in build/docs; fails on a broken link
+	@deploy/packages docs
+	@PYTHONDONTWRITEBYTECODE=1 mkdocs build -f deploy/docs/mkdocs.yml
+	@echo "Serve it with: python3 -m http.server -b 127.0.0.1 -d build/docs"
+
+reference: all ## write the pages of routes, settings, commands and alerts from their sources
+	@deploy/packages examples
+	@deploy/docs/generate.py $(B)
+
+check-docs: all docs ## the site, stale generated pages, the guides' length, pages that the code names
+	@deploy/docs/generate.py --check $(B)
+	@tests/lint/manual.py
+	@echo "  OK    the manual: site, generated pages, length, pointers"

@@ -1,0 +1,199 @@
+# The test programs, and the targets that run them. The Makefile includes this file.
+
+# make fleet: seconds of the run; make fuzz: of each fuzzer; make failover: trials of each kind
+SECONDS := 60
+TRIALS  := 50
+# make sim and make stories: from this seed on, so many runs; make fleet: its seed
+SEED  ?= 1
+N     ?= 100
+# make explore and make soak draw a seed, unless SEED is given
+FRESH_SEED := $(if $(filter file,$(origin SEED)),$(shell shuf -i 2000-999999 -n 1),$(SEED))
+
+# --- the test programs ---------------------------------------------------------------------------
+
+UNIT_TESTS := $(filter-out %/seeds_main.c,$(call src,tests/unit))
+SIM        := $(call src,tests/sim)
+FUZZERS    := $(patsubst tests/fuzz/%_fuzz.c,%,$(wildcard tests/fuzz/*_fuzz.c))
+ALL_LIBS    = $(call libs,libuv hiredis openssl fcgi json-c libcurl ldap lber libutf8proc) -lpthread
+
+# Other test programs borrow the fakes and models of the node's unit tests.
+$(B)/fakes.a: $(call obj,$(filter-out %_test.c tests/unit/app/%,$(UNIT_TESTS)))
+ARCHIVES := $(B)/fakes.a $(B)/rollcall.a
+
+$(B)/test-unit: $(call obj,tests/runner.c $(UNIT_TESTS)) $(B)/rollcall.a
+	$(LINK) $(ALL_LIBS) $(call libs,criterion)
+
+$(B)/test-core: $(call obj,tests/runner.c $(filter tests/unit/raft/core/%,$(UNIT_TESTS))) $(B)/rollcall.a
+	$(LINK) $(call libs,criterion)
+
+$(B)/test-e2e: $(call obj,tests/runner.c $(call src,tests/e2e)) $(ARCHIVES)
+	$(LINK) $(call libs,libcurl json-c libutf8proc criterion)
+
+$(B)/seeds: $(call obj,tests/unit/raft/core/seeds_main.c) $(ARCHIVES)
+	$(LINK)
+
+$(B)/sim: $(call obj,$(SIM)) $(ARCHIVES)
+	$(LINK) $(call libs,libcrypto libutf8proc)
+
+# This program has a main of its own, and damages the files of the simulator's nodes.
+$(B)/rot: $(call obj,$(call src,tests/rot) $(filter-out tests/sim/main.c tests/sim/run.c tests/sim/scenario%,$(SIM))) $(ARCHIVES)
+	$(LINK) $(call libs,libcrypto libutf8proc)
+
+$(B)/crash: $(call obj,$(call src,tests/crash)) $(ARCHIVES)
+	$(LINK) $(call libs,libutf8proc)
+
+$(FUZZERS:%=$(B)/%-fuzz): $(B)/%-fuzz: $(B)/obj/tests/fuzz/%_fuzz.o $(B)/rollcall.a
+	$(LINK) $(ALL_LIBS) -fsanitize=fuzzer
+
+# Runs a test program, and ends what it leaves behind.
+$(B)/reap: $(call obj,tests/reap.c)
+	$(LINK)
+
+$(B)/fleet: | $(B)/flags
+	@ln -sfr tests/fleet/main.py $@
+
+# Criterion's macros convert and shadow as they like.
+NOT_CRITERIONS := -Wno-conversion -Wno-shadow -Wno-pedantic -Wno-missing-prototypes -Wno-write-strings
+$(B)/obj/tests/%.o: CFLAGS_FILE := $(NOT_CRITERIONS) $(NO_LTO)
+# Optimising the test cases themselves takes longer than running them.
+$(B)/obj/tests/%_test.o: CFLAGS_FILE := $(NOT_CRITERIONS) $(NO_LTO) -O0 -U_FORTIFY_SOURCE
+
+# --- running them --------------------------------------------------------------------------------
+
+.PHONY: test test-installed tests sim rot crash schema upgrade mutants soak failover bench bench-peers fuzz
+
+# tests/run starts them in this order, two at a time beside the end-to-end tests.
+TEST_PROGRAMS := $(addprefix $(B)/,test-unit sim fleet crash rot test-e2e)
+# With T=, the tests that match run, whether they are quick or long. WITHOUT= leaves programs out.
+SELECTION_test      := --quick
+SELECTION_test-long := --long
+SELECTION = $(if $(T),--filter '$(T)',$(SELECTION_$@))
+
+.PHONY: test-long test-all
+test: ## set up, build and run the quick tests of every part; T='suite/test' for any, VARIANT=asan
+test-long: ## the tests that `make test` leaves out
+test-all: ## every test
+test test-long test-all:
+	@deploy/packages build run test
+	@$(MAKE) all tests
+	@$(if $(filter --quick,$(SELECTION)),:,tests/upgrade/build && tests/console/setup)
+	@$(if $(filter --quick,$(SELECTION)),:,deploy/packages samba || echo 'The test with Samba is skipped.')
+	@$(if $(filter --quick,$(SELECTION)),:,! tests/console/setup --check || $(MAKE) example)
+	@$(if $(filter --quick,$(SELECTION)),:,! tests/console/setup --check || ! deploy/packages clients django || $(MAKE) clients)
+	@ROLLCALL_BIN=$(abspath $(B)) tests/run $(SELECTION) $(filter-out $(WITHOUT:%=$(B)/%),$(TEST_PROGRAMS))
+
+test-installed: ## the package on three Debian hosts: installed, killed, replaced, upgraded, purged
+	@deploy/packages installed
+	@$(MAKE) deb
+	@tests/upgrade/build --package
+	@tests/installed/run build/deb/rollcall_$(VERSION)_*.deb $$(find build/upgrade/package -name 'rollcall_*.deb' 2>/dev/null)
+
+.PHONY: test-container
+test-container: ## the image under podman: one node and three, killed, replaced, restored; needs root
+	@deploy/packages container || true
+	@tests/container/run
+
+.PHONY: test-chart
+test-chart: ## the Helm chart at a real kube-apiserver, and its pods under podman; needs root
+	@deploy/packages container || true
+	@tests/container/run chart
+
+.PHONY: test-one-host
+test-one-host: ## one host with Caddy and a bucket: set up, lost, restored; needs root
+	@deploy/packages container || true
+	@tests/container/run one-host
+
+.PHONY: test-portable
+test-portable: ## a fresh Debian 13 in build/portable, and the newest gcc of conda-forge; needs root
+	@tests/portable/run
+
+tests: $(TEST_PROGRAMS) $(B)/reap ; @:
+
+sim: $(B)/sim ## whole clusters on simulated hosts: SEED=, N= runs, ARGS='--story'
+	@$(B)/sim --seed $(SEED) --runs $(N) $(ARGS)
+
+rot: $(B)/rot ## inject corruption into log files and snapshot blocks: ARGS='--stride 8'
+	@$(B)/rot $(ARGS)
+
+crash: $(B)/crash ## recover from every disk state that a power loss may leave: ARGS='--all 16'
+	@$(B)/crash $(ARGS)
+
+.PHONY: fleet
+fleet: ## one random test of three real nodes, with all features and faults: SEED=, SECONDS=
+	@deploy/packages build run test
+	@$(MAKE) all $(B)/reap
+	@ROLLCALL_BIN=$(abspath $(B)) $(B)/reap tests/fleet/main.py --seed $(SEED) --seconds $(SECONDS) $(ARGS)
+
+.PHONY: stories
+stories: ## random user life cycles, also with faulty applications: SEED=, N= of each kind, ARGS='--direct'
+	@deploy/packages build run test examples
+	@$(MAKE) all example
+	@ROLLCALL_BIN=$(abspath $(B)) tests/stories/main.py --seed $(SEED) --runs $(N) $(ARGS)
+	@for library in typescript python; do \
+	  ROLLCALL_BIN=$(abspath $(B)) tests/stories/provisioning.py --seed $(SEED) --runs $(N) --library $$library || exit; done
+
+# The end-to-end tests that read SEED. Each part runs even if an earlier one has failed.
+SEEDED := @(storm/*|crash/a_node_killed_*|cluster/loss_*|*/*admits_the_right_people_*|clients/*_incidents|clients/*_a_careless_application|clients/the_fakes_*)
+.PHONY: explore
+explore: ## the random tests (simulator, fault injection, stories, fleet) with a fresh seed; SEED= repeats a run
+	@echo "  SEED  $(FRESH_SEED)"
+	@status=0; export SEED=$(FRESH_SEED) PYTHONHASHSEED=$(FRESH_SEED); \
+	  for kind in '' --members --bounds --lies; do $(MAKE) sim ARGS=$$kind || status=1; done; \
+	  $(MAKE) test T='$(SEEDED)' || status=1; \
+	  $(MAKE) fleet || status=1; \
+	  exit $$status
+
+soak: ## kill a node 200 times under load, and run 40 fault-injection tests on three nodes
+	@deploy/packages build run test
+	@$(MAKE) all tests
+	@echo "  SEED  $(FRESH_SEED)"
+	@SEED=$(FRESH_SEED) E2E_JOBS=1 E2E_KILLS=200 E2E_STORMS=40 ROLLCALL_BIN=$(abspath $(B)) tests/run --filter '@(crash|storm)/*' $(B)/test-e2e
+
+failover: ## time 50 failovers of each kind: TRIALS=
+	@deploy/packages build run test
+	@$(MAKE) all tests
+	@E2E_JOBS=1 E2E_TRIALS=$(TRIALS) ROLLCALL_BIN=$(abspath $(B)) tests/run --filter 'failover/*' $(B)/test-e2e
+
+bench: ## benchmarks, as ratios to baselines and to other servers
+	@deploy/packages build run bench
+	@$(MAKE) all
+	@ROLLCALL_BIN=$(abspath $(B)) tests/bench/run
+
+bench-peers: ## the same work for Rollcall, PostgreSQL, etcd, OpenLDAP, SCIMMY and Polis: PEOPLE=
+	@deploy/packages build run bench peers django
+	@$(MAKE) all
+	@ROLLCALL_BIN=$(abspath $(B)) tests/bench/run peers
+	@tests/frameworks/setup
+	@ROLLCALL_BIN=$(abspath $(B)) tests/bench/felt/run.py $(if $(PEOPLE),--people $(PEOPLE))
+
+.PHONY: screenshot
+screenshot: ## the screenshots in docs/pictures, from a new cluster with the invented companies
+	@deploy/packages build run test
+	@$(MAKE) all
+	@tests/console/setup
+	@P=$(or $(PORT),18080) ROLLCALL_ALLOW_ROOT=yes ROLLCALL_BIN=$(abspath $(B)) node tests/console/screenshot.js
+
+schema: ## check that a new field and a new table survive Redis, a backup and a transfer
+	@deploy/packages build run test
+	@tests/schema/run
+
+upgrade: ## three nodes of each release since 0.2.0, replaced host by host under load, and back
+	@deploy/packages build run test
+	@$(MAKE) all tests
+	@tests/upgrade/build
+	@ROLLCALL_BIN=$(abspath $(B)) tests/run --filter 'upgrade/*' $(B)/test-e2e
+
+mutants: ## mutation tests with known bugs: a test must notice each; ARGS=--cheap
+	@deploy/packages build run test
+	@$(MAKE) all tests
+	@tests/mutants/run $(ARGS)
+
+.PHONY: mutants-clients
+mutants-clients: ## mutate the libraries' rules: their cases must notice nearly every change
+	@deploy/packages demo
+	@tests/clients/mutation/run $(ARGS)
+
+fuzz: ## each fuzzer for SECONDS=60, from its seeds
+	@deploy/packages build check
+	@$(MAKE) VARIANT=fuzz COMPILER=clang $(FUZZERS:%=build/fuzz-clang/%-fuzz)
+	@tests/fuzz/run $(SECONDS) $(FUZZERS:%=build/fuzz-clang/%-fuzz)
