@@ -1,24 +1,26 @@
-/* The routes that connect a customer, each resource in its file. */
+/* The handlers of the administrative API. Each resource has its own source file. */
 #ifndef ROLLCALL_APP_ADMIN_H
 #define ROLLCALL_APP_ADMIN_H
 
 #include "app/worker/http/exchange.h"
 
-/* These two are the functions of a struct listing_kind of objects. */
+/* The callbacks of a struct listing_kind for administrative objects. The first writes an object as
+ * JSON, and the second writes the `after` parameter of the link to the next page. */
 void objects_put(struct writer *out, const struct exchange *x, struct reader *in);
 void objects_put_after(struct writer *out, const struct exchange *x, struct reader *in);
-/* Makes the request's LIST one of the objects that match `like`, which it copies. */
+/* Restricts the request's LIST call to the objects that match `like`, which is copied. */
 void objects_select(struct exchange *x, struct admin_object like);
 /* GET and HEAD of the object that the path names. */
 void objects_get(struct exchange *x, const struct listing_kind *kind, enum admin_type type);
-/* Sends the command, or answers 422 with its fault. */
+/* Sends the command to the node, or answers 422 if `request->fault` is set. */
 void objects_submit(struct exchange *x, struct fields_request *request,
                     bool (*on_written)(struct exchange *x, const struct users_answer *answer));
-/* Answers a USERS_OBJECT with what fields_put has begun. A POST has created it under `path`. */
+/* Closes the JSON object that fields_put has begun in `json`, and sends it as the response to a
+ * write. For a POST, the Location header is `path` followed by the new object's key. */
 void objects_answer(struct exchange *x, const struct users_answer *answer, const char *path,
                     struct writer *json);
 
-/* Answers a list whose query asks for an overview. Returns false for any other query. */
+/* If the query has `offset`, `search` or `filter`, answers the list request and returns true. */
 bool overviews_get(struct exchange *x, enum admin_type type);
 
 void directories_get_all(struct exchange *x);
@@ -33,7 +35,8 @@ void tokens_get_all(struct exchange *x);
 void tokens_post(struct exchange *x);
 void tokens_get(struct exchange *x);
 void tokens_delete(struct exchange *x);
-/* Writes a new secret to x->text, and gives the request an id of its own for it. */
+/* Writes a new token secret to x->text, and mixes its hash into the request id, so that the node
+ * does not treat a retry with another secret as a duplicate. */
 #define TOKENS_SECRET_BYTES (sizeof(TOKEN_PREFIX) - 1 + 64)
 void tokens_make_secret(struct exchange *x, uint8_t ret_hash[static TOKEN_HASH_BYTES]);
 
@@ -42,7 +45,7 @@ void roles_post(struct exchange *x);
 void roles_get(struct exchange *x);
 void roles_patch(struct exchange *x);
 void roles_delete(struct exchange *x);
-/* Answers a USERS_ROLE_FAULT that this member of the body has caused. */
+/* Sends the error for a USERS_ROLE_FAULT. `member` names the body's field that caused it. */
 void roles_answer_fault(struct exchange *x, const struct users_answer *answer, const char *member);
 
 void mappings_get_all(struct exchange *x);

@@ -1,4 +1,4 @@
-/* /audit: a page of the audit log is one chunk of the node. */
+/* GET /audit. Each page of the audit log is built from a single chunk of the node's answer. */
 #include "app/worker/api/admin/admin.h"
 
 #include "app/shared/event_json.h"
@@ -11,7 +11,7 @@
 #define CURSOR_PREFIX "audit-"
 #define CURSOR_FAULT  "`since` must be `now`, or a `next` of this cluster's /audit, given once"
 #define END_OF_LOG    UINT64_MAX
-/* Beside escaped texts, a record's JSON has the names of its members and of types of events. */
+/* The room for a record's JSON apart from its string values: field names and event type names. */
 #define RECORD_FRAME_BYTES_MAX 2048u
 
 static void add_object(struct writer *out, const char *label, const struct exchange *x,
@@ -85,7 +85,7 @@ static void answer(struct exchange *x, const struct call_users *chunk)
     page_respond(x, &response, writer_bytes(&out), text);
 }
 
-/* Leaves the place as it is if the query has no `since`. */
+/* Parses `since`, if the query has it, into `place`. Returns false if it is invalid. */
 static bool read_cursor(const struct request *request, uint64_t *place)
 {
     uint8_t text[32];

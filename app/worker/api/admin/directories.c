@@ -98,18 +98,19 @@ static void on_empty_patch(struct node_call *call, const struct node_answer *ans
 void directories_patch(struct exchange *x)
 {
     struct fields_request r;
-    x->support = 0; /* The fields decide. */
+    x->support = 0; /* Whether the support role may write depends on the patched fields. */
     if (!fields_read(x, ADMIN_DIRECTORY, ADMIN_CHANGE, &r))
         return;
     unsigned others = admin_links_for(&r.command.admin.wanted);
     x->links = others & OR_LINKS;
     x->support = others & OR_SUPPORT;
     if (x->scope.role == TOKEN_SUPPORT && x->support == 0)
-        respond_denial(x, 0, DENIAL_ROLE); /* The node checks no token of the file. */
+        /* The node does not check tokens from the token file, so the worker must deny this one. */
+        respond_denial(x, 0, DENIAL_ROLE);
     else if (r.fault != NULL ||
              admin_tags(&r.command.admin.wanted) != ADMIN_BIT(ADMIN_DIRECTORY_name))
         objects_submit(x, &r, on_written);
-    else /* The patch changes nothing, but a set-up link may only GET. */
+    else /* An empty patch is answered like a GET, but must still be authorized as a write. */
         exchange_authorize(x, false, on_empty_patch);
 }
 

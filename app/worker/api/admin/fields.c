@@ -128,7 +128,7 @@ static const char *read_field(struct fields_request *r, const struct admin_field
     return is_read && admin_field_valid(wanted, field) ? NULL : r->detail.what;
 }
 
-/* Returns true if the value is null, or a text that the field takes. `scratch` is not advanced. */
+/* Returns true if the value is null, or a valid string for the field. `scratch` is not advanced. */
 static bool is_valid_text(enum admin_type type, const struct admin_field *field, struct bytes value,
                           struct writer scratch)
 {
@@ -157,8 +157,9 @@ static bool is_label(const struct admin_field *fields, struct bytes name)
     return false;
 }
 
-/* If the body, which is a valid object, misspells a name of the form, this answers the request and
- * returns true. Read-only fields pass, because a program may send back what it has read. */
+/* If a field of the body looks like a misspelling of a name in `form`, sends an error and returns
+ * true. Read-only fields are accepted, because a client may send back what it has read. The body
+ * must be a valid JSON object. */
 static bool refuse_misspelling(struct exchange *x, const struct admin_field *fields,
                                const struct body_form *form)
 {
@@ -215,7 +216,7 @@ bool fields_read(struct exchange *x, enum admin_type type, enum admin_verb verb,
         r->values[tags[i]] = values[i];
         if (field->form == AS_CURSOR || field->form == AS_HOLD ||
             (values[i].len == 0 && !is_needed))
-            continue; /* Only the node can check a cursor, and sources.c reads a hold. */
+            continue; /* The node validates a cursor, and sources.c parses the field `held`. */
         if (field->form == AS_MASS_REMOVAL && bytes_begin(values[i], "{") && r->values[0].len > 0)
             continue; /* A program may send back the whole directory that it has read. */
         if ((field->use & IF_VALID) != 0 && !is_valid_text(type, field, values[i], store))

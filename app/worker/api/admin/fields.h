@@ -1,4 +1,5 @@
-/* Administrative objects as JSON, by their tables of fields (raft/directory/protocol/admin.h). */
+/* Converts administrative objects to and from JSON, driven by the tables of fields in
+ * raft/directory/protocol/admin.h. */
 #ifndef ROLLCALL_APP_ADMIN_FIELDS_H
 #define ROLLCALL_APP_ADMIN_FIELDS_H
 
@@ -6,26 +7,26 @@
 
 struct exchange;
 
-/* A USERS_ADMIN that is made of a request. */
+/* An HTTP request, parsed into a USERS_ADMIN command. */
 struct fields_request {
     struct users_command command;    /* It borrows from `texts` and from the path. */
-    struct bytes values[ADMIN_TAGS]; /* the JSON of the body's members, by tag */
-    const char *fault;               /* NULL, or what is wrong with the first invalid one */
+    struct bytes values[ADMIN_TAGS]; /* the raw JSON of the body's fields, by tag */
+    const char *fault;               /* NULL, or the error message for the first invalid field */
     struct body_fault detail;
     uint8_t texts[ADMIN_BYTES_MAX];
 };
 
-/* Returns the object that the path names, or one without fields if it names none. */
+/* Returns an object that has only the key from the path, or is empty if the path has no key. */
 struct admin_object fields_of_path(const struct exchange *x, enum admin_type type);
-/* Reads the path, the headers and, if the verb takes members, the body as a merge patch. Returns
- * false if it has answered the request. */
+/* Reads the path, the headers and, if the verb takes fields, the body as a merge patch. Returns
+ * false if it has already sent an error response. */
 bool fields_read(struct exchange *x, enum admin_type type, enum admin_verb verb,
                  struct fields_request *request);
-/* Reads null, or an array of strings without blanks, into `store` as a list of source.h. */
+/* Reads null, or an array of strings without spaces, into `store` as a space-separated list. */
 bool fields_read_words(struct bytes value, struct writer *store, struct bytes *ret_list);
-/* Begins a JSON object with all fields that are shown. The caller ends it. */
+/* Opens a JSON object and writes all fields that are not hidden. The caller closes the object. */
 void fields_put(struct writer *out, const struct exchange *x, const struct admin_object *object);
-/* Adds those of these fields that have a name in JSON. */
+/* Writes the fields whose bits are set in `tags`. Fields without a JSON name are skipped. */
 void fields_add(struct writer *out, const struct exchange *x, const struct admin_object *object,
                 uint64_t tags);
 void fields_add_group(struct writer *out, const char *label, uint64_t id);
@@ -33,7 +34,7 @@ void fields_add_group(struct writer *out, const char *label, uint64_t id);
 /* Writes a field of the form AS_WARNINGS (warnings.c). */
 void warnings_add(struct writer *out, const char *label, const struct admin_directory *directory);
 
-/* Reads an array of names of roles into a list of role.h, which is all of `list`. */
+/* Reads a JSON array of role names into the empty writer `list`, in the format of role.h. */
 bool fields_read_roles(struct bytes value, struct writer *list);
 
 #endif

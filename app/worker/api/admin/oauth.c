@@ -1,5 +1,5 @@
-/* POST /oauth/token: the client credentials grant of RFC 6749 §4.4. A client is a replicated token.
- */
+/* POST /oauth/token: the client credentials grant of RFC 6749 §4.4. The client_id and client_secret
+ * are the id and the secret of a token that is stored in the cluster. */
 #include "app/worker/api/admin/admin.h"
 
 #include "app/worker/api/writes.h"
@@ -17,7 +17,8 @@ static void on_identified(struct node_call *call, const struct node_answer *answ
                                   .detail = x->oauth.detail});
 }
 
-/* The node first says whose secret it is, so that the refusal is noted in that directory. */
+/* Sends an OAuth error. If the request has a secret, the node is first asked to identify it, so
+ * that the failure is recorded in the directory of that token. */
 static void refuse(struct exchange *x, unsigned status, const char *code, const char *detail)
 {
     x->oauth = (struct oauth_request){.status = status, .code = code, .detail = detail};
@@ -35,7 +36,7 @@ static bool has_value(const struct request *form, const char *name)
     return request_parameter(form, name, &value) < 0 || writer_len(&value) > 0;
 }
 
-/* An access token ends with its client's token, if that comes first. */
+/* Sends the access token. It expires no later than the token that it was exchanged for. */
 static bool on_written(struct exchange *x, const struct users_answer *answer)
 {
     uint8_t body[256];
@@ -59,8 +60,8 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
     return true;
 }
 
-/* Both halves of Basic are form-encoded (§2.3.1). Returns NULL, or what is wrong with the request.
- */
+/* Reads the client's id and secret from the body, or from Basic authentication, where both are
+ * form-encoded too (§2.3.1). Returns NULL, or what is wrong with the request. */
 static const char *read_client(const struct request *form, struct writer *id, struct writer *secret)
 {
     uint8_t halves[2][3 * VALUE_BYTES_MAX];

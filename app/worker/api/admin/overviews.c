@@ -37,7 +37,8 @@ static const char *read_query(struct exchange *x, enum admin_type type)
     const struct request *request = &x->request;
     struct writer search = writer_of(x->text, OVERVIEW_SEARCH_BYTES_MAX);
     struct writer packed = writer_of(x->command, sizeof(x->command));
-    /* Only an administrator gets here without a token. The node validates a replicated one. */
+    /* A request that gets here without a token has admin rights. If the token is one that is stored
+     * in the cluster, the node validates it. */
     struct overview_query query = {
         .type = (uint8_t)type,
         .role = (uint8_t)(x->scope.role != TOKEN_NONE ? x->scope.role : TOKEN_ADMIN),

@@ -1,4 +1,4 @@
-/* /roles and /roles/{role}: the vendor's catalogue, and under a directory its own roles. */
+/* /roles and /roles/{role}: the vendor's roles or, under a directory's path, its custom roles. */
 #include "app/worker/api/admin/admin.h"
 
 #include "app/worker/api/reading.h"

@@ -58,7 +58,7 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
     return true;
 }
 
-/* A member that cannot be read is packed as empty, so that rule_list_fault names it. */
+/* Appends a rule to `list`. An invalid field is packed as empty, for rule_list_fault to report. */
 static bool pack_rule(struct bytes json, struct writer *list)
 {
     static const struct body_form form = {3, {"attribute", "value", "roles"}, .closed = true};
@@ -76,7 +76,7 @@ static bool pack_rule(struct bytes json, struct writer *list)
     return true;
 }
 
-/* Returns NULL, or what is wrong. It stops behind the first rule that exceeds the bytes. */
+/* Returns NULL, or an error message. Packing stops as soon as `list` exceeds RULES_BYTES_MAX. */
 static const char *pack_rules(struct bytes json, struct writer *list, struct body_fault *detail)
 {
     struct reader in = reader_of(json);

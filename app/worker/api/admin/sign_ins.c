@@ -1,4 +1,5 @@
-/* /sign-ins: the last reports, and lookups that missed the user whose address was their hint. */
+/* GET /sign-ins: recent failed sign-ins. These are reports from the application, and lookups whose
+ * key matched nobody although their hint was the email of a user. */
 #include "app/worker/api/admin/admin.h"
 
 #include "app/shared/event_json.h"
@@ -27,7 +28,7 @@ void sign_ins_get(struct exchange *x)
     static const struct listing_kind kind = {"/sign-ins", CALL_BY_SIGN_INS, put_item,
                                              .put_after = NULL};
     const char *fault = listing_begin(x, &kind);
-    x->listing.limit = x->call.ask.list.limit = x->call.ask.list.count = 0; /* It has no pages. */
+    x->listing.limit = x->call.ask.list.limit = x->call.ask.list.count = 0; /* no pagination */
     listing_ask(x, fault);
 }
 

@@ -1,4 +1,5 @@
-/* The /source of a directory: its settings and state, its runs, and the removals that it holds. */
+/* The /source of a directory: its settings and state, its runs, and the removals that are held back
+ * until they are approved. */
 #include "app/worker/api/admin/admin.h"
 
 #include "app/shared/event_json.h"
@@ -96,7 +97,7 @@ static void add_named(struct writer *out, const char *label, uint64_t ref,
     json_end(out, '}');
 }
 
-/* Adds the array of those items that belong under this label. */
+/* Writes the held removals of one kind. `label` is "users", "groups" or "memberships". */
 static void add_held(struct writer *out, const char *label, struct reader in)
 {
     json_begin(out, label, '[');

@@ -1,4 +1,5 @@
-/* /tokens and /tokens/{id}. A secret exists only in the exchange of the request that creates it. */
+/* /tokens and /tokens/{id}. Only the request that creates a token sees its secret. The cluster
+ * stores a hash. */
 #include "app/worker/api/admin/admin.h"
 
 #include "app/shared/digest.h"
@@ -17,7 +18,8 @@ static void add_secret(struct writer *out, const struct exchange *x, uint64_t ro
 {
     struct bytes secret = bytes_of(x->text, TOKENS_SECRET_BYTES);
     json_add_string(out, "token", secret);
-    if (role == TOKEN_SETUP) { /* A browser sends no fragment to any server. */
+    /* The secret goes in the URL's fragment, which browsers never send. */
+    if (role == TOKEN_SETUP) {
         uint8_t store[OPTIONS_URL_BYTES_MAX + TOKENS_SECRET_BYTES + 16];
         struct writer url = writer_of(store, sizeof(store));
         put_raw(&url, public_url().len > 0 ? public_url() : x->request.origin);
@@ -91,7 +93,8 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
     return true;
 }
 
-/* Returns the first fault of the request. A misfit of role and directory precedes `expires`. */
+/* Returns the request's first error, or NULL. If the role does not fit the directory, that error is
+ * reported before an error in `expires`. */
 static const char *fault_of(const struct fields_request *r)
 {
     const struct admin_token *token = &r->command.admin.wanted.token;
@@ -115,9 +118,10 @@ void tokens_make_secret(struct exchange *x, uint8_t ret_hash[static TOKEN_HASH_B
 }
 
 /*
- * Each try of a request, at whichever worker, has a secret of its own. All tries have one key and
- * one fingerprint, so they create one token. Their request ids differ, so the node adds each secret
- * to that token, and whichever answer reaches the client is valid.
+ * A request may be retried, also at another worker, and each try generates a different secret. All
+ * tries share the idempotency key and the fingerprint, so they create one token. Their request ids
+ * differ, so the node adds each secret to that token, and whichever response reaches the client is
+ * valid.
  */
 void tokens_post(struct exchange *x)
 {

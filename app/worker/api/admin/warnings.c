@@ -9,7 +9,8 @@ void warnings_add(struct writer *out, const char *label, const struct admin_dire
 {
     uint8_t buffer[WARNINGS_BYTES_MAX];
     struct writer packed = writer_of(buffer, sizeof(buffer));
-    /* An audit record shows the warning that was dismissed, whatever the time is. */
+    /* `warning` is set only for a dismissal. Its audit record shows that one warning, even after
+     * the warning would have expired. */
     if (directory->warning == 0)
         (void)warning_pack_all(&packed, directory, clock_wall_ms());
     else if (directory->warning <= WARNING_KINDS)

@@ -12,7 +12,7 @@
 
 static void refuse_for_sync(struct exchange *x, struct users_answer answer, uint8_t verb)
 {
-    /* A failed condition would add an ETag, and endpoints have none. */
+    /* USERS_CONDITION_FAILED would add an ETag to the response, but endpoints have no ETag. */
     answer.kind = USERS_NOT_FOUND;
     if (verb == ADMIN_SYNC)
         writes_answer_problem(
@@ -80,8 +80,8 @@ static void on_cursor_checked(struct node_call *call, const struct node_answer *
         respond_problem(x, PROBLEM_INVALID_BODY, BAD_SINCE);
 }
 
-/* Only the node knows which feeds are this cluster's. A cursor that names no newer state than its
- * place lies at the end of an entry, whatever its step. */
+/* Asks the node whether the `since` cursor belongs to this cluster, which the worker cannot know.
+ * If `seen` is 0, the cursor points to the end of a log entry, so its step is not stored. */
 static void check_cursor(struct exchange *x, const struct cursor *cursor)
 {
     struct admin_object *wanted = &x->webhooks.asked.command.admin.wanted;
@@ -140,7 +140,8 @@ void webhooks_seek(struct exchange *x)
 
 void webhooks_sync(struct exchange *x)
 {
-    if (x->request.too_big) /* Its body is dropped, and no body would mean all directories. */
+    /* An oversized body has been dropped, and an empty body would sync all directories. */
+    if (x->request.too_big)
         respond_too_big(x);
     else
         submit(x, ADMIN_SYNC);

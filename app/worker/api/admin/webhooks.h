@@ -1,4 +1,4 @@
-/* /webhooks: requests (webhooks.c), and the endpoints with their backlogs (webhooks_json.c). */
+/* The /webhooks routes. webhooks.c handles writes, and webhooks_json.c renders endpoints. */
 #ifndef ROLLCALL_APP_WEBHOOKS_H
 #define ROLLCALL_APP_WEBHOOKS_H
 
@@ -6,18 +6,18 @@
 
 #define WEBHOOKS_PATH   "/webhooks"
 #define NO_SUCH_WEBHOOK "there is no endpoint with this id"
-/* An answer lists so many failing directories of an endpoint. */
+/* A response lists at most this many failing directories per endpoint. */
 #define WEBHOOKS_FAILING_MAX 100u
 
 struct exchange;
 
-/* What an exchange keeps of it (exchange.h). */
+/* The state of one /webhooks request, which is part of its exchange (exchange.h). */
 struct webhooks_request {
-    struct fields_request asked; /* It lasts while its cursor is checked. */
-    struct users_answer written; /* of a write whose endpoint is being read; else its index is 0 */
+    struct fields_request asked; /* kept while the node validates the `since` cursor */
+    struct users_answer written; /* the result of the write; its index is 0 in a GET */
     uint8_t secret[WEBHOOK_SECRET_BYTES];
-    struct writer text; /* It owns its memory, and grows. */
-    /* These are of the endpoint that is being written to `text`, if there is one. */
+    struct writer text; /* the response body, in a growing buffer that this struct owns */
+    /* Whether an endpoint's object is open in `text`, and that endpoint's totals so far. */
     bool is_open;
     uint64_t waiting, oldest_ms, failing, syncing;
 };
@@ -31,13 +31,14 @@ void webhooks_sync(struct exchange *x);
 void webhooks_test(struct exchange *x);
 void webhooks_rotate(struct exchange *x);
 
-/* Answers a WEBHOOK_DONE with the endpoint, and with the secret if the answer has one. */
+/* After a successful write, reads the endpoint back and sends it, with the new secret if any. */
 void webhooks_show_written(struct exchange *x, const struct users_answer *answer);
 
 /* Returns NULL, or why no request can be sent to this URL. */
 const char *webhooks_url_fault(struct bytes url);
-/* Writes the JSON value of `headers` as lines to `out`, which is empty and has room for
- * WEBHOOK_HEADERS_BYTES_MAX. Returns false if it is refused. The fault quotes nothing of it. */
+/* Converts the JSON value of `headers` to "Name: value" lines in `out`, which is empty and has room
+ * for WEBHOOK_HEADERS_BYTES_MAX. Returns false if the value is invalid. The error never quotes the
+ * value, which may hold a secret. */
 bool webhooks_read_headers(struct bytes value, struct writer *out, struct body_fault *ret_fault);
 
 #endif

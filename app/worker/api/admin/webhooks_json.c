@@ -1,4 +1,5 @@
-/* Endpoints as JSON. The node sends each with its lanes, which are summed up here. */
+/* Renders webhook endpoints as JSON. The node sends each endpoint followed by its lanes (one
+ * delivery queue per directory), whose backlogs are summed up here. */
 #include "app/worker/api/admin/webhooks.h"
 
 #include "app/shared/event_json.h"
@@ -18,7 +19,7 @@ static void release(struct exchange *x)
     free(x->webhooks.text.start);
 }
 
-/* The text is not sent before it is whole, and then by page_respond. */
+/* This sender only frees the buffer. page_respond sends the body once it is complete. */
 static const struct body_sender gatherer = {.done = release};
 
 static bool make_room(struct writer *text)
@@ -47,7 +48,7 @@ static void open_endpoint(struct exchange *x, struct webhook_endpoint endpoint)
         digest_put_base64(&secret, r->secret);
     }
     const uint8_t *query = memchr(endpoint.url.at, '?', endpoint.url.len);
-    if (query != NULL && x->scope.role == TOKEN_SUPPORT) /* A query may hold a secret. */
+    if (query != NULL && x->scope.role == TOKEN_SUPPORT) /* Hide the query: it may hold a secret. */
         endpoint.url.len = (size_t)(query - endpoint.url.at);
     endpoint.new_secret = writer_bytes(&secret);
     endpoint.paused_by = bytes_of_text(causes[endpoint.paused % ARRAY_LEN(causes)]);
@@ -77,7 +78,8 @@ static void add_details(struct writer *out, const struct webhook_failure *failur
         event_json_add_ref(out, "group", failure->group);
 }
 
-/* The lane of tests comes first. */
+/* Adds a lane to the open endpoint. The node sends the lane of test events first, so `last_test` is
+ * written before the array `failing` is opened. */
 static void add_lane(struct webhooks_request *r, const struct webhook_lane *lane)
 {
     struct writer *out = &r->text;
