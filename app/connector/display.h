@@ -8,7 +8,7 @@ struct display_label {
     char text[224];
 };
 
-/* Returns a text such as `user "ann"`. It has the key if there is no name. */
+/* Returns a label such as `user "ann"`. A record without a name is shown by its key. */
 struct display_label display_label(const struct record_item *record);
 
 /* Shows "what: count" in place if stderr is a terminal, until display_clear. */

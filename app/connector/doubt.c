@@ -81,7 +81,10 @@ static void keep_listed(struct resolver *r, uint32_t item)
     struct source_plan *plan = r->plan;
     uint32_t records = plan->directory->count, group = missing_group_of(plan, item);
     if (!is_absent(plan, item)) {
-        /* A membership is not back while its group is unreadable or its member is missing. */
+        /*
+         * If the source still lacks a held membership, it stays held, even while its group is
+         * unreadable or its member is missing.
+         */
         if (item < records || !plan_lacks_edge(plan, item - records))
             return;
         plan->state[item] = PLAN_ITEM_MISSING;
@@ -107,9 +110,11 @@ static void mark_stored_hold(struct resolver *r)
     }
 }
 
-/* --- shares ----------------------------------------------------------------------------------- */
+/* --- the percentage of missing items ---------------------------------------------------------- */
 
-/* The totals leave out unclaimed records and earlier leavers, which would dilute the shares. */
+/*
+ * The totals omit unclaimed records and inactive users, which would lower the missing percentage.
+ */
 static bool is_counted(const struct record_item *record)
 {
     return record->key[0] && !record->disabled;
@@ -148,8 +153,9 @@ static bool needs_approval(const struct resolver *r)
 }
 
 /*
- * Returns true if this run's additions could let the next run remove the set without approval.
- * The run cannot count on storing a hold, because it may fail or be killed before its report.
+ * Returns true if this run's additions would raise the totals so far that the next run could remove
+ * the missing items without approval. Storing a hold is not enough to prevent that, because this
+ * run may fail or be killed before its report.
  */
 static bool would_dilute(const struct resolver *r)
 {
@@ -173,7 +179,10 @@ static bool would_dilute(const struct resolver *r)
 
 /* --- confirmations ---------------------------------------------------------------------------- */
 
-/* The key is NULL for a member group that no source wrote. */
+/*
+ * Describes a missing item for the source. For a membership, `key` is NULL if the member is a group
+ * that no source wrote.
+ */
 static struct absence absence_of(const struct source_plan *plan, uint32_t item)
 {
     const struct records *directory = plan->directory;
@@ -217,7 +226,10 @@ static void note_presence(struct resolver *r, uint32_t item, enum presence prese
     r->plan->state[item] = kind == DOUBT_MEMBERSHIPS ? PLAN_ITEM_KEPT : PLAN_ITEM_OMITTED;
     if (presence != PRESENCE_DISABLED || kind != DOUBT_USERS)
         return;
-    /* This person may be out of scope too, so all users may still be missing. */
+    /*
+     * A disabled user may also be out of scope. Count the user as unknown, so that are_too_many
+     * still notices when all users have vanished.
+     */
     r->unknown[kind] += !(r->flags[item] & FLAG_LISTED);
     plan_deactivate(r->plan, item);
 }
@@ -242,7 +254,9 @@ static void ask(struct resolver *r, uint32_t item)
     note_presence(r, item, presence);
 }
 
-/* The answer for a missing group serves for its memberships. */
+/*
+ * If a whole group is missing, the source's answer about the group applies to its memberships too.
+ */
 static void follow_group(struct resolver *r, uint32_t item, uint32_t group)
 {
     if (r->plan->state[group] == PLAN_ITEM_GONE)
@@ -282,7 +296,11 @@ static void suspend_unconfirmed(struct resolver *r)
     }
 }
 
-/* A recreated entry has a new key. If it is somebody else's, the old key's return undoes this. */
+/*
+ * An entry that was deleted and recreated has a new key. If the new entry is disabled, deactivate
+ * the missing user with the same name. If that was a different person, the user is reactivated when
+ * the source lists the old key again.
+ */
 static void suspend_namesakes(struct resolver *r)
 {
     const struct source_plan *plan = r->plan;
@@ -302,7 +320,9 @@ static bool is_held(const struct resolver *r, uint32_t item)
            (r->holds_all || (r->flags[item] & (FLAG_LISTED | FLAG_DOUBTFUL)));
 }
 
-/* Returns the size of the held set. A held group stands for its memberships in the set's id. */
+/*
+ * Computes the id of the held set, and returns its size. The id omits a held group's memberships.
+ */
 static uint32_t name_set(struct resolver *r)
 {
     struct siphash_key hash = {r->source->memo ? memo_hash_unapproved(r->source->memo) : 0, 1};
@@ -333,7 +353,10 @@ static void decide(struct resolver *r)
     struct doubt *doubt = r->doubt;
     struct source_plan *plan = r->plan;
     bool dilutes = would_dilute(r), too_many = are_too_many(r, r->total);
-    /* If the source went away, the true number is unknown. The next run decides on the hold. */
+    /*
+     * If the connection to the source was lost, the true number of missing items is unknown. The
+     * next run then decides whether they are too many.
+     */
     r->holds_all |= (too_many && !r->aborted) || name_set(r) > DOUBT_LISTED_MAX;
     if (name_set(r) > 0 && strcmp(doubt->id, doubt->approved) == 0) {
         confirm(r, UINT32_MAX);
@@ -363,7 +386,10 @@ bool doubt_reconcile(struct doubt *doubt, struct source_plan *plan,
     }
     doubt->other_scope = source->memo && memo_has_other_scope(source->memo);
     r.holds_all = doubt->other_scope;
-    /* A claim cannot be undone, and the unread entries may share its name or address. */
+    /*
+     * A claim cannot be undone, so it needs a complete read of the pinned scope. Otherwise an
+     * unread entry might have the same name or email.
+     */
     plan_suspend(plan, !doubt->incomplete && !doubt->other_scope);
     mark_stored_hold(&r);
     count_unlisted(&r);
@@ -371,7 +397,10 @@ bool doubt_reconcile(struct doubt *doubt, struct source_plan *plan,
         confirm(&r, DOUBT_SAMPLE);
     suspend_unconfirmed(&r);
     suspend_namesakes(&r);
-    /* Later answers may have shown that the set is small, after some items were passed over. */
+    /*
+     * The first pass may have skipped items before later answers showed that no approval is needed.
+     * Confirm those items now.
+     */
     if (!doubt->incomplete && !needs_approval(&r))
         confirm(&r, UINT32_MAX);
     if (!doubt->incomplete && !plan->stopped) {

@@ -11,7 +11,7 @@
 #define CONNECT_TIMEOUT_S  10L
 #define SET(option, value) (curl_easy_setopt(client->curl, CURLOPT_##option, value) == CURLE_OK)
 
-/* libcurl gives addresses in their usual form, and never asks a resolver for localhost. */
+/* libcurl normalises IP addresses and resolves localhost itself, so checking the text is enough. */
 static bool is_loopback(const char *host)
 {
     struct in_addr address;
@@ -20,7 +20,7 @@ static bool is_loopback(const char *host)
     return strcasecmp(host, "localhost") == 0 || strcmp(host, "[::1]") == 0;
 }
 
-/* It sets *local if the host is loopback. */
+/* Returns why the URL cannot be used, or NULL. Sets *local if the host is loopback. */
 static const char *check_url(const char *url, bool *local)
 {
     CURLU *parsed = curl_url();
@@ -110,7 +110,7 @@ static bool prepare(struct http_client *client, const struct http_call *call, bo
     long timeout_s = call->timeout_s ? call->timeout_s : HTTP_TIMEOUT_S;
     client->len = 0;
     client->limit = call->answer_bytes_max ? call->answer_bytes_max : HTTP_ANSWER_BYTES_MAX;
-    /* A proxy of the environment must not see a plain request, which has a token. */
+    /* A local request may carry its token unencrypted, so it ignores the proxy variables. */
     return (!local || SET(PROXY, "")) && add_header(headers, "Expect:", "") &&
            add_header(headers, "Authorization: Bearer ", call->bearer) &&
            add_header(headers, "Content-Type: ", call->content_type) &&
@@ -159,7 +159,8 @@ int http_send(struct http_client *client, const struct http_call *call,
     curl_off_t after_s = 0;
     curl_easy_getinfo(client->curl, CURLINFO_RESPONSE_CODE, &status);
     curl_easy_getinfo(client->curl, CURLINFO_RETRY_AFTER, &after_s);
-    curl_easy_reset(client->curl); /* It forgets the borrowed options, and keeps the connections. */
+    /* The reset drops the options that point to our buffers, and keeps the connections. */
+    curl_easy_reset(client->curl);
     curl_slist_free_all(headers);
     if (code != CURLE_OK)
         return explain(client, code, detail, ret_error);

@@ -11,11 +11,11 @@
 #define HTTP_TIMEOUT_S        60u
 
 struct http_client {
-    /* The caller's. Each may be NULL. */
+    /* The caller sets these fields. Each may be NULL. */
     const char *socket;  /* a unix socket for all requests */
-    const char *ca_file; /* replaces the system's authorities */
+    const char *ca_file; /* replaces the system's CA certificates */
 
-    /* The module's. They begin as zeros. */
+    /* These fields are private, and start as zeros. */
     void *curl;
     uint8_t *body;
     size_t len, capacity, limit;

@@ -60,7 +60,10 @@ void inventory_list_held(const struct records *records, struct bytes answer, str
     }
 }
 
-/* Picks several members in one pass. The server writes the schemas' names without escapes. */
+/*
+ * Extracts several fields in one pass. Names are compared as bytes, because the server never
+ * escapes the names of SCIM attributes.
+ */
 static void pick_all(struct bytes object, const char *const *names, size_t count,
                      struct bytes *values)
 {
@@ -78,7 +81,10 @@ static void pick_all(struct bytes object, const char *const *names, size_t count
     }
 }
 
-/* Returns a claimed user's work address, or the main email by which another can be claimed. */
+/*
+ * Returns the work email of a claimed user. For an unclaimed user, returns the main email, which is
+ * the one used for matching.
+ */
 static struct bytes pick_email(struct bytes emails, bool claimed)
 {
     static const char *const names[] = {"value", "type", "primary"};
@@ -158,7 +164,10 @@ bool inventory_add(struct records *records, struct bytes resource)
     return true;
 }
 
-/* A group or member that was created after its own list was read is left for the next run. */
+/*
+ * Adds a group's memberships. A group or member that was created after the users and groups were
+ * read is left for the next run.
+ */
 static bool add_members(struct records *records, struct bytes resource)
 {
     uint64_t ref = inventory_ref(pick_member(resource, "id"));

@@ -11,13 +11,13 @@
 NODISCARD int inventory_read(struct scim_target *target, struct records *records,
                              struct error_text *ret_error);
 
-/* Adds a user or group from checked JSON. Returns false if its id is unusable or out of order. */
+/* Adds a user or group from validated JSON. Returns false if its id is invalid or out of order. */
 NODISCARD bool inventory_add(struct records *records, struct bytes resource);
 /* Returns the number of the record with this reference (resource.h), or RECORD_NONE. */
 uint32_t inventory_find(const struct records *records, uint64_t ref);
 /* Returns the reference in a JSON string such as "g7", or 0. */
 uint64_t inventory_ref(struct bytes value);
-/* Passes the items of an answer of /source/held, as checked JSON, to doubt_list. */
+/* Calls doubt_list for each item in a response of /source/held, which must be valid JSON. */
 void inventory_list_held(const struct records *records, struct bytes answer, struct doubt *doubt);
 
 #endif

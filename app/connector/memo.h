@@ -1,8 +1,13 @@
 /*
- * What the directory remembers for its connector: a hash of the pinned scope, followed by one of
- * each hidden container that was approved. If the filter excludes groups, a zero follows, and then
- * the hashes of each group's name and key, as far as there is room. An older connector takes these
- * for containers, and forgets them. As text, each hash has 16 hexadecimal digits.
+ * The memo is the state that the directory stores for its connector between runs. The scope is the
+ * set of settings that select the source's entries. The last accepted scope is called pinned.
+ *
+ * The memo is a sequence of hashes, each written as 16 hexadecimal digits:
+ *
+ *  1. The hash of the pinned scope.
+ *  2. One hash for each LDAP container whose entries are hidden, if that was approved.
+ *  3. If the filter excludes groups, a zero, and then the hashes of each group's name and key, as
+ *     far as there is room. An older connector takes these for containers, and drops them.
  */
 #ifndef ROLLCALL_APP_CONNECTOR_MEMO_H
 #define ROLLCALL_APP_CONNECTOR_MEMO_H
@@ -27,27 +32,36 @@ struct memo_hashes {
 
 struct source_memo {
     struct memo_hashes stored, seen;
-    bool saw_all_hidden; /* The reader sets it. A container that is visible again is forgotten. */
+    /*
+     * The reader sets this after a complete search for hidden containers. memo_put then drops the
+     * stored containers that are visible again.
+     */
+    bool saw_all_hidden;
 };
 
 /* Adds a setting that selects entries, in its normal form. The order of the calls is ignored. */
 void memo_add_scope(struct source_memo *memo, const char *setting, const char *value);
-/* Notes a container whose entries are hidden. Returns true if that was approved. */
+/* Records that a container's entries are hidden. Returns true if an earlier approval covers it. */
 bool memo_note_hidden(struct source_memo *memo, const char *name);
 
 /* Notes the key of the group that has this name now. */
 void memo_note_group(struct source_memo *memo, const char *name, const char *key);
-/* Keeps this name's stored key, unless a key was noted. Returns false if none is stored. */
+/*
+ * Carries a group's stored key over to the next memo, unless this run has already recorded a key
+ * for that name. Returns false if no key is stored.
+ */
 bool memo_keep_group(struct source_memo *memo, const char *name);
 /* Returns true if an earlier run saw this key under that name. */
 bool memo_is_group(const struct source_memo *memo, const char *name, const char *key);
 
-/* Begins a run. A text of another form counts as another scope. */
+/* Parses the stored memo at the start of a run. A malformed memo counts as a different scope. */
 void memo_init(struct source_memo *memo, struct bytes text);
 bool memo_has_other_scope(const struct source_memo *memo);
 /* Returns a hash of what an approval would add to the memo, or 0 if it would add nothing. */
 uint64_t memo_hash_unapproved(const struct source_memo *memo);
-/* Writes the text that pins this run's scope, and after an approval its hidden containers. */
+/*
+ * Writes the memo that pins this run's scope. It adds newly hidden containers only if `approved`.
+ */
 void memo_put(struct writer *out, const struct source_memo *memo, bool approved);
 
 #endif

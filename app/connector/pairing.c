@@ -9,14 +9,14 @@
 
 enum name_space { SPACE_USER, SPACE_GROUP, SPACE_EMAIL };
 
-/* A name is known by a keyed hash of 127 bits, so that the table holds no texts. */
+/* What is known about one name or email. The table stores its keyed 127-bit hash, not its text. */
 struct name_slot {
     uint64_t hash[2];
-    uint32_t holder;  /* of the directory */
-    uint32_t holders; /* the unclaimed ones; it is not counted for user names */
-    uint32_t missing; /* of the directory, with a key that the source lacks */
+    uint32_t holder;  /* the directory record with this name */
+    uint32_t holders; /* how many unclaimed records have it; not counted for userNames */
+    uint32_t missing; /* a directory record with this name, whose key the source lacks */
     uint32_t entries; /* the number of the source's records with this name */
-    uint32_t winner;  /* of the source */
+    uint32_t winner;  /* the source user who gets this name */
     uint8_t sharers;
     bool has_rival; /* An enabled entry with this email has no user yet. */
 };
@@ -89,7 +89,10 @@ static uint32_t find_by_name(struct pairer *p, const struct record_item *record)
     const struct record_item *user = &p->directory->at[holder];
     struct bytes name = bytes_of_text(record->field[RECORD_NAME]);
     struct bytes held = bytes_of_text(user->field[RECORD_NAME]);
-    /* A name user-ID identifies nobody, and addresses that only fold alike have two owners. */
+    /*
+     * The placeholder name user-ID matches nobody. Two emails that are equal only after Unicode
+     * folding belong to different people.
+     */
     uint8_t buffer[32];
     struct writer reserved = writer_of(buffer, sizeof buffer);
     record_put_reserved_name(&reserved, user->id);
@@ -135,8 +138,9 @@ static bool is_named_by_email(const struct record_item *user)
 }
 
 /*
- * A disabled entry's login may be an account's email, which an enabled entry has too. The account
- * may belong to a leaver, or to a person who got a new entry. So the email counts as shared.
+ * A disabled entry's login may equal the email of an unclaimed user, while an enabled entry has
+ * that email too. The user may then be the person who left, or a person who got a new entry. So the
+ * email counts as shared, and neither entry claims the user.
  */
 static void claim_if_disabled(struct pairer *p, uint32_t wanted)
 {
@@ -179,7 +183,7 @@ static void visit_unpaired(struct pairer *p, void (*visit)(struct pairer *p, uin
     }
 }
 
-/* Returns true if the directory has an unclaimed record. */
+/* Indexes the directory's records by name. Returns true if any of them is unclaimed. */
 static bool index_names(struct pairer *p)
 {
     bool has_unclaimed = false;
@@ -189,7 +193,7 @@ static bool index_names(struct pairer *p)
         if (!record->field[RECORD_NAME][0])
             continue;
         struct name_slot *slot = name_of(p, record);
-        /* Groups with keys may share a name, so they hold none. */
+        /* Groups with keys may share a name, so such a group is never the name's holder. */
         if (record->kind == RECORD_USER || !record->key[0])
             slot->holder = i;
         slot->holders += record->kind == RECORD_GROUP && !record->key[0];
@@ -219,7 +223,9 @@ static void claim_all(struct pairer *p)
     for (uint32_t i = 0; i < p->directory->count; i++) {
         const struct record_item *record = &p->directory->at[i];
         struct name_slot *slot = is_claimable(record) ? email_of(p, record) : NULL;
-        /* A user who is claimed by name is noted too, because that claim may not be written. */
+        /*
+         * Index the email even if the user was claimed by name, because that write may not happen.
+         */
         if (slot && slot->holders == 0)
             slot->holder = i;
         if (slot)
@@ -260,7 +266,10 @@ static void find_sharers(struct pairer *p)
     }
 }
 
-/* An active person outranks a disabled one. Among equals the holder stays, so runs agree. */
+/*
+ * Ranks source users who want the same userName. An enabled user outranks a disabled one. Among
+ * equals the current holder wins, so that the name does not move from run to run.
+ */
 static int rank_of(const struct pairer *p, uint32_t user)
 {
     if (user == RECORD_NONE)
@@ -274,7 +283,7 @@ static int rank_of(const struct pairer *p, uint32_t user)
     return (record->disabled ? 1 : 4) + (pair->stored != RECORD_NONE) + holds;
 }
 
-/* The lower key breaks a tie, so that the source's order does not. */
+/* On equal ranks the lower key wins, so that the result does not depend on the source's order. */
 static bool outranks(const struct pairer *p, uint32_t user, uint32_t other)
 {
     int rank = rank_of(p, user), other_rank = rank_of(p, other);
@@ -301,7 +310,7 @@ static void award_names(struct pairer *p)
     }
 }
 
-/* Returns the number of pairs whose names are equal. */
+/* Pairs the records with equal keys. Returns the number of pairs whose names are equal too. */
 static size_t pair_by_key(struct pairer *p)
 {
     size_t alike = 0;
@@ -333,7 +342,10 @@ bool pairing_init(struct pairing *pairing, const struct records *source,
     if (!pairing->of_source || !pairing->wanted || !pairing->sharers)
         return false;
     struct pairer p = {.pairing = pairing, .source = source, .directory = directory};
-    /* A record needs at most two slots, and so does such a pair. A third of the table is free. */
+    /*
+     * A record needs at most two slots, for its name and email. A pair with equal names needs only
+     * two in all. A third of the table stays free.
+     */
     size_t names = 2 * ((size_t)source->count + directory->count) - 2 * pair_by_key(&p);
     names += source->keyless ? 2 * (size_t)source->keyless->count : 0;
     p.slots = names + names / 2 + 1;

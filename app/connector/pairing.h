@@ -1,36 +1,42 @@
 /*
  * Pairs a source's records with a directory's, and decides who gets each userName.
  *
- * Records with equal keys are a pair. A record with a new key claims an unclaimed one by the rules
- * of docs/reference/people.md. The connector applies these rules itself, because a claim by POST
- * would replace the attributes and members that it does not copy. A name or address that several of
- * the source's records share claims nothing, so the source's order decides nothing.
+ * Records with equal keys are a pair. A directory record without a key is called unclaimed. A
+ * source record with a new key may claim it: the two are matched by name or email, by the rules of
+ * docs/reference/people.md. The connector applies these rules itself, because a claim by POST would
+ * replace the attributes and members that the connector does not copy.
+ *
+ * If several source records share a name or email, none of them is matched by it. So the result
+ * does not depend on the source's order.
  */
 #ifndef ROLLCALL_APP_CONNECTOR_PAIRING_H
 #define ROLLCALL_APP_CONNECTOR_PAIRING_H
 
 #include "app/connector/record.h"
 
-/* A number is RECORD_NONE if there is no such record. */
+/* The directory records that concern one source record. RECORD_NONE means that there is none. */
 struct pair {
-    uint32_t stored; /* the directory's record */
-    uint32_t holder; /* the directory's user that now has the wanted name */
+    uint32_t stored; /* the record that it is paired with */
+    uint32_t holder; /* the user who currently has its userName */
     /* These two are set only if `stored` is not. */
-    uint32_t contested; /* an unclaimed record with its name or address, which it may not claim */
+    uint32_t contested; /* an unclaimed record with its name or email, which it may not claim */
     uint32_t namesake;  /* a record with its name, whose key the source no longer has */
-    bool outranked;     /* Another user of the source gets that name. */
+    bool outranked;     /* Another user of the source wants the same userName, and gets it. */
 };
 
 enum { PAIRING_ENABLED = 1, PAIRING_UNREADABLE = 2 };
 
 struct pairing {
     struct pair *of_source; /* for each record of the source */
-    uint32_t *wanted;       /* for each record of the directory, that of the source */
-    /* For each unclaimed or missing record, PAIRING_* of the entries with its name or address. */
+    uint32_t *wanted;       /* for each directory record, the paired source record or RECORD_NONE */
+    /*
+     * For each unclaimed or missing directory record, PAIRING_* flags that tell whether an enabled
+     * or an unreadable source entry has the same name or email.
+     */
     uint8_t *sharers;
 };
 
-/* Returns false if there is no memory. pairing_done is due in both cases. */
+/* Returns false if there is no memory. Call pairing_done even after a failure. */
 NODISCARD bool pairing_init(struct pairing *pairing, const struct records *source,
                             const struct records *directory);
 void pairing_done(struct pairing *pairing);

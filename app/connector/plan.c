@@ -4,10 +4,12 @@
 #include <string.h>
 
 enum {
-    MARK_RENAMED = 1,       /* The user no longer has the name with which it was read. */
-    MARK_REFUSED = 2,       /* Its fields may be stale, so it is not reactivated. */
-    MARK_REMOVAL_ABOVE = 4, /* Its members get a right that is to be removed. */
-    MARK_REMOVAL_BELOW = 8, /* It holds somebody who is to be removed. */
+    MARK_RENAMED = 1, /* The user no longer has the name with which it was read. */
+    MARK_REFUSED = 2, /* The user's update was refused, so the user is not reactivated. */
+    /* The record, or a path up to one of its groups, has a pending removal. */
+    MARK_REMOVAL_ABOVE = 4,
+    /* The record, or a path down to one of its members, has a pending removal. */
+    MARK_REMOVAL_BELOW = 8,
 };
 
 bool plan_init(struct source_plan *plan)
@@ -124,13 +126,18 @@ bool plan_lacks_edge(const struct source_plan *plan, uint32_t edge)
     uint32_t group = plan->pairing.wanted[ends.group], member = plan->pairing.wanted[ends.member];
     if (!edge_exists(plan, edge))
         return false;
-    /* An unclaimed user stays in the source's groups, but an unclaimed group does not. */
+    /*
+     * An unclaimed user may stay a member of a source's group, but an unclaimed group is removed.
+     */
     if (!plan_manages_edge(plan, edge))
         return group != RECORD_NONE && stored->kind == RECORD_GROUP && !stored->key[0];
     return records_find_edge(plan->source, group, member) == RECORD_NONE;
 }
 
-/* A missing member is one absence, however many of the source's groups it was in. */
+/*
+ * Returns the state of a membership that the source did not list. If the member itself is missing,
+ * its memberships in listed groups do not count as further absences.
+ */
 static uint8_t state_of_lacking(const struct source_plan *plan, struct record_edge edge)
 {
     uint32_t group = plan->pairing.wanted[edge.group];
@@ -211,7 +218,11 @@ static bool is_user_in_doubt(const struct record_item *record)
     return record->kind == RECORD_USER && record->doubt;
 }
 
-/* The mark ends with the first whole list, so that no later heir of an address gets the account. */
+/*
+ * After a complete read, removes the marks that plan_close_unclaimed set, and reactivates the users
+ * who turn out to match an enabled entry. If a mark stayed, a new person with the same email could
+ * later claim the account.
+ */
 static void review_closed(struct source_plan *plan)
 {
     for (uint32_t i = 0; i < plan->directory->users; i++) {
@@ -247,7 +258,10 @@ static void claim_records(struct source_plan *plan)
     }
 }
 
-/* Makes a record's name available, or returns why it is not. The server renames a leaver itself. */
+/*
+ * Makes the wanted userName available, or returns why it cannot. If an inactive user has the name,
+ * the server renames that user itself.
+ */
 static const char *free_name(struct source_plan *plan, const struct pair *pair)
 {
     uint32_t holder = pair->holder;
@@ -267,7 +281,7 @@ static uint32_t changed_fields(const struct record_item *stored, const struct re
 {
     uint32_t fields = 0, count = stored->kind == RECORD_USER ? RECORD_FIELDS : 1;
     for (uint32_t i = 0; i < count; i++) {
-        /* The main email of an unclaimed user need not be a work address. */
+        /* For an unclaimed user the main email was read, so the stored work email is unknown. */
         bool is_unknown = stored->flaw || (i == RECORD_EMAIL && !stored->key[0]);
         if (is_unknown || strcmp(stored->field[i], wanted->field[i]) != 0)
             fields |= 1u << i;
@@ -281,7 +295,7 @@ bool plan_has_namesake(const struct source_plan *plan, uint32_t wanted, enum pla
     return namesake != RECORD_NONE && plan->state[namesake] == state;
 }
 
-/* Returns true if the server would give an unclaimed record to a creation of this one. */
+/* Returns true if the server would match a POST of this record to an existing unclaimed record. */
 static bool would_take_over(const struct source_plan *plan, const struct pair *pair)
 {
     if (pair->contested == RECORD_NONE)
@@ -300,7 +314,10 @@ static void create_record(struct source_plan *plan, uint32_t wanted)
                   ? "several entries share the name or address of an existing account"
                   : "several entries share the name of an existing group";
     else if (record->disabled || plan_has_namesake(plan, wanted, PLAN_ITEM_MISSING))
-        return; /* The hold's message names a namesake. */
+        /*
+         * This is no refusal. If a held record has the same name, the hold's message reports that.
+         */
+        return;
     else
         why = record->flaw ? record->flaw : free_name(plan, pair);
     if (why)
@@ -309,7 +326,10 @@ static void create_record(struct source_plan *plan, uint32_t wanted)
         plan->id[wanted] = emit(plan, (struct plan_step){STEP_CREATE, .subject = {record, 0}});
 }
 
-/* A disabled person goes without a name that somebody else has. */
+/*
+ * Writes the changed fields. If another user has the wanted userName, the other fields are still
+ * written. That conflict is reported only for an enabled user.
+ */
 static void update_record(struct source_plan *plan, uint32_t wanted)
 {
     const struct record_item *record = &plan->source->at[wanted];
@@ -327,7 +347,7 @@ static void update_record(struct source_plan *plan, uint32_t wanted)
         plan->marks[pair->stored] |= MARK_RENAMED;
 }
 
-/* Updates go first, because they free names. */
+/* Updates run before creations, because a rename may free a name that a new user needs. */
 static void copy_records(struct source_plan *plan)
 {
     for (uint32_t i = 0; i < plan->source->count; i++) {
@@ -346,7 +366,9 @@ static void copy_records(struct source_plan *plan)
 
 /* --- additions -------------------------------------------------------------------------------- */
 
-/* Marks all that stored edges connect to a pending removal, either down to members or up to groups.
+/*
+ * Marks each record that stored memberships connect to a pending removal. MARK_REMOVAL_ABOVE
+ * spreads down to members, and MARK_REMOVAL_BELOW spreads up to groups.
  */
 static void mark_pending_removals(struct source_plan *plan, uint8_t mark)
 {

@@ -8,9 +8,9 @@
  *   3. plan_write removes what is gone. Then it claims, updates and creates, and at last it
  *      reactivates users and adds members.
  *
- * A right is a path from an active user up through groups. Paths only vanish until the last
- * removal, and only appear after it, so a run that is cut off gives no right that is neither old
- * nor new.
+ * A user gets rights through paths of memberships (edges) that lead up through groups. All removals
+ * come before all additions. So even an interrupted run grants only rights that the user had before
+ * the run or would have after it.
  *
  * A removal that is held, unconfirmed or refused is pending. If Sales is to leave Admins
  * and Ann is to join Sales, she would be an administrator meanwhile. So an addition waits if stored
@@ -29,55 +29,70 @@ struct plan_sink {
     void *context;
     /* Carries out a step. For a CREATE that is written, it sets an id other than 0. */
     enum plan_outcome (*write)(void *context, const struct plan_step *step, uint64_t *ret_id);
-    /* Hears of a record that the plan itself refuses. */
+    /* Reports a record that the plan refuses to write. */
     void (*refuse)(void *context, const struct record_item *record, const char *why);
 };
 
 /* The state of an item. The items are the directory's records, followed by its memberships. */
 enum plan_item_state {
-    PLAN_ITEM_KEPT,    /* The source has it, or it is none of the connector's business. */
+    PLAN_ITEM_KEPT,    /* The source has it, or the connector does not manage it. */
     PLAN_ITEM_MISSING, /* The source did not list it. It stays, but its removal is pending. */
-    PLAN_ITEM_OMITTED, /* It is not held, but it or its memberships are in doubt. */
+    PLAN_ITEM_OMITTED, /* It stays without being held, but it or its memberships are uncertain. */
     PLAN_ITEM_GONE,    /* It is to be removed. */
     PLAN_ITEM_REMOVED,
 };
 
 struct source_plan {
-    /* The caller's. Both sets are sorted, and are not changed. */
+    /* The caller sets these fields. Both sets must be sorted, and the plan does not change them. */
     const struct records *source, *directory;
     bool leavers_lose_groups;
     struct plan_sink sink;
 
-    /* The module's. They begin as zeros. */
+    /* The plan fills in these fields. They start as zeros. */
     struct pairing pairing;
-    uint8_t *state;    /* enum plan_item_state, for each item */
-    uint8_t *marks;    /* for each record of the directory */
-    uint64_t *id;      /* for each record of the source: 0 until the directory has its key */
+    uint8_t *state; /* enum plan_item_state, for each item */
+    uint8_t *marks; /* MARK_* flags of plan.c, for each record of the directory */
+    /* Each source record's id in the directory, or 0 until the directory has its key. */
+    uint64_t *id;
     uint32_t *scratch; /* for walks over the directory's memberships */
     uint32_t deferred; /* additions and reactivations that wait for a removal */
     bool postponed;    /* A hold forbids other changes (doubt.h), so plan_write does nothing. */
     bool stopped;      /* The sink answered PLAN_STOP, and is not called again. */
 };
 
-/* Returns false if there is no memory. plan_done is due in both cases. */
+/* Returns false if there is no memory. Call plan_done even after a failure. */
 NODISCARD bool plan_init(struct source_plan *plan);
 void plan_done(struct source_plan *plan);
 
-/* Also marks the missing items. Without `may_claim`, unclaimed users are left to plan_write. */
+/*
+ * Deactivates the users who are disabled in the source, and marks the missing items. Without
+ * `may_claim`, unclaimed users (pairing.h) are left to plan_write.
+ */
 void plan_suspend(struct source_plan *plan, bool may_claim);
-/* Closes the unclaimed accounts of disabled people, so that a later plan_write can undo it. */
+/*
+ * Deactivates the unclaimed users who match disabled people, without claiming them. Each gets
+ * STEP_CLOSING_MARK, so that a later plan_write can undo a wrong match.
+ */
 void plan_close_unclaimed(struct source_plan *plan);
 /* Deactivates a user of the directory at once. */
 void plan_deactivate(struct source_plan *plan, uint32_t stored);
 void plan_write(struct source_plan *plan);
-/* Writes an active user without a change, if the source calls that person active too. */
+/*
+ * If a user is active in both the directory and the source, writes active=true again. That confirms
+ * the user after a restore.
+ */
 void plan_reaffirm(struct source_plan *plan, uint32_t stored);
 
-/* Returns true if neither end of a stored membership is unclaimed or has left the source. */
+/*
+ * Returns true if the group and the member are each paired with a source record or marked missing.
+ */
 bool plan_manages_edge(const struct source_plan *plan, uint32_t edge);
 /* Returns true if the source should have listed a stored membership, and did not. */
 bool plan_lacks_edge(const struct source_plan *plan, uint32_t edge);
-/* Returns true if a source's record has a new key, and the name of a record in this state. */
+/*
+ * Returns true if source record `wanted` has a new key, and the directory has a record in `state`
+ * with the same name and a key that the source no longer lists.
+ */
 bool plan_has_namesake(const struct source_plan *plan, uint32_t wanted, enum plan_item_state state);
 
 #endif

@@ -129,7 +129,7 @@ uint32_t records_add_stored(struct records *records, const struct record_input *
     struct record_item *record = &records->at[records->count];
     *record = (struct record_item){.id = id, .kind = input->kind, .disabled = input->disabled};
     record->lacks_login = input->lacks_login;
-    /* A stored key that no source can give must still differ from no key. */
+    /* An invalid stored key becomes "?". An empty key would make the record look unclaimed. */
     record->key = usable(input->key, RECORD_FIELD_BYTES_MAX) ? copy(records, input->key) : "?";
     for (size_t i = 0; i < RECORD_FIELDS; i++) {
         record->field[i] = "";
@@ -137,7 +137,10 @@ uint32_t records_add_stored(struct records *records, const struct record_input *
             record->field[i] = copy(records, input->field[i]);
         else
             record->flaw = flaws[i];
-        /* The server drops some blank texts, which would then differ at every run. */
+        /*
+         * Treat a blank value as absent. The server drops some blank values, so every run would
+         * otherwise write them again.
+         */
         if (record->field[i][strspn(record->field[i], " \t\r\n")] == '\0')
             record->field[i] = "";
     }

@@ -2,8 +2,10 @@
  * A record set: the users, groups and memberships of a source or of a directory.
  *
  * Records are numbered from 0 in the order in which they were added, and are found by kind and key.
- * The set copies all texts. Its error is sticky, so a source adds what it reads and need only look
- * at `fault` to stop early. The run fails if there is one.
+ * A key is the source's permanent id of an entry, which the directory stores as externalId.
+ *
+ * The set copies all strings. After an error, `fault` stays set and fails the run. So a source need
+ * not check each call, and reads `fault` only to stop early.
  */
 #ifndef ROLLCALL_APP_CONNECTOR_RECORD_H
 #define ROLLCALL_APP_CONNECTOR_RECORD_H
@@ -20,7 +22,7 @@
 enum record_class { RECORD_USER, RECORD_GROUP };
 
 enum record_field {
-    RECORD_NAME, /* a user's userName or a group's displayName, which is all that a group has */
+    RECORD_NAME, /* a user's userName, or a group's displayName (its only field) */
     RECORD_DISPLAY_NAME,
     RECORD_GIVEN_NAME,
     RECORD_FAMILY_NAME,
@@ -36,7 +38,7 @@ struct record_input {
     struct bytes key;
     struct bytes field[RECORD_FIELDS];
     bool disabled;    /* suspended, archived, disabled or expired */
-    bool lacks_login; /* Its address or its full name stands in for a user name. */
+    bool lacks_login; /* The entry has no login, so its email or full name is the userName. */
 };
 
 struct record_item {
@@ -50,12 +52,12 @@ struct record_item {
     bool has_closing_mark; /* A directory's user has STEP_CLOSING_MARK. */
 };
 
-/* A membership, as two numbers of records. */
+/* A membership, as the record numbers of the group and the member. */
 struct record_edge {
     uint32_t group, member;
 };
 
-/* It begins as zeros, with a random `seed` if others choose the keys. */
+/* Initialise it with zeros. If the keys are untrusted, set a random `seed` for the hash table. */
 struct records {
     struct record_item *at;
     struct record_edge *edge;
@@ -67,7 +69,7 @@ struct records {
     struct records *keyless; /* NULL, or the entries given to records_note_keyless */
 
     struct siphash_key seed;
-    uint32_t *slot; /* a hash table of numbers plus one, twice as large as `capacity` */
+    uint32_t *slot; /* a hash table of record numbers plus one, twice as large as `capacity` */
     uint32_t capacity, edge_capacity;
     struct record_chunk *chunk;
     size_t text_bytes;
@@ -76,9 +78,9 @@ struct records {
 void records_done(struct records *records);
 
 /*
- * Adds a source's record and returns its number, or RECORD_NONE after a fault. An unusable key is a
- * fault. An unusable field or an empty name is only that record's flaw. A repeated key returns the
- * first record, which is disabled if either is.
+ * Adds a source's record and returns its number, or RECORD_NONE if the set has a `fault`. An
+ * invalid key sets that fault. An invalid field or an empty name sets only the record's `flaw`. If
+ * the key was added before, it returns the first record, which is disabled if either entry is.
  */
 uint32_t records_add(struct records *records, const struct record_input *input);
 /* Adds a directory's record, whose key may be empty or repeated. */
@@ -87,19 +89,19 @@ uint32_t records_add_stored(struct records *records, const struct record_input *
 uint32_t records_find(const struct records *records, enum record_class kind, struct bytes key);
 
 /*
- * Notes that a user's status, or some of a group's members, could not be read. Such a user gains
- * nothing, and is deactivated only if `disabled` is set. Such a group loses no member. `why` is a
- * sentence, and is copied. RECORD_NONE is ignored.
+ * Puts a record in doubt: a user's status, or some of a group's members, could not be read. Such a
+ * user gains no access, and is deactivated only if `disabled` is set. Such a group loses no member.
+ * `why` is a sentence, and is copied. RECORD_NONE is ignored.
  */
 void records_doubt(struct records *records, uint32_t number, const char *why);
 /*
- * Notes that the list may have people whom the scope should exclude. The run then puts every user
- * in doubt who is not yet active in the directory under that key.
+ * Records that the set may contain people whom the scope should exclude. The run then calls
+ * records_doubt for each enabled user who is not yet active in the directory under the same key.
  */
 void records_admit_none(struct records *records, const char *why);
-/* Counts an entry that has no usable key, or has left its expected place. The sentence names it. */
+/* Counts an entry that has no usable key, or was moved or deleted. `why` goes into the report. */
 void records_skip(struct records *records, const char *why);
-/* Keeps a skipped entry's name and address, so that no other entry claims an account with them. */
+/* Stores a skipped entry's name and email, so that no other entry is matched to a user by them. */
 void records_note_keyless(struct records *records, const struct record_input *input);
 
 /* Adds a membership. It does nothing if a number is RECORD_NONE, or the two are equal. */

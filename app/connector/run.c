@@ -25,9 +25,10 @@ struct connector_run {
     struct source_plan plan;
     struct doubt doubt;
     uint32_t confirmed, written, refused;
-    bool complete;             /* Everything was read, and all steps were tried. */
-    bool superseded;           /* The directory has ended this run, and takes no report. */
-    bool has_hold, keeps_memo; /* These describe the server at the beginning. */
+    bool complete;   /* Everything was read, and all steps were tried. */
+    bool superseded; /* The directory has ended this run, and takes no report. */
+    /* At the start of the run: whether the server had a hold, and whether it stores a memo. */
+    bool has_hold, keeps_memo;
     struct error_text error, hold_reason, refusals;
 };
 
@@ -129,7 +130,10 @@ static int read_directory(struct connector_run *run, struct error_text *ret_erro
     return 0;
 }
 
-/* A user in doubt is not created, claimed or reactivated. */
+/*
+ * Puts in doubt each enabled user who is not yet active in the directory, so that the plan does not
+ * create, claim or reactivate that user.
+ */
 static void doubt_newcomers(struct connector_run *run)
 {
     for (uint32_t i = 0; i < run->source.count; i++) {
@@ -142,7 +146,10 @@ static void doubt_newcomers(struct connector_run *run)
     }
 }
 
-/* Returns false if an error leaves nothing to do, since nobody can be known to be disabled. */
+/*
+ * Reads the source and the directory. Returns false if the source failed and cannot even tell who
+ * is disabled, so that the run has nothing to do.
+ */
 static bool read_both(struct connector_run *run)
 {
     struct error_text error;
@@ -197,7 +204,10 @@ static enum plan_outcome on_write(void *context, const struct plan_step *step, u
         display_progress("Writing changes", ++run->written);
         return PLAN_WRITTEN;
     }
-    /* These concern one record. A full directory still takes the writes that need no room. */
+    /*
+     * These statuses concern only one record, so the run continues. Even a full directory (507)
+     * accepts the writes that need no room.
+     */
     if (status == 400 || status == 409 || status == 413 || status == 422 || status == 507 ||
         (status == 404 && step->verb != STEP_CREATE)) {
         struct writer texts = writer_of(request.memory, sizeof request.memory);
@@ -226,8 +236,9 @@ static bool on_is_disabled(void *context, const char *key)
 }
 
 /*
- * After a restore, a user is unconfirmed until somebody writes it. At other times the list is
- * empty. A proxy need not pass this route, so a refusal only leaves the users unconfirmed.
+ * After a restore, each user is unconfirmed until it is written again, so this rewrites the
+ * unconfirmed users. At other times there are none. A reverse proxy may block GET /users, so a
+ * refusal does not fail the run.
  */
 static void reaffirm_users(struct connector_run *run)
 {
@@ -260,7 +271,11 @@ static void reaffirm_users(struct connector_run *run)
 
 /* --- explanations ----------------------------------------------------------------------------- */
 
-/* An unreadable user is only refused. Wider doubt may keep a leaver in, so the run fails. */
+/*
+ * Reports what could not be read. A single unreadable user counts only as refused. The run fails if
+ * a group is unreadable, if no enabled user is readable, or if a removal is unconfirmed, because a
+ * person who left may then keep access.
+ */
 static void explain_doubt(struct connector_run *run)
 {
     const char *unreadable = NULL;
@@ -322,7 +337,10 @@ static void explain_new_keys(struct connector_run *run)
     append(&run->hold_reason, line.text);
 }
 
-/* A wrong LDAP filter finds nobody and gives no error. At first there is no hold to show that. */
+/*
+ * A wrong LDAP filter finds no users and gives no error. If the directory has no claimed users yet,
+ * no hold reveals the mistake, so the run fails instead.
+ */
 static void explain_emptiness(struct connector_run *run)
 {
     if (run->source.users > 0 || run->error.text[0] || strcmp(run->reader->type, "ldap") != 0)
@@ -410,11 +428,10 @@ static int report(const struct connector_run *run, struct error_text *ret_error)
     struct writer out = writer_of(buffer, sizeof buffer);
     json_begin(&out, NULL, '{');
     json_add_string_or_null(&out, "error", bytes_of_text(error.text));
-    /* An error without these counts tells the directory to keep its hold and its approval. */
+    /* An incomplete run reports zeros. The directory then keeps its hold and its approval. */
     json_add_u64(&out, "users", run->complete ? run->source.users : 0);
     json_add_u64(&out, "groups", run->complete ? run->source.groups : 0);
-    /* With this count, the directory takes the error for a list of refusals, and not for a failure.
-     */
+    /* If `refused` is not 0, the directory treats `error` as a list of refusals, not a failure. */
     json_add_u64(&out, "refused", run->error.text[0] ? 0 : run->refused);
     if (run->complete && run->keeps_memo)
         add_memo(&out, run);
@@ -499,7 +516,8 @@ void run_wait(struct scim_target *target, uint32_t seconds)
     for (uint64_t now_ms = clock_ms(); now_ms < end_ms; now_ms = clock_ms()) {
         poll(NULL, 0, (int)(end_ms - now_ms < POLL_EVERY_MS ? end_ms - now_ms : POLL_EVERY_MS));
         struct http_answer answer;
-        struct error_text ignored; /* The next run meets a lasting error, and prints it. */
+        /* Errors are ignored here. If one persists, the next run prints it. */
+        struct error_text ignored;
         if (target_send(target, "GET", "/source", bytes_of_text(""), &answer, &ignored) == 0 &&
             pick_is(pick_member(answer.body, "requested"), "true"))
             return;

@@ -27,7 +27,7 @@ struct run_options {
 enum run_status run_once(struct scim_target *target, const struct source_reader *source,
                          const struct run_options *options);
 
-/* Returns after so many seconds, or earlier if somebody asks the directory for a run. */
+/* Returns after `seconds`, or earlier if somebody asks the directory for a run. */
 void run_wait(struct scim_target *target, uint32_t seconds);
 
 /* Shows "what: count" if stderr is a terminal. A source calls it after each page. */

@@ -1,4 +1,4 @@
-/* What a run needs from a source. The calls block, and an error is the result of error_set. */
+/* The interface of a source (LDAP or Google). Its calls block, and report errors by error_set. */
 #ifndef ROLLCALL_APP_CONNECTOR_SOURCE_H
 #define ROLLCALL_APP_CONNECTOR_SOURCE_H
 
@@ -6,19 +6,22 @@
 #include "app/connector/record.h"
 #include "app/connector/error.h"
 
-/* Something that the directory has and `read` did not give. Any provider may have set its keys. */
+/*
+ * A user, group or membership that the directory has and `read` did not return. Its keys may have
+ * any form, because an earlier identity provider may have set them.
+ */
 struct absence {
     enum record_class kind;
     const char *key;
-    const char *group_key; /* NULL; or both were read, and only this membership is missing */
+    const char *group_key; /* If not NULL, only the membership in this group is missing. */
     /* The whole directory, with sorted memberships, and its record of this user or group. */
     const struct records *directory;
     const struct record_item *stored;
 };
 
 enum presence {
-    PRESENCE_THERE,    /* the list omitted it, so it stays */
-    PRESENCE_GONE,     /* it is deleted or out of scope, or no key of this source looks like that */
+    PRESENCE_THERE,    /* it still exists and the listing only omitted it, so it stays */
+    PRESENCE_GONE,     /* it is deleted or out of scope, or its key is not one of this source */
     PRESENCE_DISABLED, /* the user exists and is disabled, inside or outside the scope */
     PRESENCE_DOUBTFUL, /* it may only be hidden, so its removal is held; the error says why */
 };
@@ -33,16 +36,16 @@ struct source_reader {
      */
     int (*read)(void *context, struct records *records, struct error_text *ret_error);
     /*
-     * Asks for one absence by its key. Those of one group's members follow one another. An error
-     * puts only this absence in doubt. It is also the answer for somebody who may be in scope
-     * through an unreadable group. After -ECONNABORTED the run asks for no further absence.
+     * Looks up one absent item by its key. The calls for one group's members are consecutive. An
+     * error leaves only this absence unconfirmed. Return an error also for a user who may be in
+     * scope through an unreadable group. After -ECONNABORTED the run makes no further call.
      */
     int (*confirm)(void *context, const struct absence *absence, enum presence *ret_presence,
                    struct error_text *ret_error);
     /*
-     * Returns true if this user is known to be disabled. It is asked for each missing user for whom
-     * `confirm` gave no answer: after an error, also of `read`, and beyond the sample of a large
-     * hold. So it must be cheap. It may be NULL.
+     * Returns true if this user is known to be disabled. The run calls it for each missing user
+     * without an answer from `confirm`: after an error of `confirm` or `read`, and beyond
+     * DOUBT_SAMPLE in a large hold. So it must be cheap. It may be NULL.
      */
     bool (*is_disabled)(void *context, const char *key);
     /* The run initialises it before `read`, which adds the scope. It may be NULL. */

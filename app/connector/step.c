@@ -59,7 +59,7 @@ static void add_resource(struct writer *out, const struct record_item *record)
     json_add_bool(out, "active", !record->disabled);
     if (field[RECORD_EMAIL][0])
         add_emails(out, "emails", field[RECORD_EMAIL]);
-    /* An empty object counts as absent. */
+    /* The server treats an empty object as absent, so these two are always written. */
     json_begin(out, "name", '{');
     add_text(out, "givenName", field[RECORD_GIVEN_NAME]);
     add_text(out, "familyName", field[RECORD_FAMILY_NAME]);

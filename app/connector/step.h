@@ -18,12 +18,12 @@ enum step_verb {
     STEP_CREATE,
     STEP_CLOSE,  /* deactivates an unclaimed user, and adds STEP_CLOSING_MARK as an entitlement */
     STEP_REOPEN, /* undoes STEP_CLOSE */
-    STEP_UNMARK, /* removes only the mark */
+    STEP_UNMARK, /* removes STEP_CLOSING_MARK without reactivating the user */
     STEP_ACTIVATE,
     STEP_JOIN,
 };
 
-/* A record of either set, and its id in the directory. */
+/* A record of the source or of the directory, and its id in the directory. */
 struct step_subject {
     const struct record_item *record;
     uint64_t id;
@@ -32,7 +32,7 @@ struct step_subject {
 struct plan_step {
     enum step_verb verb;
     struct step_subject subject;
-    uint32_t fields; /* of an UPDATE: a bit for each enum record_field */
+    uint32_t fields; /* for STEP_UPDATE, a bit for each enum record_field to write */
     uint32_t members;
     const struct step_subject *member;
 };
@@ -45,7 +45,7 @@ struct step_request {
 };
 
 void step_to_request(const struct plan_step *step, struct step_request *ret_request);
-/* Writes "7" or "g7", without quotes. */
+/* Writes the SCIM id without quotes: 7 for a user, or g7 for a group. */
 void step_put_id(struct writer *out, struct step_subject subject);
 
 #endif

@@ -12,11 +12,14 @@
 
 #define URL_BYTES_MAX    1024u
 #define ANSWER_BYTES_MAX (32u << 20)
-/* A request is repeated for so long. Outside a run, silence more likely means a wrong URL. */
+/*
+ * How long a request is retried. The short limit applies if the server does not respond outside a
+ * run, because the URL is then probably wrong.
+ */
 #define PATIENCE_MS       60000u
 #define FIRST_PATIENCE_MS 2000u
 
-/* Returns the length of the directory's own URL, or 0. */
+/* Returns the length of the URL without its final /scim/v2, or 0 if it ends differently. */
 static size_t base_len(const char *url)
 {
     static const char tail[] = "/scim/v2";

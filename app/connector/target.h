@@ -17,8 +17,8 @@ const char *target_fault(const struct scim_target *target);
 
 /*
  * Sends a request to a path of the directory, such as "/source" or "/scim/v2/Users". While Rollcall
- * is busy or away it repeats the request for a bounded time, with one Idempotency-Key. It returns 0
- * for an answer of any status, whose body is then empty or valid JSON.
+ * is busy or unreachable, it retries for a bounded time with the same Idempotency-Key. It returns 0
+ * for a response of any status, whose body is then empty or valid JSON.
  */
 NODISCARD int target_send(struct scim_target *target, const char *method, const char *path,
                           struct bytes body, struct http_answer *ret_answer,

@@ -17,14 +17,15 @@
 enum {
     FIRST_PAUSE_MS = 250, /* It doubles with each attempt. */
     FAILURE_ATTEMPTS = 6,
-    THROTTLE_ATTEMPTS = 9, /* Their pauses outlast the minute of Google's quota. */
+    THROTTLE_ATTEMPTS = 9, /* With this many, the backoff outlasts Google's per-minute quota. */
     PAUSES_MAX_MS = 120 * 1000,
     REPEATED_FAILURES_MAX = 3,
     FAILED_MAX_MS = 300 * 1000,
     TIMEOUT_S = 30,
     TOKEN_LIFE_MAX_S = 3600,
     PAGES_MAX = 5000,
-    IDLE_PAGES_MAX = 100, /* in a row, without a new id; this also ends a cycle of page tokens */
+    /* The limit on consecutive pages without a new id. It also ends a cycle of page tokens. */
+    IDLE_PAGES_MAX = 100,
     PAGE_TOKEN_BYTES = 4096,
     URL_BYTES = 4 * PAGE_TOKEN_BYTES,
 };
@@ -76,8 +77,10 @@ static bool is_throttled(const struct http_answer *answer)
                                       strcmp(reason.text, "quotaExceeded") == 0));
 }
 
-/* Returns 0 for a final answer, whose body is JSON or empty. It returns -EBUSY for throttling, and
- * -EAGAIN for another failure that may pass. */
+/*
+ * Returns 0 for a final response, whose body is JSON or empty. Returns -EBUSY for throttling, and
+ * -EAGAIN for another temporary failure.
+ */
 static int send_once(struct google_api *api, const struct http_call *call,
                      struct http_answer *answer)
 {
@@ -165,7 +168,7 @@ static int renew_token(struct google_api *api, struct http_answer *answer)
 
 static int explain_refusal(struct google_api *api, const struct http_answer *answer)
 {
-    /* An answer without Google's error may come from a proxy, and proves no absence. */
+    /* A response without Google's error object may come from a proxy, so its 404 proves nothing. */
     if (!bytes_begin(pick_member(answer->body, "error"), "{"))
         return -EIO;
     if (strcmp(reason_of(answer->body).text, "accessNotConfigured") == 0)
@@ -217,14 +220,17 @@ static int get(struct google_api *api, struct writer *url, struct bytes *ret_bod
         if (r != -EAGAIN && r != -EBUSY)
             return r;
 
-        /* The clock's last digits keep runs that failed together from returning together. */
+        /* The clock adds jitter, so that runs that failed together do not retry together. */
         uint64_t pause_ms = ((uint64_t)FIRST_PAUSE_MS << (attempt - 1)) + clock_ns() % 97;
         if (pause_ms < answer.retry_after_s * UINT64_C(1000))
             pause_ms = answer.retry_after_s * UINT64_C(1000);
         paused_ms += pause_ms;
         if (attempt >= (r == -EBUSY ? THROTTLE_ATTEMPTS : attempts) || paused_ms > PAUSES_MAX_MS) {
             api->failures++;
-            /* A long Retry-After forbids the other requests too. */
+            /*
+             * A long Retry-After applies to all requests, so it uses up the run's time for
+             * failures.
+             */
             api->failed_ms += paused_ms > PAUSES_MAX_MS && answer.retry_after_s > 0
                                   ? FAILED_MAX_MS
                                   : clock_ms() - began_ms;
@@ -316,7 +322,7 @@ static int get_page(struct google_api *api, struct google_list list, char token[
 static int visit_page(struct google_api *api, struct bytes rows, struct records *ids,
                       google_visitor *visit, void *context)
 {
-    /* A request of the visitor overwrites the answer. */
+    /* Copy the page, because a request made by the visitor would overwrite the response buffer. */
     char *copy = malloc(rows.len);
     if (!copy)
         return google_malformed(api, "a list that is too long");

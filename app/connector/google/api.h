@@ -16,12 +16,12 @@
 #include "app/connector/http.h"
 #include "app/connector/record.h"
 
-/* An id, an address or a similar short text. */
+/* An id, an email or a similar short string. */
 struct google_word {
     char text[RECORD_KEY_BYTES_MAX + 1];
 };
 
-/* The caller fills in the first part, and ends with http_close(&api->http). */
+/* The caller sets the fields from `key` to `seed`, and ends with http_close(&api->http). */
 struct google_api {
     const struct google_key *key;
     const char *url;
@@ -38,7 +38,7 @@ struct google_api {
 
 /* Names users, groups, or the members of one group. */
 struct google_list {
-    enum record_class kind; /* unless there is a group */
+    enum record_class kind; /* ignored if `group` is set */
     const char *customer;   /* needed to list users or groups */
     const char *group;
 };
@@ -49,11 +49,11 @@ struct google_word google_word_at(struct bytes object, const char *name);
 /* Returns a cursor for json_next_element. It has no elements unless the value is an array. */
 struct reader google_elements(struct bytes value);
 
-/* Gets one row by id or address. The row is valid until the next call. */
+/* Gets one user, group or member by id or email. The JSON row is valid until the next call. */
 NODISCARD int google_get(struct google_api *api, struct google_list list, const char *key,
                          struct bytes *ret_row);
 
-/* It may use the API. A result other than 0 ends the list, and google_each returns it. */
+/* A visitor may call the API. A result other than 0 stops google_each, which returns it. */
 typedef int google_visitor(void *context, struct bytes row);
 /* Visits all rows of all pages. A row may come more than once. */
 NODISCARD int google_each(struct google_api *api, struct google_list list, google_visitor *visit,

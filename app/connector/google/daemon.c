@@ -9,9 +9,9 @@
  *   is running and requested    lives                    begin again once the run must yield
  *   is not running that run     any                      end the child
  *
- * That daemon may be down while its node leads. So the others begin each run that is a minute late,
- * and the leader's daemon leaves such a run alone unless another is requested. A daemon renews its
- * runs, because a run that has not been renewed for a minute counts as late too.
+ * The leader's daemon may be down while its node still leads. So the followers' daemons begin any
+ * run that is a minute late, and the leader's daemon leaves such a run alone unless a new one is
+ * requested. Each daemon renews its runs, because a run without a renewal for a minute is late too.
  */
 #include "app/connector/commands.h"
 #include "app/connector/google/daemon_child.h"
@@ -31,7 +31,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* A requested run must begin within 5 s. The current run may use this much of them to finish. */
+/* A requested run must begin within 5 s. The current run gets this long to finish first. */
 #define GRACE_MS     3000u
 #define OFF_MS       10000u /* --off tries for this long. */
 #define RENEW_MS     (SOURCE_LATE_MS / 4)
@@ -43,23 +43,23 @@ enum slot_state { SLOT_FREE, SLOT_RESERVED, SLOT_BEGUN };
 struct daemon_slot {
     enum slot_state state;
     char directory[DIRECTORY_NAME_BYTES_MAX + 1];
-    bool is_scheduled; /* Nobody waits for this run. */
-    bool is_listed;    /* The newest list has it. */
+    bool is_scheduled; /* The schedule began this run, so nobody is waiting for it. */
+    bool is_listed;    /* The latest list of due and running sources includes this directory. */
     bool is_timed_out; /* The child was killed at the time limit. */
     pid_t pid;         /* 0 once the child is reaped */
-    uint64_t run;      /* In a reserved slot, this is the run to follow. */
+    uint64_t run;      /* The run's number. In a reserved slot, it is that of the previous run. */
     uint64_t began_ms, renewed_ms;
     uint64_t requested_ms; /* when a request for the next run was first seen, or 0 */
-    uint64_t protected_ms; /* No request ends the run before it has this age. */
+    uint64_t protected_ms; /* A request for a new run cannot end this run before it has this age. */
 };
 
 static struct {
     struct daemon_options options;
     struct google_key key;
     struct daemon_slot slots[DAEMON_RUNS_MAX];
-    uint64_t term;     /* in which the node leads, or 0 */
+    uint64_t term;     /* the term in which the node leads, or 0 if it is not the leader */
     bool is_announced; /* The cluster had our client id at some time since `term` changed. */
-    bool shares_runs;  /* The format lets followers begin runs. */
+    bool shares_runs;  /* The cluster's data format lets followers begin runs. */
     uint64_t listed_ms;
 } self;
 
@@ -139,7 +139,7 @@ static void begin(struct daemon_slot *slot)
     } else {
         release(slot);
     }
-    /* Later children inherit this memory. */
+    /* Erase the token, because children forked later would inherit it. */
     explicit_bzero(secret, sizeof(secret));
     explicit_bzero(token, sizeof(token));
 }
@@ -207,7 +207,10 @@ static void on_source(const struct admin_object *object)
     if (!is_current && !may_begin(source))
         return;
     if (!is_current || (self.term != 0 && source->requested && must_yield(slot))) {
-        /* The protection grows with each run that yields, so frequent requests let one finish. */
+        /*
+         * Each time a request interrupts a run, the next run is protected for longer. So a run
+         * eventually finishes even if requests keep coming.
+         */
         uint64_t protected_ms = is_current ? 2 * slot->protected_ms + GRACE_MS : 0;
         release(slot);
         slot->protected_ms = protected_ms;
@@ -220,7 +223,10 @@ static void on_source(const struct admin_object *object)
     slot->is_listed = true;
 }
 
-/* The list is newer than the reaping, so it shows whether an ended child has reported. */
+/*
+ * Compares the schedule with the children. The schedule is read after the children were reaped, so
+ * if it shows an exited child's run as running, that child did not report.
+ */
 static void follow_schedule(void)
 {
     for (struct daemon_slot *slot = self.slots; slot < SLOTS_END; slot++)
@@ -257,7 +263,10 @@ static void on_client_id(const struct admin_object *object)
     self.is_announced = bytes_equal(object->source.client_id, bytes_of_text(self.key.client_id));
 }
 
-/* Only the leader writes the id. The others wait for it, because deploy/local reads their logs. */
+/*
+ * Publishes the service account's client id to the cluster. Only the leader writes it. Followers
+ * log google_on once they see it, because deploy/parts.sh waits for that line.
+ */
 static void announce(void)
 {
     struct admin_source ours = {.client_id = bytes_of_text(self.key.client_id)};
@@ -288,7 +297,7 @@ static void tick(void)
         return;
     if (!self.is_announced)
         announce();
-    /* A follower with the key of another account would only fail. */
+    /* A follower begins runs only if its key has the announced client id. Others would fail. */
     if (term != 0 ||
         (self.shares_runs && self.is_announced && clock_ms() - self.listed_ms >= FOLLOW_MS))
         follow_schedule();
@@ -334,7 +343,8 @@ static bool check_options(void)
 
 int connector_google_main(int argc, char **argv)
 {
-    (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0}); /* It would hold the key. */
+    /* A core dump would contain the private key. */
+    (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0});
     self.options.api = GOOGLE_API;
     enum settings_result result =
         settings_read(&daemon_options_settings, argc, argv, &self.options, NULL);
@@ -348,7 +358,8 @@ int connector_google_main(int argc, char **argv)
     }
     if (self.options.off)
         return switch_off();
-    signal(SIGCHLD, SIG_DFL); /* If our parent ignores it, waitpid would find no child. */
+    /* If SIGCHLD were inherited as ignored, waitpid would find no child. */
+    signal(SIGCHLD, SIG_DFL);
     struct sigaction action = {.sa_handler = on_signal, .sa_flags = SA_RESTART};
     for (int number = 1; number < SIGNALS_MAX; number++)
         if (!signal_is_left_alone(number))

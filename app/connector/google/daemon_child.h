@@ -1,4 +1,7 @@
-/* The process of one run. It has limited memory, no connection to the node, and ends with us. */
+/*
+ * The child process that carries out one run. It has limited memory and no connection to the node,
+ * and is killed when the daemon exits.
+ */
 #ifndef ROLLCALL_APP_CONNECTOR_DAEMON_CHILD_H
 #define ROLLCALL_APP_CONNECTOR_DAEMON_CHILD_H
 
@@ -7,7 +10,7 @@
 
 #include <sys/types.h>
 
-/* Returns the child's pid, or 0 if there is none. The caller reaps it. */
+/* Returns the child's pid, or 0 if fork fails. The caller reaps the child. */
 pid_t daemon_child_start(const struct daemon_options *options, struct google_job job);
 
 #endif

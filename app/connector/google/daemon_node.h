@@ -1,4 +1,4 @@
-/* The daemon's calls of its node, one at a time. Each returns false if no answer came in time. */
+/* The daemon's blocking requests to its node. Each returns false if no answer came in time. */
 #ifndef ROLLCALL_APP_CONNECTOR_DAEMON_NODE_H
 #define ROLLCALL_APP_CONNECTOR_DAEMON_NODE_H
 
@@ -8,7 +8,7 @@
 
 typedef void daemon_node_visit(const struct admin_object *object);
 
-/* From now on the connection is made, and made again, during the other calls. */
+/* Sets up the client. It connects, and reconnects, while the other functions run the event loop. */
 NODISCARD bool daemon_node_open(const char *path);
 /* Returns at the next tick. */
 void daemon_node_pause(void);
@@ -16,11 +16,11 @@ void daemon_node_pause(void);
 void daemon_node_stop(void);
 bool daemon_node_is_stopped(void);
 
-/* A node that is down has the role 0. Only the numbers of the status may be used. */
+/* Gets the node's status. `role` is 0 if the node is down. Only the numeric fields are valid. */
 NODISCARD bool daemon_node_status(struct call_status_response *ret_status);
 /* Lists objects of the type of `like`. */
 NODISCARD bool daemon_node_list(struct admin_object like, daemon_node_visit *visit);
-/* It also returns false if the command was refused. `ret_run` may be NULL. */
+/* Sends an admin command. Returns false also if the node refuses it. `ret_run` may be NULL. */
 NODISCARD bool daemon_node_write(const char *directory, enum admin_verb verb,
                                  struct admin_source source, uint64_t *ret_run);
 

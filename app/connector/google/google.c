@@ -48,7 +48,10 @@ static int read_settings(struct google *google)
     return 0;
 }
 
-/* Only an administrator can add to `aliases`, whereas `emails` takes any address. */
+/*
+ * Returns true if the user has the alias PROOF@domain, which proves ownership of the Workspace.
+ * Only an administrator can add to `aliases`, whereas `emails` accepts any email.
+ */
 static bool has_proof(struct bytes user, const char *proof)
 {
     struct reader aliases = google_elements(pick_member(user, "aliases"));
@@ -113,14 +116,17 @@ static int check_owner(struct google *google)
     if (!has_proof(admin, google->proof.text))
         return error_set(&api->error, "The administrator has no alias with a current code.");
 
-    /* An ordinary user who can read their own account must not claim the Workspace. */
+    /* Ordinary users may read their own account, so also require the right to list all users. */
     users.customer = customer.text;
     r = google_each(api, users, stop_at_first, NULL);
     return r < 0 ? r : pin(google, customer);
 }
 
-/* The cause would tell a customer who else uses this installation, so only the log has it. The
- * duration would tell the number of requests, so it is rounded up to a multiple of CONCEAL_MS. */
+/*
+ * After a failed ownership check, the exact error could tell a customer who else uses this
+ * installation, so it is only logged. The duration would reveal the number of requests, so it is
+ * rounded up to a multiple of CONCEAL_MS.
+ */
 static void conceal_cause(struct google *google, int error, uint64_t began_ms)
 {
     struct google_api *api = &google->workspace.api;

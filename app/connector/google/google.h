@@ -11,12 +11,14 @@ struct google_job {
     const char *api;    /* GOOGLE_API, or a URL that http_url_fault accepts */
     const char *socket; /* the path of the local nginx's socket */
     const char *directory;
-    const char *token; /* the run's own */
-    uint64_t run;      /* which has begun */
+    const char *token; /* a token that is valid only for this run */
+    uint64_t run;      /* the number of the run, which the caller has begun */
 };
 
-/* Blocks until the run is over, and reports it. If the run fails, its report may have failed too,
- * so the caller then ends the run. That does nothing to a run that has been reported. */
+/*
+ * Carries out the run, and reports it to the directory. After a failure the report may be lost too,
+ * so the caller must end the run. Ending a run that was already reported has no effect.
+ */
 NODISCARD int google_run(const struct google_job *job);
 
 #endif

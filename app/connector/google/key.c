@@ -19,8 +19,10 @@ enum {
     ASSERTION_LIFE_S = 3600, /* Google allows no more. */
 };
 
-/* Notepad adds a byte order mark, and PowerShell writes UTF-16. All members that are used are
- * ASCII, so other characters become spaces. */
+/*
+ * Converts the key file to ASCII in place. Notepad adds a byte order mark, and PowerShell writes
+ * UTF-16. All fields that are used are ASCII, so other characters become spaces.
+ */
 static struct bytes reduce_to_ascii(uint8_t *text, size_t len)
 {
     bool big = len >= 2 && text[0] == 0xfe && text[1] == 0xff;
@@ -35,7 +37,7 @@ static struct bytes reduce_to_ascii(uint8_t *text, size_t len)
     return bytes_of(text, count);
 }
 
-/* Returns false unless the member is one word that fits. */
+/* Copies a string field. Returns false if it is empty, contains whitespace or does not fit. */
 static bool copy_word(struct bytes file, const char *name, char *ret_word, size_t size)
 {
     struct writer out = writer_of(ret_word, size);
@@ -47,7 +49,7 @@ static bool copy_word(struct bytes file, const char *name, char *ret_word, size_
 
 static EVP_PKEY *decode_secret(struct bytes value)
 {
-    char no_password[] = ""; /* Without one, OpenSSL would ask the terminal. */
+    char no_password[] = ""; /* Without a password, OpenSSL would prompt on the terminal. */
     char room[FILE_MAX_BYTES];
     struct writer out = writer_of(room, sizeof room);
     struct bytes pem = pick_text(value, &out);

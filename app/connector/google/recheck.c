@@ -1,12 +1,15 @@
-/* The questions in this file return 1 for yes, 0 for no, or the error of the API. */
+/* The predicates in this file that return int give 1 for yes, 0 for no, or a negative API error. */
 #include "app/connector/google/recheck.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
-/* Somebody may have moved to a group whose list omits the new row. Asking every group for every
- * leaver would exhaust the quota, so beyond this number a run asks only for known memberships. */
+/*
+ * A missing user may have moved to a group whose list omits the new member. Asking every group
+ * about every missing user would exhaust the quota. So after this many guesses, a run checks only
+ * the memberships that the directory has.
+ */
 enum { GUESSES_MAX = 2000 };
 
 static int get_member(struct recheck *recheck, const char *group, const char *key)
@@ -21,7 +24,7 @@ static int has_member(struct recheck *recheck, const char *group, const struct r
 {
     int r = get_member(recheck, group, member->key);
 
-    /* Google is reported to reject some ids here with 400, and to accept the address. */
+    /* Google is reported to reject some ids here with 400, and to accept the email instead. */
     if (r == -EINVAL && member->field[RECORD_EMAIL][0])
         r = get_member(recheck, group, member->field[RECORD_EMAIL]);
     return r;
@@ -52,7 +55,10 @@ static bool had_member(const struct recheck *recheck, const struct record_item *
                              number_in(recheck->directory, member)) != RECORD_NONE;
 }
 
-/* Asks the groups of the scope from `first` on, beginning with those that had this member. */
+/*
+ * Checks whether a group in scope, from index `first` on, has this member. The member's groups in
+ * the directory are asked first.
+ */
 static int scope_has_member(struct recheck *recheck, uint32_t first,
                             const struct record_item *member)
 {
@@ -86,7 +92,10 @@ static int scope_has_member(struct recheck *recheck, uint32_t first,
     return cause.text[0] ? error_set(error, "%s", cause.text) : 0;
 }
 
-/* An earlier provider's key may be an address or a path, which would name something else. */
+/*
+ * A key from an earlier identity provider may be an email or a path. In a request's URL it would
+ * name a different resource, so it is not looked up.
+ */
 static bool may_be_id(const char *key)
 {
     return key[0] && key[0] != '.' && !strpbrk(key, "@/ =") && strlen(key) <= RECORD_KEY_BYTES_MAX;
@@ -163,7 +172,7 @@ static void find_scope(struct recheck *recheck)
     }
 }
 
-/* The record is a copy, because finding the scope moves the listed records. */
+/* `record` is passed by value, because find_scope may reallocate the array that it comes from. */
 static int is_in_scope(struct recheck *recheck, struct record_item record)
 {
     if (recheck->workspace->selected.count == 0)
@@ -210,7 +219,11 @@ static int report_doubt(struct recheck *recheck, enum presence *ret_presence)
     return 0;
 }
 
-/* The directory keeps no group's address, so any lost group may be the missing selected one. */
+/*
+ * Reports an absence as gone. If a selected group does not exist, an absence that a lost group
+ * explains is doubtful instead. The directory stores no group emails, so any lost group may be the
+ * selected one.
+ */
 static int report_gone(struct recheck *recheck, bool follows_group, enum presence *ret_presence)
 {
     struct workspace *workspace = recheck->workspace;
@@ -238,7 +251,10 @@ int recheck_absence(struct recheck *recheck, const struct absence *absence,
     recheck->directory = absence->directory;
     if (r == -ENOENT)
         return report_gone(recheck, absence->kind == RECORD_GROUP, ret_presence);
-    /* Google answers so for ever if an account has moved, so a failure would never end. */
+    /*
+     * For an account that moved to another Workspace, Google returns these errors permanently. Hold
+     * the removal for approval, or every run would fail.
+     */
     if (r == -EACCES || r == -EINVAL)
         return report_doubt(recheck, ret_presence);
     if (r < 0)

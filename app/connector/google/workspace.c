@@ -9,7 +9,7 @@
 /* The progress of workspace_read. */
 struct workspace_walk {
     struct workspace *workspace;
-    struct records found; /* the selected addresses that the list of groups had */
+    struct records found; /* the emails of the selected groups that the listing contained */
     uint32_t group;       /* the copied group whose members are being listed */
     bool has_everybody;
 };
@@ -130,7 +130,10 @@ int workspace_find(struct workspace *workspace, enum record_class kind, const ch
     return 0;
 }
 
-/* Returns the number in `copied`, or RECORD_NONE if the customer's own lists lack this id. */
+/*
+ * Copies a record from `listed` to `copied`. Returns its number there, or RECORD_NONE if `listed`
+ * lacks this id.
+ */
 static uint32_t copy(struct workspace *workspace, enum record_class kind, const char *id)
 {
     struct record_input input = {.kind = kind, .key = bytes_of_text(id)};
@@ -217,13 +220,13 @@ static int visit_group(void *context, struct bytes row)
     return add_group(walk->workspace, row, wanted);
 }
 
-/* Asks for a selected group that the list did not show under this address. */
+/* Fetches a selected group that the listing did not show under this email. */
 static int fetch_selected(struct workspace *workspace, const char *address)
 {
     struct bytes row;
     int r = google_get(&workspace->api, (struct google_list){.kind = RECORD_GROUP}, address, &row);
 
-    /* One message serves all three, so that it does not reveal another Workspace's groups. */
+    /* All three errors get the same message, so that it reveals no groups of another Workspace. */
     if (r == -ENOENT || r == -EACCES || r == -EINVAL) {
         error_set(&workspace->missing,
                   "Your Workspace has no group %s. Correct the address, or remove it from "
@@ -235,7 +238,10 @@ static int fetch_selected(struct workspace *workspace, const char *address)
     return r < 0 ? r : add_group(workspace, row, true);
 }
 
-/* The id tells what a member is. Its type does not, since outsiders can have the type USER. */
+/*
+ * Members are looked up by id in the customer's own lists, because people outside the Workspace can
+ * have the type USER too.
+ */
 static int visit_member(void *context, struct bytes row)
 {
     struct workspace_walk *walk = context;
@@ -293,7 +299,8 @@ int workspace_read(struct workspace *workspace)
             r = fetch_selected(workspace, address);
     }
     records_done(&walk.found);
-    if (r < 0) /* The run will only deactivate, and finds older accounts by these addresses. */
+    /* A failed run still deactivates disabled users, and matches unclaimed ones by these emails. */
+    if (r < 0)
         copy_everybody(workspace, RECORD_NONE);
 
     /* A nested group is appended to `copied` once, so the loop reaches it, and cycles end. */

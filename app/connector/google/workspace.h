@@ -6,13 +6,13 @@
 
 struct workspace {
     struct google_api api;
-    struct google_word id;   /* the pinned customerId */
-    struct records selected; /* groups by address in lower case; if empty, all is copied */
+    struct google_word id;   /* the customerId that the directory is bound to */
+    struct records selected; /* groups by lower-case email; if empty, everything is copied */
 
     struct records listed;     /* the customer's users and groups, selected or not */
-    struct records unlisted;   /* other groups that are members: foreign ones, or omitted ones */
-    struct records *copied;    /* the run's */
-    struct error_text missing; /* names a selected group that does not exist, or is empty */
+    struct records unlisted;   /* member groups that are in another Workspace, or were omitted */
+    struct records *copied;    /* the run's record set, which receives the result */
+    struct error_text missing; /* the error about a selected group that does not exist, or "" */
 };
 
 void workspace_init(struct workspace *workspace, struct records *copied);

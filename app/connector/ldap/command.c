@@ -20,13 +20,13 @@ struct command {
     struct scim_target target;
     struct run_options run;
     const char *token_file, *to_ca;
-    const char *base[2]; /* by kind: the last option, or else the variable */
+    const char *base[2]; /* the last --base and --group-base, or their environment variables */
     struct credentials_secret token;
     char to_ca_copy[32];
 };
 
 #define AT(member)    offsetof(struct command, member)
-#define REQUIRED_ROWS 6u /* the first ones */
+#define REQUIRED_ROWS 6u /* This many options at the start of `rows` are required. */
 
 static const struct setting rows[] = {
     {"url", "URL", "ROLLCALL_LDAP_URL", NULL, SETTING_TEXT, AT(server.url), 1, 1000,
@@ -123,7 +123,10 @@ static int copy_to_ca(struct command *command, struct error_text *ret_error)
     return result;
 }
 
-/* Other faults are left to the run, which reports them to the directory. */
+/*
+ * Validates the options and reads the token. Other errors, such as a wrong password, are left to
+ * the run, which reports them to the directory.
+ */
 static int prepare(struct command *command, struct error_text *ret_error)
 {
     for (const struct setting *row = rows; row < rows + REQUIRED_ROWS; row++)

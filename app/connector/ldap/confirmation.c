@@ -11,7 +11,7 @@ struct confirmation {
     struct session *session;
     const struct absence *absence;
     const char *group_dn;
-    uint32_t excluded; /* the attributes that the group's classes do not provide for */
+    uint32_t excluded; /* the result of dialect_excluded for the group */
     char primary[24];  /* the number of the member's primary group */
     enum presence presence;
     struct error_text reason; /* for PRESENCE_DOUBTFUL */
@@ -117,7 +117,11 @@ static void hold_for_group(struct confirmation *check, const char *name)
               name, session_filter_option(check->absence->kind));
 }
 
-/* A server that computes memberOf omits the groups whose members the reader may not read. */
+/*
+ * An entry may fail a memberOf filter only because the group is missing or unreadable: a server
+ * that computes memberOf omits groups whose members are hidden. In those cases, this holds the
+ * removal or fails the confirmation.
+ */
 static void check_selecting_groups(struct confirmation *check, const char *dn)
 {
     const struct records *directory = check->absence->directory, *source = check->listing->records;
@@ -137,7 +141,7 @@ static void check_selecting_groups(struct confirmation *check, const char *dn)
         } else if (source->at[group].doubt != NULL) {
             session_fail(check->session, "%s", source->at[group].doubt);
         } else if (is_active_directory(check)) {
-            /* Only a denial matters, which fails the session. */
+            /* This only tests the permission to read members. A denial fails the session. */
             session_compare(check->session, check->listing->entries[group].dn, DIALECT_MEMBER, dn);
         }
     }
@@ -146,7 +150,10 @@ static void check_selecting_groups(struct confirmation *check, const char *dn)
         hold_for_group(check, missing);
 }
 
-/* The entry exists. It has left only if it is outside the bases, or the filter is really false. */
+/*
+ * The entry still exists. It has left the scope only if it is outside the bases, or if the negated
+ * filter matches it. A filter on a hidden attribute may match in neither form.
+ */
 static void visit_existing(void *context, const struct dialect_entry *entry)
 {
     struct confirmation *check = context;
@@ -175,7 +182,10 @@ static void visit_existing(void *context, const struct dialect_entry *entry)
     check_selecting_groups(check, entry->dn);
 }
 
-/* No search finds an entry by a key that is hidden, so it is recognised by its name. */
+/*
+ * If an entry's key is hidden, a search by key misses it. So look for the record's names among the
+ * entries that were listed without a key.
+ */
 static enum presence find_keyless(struct ldap_listing *listing, const struct record_item *stored)
 {
     struct dn_index names = {0};
@@ -249,7 +259,10 @@ static void visit_member(void *context, const struct dialect_entry *entry)
     dialect_record(&session->dialect, entry, check->absence->kind, key);
     if (strcmp(key, check->absence->key) != 0)
         return;
-    /* OpenLDAP's memberOf may be stale, and its comparisons admit a denial. */
+    /*
+     * If memberOf still names the group, the group's members are hidden. OpenLDAP skips this test:
+     * its memberOf may be stale, and it reports denied access in the comparisons below.
+     */
     if (is_active_directory(check))
         for (BerVarray dn = entry->values[DIALECT_MEMBER_OF]; dn && dn->bv_val; dn++)
             if (strcmp(dn->bv_val, check->group_dn) == 0)
@@ -312,7 +325,10 @@ static void confirm_membership(struct confirmation *check)
     check->presence = PRESENCE_THERE;
     if (group == RECORD_NONE || member == RECORD_NONE)
         return;
-    /* These attributes make memberships. The run reports the user who hides one. */
+    /*
+     * Memberships can come from the uid or the primary group. If either is hidden, the membership
+     * stays, and the run reports the user as unreadable.
+     */
     if (listing->entries[member].hidden & (DIALECT_BIT(LOGIN) | DIALECT_BIT(PRIMARY_GROUP)))
         return;
     check->group_dn = listing->entries[group].dn;

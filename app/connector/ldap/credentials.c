@@ -26,7 +26,7 @@ static void discard(struct contents **contents)
     free(*contents);
 }
 
-/* Fills in the text. It has no byte order marks, and each CR has become a line feed. */
+/* Decodes `raw` into `text` as UTF-8. It drops byte order marks, and turns each CR into LF. */
 static void decode(struct contents *contents)
 {
     const uint8_t *at = contents->raw, *end = at + contents->raw_len;

@@ -16,10 +16,10 @@ struct credentials_secret {
     char text[CREDENTIALS_SECRET_BYTES_MAX + 1];
 };
 
-/* Reads the file's only line that is not blank. Blanks belong to a password. */
+/* Reads the file's only line that is not blank. Leading and trailing spaces are kept. */
 NODISCARD int credentials_password(const char *path, struct credentials_secret *ret_password,
                                    struct error_text *ret_error);
-/* Does the same, and drops blanks and quotes around the token. */
+/* Reads a line like credentials_password, and strips spaces and quotes around the token. */
 NODISCARD int credentials_token(const char *path, struct credentials_secret *ret_token,
                                 struct error_text *ret_error);
 /* Reads certificates in PEM or DER, also inside PKCS #7, and writes them to `out` in PEM. */

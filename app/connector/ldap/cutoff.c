@@ -8,8 +8,8 @@
 /* The direct and nested members of one group at a time. */
 struct closure {
     const struct records *records;
-    uint32_t *first_edge; /* by group; it owns the memory of all three arrays */
-    uint32_t *mark;       /* by record: one more than the last group that reached it */
+    uint32_t *first_edge; /* each group's first edge; this allocation holds all three arrays */
+    uint32_t *mark;       /* for each record, 1 + the number of the last group that reached it */
     uint32_t *reached;
     uint32_t count;
 };

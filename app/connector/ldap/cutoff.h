@@ -1,4 +1,4 @@
-/* Counts for a dry run the members that the bases and filters cut off from the copied groups. */
+/* For a dry run, counts the members of each copied group that the bases and filters leave out. */
 #ifndef ROLLCALL_APP_CONNECTOR_LDAP_CUTOFF_H
 #define ROLLCALL_APP_CONNECTOR_LDAP_CUTOFF_H
 

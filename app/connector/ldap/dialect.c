@@ -41,7 +41,9 @@ const struct dialect dialect_active_directory = {
              [DIALECT_PRIMARY_GROUP] = "primaryGroupID", [DIALECT_NUMBER] = "objectSid",
              [DIALECT_CATEGORY] = "objectCategory", [DIALECT_SCHEMA] = "schemaNamingContext",
              [DIALECT_VENDOR] = "vendorName"},
-    /* Computers have the class user too, and contacts the category person. */
+    /*
+     * Both terms are needed: computers also have the class user, and contacts the category person.
+     */
     .classes = {"(&(objectCategory=person)(objectClass=user))", "(objectClass=group)"},
     .standard = {"(!(isCriticalSystemObject=TRUE))", ""},
     .disabled = "(|(userAccountControl:1.2.840.113556.1.4.803:=2)"
@@ -70,7 +72,10 @@ const struct dialect dialect_389 = {
     .classes = {"(|" POSIX_USERS "(objectClass=nsPerson))", POSIX_GROUPS},
     .standard = {"(|(objectClass=inetOrgPerson)(objectClass=posixAccount))", ""},
     .disabled = "(|(nsAccountLock=true)(shadowExpire=*)(krbPrincipalExpiration=*))",
-    /* The installer's rules grant only the attributes of the classes that it uses. */
+    /*
+     * The server's default access rules cover only the attributes of the classes that its installer
+     * uses, so these attributes are expected only on entries of their class.
+     */
     .class_of = {[DIALECT_EXPIRY] = "shadowAccount",
                  [DIALECT_END_TIME] = "krbPrincipalAux",
                  [DIALECT_PRIMARY_GROUP] = "posixAccount",
@@ -128,7 +133,7 @@ uint32_t dialect_excluded(const struct dialect *dialect, const struct dialect_en
 
 bool dialect_has_unclear_lock(const struct dialect *dialect, const struct dialect_entry *entry)
 {
-    /* Only an administrator sets a lock in the year 0. */
+    /* A lock time in the year 0 is always an administrator's lock, so it is not unclear. */
     const char *lock = dialect_text(entry, DIALECT_STATUS);
     return dialect->server == DIALECT_OPENLDAP && *lock != '\0' && strncmp(lock, "0000", 4) != 0 &&
            entry->values[DIALECT_FAILURES] == NULL &&
@@ -143,7 +148,10 @@ static bool is_disabled(const struct dialect *dialect, const struct dialect_entr
     if (dialect->server == DIALECT_ACTIVE_DIRECTORY)
         return (strtoll(status, NULL, 10) & ACCOUNT_DISABLED) != 0 ||
                (expiry > 0 && expiry / 10000000 - FROM_1601_TO_1970_S <= now);
-    /* A lockout does not count, since anybody can cause one. It has the time of a failed bind. */
+    /*
+     * A lockout after wrong passwords does not disable the user, since anybody can cause one. It is
+     * recognised by a lock time that equals the time of a failed bind.
+     */
     bool is_lockout = dialect_has_unclear_lock(dialect, entry);
     for (BerVarray at = entry->values[DIALECT_FAILURES]; at && at->bv_val; at++)
         is_lockout |= strncmp(at->bv_val, status, strlen("YYYYmmddHHMMSS")) == 0;
@@ -194,7 +202,9 @@ struct record_input dialect_record(const struct dialect *dialect, const struct d
 void dialect_number(const struct dialect *dialect, const struct dialect_entry *entry,
                     char *ret_text, size_t size)
 {
-    /* The SID of a domain's group ends with that number. Those of built-in groups are shorter. */
+    /*
+     * The SID of a domain's group ends with its RID. Built-in groups have shorter SIDs, and get "".
+     */
     struct reader sid = reader_of(first(entry, DIALECT_NUMBER));
     (void)get_raw(&sid, 24);
     uint32_t rid = get_u32(&sid);

@@ -10,11 +10,11 @@
 #define DIALECT_FREEIPA_KEY "ipaUniqueID"
 
 enum dialect_attribute {
-    /* Both kinds have these. */
+    /* Both users and groups have these. */
     DIALECT_KEY,
     DIALECT_CN,
     /* Users have these. */
-    DIALECT_CHOSEN_NAME, /* that of --name-attribute */
+    DIALECT_CHOSEN_NAME, /* the attribute named by --name-attribute */
     DIALECT_LOGIN,
     DIALECT_SHORT_LOGIN,
     DIALECT_DISPLAY_NAME,
@@ -35,7 +35,7 @@ enum dialect_attribute {
     DIALECT_UNIQUE_MEMBER,
     DIALECT_MEMBER_UID,
     DIALECT_MEMBER_URL,
-    /* These are read only as evidence. */
+    /* These are not copied. They serve to recognise the server and to confirm absences. */
     DIALECT_MEMBER_OF,
     DIALECT_CLASS,
     DIALECT_CATEGORY,
@@ -57,38 +57,53 @@ enum dialect_server { DIALECT_ACTIVE_DIRECTORY, DIALECT_OPENLDAP, DIALECT_389 };
 struct dialect {
     enum dialect_server server;
     const char *name[DIALECT_ATTRIBUTES]; /* NULL where the server has no such attribute */
-    /* By kind, the filter that every entry must match, and the default of the option's filter. */
+    /*
+     * For users and for groups: the filter that every entry must match, and the default of
+     * --user-filter or --group-filter.
+     */
     const char *classes[2], *standard[2];
     const char *disabled; /* a filter that matches at least all disabled users */
     /* If this is set, only entries of that class are expected to show the attribute. */
     const char *class_of[DIALECT_ATTRIBUTES];
-    uint32_t required; /* Every entry has these, so one that is missing is hidden. */
-    uint32_t guarded;  /* The server must confirm that these are really missing. */
+    /* Every entry has these attributes, so one that is missing must be hidden. */
+    uint32_t required;
+    /*
+     * If an entry lacks one of these attributes, the server must confirm that it is not just
+     * hidden.
+     */
+    uint32_t guarded;
 };
 
 extern const struct dialect dialect_active_directory, dialect_openldap, dialect_389;
 
-/* An entry borrows the message. Its values end with a NUL. */
+/* An entry points into the LDAP message that it came from. Its values end with a NUL. */
 struct dialect_entry {
     const char *dn;
     BerVarray values[DIALECT_ATTRIBUTES]; /* NULL if absent */
-    uint32_t missing;                     /* the attributes that were asked for in vain */
-    unsigned long next_member;            /* the start of the next range, or 0 */
+    uint32_t missing;                     /* the attributes that were requested but not returned */
+    /* The index at which the next range of members starts, or 0. */
+    unsigned long next_member;
 };
 
 /* Returns an attribute's first value, or "". */
 const char *dialect_text(const struct dialect_entry *entry, enum dialect_attribute attribute);
-/* Returns the attributes that the entry's classes do not provide for. */
+/* Returns the attributes that the entry is not expected to have, given its object classes. */
 uint32_t dialect_excluded(const struct dialect *dialect, const struct dialect_entry *entry);
-/* Returns true for a lock that disables the user only if pwdFailureTime is really absent. */
+/*
+ * Returns true if an OpenLDAP user is locked and shows no pwdFailureTime. If that attribute is
+ * really absent, the user is disabled. If it is hidden, wrong passwords may have caused the lock.
+ */
 bool dialect_has_unclear_lock(const struct dialect *dialect, const struct dialect_entry *entry);
-/* An unclear lock does not count as disabled. The result borrows the entry and `key`. */
+/*
+ * Converts an entry to a record, which borrows the entry and `key`. An unclear lock (see above)
+ * does not count as disabled.
+ */
 struct record_input dialect_record(const struct dialect *dialect, const struct dialect_entry *entry,
                                    enum record_class kind, char key[DIALECT_KEY_BYTES]);
-/* Writes the number by which users name this group as their primary one, or "". */
+/* Writes the gidNumber or RID by which users refer to this group as their primary group, or "". */
 void dialect_number(const struct dialect *dialect, const struct dialect_entry *entry,
                     char *ret_text, size_t size);
-/* Returns true if dialect_record can give this key. It is then safe in a filter. */
+/* Returns true if the key has the format of this server's keys. It is then safe in a filter. */
 bool dialect_is_key(const struct dialect *dialect, const char *key);
 
 #endif

@@ -39,7 +39,10 @@ const char *dn_fold_value(struct bytes value, struct dn_folded *ret_folded)
     return finish(&out);
 }
 
-/* Both servers send the parts of a component such as cn=a+uid=b in one order. */
+/*
+ * The parts of a component such as cn=a+uid=b are not sorted here, because Active Directory and
+ * OpenLDAP each send them in a fixed order.
+ */
 const char *dn_fold(const char *dn, struct dn_folded *ret_folded)
 {
     struct writer out = writer_of(ret_folded->text, sizeof ret_folded->text);

@@ -7,7 +7,10 @@
 #define DN_BYTES_MAX       4096u
 #define DN_INDEX_BYTES_MAX (256u << 20)
 
-/* Lower case, with single blanks. A comma or plus inside a value is written \2c or \2b. */
+/*
+ * A folded (normalised) name is in lower case, with single spaces. A comma or plus inside a value
+ * is written \2c or \2b.
+ */
 struct dn_folded {
     char text[DN_BYTES_MAX];
 };
@@ -27,16 +30,19 @@ struct dn_item {
     uint32_t record;
 };
 
-/* It begins as zeros. Names may repeat. A search sorts it, so add in bulk. */
+/*
+ * An index starts as zeros, and may have duplicate names. The first search after an addition sorts
+ * it, so add all names before searching.
+ */
 struct dn_index {
     struct dn_item *at;
     size_t count, capacity, bytes;
-    bool sorted, full; /* `full` is sticky: an item was lost */
+    bool sorted, full; /* `full` stays set once an addition has failed for lack of memory. */
 };
 
 /* Returns the index's copy of the name. An empty name is not added. */
 const char *dn_index_add(struct dn_index *index, const char *name, uint32_t record);
-/* Returns the number of items with that name, which follow one another. */
+/* Returns the number of items with that name. They are consecutive, starting at *ret_first. */
 size_t dn_index_find(struct dn_index *index, const char *name, const struct dn_item **ret_first);
 /* Returns true if the name is one of these bases, or lies below one. */
 bool dn_index_covers(const struct dn_index *bases, const char *dn);

@@ -91,7 +91,10 @@ static void advise(const struct group_lookup *lookup, const struct selector *sel
                        : "");
 }
 
-/* The old name stays, because a server may leave it in the memberOf of the earlier members. */
+/*
+ * Writes a term that matches the group's old or new DN. A server may leave the old DN in the
+ * memberOf of earlier members.
+ */
 static void put_both_names(struct writer *out, struct bytes term, const char *new_dn)
 {
     put_text(out, "(|");

@@ -10,9 +10,12 @@
 #include "app/connector/ldap/session.h"
 
 /*
- * Notes the keys of the excluded groups, and makes the session's user filter exclude their new
- * names too. Call it after session_add_scope and before the listing. The advice is empty unless the
- * filter is outdated. Then the run must admit nobody, because memberOf may have yet another name.
+ * Stores the keys of the excluded groups in the memo. If such a group was renamed, the session's
+ * user filter is extended to exclude the new name too. Call it after session_add_scope and before
+ * the listing.
+ *
+ * `ret_advice` is empty unless the filter is outdated. In that case the run must not add or
+ * reactivate users, because memberOf may show the group under yet another name.
  */
 void exclusion_follow(struct session *session, struct source_memo *memo,
                       struct error_text *ret_advice);

@@ -9,8 +9,8 @@ struct hidden_scan {
     struct session *session;
     const struct records *directory;
     struct source_memo *memo;
-    struct dn_index bases;   /* those of both kinds */
-    struct dn_index missing; /* the folded names of all that is missing */
+    struct dn_index bases;   /* the bases of both users and groups */
+    struct dn_index missing; /* the folded names of all missing users and groups */
     bool misses_group;
 };
 
@@ -41,7 +41,10 @@ static void index_missing(struct hidden_scan *scan)
     }
 }
 
-/* Samba admits for each key that it hides the entry, so its containers put nobody else in doubt. */
+/*
+ * Records a hidden container, which puts all missing entries in doubt until it is approved. Samba
+ * needs no such rule, because a lookup by key tells whether that entry is hidden.
+ */
 static void note_container(struct hidden_scan *scan, const char *dn, const struct error_text *why)
 {
     struct dn_folded folded;
@@ -54,9 +57,12 @@ static void note_container(struct hidden_scan *scan, const char *dn, const struc
 }
 
 /*
- * Examines a reference from one entry to another. One to somebody else does not count, because old
- * dangling members are common and must not hold up every leaver. Unless the server maintains such
- * references, a deletion leaves one too, but it leaves the parent in place.
+ * Checks whether a reference from entry `from` to `dn` shows that a missing entry is only hidden. A
+ * cn or uid that fits no missing record is ignored, because old dangling members are common and
+ * must not hold every removal.
+ *
+ * If the server does not clean up references (`maintained` is false), a real deletion leaves one
+ * behind too. It then counts only if access is denied, or if the parent of `dn` is invisible too.
  */
 static void examine(struct hidden_scan *scan, const char *from, const char *dn, bool maintained)
 {

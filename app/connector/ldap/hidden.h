@@ -1,4 +1,6 @@
-/* Looks for signs that entries which no search finds are only hidden from the reader. */
+/*
+ * Looks for evidence that missing entries still exist, but are hidden from the --bind-dn account.
+ */
 #ifndef ROLLCALL_APP_CONNECTOR_LDAP_HIDDEN_H
 #define ROLLCALL_APP_CONNECTOR_LDAP_HIDDEN_H
 
@@ -7,20 +9,26 @@
 #define HIDDEN_ADVICE \
     " Restore the rights of the account of --bind-dn, or approve if this is intended."
 
-/* It begins as zeros. */
+/* The evidence that hidden_search found. Initialise it with zeros. */
 struct hidden_signs {
-    /* By kind, a hidden container that is not approved. Anything that is missing may be in it. */
+    /*
+     * For users and for groups: a message about a hidden container that is not approved, or "". Any
+     * missing entry may be in that container.
+     */
     struct error_text container[2];
     struct dn_index keys;    /* missing entries that others refer to, with positions in `reasons` */
-    struct dn_index reasons; /* never sorted */
+    struct dn_index reasons; /* messages; never sorted, so that their positions stay valid */
 };
 
-/* Notes the containers in the memo. With an empty directory it finds no signs of single entries. */
+/*
+ * Fills in `signs`, and records the hidden containers in the memo. If `directory` is empty, it
+ * finds only containers.
+ */
 void hidden_search(struct hidden_signs *signs, struct ldap_listing *listing,
                    const struct records *directory, struct source_memo *memo);
 /* Returns why this record of the directory may only be hidden, or "". */
 const char *hidden_reason(struct hidden_signs *signs, const struct record_item *stored);
-/* Adds the folded names by which a record's entry may be called. */
+/* Indexes the folded names that a record's LDAP entry may have as its cn or uid. */
 void hidden_index_names(struct dn_index *index, const struct record_item *stored, uint32_t number);
 void hidden_done(struct hidden_signs *signs);
 

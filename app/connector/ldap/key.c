@@ -3,7 +3,8 @@
 struct key_count {
     const struct dialect *dialect;
     const struct records *directory;
-    uint32_t readable, stored; /* the users that show this key, and those that the directory has */
+    /* How many users have a readable key, and how many of those keys the directory has. */
+    uint32_t readable, stored;
 };
 
 static void visit_user(void *context, const struct dialect_entry *entry)
@@ -17,7 +18,10 @@ static void visit_user(void *context, const struct dialect_entry *entry)
     count->stored += records_find(count->directory, RECORD_USER, bytes_of_text(key)) != RECORD_NONE;
 }
 
-/* It ignores the scope, because a run with a mistyped one must still find the disabled users. */
+/*
+ * Counts the users' keys in this attribute. It ignores the scope, because a run with a mistyped
+ * scope must still find the disabled users.
+ */
 static struct key_count count_keys(struct session *session, const struct records *directory,
                                    const char *attribute)
 {

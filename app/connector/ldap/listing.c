@@ -7,7 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* After so many entries that hide something, unverified ones are in doubt without a request. */
+/*
+ * Once this many entries were found to hide attributes, further unverified entries are put in doubt
+ * without asking the server.
+ */
 #define DOUBTS_CHECKED_MAX 1000u
 
 /* Returns the only record with that name, or RECORD_NONE. */
@@ -29,7 +32,7 @@ uint32_t ldap_listing_resolve(struct ldap_listing *listing, const char *dn)
     return only(&listing->folded, dn_fold(dn, &folded));
 }
 
-/* An error since the last recovery concerns only this record. */
+/* If the session has a recoverable error, clears it and puts only this record in doubt. */
 static void doubt_if_failed(struct ldap_listing *listing, uint32_t record)
 {
     if (session_recover(&listing->session) && !listing->session.broken)
@@ -178,7 +181,8 @@ static void visit_group(void *context, const struct dialect_entry *entry)
     for (BerVarray url = entry->values[DIALECT_MEMBER_URL]; !expanded && url && url->bv_val; url++)
         dn_index_add(&listing->urls, url->bv_val, range.group);
     for (BerVarray dn = entry->values[DIALECT_UNIQUE_MEMBER]; dn && dn->bv_val; dn++) {
-        char *tag = strrchr(dn->bv_val, '#'); /* The name may be followed by #'0101'B. */
+        /* A uniqueMember DN may end with a bit string such as #'0101'B. */
+        char *tag = strrchr(dn->bv_val, '#');
         if (tag != NULL && tag[1] == '\'' && strcmp(tag + 2 + strspn(tag + 2, "01"), "'B") == 0)
             *tag = '\0';
         join(&range, dn->bv_val);
@@ -211,7 +215,10 @@ static void visit_dynamic_member(void *context, const struct dialect_entry *entr
         join(&expansion->range, entry->dn);
 }
 
-/* A URL with a host is not followed. One with attributes lists values, and no members. */
+/*
+ * Adds the members of a dynamic group. A memberURL is skipped if it names a host, or if it names
+ * attributes, because it then selects values and not members.
+ */
 static void expand_url(struct ldap_listing *listing, const struct dn_item *item)
 {
     struct session *session = &listing->session;
@@ -301,7 +308,10 @@ static void visit_unverified(void *context, const struct dialect_entry *entry)
     }
 }
 
-/* An entry that was not verified with the others has changed since, or it hides something. */
+/*
+ * Checks an entry that verify_all_like did not match. The entry has either changed since the
+ * listing, or it has a hidden attribute.
+ */
 static void verify_one(struct ldap_listing *listing, uint32_t record)
 {
     struct session *session = &listing->session;
@@ -351,7 +361,7 @@ static void read_kind(struct ldap_listing *listing, enum record_class kind)
         search.attributes |= DIALECT_BIT(CLASS);
     if (session_search_all(session, &session->bases[kind], search))
         return;
-    /* Servers answer a misspelt attribute with an empty success. */
+    /* Nothing matched. Servers give no error for a misspelt attribute, so check the schema. */
     for (const char *at = strchr(search.filter, '('); at != NULL; at = strchr(at + 1, '(')) {
         char name[100];
         if (sscanf(at, "(%99[A-Za-z0-9-]", name) == 1 && !session_knows(session, name))
@@ -360,7 +370,11 @@ static void read_kind(struct ldap_listing *listing, enum record_class kind)
     }
 }
 
-/* The schema knows "email" too, which would erase every address. An alias yields no values. */
+/*
+ * Fails if no user has a value for an attribute that an option names. Checking the schema is not
+ * enough: it also has "email", and choosing that for "mail" would erase every email. An alias of an
+ * attribute yields no values either.
+ */
 static void check_chosen_attributes(struct ldap_listing *listing)
 {
     for (uint32_t i = 0; i < DIALECT_ATTRIBUTES && listing->records->users > 0; i++) {
@@ -406,7 +420,7 @@ int ldap_listing_read(struct ldap_listing *listing, struct records *records,
         session_fail(session, "%s", records->first_skip);
     check_chosen_attributes(listing);
     read_kind(listing, RECORD_GROUP);
-    /* The locks of an incomplete list are verified too, since they deactivate people. */
+    /* Verify locks even after an incomplete listing, because the run still deactivates users. */
     int result = ldap_listing_result(listing, ret_error);
     verify_absent_attributes(listing);
     if (result != 0)

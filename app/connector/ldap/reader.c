@@ -25,7 +25,8 @@ static void report_hidden(struct ldap_reader *reader)
 {
     struct hidden_signs signs = {0};
     hidden_search(&signs, &reader->listing, &(struct records){0}, &reader->memo);
-    session_recover(&reader->listing.session); /* A removal repeats the search. */
+    /* An error is ignored here, because confirming a removal repeats the search. */
+    session_recover(&reader->listing.session);
     const char *sign = signs.container[RECORD_USER].text;
     if (*sign == '\0')
         sign = signs.container[RECORD_GROUP].text;
@@ -70,7 +71,10 @@ int ldap_reader_read(void *context, struct records *records, struct error_text *
         records_skip(records, advice.text);
         records_admit_none(records, advice.text);
     }
-    /* This search visits every entry. A usual run needs it only to end an obsolete approval. */
+    /*
+     * The search for hidden containers visits every entry. An ordinary run needs it only to drop
+     * the approval of a container that is visible again.
+     */
     if (reader->dry_run || memo->stored.scope != memo->seen.scope || memo->stored.count > 0)
         report_hidden(reader);
     if (reader->dry_run && records->groups > 0)

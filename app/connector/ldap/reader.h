@@ -14,12 +14,12 @@ struct ldap_reader {
 
     struct ldap_listing listing;
     struct source_memo memo;
-    struct selectors selectors[2]; /* by kind */
+    struct selectors selectors[2]; /* of the user filter and the group filter */
 
     /* confirmation.c makes each of these searches once, when it first needs the result. */
     bool searched_hidden, searched_disabled, has_all_disabled;
     struct hidden_signs signs;
-    struct error_text hidden_error; /* empty unless the search for signs failed */
+    struct error_text hidden_error; /* empty unless hidden_search failed */
     struct dn_index disabled;       /* the keys of disabled users, also outside the scope */
 };
 

@@ -44,7 +44,7 @@ static void add_term(struct selectors *selectors, const char *term, bool negated
 
 void selectors_parse(struct selectors *selectors, const char *filter)
 {
-    bool negated[SESSION_QUERY_BYTES] = {false}; /* by depth */
+    bool negated[SESSION_QUERY_BYTES] = {false}; /* for each depth of parentheses */
     size_t depth = 0;
     for (const char *at = filter; *at != '\0'; at++) {
         if (*at == '(') {
@@ -91,8 +91,8 @@ bool selector_has_members(struct session *session, enum record_class kind,
 }
 
 /*
- * Returns true unless the server shows that the group exists. The session keeps any error. A reader
- * who may not see a group may still see the memberOf of its members.
+ * Returns true unless the server shows the group or one of its members. The members count because
+ * their memberOf may be readable while the group is hidden. An error fails the session.
  */
 static bool is_missing(struct session *session, enum record_class kind,
                        const struct selector *selector)
@@ -103,7 +103,7 @@ static bool is_missing(struct session *session, enum record_class kind,
     return session->failed;
 }
 
-/* Returns the selector that names this very group, or NULL. */
+/* Returns the selector whose group has this key, or NULL. */
 static const struct selector *find_by_key(const struct selectors *selectors,
                                           const struct records *source, const char *key)
 {
@@ -115,7 +115,10 @@ static const struct selector *find_by_key(const struct selectors *selectors,
     return NULL;
 }
 
-/* A user who is active already, and has since joined the moved group, must gain nothing either. */
+/*
+ * If an excluded group is missing, a listed group with the same name may be that group after a
+ * move. Put its users in doubt, so that even those who are already active gain no access.
+ */
 static void doubt_excluded(const struct selectors *selectors, const struct selector *missing,
                            struct records *source, const char *why)
 {
@@ -171,7 +174,10 @@ void selectors_read(struct selectors *selectors, struct ldap_listing *listing,
     }
 }
 
-/* Without a group, this returns any missing selector that is not approved. */
+/*
+ * Returns the DN of a missing, non-negated selector with this group's name, or NULL. If `group` is
+ * NULL, any such selector that is not approved matches.
+ */
 static const char *find_missing(const struct selectors *selectors, const struct record_item *group)
 {
     for (size_t i = 0; i < selectors->count; i++) {
@@ -197,13 +203,16 @@ const char *selectors_find_missing(const struct selectors *selectors, struct lda
         const char *moved = intact == NULL ? find_missing(selectors, group) : NULL;
         if (moved != NULL)
             return moved;
-        /* Leaving another group of the filter explains the absence. */
+        /* If the entry has left an existing group of the filter, that explains its absence. */
         char term[SESSION_QUERY_BYTES];
         if (suspect != NULL && intact != NULL &&
             session_test(&listing->session, dn, term_of(intact, term)) == SESSION_EMPTY)
             suspect = NULL;
     }
-    /* The group may be nested or not copied, so any group of the entry may be it, or lead to it. */
+    /*
+     * The missing group may be nested or not copied. So if the entry is still in any group, it may
+     * be a direct or indirect member of the missing one.
+     */
     if (suspect != NULL && session_test(&listing->session, dn, "(memberOf=*)") == SESSION_FOUND)
         return suspect;
     return NULL;

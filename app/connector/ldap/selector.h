@@ -1,8 +1,8 @@
 /*
- * The groups that a filter names by memberOf.
+ * A selector is a memberOf term of a filter. It selects or excludes the members of one group.
  *
- * When such a group is moved or renamed, the filter silently stops matching its members. They then
- * look like leavers, or under a negation like newcomers.
+ * When that group is moved or renamed, the term silently stops matching. The members then seem to
+ * have left the scope, or to have entered it if the term is negated.
  */
 #ifndef ROLLCALL_APP_CONNECTOR_LDAP_SELECTOR_H
 #define ROLLCALL_APP_CONNECTOR_LDAP_SELECTOR_H
@@ -21,7 +21,7 @@ struct selector {
     bool approved; /* A hold was approved while it was missing. */
 };
 
-/* Those of one filter. It begins as zeros. */
+/* The selectors of one filter. Initialise it with zeros. */
 struct selectors {
     struct selector at[SELECTORS_MAX];
     size_t count;
@@ -31,12 +31,14 @@ struct selectors {
 /* Adds the groups of a valid filter in their order, without looking them up. */
 void selectors_parse(struct selectors *selectors, const char *filter);
 /*
- * Looks the groups up after a complete listing, and prints the missing ones. If the users' filter
- * excludes a missing group, anybody may be its member, so the listing admits no newcomer.
+ * Looks the groups up after a complete listing, and prints the missing ones. If the user filter
+ * excludes a missing group, anybody may be its member, so the run adds and reactivates no user.
  */
 void selectors_read(struct selectors *selectors, struct ldap_listing *listing,
                     enum record_class kind, struct source_memo *memo);
-/* Returns true if an entry within this kind's bases matches the term. The session keeps errors. */
+/*
+ * Returns true if an entry within this kind's bases matches the term. An error fails the session.
+ */
 bool selector_has_members(struct session *session, enum record_class kind,
                           const struct selector *selector);
 /* Returns true if the filter names a group with this record's name, in any container. */

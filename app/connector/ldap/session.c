@@ -63,8 +63,8 @@ const char *session_filter_option(enum record_class kind)
 /* --- searches --------------------------------------------------------------------------------- */
 
 /*
- * Gives the values to each attribute of the entry that waits for them, and returns false if none
- * does. Variants such as cn;lang-de are not taken.
+ * Stores the values in each requested attribute with this name that has none yet. Returns false if
+ * there is no such attribute. Variants such as cn;lang-de are ignored.
  */
 static bool take_values(const struct dialect *dialect, struct dialect_entry *entry,
                         const char *name, BerVarray values)
@@ -127,7 +127,10 @@ struct paging {
 static int request_page(struct session *session, const struct session_search *search,
                         struct paging *paging)
 {
-    /* Samba sends ranges only on request. Asking for them gives it and Windows one path. */
+    /*
+     * Samba sends members in ranges only on request. Always asking for a range lets the same code
+     * handle Samba and Windows.
+     */
     char range[64];
     snprintf(range, sizeof range, "member;range=%lu-%lu", search->first_member,
              search->first_member + RANGE_MEMBERS - 1);
@@ -161,7 +164,7 @@ static int end_page(LDAP *ldap, LDAPMessage *message, struct berval *cookie)
     LDAPControl **controls = NULL;
     if (ldap_parse_result(ldap, message, &code, NULL, &detail, NULL, &controls, 1) != LDAP_SUCCESS)
         code = LDAP_DECODING_ERROR;
-    /* Only by this text does Samba tell a hidden entry from a deleted one. */
+    /* Samba returns the same code for hidden and deleted entries. Only this message differs. */
     if (code == LDAP_NO_SUCH_OBJECT && detail != NULL && strstr(detail, "Access check failed"))
         code = LDAP_INSUFFICIENT_ACCESS;
     LDAPControl *control = ldap_control_find(LDAP_CONTROL_PAGEDRESULTS, controls, NULL);
@@ -187,7 +190,9 @@ static int read_page(struct session *session, const struct session_search *searc
         int type = ldap_msgtype(message);
         if (type == LDAP_RES_SEARCH_RESULT)
             return end_page(session->tunnel.ldap, message, &paging->cookie);
-        /* A reference to another server is passed over, but it counts as a child. */
+        /*
+         * A referral to another server is not followed, but a one-level search counts it as found.
+         */
         paging->found |= type == LDAP_RES_SEARCH_ENTRY || search->scope == LDAP_SCOPE_ONELEVEL;
         if (type == LDAP_RES_SEARCH_ENTRY)
             visit_entry(session, search, paging->asked, message);
@@ -257,7 +262,10 @@ bool session_has_base(struct session *session, const char *dn)
 {
     if (session_test(session, dn, NULL) != SESSION_ABSENT)
         return true;
-    /* Outside its suffixes, the server does report a missing entry. */
+    /*
+     * 389 Directory Server may hide a base and still show entries below it. Search there, unless it
+     * reports "no such object", which it does for a DN outside its suffixes.
+     */
     if (session->dialect.server != DIALECT_389 ||
         session_test(session, dn, "(objectClass=*)") == SESSION_ABSENT)
         return false;
@@ -333,7 +341,7 @@ bool session_knows(struct session *session, const char *name)
     return session_search(session, &search) != SESSION_EMPTY;
 }
 
-/* --- the beginning ---------------------------------------------------------------------------- */
+/* --- opening the session ---------------------------------------------------------------------- */
 
 static const char *refusal_of(LDAP *ldap)
 {
@@ -357,7 +365,10 @@ static const char *refusal_of(LDAP *ldap)
     return reason;
 }
 
-/* Other spellings are not tried, because each refusal brings the account nearer to a lockout. */
+/*
+ * Returns a hint for a refused password. The connector does not try variants of the password,
+ * because each failed bind brings the account nearer to a lockout.
+ */
 static const char *hint_for(const char *password)
 {
     if (strchr(" \t\"'", password[0]) || strchr(" \t", password[strlen(password) - 1]))
@@ -427,7 +438,7 @@ static void set_bases(struct session *session, enum record_class kind)
         struct session_search search = {
             .base = given->at[i].name, .visit = visit_base, .context = bases};
         enum session_outcome outcome = session_search(session, &search);
-        /* The right to search below the base is enough. */
+        /* The base entry itself need not be readable, as long as it can be searched. */
         if (outcome == SESSION_EMPTY ||
             (outcome == SESSION_ABSENT && session_has_base(session, search.base)))
             dn_index_add_base(bases, search.base);
@@ -497,7 +508,10 @@ void session_close(struct session *session)
     dn_index_done(&session->roots);
 }
 
-/* The URL is left out because of replicas, and the default filters because releases change them. */
+/*
+ * The scope omits the URL, so that a customer can switch to a replica. It also omits the default
+ * filters, because releases change them.
+ */
 void session_add_scope(const struct session *session, struct source_memo *memo)
 {
     for (enum record_class kind = RECORD_USER; kind <= RECORD_GROUP; kind++) {

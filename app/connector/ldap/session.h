@@ -1,9 +1,9 @@
 /*
  * One run's session with an LDAP server: the bind, searches and comparisons.
  *
- * Its error is sticky. After the first, every call does nothing and finds nothing, so a caller
- * must look at `failed` before it concludes anything. While the connection is usable,
- * session_recover ends the error, so that it concerns only one entry or search.
+ * After an error, every call does nothing and finds nothing, so a caller must check `failed` before
+ * it trusts an empty result. While the connection is usable, session_recover clears `failed`, so
+ * that the error affects only one entry or search.
  */
 #ifndef ROLLCALL_APP_CONNECTOR_LDAP_SESSION_H
 #define ROLLCALL_APP_CONNECTOR_LDAP_SESSION_H
@@ -14,13 +14,15 @@
 #include "app/connector/memo.h"
 
 #define SESSION_FILTER_BYTES_MAX 8000u
-#define SESSION_QUERY_BYTES      (SESSION_FILTER_BYTES_MAX + 1000) /* with added clauses */
+/* A filter plus the clauses that the connector adds to it. */
+#define SESSION_QUERY_BYTES (SESSION_FILTER_BYTES_MAX + 1000)
 
 struct session_settings {
     const char *url, *bind_dn, *password_file, *ca;
-    struct dn_index bases[2]; /* by kind; without any for groups, those of users serve */
-    const char *name[DIALECT_ATTRIBUTES]; /* NULL for the attribute of the dialect */
-    const char *filter[2];                /* by kind; NULL or empty for the default */
+    struct dn_index bases[2]; /* for users and for groups; groups default to the users' bases */
+    const char *name[DIALECT_ATTRIBUTES]; /* overrides the dialect's attribute names unless NULL */
+    /* For users and for groups; NULL or empty for the default. */
+    const char *filter[2];
     uint32_t timeout_s;
 };
 
@@ -29,23 +31,28 @@ struct session {
     const struct session_settings *settings;
     struct dialect dialect;
     bool is_samba;
-    struct dn_index bases[2]; /* by kind, as the server spells them; they do not overlap */
-    struct dn_index roots;    /* empty until session_roots is called */
+    /*
+     * The bases for users and for groups, as the server spells them. Those of a kind do not
+     * overlap.
+     */
+    struct dn_index bases[2];
+    struct dn_index roots; /* empty until session_roots is called */
     char suffix[DN_BYTES_MAX], schema[DN_BYTES_MAX];
     char filter[2][SESSION_FILTER_BYTES_MAX + 200];
     uint64_t deadline_ms;
     int page_size;
-    bool failed, broken; /* A broken session has failed for good. */
+    bool failed, broken; /* session_recover cannot clear the failure of a broken session. */
     struct error_text error;
 };
 
 struct session_search {
     const char *base, *filter;
-    int scope; /* A subtree is read in pages. Of one level, only the first entry is read. */
+    /* LDAP_SCOPE_*. A subtree is read in pages. A one-level search stops at the first entry. */
+    int scope;
     uint32_t attributes;
     bool partial; /* An entry that hides a required attribute is visited, and is no error. */
     unsigned long first_member;
-    /* It may be NULL, and may make requests of its own, but none for a subtree. */
+    /* Called for each entry, unless NULL. It may make further requests, except subtree searches. */
     void (*visit)(void *context, const struct dialect_entry *entry);
     void *context;
 };
@@ -54,13 +61,13 @@ enum session_outcome {
     SESSION_FOUND,
     SESSION_EMPTY,  /* the base exists, and nothing matches */
     SESSION_ABSENT, /* the base does not exist, or the server pretends so */
-    SESSION_DENIED, /* the server admits that it withholds the base */
+    SESSION_DENIED, /* the server reports insufficient access to the base */
 };
 
 /* Connects, binds, recognises the dialect and checks the scope. The session begins as zeros. */
 void session_open(struct session *session, const struct session_settings *settings);
 void session_close(struct session *session);
-/* Returns true if there was an error, and ends it unless the session is broken. `error` stays. */
+/* Returns `failed`, and clears it unless the session is broken. The text in `error` is kept. */
 bool session_recover(struct session *session);
 void session_add_scope(const struct session *session, struct source_memo *memo);
 /* Returns the highest entries above the bases from which the reader may search. */
@@ -68,9 +75,9 @@ const struct dn_index *session_roots(struct session *session);
 void session_fail(struct session *session, const char *format, ...) PRINTF_LIKE(2, 3);
 void session_fail_hidden(struct session *session, enum dialect_attribute attribute, const char *dn);
 
-/* The search of a subtree fails the session unless it is complete. */
+/* Runs one search. If a subtree cannot be read completely, the session fails. */
 enum session_outcome session_search(struct session *session, const struct session_search *search);
-/* Searches the subtree of each base, also after an error. Returns true if it found an entry. */
+/* Searches the subtree of each base, even if one base fails. Returns true if it found an entry. */
 bool session_search_all(struct session *session, const struct dn_index *bases,
                         struct session_search search);
 /* Returns false if neither this entry nor any below it seems to exist. */

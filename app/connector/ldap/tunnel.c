@@ -36,7 +36,9 @@ static bool await(const struct tunnel *tunnel, int fd, short events)
     return false;
 }
 
-/* Waits for what a call of OpenSSL lacked, and returns true if the call is to be repeated. */
+/*
+ * If an OpenSSL call would block, waits for the socket. Returns true if the call is to be retried.
+ */
 static bool must_repeat(const struct tunnel *tunnel, int result)
 {
     if (result > 0)
@@ -45,7 +47,7 @@ static bool must_repeat(const struct tunnel *tunnel, int result)
     if ((error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE) &&
         await(tunnel, SSL_get_fd(tunnel->tls), error == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT))
         return true;
-    errno = ECONNRESET; /* After EAGAIN, libldap would try again. */
+    errno = ECONNRESET; /* If errno stayed EAGAIN, libldap would retry. */
     return false;
 }
 
@@ -55,7 +57,10 @@ static int layer_setup(Sockbuf_IO_Desc *layer, void *tunnel)
     return 0;
 }
 
-/* The layer always claims to have data, so that only layer_read waits, until the deadline. */
+/*
+ * The layer always reports that data is ready, so libldap never polls the socket itself. All
+ * waiting happens in layer_read, which enforces the deadline.
+ */
 static int layer_control(Sockbuf_IO_Desc *layer, int option, void *value)
 {
     return option == LBER_SB_OPT_DATA_READY ? 1 : LBER_SBIOD_CTRL_NEXT(layer, option, value);
@@ -191,7 +196,7 @@ static int prepare_tls(struct tunnel *tunnel, char *host, const char *ca,
     SSL_set_verify(tls, SSL_VERIFY_PEER, NULL);
     SSL_set_read_ahead(tls, 1);
     (void)SSL_set_min_proto_version(tls, TLS1_2_VERSION);
-    /* A listed certificate is trusted even if it is no root. */
+    /* Trust a configured certificate even if it is not a root CA. */
     (void)X509_VERIFY_PARAM_set_flags(SSL_get0_param(tls), X509_V_FLAG_PARTIAL_CHAIN);
     if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(tls), host) != 1 &&
         (SSL_set1_host(tls, host) != 1 || SSL_set_tlsext_host_name(tls, host) != 1))

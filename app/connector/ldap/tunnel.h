@@ -12,7 +12,7 @@
 #include <ldap.h>
 #include <openssl/types.h>
 
-/* It begins as zeros but for `timeout_s`, and must not move while it is open. */
+/* The caller sets `timeout_s` and zeroes the rest. The struct must not move while it is open. */
 struct tunnel {
     uint32_t timeout_s; /* for one request with its whole answer */
     LDAP *ldap;
