@@ -12,7 +12,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-/* Refuses what would lose ids, attributes or all members, before any file is written. */
+/* Refuses a file whose ids, attributes or group members would be lost, before any row is sent. */
 static bool check_file(struct import *import)
 {
     const struct import_batch *batch = import->batch;
@@ -139,7 +139,10 @@ static void report_pages(const struct import_batch *batch, enum item_type type)
                   type == ITEM_USER ? "users" : "groups");
 }
 
-/* A file that is done is read too, because a new file may have what its links lacked. */
+/*
+ * Sends the memberships and managers. Files that an earlier run imported are read too, because they
+ * may refer to users or groups that only a new file brings.
+ */
 static bool link_files(struct import_batch *batch)
 {
     struct import *first = batch->files, *end = first + batch->count;

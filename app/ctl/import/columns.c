@@ -2,8 +2,7 @@
 
 #include <string.h>
 
-/* The names of columns, as columns_put_key() writes them. A text of a user also matches its own
- * name. */
+/* The known column names, in the form that columns_put_key() writes. */
 static const struct {
     enum column_field field;
     uint8_t rank;
@@ -46,7 +45,7 @@ static const struct {
      " active isactive enabled isenabled accountenabled status accountstatus userstatus"
      " signinstatus activated isactivated accountactive accountstate userstate useraccountcontrol"
      " uac aktiv actif statut "},
-    {COLUMN_ACTIVE, 1, " state "}, /* or a region: its values decide (status.c) */
+    {COLUMN_ACTIVE, 1, " state "}, /* It may be a region: see status.c. */
     {COLUMN_BLOCKED, 0,
      " blocked isblocked blockcredential blocksignin signinblocked suspended issuspended disabled"
      " isdisabled accountdisabled inactive deactivated archived gesperrt isinactive isdeactivated"
@@ -65,7 +64,7 @@ static const struct {
     " members membercount memberscount directmemberscount uniquemember memberuid subgroups" \
     " subgroupcount grouptype grouptypes groupcategory groupscope securityenabled "
 
-/* Nested members and remarks that do not change what a name means. */
+/* Prefixes and suffixes that are removed before a column's name is looked up. */
 static const char *const prefixes[] = {"user.", "human.", "traits.", "profile.", "name.", "'"};
 static const char *const suffixes[] = {"(required)", "(optional)"};
 
@@ -213,7 +212,11 @@ struct column columns_describe(const struct columns *columns, struct bytes name)
         if (wanted.len > 0 && columns_same_name(name, wanted))
             column.also |= 1u << field;
     }
-    if (column.also != 0) { /* The last field leads, because groups, status and id go by `field`. */
+    /*
+     * If --columns maps the column to several fields, the highest becomes `field`, because the code
+     * for groups, status and id does not look at `also`.
+     */
+    if (column.also != 0) {
         column.field = (enum column_field)(31 - __builtin_clz(column.also));
         column.also ^= 1u << column.field;
         return column;
@@ -222,7 +225,10 @@ struct column columns_describe(const struct columns *columns, struct bytes name)
     column.is_type = columns_is_among(name, TYPES);
     column.is_of_groups = columns_is_among(name, OF_GROUPS);
     look_up(name, &column);
-    /* A choice replaces the columns that would fill its field otherwise, but never a status. */
+    /*
+     * If --columns names a column for a field, the usual columns of that field are not used. Status
+     * columns are the exception, so that no disabled user is imported as active.
+     */
     bool parts =
         columns_is_chosen(columns, COLUMN_GIVEN) || columns_is_chosen(columns, COLUMN_FAMILY);
     if ((columns_is_chosen(columns, column.field) && !column_is_status(column.field)) ||
@@ -271,7 +277,7 @@ static bool check_name(const struct columns *columns, bool csv, char why[static 
     if (name != NULL || (given != NULL && family != NULL) ||
         columns_find(columns, COLUMN_LOGIN) != NULL)
         return true;
-    /* The address stands in for the name, unless the file seems to have names. */
+    /* Without a name column the email is the name, unless some column seems to hold names. */
     bool has_names = given != NULL || family != NULL;
     bool has_email = columns_find(columns, COLUMN_EMAIL) != NULL ||
                      columns_find(columns, COLUMN_PRINCIPAL) != NULL;
@@ -308,7 +314,7 @@ static bool settle_email(struct columns *columns, char why[static WHY_BYTES])
         struct column usual = columns_describe(&columns_usual, bytes_of_text(column->name));
         if (usual.field == COLUMN_EMAIL ||
             (usual.field == COLUMN_PRINCIPAL && column->field == COLUMN_NAME)) {
-            column->also |= 1u << COLUMN_EMAIL; /* It was chosen for another field. */
+            column->also |= 1u << COLUMN_EMAIL; /* --columns chose it for another field. */
             return true;
         }
         if (column->holds_addresses)
@@ -321,7 +327,7 @@ static bool settle_email(struct columns *columns, char why[static WHY_BYTES])
                names);
 }
 
-/* Beside a job title, `Title` is a form of address, as in Outlook's files. */
+/* If the file also has a job title, as Outlook's files do, `Title` means Mr or Ms. */
 static void settle_title(struct columns *columns)
 {
     bool has_job = false;

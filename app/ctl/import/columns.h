@@ -1,5 +1,5 @@
 /*
- * The columns of a CSV file, or the members of JSON objects, and the fields of a user that they
+ * The columns of a CSV file, or the fields of JSON objects, and the fields of a user that they
  * fill. Names are compared without case, blanks, hyphens, underscores, dots and `[remarks]`.
  */
 #ifndef ROLLCALL_CTL_IMPORT_COLUMNS_H
@@ -17,9 +17,9 @@ enum column_field {
     COLUMN_EMAIL = USER_TEXT_email,
     COLUMN_GIVEN = USER_TEXTS_COUNT,
     COLUMN_FAMILY,
-    COLUMN_LOGIN,     /* the name of a user who has no other */
-    COLUMN_PRINCIPAL, /* the email, if the file has no email column */
-    COLUMN_TITLE,     /* From here to COLUMN_BLOCKED, they give attributes and groups. */
+    COLUMN_LOGIN,     /* used as the name if the row has no name */
+    COLUMN_PRINCIPAL, /* userPrincipalName: the email, if there is no email column */
+    COLUMN_TITLE,     /* The fields from here to COLUMN_BLOCKED are attributes and groups. */
     COLUMN_DEPARTMENT,
     COLUMN_PHONE,
     COLUMN_MOBILE,
@@ -28,9 +28,9 @@ enum column_field {
     COLUMN_GROUPS,
     COLUMN_ACTIVE,
     COLUMN_BLOCKED,
-    COLUMN_ID,      /* the old id; its row is a user even without any text */
+    COLUMN_ID,      /* the old id; a row that has one may have an empty name */
     COLUMN_IGNORED, /* by --columns */
-    COLUMN_NOTE,    /* added by FILE.refused */
+    COLUMN_NOTE,    /* `line` or `reason` of a FILE.refused */
     COLUMN_UNKNOWN,
     COLUMN_FIELDS,
 };
@@ -52,14 +52,15 @@ struct column {
     uint8_t rank;      /* among the columns of one field, the lowest rank with a value wins */
     bool is_type;      /* Its value may say that the row is a group. */
     bool is_of_groups; /* Only a group has a value in it. */
-    bool is_secondary; /* --columns chooses the status, and does not name this column. */
-    bool is_unclear;   /* It is secondary, and a value that may be a status is passed over. */
+    bool is_secondary; /* --columns sets the status columns, but does not name this one. */
+    bool is_unclear;   /* The column is secondary, and a possible status in it is ignored. */
     bool holds_addresses;
-    bool holds_objects;         /* in an array */
-    bool holds_status;          /* See status_survey(). */
-    bool may_hold_status;       /* This matters only in a file without a status column. */
-    bool holds_employment;      /* such as `Full-time`, so another column may say who has left */
-    bool holds_lists;           /* of groups, with another separator than the comma */
+    bool holds_objects;   /* A value is an array of objects. */
+    bool holds_status;    /* Its values look like an account status (status_survey()). */
+    bool may_hold_status; /* a weaker sign, which counts only without a status column */
+    /* It has values such as `Full-time`, so another column may show who has left. */
+    bool holds_employment;
+    bool holds_lists;           /* It lists groups with a separator other than the comma. */
     enum column_field likeness; /* the status that its name resembles; 0 until that is known */
 };
 
@@ -74,7 +75,7 @@ struct columns {
     struct column at[CSV_FIELDS_MAX];
 };
 
-extern const struct columns columns_usual; /* as without --columns */
+extern const struct columns columns_usual; /* the mapping that applies without --columns */
 
 /* Checks the syntax of --columns, and begins without any column. `chosen` is borrowed. */
 NODISCARD bool columns_init(struct columns *columns, const char *chosen,
@@ -83,16 +84,16 @@ NODISCARD bool columns_init(struct columns *columns, const char *chosen,
 struct column columns_describe(const struct columns *columns, struct bytes name);
 /* Writes the form in which names are compared, between two blanks. */
 void columns_put_key(struct bytes name, char ret_key[static COLUMN_NAME_BYTES]);
-/* Returns the name of a nested member without those of the objects around it. */
+/* Returns the last part of a nested field's name: `email` for `profile.email`. */
 struct bytes columns_last_part(const struct column *column);
-/* Returns true if --columns names a path within this member. */
+/* Returns true if --columns names a field that is nested under `path`. */
 bool columns_enter(const struct columns *columns, struct bytes path);
 /* Returns true if --columns has `active=` or `blocked=`, even without a column. */
 bool columns_choose_status(const struct columns *columns);
 bool columns_same_name(struct bytes a, struct bytes b);
-/* Returns true if the name is one of these words, each of which stands between blanks. */
+/* Returns true if the name is in `words`, a list of the form " one two ". */
 bool columns_is_among(struct bytes name, const char *words);
-/* Returns true if one of these stems, each of which a blank follows, is a part of the name. */
+/* Returns true if the name contains one of `stems`, a list of the form "one two ". */
 bool columns_has_stem(struct bytes name, const char *stems);
 /* Returns the first column of this field, or NULL. */
 const struct column *columns_find(const struct columns *columns, enum column_field field);

@@ -18,10 +18,10 @@ struct creation {
  * `line->why`. The document is valid until the next call. */
 void creation_complete(struct creation *creation, const struct relink *relink,
                        struct import_row *row, struct line *line, struct users_command *command);
-/* Makes a creation give this id. The command is valid until the next call. */
+/* Wraps a create command so that it assigns this id. The result is valid until the next call. */
 void creation_keep(uint64_t id, struct users_command *command);
 void creation_explain(const struct users_answer *refusal, char why[static WHY_BYTES]);
-/* Logs the rows that were not imported quite as they are. */
+/* Logs how many rows lost their attributes because of the cluster's old format. */
 void creation_report(const struct creation *creation);
 
 #endif

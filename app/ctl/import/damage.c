@@ -12,7 +12,7 @@ static const struct {
      "[1-9][0-9]{0,2}(([. ']|\u00a0|\u202f|\u2019)[0-9]{3}){2,})([.,]0+)?$",
      "has separators of thousands"},
     {"^[0-9]+[.,]0+$", "has decimal places"},
-    /* With fewer zeros, too many sound keys would match. */
+    /* With fewer than five trailing zeros, too many valid keys would match. */
     {"^[1-9][0-9]{14}0{5,}$", "is rounded to 15 digits"},
     {"^'[0-9]+'$", "stands between apostrophes"},
     {"^#(#+|N/A|NV|[A-Z/0]+[!?])$", "is an error value"},

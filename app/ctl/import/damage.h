@@ -1,4 +1,4 @@
-/* What a spreadsheet makes of a key that it takes for a number. */
+/* Detects a key (`externalId`) that a spreadsheet has reformatted as a number. */
 #ifndef ROLLCALL_CTL_IMPORT_DAMAGE_H
 #define ROLLCALL_CTL_IMPORT_DAMAGE_H
 

@@ -46,7 +46,10 @@ static int grow(struct emails *emails)
     return 0;
 }
 
-/* An email has a hash for each kind of holder that person_may_share_email() tells apart. */
+/*
+ * Whether an email may be shared depends on who holds it (person_may_share_email()), so each kind
+ * of holder gets its own hash. A leaver is a deactivated user; a keyed one has an externalId.
+ */
 enum holder { HOLDER_ACTIVE, HOLDER_LEAVER, HOLDER_KEYED_LEAVER, HOLDERS };
 
 static enum holder holder_of(struct bytes document)
@@ -81,8 +84,10 @@ static const char *name_attribute(enum item_type type)
     return type == ITEM_USER ? "userName" : "displayName";
 }
 
-/* Groups may share a name if their externalIds differ. So a resource claims up to two hashes, and
- * needs up to two to be free. */
+/*
+ * The hashes that a resource occupies (`claims`), and those that must be free before it is created
+ * (`needs`). A group has up to two, because groups may share a name if their externalIds differ.
+ */
 struct naming {
     uint64_t claims[2], needs[2];
     uint64_t key; /* the hash of a user's externalId, or 0 */
@@ -107,7 +112,7 @@ static struct naming naming_of(const struct emails *emails, enum item_type type,
                                : (struct naming){{name, alone}, {name}, 0};
 }
 
-/* The first owner of a hash keeps it. */
+/* Records the owner of a hash, unless the hash already has one. */
 static int add(struct emails *emails, uint64_t hash, uint64_t owner)
 {
     if (hash == 0)

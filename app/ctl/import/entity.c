@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Indentation and escapes make a resource longer than its document. */
+/* Indentation and escapes make a resource longer in the file than it is when stored. */
 #define BODY_BYTES_MAX (8 * RESOURCE_DOCUMENT_BYTES_MAX)
 
 static bool is_string(struct bytes json, const char *text)
@@ -140,7 +140,10 @@ static void add_value(struct writer *body, struct bytes key, struct bytes value)
     put_raw(body, value);
 }
 
-/* Leaves out the links, which have no bound, and what FILE.refused has put in front. */
+/*
+ * Writes the body that creates the resource. It omits `members` and `groups`, which may have any
+ * size, and the fields `line` and `reason` that FILE.refused adds.
+ */
 static bool put_body(struct import_row *row, struct writer *body)
 {
     struct reader in = reader_of(row->resource);
@@ -165,7 +168,7 @@ static bool put_body(struct import_row *row, struct writer *body)
            WHY(row->why, "the resource exceeds %u bytes", RESOURCE_DOCUMENT_BYTES_MAX);
 }
 
-/* Returns true if the user is called `user-ID` after its own id, which it may lose. */
+/* Returns true if the userName is `user-ID` with the user's old id, which import may change. */
 static bool is_named_by_id(struct bytes raw, struct bytes document)
 {
     struct bytes name = document_member(document, "userName");
@@ -175,8 +178,10 @@ static bool is_named_by_id(struct bytes raw, struct bytes document)
            ref_read(bytes_of(id.at + 1, id.len - 2)) != 0;
 }
 
-/* The row around a resource may be newer than it. A resource without `active` may have its status
- * under another name. */
+/*
+ * Returns the status of a SCIM user from sources other than its `active`: the cells of the row that
+ * wraps it, which may be newer, and, if it has no `active`, its own fields such as `enabled`.
+ */
 static enum import_status status_of(struct import_row *row, struct bytes document)
 {
     struct reader in = reader_of(document);

@@ -5,9 +5,12 @@
 #include "app/ctl/import/row.h"
 #include "raft/directory/protocol/command.h"
 
-/* Returns the value of a member of a valid JSON object, ignoring ASCII case, or nothing. */
+/* Returns the value of a field of a valid JSON object, ignoring ASCII case, or nothing. */
 struct bytes entity_member(struct bytes object, const char *name);
-/* Returns what a valid JSON value is. Without `schemas`, columns such as `email` make it flat. */
+/*
+ * Classifies a valid JSON value as a SCIM user, a SCIM group or a flat row. An object without
+ * `schemas` is flat if it has columns such as `email`.
+ */
 enum row_kind entity_kind(struct bytes value, const struct columns *columns);
 /* Returns the kind of the resource that a row holds under a name such as `raw`, or ROW_FLAT. */
 enum row_kind entity_kind_within(struct bytes name, struct bytes value,
@@ -16,7 +19,7 @@ enum row_kind entity_kind_within(struct bytes name, struct bytes value,
 struct bytes entity_text(struct bytes json, struct writer *store);
 /* Returns the id, as JSON, in a link to a member, a group or a manager, or nothing. */
 struct bytes entity_link(struct bytes element);
-/* The elements of an array. Null has none, and another value is its own only element. */
+/* Iterates over a JSON array. Null counts as an empty list, any other value as a list of one. */
 struct entity_list {
     struct reader in;
     bool is_array;

@@ -2,13 +2,14 @@
  * import FILE...: users from files (lines.h), many at once (pipeline.h).
  *
  *   1. Each line is written under an idempotency key of its own, made of the whole file's digest,
- *      the journal's salt and the line's key: sent twice, it happens once, for as long as the
- *      cluster remembers keys (a day, and a million).
- *   2. FILE.import (journal.h) says how far it is, so that no line is sent again after that.
- *   3. Lines that may have been sent so long ago are sent only where an email tells whether the
- *      user is there; the others are refused.
- *   4. What is refused goes to FILE.refused in the form of the file, with line numbers and reasons:
- *      once put right, it is a file to import.
+ *      the journal's salt and the line's key. A line that is sent twice is executed once, for as
+ *      long as the cluster remembers keys (one day, and at most a million keys).
+ *   2. FILE.import (journal.h) records the progress, so that no line is sent again after its key
+ *      has expired. A line is settled once its outcome is known.
+ *   3. If an earlier run may have sent a line whose key has expired since, the line is sent again
+ *      only if its email shows whether the user exists. Otherwise it is refused.
+ *   4. Refused rows go to FILE.refused in the form of the file, with line numbers and reasons.
+ *      After correction, that file can be imported.
  *   5. Before the first line is sent, all ids in the files are reserved (directory/scim/ids.c). A
  *      line keeps its id if this was free until then; FILE.ids lists old and new ids.
  *   6. Members and managers follow when the lines of all files are settled (linker.h).
@@ -42,23 +43,23 @@ struct import {
     struct source source;
     struct lines lines;
     struct relink_file file;
-    uint64_t saved_rows; /* whose new references are in the journal */
+    uint64_t saved_rows; /* the number of rows whose new references are in the journal */
     struct creation creation;
     struct pipeline *pipeline;
     struct journal journal;
-    int journal_fd;       /* -1: there is none, for standard input */
+    int journal_fd;       /* -1 for standard input, which has no journal */
     uint64_t sent_before; /* an earlier run may have sent lines before this one */
-    uint64_t index;       /* of the log's last entry that is known to be the import's */
-    FILE *refused;        /* NULL: nothing was */
-    uint64_t run;         /* drawn: makes the request ids of this run its own */
+    uint64_t index;       /* the last log entry known to belong to this import */
+    FILE *refused;        /* FILE.refused, or NULL if no row was refused */
+    uint64_t run;         /* random; makes this run's request ids unique */
     uint64_t first, next;
-    struct line line[PIPELINE_WRITES_MAX]; /* those that are not settled */
+    struct line line[PIPELINE_WRITES_MAX]; /* the lines that are not settled yet */
     enum row_kind last_kind;               /* of the line that was taken last */
     bool ended;                            /* all lines were taken */
     uint64_t short_rows;              /* accepted in this run, with fewer fields than the header */
-    uint64_t begun_ms, shown_ms;      /* the same until progress was shown */
+    uint64_t begun_ms, shown_ms;      /* equal until progress is first shown */
     size_t begun_at;                  /* lines before this offset were settled by an earlier run */
-    char why[PATH_BYTES + WHY_BYTES]; /* it cannot go on */
+    char why[PATH_BYTES + WHY_BYTES]; /* the error that stopped the import */
 };
 
 static inline bool batch_is_before(const struct import_batch *batch, uint64_t format)

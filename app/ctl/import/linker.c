@@ -11,13 +11,16 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* So many patches are under way at once. Each may hold thousands of members. */
+/* The most patches in flight at once. Each may hold thousands of members. */
 #define PATCHES_MAX 64u
 /* The members of one command. Each takes at most 9 bytes. */
 #define MEMBERS_AT_ONCE 2048u
 #define FULL            "the directory is full: raise its quota_bytes"
 
-/* Waits until at most `left` patches have no answer. A resource may have been deleted since. */
+/*
+ * Waits until at most `left` patches are unanswered. NOT_FOUND is not an error, because somebody
+ * may have deleted the resource since it was imported.
+ */
 static bool settle(struct linker *linker, uint64_t left)
 {
     struct users_answer answer;
@@ -143,7 +146,7 @@ static int find_named(void *memberships, struct reader *in)
     return 0;
 }
 
-/* A provider may have created the group since the directory was listed. */
+/* Creates a group. If an identity provider has just created one of that name, it uses that. */
 static void create_named(struct linker *linker, struct named_group *group)
 {
     static uint8_t store[RESOURCE_DOCUMENT_BYTES_MAX];
@@ -169,7 +172,7 @@ static void create_named(struct linker *linker, struct named_group *group)
         linker->why = answer.kind == USERS_OVER_LIMIT ? FULL : "the directory refuses a group";
 }
 
-/* A dry run may have no node to ask. */
+/* Finds or creates the groups that rows mention by name. A dry run works without a node too. */
 static void settle_named(struct linker *linker)
 {
     CLEANUP(caller_close) struct caller caller;

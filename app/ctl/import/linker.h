@@ -11,16 +11,18 @@ struct linker {
     struct scope scope;
     const struct relink *relink;
     struct memberships memberships;
-    uint64_t id[2];   /* of the last request: a random number, and a count */
-    uint64_t patches; /* that have no answer yet */
+    uint64_t id[2];   /* the last request id: a random number and a counter */
+    uint64_t patches; /* the number of unanswered patches */
     const char *why;  /* after a failure */
 };
 
-/* Reads all lines again, sends their managers and gathers their memberships. Each line with links
- * that are dropped is logged, and these are added to `*lost`, here or by linker_finish(). */
+/*
+ * Reads all lines again, sends their managers and collects their memberships. Links that cannot be
+ * resolved are logged and counted in `*lost`, here or by linker_finish().
+ */
 void linker_add(struct linker *linker, const struct relink_file *file, const char *path,
                 uint64_t *lost);
-/* Creates the groups that were only named, sends the memberships, and frees them. */
+/* Creates the groups that rows mention only by name, then sends and frees the memberships. */
 NODISCARD bool linker_finish(struct linker *linker);
 
 #endif

@@ -59,7 +59,7 @@ static size_t apostrophe_len(struct bytes text)
     return bytes_begin(text, "'") ? 1 : 0;
 }
 
-/* Numbers, dates and times have digits, and no letters but those of 1E5 and 2024-01-02T03:04Z. */
+/* Returns true for a Boolean, number, date or time, such as 1E5 or 2024-01-02T03:04Z. */
 static bool looks_like_value(struct bytes text)
 {
     bool has_digit = false;
@@ -72,7 +72,10 @@ static bool looks_like_value(struct bytes text)
     return has_digit;
 }
 
-/* A name such as 't Hart begins with an apostrophe of its own, but a key or number never does. */
+/*
+ * Returns true for a column of ids or phone numbers. There a leading apostrophe is always a
+ * spreadsheet's mark, whereas in a name such as 't Hart it belongs to the text.
+ */
 static bool holds_codes(const struct column *column)
 {
     return column_fills(column, COLUMN_EXTERNAL_ID) || column_fills(column, COLUMN_ID) ||

@@ -10,8 +10,10 @@
 
 #include "app/ctl/import/columns.h"
 
-/* Returns the offset of the next formula's sign, or the length of the text. `from` is 0, or
- * follows the last sign. A formula that has an apostrophe counts too. */
+/*
+ * Returns the offset of the sign (such as `=`) that begins the next formula, or the text's length.
+ * `from` is 0, or the offset after the previous sign. A formula behind an apostrophe counts too.
+ */
 size_t marks_find_formula(struct bytes text, size_t from, char separator);
 /* Returns true if an apostrophe stands directly before this offset. */
 bool marks_is_guarded(struct bytes text, size_t sign);

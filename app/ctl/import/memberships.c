@@ -85,7 +85,7 @@ static struct named_group *add_group(struct memberships *all, struct bytes name,
     return all->last = group;
 }
 
-/* Joins the group that has this id in the files, or else the one of this name. */
+/* Adds the row's user to the group with this id in the files, or else to the one of this name. */
 static void join(struct memberships *all, struct row_links *links, struct bytes id,
                  struct bytes name, struct bytes external_id)
 {
@@ -117,7 +117,10 @@ static bool begins(struct bytes text, size_t at, const char *three)
            user_text_compare(bytes_of(text.at + at, 3), bytes_of_text(three)) == 0;
 }
 
-/* Joins `Admins` for `CN=Admins,DC=example`, and returns the length of this first LDAP name. */
+/*
+ * Adds the user to the group of the first LDAP name in `text`, such as `Admins` for
+ * `CN=Admins,DC=example`. Returns the length of that LDAP name.
+ */
 static size_t join_ldap(struct memberships *all, struct row_links *links, struct bytes text)
 {
     uint8_t store[NAME_BYTES_MAX];
@@ -136,7 +139,10 @@ static size_t join_ldap(struct memberships *all, struct row_links *links, struct
     return at;
 }
 
-/* Counts a lost link if the text is what a program writes in the place of a list. */
+/*
+ * Some exporters write a placeholder such as `System.Object[]` instead of a list. Returns true for
+ * such a text, and counts a dropped link.
+ */
 static bool drop_placeholder(struct row_links *links, struct bytes text)
 {
     static const char *const starts[] = {"System.Object",
@@ -173,7 +179,7 @@ static bool drop_placeholder(struct row_links *links, struct bytes text)
     return found && !memberships_accept(links, (struct relink_target){.is_lost = true}, text);
 }
 
-/* Keycloak writes a group as a path. */
+/* Adds the user to the groups of a name, of LDAP names, or of a Keycloak path like `/Admins`. */
 static void join_text(struct memberships *all, struct row_links *links, struct bytes text)
 {
     text = csv_trim(text);
@@ -186,7 +192,10 @@ static void join_text(struct memberships *all, struct row_links *links, struct b
         join(all, links, text, text, bytes_of_text(""));
 }
 
-/* The `display` of a SCIM link makes no group, because its resource may come in a later file. */
+/*
+ * Adds the user to the groups of a JSON list. No group is created from the `display` of a SCIM
+ * link, because the group's own resource may come in a later file.
+ */
 static void join_json(struct memberships *all, struct row_links *links, struct bytes json,
                       bool is_scim)
 {

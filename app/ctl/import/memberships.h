@@ -14,7 +14,7 @@ struct named_group {
     uint64_t ref;             /* 0 until the group exists */
     bool is_shared;           /* Different groups have this name, so nobody joins it. */
     uint64_t members;
-    uint64_t *lost; /* the count of the first file that names it */
+    uint64_t *lost; /* the lost-link counter of the first file that names the group */
     struct bytes name, external_id;
 };
 
@@ -23,7 +23,7 @@ struct group_member {
     uint64_t member;
 };
 
-/* It is empty if it is zeroed. */
+/* A zeroed struct is empty. */
 struct memberships {
     struct group_member *at;
     size_t count, capacity;
@@ -35,21 +35,22 @@ struct memberships {
 /* The links of one row. */
 struct row_links {
     const struct relink *relink;
-    const uint64_t *ref; /* of the row, among those of its file */
-    bool done;           /* Links between two files that are done are not sent again. */
-    uint64_t *lost;      /* of the row's file */
+    const uint64_t *ref; /* the row's new reference, in its file's `refs` */
+    /* An earlier run imported the file. Links between two such files are not sent again. */
+    bool done;
+    uint64_t *lost; /* the lost-link counter of the row's file */
     uint64_t dropped;
-    bool has_placeholder; /* The program that wrote the file has lost a list. */
+    bool has_placeholder; /* A cell has a text such as `System.Object[]` instead of a list. */
     char first_dropped[64];
 };
 
-/* Returns true if the link is to be sent. A lost one is counted. */
+/* Returns true if the link must be sent. If its target is missing, it is counted as dropped. */
 bool memberships_accept(struct row_links *links, struct relink_target target, struct bytes id);
 void memberships_add_row(struct memberships *all, struct row_links *links,
                          const struct import_row *row);
 /* Returns the group of this name, or NULL if no row has named it. */
 struct named_group *memberships_find_group(const struct memberships *all, struct bytes name);
-/* Orders them by group and member, once the named groups have their references. */
+/* Sorts the memberships by group and member. The named groups must have their references. */
 void memberships_sort(struct memberships *all);
 void memberships_done(struct memberships *all);
 

@@ -7,18 +7,18 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* The members under which directories and APIs put their list of users, the likeliest first. */
+/* The fields under which directories and APIs put their list of users, the likeliest first. */
 static const char *const lists[] = {"users",   "value",   "Resources", "data",     "items",
                                     "results", "records", "members",   "contacts", "people",
                                     "entries", "rows",    "result",    "nodes"};
 /* The objects that may stand around such a list. */
 #define WRAPPERS " embedded data result results response body payload d users "
 
-/* The members in which they say how many there are on all pages. */
+/* The fields that give the number of rows on all pages. */
 #define TOTALS                                                                    \
     " totalresults total totalcount @odatacount totalresult totalsize totalitems" \
     " totalelements totalrecords totalentries count "
-/* The members that point to the next page, or say that there is one. */
+/* The fields that point to the next page, or say that there is one. */
 #define CURSORS                                                                              \
     " after next nextlink @odatanextlink odatanextlink nexturl nexturi nextpage nextpageurl" \
     " nextpageuri nextpagetoken nexttoken nextcursor nextmarker nextoffset nextrecordsurl"   \
@@ -50,7 +50,7 @@ bool objects_recognize(struct bytes text)
            (text.at[at] == '[' && strchr("{[]\"", next_byte(text, at + 1)) != NULL);
 }
 
-/* --- members ---------------------------------------------------------------------------------- */
+/* --- fields ----------------------------------------------------------------------------------- */
 
 static struct column *column_of(struct columns *columns, struct bytes path, uint32_t likely)
 {
@@ -60,7 +60,7 @@ static struct column *column_of(struct columns *columns, struct bytes path, uint
             return column;
     }
     struct column column = columns_describe(columns, path);
-    /* If there are very many members, the unknown ones share a column. */
+    /* If there are very many fields, the unknown ones share a column. */
     if (columns->count >=
         (column.field == COLUMN_UNKNOWN ? CSV_FIELDS_MAX / 2 : CSV_FIELDS_MAX - 1))
         column = (struct column){.name = "...", .field = COLUMN_UNKNOWN};
@@ -103,8 +103,10 @@ static void put_name(struct writer *path, struct bytes key)
     json_get_string(&in, path);
 }
 
-/* A resource stays whole, and so does a status, which would otherwise be passed over. An array has
- * columns only if --columns names one of them. */
+/*
+ * Returns true if a nested value is split into columns. A SCIM resource is not split, nor is a
+ * status object, whose parts would be ignored. An array is split only if --columns names a part.
+ */
 static bool has_columns(const struct columns *columns, struct bytes path, struct bytes value)
 {
     if (value.at[0] == '[')
@@ -219,7 +221,10 @@ static void read_page(struct objects_page *page, struct bytes object, const uint
     }
 }
 
-/* An empty page does not show what it lists, so it may end the users or the groups. */
+/*
+ * Records whether the page continues or ends the list of users or of groups. An empty last page
+ * does not show which of the two it belongs to, so it ends both.
+ */
 static void note_page(struct objects *objects, struct bytes around, const uint8_t *list,
                       const struct columns *columns)
 {
@@ -262,7 +267,7 @@ static void refuse_malformed(struct objects *objects, const struct json_error *e
     objects->at += row->raw.len;
 }
 
-/* Only another value may follow in the same line. */
+/* Returns false if the rest of the value's line begins with anything but another value. */
 static bool ends_well(struct bytes value, struct bytes rest)
 {
     size_t at = value.len;

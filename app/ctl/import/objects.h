@@ -8,11 +8,11 @@
 
 #include "app/ctl/import/row.h"
 
-/* What the object around an array says about it. */
+/* The paging information in the object around an array of rows. */
 struct objects_page {
     uint64_t total; /* the rows on all pages, or 0 */
     bool has_next;  /* It points to a further page. */
-    bool is_last;   /* It denies that there is one, which overrules a cursor. */
+    bool is_last;   /* A field such as `hasMore` is false, which overrules a cursor. */
     bool is_first;
     bool of_groups;
 };
@@ -24,11 +24,12 @@ struct objects {
     bool had_array;
     bool in_pages; /* inside an array of pages, each of which counts as an outermost value */
     struct objects_page page;
-    bool continued[2], ended[2]; /* Of users and of groups: a page has a next one, or has none. */
+    /* For users and for groups: whether a page with a next page was seen, and one without. */
+    bool continued[2], ended[2];
 };
 
 bool objects_recognize(struct bytes text);
-/* Reads the next row, and adds a column for each new member. Returns false at the end. */
+/* Reads the next row, and adds a column for each new field. Returns false at the end. */
 bool objects_next(struct objects *objects, struct columns *columns, struct import_row *row);
 
 #endif

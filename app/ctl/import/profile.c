@@ -4,7 +4,10 @@
 #include "app/ctl/import/status.h"
 #include "raft/directory/store/person.h"
 
-/* A nickname need not be unique, and `user-N` belongs to the user with that id. */
+/*
+ * Returns the userName: the login, or else the principal name. A nickname is not used, because it
+ * need not be unique, and neither is `user-N`, which is reserved for the user with id N.
+ */
 static struct bytes user_name(const struct cell *at)
 {
     const struct cell *login = &at[COLUMN_LOGIN];
@@ -59,7 +62,7 @@ static bool add_attributes(struct writer *out, const struct cell *at)
     return writer_len(out) > before || out->bad;
 }
 
-/* Returns true if the node derives the name from other attributes, so that it follows them. */
+/* Returns true if the node can derive the name from other attributes, without a displayName. */
 static bool is_derived(const struct import_row *row, struct user_texts texts)
 {
     const struct cell *at = row->fields.at;

@@ -5,7 +5,7 @@
 #include "app/ctl/import/row.h"
 
 struct profile {
-    struct bytes document; /* for SCIM_CREATE_SIMPLE; empty if the user is a plain one */
+    struct bytes document; /* for SCIM_CREATE_SIMPLE; empty if name and email suffice */
     bool inactive;
 };
 

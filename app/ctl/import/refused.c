@@ -55,7 +55,10 @@ static bool has_bare_formula(const struct sheet *sheet, struct bytes text, size_
     return sign < text.len;
 }
 
-/* Without --exact, import removes the apostrophe of `'=1` from any file, so that needs no note. */
+/*
+ * Returns true if the row needs SHEET_GUARD_NOTE. A formula at the start of a cell needs none,
+ * because without --exact, import removes the apostrophe of `'=1` from any file.
+ */
 static bool needs_note(const struct sheet *sheet, const struct csv_record *record)
 {
     for (uint32_t i = sheet->has_reasons ? 2 : 0; i < record->fields; i++) {
@@ -84,7 +87,7 @@ static void put_fields(FILE *out, const struct sheet *sheet, struct bytes raw, e
     }
 }
 
-/* A torn line keeps its quotes, so that the operator can correct them. */
+/* Writes a malformed line with its quotes unchanged, so that the operator can correct them. */
 static void put_torn(FILE *out, const struct sheet *sheet, struct bytes raw, enum guard guard)
 {
     fputc(sheet->separator, out);
@@ -101,7 +104,7 @@ void refused_put_head(FILE *out, const struct lines *lines, bool marked)
     fputs("\r\n", out);
 }
 
-/* A row past the limit gets no fields, because a part of it could pass for a user. */
+/* An oversized row is written without its fields: a truncated row could pass for a valid user. */
 static void put_row(FILE *out, const struct lines *lines, const struct line *line, uint64_t number,
                     struct bytes raw)
 {
@@ -125,8 +128,10 @@ static void put_row(FILE *out, const struct lines *lines, const struct line *lin
     fputs("\r\n", out);
 }
 
-/* Each line of a torn record gets its own `line` and `reason`, so that the lines have the right
- * columns once the quote is corrected. */
+/*
+ * Each line of a malformed record gets its own `line` and `reason`, so that the lines have the
+ * right columns once the quote is corrected.
+ */
 static uint64_t put_rows(FILE *out, const struct lines *lines, const struct line *line)
 {
     uint64_t rows = 0, number = line->number;
@@ -152,7 +157,7 @@ static void put_members(struct writer *out, struct reader *in)
     struct json_member member;
     while (json_next_member(in, &member)) {
         if (json_key_is(member.key, "line") || json_key_is(member.key, "reason"))
-            continue; /* of an earlier import */
+            continue; /* An earlier import added these. */
         put_text(out, ",");
         put_raw(out, member.key);
         put_text(out, ":");

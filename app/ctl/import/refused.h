@@ -9,7 +9,7 @@
 
 /* Writes the header, if the format has one. `marked` adds a byte order mark. */
 void refused_put_head(FILE *out, const struct lines *lines, bool marked);
-/* Returns the number of rows written: a torn record gives one for each of its lines. */
+/* Returns the number of rows written. A malformed CSV record gives one row for each line. */
 uint64_t refused_put(FILE *out, const struct lines *lines, const struct line *line);
 
 #endif

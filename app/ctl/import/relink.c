@@ -62,7 +62,10 @@ static void note_id(struct relink *relink, struct bytes id)
         *beyond = number;
 }
 
-/* The provider knows the ids in links too, even if their resources are in no file. */
+/*
+ * Ids in links are reserved too, because the identity provider knows them even if their resources
+ * are in no file.
+ */
 static void note_links(struct relink *relink, struct bytes links)
 {
     uint8_t store[RELINK_ID_BYTES];
@@ -114,7 +117,7 @@ bool relink_add(struct relink *relink, struct relink_file *file)
     return true;
 }
 
-/* A row that an earlier run has refused leaves its id to the corrected row in FILE.refused. */
+/* Rows that an earlier run refused are dropped, so that their corrected copies get their ids. */
 void relink_sort(struct relink *relink)
 {
     struct old_id *ids = relink->ids;
@@ -166,7 +169,7 @@ uint64_t relink_keepable(const struct relink *relink, const struct import_row *r
     return fits && relink_find(relink, type_of(row), id).ref != NULL ? ref : 0;
 }
 
-/* Returns true if the element's `type` is this word, or its `$ref` has the word's plural. */
+/* Returns true if the element's `type` equals `type`, or its `$ref` contains `endpoint`. */
 static bool says(struct bytes element, const char *type, const char *endpoint)
 {
     char url[RELINK_ID_BYTES] = "";

@@ -20,40 +20,46 @@ struct relink_file {
     bool has_ids;
 };
 
-/* It is empty if it is zeroed. The arrays are indexed by enum item_type. */
+/* A zeroed struct is empty. `highest` and `beyond` are indexed by enum item_type. */
 struct relink {
     struct old_id *ids;
     size_t count;
-    uint64_t highest[2]; /* of the ids that can be kept, also in refused rows and in links */
-    uint64_t beyond[2];  /* the lowest of those that are too high for that, or 0 */
+    uint64_t highest[2]; /* the highest keepable id, including refused rows and links */
+    uint64_t beyond[2];  /* the lowest id above USERS_KEPT_ID_MAX, or 0 */
     bool has_users;
 };
 
 /* Reads all rows for their ids, and rewinds them. The caller frees `file->refs`. Returns false if
  * there is no memory. */
 NODISCARD bool relink_add(struct relink *relink, struct relink_file *file);
-/* Ends the adding, when the references of files that are done are loaded. */
+/* Prepares for lookups. First add all files, and load the `refs` of those that are done. */
 void relink_sort(struct relink *relink);
 void relink_done(struct relink *relink);
 
 /* Returns the id that a row has in its file, or nothing. */
 struct bytes relink_old_id(const struct import_row *row, struct writer *store);
-/* Returns that id as a reference, if it has Rollcall's shape and no other row has it; or 0. */
+/* Returns the row's old id as a reference if it is unique and has Rollcall's shape, or else 0. */
 uint64_t relink_keepable(const struct relink *relink, const struct import_row *row);
 
 /* The row that an id names. `ref` is NULL if there is no such row, or more than one. */
 struct relink_target {
     const uint64_t *ref;
     bool is_lost; /* There is no such row, or it is known to be refused. */
-    bool done;    /* as its file */
+    bool done;    /* An earlier run has imported the row's file. */
 };
 struct relink_target relink_find(const struct relink *relink, enum item_type type, struct bytes id);
-/* Finds an element of `members`. Its `type` or `$ref` decides; without them a user comes first. */
+/*
+ * Finds the row that an element of `members` names. Its `type` or `$ref` says whether that is a
+ * user or a group. Without either, users are searched first.
+ */
 struct relink_target relink_member(const struct relink *relink, struct bytes element);
 /* Returns true if the row is a group that has members, and all of them are lost. */
 bool relink_is_orphan(const struct relink *relink, const struct import_row *row);
 
-/* Returns the manager, unless its value is a text that is an id neither in the files nor here. */
+/*
+ * Returns the document's manager if it needs a new id, which is when its value is a user's id in
+ * the files or has the shape of a Rollcall id. Otherwise it returns nothing.
+ */
 struct bytes relink_manager(const struct relink *relink, struct bytes document);
 /* Returns the document with an empty manager in the place of one that needs a new id. */
 struct bytes relink_detach(const struct relink *relink, struct bytes document, struct writer *out);

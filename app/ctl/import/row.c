@@ -71,14 +71,14 @@ static bool find_name(struct import_row *row, const struct row_fields *fields,
         *ret_name = writer_bytes(&out);
         return !out.bad || WHY(row->why, "name: longer than %u bytes", USER_NAME_BYTES_MAX);
     }
-    /* In Rollcall's export, which has `id` and `name`, an empty name is meant. */
+    /* Rollcall's own export has `id` and `name`. There an empty name stays empty. */
     const struct column *column = fields->at[COLUMN_NAME].column;
     bool has_id = fields->at[COLUMN_ID].text.len > 0;
     if (full.len == 0 && login.len > 0 && !row_holds_address(login, ""))
         *ret_name = login;
     else if (column == NULL || (full.len == 0 && !(has_id && column->rank == 1)))
         *ret_name = email.len > 0 ? email : login;
-    /* The name may be empty, but a CSV row must then show in another way that it is a user. */
+    /* An empty name is accepted only if there is a name column and, in CSV, the row has an id. */
     return ret_name->len > 0 || (column != NULL && (!row->csv || has_id)) ||
            WHY(row->why, "name: it is missing");
 }
@@ -102,7 +102,10 @@ static bool check_guest(struct import_row *row, const struct cell *email)
            WHY(row->why, "email: this is the principal name of a guest: enter the guest's address");
 }
 
-/* A user with a wrong key counts as claimed, so its provider could never take it over. */
+/*
+ * Refuses an externalId that a spreadsheet has damaged. A user with a wrong externalId counts as
+ * already matched, so the identity provider could never take it over.
+ */
 static bool check_key(struct import_row *row, struct bytes key)
 {
     const char *damage = damage_of_key(key);
@@ -113,7 +116,10 @@ static bool check_key(struct import_row *row, struct bytes key)
                (int)key.len, (const char *)key.at, damage);
 }
 
-/* Types of groups are `OKTA_GROUP`, `top;group` and `groupOfNames`, but not `Group Leader`. */
+/*
+ * Returns true if the cell shows that its row is a group. The types `OKTA_GROUP`, `top;group` and
+ * `groupOfNames` do so, but `Group Leader` does not.
+ */
 static bool says_group(const struct cell *cell)
 {
     char key[COLUMN_NAME_BYTES];

@@ -41,12 +41,12 @@ struct user_texts row_user(struct import_row *row);
 /* Returns true if one of the parts of `text` between any of `delimiters` is an email address. */
 bool row_holds_address(struct bytes text, const char *delimiters);
 
-/* The reason for a flat row that is a group. It takes the name that shows this. */
+/* The error for a flat row that seems to be a group. `%s` is the column that suggests it. */
 #define ROW_IS_GROUP                                                                             \
     "it seems to be a group, by `%s`: remove that if it is a user. Import takes groups as SCIM " \
     "resources, or from a column `groups` of the users"
 
-/* What may stand around an address in running text. */
+/* The characters that may surround an email address in running text. */
 #define ROW_WORD_DELIMITERS " ,;:|\t\r\n\"<>()[]"
 
 #endif

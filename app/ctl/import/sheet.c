@@ -88,7 +88,7 @@ static unsigned count_wrapped_fields(const struct csv_record *record, const stru
 struct header_candidate {
     size_t at;
     char separator;
-    unsigned fields; /* of a user, that it names */
+    unsigned fields; /* how many fields of a user the line names */
     uint32_t columns;
     bool is_wrapped; /* The header is within one quoted cell. */
 };
@@ -105,7 +105,9 @@ static void try_header(struct sheet *sheet, const struct columns *columns, const
         if (fields > best->fields || (fields > 0 && fields == best->fields && wider))
             *best = (struct header_candidate){sheet->at, *separators, fields, sheet->record.fields,
                                               false};
-        /* The cell `Name [Required],Email` names one field, because the rest passes for a remark.
+        /*
+         * Read as one cell, `Name [Required],Email` still names one field, because all after `[` is
+         * ignored. So the line counts as wrapped if splitting the cell finds more fields.
          */
         if (best->fields == 0 || (best->at == sheet->at && columns->chosen[0] == '\0'))
             best->is_wrapped |= count_wrapped_fields(&sheet->record, columns) > best->fields;
@@ -114,8 +116,8 @@ static void try_header(struct sheet *sheet, const struct columns *columns, const
 
 /*
  * The header is the first line that names two fields, or else the first that names one: a title
- * such as `Name,Staff list` may name one by chance. The search ends at a line with an address,
- * so that no user is passed over as a title.
+ * such as `Name,Staff list` may name one by chance. The search ends at a line with an email
+ * address, so that no user is passed over as a title.
  */
 static struct header_candidate find_header(struct sheet *sheet, const struct columns *columns)
 {
@@ -124,7 +126,7 @@ static struct header_candidate find_header(struct sheet *sheet, const struct col
     for (unsigned lines = 0;
          lines < TITLE_LINES_MAX && sheet->at < sheet->text.len && best.fields < 2;) {
         struct bytes line = source_first_line(bytes_from(sheet->text, sheet->at));
-        /* In FILE.refused, a guarded column such as `'@odata.type` looks like an address. */
+        /* In FILE.refused, a header such as `'@odata.type` looks like an email address. */
         bool is_ours = bytes_begin(line, "line") && line.len > strlen("line,") &&
                        bytes_begin(bytes_from(line, strlen("line,")), "reason");
         if (!is_ours && row_holds_address(line, SEPARATORS "\""))
@@ -179,7 +181,7 @@ bool sheet_open(struct sheet *sheet, struct bytes text, bool exact, struct colum
 
 /* --- rows ------------------------------------------------------------------------------------- */
 
-/* A row of an appended file may have another separator than the header. */
+/* A row of only separators is blank too, because an appended file may use another separator. */
 static bool is_blank(const struct csv_record *record)
 {
     for (uint32_t i = 0; i < record->fields; i++) {
@@ -228,7 +230,7 @@ bool sheet_has_guard_note(const struct sheet *sheet, const struct csv_record *re
                   strlen(SHEET_GUARD_NOTE)) != NULL;
 }
 
-/* An export quotes the id of a row to which it has added inner apostrophes (user_csv.h). */
+/* Rollcall's export quotes a row's id to signal added apostrophes inside cells (user_csv.h). */
 static bool has_quoted_id(const struct sheet *sheet, const struct columns *columns)
 {
     for (uint32_t i = 0; i < sheet->record.fields && i < columns->count; i++) {
@@ -250,7 +252,7 @@ static void take_cells(const struct sheet *sheet, struct columns *columns, struc
     }
     row->is_short = fields < columns->count;
     bool has_inner_guards = !sheet->exact && has_quoted_id(sheet, columns);
-    /* csv_read() has the first half of the store. */
+    /* csv_read() uses the first half of the store. */
     struct writer store = writer_of(row->store + CSV_RECORD_BYTES_MAX, CSV_RECORD_BYTES_MAX);
     for (; row->cells < fields; row->cells++) {
         struct bytes text = text_of(sheet, columns, row->cells);
@@ -289,7 +291,7 @@ bool sheet_next(struct sheet *sheet, struct columns *columns, struct import_row 
     return false;
 }
 
-/* --- names that are no names ------------------------------------------------------------------ */
+/* --- rows that are not users ------------------------------------------------------------------ */
 
 static bool is_total(struct bytes name)
 {

@@ -14,7 +14,7 @@ struct sheet {
     size_t at;         /* where the next record begins */
     char separator;
     bool exact;       /* apostrophes before formulas belong to the text */
-    bool verbatim;    /* so do blanks around unquoted fields, which released exports wrote */
+    bool verbatim;    /* Blanks around unquoted fields are kept, as Rollcall's exports need. */
     bool prefixed;    /* every text has an apostrophe in front, as Auth0 writes them */
     bool is_export;   /* It has the columns of Rollcall's export, which marks no numbers. */
     bool has_reasons; /* It is a FILE.refused. */

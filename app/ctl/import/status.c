@@ -4,7 +4,9 @@
 #include <string.h>
 #include <time.h>
 
-/* The words of a status, as columns_is_among() compares them. Yes and no answer the column's name.
+/*
+ * Status words, in the form for columns_is_among(). The meaning of YES and NO depends on whether
+ * the column is `active` or `blocked`.
  */
 #define YES     " true yes y t on x wahr ja vrai oui "
 #define NO      " false no n f off falsch nein faux non "
@@ -23,18 +25,18 @@
     " signinblocked archived deleted terminated notactive deactive locked banned revoked"         \
     " offboarded ldapblocked accountdisable accountdisabled inaktiv deaktiviert gesperrt inactif" \
     " désactivé suspendu inactivo suspendido "
-/* These stems show that `state` is no region, although they do not tell who has access. */
+/* A value with one of these stems shows that `state` is a status and not a region. */
 #define UNCLEAR                                                                              \
     "activ pending initial expired closed left leave retired resigned former frozen paused " \
     "dormant cancel unspecified unknown "
 
-/* Active Directory's flags, of which this one disables the account. */
+/* The columns with Active Directory's account flags, and the flag that disables an account. */
 #define FLAG_COLUMNS  " useraccountcontrol uac "
 #define FLAG_DISABLED 2u
 
-/* In a column of `active` with one of these stems, a time means yes. */
+/* If the name of an `active` column has one of these stems, a timestamp in it means active. */
 #define TIME_STEMS "activat confirmed verified enabledat "
-/* Access begins when one of these columns gets a time, and ends at the time in one of the next. */
+/* A timestamp in one of BEGIN_COLUMNS starts the user's access; one in END_COLUMNS ends it. */
 #define BEGIN_COLUMNS                                                                     \
     " activatedat activatedon activateddate dateactivated activationdate activationtime " \
     "enabledat "
@@ -48,11 +50,14 @@
 #define BLOCKED_STEMS                                                                      \
     "disabled suspend deactivat blocked locked banned deleted terminat inactive archived " \
     "offboard deprovision deletion removed revoked discarded leaver leaving lefton exitdate "
-/* These stems name a feature that a user may lack, and the account itself. */
+/* These stems tell a column about a feature, such as `mfa_disabled`, from one about the account. */
 #define FEATURE_STEMS \
     "2fa mfa 2sv factor twostep 2step otp newsletter notific subscri marketing licen "
 #define ACCOUNT_STEMS "account user login logon signin access employ "
-/* It looks like `active` if its name consists of these words, and ends with one of the first 8. */
+/*
+ * A column resembles `active` if its name consists of these words, and ends with one of the first
+ * ACTIVE_ENDINGS of them.
+ */
 static const char *const active_words[] = {
     "active", "enabled", "activated", "status", "allowed",  "employed",   "flag",   "canlogin",
     "is",     "user",    "account",   "login",  "employee", "employment", "signin", "member"};
@@ -69,7 +74,7 @@ static struct bytes unwrapped(struct bytes text)
     return text;
 }
 
-/* Takes `0.0`, `0,0` and `0x202` too. */
+/* Parses a number, including forms such as `0.0`, `0,0` and `0x202`. */
 static bool read_number(struct bytes text, double *ret_number)
 {
     char digits[32], *end;
@@ -92,7 +97,10 @@ static enum yes_or_no answer_of(struct bytes text)
                                         : ANSWER_NONE;
 }
 
-/* A time says yes, unless it is one that programs write for none. A spreadsheet counts days. */
+/*
+ * A timestamp means yes, and a zero date such as 0001-01-01 means no. Numbers from 10000 on count
+ * as timestamps, because spreadsheets write a date as a number of days.
+ */
 static enum yes_or_no answer_of_time(struct bytes text)
 {
     double number;
@@ -106,7 +114,7 @@ static enum yes_or_no answer_of_time(struct bytes text)
     return bytes_begin(text, "000") ? ANSWER_NO : ANSWER_YES;
 }
 
-/* Returns true if a time is certainly after today. Day and month count only in ISO's order. */
+/* Returns true if a time is certainly in the future. Of a non-ISO date, only the year counts. */
 static bool is_future(struct bytes text)
 {
     time_t now = time(NULL);
@@ -116,8 +124,9 @@ static bool is_future(struct bytes text)
         double seconds = n < 1e7    ? (n - 25569) * 86400 /* a spreadsheet's days */
                          : n < 1e11 ? n
                          : n < 1e13 ? n / 1e3
-                                    : n / 1e7 - 11644473600;      /* Active Directory's ticks */
-        return seconds > (double)now && (n < 2e17 || n > 2.6e18); /* Nanoseconds lie between. */
+                                    : n / 1e7 - 11644473600; /* Active Directory's ticks */
+        /* Numbers from 2e17 to 2.6e18 are Unix nanoseconds, and not ticks. */
+        return seconds > (double)now && (n < 2e17 || n > 2.6e18);
     }
     size_t len = strftime(today, sizeof(today), "%F", gmtime_r(&now, &(struct tm){0}));
     for (size_t i = 0, digits = 0; i < text.len; i++) {
@@ -181,7 +190,9 @@ static bool is_named(const struct column *column, const char *names)
     return columns_is_among(columns_last_part(column), names);
 }
 
-/* Reads an empty cell, or NULL, in a column of `active`. Okta has active users without `activated`.
+/*
+ * Reads an empty or NULL cell of an `active` column. An empty `activated` does not disable the
+ * user, because Okta has active users without it.
  */
 static enum import_status read_nothing(const struct column *column, struct bytes text)
 {
@@ -201,7 +212,7 @@ static enum import_status read_cell(const struct column *column, enum column_fie
         (is_future(text) || columns_is_among(text, " never infinity ")))
         return STATUS_SILENT;
     if (bytes_begin(text, "-1") && columns_has_stem(columns_last_part(column), "stat "))
-        return STATUS_UNKNOWN; /* As a code, it does not mean true. */
+        return STATUS_UNKNOWN; /* As a status code, -1 does not mean true. */
     enum yes_or_no time = field == COLUMN_ACTIVE ? answer_of_time(text) : ANSWER_NONE;
     if (time != ANSWER_NONE && columns_has_stem(columns_last_part(column), TIME_STEMS))
         return time == ANSWER_YES ? STATUS_ENABLED : STATUS_DISABLED;
@@ -236,7 +247,7 @@ void status_add(enum import_status *status, const struct column *column, struct 
 
 /* --- columns that are passed over ------------------------------------------------------------- */
 
-/* A date such as `subscription.end_date` is not the account's. */
+/* Returns true for the account's own start or end date, but not for `subscription.end_date`. */
 static bool has_dates(const struct column *column)
 {
     return is_named(column, BEGIN_COLUMNS END_COLUMNS) &&
@@ -258,7 +269,7 @@ static enum column_field likeness_of(const struct column *column)
         rest += strlen(active_words[i]);
         if (*rest == ' ' && i < ACTIVE_ENDINGS)
             return COLUMN_ACTIVE;
-        i = SIZE_MAX; /* The next word may be any of them. */
+        i = SIZE_MAX; /* Restart the loop for the next word. */
     }
     return COLUMN_UNKNOWN;
 }
@@ -275,7 +286,7 @@ bool status_needs_value(struct column *column)
     return (column->field == COLUMN_UNKNOWN ? column->likeness : column->field) == COLUMN_ACTIVE;
 }
 
-/* A missing time of activation is no clear sign: many systems set it at the first sign-in. */
+/* An empty activation date need not mean disabled: many systems set it at the first sign-in. */
 static void survey_date(struct column *column, struct bytes text)
 {
     enum import_status status = read_cell(column, column->likeness, text);
@@ -302,7 +313,7 @@ void status_survey(struct column *column, struct bytes text)
         needs_value && columns_is_among(text, NOTHING) && strchr(column->name, '.') == NULL;
     if (text.len == 0 || text.len > 80 || columns_is_among(text, NOTHING))
         return;
-    if (may_be_region(column)) { /* `ON` and `NO` are regions, and so are most numbers. */
+    if (may_be_region(column)) { /* `ON` and `NO` may be region codes, and so may most numbers. */
         column->holds_status = text.at[0] > '9'
                                    ? text.len > 2 && read_as(COLUMN_ACTIVE, text) != STATUS_UNKNOWN
                                    : text.len != 2 && answer_of(text) == ANSWER_NO;
@@ -345,7 +356,7 @@ void status_survey_row(const struct import_row *row)
 bool status_settle(struct columns *columns, char why[static WHY_BYTES])
 {
     char names[WHY_BYTES / 3] = "";
-    bool has_usual = false; /* A column that counts only by --columns excuses no other. */
+    bool has_usual = false; /* There is a status column that is known without --columns. */
     for (struct column *column = columns->at; column < columns->at + columns->count; column++) {
         if (may_be_region(column) && !column->holds_status)
             column->field = COLUMN_UNKNOWN;

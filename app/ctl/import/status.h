@@ -4,7 +4,9 @@
 
 #include "app/ctl/import/row.h"
 
-/* Among the cells of a row, the highest counts. If that is STATUS_MISSING, the status is unknown.
+/*
+ * What a cell says about its user: SILENT is nothing, and MISSING an empty cell that needs a value.
+ * A row has the highest status of its cells, and is refused if that is MISSING or UNKNOWN.
  */
 enum import_status {
     STATUS_SILENT,
@@ -14,19 +16,21 @@ enum import_status {
     STATUS_DISABLED
 };
 
-/* Reads a text or a JSON value. A column that is no status is always silent, and so is an unknown
- * value in a secondary column. */
+/*
+ * Reads a text or a JSON value. Returns STATUS_SILENT if the column is not a status column, and for
+ * an unknown value in a secondary column (columns.h).
+ */
 enum import_status status_read(const struct column *column, struct bytes text);
 /* Adds a cell to the status of its row. `why` is empty unless that status is unknown. */
 void status_add(enum import_status *status, const struct column *column, struct bytes text,
                 char why[static WHY_BYTES]);
-/* Notes in the column what one of its values looks like. */
+/* Records in the column's flags whether this value looks like an account status. */
 void status_survey(struct column *column, struct bytes text);
 /* Surveys the cells of a row, unless a status column disables its user anyway. */
 void status_survey_row(const struct import_row *row);
 /* Returns true if the column is or resembles `active`, so that even a null in it matters. */
 bool status_needs_value(struct column *column);
-/* Fails if a column that is passed over seems to disable users. It follows the survey. */
+/* Fails if an unused column seems to disable users. Call it after all rows are surveyed. */
 NODISCARD bool status_settle(struct columns *columns, char why[static WHY_BYTES]);
 
 #endif

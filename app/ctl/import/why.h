@@ -8,7 +8,7 @@
 
 #define WHY_BYTES 512u
 
-/* Formats a reason into `why`, and is false. */
+/* Formats a reason into `why`, and evaluates to false. */
 #define WHY(why, ...) why_written(snprintf(why, WHY_BYTES, __VA_ARGS__))
 
 static inline bool why_written(int len)
