@@ -85,7 +85,7 @@ void fair_close(struct fair *fair, struct fair_account *account)
 
 /* --- holds ------------------------------------------------------------------------------------ */
 
-/* Adds `more` requests, and returns those of both periods. */
+/* Adds `more` requests, and returns the sum of the current and the previous period. */
 static uint64_t count(struct fair_rate *rate, uint64_t more, uint64_t now_ms)
 {
     uint64_t period = now_ms / PERIOD_MS;

@@ -1,7 +1,10 @@
 /*
- * The fair queue, by which directories share a worker, the node's reads and the leader's log.
+ * The fair queue, by which directories share a worker, the node's reads and the leader's log. An
+ * account stands for one directory, an item for a waiting request, and a step for one piece of work
+ * on it. While an account is held, its items are not served.
  *
- *  1. Each exact name has one account. An account that is not open is freed once it has no effect.
+ *  1. Each exact name has one account. An account that is not open is freed once its hold and its
+ *     request count have expired.
  *  2. The items of an account are served oldest first. Accounts take turns of FAIR_TURN_WORK.
  *  3. A step cannot be interrupted, so a step that is longer than a turn delays others. After it,
  *     its account is held for a multiple of the excess. The multiple is the least of:
@@ -12,8 +15,8 @@
  *     a client that sends one request at a time is never refused.
  *  5. FAIR_ADMIN takes turns, but is never held, so that webhooks keep up with any load.
  *
- * For example, a step of 10 ms holds its account not at all if it is alone, for 2 ms beside 10
- * requests a second, and for 0.2 s beside 1,000.
+ * For example, a step of 10 ms causes no hold if its account is alone, a hold of 2 ms if the others
+ * send 10 requests a second, and one of 0.2 s if they send 1,000.
  *
  * Work is in the units of work.h. The module reads no clock, and `now_ms` must never decrease.
  */
@@ -36,32 +39,34 @@
 #define FAIR_ADMIN     "/admin"
 #define FAIR_UNCHECKED "/unchecked" /* for requests that are not authenticated yet */
 
-/* A caller embeds this in what waits. It begins as zeros. */
+/* The caller embeds a zeroed item in each request that may wait. */
 struct fair_item {
     TAILQ_ENTRY(fair_item) link;
-    struct fair_account *account; /* in whose queue it is, or NULL */
+    struct fair_account *account; /* the account that queues it, or NULL */
     uint64_t until_ms;
-    uint64_t since_ms; /* The caller may set it before fair_push. Equal ones keep their order. */
+    uint64_t since_ms; /* the sort key, which may be set before fair_push; ties stay in order */
 };
 
-/* The requests of the period with this number, and of the one before it. */
+/* The request counts of the period with this number, and of the one before it. */
 struct fair_rate {
     uint64_t period, current, previous;
 };
 
-/* It may be the first member of a larger struct, whose other members belong to the caller. */
+/* An account may be the first field of a larger struct, whose other fields are the caller's. */
 struct fair_account {
     LIST_ENTRY(fair_account) by_name;
     TAILQ_ENTRY(fair_account) link; /* in `turns` if it has items, in `idle` if `opened` is 0 */
     TAILQ_HEAD(fair_items, fair_item) items;
     struct bytes name;
-    uint32_t opened, queued; /* Each item counts in both. */
+    uint32_t opened, queued; /* references and items; each item is also a reference */
     uint64_t due_ns;         /* It is held until this time. */
     uint64_t turn_work;      /* spent in its present turn */
-    uint64_t kept_ms;        /* Its hold and its requests have no effect from this time on. */
+    uint64_t kept_ms;        /* when its hold and its request count have expired */
     struct fair_rate rate;
-    /* The caller may number the turns. An account that gets an item again then goes ahead of those
-     * that were served after it. */
+    /*
+     * The caller may set this to a number that grows with each turn. When an account with an empty
+     * queue gets an item, it then goes ahead of the accounts that were served more recently.
+     */
     uint64_t last_turn;
     bool is_blocked; /* While the caller sets it, its items wait as if it were held. */
 };
@@ -73,7 +78,7 @@ struct fair {
     size_t account_bytes, accounts;
 };
 
-/* Each account has `account_bytes`, which begin as zeros. `fair` must not move afterwards. */
+/* Accounts are allocated zeroed, with the size `account_bytes`. `fair` must not move afterwards. */
 void fair_init(struct fair *fair, size_t account_bytes);
 /* All accounts must be closed, and all items removed. */
 void fair_done(struct fair *fair);
@@ -85,7 +90,7 @@ struct fair_account *fair_find(const struct fair *fair, struct bytes name);
 struct fair_account *fair_open(struct fair *fair, struct bytes name, uint64_t now_ms);
 void fair_close(struct fair *fair, struct fair_account *account);
 
-/* Counts one authenticated request. With a NULL account, it belongs to none. */
+/* Counts one authenticated request. If `account` is NULL, it counts only in the total. */
 void fair_ask(struct fair *fair, struct fair_account *account, uint64_t now_ms);
 void fair_ask_as(struct fair *fair, struct bytes name, uint64_t now_ms);
 /* Counts one step, which has ended at `now_ms`. */

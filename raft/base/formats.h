@@ -1,9 +1,9 @@
 /*
  * The cluster's formats, and what begins with each. Code compares a format only with these names.
  *
- * The format is part of the list of members (wire/members.h). An entry raises it once all members
- * can read a newer one. Every entry keeps the result that its own format gives it, so a rule of a
- * released format never changes.
+ * The format is part of the cluster's configuration (wire/members.h). An entry raises it once all
+ * nodes can read a newer one. Every entry keeps the result that its own format gives it, so a rule
+ * of a released format never changes.
  */
 #ifndef ROLLCALL_BASE_FORMATS_H
 #define ROLLCALL_BASE_FORMATS_H
@@ -11,7 +11,7 @@
 #define FORMAT_OLDEST 1u
 
 /* Release 0.2.0 */
-#define FORMAT_MEMBERS    2u /* changes of the members, and the messages about them */
+#define FORMAT_MEMBERS    2u /* configuration changes, and the messages about them */
 #define FORMAT_TOMBSTONES 3u /* tombstones, and with them the change feed */
 
 /* Release 0.3.0 */
@@ -20,7 +20,7 @@
 /* Release 0.4.0 */
 #define FORMAT_BOUNDS   5u /* events, set-up links, kept ids; a directory's remains are bounded */
 #define FORMAT_DETAILS  5u /* An answer about a directory has its details. */
-#define FORMAT_ELEMENTS 5u /* Elements have an identity (directory/scim/elements.c). */
+#define FORMAT_ELEMENTS 5u /* Array elements have an identity (directory/scim/elements.c). */
 #define FORMAT_WEBHOOKS 5u /* endpoints and their positions */
 
 /* Release 0.5.0 */
@@ -28,11 +28,11 @@
 #define FORMAT_LANES       6u /* checked positions, details of failures, headers and syncs */
 #define FORMAT_MENTIONS    6u /* An erasure reaches what other rows say about the user. */
 #define FORMAT_NOTICES     6u /* events of restores and erasures; more room for undelivered ones */
-#define FORMAT_PLAIN_QUOTA 6u /* A plain user gets a document only within the quota. */
+#define FORMAT_PLAIN_QUOTA 6u /* A plain user gains SCIM attributes only within the quota. */
 #define FORMAT_READS       6u /* Followers tell the leader which directories are read. */
 #define FORMAT_TICKETS     6u /* A forwarded write has a ticket (replica/forwards.h). */
 #define FORMAT_URNS        6u /* In a PATCH, the document tells where a URN ends. */
-#define FORMAT_WORK_EMAIL  6u /* A write prefers the work address, and shows no guest's name. */
+#define FORMAT_WORK_EMAIL  6u /* A write prefers the work email, and shows no guest's name. */
 
 /* Release 0.6.0 */
 #define FORMAT_ORDER    7u /* sequences from the clock, reclaims, deletions in a whole sync */
@@ -49,7 +49,7 @@
 #define FORMAT_SOURCES  7u /* sources, their runs, and the fence of their writes */
 
 /* Release 0.7.0 */
-#define FORMAT_EVIDENCE 8u /* sign-ins, events of warnings, releases of keys, own roles, rules */
+#define FORMAT_EVIDENCE 8u /* sign-ins, warning events, released keys, custom roles, rules */
 #define FORMAT_FITNESS  8u /* disks, handovers and floors are reported; forwards.h, rule 5 */
 
 /* Release 0.8.0 */

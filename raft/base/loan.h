@@ -1,8 +1,8 @@
 /*
- * The end of a loan. The owner of a reused buffer overwrites the bytes that it lent, as soon as
- * the borrower may no longer read them. A pointer that was kept too long then reads the pattern in
- * every run, instead of another request's bytes in a rare one. All builds do this, so that the
- * tests run what is shipped.
+ * Poisons borrowed bytes, so that a late use is noticed. The owner of a reused buffer overwrites
+ * the bytes that it lent, as soon as the borrower may no longer read them. A pointer that was kept
+ * too long then reads the pattern in every run, instead of another request's bytes in a rare one.
+ * All builds do this, so that the tests run what is shipped.
  */
 #ifndef ROLLCALL_BASE_LOAN_H
 #define ROLLCALL_BASE_LOAN_H
@@ -11,7 +11,7 @@
 
 #include <string.h>
 
-/* No UTF-8 text has this byte, and a length that is made of it exceeds every limit. */
+/* This byte is invalid in UTF-8, and a length field filled with it exceeds every limit. */
 #define LOAN_PATTERN 0xfd
 
 /* `at` may be NULL if `len` is 0. */

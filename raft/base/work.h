@@ -1,7 +1,7 @@
 /*
- * The meter of work. The map, the folding of texts and the readers of documents add to it what they
- * do, in units of about a nanosecond. Whoever has a budget compares the meter before and after a
- * step, so a new loop is counted without knowing of any budget.
+ * A counter of estimated processor time. The map, case folding and the readers of documents add
+ * their work to it, in units of about a nanosecond. Code that has a budget compares the meter
+ * before and after a step, so a new loop is counted without knowing of any budget.
  *
  * The meter is not replicated: no result of an entry may depend on it. It reads no clock, so a seed
  * of the simulator still gives the same run. Each thread has its own.

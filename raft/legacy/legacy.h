@@ -5,7 +5,7 @@
 #include "raft/map/fsm.h"
 #include "raft/wire/record.h"
 
-/* Reads their snapshots, transfers and backups into the directory's state (directory/fsm.h). */
+/* Reads old snapshots, transfers and backups into the directory's state (directory/fsm.h). */
 extern const struct fsm_legacy_ops legacy_ops;
 
 /*
@@ -19,9 +19,9 @@ struct legacy_log {
     char cluster[64];
     raft_index last; /* the last entry so far, and its term */
     raft_term last_term;
-    /* The other members are private. */
+    /* The other fields are private. */
     uint64_t segment,
-        segment_due; /* the last with records, and the one that the hard state names */
+        segment_due; /* the last segment with records, and the segment that the hard state names */
     uint64_t generation, sequence, synced;
     uint32_t crc;
     uint8_t payload[RAFT_ENTRY_BYTES_MAX];

@@ -1,4 +1,4 @@
-/* The load of a state that a release before 0.3 wrote. Only load.c and text.c include this. */
+/* Loads a state that a release before 0.3 wrote. Only load.c and text.c include this. */
 #ifndef ROLLCALL_LEGACY_LOAD_H
 #define ROLLCALL_LEGACY_LOAD_H
 
@@ -11,8 +11,7 @@
 /* The first byte of a packed reply. */
 enum { LEGACY_OF_REQUEST_FIRST, LEGACY_OF_KEY, LEGACY_OF_FORGOTTEN_KEY, LEGACY_OF_REQUEST };
 
-/* The numbers that announce a state. `*_first` and `*_next` bound the sequence numbers of replies.
- */
+/* The counters stored with a state. `*_first` and `*_next` bound the replies' sequence numbers. */
 /* clang-format off */
 #define LEGACY_META_FIELDS(F) \
     F(u64, users) F(u64, next_id) F(u64, changed) F(u64, time_ms) \
@@ -29,7 +28,7 @@ struct fsm_legacy_load {
     struct map versions;           /* of a snapshot: a user's id → the index of its last change */
 };
 
-/* These are the functions of struct fsm_legacy_ops; text.c adds the last. */
+/* These implement struct fsm_legacy_ops, except for `text`, which is in text.c. */
 struct fsm_legacy_load *legacy_load_begin(struct fsm *fsm, uint32_t format, uint64_t index,
                                           const uint64_t numbers[FSM_LEGACY_NUMBERS]);
 int legacy_load_packed(struct fsm_legacy_load *load, enum fsm_legacy_part part, struct bytes packed,

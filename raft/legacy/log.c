@@ -39,7 +39,10 @@ int legacy_log_begin(struct legacy_log *log, struct bytes hard_state)
         log->segment_due = get_u64(&in);
         cut = get_u64(&in);
     }
-    /* A lost generation may have been the newer one. A cut is a repair that was interrupted. */
+    /*
+     * Both generations of the hard state must be readable, because a lost one may have been the
+     * newer. If `cut` is not 0, a repair was interrupted.
+     */
     return generations == 3 && cut == 0 ? 0 : -EBADMSG;
 }
 
@@ -75,7 +78,7 @@ static bool begin_with(struct legacy_log *log, const struct record *record)
     return true;
 }
 
-/* Returns true if the record is the next of the log. That release wrote no configurations. */
+/* Returns true if the record validly continues the log. Format 2 has no configuration entries. */
 static bool follows(struct legacy_log *log, const struct record *record)
 {
     if (record->sequence == 0 || record->index.n > RAFT_INDEX_MAX ||
@@ -95,8 +98,8 @@ static bool follows(struct legacy_log *log, const struct record *record)
 }
 
 /*
- * The records of a segment end at `offset`. That is no damage if the record there reaches into a
- * sector that was never written, and no later block follows: then it was never acknowledged.
+ * The valid records of a segment end at `offset`. Returns true if that is not damage: the record
+ * there reaches into an unwritten sector and no later block follows, so it was never acknowledged.
  */
 static bool may_end(const struct legacy_log *log, uint64_t number, struct bytes segment,
                     size_t offset)

@@ -76,8 +76,8 @@ void map_diff_seek(struct map_diff *diff, struct bytes key)
 }
 
 /*
- * Moves both cursors behind the highest page that both are in, if there is one. Both have passed
- * the same keys, so they are at the same row of that page.
+ * If both cursors are in a page that the two versions share, moves them past the highest such page.
+ * Both have passed the same keys, so they are at the same row of that page.
  */
 static bool skip_shared(struct map_cursor *old, struct map_cursor *now)
 {

@@ -18,7 +18,7 @@
 #define FSM_ANSWER_BYTES_MAX 4096u
 /* Tables have the numbers 1 to FSM_TABLES_MAX - 1. A set of them fits into 63 bits. */
 #define FSM_TABLES_MAX 63u
-/* A row as text, field and value together. An escaped byte takes six. */
+/* The most bytes of a row as text, field and value together. An escaped byte takes six. */
 #define FSM_TEXT_BYTES_MAX (6u * (2u * MAP_KEY_MAX + MAP_VALUE_MAX) + 1024u)
 
 /*
@@ -34,7 +34,7 @@ struct fsm_request {
 #define FSM_REQUEST_HEAD_BYTES 24u /* without a lag */
 #define FSM_REQUEST_LAG_BYTES  8u
 
-/* A lag other than 0 follows the time, whose top byte is then this. It needs cluster format 4. */
+/* If the top byte of the time has this value, a nonzero lag follows. It needs cluster format 4. */
 #define FSM_TIME_LAGS UINT64_C(0xf7)
 
 static inline void fsm_time_put(struct writer *out, uint64_t time_ms, uint64_t lag_ms)
@@ -67,33 +67,34 @@ struct fsm_version {
     struct map rows;
 };
 
-/* What announces a version, and against which a loaded state is checked. */
+/* The summary is stored and sent with a version, and a loaded state is verified against it. */
 #define FSM_SUMMARY_FIELDS(F) F(u64, index) F(u64, rows) F(u64, digest)
 SCHEMA_STRUCT(fsm_summary, FSM_SUMMARY_FIELDS)
 
 struct fsm_status {
     uint64_t index;   /* of the last entry; 0 at first */
-    uint64_t time_ms; /* the latest that came with a request */
+    uint64_t time_ms; /* the latest time of any applied request */
     uint64_t digest;  /* of the rows that a version pinned now would have */
-    uint64_t erased;  /* the last entry after which no file may keep older rows or entries, or 0 */
+    /* The last entry that erased data, or 0. Files with older rows or entries must be replaced. */
+    uint64_t erased;
 };
 
 #define FSM_ACCOUNT_BYTES_MAX 63u
 
-/* What a command is expected to take (base/work.h), for the leader (replica/admission.h). */
+/* The estimated work of a command (base/work.h), by which replica/admission.h schedules it. */
 struct fsm_cost {
-    char account[FSM_ACCOUNT_BYTES_MAX + 1]; /* whose it is */
+    char account[FSM_ACCOUNT_BYTES_MAX + 1]; /* the account that is charged */
     uint64_t subject;                        /* a hash of what it changes, or 0 */
     uint64_t work;
-    uint64_t work_max; /* if an entry that is not applied yet may enlarge the subject */
+    uint64_t work_max; /* used if a pending entry may enlarge the subject */
 };
 
 enum fsm_answered { FSM_UNANSWERED, FSM_ANSWERED, FSM_ID_REUSED /* by another command */ };
 
 /*
- * Reads what releases before the rows wrote: nine numbers that announce a state, and then either
- * three hashes of Redis or packed items and answers. The functions fill an empty state. After
- * -EBADMSG it can only be destroyed, and `why` has a phrase that says what is wrong.
+ * Reads a state from before FORMAT_ROWS: nine numbers that summarize it, and then either three
+ * hashes of Redis or packed items and answers. The functions fill an empty state. After -EBADMSG it
+ * can only be destroyed, and `why` has a phrase that says what is wrong.
  */
 enum { FSM_LEGACY_NUMBERS = 9, FSM_LEGACY_TABLES = 3 };
 enum fsm_legacy_part { FSM_LEGACY_ITEMS, FSM_LEGACY_ANSWERS };
@@ -103,7 +104,10 @@ struct fsm_legacy_ops {
     const char *number_name[FSM_LEGACY_NUMBERS]; /* their fields in Redis' meta record */
     const char *table_name[FSM_LEGACY_TABLES];   /* in the order in which they must be read */
 
-    /* `format` is that of the snapshot or backup; a transfer has 5. NULL: it is not read. */
+    /*
+     * `format` is that of the snapshot or backup, or 5 for a transfer. Returns NULL if that format
+     * is not supported.
+     */
     struct fsm_legacy_load *(*begin)(struct fsm *fsm, uint32_t format, uint64_t index,
                                      const uint64_t numbers[FSM_LEGACY_NUMBERS]);
     /* The fields of a hash may come in any order, and more than once. */
@@ -163,9 +167,11 @@ struct fsm_ops {
     int (*load)(struct fsm *fsm, struct map_row row);
     int (*loaded)(struct fsm *fsm, const struct fsm_summary *summary);
 
-    /* Rows as text for Redis, where a table is a hash. Tables are numbered without gaps, and
-     * `table_name` returns NULL after the last. No name is that of a field in redis/meta.c.
-     * `field_put` needs only the key, so that it also names a row that was removed. */
+    /*
+     * Rows as text for Redis, where a table is a hash. Tables are numbered without gaps, and
+     * `table_name` returns NULL after the last. A table's name must differ from the fields in
+     * redis/meta.c. `field_put` needs only the key, so that it also names a row that was removed.
+     */
     const char *(*table_name)(unsigned table);
     void (*field_put)(struct writer *out, struct bytes key);
     void (*value_put)(struct writer *out, struct map_row row);

@@ -46,7 +46,7 @@ static bool is_unreachable(const struct doctor_facts *facts, uint64_t id)
     return false;
 }
 
-/* In a rolling restart some member is always down, so the same one must be seen twice. */
+/* In a rolling restart some node is always down, so a problem needs the same node down twice. */
 static void check_member(struct exam *exam)
 {
     uint8_t ids[CALL_MEMBERS_MAX * sizeof("18446744073709551615, ")];
@@ -167,7 +167,7 @@ static void check_sender(struct exam *exam)
         report(exam, "The sender hangs or is down, so this host cannot deliver webhooks.");
 }
 
-/* A node that is cut off does not learn of deliveries. */
+/* Only a ready node checks this, because a node that is cut off does not learn of deliveries. */
 static void check_webhooks_late(struct exam *exam)
 {
     uint64_t oldest_s = exam->now->oldest_event_s, now_s = exam->now->host.now_s;

@@ -40,7 +40,7 @@ enum doctor_kind {
     DOCTOR_KINDS
 };
 
-/* What only a real process knows. Times are in Unix seconds, and 0 means "none". */
+/* The facts that come from the host. Times are in Unix seconds, and 0 means "none". */
 struct doctor_host {
     uint64_t now_s, uptime_s;
     uint64_t disk_free_bytes, disk_size_bytes;
@@ -54,7 +54,7 @@ struct doctor_facts {
     struct doctor_host host;
     bool has_leader, is_ready, majority_empty;
     uint32_t members;
-    uint64_t unreachable[CALL_MEMBERS_MAX]; /* an id, or 0, for each member */
+    uint64_t unreachable[CALL_MEMBERS_MAX]; /* for each node: its id if unreachable, else 0 */
     bool wal_full, wal_stalled;
     uint32_t damaged_entries;
     enum call_snapshot snapshots;
@@ -79,8 +79,11 @@ enum doctor_kind doctor_kind_of(struct bytes name);
 NODISCARD bool doctor_read_kinds(const char *names, uint32_t *ret_kinds);
 
 void doctor_examine(struct doctor *doctor, const struct doctor_facts *facts);
-/* Between examinations, this ends the faults that have passed, and begins or confirms none. A node
- * that has just started reaches nobody, which must not count against the next member to restart. */
+/*
+ * Between examinations, this clears the faults that have ended, but adds or confirms none. For
+ * example, a node that has just started reaches no peer. If that fault stayed, the next peer to
+ * restart would be seen as down twice, and be reported as a problem.
+ */
 void doctor_review(struct doctor *doctor, const struct doctor_facts *facts);
 bool doctor_has_faults(const struct doctor *doctor);
 /* Writes a call_finding for each check of the node: at most CALL_FINDINGS_BYTES_MAX. */

@@ -5,7 +5,7 @@
 #include "raft/directory/fsm.h"
 #include "raft/replica/replica.h"
 
-/* See replica_fsm. */
+/* Returns the directory's current state. The rules of replica_fsm() apply. */
 static inline const struct state_view *replica_view(struct replica *replica)
 {
     return state_view(state_of(replica_fsm(replica)));

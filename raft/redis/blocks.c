@@ -101,7 +101,7 @@ bool block_next(struct block_reader *reader, struct map_row *ret_row)
     size_t suffix_len = get_length(in, MAP_KEY_MAX - shared);
     size_t value_len = get_length(in, MAP_VALUE_MAX);
     struct bytes suffix = get_raw(in, suffix_len), value = get_raw(in, value_len);
-    /* Keys ascend: a key extends the one before it, or its first other byte is greater. */
+    /* Keys must ascend: a key extends the previous one, or its first differing byte is greater. */
     in->bad |= suffix.len == 0 || (shared < reader->key_len && suffix.at[0] <= reader->key[shared]);
     if (in->bad)
         return false;

@@ -9,7 +9,7 @@
  *
  * A map of `firsts` has the key of each block's first row. The rules:
  *  1. A block holds all rows of its table from its first key up to the next first key. So each row
- *     is in exactly one block, and a row that was changed or erased is in none.
+ *     is in exactly one block, and no block keeps the old value of a changed or erased row.
  *  2. A block has 1 to 2 * BLOCK_ROWS rows, and ends with the row that reaches BLOCK_BYTES. So a
  *     changed row costs a bounded rewrite, whatever keys and values a customer chooses.
  *
@@ -25,9 +25,9 @@
 #define BLOCK_ROWS  64u
 #define BLOCK_BYTES 4096u
 
-/* The keys from `first` on and below `end`, which point into the struct. */
+/* The key range [first, end) of a block. Both keys point into the buffers below. */
 struct block_span {
-    bool exists; /* Otherwise these are the keys before the first block of their table. */
+    bool exists; /* If false, the range lies before the table's first block. */
     struct bytes first, end;
     uint8_t first_buffer[MAP_KEY_MAX], end_buffer[MAP_KEY_MAX];
 };

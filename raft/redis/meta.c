@@ -27,7 +27,7 @@
 #include <string.h>
 
 #define FORMAT_FIRST 2u
-/* FORMAT_ROWS. An earlier release gives entries of this format wrong results. */
+/* This equals FORMAT_ROWS. Releases before 0.3 apply the entries of that format wrongly. */
 #define ENTRIES_WITH_ROWS 4u
 
 /* The fields of the current format, apart from the tables. */
@@ -236,7 +236,7 @@ int snapshots_meta_read(const struct snapshots *snapshots, const struct store_re
     (void)number_field(hash, "format", 0, &meta->format);
     bool first = meta->format == FORMAT_FIRST;
     bool old = legacy != NULL && (first || meta->format == 4 || meta->format == 5);
-    /* A number changed by hand, or by rot, could make a replay leave out what it must not. */
+    /* If a number was edited or corrupted, the replay of the log could skip needed entries. */
     bool whole = number_field(hash, "checksum", 8, &meta->checksum) &&
                  (old ? is_whole_legacy(legacy, hash, first, meta->checksum)
                       : is_whole(hash, meta->checksum));

@@ -1,11 +1,11 @@
 /*
- * Making Redis replace its files, which hold the rows of earlier snapshots too.
+ * Makes Redis rewrite its files after an erasure, because they still hold older snapshots' rows.
  *
- * Each poll reads INFO. When Redis has no child process, the result of the last command is judged
- * and the next is sent: BGREWRITEAOF if Redis has an append-only file, then BGSAVE. Nothing
- * tells whether an earlier process has left a dump, so one is always made. Last, SCAN looks for
- * snapshots that no member renews. They may be a running cluster's, so they are only reported.
- * No command is sent during a save, whose transaction it would join.
+ * Each poll reads INFO. When Redis has no child process, the result of the last command is checked
+ * and the next is sent: BGREWRITEAOF if Redis has an append-only file, then BGSAVE. Nothing tells
+ * whether an earlier process has left a dump, so one is always made. Last, SCAN looks for snapshots
+ * that belong to no node of this cluster. Another cluster may be using them, so they are only
+ * reported. No command is sent during a save, whose transaction it would join.
  */
 #include "raft/redis/state.h"
 
@@ -48,7 +48,7 @@ static void send_word(struct snapshots *snapshots, const char *command, store_on
     snapshots->store->command(snapshots->store, 1, &word, then, snapshots);
 }
 
-/* A process that died during a complete snapshot has left its rows under "new:…". */
+/* Removes the keys "new:…", which remain if a process died while it saved a full snapshot. */
 static void remove_new(struct snapshots *snapshots)
 {
     struct bytes words[1 + KEY_NEW] = {bytes_of_text("UNLINK")};
@@ -66,7 +66,7 @@ static bool differs(struct bytes info, const char *name, const char *value)
     return found[0] != '\0' && strcmp(found, value) != 0;
 }
 
-/* Returns true if the server does not allow the command, and then notes what may be left. */
+/* Returns true, and records `warning`, if Redis does not allow the command. */
 static bool is_forbidden(struct snapshots_rewrite *rewrite, const struct store_reply *reply,
                          const char *warning)
 {
@@ -87,7 +87,7 @@ static void on_optional_dump(void *context, const struct store_reply *reply)
         on_reply(context, reply);
 }
 
-/* Warns once of each prefix "rollcall:CLUSTER:ID:" that is not a member's. */
+/* Warns once of each prefix "rollcall:CLUSTER:ID:" that belongs to no node of this cluster. */
 static void check_key(struct snapshots *snapshots, struct bytes key)
 {
     char name[SNAPSHOTS_KEY_BYTES], cluster[SNAPSHOTS_KEY_BYTES], id[21],
@@ -156,7 +156,8 @@ static void go_on(struct snapshots *snapshots, struct bytes info)
         fail(rewrite, "BGSAVE failed: see the log of Redis");
     } else if (rewrite->step == REWRITE_DUMP &&
                !differs(info, "rdb_last_save_time:", rewrite->dumped)) {
-        rewrite->step = REWRITE_APPEND_FILE; /* Only a new time proves a dump (confirm.c). */
+        /* The save time has not changed, so the dump is unproven (confirm.c). Repeat BGSAVE. */
+        rewrite->step = REWRITE_APPEND_FILE;
     } else {
         scan(snapshots);
     }

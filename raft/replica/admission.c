@@ -128,7 +128,10 @@ void admission_applied(struct admission *admission, uint64_t index, uint64_t wor
     fair_hold(&admission->fair, &first->account->fair, work, now_ms);
     if (first->work > ADMISSION_WORK) { /* rule 3 */
         fair_spend(&admission->fair, &first->account->fair, FAIR_TURN_WORK);
-        /* A forwarded write leaves the queue whenever it is given back to its node. */
+        /*
+         * A forwarded write leaves the queue whenever it is sent back to its node. `last_turn`
+         * preserves the account's place for the retry.
+         */
         first->account->fair.last_turn = index;
     }
     release(admission, first);

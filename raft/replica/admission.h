@@ -1,6 +1,6 @@
 /*
- * Which writes the leader proposes now. Entries are applied in order, so whatever one account
- * (struct fsm_cost) has in the log holds up all others.
+ * Admission control: decides which writes the leader proposes now, and which wait. Entries are
+ * applied in order, so whatever one account (struct fsm_cost) has in the log holds up all others.
  *
  *  1. An applied entry is one step of its account (base/fair.h). A held account admits nothing.
  *  2. An account admits a write while its entries that are not applied yet are expected to take
@@ -10,7 +10,8 @@
  *     could not be refused any more. Large writes wait in the fair queue, and each takes a whole
  *     turn, however little work it turns out to be. All admitted small writes go before it.
  *  4. The requests of an account are its admitted writes and its reads at all nodes. An account
- *     whose writes wait for a large entry cannot ask more, so each tick counts as one request.
+ *     whose writes wait for a large entry cannot send more requests, so each tick of waiting counts
+ *     as one request.
  *
  * None of this is replicated: a new leader begins without holds.
  */
@@ -21,14 +22,17 @@
 #include "raft/wire/peer.h"
 
 #define ADMISSION_WORK (16 * WORK_MS)
-/* Subjects are counted by their hash. Two with one hash only make an estimate too high. */
+/*
+ * A subject is what a command changes (struct fsm_cost). Subjects are counted by hash, and a
+ * collision only makes an estimate too high.
+ */
 #define ADMISSION_SUBJECTS 16384u
 
 TAILQ_HEAD(admitted_list, admitted);
 
 struct admission {
     struct fair fair;
-    struct admitted_list entries;          /* that are not applied, in order */
+    struct admitted_list entries;          /* admitted but not applied, in log order */
     bool has_large;                        /* One of them is large. */
     uint32_t subjects[ADMISSION_SUBJECTS]; /* how many of them have a subject with this hash */
 };
@@ -37,7 +41,7 @@ void admission_init(struct admission *admission);
 void admission_done(struct admission *admission);
 
 bool admission_is_large(const struct admission *admission, const struct fsm_cost *cost);
-/* Returns from when on the write is admitted, or UINT64_MAX if it waits for an entry. */
+/* Returns the earliest time to admit the write, or UINT64_MAX if an entry must be applied first. */
 uint64_t admission_due_ms(const struct admission *admission, const struct fsm_cost *cost);
 
 /* Keeps a write's item in the queue of its account while the write is large, and returns true if it
@@ -54,7 +58,7 @@ NODISCARD bool admission_add(struct admission *admission, const struct fsm_cost 
 void admission_cancel(struct admission *admission, uint64_t index);
 void admission_applied(struct admission *admission, uint64_t index, uint64_t work, uint64_t now_ms);
 
-/* Rule 4. The second is called at each tick for each write that is not admitted. */
+/* These count requests for rule 4. Call admission_count_wait each tick for each waiting write. */
 void admission_count_reads(struct admission *admission, const struct peer_reads *reads,
                            uint64_t now_ms);
 void admission_count_wait(struct admission *admission, const struct fsm_cost *cost,

@@ -1,11 +1,12 @@
 /*
- * Whether the disks of this node and of its peers take entries.
+ * Tracks whether the disks of this node and of its peers can store new entries.
  *
  *  1. A disk is full while the log cannot make its next segment. It is stalled from a flush that
  *     exceeds its limit (flush.h) until FITNESS_MS after that flush. In both cases it is sick.
  *  2. A node with a sick disk is stuck once it has lacked a committed entry, or the first entry of
  *     its leader, for FITNESS_MS. It stays so until it lacks none, or its disk is well.
- *  3. Each node reports both to the peers that read FORMAT_FITNESS: at a change, and every second.
+ *  3. Each node reports whether it is sick or stuck to the peers that support FORMAT_FITNESS: at a
+ *     change, and every second.
  *
  * So if all disks fill up under one leader, the majority that has every committed entry is not
  * stuck, and serves reads. Safety depends on none of this.
@@ -17,12 +18,12 @@
 
 #define FITNESS_MS 5000u
 
-/* It begins as zeros. The results are in struct membership. */
+/* Initialize it with zeros. The resulting reports are kept in struct membership. */
 struct fitness {
-    raft_term term;     /* In this term, */
-    raft_index commit;  /* a leader is known to have committed so much. */
-    raft_index awaited; /* This entry was committed, and not durable here, */
-    uint64_t since_ms;  /* at this time. */
+    raft_term term;     /* the latest term in which a commit index was seen */
+    raft_index commit;  /* the highest commit index seen in that term */
+    raft_index awaited; /* a committed entry that was not durable here at `since_ms` */
+    uint64_t since_ms;  /* when the wait for `awaited` began */
     bool lacks;         /* An entry of rule 2 is missing now. */
     uint64_t report_ms; /* when the next report is due */
 };
@@ -31,7 +32,7 @@ void fitness_observe_commit(struct fitness *fitness, raft_term term, raft_index 
 void fitness_tick(struct fitness *fitness, const struct driver *driver, uint64_t now_ms);
 void fitness_received(const struct driver *driver, raft_node_id from,
                       const struct peer_fitness *report);
-/* Returns the last report of a member, which may be this node, or zeros. */
+/* Returns the last report of a peer or of this node, or zeros if there is none. */
 struct peer_fitness fitness_of(const struct driver *driver, raft_node_id id);
 bool fitness_is_sick(struct peer_fitness report);
 /* Returns the reason for refusing a read whose round did not end in time. */

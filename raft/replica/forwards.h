@@ -6,13 +6,14 @@
  *     write that is sent again gets a new ticket.
  *  2. A FORWARD names a term. Only the process that leads or led in that term takes it, and takes
  *     each ticket at most once. Any other FORWARD is dropped without an answer, as if it were lost.
- *  3. What was taken is proposed or refused, never both. A refusal repeats the ticket.
+ *  3. A write that the leader has taken is proposed or refused, never both. A refusal repeats the
+ *     ticket.
  *  4. The sender counts one refusal for a ticket. It refuses its client only if all tickets of the
  *     write were refused; otherwise the outcome is unknown.
  *  5. A write is proposed only in the term for which it was sent. Terms never decrease along the
  *     log. So once the sender has applied an entry of a later term, and not the write, that ticket
  *     counts as refused. A leader older than FORMAT_FITNESS does not promise this, and the entries
- *     within an installed snapshot were not seen: such doubts last.
+ *     within an installed snapshot were not seen: in these two cases the outcome stays unknown.
  *
  * This file has rule 2, and writes.c the others. Before FORMAT_TICKETS, tickets are zeros, and
  * the promise relies on TCP, which repeats no frame.
@@ -22,16 +23,16 @@
 
 #include "raft/wire/peer.h"
 
-/* It begins as zeros. */
+/* Initialize it with zeros. */
 struct forwards {
-    raft_term term;                 /* the last in which this process led */
+    raft_term term;                 /* the last term in which this process led */
     struct forward_sender *senders; /* each process that forwarded in that term, newest first */
 };
 
 void forwards_done(struct forwards *forwards);
 /* Begins a term in which this process leads. */
 void forwards_lead(struct forwards *forwards, raft_term term);
-/* Returns true if the FORWARD is taken. One that 64 later ones have overtaken is not. */
+/* Returns true if rule 2 accepts the FORWARD. A ticket 64 or more behind the newest is dropped. */
 bool forwards_take(struct forwards *forwards, raft_node_id from,
                    const struct peer_forward *forward);
 

@@ -5,7 +5,7 @@
 #include "raft/replica/members/guard.h"
 #include "raft/replica/members/membership.h"
 
-/* Election timeouts between two tries, each of which holds writes up for one at most. */
+/* Election timeouts between two tries to hand over. Each try may block writes for one timeout. */
 #define PAUSE_TIMEOUTS 5u
 
 static bool is_healthy(const struct driver *driver, raft_node_id id, raft_index match)
@@ -16,7 +16,10 @@ static bool is_healthy(const struct driver *driver, raft_node_id id, raft_index 
         return false;
     if (wal_full(driver->wal))
         return report.disk == PEER_DISK_WELL;
-    /* A disk that stalled together with this one may not be reported yet. */
+    /*
+     * If this disk is stalled, the peer's may be too, without a report yet. So the peer must have
+     * stored more entries than this node, or all of them.
+     */
     return !flush_is_stalled(driver->flush, driver, driver_now_ms(driver)) ||
            index_less(status.durable, match) || index_equal(match, status.last);
 }

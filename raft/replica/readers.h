@@ -6,10 +6,10 @@
 #include "raft/replica/admission.h"
 #include "raft/replica/driver.h"
 
-/* The reads of further accounts within one tick are counted together, under the empty name. */
+/* Accounts counted by name in one tick. Any further ones share a count under the empty name. */
 #define READERS_NAMED 16u
 
-/* It begins as zeros. */
+/* Initialize it with zeros. */
 struct readers {
     struct {
         char account[FSM_ACCOUNT_BYTES_MAX + 1];

@@ -4,7 +4,7 @@
 
 #include "raft/wal/wal.h"
 
-/* Adds to what is said to people. */
+/* Appends a message to `recovered->text`. */
 void wal_complain(struct wal_recovered *recovered, const char *format, ...) PRINTF_LIKE(2, 3);
 /* Says that `what` has format `found` instead of `known`, and what to do. Returns -EBADMSG. */
 int wal_refuse_format(struct wal_recovered *recovered, const char *what, uint32_t found,

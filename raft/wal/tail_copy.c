@@ -44,7 +44,7 @@ bool wal_tail_copy_decode(const uint8_t page[DISK_PAGE_BYTES], uint64_t generati
     return true;
 }
 
-/* The segment's first record has the generation. If its page is torn, a copy of that page has. */
+/* Reads the generation from the segment's first record or, if that is torn, from a tail copy. */
 static bool find_generation(const uint8_t *bytes, uint64_t first_copy, uint64_t *ret_generation)
 {
     const uint64_t offsets[] = {0, first_copy, first_copy + DISK_PAGE_BYTES};

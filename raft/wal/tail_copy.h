@@ -15,8 +15,8 @@
  * A flush overwrites the older copy, and one sync covers the copy and the block. So the copy of the
  * previous flush is durable, and is not written to, while the page is at risk.
  *
- * A reader that knows no tail copies takes them for damaged unused sectors, and erases them before
- * it appends. So a copy is never older than the flush before the last.
+ * An earlier release, which knows no tail copies, takes them for damaged unused sectors, and erases
+ * them before it appends. So a copy is never older than the flush before the last.
  */
 #ifndef ROLLCALL_WAL_TAIL_COPY_H
 #define ROLLCALL_WAL_TAIL_COPY_H

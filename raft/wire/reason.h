@@ -1,4 +1,4 @@
-/* Why a call was refused. Workers hear it (call.h), and so do nodes that forward (peer.h). */
+/* Why a call was refused. It is sent to workers (call.h) and to forwarding nodes (peer.h). */
 #ifndef ROLLCALL_WIRE_REASON_H
 #define ROLLCALL_WIRE_REASON_H
 

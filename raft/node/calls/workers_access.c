@@ -4,13 +4,15 @@
  *
  *  1. The applied state may be old, so it can grant a call but not deny one. A call that it would
  *     deny first waits for a linearizable read. After a grant, any later version can deny it.
- *  2. An earlier try of a WRITE may still be applied. So in CALL_VERSION a WRITE is denied here
- *     only for a reason that every later entry has too: not because a directory is missing, and not
- *     by this clock. In CALL_VERSION_WORKER no AUTHORIZE has checked these two, so they deny it
- *     too; the worker knows whether it has an earlier try in doubt.
- *  3. After WORKERS_LEADERLESS_MS without a leader, the applied state grants no replicated token.
- *  4. A WRITE with an actor waits for a linearizable read while a later format is known than the
- *     applied one, so that its events do not lose the actor.
+ *  2. An earlier try of a WRITE may still be applied. So on a connection of CALL_VERSION, a WRITE
+ *     is denied here only for a permanent reason: not for a missing directory, and not for a token
+ *     that has expired by this node's clock. With CALL_VERSION_WORKER no AUTHORIZE call has checked
+ *     these two, so they deny the WRITE too; the worker knows whether an earlier try is still in
+ *     doubt.
+ *  3. After WORKERS_LEADERLESS_MS without a leader, the applied state no longer suffices to accept
+ *     a replicated token.
+ *  4. If the cluster has reached FORMAT_BOUNDS but this node has not applied that yet, a WRITE with
+ *     an actor waits for a linearizable read, so that its events do not lose the actor.
  */
 #include "raft/node/calls/workers_state.h"
 
@@ -50,7 +52,10 @@ static bool awaits_format(struct replica *replica, const struct open_call *open)
            replica_known_members(replica, NULL)->format >= FORMAT_BOUNDS;
 }
 
-/* Only the node knows whether the cluster's format lets a command have an actor, or be an ADMIN. */
+/*
+ * Adapts a write to the cluster's format, which workers do not know, and proposes it. Older formats
+ * have no actor and no ADMIN command.
+ */
 static void propose(struct replica *replica, struct replica_client client, struct call_write write)
 {
     static uint8_t encoded[USERS_ENTRY_BYTES_MAX];
@@ -62,7 +67,7 @@ static void propose(struct replica *replica, struct replica_client client, struc
         users_command_decode(write.command, &command) == 0) {
         if (has_actor)
             command.actor = write.actor;
-        /* Earlier releases ignore `provider`, so it fails no request during their upgrade. */
+        /* Earlier releases ignore `provider`, so during an upgrade it is dropped, not refused. */
         if (format < FORMAT_CAUSES && command.kind == USERS_ADMIN &&
             command.admin.wanted.type == ADMIN_DIRECTORY)
             admin_keep(&command.admin.wanted, ~ADMIN_BIT(ADMIN_DIRECTORY_provider));
@@ -74,7 +79,10 @@ static void propose(struct replica *replica, struct replica_client client, struc
     replica_write(replica, client, &write.request, write.command);
 }
 
-/* A write that a frozen directory would refuse needs no entry, unless it was answered before. */
+/*
+ * A write to a frozen directory is refused without a log entry, unless it is a retry of a write
+ * whose answer is remembered.
+ */
 static bool is_frozen(const struct state_view *view, const struct open_call *open,
                       const struct grant *grant)
 {
@@ -129,7 +137,7 @@ static bool admit(struct open_call *open)
     struct bytes name = workers_account(open->scope.directory);
     if (open->token_directory[0] != '\0')
         name = bytes_of_text(open->token_directory);
-    else if (is_sender && open->lasts) /* It waits where entries wake it. */
+    else if (is_sender && open->lasts) /* Entries wake calls by directory. */
         return workers_change_share(open, name);
     else if (is_sender || open->kind == OPEN_BACKUP ||
              (open->need.global && open->kind != OPEN_FOLLOW))
@@ -243,7 +251,9 @@ static void serve(struct open_call *open, uint64_t index, const struct grant *gr
     UNREACHABLE();
 }
 
-/* A write that a link or support may not send gets no entry, which could hold up another directory.
+/*
+ * For set-up links and support tokens, the command itself is authorized here too. A forbidden write
+ * then never reaches the log, where it could delay another directory.
  */
 static enum denial authorize(const struct state_view *view, const struct open_call *open,
                              uint64_t now_ms, struct grant *ret_grant)
@@ -267,11 +277,11 @@ void workers_advance(struct open_call *open)
     struct grant grant = {.token = {.id = 0}};
     enum denial denial = authorize(view, open, now_ms, &grant);
     if (denial == DENIAL_NONE && open->pinned && grant.directory.number != open->directory)
-        denial = DENIAL_DIRECTORY; /* It is a successor of the directory that is being listed. */
+        denial = DENIAL_DIRECTORY; /* The directory was deleted and recreated during the listing. */
     bool foreign = denial == DENIAL_NONE && workers_is_foreign(open, &grant.directory);
     bool doubted = denial != DENIAL_NONE || (foreign && grant.directory.number != 0);
-    doubted =
-        doubted || (writes && is_leaderless(open)); /* A replay is answered from this state. */
+    /* Rule 3 covers writes too, because a retry is answered from the applied state. */
+    doubted = doubted || (writes && is_leaderless(open));
     bool frozen = denial == DENIAL_NONE && is_frozen(view, open, &grant);
     doubted = doubted || frozen || awaits_format(replica, open);
     if (first && denial == DENIAL_NONE)
@@ -312,7 +322,7 @@ static struct need need_of_list(const struct call_list *ask)
     return (struct need){TOKEN_ADMIN | (ask->by == CALL_BY_WEBHOOKS ? OR_SUPPORT : 0), true};
 }
 
-/* These fill in what a call needs. They return false for what no worker asks. */
+/* The describe functions fill in an open call. They return false if the request is invalid. */
 static bool describe_list(struct open_call *open, const struct call_list *ask)
 {
     *open = (struct open_call){.number = ask->call,
@@ -320,7 +330,7 @@ static bool describe_list(struct open_call *open, const struct call_list *ask)
                                .need = need_of_list(ask),
                                .stale = ask->consistency == CALL_STALE,
                                .min_index = ask->min_index};
-    /* Nothing denies or limits a LIST without a scope, so it is looked at only once. */
+    /* A LIST without a scope cannot be denied, so it skips the first authorization. */
     open->granted = scope_is_empty(ask->scope);
     if (ask->by == CALL_BY_LOGIN) {
         open->kind = OPEN_LOGIN;
@@ -405,7 +415,7 @@ static bool describe_follow(struct open_call *open, const struct call_follow *as
                                .min_index = least > ask->min_index ? least : ask->min_index,
                                .kind = OPEN_FOLLOW,
                                .follow = *ask};
-    if (ask->events.revision != 0) /* The directory of a lane may have been deleted. */
+    if (ask->events.revision != 0) /* The sender may follow a deleted directory. */
         open->need = (struct need){TOKEN_ADMIN, true};
     return ask->wait_ms <= WAIT_MS_MAX;
 }

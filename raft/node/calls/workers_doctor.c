@@ -63,7 +63,10 @@ static bool is_due(const struct workers *workers, uint64_t now_ms)
     return workers->options.host_facts != NULL && now_ms >= workers->examine_ms;
 }
 
-/* Only an examination has the backlog summed up, because that may take several turns. */
+/*
+ * Starts to sum up the webhook backlog when an examination is due. That may take several turns, so
+ * the reviews in between do not start it.
+ */
 void workers_prepare_doctor(struct workers *workers, uint64_t now_ms)
 {
     if (is_due(workers, now_ms) && workers->walk.id == 0)

@@ -1,4 +1,4 @@
-/* The open calls of all connections, and the shares of their directories: limits and queues. */
+/* The open calls of all connections, and each directory's share: its limits and its queues. */
 #include "raft/node/calls/workers_state.h"
 
 #include <stdlib.h>
@@ -142,12 +142,15 @@ struct open_call *workers_waiting_call(struct worker_connection *connection,
     return open;
 }
 
-/* Its slot is free at once: a client can open and leave calls faster than they are answered. */
+/*
+ * Cancels a call and frees its slot at once, because a client can open and abandon calls faster
+ * than they are answered.
+ */
 void workers_drop(struct worker_connection *connection, uint64_t call)
 {
     struct open_call *open = workers_find_call(connection, call);
     if (open == NULL)
-        return; /* Its last answer crossed the DROP. */
+        return; /* The call ended before the DROP arrived. */
     if (open->state == OPEN_PROPOSED) {
         open->write.shows = false; /* The write itself cannot be taken back. */
         return;

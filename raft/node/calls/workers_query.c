@@ -50,9 +50,10 @@ void workers_send_resources(struct open_call *open, const struct directory_row *
 }
 
 /*
- * The replica calls this between two entries, so the current version is the one that the write
- * made. It is read at once, within the entries' budget of work, because a pin makes the next entry
- * copy pages of the map. Beyond the bytes of a turn, it is pinned, and the call waits.
+ * Answers a write, and sends the resource that it wrote. The replica calls this between two
+ * entries, so the current version is the write's result. The resource is read at once, because a
+ * pin would make the next entry copy pages. Only if this turn has already sent WORKERS_TURN_BYTES
+ * is the version pinned and the call queued.
  */
 void workers_show_written(struct open_call *open, struct call_written written)
 {

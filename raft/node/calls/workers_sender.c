@@ -40,7 +40,7 @@ static void hand_over(struct workers *workers)
               "to lead\"",
               change.id);
     workers->asked = true;
-    /* No connection has the generation 0, so the result goes to nobody. */
+    /* A zeroed client matches no connection, so the result is discarded. */
     replica_change(replica, (struct replica_client){0}, &change);
 }
 

@@ -16,12 +16,12 @@
 
 #define WORKERS_IN_BYTES 262144u
 
-/* A call of a worker is small: what claims to be larger than this is no call. */
+/* The largest valid call. An incomplete frame of this size is a protocol error. */
 #define CALL_BYTES_MAX CALL_FRAME_BYTES_MAX(2 * USERS_ENTRY_BYTES_MAX)
 _Static_assert(USERS_ENTRY_BYTES_MAX == RAFT_ENTRY_BYTES_MAX, "a write fits");
 _Static_assert(FILTER_BYTES_MAX + SCOPE_BYTES_MAX < USERS_ENTRY_BYTES_MAX, "two filters fit");
 _Static_assert(CALL_BYTES_MAX < WORKERS_IN_BYTES, "a call fits the buffer");
-/* With so much unsent a connection is not read from. */
+/* Reading from a connection pauses while it has more unsent bytes than this. */
 #define OUT_BYTES_PAUSE (4u << 20)
 #define BACKLOG         128
 
@@ -29,7 +29,7 @@ struct worker_stream {
     LIST_ENTRY(worker_stream) link;
     struct worker_connection *calls;
     bool closing;
-    bool broken; /* There was no memory for an answer, so it ends with the turn. */
+    bool broken; /* An answer found no memory, so the next flush closes the connection. */
     struct channel channel;
     uint8_t in[WORKERS_IN_BYTES];
 };
@@ -59,8 +59,8 @@ static bool has_too_much_unsent(const struct worker_stream *connection)
 }
 
 /*
- * Takes whole frames off the buffer, as long as the worker takes its answers; the rest waits until
- * it does. False when what is there is no frame.
+ * Handles the complete frames in the buffer, and stops while too many answers are unsent. Returns
+ * false if the input is invalid.
  */
 static bool take_frames(struct worker_stream *connection)
 {
@@ -86,7 +86,7 @@ static void on_received(struct channel *channel)
         channel_resume(channel);
 }
 
-/* A paused connection goes on with what was read before the pause. */
+/* When answers have been sent, a paused connection continues with its buffered frames. */
 static void on_sent(struct channel *channel)
 {
     if (channel->paused)
@@ -151,7 +151,7 @@ static void on_connection(uv_stream_t *listener, int status)
         end_connection(connection, uv_strerror(result));
 }
 
-/* A socket file that nobody listens on is left from a crash. Whatever else there is stays. */
+/* Removes a socket file that a crash left behind. A live socket or any other file is an error. */
 static int remove_stale(const char *path)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -180,8 +180,10 @@ void workers_socket_open(struct workers_socket *server, uv_loop_t *loop, struct 
         UNREACHABLE();
 }
 
-/* For this user alone; but a folder that hands its group on (g+s) was made for somebody of that
- * group to call here: workers that run as another user. */
+/*
+ * The socket is normally for its owner only. In a setgid folder (g+s) the group may connect too, so
+ * that the workers can run as another user.
+ */
 static mode_t mode_of_socket(const char *path)
 {
     char folder[sizeof((struct sockaddr_un){0}.sun_path)];

@@ -16,7 +16,7 @@ struct workers_socket {
     uv_pipe_t listener;
     bool listening;
     uv_idle_t busy;  /* keeps the loop turning while there is work */
-    uv_timer_t wake; /* makes it turn when work is due */
+    uv_timer_t wake; /* wakes the loop when work is due */
     LIST_HEAD(, worker_stream) streams;
 };
 
@@ -25,7 +25,7 @@ void workers_socket_open(struct workers_socket *server, uv_loop_t *loop, struct 
 NODISCARD int workers_socket_listen(struct workers_socket *server, const char *path);
 /* Runs workers_turn, and sends what was gathered. */
 void workers_socket_flush(struct workers_socket *server);
-/* Returns true if workers_idle does, and nothing waits to be sent. */
+/* Returns true if workers_idle() is true, and nothing waits to be sent. */
 bool workers_socket_idle(const struct workers_socket *server);
 /* Takes no more connections, and removes the socket's file. */
 void workers_socket_stop(struct workers_socket *server);

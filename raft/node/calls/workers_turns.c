@@ -5,14 +5,14 @@
  */
 #include "raft/node/calls/workers_state.h"
 
-/* How often the FOLLOWs that wait are checked for their time. */
+/* How often waiting FOLLOWs are checked for their deadline. */
 #define SCAN_MS 100u
 /* The work of one step of a call, beside what it reads. */
 #define STEP_WORK 300u
 
 /* --- FOLLOWs that wait ------------------------------------------------------------------------ */
 
-/* Queues those whose time has come by `now_ms`, and those with this token, unless it is 0. */
+/* Queues the waiting calls whose deadline has passed, and those that use `token` if it is not 0. */
 static void wake(struct fair_account *account, uint64_t now_ms, uint64_t token)
 {
     struct share *share = (struct share *)account;
@@ -56,11 +56,13 @@ void workers_applied(struct workers *workers, const struct fsm_request *request)
 
 /* --- the turn --------------------------------------------------------------------------------- */
 
-/* The feed over all directories must keep up with them, so it is never held. Nor is the check of a
- * token, which every directory may need. */
+/*
+ * Runs one step of a call and charges its account. Two kinds of step cause no hold: the feed over
+ * all directories, which must keep up with them, and a token check, which any directory may need.
+ */
 static void serve(struct fair *fair, struct open_call *open, uint64_t now_ms)
 {
-    if (fair_held_ms(&open->share->account, now_ms) > 0) { /* The call is overdue. */
+    if (fair_held_ms(&open->share->account, now_ms) > 0) { /* The call timed out during a hold. */
         workers_refuse_call(open, CALL_LIMIT);
         return;
     }

@@ -20,7 +20,7 @@
 #define NEWS_PAUSE_MS    5000u
 #define NEWS_DIRECTORIES 128u
 
-/* The next entry is due a pause after this one is applied, or when the replica has given it up. */
+/* Proposes an upkeep entry. The next one waits until this one is applied or has timed out. */
 static void propose(struct workers *workers, uint64_t now_ms, struct users_command command)
 {
     struct request_id *id = &workers->options.random;
@@ -31,7 +31,7 @@ static void propose(struct workers *workers, uint64_t now_ms, struct users_comma
     users_command_put(&out, &command);
     workers->upkeep.next_ms = now_ms + REPLICA_WAIT_MS;
     workers->asked = true;
-    /* No connection has the generation 0, so the result goes to nobody. */
+    /* A zeroed client matches no connection, so the result is discarded. */
     replica_write(workers->options.replica, (struct replica_client){0}, id, writer_bytes(&out));
 }
 
@@ -43,7 +43,8 @@ void workers_upkeep_applied(struct workers *workers, const struct users_command 
     if (command->kind == USERS_SWEEP || command->kind == USERS_EXPIRE ||
         command->kind == USERS_WEBHOOK)
         workers->upkeep.next_ms = now_ms + WORKERS_UPKEEP_PAUSE_MS;
-    if (command->kind == USERS_ANNOUNCE) /* After a restore, every directory has news. */
+    /* No pause: after a restore, every directory has warnings to announce. */
+    if (command->kind == USERS_ANNOUNCE)
         workers->upkeep.next_ms = now_ms;
 }
 
@@ -101,7 +102,9 @@ static void continue_round(struct workers *workers, const struct state_view *vie
     }
 }
 
-/* Until the format rises, a round begins with rule 2 of backlog.h. Returns true once that is done.
+/*
+ * Before FORMAT_LANES, each round first repairs the positions of webhook lanes (rule 2 of
+ * backlog.h). Returns true once all lanes are checked.
  */
 static bool heal_lanes(struct workers *workers, const struct state_view *view, uint64_t now_ms)
 {
@@ -125,7 +128,8 @@ bool workers_upkeep(struct workers *workers)
     if (view_count(view, TABLE_STAGES) + view_count(view, TABLE_LOADS) == 0)
         upkeep->stages_ms = now_ms;
     bool sweeps = directory_has_garbage(view) || now_ms - upkeep->stages_ms >= STAGES_PAUSE_MS;
-    sweeps |= view->counters.undated != 0; /* Any request tells a restore its time. */
+    /* A restore takes its time from the next request, so a SWEEP is proposed. */
+    sweeps |= view->counters.undated != 0;
     bool expires = view->counters.format >= FORMAT_BOUNDS && now_ms >= upkeep->round_ms;
     bool announces = view->counters.format >= FORMAT_EVIDENCE && now_ms >= upkeep->news_ms;
     if (now_ms >= upkeep->next_ms && announces)

@@ -4,11 +4,14 @@
 #include "raft/directory/history/refusals.h"
 #include "raft/node/calls/workers_state.h"
 
-/* A scan that has found nothing sends one of so many chunks, and every one after this time. */
+/* A scan without matches sends only one in SILENT_CHUNKS empty chunks, until SILENT_MS pass. */
 #define SILENT_CHUNKS 8u
 #define SILENT_MS     1000u
 
-/* The lists of released programs name their objects by `by`. */
+/*
+ * Chooses the administrative objects that a LIST returns, and the role that it needs. Programs of
+ * earlier releases select them with `by` instead of sending fields to match.
+ */
 bool workers_select_objects(struct open_call *open)
 {
     const struct call_list *ask = &open->list.ask;
@@ -117,7 +120,7 @@ static uint32_t next_objects(struct open_call *open, const struct state_view *vi
     bool details = ask->by == CALL_BY_TOKENS ? open->connection->version >= CALL_VERSION_WORKER
                                              : ask->by != CALL_BY_DIRECTORIES;
     uint32_t packed = 0;
-    /* The name of a mapped group may be at the end of a long document. */
+    /* The work is limited, because finding a mapped group's name may read a long document. */
     uint64_t until = open->need.global ? UINT64_MAX : work_meter + WORK_MS;
     for (; (ask->limit == 0 || packed < ask->limit) && writer_room(out) >= ADMIN_BYTES_MAX &&
            work_meter < until;
@@ -217,7 +220,10 @@ void workers_send_audit(struct open_call *open)
     workers_send_chunk(open, page, false);
 }
 
-/* A QUERY waits until another scan ends, and then begins again. It holds no version meanwhile. */
+/*
+ * The directory has too many scans. A QUERY waits, without a pinned version, until one ends, and
+ * then starts again. Other calls are refused.
+ */
 static void wait_or_refuse(struct open_call *open)
 {
     uint64_t now_ms = clock_ms();
@@ -236,8 +242,7 @@ void workers_send_chunk(struct open_call *open, struct call_users chunk, bool sc
         wait_or_refuse(open);
         return;
     }
-    /* A scan that has found nothing goes on by itself, and only now and then shows that it lives.
-     */
+    /* A scan without matches continues unasked, and sends some empty chunks as a keep-alive. */
     bool is_silent = open->kind == OPEN_QUERY && !last && chunk.users.len == 0 &&
                      ++open->query.empty_chunks % SILENT_CHUNKS != 0 &&
                      clock_ms() < open->opened_ms + SILENT_MS;

@@ -1,9 +1,9 @@
 /*
- * Keeps an emptied member from founding a second cluster.
+ * Keeps a node that has lost its data from founding a second cluster.
  *
- * A node with an empty folder cannot find its cluster if its options name no member that has a log.
- * But those members keep calling it. Their greeting carries the cluster's name and id and this
- * node's number, so it claims this node as a member. The node founds nothing while such calls come.
+ * A node with an empty folder cannot find its cluster if its options name no node that has a log.
+ * But those nodes keep connecting to it. Their HELLO carries the cluster's name and id and this
+ * node's id, and so claims this node for that cluster. While claims arrive, it founds no cluster.
  */
 #include "raft/node/peers/peers_state.h"
 #include "raft/sys/log.h"

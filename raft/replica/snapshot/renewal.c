@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-/* (1), (2) */
+/* (1), (2) Notes new erasures, and begins a renewal when one is due. */
 static void schedule(const struct renewal *renewal, struct renewal_schedule *files, uint64_t erased,
                      uint64_t period_ms, uint64_t now_ms)
 {
@@ -33,7 +33,7 @@ static uint64_t renew_log(struct renewal *renewal, const struct driver *driver)
         renewal->segment = wal_end_segment(driver->wal);
         renewal->last = last;
         if (renewal->segment == 0)
-            return erased.n; /* A full disk gets room by a cut, too. */
+            return erased.n; /* If the disk is full, a cut makes room for a new segment. */
     }
     if (!wal_is_removed(driver->wal, renewal->segment))
         return index_min(renewal->last, last).n; /* The log may have been truncated since. */

@@ -1,15 +1,15 @@
 /*
  * Renewal: after an erasure (`erased` in map/fsm.h), the files that hold older rows are replaced.
- * The log and the store are renewed separately, so that one that is stuck does not hold up the
- * other.
+ * The log and the store (Redis) are renewed separately, so that one that is stuck does not hold up
+ * the other.
  *
  *   (1) A renewal covers all erasures that are applied when it begins. It begins half a period
  *       (options.erase_ms) after the first of them, and at least three quarters of a period after
  *       the last renewal began. The rest of the period is for doing it.
- *   (2) What was renewed is not stored. So a process renews as soon as it is ready, if its state
- *       has any erasure. It also renews a store that may have been replaced.
+ *   (2) What was renewed is not stored. So after a restart a node renews as soon as it is ready, if
+ *       its state has any erasure. It also renews a store that may have been replaced.
  *   (3) The log is renewed by ending its segment, and by asking for snapshots until that segment
- *       can go. Nothing is removed here: saves_spare alone decides what the log can do without.
+ *       can go. Nothing is removed here: saves_spare alone decides which entries the log may drop.
  *   (4) The store rewrites its files only after a durable snapshot has the erasure.
  *   (5) If applied entries are damaged and cannot be repaired, the log is renewed as in (3), at
  *       once and whatever the period is. The store is not renewed, and no erasure is pending.
@@ -25,7 +25,7 @@ struct erasures {
 };
 
 struct renewal_schedule {
-    uint64_t noticed; /* the last erasure that waits, is under way or is done */
+    uint64_t noticed; /* the index of the last erasure that was scheduled */
     struct erasures waiting, under_way;
     uint64_t due_ms; /* No renewal begins earlier. */
 };
@@ -33,8 +33,8 @@ struct renewal_schedule {
 struct renewal {
     struct renewal_schedule log, store;
     bool was_ready;   /* at the last tick */
-    uint64_t segment; /* that was ended for the log's renewal; 0: none */
-    raft_index last;  /* of the log at that time */
+    uint64_t segment; /* the segment that was ended to renew the log, or 0 */
+    raft_index last;  /* the log's last entry at that time */
     /* (5) The segment that was ended because of damage, or 0, and the last entry at that time. */
     uint64_t damaged_segment;
     raft_index damaged_last;
