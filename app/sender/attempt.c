@@ -28,16 +28,16 @@ struct attempt {
     struct attempt_outcome outcome;
     uint32_t limit;
     bool is_batch, is_full;
-    struct event first; /* Only its numbers are valid. */
+    struct event first; /* Only its numeric fields are valid. */
     uint8_t *body;
     size_t len;
     struct {
-        uint32_t count;    /* of its items; 0 if there is no such message */
-        size_t offset;     /* It follows the events in `body`. */
-        struct event last; /* Only its numbers are valid. */
+        uint32_t count;    /* the items in the sync message; 0 if there is no message */
+        size_t offset;     /* where the message starts in `body`, after the events */
+        struct event last; /* Only its numeric fields are valid. */
     } sync;
     size_t headers_len;
-    uint8_t headers[WEBHOOK_HEADERS_BYTES_MAX]; /* that were sent; the endpoint's may change */
+    uint8_t headers[WEBHOOK_HEADERS_BYTES_MAX]; /* a copy of the custom headers that were sent */
 };
 
 static void release(struct attempt *a)
@@ -71,8 +71,8 @@ static void finish(struct attempt *a, enum attempt_result result, bool is_outdat
 
 /* --- posting ---------------------------------------------------------------------------------- */
 
-/* A gateway may quote the credentials that it refuses, perhaps escaped. This copies its answer,
- * with asterisks for each run of MASK_BYTES that the value of a header has too. */
+/* A gateway may quote the credentials that it rejects, perhaps escaped. This copies its response,
+ * and replaces with asterisks every MASK_BYTES consecutive bytes that occur in a header's value. */
 static struct bytes mask(struct bytes text, struct bytes headers, uint8_t *buffer)
 {
     struct writer copy = writer_of(buffer, WEBHOOK_ANSWER_BYTES_MAX);
@@ -105,7 +105,8 @@ static void on_posted(struct post *post)
     outcome->status = post->status;
     outcome->text = mask(post->text, bytes_of(a->headers, a->headers_len), masked);
     outcome->retry_after_ms = post->retry_after_ms;
-    /* The node ignores a 410 from before any request on the endpoint, so that is repeated. */
+    /* If any API request has changed the endpoint since the events were read, the node ignores a
+     * 410. The attempt then counts as outdated, and is retried. */
     outcome->is_outdated = outcome->basis < (post->status == 410 ? a->receiver->settings.version
                                                                  : a->lane->retry_epoch);
     outcome->linger_ms = a->is_batch ? ATTEMPT_LINGER_MS : 0;
@@ -122,8 +123,8 @@ static void on_posted(struct post *post)
            false);
 }
 
-/* A batch has the id of its first event and the sequence number of its last, so only the same
- * events have the same id. */
+/* Writes the webhook-id. For a batch it is the first event's id and the last event's sequence
+ * number, so two batches share an id only if they hold the same events. */
 static void put_id(struct writer *out, const struct attempt *a)
 {
     event_json_put_id(out, &a->first);
@@ -174,7 +175,8 @@ static bool post_signed(struct attempt *a, struct bytes body)
     return post_begin(&a->post, url, headers, body);
 }
 
-/* Posts the events, or the message of a sync. That has the same id only in a repeat. */
+/* Posts the events, or the sync message. A sync message's id is made of a hash of its body and the
+ * start of the sync, so only a retry has the same id. */
 static void post_next(struct attempt *a, bool is_sync)
 {
     struct attempt_outcome *outcome = &a->outcome;
@@ -286,7 +288,8 @@ static bool add_events(struct attempt *a, const struct call_changes *changes)
     return !a->outcome.has_page || a->lane->sync.state != FLOW_BUSY || add_sync(a, in);
 }
 
-/* The attempt ends first, because the loss of the connection may end its receiver. */
+/* Drops the connection to a node that sent invalid events. The attempt is finished first, because
+ * losing the connection may free its receiver. */
 static void reject_page(struct attempt *a)
 {
     struct node_client *node = a->all->host->node;
@@ -321,7 +324,8 @@ static void on_events(struct node_call *call, const struct node_answer *answer)
     }
 }
 
-/* Every chunk has the revision of the first, so none follows a seek or a change of the endpoint. */
+/* Asks the node for the next chunk of events. All calls of an attempt carry the same revision, so
+ * the node refuses them after a seek or a change of the endpoint. */
 static bool ask(struct attempt *a)
 {
     const struct attempt_outcome *at = &a->outcome;

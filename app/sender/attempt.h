@@ -1,11 +1,12 @@
 /*
- * An attempt: it reads a lane's next events from the node, signs them, and posts them. Nothing is
- * kept between attempts, so the sender's memory does not depend on the backlog, and a repeat shows
- * an erased user as erased.
+ * An attempt reads a lane's next events from the node, signs them, and posts them. No event is
+ * cached between attempts, so the sender's memory does not grow with the backlog, and a retry never
+ * sends the data of a user who has since been erased.
  *
- * A message of a sync is read with the lane's last event, and posted after those events in a
- * request of its own. If the schedule has given the sync no slot, the message is dropped, because
- * a receiver ignores a page that an event has overtaken.
+ * During a sync, the node returns the next sync message together with the lane's last event. The
+ * message is posted after the events, in a separate request. If the schedule has given the sync no
+ * slot, the message is dropped and read again later, because a receiver ignores a page that is
+ * older than an event which it has received.
  */
 #ifndef ROLLCALL_APP_SENDER_ATTEMPT_H
 #define ROLLCALL_APP_SENDER_ATTEMPT_H
@@ -15,9 +16,10 @@
 #include "app/sender/schedule.h"
 
 #define ATTEMPT_BODY_BYTES_MAX (1u << 20)
-/* While the bodies of all attempts take more, a batch ends with the node's first chunk. */
+/* While all request bodies together exceed this size, a batch reads only one chunk from the
+ * node. */
 #define ATTEMPTS_BYTES_MAX (64u << 20)
-/* After a batch that was not full, a lane waits so long, so that the next is larger. */
+/* After a batch that was not full, a lane waits this long for more events to accumulate. */
 #define ATTEMPT_LINGER_MS 20u
 
 struct attempt;
@@ -25,25 +27,26 @@ struct attempt;
 /* What the attempts of one sender share. */
 struct attempts {
     const struct sender_host *host;
-    /* It follows schedule_finish. `is_outdated` says that the endpoints must be listed again. */
+    /* Called after schedule_finish. If `is_outdated`, the endpoints must be listed again. */
     void (*on_done)(struct attempts *all, bool is_outdated);
-    size_t bytes; /* of their bodies */
+    size_t bytes; /* the total size of their request bodies */
 };
 
-/* An endpoint as the sender has it. */
+/* The sender's state for one webhook endpoint. */
 struct receiver {
     LIST_ENTRY(receiver) link;
     LIST_HEAD(, attempt) attempts;
     struct webhook_endpoint settings; /* It borrows from `packed`. */
     uint8_t packed[WEBHOOK_ITEM_BYTES_MAX];
-    uint64_t revision; /* the index of the last list that had it */
-    bool is_changed;   /* Its schedule is told when the list is whole. */
+    uint64_t revision; /* the log index of the last list that included this endpoint */
+    bool is_changed;   /* The settings changed; the schedule is updated when the list ends. */
     struct schedule schedule;
 };
 
-/* `on_done` never comes from within. Returns false, after schedule_finish, if it cannot begin. */
+/* Starts an attempt, and never calls `on_done` before returning. If the attempt cannot start, this
+ * calls schedule_finish and returns false. */
 NODISCARD bool attempt_begin(struct attempts *all, struct receiver *receiver, struct lane *lane);
-/* Ends all attempts of a receiver whose schedule is about to end. */
+/* Cancels a receiver's attempts without updating its schedule, which the caller must then free. */
 void attempt_cancel_all(struct receiver *receiver);
 
 #endif

@@ -19,7 +19,7 @@ static struct {
     uv_signal_t signals[SIGNALS_MAX];
     struct node_client *node;
     struct sender *sender;
-    uint64_t alive_ms; /* when the watchdog and the node are told next */
+    uint64_t alive_ms; /* when the next heartbeat to the watchdog and the node is due */
     bool is_stopping;
 } process;
 
@@ -82,7 +82,7 @@ int main(int argc, char **argv)
     static struct sender_options options;
     struct rlimit files;
     streams_open();
-    (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0}); /* It would hold users and secrets. */
+    (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0}); /* A core dump would expose secrets. */
     if (getrlimit(RLIMIT_NOFILE, &files) == 0)         /* Each attempt has a connection. */
         (void)setrlimit(RLIMIT_NOFILE, &(struct rlimit){files.rlim_max, files.rlim_max});
     enum settings_result result = sender_options_read(argc, argv, &options);

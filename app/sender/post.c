@@ -25,7 +25,7 @@ static struct {
     struct authorities authorities;
     CURLM *multi;
     uv_timer_t timer;
-    uint64_t dead_ms; /* when a kept connection last gave no answer, or 0 */
+    uint64_t dead_ms; /* when a request on a reused connection last got no response, or 0 */
 } client;
 
 /* --- the end of a request --------------------------------------------------------------------- */
@@ -127,7 +127,8 @@ static void free_handle(uv_handle_t *handle)
     free(handle);
 }
 
-/* An error here would end all requests, so a socket that cannot be watched just times out. */
+/* libcurl's socket callback. Returning an error would abort all requests, so if a socket cannot be
+ * polled, its request is left to time out. */
 static int watch(CURL *easy, curl_socket_t fd, int what, void *context, void *assigned)
 {
     uv_poll_t *poll = assigned;
@@ -190,7 +191,8 @@ static void keep(struct post *post, const char *text, size_t len)
     put_raw(&post->kept, bytes_of(text, len < room ? len : room));
 }
 
-/* Reads seconds or a date. Newer versions of libcurl would cut the value to six hours. */
+/* Parses Retry-After, in seconds or as a date. Newer versions of libcurl cap their own result at
+ * six hours, so it is not used. */
 static uint64_t read_retry_after_ms(const char *value)
 {
     char *end;
@@ -220,13 +222,13 @@ static void read_header(struct post *post, long status, const char *line, size_t
     }
 }
 
-/* These two end the request by returning 0. */
+/* on_header and on_body abort an oversized response by returning 0. */
 static size_t on_header(const char *line, size_t size, size_t len, void *context)
 {
     struct post *post = context;
     long status = 0;
     (void)size;
-    /* The head of a 1xx may precede the real one, and trailers may follow it. */
+    /* The headers of a 1xx response may precede the final ones, and trailers may follow. */
     (void)curl_easy_getinfo(post->easy, CURLINFO_RESPONSE_CODE, &status);
     post->has_head |= status >= 200 && len <= 2 && (line[0] == '\r' || line[0] == '\n');
     if (status >= 200 && !post->has_head)
@@ -249,9 +251,9 @@ static bool add_header(struct post *post, const char *line)
     return longer != NULL;
 }
 
-/* Returns how long a connection may have been idle to be used again. A balancer or NAT that has
- * lost one connection has probably lost all, and each would cost a timeout. So those that have been
- * idle since then are closed. */
+/* Returns the longest idle time after which a connection is still reused. A load balancer or NAT
+ * that has dropped one connection has probably dropped all, and each would cost a timeout. So
+ * connections that were already idle at `dead_ms` are not reused. */
 static long idle_max_s(void)
 {
     uint64_t since_s = (uv_now(client.loop) - client.dead_ms) / 1000;
@@ -268,7 +270,7 @@ static CURLcode on_tls(CURL *easy, void *tls, void *context)
     return authorities_apply(&client.authorities, tls) ? CURLE_OK : CURLE_OUT_OF_MEMORY;
 }
 
-/* A libcurl that is built with GnuTLS has no such callback, and reads the authorities itself. */
+/* If libcurl is built with GnuTLS, it does not support on_tls, and must load the CA file itself. */
 static bool set_authorities(struct post *post)
 {
     const char *file = SET(SSL_CTX_FUNCTION, on_tls) ? NULL : client.options->ca;
@@ -302,7 +304,7 @@ bool post_begin(struct post *post, const char *url, const char *const *headers, 
     post->is_connecting = good && SET(PREREQDATA, post) && SET(PREREQFUNCTION, on_connected);
 #endif
 #if LIBCURL_VERSION_NUM >= 0x075700
-    good = good && SET(QUICK_EXIT, 1L); /* A timeout does not wait for the thread of a lookup. */
+    good = good && SET(QUICK_EXIT, 1L); /* On a timeout, do not wait for the DNS thread. */
 #endif
     /* With both proxy options set, libcurl ignores the variables of the environment. */
     good = good && SET(URL, url) && SET(PRIVATE, post) && SET(ERRORBUFFER, post->error) &&

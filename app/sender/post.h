@@ -1,7 +1,5 @@
-/*
- * HTTP requests to receivers, by libcurl's multi interface on libuv. Connections are kept. The only
- * file that knows libcurl.
- */
+/* Sends HTTP requests to receivers with libcurl's multi interface on libuv, and reuses connections.
+ * No other part of the sender calls libcurl. */
 #ifndef ROLLCALL_APP_SENDER_POST_H
 #define ROLLCALL_APP_SENDER_POST_H
 
@@ -11,13 +9,13 @@
 #include <uv.h>
 
 #define POST_TIMEOUT_MS 15000u
-/* An answer with more bytes than this is cut off. Its status counts, if its head was whole. */
+/* A longer response is truncated. Its status still counts if all its headers had arrived. */
 #define POST_ANSWER_BYTES_MAX 65536u
 
 struct post {
-    /* The caller's. */
+    /* The caller sets these. */
     void (*on_done)(struct post *post);
-    bool is_fresh; /* The request takes a new connection, not a kept one. */
+    bool is_fresh; /* Open a new connection instead of reusing an idle one. */
 
     /* These are set when on_done is called. */
     uint32_t status;   /* 0: no answer came */
@@ -25,7 +23,7 @@ struct post {
     uint64_t retry_after_ms;
     struct bytes text; /* the error, or a redirect's Location and the body's beginning, as UTF-8 */
 
-    /* The module's. */
+    /* These are private to post.c. */
     void *easy;
     struct curl_slist *headers;
     bool has_socket, is_connecting, has_head;
@@ -35,15 +33,15 @@ struct post {
     char error[WEBHOOK_ANSWER_BYTES_MAX], refused[INET6_ADDRSTRLEN];
 };
 
-/* Call once. `options` is borrowed for good. */
+/* Call this once. `options` must stay valid for the life of the process. */
 NODISCARD bool post_open(uv_loop_t *loop, const struct sender_options *options);
 
-/* Sends JSON with these further header lines, up to a NULL. Each is "Name: value", and the value
- * is not empty. The body is borrowed until on_done, which never comes from within. Returns false if
- * there is no memory. */
+/* Starts a POST of JSON. `headers` is a NULL-terminated array of extra "Name: value" lines, whose
+ * values are not empty. The body is borrowed until on_done, which is never called before this
+ * function returns. Returns false if there is no memory. */
 NODISCARD bool post_begin(struct post *post, const char *url, const char *const *headers,
                           struct bytes body);
-/* Ends a request without its on_done. It does nothing if none is under way. */
+/* Cancels the request, if one is running, without calling on_done. */
 void post_cancel(struct post *post);
 
 #endif

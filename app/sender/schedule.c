@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A queue's share of its kind's slots, the time that a repeat uses up, how far repeats may run
- * ahead of the clock (rule 4), and how a failure is saved. */
+/* For each queue: its share of the slots in eighths, the interval between retries and the burst
+ * allowance of the rate limiter (rule 4), and the kind under which a failure is saved. */
 static const struct {
     uint32_t eighths, cost_ms, ahead_ms;
     uint8_t saved;
@@ -144,7 +144,8 @@ static void halve(struct flow *flow, uint64_t count)
     flow->hold = SCHEDULE_HOLD;
 }
 
-/* The clocks of two senders may differ, so only a backoff that the receiver asked for is kept. */
+/* Restores a lane from its saved failure. The clock of the sender that saved it may differ from
+ * ours, so the backoff is dropped, unless the receiver asked for it with Retry-After. */
 static void resume(struct schedule *s, struct lane *lane, struct webhook_failure saved,
                    struct schedule_time now)
 {
@@ -163,7 +164,7 @@ static void resume(struct schedule *s, struct lane *lane, struct webhook_failure
                  least(saved.retry_after_until_ms - now.wall_ms, SCHEDULE_RETRY_AFTER_MS));
 }
 
-/* Rule 9. */
+/* Ends the lane's backoffs if `epoch`, the index of a PATCH or seek, is new to it (rule 9). */
 static void retry(struct schedule *s, struct lane *lane, uint64_t epoch, bool is_failing)
 {
     struct flow *flows[] = {&lane->events, &lane->sync};
@@ -219,7 +220,7 @@ static uint64_t backoff_ms(uint32_t failures, uint32_t max_ms, uint32_t random)
     return ms < max_ms ? ms + random % (ms / 10) : max_ms - random % (max_ms / 10);
 }
 
-/* Rules 1, 2 and 4. */
+/* Returns true if the concurrency limits of rules 1, 2 and 4 let this flow begin. */
 static bool has_slot(const struct schedule *s, const struct flow *flow)
 {
     uint32_t slots = flow->kind == FLOW_SYNC ? s->slots / 2 : s->slots, pages = 0;
@@ -232,7 +233,8 @@ static bool has_slot(const struct schedule *s, const struct flow *flow)
            s->queues[flow->kind][flow->queue].busy * 8 < slots * QUEUES[flow->queue].eighths;
 }
 
-/* Returns when this flow may begin, unless an attempt ends before then. It takes NULL too. */
+/* Returns the earliest time at which the flow may begin. Returns UINT64_MAX if it is NULL, is
+ * paused, or has no free slot. */
 static uint64_t turn_ms(const struct schedule *s, const struct flow *flow)
 {
     if (flow == NULL || (s->is_paused && !is_test(flow->lane)) || !has_slot(s, flow))
@@ -251,7 +253,8 @@ uint64_t schedule_due_ms(const struct schedule *s)
     return ms;
 }
 
-/* Repeats go first, because they are limited. But a healthy flow is the best probe. */
+/* Picks the next flow. Retries go first, because their limits keep them from starving the others.
+ * While the endpoint is down, a healthy flow goes first, because it is the best probe. */
 static struct flow *choose(struct schedule *s, enum flow_kind kind, uint64_t now_ms)
 {
     struct flows *healthy = &s->queues[kind][QUEUE_HEALTHY].ready;
@@ -319,7 +322,7 @@ static bool is_unanswered(const struct attempt_outcome *outcome)
            (outcome->status == 0 || (outcome->status >= 502 && outcome->status <= 504));
 }
 
-/* Rule 5. */
+/* Ends the backoff of each flow in the list that is waiting to be excused (rule 5). */
 static void excuse(struct schedule *s, struct flows *from)
 {
     for (struct flow *flow = TAILQ_FIRST(from), *next; flow != NULL; flow = next) {
@@ -365,7 +368,8 @@ static void record_failure(struct lane *lane, const struct attempt_outcome *outc
                            .type = outcome->sync_type, .kind = QUEUES[queue].saved});
 }
 
-/* An attempt that earns its flow a healthier queue is not charged to the old queue's rate. */
+/* Frees the flow's slot. If the result moves the flow to a better queue (`earned`), the attempt is
+ * refunded to the old queue's rate limiter. */
 static void free_slot(struct schedule *s, struct flow *flow, enum flow_queue earned)
 {
     struct schedule_queue *queue = &s->queues[flow->kind][flow->queue];
@@ -404,8 +408,9 @@ static void fail(struct schedule *s, struct flow *flow, const struct attempt_out
         now.wall_ms + most(now.ms + ms, s->probes > 0 ? s->probe_ms : 0) - now.ms;
 }
 
-/* Passes the events of an attempt. A page that has failed stays on display, unless saving it again
- * would renew a pause. Its answer goes, because it may quote a user who was erased since. */
+/* Moves the lane past the events of an attempt. An earlier failure of a sync page stays recorded,
+ * unless it was a 410 or had Retry-After: saving those again would renew the pause. Its response
+ * text is dropped, because it may quote a user who has since been erased. */
 static void advance(struct schedule *s, struct lane *lane, const struct attempt_outcome *outcome,
                     uint64_t now_ms)
 {
@@ -515,7 +520,7 @@ void schedule_saved(struct schedule *s, bool succeeded)
 
 /* --- invariants ------------------------------------------------------------------------------- */
 
-/* The lists must link what the states say, so no flow is forgotten and no backoff is missed. */
+/* Asserts that a flow's list links and backoff agree with its state, so it cannot be forgotten. */
 static void check_flow(struct schedule *rest, const struct flow *flow)
 {
     assert(flow->limit >= 1 && flow->limit <= WEBHOOK_BATCH_MAX);

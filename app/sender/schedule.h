@@ -1,27 +1,34 @@
 /*
- * The schedule of one endpoint: which lane is served next, when a failed one is tried again, and
- * what is saved. It is pure: times and random numbers are arguments.
+ * The delivery schedule of one endpoint: which lane is served next, when a failed one is retried,
+ * and what is saved. It is pure: times and random numbers are arguments.
  *
- *  1. A lane has one attempt at a time, and an endpoint has `slots` attempts. Lanes take turns.
- *     After a failure, every second turn goes to the lane that came last, so that it need not wait
- *     until a crowd before it has failed too.
+ * A lane is the ordered queue of one directory's messages for this endpoint. An attempt (attempt.h)
+ * sends a lane's next messages. A sync sends the directory's current state in pages. A failure is
+ * "refused" if an error status came quickly, and "silent" if the response was slow or missing.
+ *
+ *  1. A lane runs one attempt at a time, and an endpoint at most `slots`. Lanes take turns. Just
+ *     after a failure, every second turn goes to the most recently queued lane, so that it need not
+ *     wait until all the lanes ahead of it have failed too.
  *  2. A lane has two flows, its events and its sync, each with its own queues and backoff. Events
- *     go first, and pages have at most half of the slots. If a slot for pages is free, a page may
- *     follow its lane's events in their attempt, so the sync of a busy directory ends too.
- *  3. A batch or page that fails is halved at once. After SCHEDULE_HOLD successes it doubles with
- *     each further one. If a single item fails, the backoff doubles from SCHEDULE_PAUSE_MS to
- *     SCHEDULE_PAUSE_MAX_MS, with a tenth of jitter. Retry-After holds up both flows of its lane.
- *  4. Repeats and pages leave an eighth of the slots free. Repeats that fail again begin
- *     SCHEDULE_REFUSED_MS apart, or SCHEDULE_SILENT_MS after a slow refusal or silence. Flows with
- *     at most SCHEDULE_FEW failures go first.
- *  5. If a flow met silence or a gateway's error while nothing else was answered, the fault may be
- *     the endpoint's. The next answer therefore excuses it, once: its backoff ends.
- *  6. An endpoint that cannot be connected to is down, until a connection is made. It is probed at
- *     intervals that double up to SCHEDULE_PROBE_MAX_MS. That counts against no lane.
- *  7. A lane is saved after each attempt. One with nothing to send or save takes no memory.
- *  8. A paused endpoint is sent tests only, and 410 pauses it. A test has one attempt, at once.
- *  9. A PATCH of the endpoint or a seek of the lane ends the lane's backoffs, and an attempt that
- *     began before it causes none.
+ *     go first, and pages use at most half of the slots. If a slot for pages is free, a page may
+ *     follow its lane's events in the same attempt, so the sync of a busy directory finishes too.
+ *  3. A batch or page that fails is retried at once at half the size. After SCHEDULE_HOLD
+ *     successes, each success doubles the size. If a single item fails, the backoff doubles from
+ *     SCHEDULE_PAUSE_MS to SCHEDULE_PAUSE_MAX_MS, with 10% jitter. Retry-After delays both flows.
+ *  4. Retries and pages leave an eighth of the slots free. Across all lanes, retries that keep
+ *     failing begin SCHEDULE_REFUSED_MS apart if refused, and SCHEDULE_SILENT_MS apart if silent.
+ *     Flows with at most SCHEDULE_FEW failures go first.
+ *  5. If a flow gets no response, or 502 to 504, while no other request is answered, the whole
+ *     endpoint may be failing. The endpoint's next response therefore "excuses" the flow, which
+ *     ends its backoff. A flow is excused only once until it succeeds.
+ *  6. If connecting fails, the endpoint is down until a connection succeeds. It is probed at
+ *     intervals that double up to SCHEDULE_PROBE_MAX_MS. Failed connections increase no lane's
+ *     backoff.
+ *  7. A lane is saved after each attempt. A lane with nothing to send or save is freed.
+ *  8. A 410 response pauses the endpoint. A paused endpoint gets only test events, which are sent
+ *     at once and never retried.
+ *  9. A PATCH of the endpoint or a seek of the lane ends the lane's backoffs. If an attempt began
+ *     before that change, its failure causes no backoff.
  */
 #ifndef ROLLCALL_APP_SENDER_SCHEDULE_H
 #define ROLLCALL_APP_SENDER_SCHEDULE_H
@@ -33,19 +40,20 @@
 
 #define SCHEDULE_PAUSE_MS       1000u
 #define SCHEDULE_PAUSE_MAX_MS   300000u
-#define SCHEDULE_RETRY_AFTER_MS 86400000u /* The most that is honoured. */
+#define SCHEDULE_RETRY_AFTER_MS 86400000u /* A longer Retry-After is capped at this. */
 #define SCHEDULE_PROBE_MAX_MS   30000u
 #define SCHEDULE_REFUSED_MS     50u
 #define SCHEDULE_SILENT_MS      1000u
 #define SCHEDULE_FEW            3u
 #define SCHEDULE_HOLD           8u
-/* A refusal that takes so long counts as silence. */
+/* An error response that takes at least this long counts as a silent failure. */
 #define SCHEDULE_STALL_MS 1000u
 
 enum flow_kind { FLOW_EVENTS, FLOW_SYNC };
 #define FLOW_KINDS (FLOW_SYNC + 1)
 
-/* A flow's queue follows from its last request that reached the receiver, from best to worst. */
+/* The queues, from best to worst. A flow's last request that reached the receiver decides which
+ * queue it waits in. */
 enum flow_queue { QUEUE_HEALTHY, QUEUE_EXCUSED, QUEUE_REFUSED, QUEUE_SILENT };
 #define FLOW_QUEUES (QUEUE_SILENT + 1)
 
@@ -54,17 +62,17 @@ struct flow {
     enum flow_kind kind;
     TAILQ_ENTRY(flow) link;
     enum flow_state {
-        FLOW_IDLE,  /* It has nothing to send. */
-        FLOW_READY, /* It is in its queue. */
-        FLOW_BUSY,  /* The events are busy in every attempt, and the sync if a page may be sent. */
+        FLOW_IDLE,    /* It has nothing to send. */
+        FLOW_READY,   /* It is in its queue. */
+        FLOW_BUSY,    /* It is in an attempt: the events always, the sync if it has a slot. */
         FLOW_BACKOFF, /* It is in `backoffs`. */
-        FLOW_BLOCKED, /* The sync has had its turn, but waits for the lane's events. */
+        FLOW_BLOCKED, /* The sync is due, but waits for the lane's events. */
     } state;
     union {
         struct flow_busy {
             uint64_t begun_ms;
             bool is_probe; /* The attempt began while the endpoint was down. */
-            bool is_woken; /* More may have come since it began. */
+            bool is_woken; /* New events may have arrived during the attempt. */
         } busy;
         uint64_t backoff_until_ms;
     };
@@ -76,16 +84,17 @@ struct flow {
 };
 
 struct lane {
-    char name[DIRECTORY_NAME_BYTES_MAX + 1]; /* It is first, so a lane is its own key. */
+    /* The name is the first field, so that tsearch can compare lanes as strings. */
+    char name[DIRECTORY_NAME_BYTES_MAX + 1];
     struct flow events, sync;
-    /* A lane is in `unsaved` until its save is done. A change makes a running save due again. */
+    /* A lane is in `unsaved` until it is saved. If it changes during a save, it is saved again. */
     enum { SAVE_DONE, SAVE_DUE, SAVE_RUNNING } save;
     TAILQ_ENTRY(lane) unsaved;
-    uint64_t listed;          /* the index of the last list that had it */
-    uint64_t retry_epoch;     /* the entry of rule 9 */
+    uint64_t listed;          /* the log index of the last list that included this lane */
+    uint64_t retry_epoch;     /* the log index of the last PATCH or seek (rule 9) */
     uint64_t position, basis; /* see struct webhook_report; `basis` is 0 until the first attempt */
     struct sync_scan scan;
-    struct webhook_failure failure; /* the last of either flow; its text borrows from `text` */
+    struct webhook_failure failure; /* the latest failure; its text points into `text` */
     uint8_t text[WEBHOOK_ANSWER_BYTES_MAX];
 };
 
@@ -99,22 +108,22 @@ struct schedule {
     struct schedule_queue {
         struct flows ready;
         uint32_t busy;
-        uint64_t spent_ms; /* Repeats have used up the time until then (rule 4). */
+        uint64_t spent_ms; /* the rate limiter of rule 4: each retry moves this time forward */
     } queues[FLOW_KINDS][FLOW_QUEUES];
     struct flows backoffs;
     TAILQ_HEAD(, lane) unsaved;
     uint64_t changed;     /* the index of the last list in which the endpoint had changed */
     uint64_t backoff_ms;  /* No backoff ends earlier. */
-    uint64_t troubled_ms; /* Until then, the lane that came last has every second turn. */
-    bool took_last;       /* The previous turn went to the lane that came last. */
-    bool has_doubts;      /* A flow may await its excuse. */
+    uint64_t troubled_ms; /* Until this time, the newest lane gets every second turn (rule 1). */
+    bool took_last;       /* The previous turn went to the newest lane. */
+    bool has_doubts;      /* Some flow may be waiting to be excused (rule 5). */
     uint64_t answered_ms; /* when the last answer came */
-    uint32_t probes;      /* that have failed since it went down; 0: it is not down */
-    uint64_t probe_ms;    /* While it is down, no attempt begins earlier. */
+    uint32_t probes;      /* failed probes since the endpoint went down; 0: it is up */
+    uint64_t probe_ms;    /* the time of the next probe, while the endpoint is down */
 };
 
 enum attempt_result {
-    ATTEMPT_UNREAD, /* The node did not give the lane's events. */
+    ATTEMPT_UNREAD, /* The lane's events could not be read from the node. */
     ATTEMPT_EMPTY,  /* There was nothing to send. */
     ATTEMPT_DELIVERED,
     ATTEMPT_FAILED,
@@ -123,7 +132,7 @@ enum attempt_result {
 
 struct attempt_outcome {
     enum attempt_result result;
-    uint64_t basis;         /* the index of the read */
+    uint64_t basis;         /* the log index at which the events were read */
     uint64_t before, after; /* the lane's positions before the events, and after them */
     bool more;              /* Further events may follow. */
     bool has_page;      /* A message of a sync follows the events, whether it was sent or not. */
@@ -133,12 +142,12 @@ struct attempt_outcome {
     uint32_t status;            /* 0: there was no answer */
     struct bytes text;          /* UTF-8 of at most WEBHOOK_ANSWER_BYTES_MAX */
     uint64_t retry_after_ms;
-    struct sync_scan scan; /* as far as the receiver has taken it */
-    uint8_t sync_type;     /* Unless it is 0, the last request was a message of a sync. */
-    bool is_outdated;      /* Rule 9 applies. */
+    struct sync_scan scan; /* the sync's cursor after the last accepted page */
+    uint8_t sync_type;     /* the enum sync_type of the last request; 0 if it sent events */
+    bool is_outdated;      /* The attempt began before a PATCH or seek (rule 9). */
 };
 
-/* A time by both clocks. Pauses follow the first, and reports show the second. */
+/* One instant on the monotonic clock, for backoffs, and on the wall clock, for reports. */
 struct schedule_time {
     uint64_t ms, wall_ms;
 };
@@ -146,20 +155,21 @@ struct schedule_time {
 void schedule_init(struct schedule *schedule, uint64_t id, uint32_t slots);
 void schedule_done(struct schedule *schedule);
 
-/* Notes that a lane may have events. The process ends if there is no memory. */
+/* Marks a lane as possibly having new events. Aborts the process if memory runs out. */
 void schedule_wake(struct schedule *schedule, struct bytes name);
-/* Wakes a lane of the list at this index. A lane that is new goes on from its saved failure.
- * `retry_epoch` is the endpoint's. */
+/* Wakes a lane that the node has listed at log index `index`. A lane that is not in memory yet
+ * resumes from its saved failure. `retry_epoch` is that of the endpoint. */
 void schedule_list(struct schedule *schedule, const struct webhook_lane *listed, uint64_t index,
                    uint64_t retry_epoch, struct schedule_time now);
 /* Lets the next attempt begin at once, even if the endpoint is down. */
 void schedule_probe_now(struct schedule *schedule);
-/* Ends a list of all lanes in which the endpoint had changed. Unlisted lanes are healthy again. */
+/* Call this after all lanes of a changed endpoint have been listed. It clears the backoffs of the
+ * lanes that were not in the list. */
 void schedule_changed(struct schedule *schedule, uint64_t index);
 
 /* Begins an attempt and returns its lane, or returns NULL if none is due. */
 struct lane *schedule_next(struct schedule *schedule, uint64_t now_ms);
-/* Returns the earliest time at which one may be due, or UINT64_MAX. */
+/* Returns the earliest time at which an attempt may be due, or UINT64_MAX. */
 uint64_t schedule_due_ms(const struct schedule *schedule);
 /* Ends the attempt, and may free the lane. */
 void schedule_finish(struct schedule *schedule, struct lane *lane,
@@ -169,7 +179,8 @@ void schedule_finish(struct schedule *schedule, struct lane *lane,
 /* Packs reports (put_webhook_report) of the unsaved lanes. Returns false if not all fit. `format`
  * is the cluster's. */
 bool schedule_save(struct schedule *schedule, uint64_t format, struct writer *out);
-/* Ends that save. After a failure the lanes remain unsaved. */
+/* Reports the result of the write that schedule_save packed. If it failed, the lanes stay
+ * unsaved. */
 void schedule_saved(struct schedule *schedule, bool succeeded);
 
 /* Asserts every invariant by walking over all lanes. It is for tests. */

@@ -12,8 +12,8 @@
 #define TICK_MS    200u
 #define SAVE_MS    1000u
 #define SAVE_BYTES (16u << 10)
-#define WAIT_MS    2000u /* for new events, which is less than the deadline of a call */
-/* After sender_stop, attempts have so long to end, and the last save as long again. */
+#define WAIT_MS    2000u /* the long poll for new events; less than SENDER_DEADLINE_MS */
+/* After sender_stop, running attempts get this long to finish, and so does the final save. */
 #define STOP_MS 1000u
 
 struct sender {
@@ -21,13 +21,13 @@ struct sender {
     struct attempts attempts;
     struct node_call status, list, heads, save;
     LIST_HEAD(, receiver) receivers;
-    struct receiver *listed; /* whose lanes the list has reached */
+    struct receiver *listed; /* the endpoint whose lanes are currently being listed */
     bool leads;
-    uint64_t format;   /* of the cluster */
-    uint64_t revision; /* the index of the last whole list; 0: a list is needed */
-    uint64_t since;    /* the last revision; 0: the next list must have all lanes */
+    uint64_t format;   /* the cluster's data format version */
+    uint64_t revision; /* the log index of the last complete list; 0: a list is needed */
+    uint64_t since;    /* The next list has the lanes changed since this index; 0: all. */
     uint64_t followed; /* The events up to this index have woken their lanes. */
-    bool has_resumed;  /* An endpoint runs again, and lacks the lanes that got events meanwhile. */
+    bool has_resumed;  /* An endpoint was unpaused, so all lanes must be listed again. */
     uint8_t packed_since[8];
     uint64_t empty_at; /* the index of the last list, if that had no endpoint */
     uint64_t tick_ms;  /* when the next tick is due */
@@ -171,7 +171,7 @@ static void follow(struct sender *s, uint64_t after)
 
 /* --- the endpoints ---------------------------------------------------------------------------- */
 
-/* Forgets those that the list at this index did not have. */
+/* Frees the receivers that were missing from the list at index `revision`. 0 frees all. */
 static void forget_receivers(struct sender *s, uint64_t revision)
 {
     for (struct receiver *r = LIST_FIRST(&s->receivers), *next; r != NULL; r = next) {
@@ -205,7 +205,8 @@ static struct receiver *take_endpoint(struct sender *s, struct bytes packed, uin
     webhook_item_get(&in, &item);
     if (item.endpoint.version != r->settings.version) {
         bool was_paused = r->schedule.is_paused;
-        /* The node withholds the events of a successor, and a deletion may still be owed. */
+        /* If another customer has taken over the directory's name, sending continues: the node
+         * withholds that customer's events, and the old directory's deletion may be undelivered. */
         r->schedule.is_paused =
             item.endpoint.paused != WEBHOOK_RUNS && item.endpoint.paused != WEBHOOK_BY_SUCCESSOR;
         s->has_resumed |= was_paused && !r->schedule.is_paused;
@@ -276,7 +277,8 @@ static void stop_following(struct sender *s)
     node_client_cancel(s->host.node, &s->heads);
 }
 
-/* The list waits for the role, because a node that has ceased to lead also says OUTDATED. */
+/* Handles the node's role, and lists the endpoints if needed. The role is checked before each list,
+ * because a node that has lost leadership also answers CALL_FEED_OUTDATED. */
 static void on_status(struct node_call *call, const struct node_answer *answer)
 {
     struct sender *s = CONTAINER_OF(call, struct sender, status);
@@ -378,7 +380,7 @@ void sender_stop(struct sender *s)
 void sender_check(const struct sender *s)
 {
     bool is_busy = false;
-    /* Only the leader's sender has endpoints, and it follows events only from a whole list on. */
+    /* Only the leader's sender has endpoints, and it follows events only after a complete list. */
     assert(s->leads || (LIST_EMPTY(&s->receivers) && s->revision == 0));
     assert((s->revision != 0) == (s->heads.state != NODE_CALL_CLOSED));
     FOR_RECEIVERS (r) {

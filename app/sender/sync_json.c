@@ -4,9 +4,9 @@
 #include "raft/directory/protocol/document.h"
 #include "raft/directory/protocol/scope.h"
 
-#define END_BYTES_MAX 256u /* of what follows the last item */
+#define END_BYTES_MAX 256u /* room for the JSON after the last item */
 
-/* Moves on from the array of one stage to that of another. */
+/* A page has the arrays users, groups and members. Closes and opens them up to stage `to`. */
 static void change_stage(struct writer *out, unsigned from, unsigned to)
 {
     for (; from < to; from++)
@@ -50,8 +50,9 @@ static void put_item(struct writer *out, const struct event *item, unsigned stag
     json_end(out, '}');
 }
 
-/* A bound endpoint covers only its own name, because its receiver may serve other endpoints too.
- * No name lies between "acmd~" and "acme". */
+/* Writes the range of directory names that the message covers. If the endpoint is bound to one
+ * directory, the range holds only that name, because the receiver may get other directories from
+ * other endpoints. For "acme", `after` is "acmd~": no valid name lies between the two. */
 static void put_range(struct writer *out, const struct event *last, struct bytes bound)
 {
     uint8_t text[DIRECTORY_NAME_BYTES_MAX + 1];

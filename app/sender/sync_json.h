@@ -7,9 +7,9 @@
 
 #define SYNC_JSON_BYTES_MAX (SYNC_PAGE_BYTES + EVENT_JSON_BYTES_MAX)
 
-/* Writes one message with at most `limit` of the packed items. Returns their number and gives the
- * last, or returns 0 if an item is invalid or of another directory than the first. `bound` is the
- * endpoint's directory, or empty. */
+/* Writes one message with at most `limit` of the packed items. Returns how many it wrote, and
+ * stores the last one in `ret_last`. Returns 0 if an item is invalid, or if the items belong to
+ * different directories. `bound` is the directory that the endpoint is restricted to, or empty. */
 uint32_t sync_json_put(struct writer *out, struct reader items, uint32_t limit, struct bytes bound,
                        struct event *ret_last);
 
