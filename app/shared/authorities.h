@@ -9,16 +9,17 @@
 #include <sys/stat.h>
 
 struct authorities {
-    /* The caller's: a folder of hashed links, and two PEM files. Each may be NULL. */
+    /* The caller sets these: a folder of hashed certificates, and two PEM files. Each may be
+     * NULL. */
     const char *folder, *bundle, *own;
 
-    /* The module's. They begin as zeros. */
+    /* These are private to authorities.c, and must start zeroed. */
     struct x509_store_st *store;
     struct stat seen[3];
 };
 
-/* Makes an SSL_CTX verify by the store, which is loaded again if one of the paths has changed. A
- * file that cannot be used is logged. Returns false if there is no memory. */
+/* Makes the SSL_CTX `tls` verify certificates against the shared store, which is reloaded if one of
+ * the files has changed. An unusable file is logged. Returns false if there is no memory. */
 bool authorities_apply(struct authorities *authorities, void *tls);
 
 /* Returns why this file cannot be used, or NULL. */

@@ -8,7 +8,7 @@
 
 struct daemon_options {
     const char *node, *edge;
-    const char *key_file, *api; /* They stay as they are unless they are set. */
+    const char *key_file, *api; /* If these options are not given, the caller's values stay. */
     uint32_t runs, run_s, run_mb;
     bool off;
 };

@@ -88,7 +88,7 @@ void event_json_add_user(struct writer *out, const struct event *event)
 
 /* --- `previous` ------------------------------------------------------------------------------- */
 
-/* A member takes five bytes or more. */
+/* The top-level fields of a document. Each takes at least five bytes of JSON. */
 struct attributes {
     size_t count;
     struct json_member at[RESOURCE_DOCUMENT_BYTES_MAX / 5];

@@ -8,8 +8,8 @@
 
 #define MAPPED_BITS 96u
 
-/* Only these two ranges have public addresses. The second list has the parts of them that IANA's
- * registries of special-purpose addresses set aside, multicast, and Azure's platform address. */
+/* An address is public if it is in `unicast` and not in `special`, which lists IANA's
+ * special-purpose ranges, multicast, and Azure's platform address. */
 static const char unicast[] = "0.0.0.0/0 2000::/3";
 static const char special[] =
     "0.0.0.0/8 10.0.0.0/8 100.64.0.0/10 127.0.0.0/8 168.63.129.16 169.254.0.0/16 172.16.0.0/12 "
@@ -66,8 +66,9 @@ static bool is_nat64(const struct in6_addr *address)
     return memcmp(address->s6_addr, prefix, sizeof(prefix)) == 0;
 }
 
-/* A network of IPv6 that is wider than the mapped addresses does not open those. An address of
- * NAT64 is opened only by a part of its prefix. */
+/* Returns true if one of the networks contains the address. A wide IPv6 network such as ::/0 must
+ * not allow IPv4 hosts by accident, so an IPv4-mapped address needs a prefix of at least 96 bits,
+ * and a NAT64 address a longer one. */
 static bool contains(const struct networks *networks, const struct in6_addr *address)
 {
     unsigned least = is_nat64(address)               ? MAPPED_BITS + 1

@@ -20,8 +20,8 @@ struct networks {
     } at[NETWORKS_MAX];
 };
 
-/* Reads addresses, each with an optional /BITS, between commas or blanks. Returns false if the text
- * is no such list. */
+/* Parses a list of ADDRESS or ADDRESS/BITS, separated by commas or spaces. Returns false if the
+ * list is malformed or too long. */
 NODISCARD bool networks_read(const char *text, struct networks *ret_networks);
 
 bool networks_allow(const struct networks *own, const struct sockaddr *address);

@@ -20,7 +20,7 @@ static const struct setting rows[] = {
      4000, "addresses and networks that are not public, but may receive webhooks"},
     {"ca", "FILE", "ROLLCALL_WEBHOOK_CA", NULL, SETTING_TEXT, AT(ca), 1, 4000,
      "certificates in PEM of authorities to trust beside the system's"},
-    /* The length is checked below, because a refusal by this table would quote the password. */
+    /* The length is checked below, because the generic error would print the password. */
     {"proxy", "URL", "ROLLCALL_WEBHOOK_PROXY", NULL, SETTING_TEXT, AT(proxy), 1, INT32_MAX,
      "an HTTP proxy for all webhooks, which then must guard the addresses itself"},
     {"requests", "N", "ROLLCALL_WEBHOOK_REQUESTS", "16", SETTING_U32, AT(requests), 4, 256,
@@ -77,8 +77,8 @@ const char *sender_options_proxy_fault(const char *url)
     const char *rest = skip_scheme(url);
     if (rest != NULL) {
         const char *end = rest + strcspn(rest, "/?#"), *sign = strchr(rest, '@');
-        /* An @ beyond the host ends a password that is not encoded, unless it is in the path of a
-         * unix socket. */
+        /* An @ after a / ? or # indicates a password that is not percent-encoded, and is refused.
+         * The exception is localhost/PATH, which names a unix socket. */
         if (strncmp(rest, "localhost/", strlen("localhost/")) == 0 ||
             is_host_and_port(sign != NULL ? sign + 1 : rest, end))
             return NULL;
@@ -105,7 +105,8 @@ enum settings_result sender_options_read(int argc, char **argv, struct sender_op
         fprintf(stderr,
                 "rollcall-sender: every webhook will fail: --proxy (ROLLCALL_WEBHOOK_PROXY): %s\n",
                 fault);
-        /* libcurl refuses this scheme. In the given URL, it might take the user for the host. */
+        /* Given the invalid URL, libcurl might connect to the user name as if it were the host.
+         * This scheme makes it fail every request instead. */
         options.proxy = "unusable://localhost";
     }
     if (options.public_url != NULL && options_url_path(options.public_url) == NULL)

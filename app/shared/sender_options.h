@@ -5,7 +5,7 @@
 #include "app/shared/networks.h"
 #include "raft/sys/settings.h"
 
-/* A text that is not set is NULL. */
+/* A string option that is not set is NULL. */
 struct sender_options {
     const char *node, *public_url, *networks_text, *ca, *proxy;
     uint32_t requests;
@@ -15,8 +15,8 @@ struct sender_options {
 /* The table of settings, also used to check rollcall.conf. */
 extern const struct settings sender_options_settings;
 
-/* Returns what is wrong with a proxy's URL, or NULL if it is good or NULL. The text does not quote
- * the URL, which may hold a password. */
+/* Returns an error message for an invalid proxy URL, or NULL if the URL is valid or NULL. The
+ * message does not quote the URL, which may hold a password. */
 const char *sender_options_proxy_fault(const char *url);
 
 NODISCARD enum settings_result sender_options_read(int argc, char **argv,

@@ -39,7 +39,8 @@ bool timestamp_read(struct bytes text, uint64_t *ret_ms)
         fraction_ms += unit * (uint64_t)(*at++ - '0');
     if (strptime(at, "%z", &tm) == NULL)
         return false;
-    /* timegm moves a day that its month lacks into the next month, as it would a leap second. */
+    /* timegm normalizes an invalid date such as February 30, which is detected by the changed day.
+     * The seconds are added separately, because a leap second could change the day too. */
     int day = tm.tm_mday;
     int64_t seconds = tm.tm_sec - tm.tm_gmtoff;
     tm.tm_sec = 0;

@@ -32,15 +32,15 @@ struct attribute {
     const char *name;
     enum attribute_type type;
     unsigned flags;
-    const struct attribute *sub; /* of a complex one */
-    const char *canonical;       /* its canonical values or reference types, between blanks */
+    const struct attribute *sub; /* the sub-attributes of a complex attribute */
+    const char *canonical;       /* canonical values or reference types, space-separated */
     const char *description;
 };
 
 /* The core schema of each enum item_type, and then the extension, which has no endpoint. */
 extern const struct scim_schema {
     const char *urn, *name, *description, *endpoint;
-    const char *links; /* the attribute that is not in the document */
+    const char *links; /* "groups" or "members", which is stored outside the document */
     const struct attribute *attributes;
 } scim_schemas[3];
 

@@ -57,7 +57,8 @@ bool scim_compile(struct bytes body, struct users_scim *write, struct compiled *
         c.scratch = memory + room + body.len;
         struct compiler fresh = c;
         read_body(&c, body, is_patch);
-        if (c.has_conflict) { /* Both values have room if `URN:name` stays beside its extension. */
+        /* If `URN:name` and {"URN":{"name":…}} conflict, compile again and store both as sent. */
+        if (c.has_conflict) {
             free(c.members.at);
             c = fresh;
             c.keeps_flat = true;

@@ -5,19 +5,21 @@
 #include "app/shared/scim/fault.h"
 #include "raft/directory/protocol/command.h"
 
-/* So many of the `groups` of a user are read. */
+/* At most this many elements of a user's `groups` are read. */
 #define COMPILE_GROUPS_MAX 8192u
 
 struct compiled {
     void *memory;     /* The caller frees it. */
-    uint32_t skipped; /* members to add whose ids are of a shape that no resource has */
-    /* The ignored `groups` of a user, as a change of members. `skipped` counts them likewise. */
+    uint32_t skipped; /* the number of members to add whose ids were malformed */
+    /* The `groups` sent with a user, which are not applied, encoded like a change of members.
+     * Malformed ids among them count in `skipped`. */
     struct bytes groups;
 };
 
 /*
- * `write` comes with its verb, type and id. On success its `change` and `members` point into
- * `ret_compiled->memory`. It does no I/O and has no static data, so any thread may call it.
+ * The caller sets the verb, type and id of `write`. On success, its `change` and `members` point
+ * into `ret_compiled->memory`. The function does no I/O and has no static data, so any thread may
+ * call it.
  */
 NODISCARD bool scim_compile(struct bytes body, struct users_scim *write,
                             struct compiled *ret_compiled, struct scim_fault *ret_fault);

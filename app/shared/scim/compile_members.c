@@ -138,7 +138,8 @@ void compile_members(struct compiler *c, enum patch_verb verb, const struct scim
     count = list->count;
     list->has_bare = false;
     list_value(c, value, false);
-    /* A text such as "1,2" is a form that is not understood, and must not empty the group. */
+    /* If a replacement has bare strings but no valid id, as in "1,2", it is refused, because it
+     * would empty the group. */
     if ((verb == PATCH_REPLACE || c->position == 0) && list->has_bare && list->count == count)
         compile_refuse(c, "invalidValue", "`members` has only strings that are no ids");
 }

@@ -6,19 +6,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* What an operation does to each member of its value. */
+/* The verb and the schema that apply to each field of an operation's value. */
 struct patch_scope {
     enum patch_verb verb;
     struct bytes extension;
 };
 
-/* Gives the operation on an unknown name the shape PATCH_COMPLEX. */
+/* A placeholder for an unknown attribute, which makes put_operation set PATCH_COMPLEX. */
 static const struct attribute any_object = {.name = "", .type = ATTRIBUTE_COMPLEX};
 
 /* --- the element that a filter describes ------------------------------------------------------ */
 
-/* Writes the members that the filters demand. Returns false unless all are equalities. Sets
- * `*creates` if one of them lets a `replace` create the element. */
+/* Writes a JSON field for each equality in the filters, such as "type":"work". Returns false if
+ * they have any other test. Sets `*creates` if an equality lets a `replace` create the element. */
 static bool put_equalities(struct writer *out, struct bytes filters, bool *creates)
 {
     for (struct reader in = reader_of(filters); reader_left(&in) > 0;) {
@@ -54,7 +54,8 @@ static void put_template(const struct compiler *c, enum patch_verb verb,
     if (!put_equalities(&element, path->spelled, &creates) || !creates)
         return;
     put_u8(&element, '}');
-    /* A refusal, as for `type eq "a" and type eq "b"`, only leaves the template empty. */
+    /* An invalid element, as from `type eq "a" and type eq "b"`, must not fail the request. A
+     * separate compiler takes the error, and the template stays empty. */
     struct compiler trial = {
         .type = c->type, .texts = writer_of(texts, sizeof(texts)), .scratch = c->scratch};
     struct scim_path whole = {.attribute = path->attribute, .filter = path->filter};
@@ -87,8 +88,9 @@ static void put_operation(struct compiler *c, enum patch_verb verb, const struct
 }
 
 /*
- * Removes an attribute of the extension `A:B` from {"A":{"B":{…}}}, where release 0.3.0 may have
- * stored it. With a shape, the state machine does not take `A` and `B` for the member `A:B`.
+ * Release 0.3.0 may have stored the extension `A:B` as {"A":{"B":{…}}}. This removes an attribute
+ * from there. The shape PATCH_COMPLEX keeps the state machine from joining `A` and `B` into the key
+ * `A:B`.
  */
 static void remove_misplaced(struct compiler *c, const struct scim_path *path, struct bytes listed)
 {
@@ -110,7 +112,8 @@ static void put_removal(struct compiler *c, const struct scim_path *path, struct
     put_operation(c, PATCH_REMOVE, path, listed, (struct bytes){0});
     if (path->attribute != NULL || path->extension.len == 0)
         return;
-    /* A document may have both {"URN:name":…}, which goes first, and {"URN":{"name":…}}. */
+    /* A document may have both {"URN:name":…} and {"URN":{"name":…}}. The first removal then
+     * deletes only the former, so the operation is written twice. */
     put_operation(c, PATCH_REMOVE, path, listed, (struct bytes){0});
     remove_misplaced(c, path, listed);
 }
@@ -124,8 +127,9 @@ static void remove_target(struct compiler *c, const struct scim_path *path)
         put_removal(c, path, (struct bytes){0});
 }
 
-/* Removes what describes the stored manager, unless its `value` is `id`, which is JSON. What this
- * PATCH has given stays, so the order of its operations does not matter. */
+/* When the manager's id is set to `id` (in JSON), this removes the other sub-attributes if they
+ * describe a different manager. Those that this PATCH has set are kept, so the order of its
+ * operations does not matter. */
 static void forget_manager(struct compiler *c, const struct scim_path *manager, struct bytes id)
 {
     uint8_t memory[RESOURCE_DOCUMENT_BYTES_MAX + 256], both[sizeof(memory)];
@@ -151,7 +155,7 @@ static void forget_manager(struct compiler *c, const struct scim_path *manager, 
     }
 }
 
-/* Notes a compiled value for a sub-attribute of the manager. */
+/* Records that the PATCH sets one sub-attribute of `manager` to a compiled value. */
 static void change_part(struct compiler *c, const struct scim_path *path, struct bytes name,
                         struct bytes value)
 {
@@ -181,7 +185,8 @@ static void put_assignment(struct compiler *c, enum patch_verb verb, struct scim
     struct writer template = writer_of(element, sizeof(element));
     if (path.spelled.len > 0)
         put_template(c, verb, &path, &template);
-    /* An `add` lists no element, so a misplaced list stays whole. */
+    /* Remove any copy that release 0.3.0 misplaced. An `add` passes an empty list of elements to
+     * remove, so that a misplaced array keeps its elements. */
     if (value.at[0] != '{' && (value.at[0] != '[' || verb == PATCH_REPLACE))
         remove_misplaced(c, &path, bytes_of_text(verb == PATCH_ADD ? "[]" : ""));
     if (quirk_is_reference(path.attribute))
@@ -225,7 +230,7 @@ static void change_attribute(struct compiler *c, enum patch_verb verb, struct sc
                  (is_whole || path.sub_attribute == quirk_compared(path.attribute));
     if (is_id && (verb == PATCH_REMOVE || quirk_clears(path.attribute, value) ||
                   (verb == PATCH_REPLACE && value.at[0] == 'n'))) {
-        path.sub = (struct bytes){0}; /* Without its id, nothing of a manager stays. */
+        path.sub = (struct bytes){0}; /* Removing the id removes the whole manager. */
         remove_target(c, &path);
         return;
     }
@@ -240,7 +245,8 @@ static void change_attribute(struct compiler *c, enum patch_verb verb, struct sc
         if (verb == PATCH_REPLACE && !merges(&path, value))
             remove_target(c, &path);
     } else if (verb == PATCH_REMOVE && writer_len(&role_texts) > 0) {
-        put_operation(c, verb, &path, writer_bytes(&out), bytes_of_text("{}")); /* see `clear` */
+        /* The template "{}" marks a removal of JSON-encoded roles: see `clear` in patch.c. */
+        put_operation(c, verb, &path, writer_bytes(&out), bytes_of_text("{}"));
     } else if (verb == PATCH_REMOVE) {
         put_removal(c, &path, writer_bytes(&out));
     } else {
@@ -255,7 +261,7 @@ static void change_member(struct compiler *c, struct bytes name, struct bytes va
 static void remove_extension(struct compiler *c, struct bytes urn)
 {
     struct scim_path path = {.extension = urn_of(urn), .name = urn};
-    if (path.extension.len + 1 < urn.len) /* That also finds it under a shortened URN. */
+    if (path.extension.len + 1 < urn.len) /* This also removes a copy that 0.3.0 misplaced. */
         path.name = bytes_from(urn, path.extension.len + 1);
     else
         path.extension.len = 0;
@@ -275,7 +281,7 @@ static void change_schema(struct compiler *c, enum patch_verb verb, struct bytes
         remove_extension(c, extension);
 }
 
-/* `is_member` is true if the path was the name of a member of the operation's value. */
+/* `is_member` is true if the path is a key in the operation's `value`, and not its `path`. */
 static void change_target(struct compiler *c, enum patch_verb verb, const struct scim_path *path,
                           struct bytes text, struct bytes value, bool is_member)
 {
@@ -301,7 +307,7 @@ static void change_target(struct compiler *c, enum patch_verb verb, const struct
     }
 }
 
-/* Returns true if a name that is no valid path was not meant as one. It may be a URL. */
+/* Returns true if a key that fails to parse as a path should be taken literally, as a URL is. */
 static bool is_odd_name(const char *name)
 {
     return strchr(name, '[') == NULL && (strchr(name, '.') == NULL || strchr(name, '/') != NULL);
@@ -341,7 +347,8 @@ static void change_path(struct compiler *c, enum patch_verb verb, struct bytes t
           quirk_adds_filtered(verb, path.filter, value))) {
         refuse_missing_value(c);
     } else if (is_path) {
-        /* Only the document tells an extension from an attribute: see edit_undivided in patch.c. */
+        /* The name may be an extension's URN or URN:attribute. Only the stored document can tell,
+         * so the node decides: see edit_undivided in patch.c. */
         bool is_likely_urn = is_member && !urn_ends_with_type(path.extension);
         if (verb != PATCH_REMOVE && path.name.len > 0 && bytes_begin(value, "{") &&
             urn_is_whole(text, !is_member))

@@ -25,10 +25,10 @@
 #define COMPILE_COST_MAX   (4u << 20)
 #define COMPILE_VALUE_COST 64u
 #define COMPILE_SLOW_COST  32u
-/* A number may be this long. The least double takes 343 bytes without an exponent. */
+/* The longest accepted number. The smallest double takes 343 bytes without an exponent. */
 #define COMPILE_NUMBER_BYTES_MAX 400u
 
-/* The arguments of a "%.*s" that quotes a name in a detail. */
+/* The arguments of a "%.*s" that quotes a name in an error message. */
 #define QUOTED(name) (int)((name).len < 160 ? (name).len : 160), (const char *)(name).at
 
 struct member_list {
@@ -48,13 +48,13 @@ struct compiler {
     char *scratch;             /* room for a text of a document's size and its NUL */
     size_t cost;               /* see COMPILE_COST_MAX */
     size_t tree_bytes;         /* The tree that is being built has at least this size as text. */
-    uint16_t position;         /* of the operation that is being read, or 0 */
-    struct bytes attribute;    /* that is being read, for details */
-    struct writer *role_texts; /* if not NULL, gets ,{"value":TEXT} for each role in JSON text */
-    unsigned manager_parts;    /* Bit i is set once the PATCH has given sub-attribute i. */
-    bool keeps_flat;           /* An unknown `URN:name` stays a member of the resource. */
-    bool has_conflict; /* Two members of the resource gave one attribute different values. */
-    bool failed;       /* It stays set, and `fault` keeps the first refusal. */
+    uint16_t position;         /* the number of the current PATCH operation from 1, or 0 */
+    struct bytes attribute;    /* the attribute that is being read, for error messages */
+    struct writer *role_texts; /* if not NULL, collects ,{"value":TEXT} per JSON-encoded role */
+    unsigned manager_parts;    /* Bit i: this PATCH has set sub-attribute i of `manager`. */
+    bool keeps_flat;           /* An unknown `URN:name` is stored as a top-level key. */
+    bool has_conflict;         /* Two fields of the body gave one attribute different values. */
+    bool failed;               /* Once set it stays set, and `fault` keeps the first error. */
     struct scim_fault fault;
 };
 
@@ -64,24 +64,24 @@ static inline bool compile_has(const struct attribute *attribute, enum attribute
     return attribute != NULL && (attribute->flags & flag) != 0;
 }
 
-/* --- compiler.c. The three that fail return false. -------------------------------------------- */
+/* --- compiler.c. The first three functions record an error and return false. ------------------ */
 
 bool compile_refuse(struct compiler *c, const char *type, const char *format, ...)
     PRINTF_LIKE(3, 4);
 /* Fails with 413: "`what` exceeds `limit` `unit`", and the attribute at which it does. */
 bool compile_exceed(struct compiler *c, const char *what, unsigned limit, const char *unit);
 bool compile_lack_memory(struct compiler *c);
-/* Adds to the cost. Returns false if the request has failed, by this cost or not. */
+/* Charges work against COMPILE_COST_MAX. Returns false if the request has failed for any reason. */
 bool compile_charge(struct compiler *c, size_t cost);
 /* Returns true for null, [] and {}. */
 bool compile_is_empty(struct bytes value);
 /* Returns the text of a JSON string, which lies in `c->texts` with a NUL after it. */
 struct bytes compile_text(struct compiler *c, struct bytes string);
-/* The same for an id or a keyword, which may also be an integer. A string that is too long for one
- * gives the empty text. */
+/* Like compile_text, for an id or a keyword. A value that is not a string is returned unchanged,
+ * and a string of more than 256 bytes yields the empty text. */
 struct bytes compile_word(struct compiler *c, struct bytes string);
-/* Finds the members of an object that have these `count` names, in any case, and ignores others.
- * The value of a missing one is empty. */
+/* Looks up `count` fields of an object by name, ignoring case. A missing field yields an empty
+ * value. Returns false if one of the fields occurs twice. */
 bool compile_pick(struct compiler *c, struct bytes object, const char *const *names, size_t count,
                   struct bytes *ret_values);
 
@@ -89,15 +89,17 @@ bool compile_pick(struct compiler *c, struct bytes object, const char *const *na
 
 typedef void compile_visitor(struct compiler *c, struct bytes name, struct bytes value,
                              void *context);
-/* Visits the members of an object but for passwords, and refuses a repeated name or a NUL in one.
- */
+/* Calls `visit` for each field except passwords. A duplicate key, or a NUL in a key, is an
+ * error. */
 void compile_each(struct compiler *c, struct bytes object, compile_visitor *visit, void *context);
 /* Returns true if a name or a path leads to or through `password`. */
 bool compile_is_password(struct bytes path);
-/* Returns true if the value for a schema's URN is an object. Else it must be empty. */
+/* Returns true if the value given for a schema's URN is an object. Any other value except null and
+ * [] fails the request. */
 bool compile_has_attributes(struct compiler *c, struct bytes value);
-/* Writes the value for a path as compact JSON, or nothing if it is absent. For `replace`, the null
- * members of its objects stay. For `remove`, it may have any number that a release has stored. */
+/* Writes the value for a path as compact JSON, or nothing if it is absent. For `replace`, null
+ * fields are kept. For `remove`, numbers need not fit a double, because an earlier release may have
+ * stored such numbers. */
 void compile_value(struct compiler *c, enum patch_verb verb, const struct scim_path *path,
                    struct bytes value, struct writer *out);
 void compile_resource(struct compiler *c, struct bytes body);
@@ -112,12 +114,13 @@ void compile_patch(struct compiler *c, struct bytes body);
 bool compile_is_members(const struct compiler *c, const struct scim_path *path);
 /* Returns true for `members` of a user and `groups` of a group, which no document may have. */
 bool compile_is_reserved(const struct scim_path *path);
-/* Notes an operation on members. `value` is empty if there is none. */
+/* Records an operation on a group's members. `value` is empty if the operation has none. */
 void compile_members(struct compiler *c, enum patch_verb verb, const struct scim_path *path,
                      struct bytes value);
-/* Lists the `groups` of a user like members. They are ignored, so no form of them is refused. */
+/* Collects the ids in a user's `groups` in c->members. The attribute is read-only and is not
+ * applied, so a malformed value is no error. */
 void compile_groups(struct compiler *c, struct bytes value);
-/* Writes what all operations amount to, in at most 1 + 9 bytes for each listed member. */
+/* Writes the net change of all member operations. It takes 1 byte, plus at most 9 per member. */
 void compile_members_put(struct member_list *members, struct writer *out);
 
 #endif

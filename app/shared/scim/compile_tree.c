@@ -1,9 +1,9 @@
 /*
- * Checks attributes against the attribute table, and builds their tree with json-c.
+ * Validates attributes against the attribute table, and builds their tree with json-c.
  *
- * The tree is built value by value, because json-c's own parser hides repeated members, cuts a name
- * at a NUL, clamps large integers and corrupts some surrogate pairs. NULL stands for an absent
- * value, and is also returned after a failure.
+ * The tree is built value by value, because json-c's own parser hides duplicate keys, cuts a key at
+ * a NUL, clamps large integers and corrupts some surrogate pairs. NULL stands for an absent value,
+ * and is also returned after a failure.
  */
 #include "app/shared/scim/compile_private.h"
 #include "app/shared/scim/quirks.h"
@@ -19,19 +19,20 @@
 /* Where in a document a value stands. */
 struct tree_position {
     const struct attribute *attribute; /* NULL if unknown */
-    const struct attribute *parent;    /* for details; NULL at the top */
+    const struct attribute *parent;    /* for error messages; NULL at the top level */
     unsigned depth;                    /* the number of objects and arrays around it */
     enum patch_verb verb;              /* PATCH_ADD in a whole resource */
 };
 
-/* An object that is being filled; `position` is that of its members. */
+/* An object that is being filled; `position` is that of its fields. */
 struct tree_object {
     struct json_object *object;
     const struct attribute *attributes;
     struct tree_position position;
 };
 
-/* The names that an object has had, ignoring ASCII case. Most objects need no hash table. */
+/* The keys seen in an object, to detect duplicates in any ASCII case. The first 16 are kept in an
+ * array, so that most objects need no hash table. */
 struct tree_names {
     struct bytes first[16]; /* in the compiler's `texts` */
     size_t count;
@@ -124,7 +125,7 @@ static void visit_members(struct compiler *c, struct tree_names *names, struct b
         struct bytes name = compile_text(c, member.key);
         struct bytes outer = c->attribute;
         c->attribute = outer.len > 0 ? outer : name;
-        /* An outermost value, which may be the members, is charged only for its parts. */
+        /* A top-level value may be a huge list of members, so its own length is not charged. */
         if (charge(c, name, outer.len > 0 ? member.value : (struct bytes){0}) &&
             !compile_is_password(name) && is_new_name(c, names, name))
             visit(c, name, member.value, context);
@@ -168,7 +169,7 @@ static bool may_nest(struct compiler *c, const struct tree_position *position)
                           QUOTED(c->attribute), RESOURCE_DEPTH_MAX);
 }
 
-/* Takes `value`, which may be JSON's null. */
+/* Adds a field to the object, and takes ownership of `value`. NULL is stored as JSON null. */
 static void put_member(struct compiler *c, struct json_object *object, const char *name,
                        struct json_object *value)
 {
@@ -211,7 +212,7 @@ static struct json_object *unless_empty(struct compiler *c, struct json_object *
     return NULL;
 }
 
-/* Returns the member that has this name in any case, or NULL. */
+/* Returns the field with this name, ignoring case, or NULL. */
 static struct lh_entry *find_member(struct compiler *c, struct json_object *object,
                                     const char *name)
 {
@@ -224,7 +225,7 @@ static struct lh_entry *find_member(struct compiler *c, struct json_object *obje
     return at;
 }
 
-/* If an element's `value` is a role in JSON text, this puts the role in its place. */
+/* If the element's `value` is a role encoded as JSON, replaces it with the decoded fields. */
 static void read_role(struct compiler *c, const struct tree_position *position,
                       struct json_object *element)
 {
@@ -383,8 +384,9 @@ static struct json_object *value_of(struct compiler *c, struct tree_position pos
     return unless_empty(c, array);
 }
 
-/* Takes the string for the `value` of elements. A role in JSON text becomes the element to merge
- * into those that a filter selects, and without a filter its `value`. */
+/* Takes ownership of a string for a path such as `roles.value`, and decodes it if it is a role
+ * encoded as JSON. If the path has a filter and the role has more than a `value`, returns an object
+ * to merge into the selected elements. Otherwise returns only the `value`. */
 static struct json_object *role_or_string(struct compiler *c, const struct scim_path *path,
                                           struct json_object *string)
 {
@@ -463,7 +465,8 @@ static bool is_same(struct json_object *a, struct json_object *b)
     return first != NULL && second != NULL && strcmp(first, second) == 0;
 }
 
-/* Like put_member, for a name that the object may have in any case. Two objects merge. */
+/* Like put_member, but the key may exist already, in any letter case. Two objects are then merged,
+ * and other values must be equal. */
 static void merge_member(struct compiler *c, struct json_object *object, const char *name,
                          struct json_object *value)
 {
@@ -481,7 +484,7 @@ static void merge_member(struct compiler *c, struct json_object *object, const c
     json_object_put(value);
 }
 
-/* Returns an object with this one member, or the value itself if there is no name. */
+/* Returns {name: value}, or the value itself if the name is empty. */
 static struct json_object *wrap(struct compiler *c, struct bytes name, struct json_object *value)
 {
     if (name.len == 0 || value == NULL)
@@ -494,8 +497,8 @@ static struct json_object *wrap(struct compiler *c, struct bytes name, struct js
     return object;
 }
 
-/* Returns true if a member of a resource belongs at the path that its name spells. Otherwise it
- * stays as it was sent. */
+/* Returns true if a top-level key such as `name.givenName` is to be expanded as a path. Otherwise
+ * the key is stored as it was sent. */
 static bool is_path(const struct compiler *c, struct bytes name, const struct scim_path *path,
                     struct bytes value)
 {
@@ -516,7 +519,7 @@ static void add_attribute(struct compiler *c, struct bytes name, struct bytes va
     struct writer no_filter = writer_of(&path, 0);
     struct json_object *tree = NULL;
     const struct attribute *known = attribute_find(attributes_of(c->type, (struct bytes){0}), name);
-    if (known != NULL) /* The parser would give the same path. */
+    if (known != NULL) /* A core attribute's plain name needs no parsing. */
         path = (struct scim_path){.name = bytes_of(known->name, name.len), .attribute = known};
     else if (memchr(name.at, '[', name.len) != NULL ||
              !scim_parse_path(c->type, name, &no_filter, &path, NULL) ||

@@ -65,7 +65,8 @@ struct bytes compile_text(struct compiler *c, struct bytes string)
     json_get_string(&in, &c->texts);
     struct bytes text = writer_since(&c->texts, start);
     put_u8(&c->texts, 0);
-    /* A text and its NUL are shorter than the string, and no string is held twice. */
+    /* `texts` cannot overflow: it is as large as the body, a decoded string with its NUL is shorter
+     * than its JSON form, and no string is stored twice. */
     assert(!in.bad && !c->texts.bad);
     return text;
 }

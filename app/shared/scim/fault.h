@@ -4,7 +4,8 @@
 
 #include "raft/base/attr.h"
 
-/* In a detail this precedes a quotation that may hold values, which refusals do not record. */
+/* In an error message, this marker precedes quoted input. The input may hold personal data, so the
+ * directory's log of refusals omits it. */
 #define SCIM_FAULT_QUOTE ", but found `"
 
 struct scim_fault {

@@ -20,7 +20,7 @@
 #include <ctype.h>
 #include <string.h>
 
-#define QUOTED_BYTES_MAX 60 /* of the text, in a detail */
+#define QUOTED_BYTES_MAX 60 /* the most input that an error message quotes */
 
 struct scim_parser {
     enum item_type type;
@@ -73,7 +73,7 @@ static bool take_word(struct scim_parser *p, const char *word)
     return found;
 }
 
-/* Refuses the text at the parser's position, which is given in characters from 1. */
+/* Reports a syntax error at the current position, in characters from 1, and returns false. */
 static bool expected(const struct scim_parser *p, const char *what)
 {
     if (p->fault == NULL)
@@ -168,7 +168,8 @@ static bool is_named(const struct attribute *attribute, const char *name)
     return attribute != NULL && strcmp(attribute->name, name) == 0;
 }
 
-/* Returns true for `members` and `groups` in a filter. They are rows, which are found by id. */
+/* Returns true for `members` and `groups` in a filter. Memberships are stored outside the document,
+ * and can only be looked up by id. */
 static bool is_link(const struct scim_parser *p, const struct scim_path *path)
 {
     return !p->is_path && path != NULL &&
@@ -237,7 +238,7 @@ static bool parse_value(struct scim_parser *p, struct writer *texts, struct scim
     return true;
 }
 
-/* Reads an xsd:dateTime, which may lack a zone. Nothing is older than 1970, so that becomes 0. */
+/* Reads an xsd:dateTime, which may lack a zone. A time before 1970 becomes 0. */
 static bool read_time(struct bytes text, uint64_t *ret_ms)
 {
     uint8_t copy[64];
@@ -250,7 +251,7 @@ static bool read_time(struct bytes text, uint64_t *ret_ms)
         return true;
     if (memcmp(copy, "1970", 4) > 0 || !isdigit(copy[0]) || !isdigit(copy[1]))
         return false;
-    copy[0] = '2'; /* This moves the date to a century in which its form can be checked. */
+    copy[0] = '2'; /* timestamp_read refuses years before 1970, so validate it as 20xx. */
     copy[1] = '0';
     uint64_t moved_ms;
     *ret_ms = 0;
@@ -268,7 +269,7 @@ static uint64_t read_version(struct bytes tag)
     return reader_done(&in) ? version : 0;
 }
 
-/* The attribute decides how values are compared. If it is unknown, the value does. */
+/* Returns the type of a comparison: the attribute's type or, if that is unknown, the value's. */
 static enum filter_type type_of(const struct attribute *attribute, struct scim_value value)
 {
     struct json_error error;
@@ -301,7 +302,7 @@ static bool put_operand(struct scim_parser *p, struct filter_node node, struct s
         if (!read_time(value.text, &ms))
             return expected_at(p, value.at, "a time such as \"2026-01-31T12:00:00Z\"");
         put_decimal(p->out, ms);
-        if (timestamp_is_cut(value.text)) /* It lies between two times that can be stored. */
+        if (timestamp_is_cut(value.text)) /* The time is between two whole milliseconds. */
             put_text(p->out, ".5");
     } else if (node.type == FILTER_CASELESS && !p->keeps_case) {
         fold_put(p->out, value.text); /* If that fills the writer, the node does not fit. */
@@ -330,7 +331,7 @@ static const char *operator_misfit(struct filter_node node, const struct attribu
                : NULL;
 }
 
-/* Returns a node for the path, which is in the document unless this table knows it. */
+/* Returns a filter node for the path. The table lists what is stored outside the document. */
 static struct filter_node node_of(const struct scim_parser *p, const struct scim_path *path)
 {
     static const struct {
@@ -366,7 +367,8 @@ static bool put_comparison(struct scim_parser *p, struct filter_node node, struc
     return put_operand(p, node, value) && wrap(p, start, node);
 }
 
-/* A missing `primary` is false (RFC 7643 §2.4), so this compares with true only. */
+/* A missing `primary` means false (RFC 7643 §2.4), so `eq false` is compiled as `ne true`, and `ne
+ * false` as `eq true`. */
 static bool put_not_primary(struct scim_parser *p, struct filter_node node)
 {
     uint8_t *start = p->out->at;
@@ -377,8 +379,8 @@ static bool put_not_primary(struct scim_parser *p, struct filter_node node)
            (node.sub.len == 0 || wrap(p, start, any));
 }
 
-/* Compares an element's `value` with that of a role, and in brackets also the extras that the
- * element has. Release 0.4.0 stored none. */
+/* Writes a comparison with a decoded role's `value`. Inside brackets, the role's extra fields are
+ * compared too, but only where the element has them, because release 0.4.0 did not store them. */
 static bool put_role(struct scim_parser *p, struct filter_node node, const struct quirk_role *role)
 {
     uint8_t *start = p->out->at;
@@ -400,7 +402,8 @@ static bool put_role(struct scim_parser *p, struct filter_node node, const struc
     return wrap(p, start, (struct filter_node){.kind = equals ? FILTER_AND : FILTER_OR});
 }
 
-/* Writes a comparison as providers mean it. A role also matches its JSON text, stored by 0.3.0. */
+/* Writes a comparison, with special cases for `primary` and for a role encoded as JSON. Such a role
+ * matches both its decoded form and the raw string, which is what release 0.3.0 stored. */
 static bool put_meaning(struct scim_parser *p, const struct scim_path *path,
                         struct filter_node node, struct scim_value value)
 {
@@ -507,7 +510,8 @@ static bool parse_brackets(struct scim_parser *p, const struct scim_path *path)
     return good;
 }
 
-/* Parses an attribute of an element. A derived attribute has no elements, so its name is added. */
+/* Parses a name inside brackets. If the outer attribute is derived (see is_derived), the document
+ * has no elements to search, so the result is the full path, such as `meta.created`. */
 static bool parse_inner_name(struct scim_parser *p, struct scim_path *path)
 {
     const struct attribute *list = p->outer->attribute != NULL
@@ -556,7 +560,7 @@ static bool parse_factor(struct scim_parser *p)
     struct scim_path path = {0};
     if (!(p->outer != NULL ? parse_inner_name(p, &path) : parse_name(p, &path)))
         return false;
-    if (path.name.len == 0) { /* An extension is a member of the document. */
+    if (path.name.len == 0) { /* A bare URN names the extension's field in the document. */
         if (path.extension.len == 0)
             return expected(p, "`:` and the name of an attribute");
         path = (struct scim_path){.name = path.extension};

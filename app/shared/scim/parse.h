@@ -9,12 +9,12 @@
 /* Room that suffices for the compiled filters of a path of `len` bytes. */
 #define SCIM_PATH_BYTES(len) (4 * ((size_t)(len) + FILTER_TEXT_BYTES_MAX) + 128)
 
-/* Names are spelled as in the attribute table if they are known, and else borrow from the text. */
+/* A parsed path. Known names point into the attribute table, and unknown ones into the input. */
 struct scim_path {
     struct bytes extension; /* empty for the core schema */
     struct bytes name;      /* empty if the path is only the URN of a schema */
     struct bytes filter;    /* compiled, in the caller's writer; empty if there is none */
-    struct bytes spelled;   /* the filter as it was written, not folded; empty for `members` */
+    struct bytes spelled;   /* `filter` without case folding; empty for `members` */
     struct bytes sub;
     const struct attribute *attribute, *sub_attribute; /* NULL if unknown */
 };

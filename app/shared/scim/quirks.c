@@ -70,8 +70,9 @@ static struct bytes text_of(struct bytes value, struct writer *texts)
     return writer_since(texts, start);
 }
 
-/* Notes a further member of a role. Returns false if a sub-attribute and a filter cannot stand for
- * it. Entra ID's `id` follows from the `value`, and `primary` is the element's to say. */
+/* Records an extra field of a role. Returns false if it cannot be stored as a sub-attribute and
+ * matched by a filter. Nulls, `password`, `id` (which `value` implies) and `primary` (which the
+ * enclosing element sets) are skipped. */
 static bool take_extra(struct quirk_role *role, struct json_member member, struct writer *texts)
 {
     uint8_t first = member.value.at[0];
@@ -93,7 +94,8 @@ static bool take_extra(struct quirk_role *role, struct json_member member, struc
     return !texts->bad;
 }
 
-/* Without its flag, Entra ID sends a role as {"value":"{\"id\":…,\"value\":…}"} [attributes]. */
+/* Without its SCIM compliance flag, Entra ID sends a role as JSON inside a string:
+ * {"value":"{\"id\":…,\"value\":…}"} [attributes]. */
 bool quirk_role(const struct attribute *attribute, struct bytes text, struct writer *texts,
                 struct quirk_role *ret_role)
 {
@@ -113,7 +115,8 @@ bool quirk_role(const struct attribute *attribute, struct bytes text, struct wri
             role.display = text_of(member.value, texts);
         else if (!take_extra(&role, member, texts))
             return false;
-    /* A stored role must not change when it is sent back, so it cannot hold another. */
+    /* If the inner value is a JSON object too, the role is not decoded. Otherwise the stored role
+     * would be decoded again, and so change, when a client sends it back. */
     in = reader_of(role.value);
     if (role.value.len == 0 || (json_check(role.value, &error) == 0 && json_open_object(&in)))
         return false;
@@ -132,7 +135,8 @@ enum patch_verb quirk_verb(struct bytes op)
                                               : 0;
 }
 
-/* Clients send ids that are digits as numbers (PostHog/posthog#55852). A double holds them all. */
+/* Some clients send numeric ids as JSON numbers (PostHog/posthog#55852). The limit on digits keeps
+ * such a number within the range of a double. */
 bool quirk_is_text(struct bytes value)
 {
     if (bytes_begin(value, "\""))
@@ -155,7 +159,7 @@ bool quirk_is_reference(const struct attribute *attribute)
     return quirk_compared(attribute) != NULL && !(attribute->flags & ATTRIBUTE_PLURAL);
 }
 
-/* RFC 7643 §4.3 makes `manager.displayName` read-only, so a client may expect any to be ignored. */
+/* RFC 7643 §4.3 makes `manager.displayName` read-only, so a value of the wrong type is ignored. */
 bool quirk_is_ignored(const struct attribute *parent, const struct attribute *sub,
                       struct bytes value)
 {
@@ -235,7 +239,8 @@ bool quirk_creates(const struct filter_node *equality)
             attribute_name_is(equality->operand, "true"));
 }
 
-/* A user without `active` would count as enabled. RFC 7643 §4.1.1 leaves that to the server. */
+/* A user without `active` counts as active, so removing it could reactivate the user. RFC 7643
+ * §4.1.1 leaves the attribute's meaning to the server. */
 bool quirk_stays(const struct attribute *attribute)
 {
     return attribute != NULL && strcmp(attribute->name, "active") == 0;

@@ -7,11 +7,12 @@
 
 /* --- names and filters ------------------------------------------------------------------------ */
 
-/* Returns the URN of the extension that has this attribute, which came without it; else NULL. */
+/* For an attribute name without a URN, returns the URN of the extension that defines it, or
+ * NULL. */
 const char *quirk_extension_of(enum item_type type, struct bytes name);
 /* Returns true if the text is "true" or "false" in any case. */
 bool quirk_boolean(struct bytes text, bool *ret_value);
-/* Returns the sub-attribute that stands for a complex attribute as a whole, or NULL. */
+/* Returns the `value` sub-attribute, which a filter on the complex attribute compares, or NULL. */
 const struct attribute *quirk_compared(const struct attribute *complex);
 /* Returns the length of the unquoted value that begins the rest of a filter. */
 size_t quirk_unquoted(struct bytes rest);
@@ -27,8 +28,8 @@ struct quirk_role {
         enum filter_type type;
     } extras[16];
 };
-/* Returns true if this text, as the `value` of an element of the attribute, holds a role. The role
- * lies in `texts`, which has as much room as the text. */
+/* Returns true if `text`, the `value` of an element of `roles` or `entitlements`, is a role encoded
+ * as JSON. The decoded strings go to `texts`, which needs room for text.len bytes. */
 bool quirk_role(const struct attribute *attribute, struct bytes text, struct writer *texts,
                 struct quirk_role *ret_role);
 
@@ -36,17 +37,18 @@ bool quirk_role(const struct attribute *attribute, struct bytes text, struct wri
 
 /* Returns the verb that an `op` names, or 0. */
 enum patch_verb quirk_verb(struct bytes op);
-/* Returns true if the value may stand where a string is due: it is one, or an integer. */
+/* Returns true if the value is accepted as a string, which means a string or an integer. */
 bool quirk_is_text(struct bytes value);
-/* Returns true if the value is one element, where an array belongs. */
+/* Where an array is expected, returns true if the value is accepted as its only element. */
 bool quirk_lone_element(struct bytes value);
 /* Returns the element of an array that has exactly one, and any other value as it is. */
 struct bytes quirk_single(struct bytes value);
-/* Returns true if an operation on `members` adds those whom the filter of its path names. */
+/* Returns true for an `add` on `members` without a value, whose filter names the members to add. */
 bool quirk_adds_filtered(enum patch_verb verb, struct bytes filter, struct bytes value);
-/* Returns the value without an array around it that does not belong there. */
+/* If a single-valued attribute was sent as an array of one, returns the element; else the value. */
 struct bytes quirk_unwrapped(const struct attribute *attribute, struct bytes value);
-/* Returns the sub-attribute that the value is meant for, if it is no object; else NULL. */
+/* If a complex attribute was sent as a string or an integer, returns its `value` sub-attribute.
+ * Otherwise returns NULL. */
 const struct attribute *quirk_bare_value(const struct attribute *attribute, struct bytes value);
 /* Returns true for a single-valued attribute that refers to a resource, such as `manager`. */
 bool quirk_is_reference(const struct attribute *attribute);
@@ -56,10 +58,11 @@ bool quirk_clears(const struct attribute *attribute, struct bytes value);
 bool quirk_removes_listed(const struct attribute *attribute, struct bytes value);
 /* Returns true if a `replace` through a filter with this equality creates a missing element. */
 bool quirk_creates(const struct filter_node *equality);
-/* Returns true if a removal of the attribute is passed over. */
+/* Returns true if requests to remove this attribute are ignored. */
 bool quirk_stays(const struct attribute *attribute);
-/* Returns true if an operation on a read-only attribute of resource `ref` only repeats what is so.
- * `is_member` is true if the attribute is named in the value of the operation, not in its path. */
+/* Returns true if a write to a read-only attribute of resource `ref` looks like an echo of what the
+ * client has read, and is therefore ignored. `is_member` is true if the attribute is named in the
+ * operation's value, and not in its path. */
 bool quirk_echoes(enum patch_verb verb, const struct attribute *attribute, struct bytes value,
                   bool is_member, uint64_t ref);
 /* Returns true if this value of a sub-attribute is dropped, and not refused. */

@@ -10,8 +10,9 @@
 /* --- projections ------------------------------------------------------------------------------ */
 
 /*
- * The names are sorted, so that those at and below a key are a range, which bisection finds. Every
- * member of every resource of a page is looked up, so it must not be compared with each name.
+ * Every field of every resource on a page is looked up in the projection, so a linear search would
+ * be too slow. The names are sorted: a key and the paths below it form one range, which binary
+ * search finds.
  */
 enum { NAME_END, NAME_SEPARATOR };
 
@@ -25,7 +26,7 @@ static int rank_at(struct bytes name, size_t i)
     return NAME_SEPARATOR + 1 + (byte >= 'A' && byte <= 'Z' ? byte | 0x20 : byte);
 }
 
-/* Orders a name, from `offset` on, and a key. Returns 0 if it is that key or a path below it. */
+/* Compares a name, from `offset` on, with a key. Returns 0 if it is the key or a path below it. */
 static int compare_name(struct bytes name, size_t offset, struct bytes key)
 {
     for (size_t i = 0; i < key.len; i++)
@@ -34,7 +35,7 @@ static int compare_name(struct bytes name, size_t offset, struct bytes key)
     return rank_at(name, offset + key.len) > NAME_SEPARATOR;
 }
 
-/* Returns how many names of the range compare with the key as less than `limit`. */
+/* Returns the number of names in the range for which compare_name is less than `limit`. */
 static size_t count_before(struct name_range range, struct bytes key, int limit)
 {
     size_t low = 0, high = range.count;
@@ -76,20 +77,20 @@ static struct name_range range_below(struct name_range range, struct bytes key)
                                range.offset + key.len + 1};
 }
 
-/* Returns true if a name ends at the value itself. Such a name is sorted first. */
+/* Returns true if a name selects the current value as a whole. Such a name sorts first. */
 static bool is_whole(struct name_range range)
 {
     return range.count > 0 && range.at[0].len <= range.offset;
 }
 
-/* Returns false if a value is shown whole, or not at all. */
+/* Returns true if names select parts of the value. Otherwise all or none of it is shown. */
 static bool has_names(const struct projected *selection)
 {
     size_t first = selection->selective ? 0 : 1;
     return selection->ranges[first].count + selection->ranges[first + 2].count > 0;
 }
 
-/* Gives the selection of the member `key`. Returns false if nothing of that member is shown. */
+/* Computes the selection inside the field `key`. Returns false if none of that field is shown. */
 static bool narrow(const struct projected *outer, struct bytes key, struct projected *ret_inner)
 {
     struct name_range *ranges = ret_inner->ranges;
@@ -132,7 +133,7 @@ bool projection_shows_links(const struct projection *projection, enum item_type 
 
 /* --- JSON under a projection. The functions return false if they have written nothing. -------- */
 
-/* Passes over what stands between names and values. Returns the next byte, or `]` at the end. */
+/* Skips white space, commas and colons. Returns the next byte, or `]` at the end of the input. */
 static uint8_t next_token(struct reader *in)
 {
     while (in->at != in->end && (*in->at <= ' ' || *in->at == ',' || *in->at == ':'))
@@ -140,7 +141,7 @@ static uint8_t next_token(struct reader *in)
     return in->bad || in->at == in->end ? ']' : *in->at;
 }
 
-/* Reads the next value once, however deeply it is nested. */
+/* Copies the selected parts of the next value in a single pass, however deeply it is nested. */
 static bool put_next(struct writer *out, struct reader *in, const struct projected *selection)
 {
     uint8_t *start = out->at, open = next_token(in), close = open == '[' ? ']' : '}';
@@ -263,7 +264,7 @@ void render_open(struct writer *out, struct rendering *r, const struct resource 
 
     put_text(out, "{\"schemas\":[");
     json_add_string(out, NULL, bytes_of_text(scim_schemas[r->type].urn));
-    const uint8_t *end = members.at; /* of the last member */
+    const uint8_t *end = members.at; /* the end of the document's last field */
     for (struct reader in = members; !out->bad && json_next_member(&in, &member); end = in.at) {
         struct writer trial = *out; /* An extension is listed if something of it is shown. */
         if (is_extension(member) && put_shown_member(&trial, true, member, &all)) {

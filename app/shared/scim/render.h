@@ -1,8 +1,10 @@
 /*
- * Writes resources as SCIM shows them, without building a tree. rollcallctl uses it too.
+ * Renders resources as SCIM JSON, without building a tree. rollcallctl uses it too. A "link" is one
+ * element of a group's `members` or of a user's `groups`.
  *
- * `base` is the URL that ends in /scim/v2; if it is empty, there is no `location` and no `$ref`. A
- * version is a weak tag, because a user's `groups` change without it (RFC 7643 §3.1).
+ * `base` is the URL that ends in /scim/v2; if it is empty, there is no `location` and no `$ref`.
+ * `meta.version` is a weak ETag, because it stays the same when a user's `groups` change (RFC 7643
+ * §3.1).
  */
 #ifndef ROLLCALL_APP_SCIM_RENDER_H
 #define ROLLCALL_APP_SCIM_RENDER_H
@@ -10,7 +12,7 @@
 #include "raft/directory/protocol/resource.h"
 
 #define RENDER_BASE_BYTES_MAX 1024u
-/* No resource takes more, apart from its links, and no link does. */
+/* The maximum rendered size of a resource without its links, and also of a single link. */
 #define RENDER_BYTES_MAX (2u * RESOURCE_DOCUMENT_BYTES_MAX + 2048u)
 
 /* Writes a whole resource without members and groups. No comma is written before it. */
@@ -20,9 +22,10 @@ void scim_render(struct writer *out, const struct resource *resource, struct byt
 void render_location(struct writer *out, struct bytes base, uint64_t ref);
 
 /*
- * `attributes` and `excludedAttributes` (RFC 7644 §3.9). A name is an attribute, a sub-attribute or
- * a schema, with or without its URN, in any case. Names that match nothing are ignored. `id` and
- * `schemas` are always shown. All zeros show everything.
+ * A projection holds the parameters `attributes` and `excludedAttributes` (RFC 7644 §3.9). Each
+ * name is an attribute, a sub-attribute or a schema, with or without its URN, and is
+ * case-insensitive. Names that match nothing are ignored. `id` and `schemas` are always shown. A
+ * zeroed projection shows everything.
  */
 #define PROJECTION_NAMES_MAX 128u
 struct projection {
@@ -32,9 +35,10 @@ struct projection {
 
 /* The names of a projection that apply inside one value. It borrows them. */
 struct projected {
-    bool selective; /* Only what a name asks for is shown. */
-    /* Wanted and excluded names, and the same for those that begin with a URN that may be left out.
-     * The first `offset` bytes of each name have led to the value. */
+    bool selective; /* Only the attributes in the wanted names are shown. */
+    /* Ranges 0 and 1 are the wanted and the excluded names. Where a URN is optional, 2 and 3 are
+     * the same for the other spelling. The first `offset` bytes of each name are already
+     * matched. */
     struct name_range {
         const struct bytes *at;
         size_t count, offset;
@@ -46,9 +50,9 @@ NODISCARD bool projection_add(struct projection *projection, struct bytes names,
 /* Returns true if the members of a group, or the groups of a user, are shown. */
 bool projection_shows_links(const struct projection *projection, enum item_type type);
 
-/* A resource in pieces: render_open, any number of render_link, render_close. */
+/* The state for streaming a resource: call render_open, render_link per link, then render_close. */
 struct rendering {
-    /* The caller's. */
+    /* The caller sets these. */
     struct bytes base;
     struct projection projection;
     bool shows_no_members; /* A group without members gets `"members":[]`, if they are asked for. */
@@ -56,7 +60,7 @@ struct rendering {
     struct projected of_links;
     enum item_type type;
     bool has_links;
-    bool owes_members; /* The `[]` is due unless a member comes. */
+    bool owes_members; /* render_close writes `"members":[]` unless a member is rendered. */
 };
 
 void render_open(struct writer *out, struct rendering *rendering, const struct resource *resource);

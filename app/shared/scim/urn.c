@@ -23,8 +23,8 @@ static bool ends_with(struct bytes urn, const char *end)
     return urn.len >= strlen(end) && bytes_begin(bytes_from(urn, urn.len - strlen(end)), end);
 }
 
-/* Returns true if whatever follows this URN is an attribute. Case counts in an unknown one, because
- * Okta's URNs end with `:user:custom`. */
+/* Returns true if the URN is known to end here, so that whatever follows is an attribute. Suffixes
+ * are matched case-sensitively, because Okta's URNs continue after `:user` with `:custom`. */
 static bool is_complete(struct bytes urn)
 {
     return ends_with(urn, ":User") || ends_with(urn, ":Group") || ends_with(urn, ":user:custom") ||
@@ -53,7 +53,7 @@ bool urn_is_whole(struct bytes name, bool is_path)
         return urn.len > 0;
     if (urn.len == 0 || is_complete(urn) || quirk_unquoted(name) < name.len)
         return false;
-    /* A path usually leads to an attribute, so it does if it looks like `Type:name` or `a.b`. */
+    /* A path usually names an attribute, so one that ends like `Type:name` or `a.b` is no URN. */
     return !is_path || (memchr(last.at, '.', last.len) == NULL &&
                         !(isupper(initial(last_part(urn))) && islower(initial(last))));
 }
