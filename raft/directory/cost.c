@@ -1,7 +1,7 @@
 /*
- * The work that a command is expected to take, from its size and from that of what it changes. It
- * only decides when the leader proposes the command, so it may be wrong, and may change at any
- * time.
+ * A command's work is estimated from its size and from the size of what it changes. The estimate
+ * only decides when the leader proposes the command, so it may be inexact, and may differ between
+ * releases.
  */
 #include "raft/base/fair.h"
 #include "raft/directory/admin/query.h"
@@ -30,7 +30,8 @@ static uint64_t subject_of(const struct users_command *command)
     return ref_of(ITEM_USER, id);
 }
 
-/* Returns the size of a stored document. One that is still to be created may have any size. */
+/* Returns the size of a stored document. If the id has not been issued yet, a pending entry may
+ * still create the document, so the maximum is assumed. */
 static uint64_t stored_bytes(const struct state_view *view, const struct directory_row *directory,
                              uint64_t ref)
 {
@@ -56,7 +57,8 @@ static uint64_t document_work(const struct users_command *command, uint64_t stor
 
 _Static_assert(DIRECTORY_NAME_BYTES_MAX <= FSM_ACCOUNT_BYTES_MAX, "a directory names an account");
 
-/* Returns the account of a command that changes no directory: that of its sender. */
+/* Returns the fair queue's account for a command that concerns no existing directory. Such a
+ * command is charged to the token that sent it. */
 static struct bytes account_of_sender(const struct state_view *view, struct scope scope)
 {
     struct grant grant;
@@ -71,7 +73,8 @@ struct fsm_cost cost_of(const struct state_view *view, const struct users_comman
     struct fsm_cost cost = {.work = traits.work_us * WORK_US + roles_estimate(view, command).work};
     struct writer account = writer_of(cost.account, FSM_ACCOUNT_BYTES_MAX);
     struct directory_row directory;
-    if (command->kind == USERS_LOAD_ROWS) { /* Its directory has a number, but no name yet. */
+    /* A directory that is being loaded has a number, but no name yet. */
+    if (command->kind == USERS_LOAD_ROWS) {
         put_text(&account, "#");
         put_decimal(&account, command->load_rows.load);
         cost.work += BYTE_WORK * command->load_rows.rows.len;
@@ -83,7 +86,8 @@ struct fsm_cost cost_of(const struct state_view *view, const struct users_comman
     }
     put_raw(&account, directory.name);
     uint64_t ref = subject_of(command);
-    if (command->kind != USERS_FINISH) /* What that one changes is not known before it is joined. */
+    /* The memberships that a FINISH changes are unknown until its parts are joined. */
+    if (command->kind != USERS_FINISH)
         cost.work += members_cost(view, command);
     cost.subject = ref != 0 ? directory.number * 7919 + ref : 0;
     cost.work_max = cost.work + document_work(command, RESOURCE_DOCUMENT_BYTES_MAX);

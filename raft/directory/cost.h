@@ -1,4 +1,4 @@
-/* The estimate of what a command will cost. */
+/* Estimates the work of a command, so that the leader can schedule commands fairly. */
 #ifndef ROLLCALL_DIRECTORY_COST_H
 #define ROLLCALL_DIRECTORY_COST_H
 

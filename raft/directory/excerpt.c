@@ -26,7 +26,8 @@ enum {
 
 static struct map_range range_of_row(const struct state_view *view, const struct row *row)
 {
-    uint64_t rank = view_range(view, row, ROW_WHOLE_KEY).first; /* Longer names may follow. */
+    /* The range may also hold longer names with this prefix, so only its first row is taken. */
+    uint64_t rank = view_range(view, row, ROW_WHOLE_KEY).first;
     return (struct map_range){rank, rank + 1};
 }
 
@@ -60,7 +61,8 @@ static bool take_step(struct excerpt_walk *walk, const struct state_view *view, 
     return true;
 }
 
-/* Returns the secret whose hash ends this key of an index. Its key is in `buffer`. */
+/* Returns the row of the secret whose hash ends the index key `indexed`. The row's key borrows from
+ * `buffer`. */
 static struct map_row secret_of(const struct state_view *view, struct bytes indexed,
                                 uint8_t buffer[MAP_KEY_MAX])
 {
@@ -96,7 +98,8 @@ bool excerpt_pack(struct excerpt_walk *walk, const struct state_view *view, stru
 
 /* --- making the state ------------------------------------------------------------------------- */
 
-/* Returns true if the excerpt has this row, which it may change. */
+/* Returns true if the row belongs in the excerpt. It resets the fields that refer to omitted
+ * rows. */
 static bool belongs(struct excerpt *excerpt, struct row *row)
 {
     if (row->table == TABLE_COUNTERS) {
@@ -118,10 +121,10 @@ static bool belongs(struct excerpt *excerpt, struct row *row)
         if (row->table == own_tables[i])
             return excerpt->has_directory && row_directory(row) == excerpt->number;
     }
-    return row->table == TABLE_ROLES; /* A restore of the excerpt needs them. */
+    return row->table == TABLE_ROLES; /* Restoring the excerpt needs the common roles. */
 }
 
-/* Indexes would take most of the time. */
+/* Stores a row. A directory's rows are not indexed, because that would take most of the time. */
 static int store(struct state *state, const struct row *row)
 {
     if (!table_is_per_directory(row->table))

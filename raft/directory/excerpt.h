@@ -1,18 +1,18 @@
 /*
- * An excerpt is a state that has one directory with its tokens, and no history. A node finds the
- * rows for it without reading those of other directories, and rollcallctl makes the state of them.
+ * An excerpt is a state that holds one directory and its tokens, without history. The node collects
+ * the rows without reading other directories, and rollcallctl builds the state from them.
  */
 #ifndef ROLLCALL_DIRECTORY_EXCERPT_H
 #define ROLLCALL_DIRECTORY_EXCERPT_H
 
 #include "raft/directory/state.h"
 
-/* It begins with only the name, which it borrows. */
+/* The node's progress in collecting the rows. Set `name`, which is borrowed, and zero the rest. */
 struct excerpt_walk {
     struct bytes name;
-    unsigned step;         /* the next one */
-    uint64_t token;        /* whose secrets are being read */
-    struct map_range left; /* of the rows, or of an index of secrets */
+    unsigned step;         /* the next step */
+    uint64_t token;        /* the id of the token whose secrets are being read */
+    struct map_range left; /* what the current step has yet to read: rows, or an index of secrets */
     bool is_index;
 };
 
@@ -20,7 +20,8 @@ struct excerpt_walk {
  * `view` must be those of a pinned fsm_version. A directory that does not exist has no rows. */
 bool excerpt_pack(struct excerpt_walk *walk, const struct state_view *view, struct writer *out);
 
-/* It begins with a new state, the name, and the index of the version. */
+/* An excerpt that is being built. Initialise it with a new state, the directory's name, and the log
+ * index of the version that the rows come from. */
 struct excerpt {
     struct state *state;
     struct bytes name;
@@ -29,9 +30,10 @@ struct excerpt {
     uint64_t number;
 };
 
-/* Takes what excerpt_pack gave, or all rows of the version in their order. */
+/* Adds rows to the excerpt: the output of excerpt_pack, or all rows of the version in key order. */
 NODISCARD int excerpt_unpack(struct excerpt *excerpt, struct bytes packed);
-/* Returns -ENOENT if the directory did not come. The state lacks indexes: it can only be saved. */
+/* Completes the state, which lacks indexes and so can only be saved. Returns -ENOENT if the
+ * directory was not among the rows. */
 NODISCARD int excerpt_finish(struct excerpt *excerpt);
 
 #endif

@@ -45,7 +45,8 @@ static uint64_t hash_counters(const struct state_view *view)
     static _Thread_local struct counters_row hashed;
     static _Thread_local uint64_t hash;
     if (hash == 0 || memcmp(&hashed, &view->counters, sizeof(hashed)) != 0) {
-        uint64_t work = work_meter; /* The meter must not depend on what was asked before. */
+        /* The work meter must not depend on whether the hash was cached. */
+        uint64_t work = work_meter;
         struct counters_buffer buffer;
         struct map_row counters = counters_of(view, &buffer);
         hash = map_row_hash(counters.key, counters.value);

@@ -1,13 +1,13 @@
-/* The state (state.h) as the driver's state machine (map/fsm.h). */
+/* Adapts the state (state.h) to the interface that the Raft driver calls (map/fsm.h). */
 #ifndef ROLLCALL_DIRECTORY_FSM_H
 #define ROLLCALL_DIRECTORY_FSM_H
 
 #include "raft/directory/state.h"
 
-/* Gives the state its functions. `legacy` reads earlier formats (legacy/legacy.h); it may be NULL.
- */
+/* Returns the state as a state machine. `legacy` reads earlier formats (legacy/legacy.h); it may be
+ * NULL. */
 struct fsm *state_fsm(struct state *state, const struct fsm_legacy_ops *legacy);
-/* The reverse. It accepts NULL. */
+/* Returns the state behind a result of state_fsm. It accepts NULL. */
 struct state *state_of(struct fsm *fsm);
 
 #endif

@@ -11,7 +11,8 @@
 static struct directory_row default_of(const struct state *state)
 {
     struct directory_row directory = {.name = bytes_of_text(DIRECTORY_DEFAULT)};
-    (void)directory_find(&state->view, directory.name, &directory); /* A new state lacks it. */
+    /* The lookup fails only while state_new is running. */
+    (void)directory_find(&state->view, directory.name, &directory);
     return directory;
 }
 
@@ -95,7 +96,7 @@ void state_skip(struct state *state, uint64_t index, uint32_t format)
         view->counters.led = index;
 }
 
-/* --- restoring. Each id took an entry, so none is more than `id_lead` above the index. -------- */
+/* --- restoring. No id exceeds the log index by more than `id_lead`. --------------------------- */
 
 bool state_begin_life(struct state *state, uint64_t seed)
 {
@@ -129,7 +130,8 @@ void state_move_to_base(struct state *state, uint64_t seed)
     uint64_t gap = state_base(state, seed) - view->index;
     view->index += gap;
     if (view->counters.id_base == 0) {
-        /* An earlier release began this life. Its log must give the ids that it gave there. */
+        /* An earlier release made this restore. Replaying its log must issue the same ids as it
+         * did. */
         struct directory_row directory = default_of(state);
         directory.last_id += gap;
         directory_put(view, &directory);

@@ -42,7 +42,7 @@ NODISCARD bool state_apply_slice(struct state *state, uint64_t index,
                                  struct users_answer *ret_answer);
 /* Applies an entry without a request. `format` is the one that the entry sets, or 0. */
 void state_skip(struct state *state, uint64_t index, uint32_t format);
-/* The part of state_skip with which a request begins too. */
+/* Advances the index and the format. Every entry begins with this, with or without a request. */
 void state_begin_entry(struct state *state, uint64_t index, uint32_t format);
 
 /*
@@ -59,7 +59,8 @@ bool state_answered(const struct state *state, const struct request_id *id,
  * verified their own digest. It sets `bytes` and `keys_bytes` of each directory from the rows.
  */
 NODISCARD int state_load(struct state *state, const struct row *row);
-/* Validates a new row and, unless it is an answer, counts it. It does not store the row. */
+/* Validates a new row without storing it. Unless the row is a remembered answer, it is added to the
+ * totals that state_load_end checks. */
 NODISCARD int state_load_tally(struct state *state, const struct row *row);
 NODISCARD int state_load_end(struct state *state, uint64_t index);
 /* Takes the place of state_load for all rows of a state, which must be decodable and well formed.
@@ -67,7 +68,8 @@ NODISCARD int state_load_end(struct state *state, uint64_t index);
  * which is much faster than a random order. That takes long, so it is not for a node that serves.
  */
 NODISCARD int state_load_unsorted(struct state *state, struct map_row stored);
-/* Does a bounded part of that work after the last row, and returns true if more is left. */
+/* After the last state_load_unsorted, validates and indexes a bounded number of rows. Returns true
+ * if more are left. */
 bool state_load_slice(struct state *state);
 
 /*
@@ -86,7 +88,8 @@ bool state_load_slice(struct state *state);
 #define STATE_LIFE_SPREAD (UINT64_C(1) << 45)
 #define STATE_PROVISIONAL (UINT64_C(1) << 24)
 NODISCARD bool state_begin_life(struct state *state, uint64_t seed);
-/* Then tells when the backup was made. Before FORMAT_WARNINGS, its last write counts instead. */
+/* Records when the restored backup was made. Call it after state_begin_life. Before FORMAT_WARNINGS
+ * it does nothing, and the time of the backup's last write is used instead. */
 void state_date_backup(struct state *state, uint64_t made_ms);
 uint64_t state_base(const struct state *state, uint64_t seed);
 void state_move_to_base(struct state *state, uint64_t seed);

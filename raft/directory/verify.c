@@ -41,7 +41,8 @@ static bool is_new_id(struct verifier *v, uint64_t owner, struct bytes id)
     return map_put(&v->ids, id, bytes_of_text(""));
 }
 
-/* Answers have no gaps. The state counts each one as evicted. */
+/* Checks that remembered answers have consecutive numbers and unique request ids. They are not
+ * stored, so the kept state counts each one as evicted. */
 static bool pass_answer(struct verifier *v, const struct answer_row *answer)
 {
     struct state *state = state_of(v->kept);
@@ -51,7 +52,7 @@ static bool pass_answer(struct verifier *v, const struct answer_row *answer)
            is_new_id(v, UINT64_MAX, answer->request);
 }
 
-/* Applies the rules for which state_load.c would read rows that are not kept. */
+/* Checks a row against earlier rows that were not kept, which state_load.c therefore cannot see. */
 static bool fits_earlier_rows(struct verifier *v, const struct row *row)
 {
     uint8_t buffer[GROUP_KEY_BYTES];
@@ -67,7 +68,7 @@ static bool fits_earlier_rows(struct verifier *v, const struct row *row)
     return row->table != TABLE_ANSWERS || pass_answer(v, &row->answer);
 }
 
-/* Returns true if state_load.c reads this row again. */
+/* Returns true if the row must be stored, because a later check reads it. */
 static bool is_kept(const struct verifier *v, const struct row *row)
 {
     if (row->table == TABLE_DIRECTORIES)
@@ -118,7 +119,7 @@ static int loaded(struct fsm *fsm, const struct fsm_summary *summary)
     if (v->compares)
         return v->kept->ops->loaded(v->kept, &rest);
     return state_of(v->kept)->view.rows.count + 1 == rest.rows ? 0
-                                                               : -EBADMSG; /* and the counters */
+                                                               : -EBADMSG; /* +1: counters row */
 }
 
 void verifier_init(struct verifier *verifier, struct fsm *kept, uint64_t kept_max)

@@ -1,10 +1,11 @@
 /*
- * Decides whether rows would load, without keeping them. They must come in the order of their keys.
+ * Checks whether a state's rows would load, without keeping all of them in memory. The rows must
+ * arrive in key order.
  *
- * Each row is validated by the rules of state_load.c, and counts for the digest. The rules that
- * compare rows keep each directory and group, the members whose group is deleted, and
- * the ids of remembered requests. Beyond `kept_max` kept rows and ids, these comparisons are given
- * up. Only the numbers of deleted directories that are still to be swept are kept regardless.
+ * Each row is validated by the rules of state_load.c, and added to the digest. Some rules compare
+ * rows, so the verifier keeps each directory and group, the memberships of deleted groups, and the
+ * ids of remembered requests. Once it holds more than `kept_max` of these, it gives up the
+ * comparisons. It always keeps the numbers of deleted directories that are still to be swept.
  */
 #ifndef ROLLCALL_DIRECTORY_VERIFY_H
 #define ROLLCALL_DIRECTORY_VERIFY_H
@@ -17,18 +18,20 @@ struct verifier {
     uint64_t kept_max;
     bool compares;
 
-    uint64_t digest;                                /* of all rows as they came */
-    uint64_t passed[FSM_TABLES_MAX], passed_digest; /* of the rows that are not in `kept` */
-    uint64_t users;                                 /* as directory_count_users counts them */
+    uint64_t digest; /* of all rows received */
+    /* The count by table, and the digest, of the rows that are not in `kept`. */
+    uint64_t passed[FSM_TABLES_MAX], passed_digest;
+    uint64_t users; /* as directory_count_users counts them */
     struct map groups;
-    struct map ids;     /* of the answers, or of one directory's Idempotency-Keys */
-    uint64_t ids_owner; /* that directory, or UINT64_MAX */
+    /* Detects duplicates among request ids, or one directory's Idempotency-Keys. */
+    struct map ids;
+    uint64_t ids_owner; /* that directory's number, or UINT64_MAX for request ids */
     uint8_t last_key[MAP_KEY_MAX];
     size_t last_key_bytes;
 };
 
-/* `kept` is a new state, and stays the caller's. It gets at least the counters and `default`, and
- * is afterwards only good for reading these. */
+/* `kept` must be a new state, which the caller still owns. Afterwards only its counters and its
+ * directory `default` can be relied on. */
 void verifier_init(struct verifier *verifier, struct fsm *kept, uint64_t kept_max);
 void verifier_done(struct verifier *verifier);
 

@@ -1,4 +1,4 @@
-/* The work that a command is expected to cause by changing roles. No result depends on it. */
+/* Estimates the work that a command causes by changing roles. This affects only scheduling. */
 #include "raft/directory/roles/roles_private.h"
 #include "raft/directory/store/links.h"
 
@@ -7,7 +7,7 @@
 #define LINK_WORK WORK_US
 /* The work for each byte of rules that are checked, indexed and audited. */
 #define RULE_BYTE_WORK 300u
-/* So many groups are followed, and the groups of so many members are counted. */
+/* The sample visits at most this many groups, and this many of their members. */
 #define SAMPLE_MAX 128u
 
 struct roles_sample {
@@ -43,7 +43,7 @@ static uint64_t count_rows(const struct roles_sample *sample, enum table table)
     return range.end - range.first;
 }
 
-/* Adds what is in the sample's groups. */
+/* Adds the work for the members and subgroups of the sampled groups, and returns the estimate. */
 static struct roles_estimate descend(struct roles_sample *sample)
 {
     const struct state_view *view = sample->view;
@@ -69,8 +69,9 @@ static struct roles_estimate descend(struct roles_sample *sample)
                                                      sample->members > SAMPLE_MAX};
 }
 
-/* A listed group counts even if the containing one gives no role, because an entry that is not
- * applied yet may give it one. The change of members may be invalid. */
+/* Samples a SCIM write to a group. A subgroup that it lists is counted even if the group has no
+ * role, because an entry that is not applied yet may give it one. `scim->members` may be
+ * malformed. */
 static void add_scim(struct roles_sample *sample, const struct users_scim *scim)
 {
     bool gives = role_mask_any(
@@ -89,7 +90,8 @@ static void add_scim(struct roles_sample *sample, const struct users_scim *scim)
     }
 }
 
-/* Takes a change of a directory or of its rules, or a mapping in one that has no roles yet. */
+/* Returns true if the command may change the roles of every user. `admin` changes a directory, its
+ * rules, or a mapping in a directory that has no roles yet. */
 static bool concerns_all(const struct users_admin *admin, struct profile_row profile)
 {
     if (admin->wanted.type == ADMIN_MAPPING || admin->wanted.type == ADMIN_RULE)
@@ -137,7 +139,8 @@ static struct roles_estimate estimate_unmap(const struct state_view *view,
         descend(&sample).work + LINK_WORK * count_rows(&sample, TABLE_WAITING), true};
 }
 
-/* A user whose rules change has its groups searched for the roles that it had. */
+/* Returns the work of replacing the rules, or of writing a user to whom rules may apply. If other
+ * rules then match, the user's groups are searched for the roles that it had. */
 static uint64_t rules_work(const struct state_view *view, const struct users_command *command)
 {
     bool replaces = command->kind == USERS_ADMIN && command->admin.wanted.type == ADMIN_RULE;
@@ -155,7 +158,7 @@ static uint64_t rules_work(const struct state_view *view, const struct users_com
     return sample.work;
 }
 
-/* A group that gets a waiting mapping may give roles to everybody. */
+/* A write to a group may bring back a waiting mapping (waiting.h), which can affect every user. */
 struct roles_estimate roles_estimate(const struct state_view *view,
                                      const struct users_command *command)
 {

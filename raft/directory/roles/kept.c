@@ -5,7 +5,8 @@
 #include "raft/directory/protocol/key.h"
 
 #define ENTRA_TYPE "\"WindowsAzureActiveDirectoryRole\""
-/* The named roles are kept as a bit for each hash, so that the comparison takes linear time. */
+/* The roles that a PATCH names are hashed into a bitmap of this size, so that comparing them with
+ * the stored roles takes linear time. */
 #define HASHES 65536u
 
 static bool is_on_roles(const struct patch_operation *op)
@@ -22,7 +23,8 @@ static bool has_entra_type(struct bytes roles)
     return false;
 }
 
-/* A worker compiles the addition of JSON text to an ADD of the role and a REMOVE of the text. */
+/* When a role is added as JSON text, the worker compiles an ADD of the parsed role and a REMOVE of
+ * the text, both with the same `position`. Such a REMOVE does not count as removing a role. */
 struct roles_patch kept_read_patch(struct bytes operations)
 {
     struct roles_patch patch = {0};

@@ -1,22 +1,23 @@
 /*
- * The warning `roles_lost`. Only a provider causes it, and whoever gives the roles back ends it.
+ * The warning `roles_lost`. Only an identity provider's writes cause it, but any write that gives
+ * the roles back ends it.
  *
- *  1. A role is in the profile's `lost_roles` from the entry that takes it from a user or deletes a
- *     group that gave it, if no user has it from a group any more, and until one has.
- *  2. An active user's row notes the roles that were taken from it, and when, until it has them
- *     again. So a user counts once, and a leaver does not count. Nor does the default role.
- *  3. `lost_peak` is not 0 from a large loss within an hour until those users have their
- *     roles back.
+ *  1. An entry may take a role from a user, or delete a group that gave it. If no user then has the
+ *     role from a group, it is listed in the profile's `lost_roles` until one does.
+ *  2. An active user's row records which roles were taken, and when, until the user has them again.
+ *     So each user counts once. Deactivated users and the default role do not count.
+ *  3. If many users lose roles within an hour, the loss is large. `lost_peak` is then nonzero until
+ *     those users have their roles back.
  *  4. Losses before `lost_floor_ms` do not count: they were dismissed, or precede the warning.
  *
  * From FORMAT_CAUSES on:
  *
- *  5. Rule 1 also needs a user of rule 2 who lacks that role, and a leaver never begins it.
- *     Deleting a role ends its losses.
- *  6. An exchange is no loss. It may take two requests in either order, so a user's row also notes
- *     a role that it gained beside another. A group's deletion completes no such exchange, because
- *     its members did not move.
- *  7. Unless the loss is large, readers take the warning as ended from `lost_until_ms` on.
+ *  5. Rule 1 lists a role only while an active user has it recorded as lost, so a deactivation
+ *     never causes the warning. Deleting a role clears its losses.
+ *  6. Exchanging one role for another is no loss. That may take two requests in either order, so a
+ *     user's row also records a role that was gained beside another. Deleting a group does not
+ *     complete such an exchange, because its members did not move.
+ *  7. Unless the loss is large, readers treat the warning as ended from `lost_until_ms` on.
  */
 #include "raft/directory/history/mass_removal.h"
 #include "raft/directory/protocol/key.h"
@@ -31,7 +32,8 @@ static bool has_causes(const struct state_view *view)
     return view->counters.format >= FORMAT_CAUSES;
 }
 
-/* A provider may also have a token of the tokens file, which is bound to no directory. */
+/* Returns true if an identity provider sent the entry. Every SCIM command counts, because a
+ * provider may use a token from the tokens file, which is bound to no directory. */
 static bool is_of_provider(const struct applying *entry)
 {
     enum users_command_kind kind = entry->command->kind;
@@ -68,8 +70,8 @@ static void store_user(struct state_view *view, const struct user_row *old, stru
     view_store(view, &(struct row){TABLE_USERS, .user = user});
 }
 
-/* Rule 6. Returns true if the change exchanges `lacked` or what it takes, and updates `gained_*`.
- */
+/* Returns true if the change completes an exchange of roles (rule 6), and updates `gained_*`.
+ * `lacked` has the roles that the user lost earlier. */
 static bool follow_exchange(const struct applying *entry, struct user_row *user,
                             struct roles_change change, struct role_mask lacked, bool is_overdue)
 {
@@ -92,7 +94,8 @@ static bool follow_exchange(const struct applying *entry, struct user_row *user,
     return true;
 }
 
-/* A new provider may send a group before its members, and a rehearsal can take days. */
+/* During a rehearsal, which can take days, a new provider may send a group before its members. So a
+ * user that it has not matched yet does not count as losing roles. */
 static bool awaits_claim(const struct profile_row *profile, const struct user_row *user)
 {
     return profile->rehearses != 0 && profile->match == MATCH_EXTERNAL_ID &&
@@ -112,7 +115,8 @@ void losses_record(struct applying *entry, uint64_t id, struct roles_change chan
     struct role_mask lost = MASK_GET(user.lost_mask);
     if (has_causes(view) && awaits_claim(&profile, &user))
         taken = change.taken = ROLE_MASK_NONE;
-    /* A load keeps no mask, so only a mapped role that comes or goes tells anything new. */
+    /* A user of a loaded directory may have `lost_ms` with an empty mask. That loss is left as it
+     * is until a mapped role is gained or taken. */
     if (has_causes(view) && !role_mask_any(role_mask_or(lost, role_mask_or(taken, change.gained))))
         return;
     struct role_mask lacked =
@@ -199,7 +203,7 @@ static bool is_lacked(const struct state_view *view, uint64_t directory, unsigne
     return view_index_next(view, key, larger(from_ms, 1) - 1) != 0;
 }
 
-/* Rule 5. */
+/* Returns the roles of `mask` that some active user has lost since `from_ms` (rule 5). */
 static struct role_mask only_lacked(const struct state_view *view, uint64_t directory,
                                     struct role_mask mask, uint64_t from_ms)
 {

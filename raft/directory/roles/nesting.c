@@ -1,6 +1,6 @@
 /*
  * Updating the role masks of nested groups. Groups may form cycles, in which a role would keep
- * itself alive, so the role masks in doubt are computed again without their old values.
+ * itself alive, so each role mask that may change is computed again from scratch.
  *
  *  1. SEED and DESCEND list the pending groups and those in them, but stop at each group that can
  *     neither gain nor lose a role of the pending changes.
@@ -9,7 +9,8 @@
  *  3. STORE stores each role mask that differs, and adds pending changes for the users of its
  *     group.
  *
- * A step looks at one group or one membership. The search has its stacks in the list.
+ * A step looks at one group or one membership. The search keeps its stacks in the list, so it can
+ * pause after any step.
  */
 #include <string.h>
 
@@ -19,13 +20,14 @@
 
 enum nesting_phase { PHASE_SEED, PHASE_DESCEND, PHASE_SOLVE, PHASE_STORE, PHASE_DONE };
 
-/* Groups are named by their positions in the list, which begin with 1. */
+/* A group in the list. Groups refer to each other by their positions, which begin at 1. */
 struct nested_group {
     uint64_t id;
     struct role_mask mask;
-    uint64_t parent;        /* the id of the last containing group that the search has passed */
-    uint32_t order, lowest; /* Tarjan's index and lowlink. The latter ends as UINT32_MAX. */
-    uint32_t caller, below; /* the next on the search's path, and on the stack of open groups */
+    uint64_t parent; /* the id of the last containing group that the search has passed */
+    /* Tarjan's index and lowlink. `lowest` becomes UINT32_MAX when the group leaves the stack. */
+    uint32_t order, lowest;
+    uint32_t caller, below; /* the previous group on the search path, and on Tarjan's stack */
 };
 
 struct nesting {
@@ -34,12 +36,12 @@ struct nesting {
     uint64_t directory;
     struct nested_group *groups;
     uint32_t count, capacity;
-    struct map positions; /* by id; 0 for a group that was looked at and is not listed */
+    struct map positions; /* maps a group's id to its position, or to 0 if it is unaffected */
 
     enum nesting_phase phase;
     uint32_t at;                   /* the group that the phase has reached */
-    uint64_t after;                /* the last pending group, subgroup or member passed there */
-    uint32_t current, top, visits; /* of the search */
+    uint64_t after;                /* the last pending group, subgroup or member that was visited */
+    uint32_t current, top, visits; /* the search's current group, top of stack and visit counter */
 };
 
 struct nesting *nesting_new(struct state *state, uint64_t directory)
@@ -115,7 +117,8 @@ static void enter(struct nesting *n, uint32_t position)
     n->current = n->top = position;
 }
 
-/* The first group of a component has gathered the roles of all. It closes one of them a step. */
+/* Leaves a group whose parents have all been searched. The root of a component has gathered the
+ * component's roles, so each call pops one group from the stack and gives it those roles. */
 static void leave(struct nesting *n, const struct nested_group *group)
 {
     if (group->lowest != group->order) {

@@ -139,7 +139,8 @@ struct bytes roles_directory_of(const struct users_command *command)
 
 /* --- the invariant ---------------------------------------------------------------------------- */
 
-/* `made` has the role masks so far, and `open` those that are still to be handed to members. */
+/* Adds roles to a user or group. `made` has the role masks computed so far, and `open` those that
+ * must still be propagated to members. */
 static void hand_on(struct state_view *made, struct state_view *open, uint64_t directory,
                     uint64_t ref, struct role_mask more)
 {

@@ -7,23 +7,27 @@
 
 /* --- roles.c ---------------------------------------------------------------------------------- */
 
-/* Leaves out the names that are neither common roles nor the directory's own. */
+/* Converts role names to a mask. It ignores names that are neither common roles nor custom roles of
+ * the directory. */
 struct role_mask roles_mask(const struct state_view *view, uint64_t directory, struct bytes names);
 /* Returns the roles of the rules that apply to a user. */
 struct role_mask roles_mask_of_rules(const struct state_view *view, const struct user_row *user);
-/* Returns the first word of the mask of a default role, which is a common one. */
+/* Returns the mask of a default role. That is always a common role, so one word holds it. */
 uint64_t roles_default_mask(const struct state_view *view, struct bytes name);
-/* Returns the name of the directory's own role in this slot, or nothing. */
+/* Returns the name of the directory's custom role in this slot, or empty bytes. */
 struct bytes roles_own_name(const struct state_view *view, uint64_t directory, uint64_t slot);
-/* Returns true if the directory gives the role. A waiting mapping does not count. */
+/* Returns true if the directory uses the role. A deleted group's mapping (waiting.h) does not
+ * count. */
 bool roles_is_used(const struct state_view *view, uint64_t directory, struct bytes name);
-/* Returns what it has written, which is at most ROLE_HELD_BYTES_MAX. */
+/* Writes the sorted names of the mask's roles, at most ROLE_HELD_BYTES_MAX bytes, and returns
+ * them. */
 struct bytes roles_put_names(struct writer *out, const struct state_view *view, uint64_t directory,
                              struct role_mask mask);
-/* Returns the name of the directory whose roles a command may begin or set, or nothing. */
+/* If an administrative command may enable or change a directory's roles, returns the directory's
+ * name. Otherwise it returns empty bytes. */
 struct bytes roles_directory_of(const struct users_command *command);
 
-/* Rule 2. */
+/* Returns the roles that a user with this role mask has (rule 2 of roles.h). */
 static inline struct role_mask roles_held(bool is_active, struct role_mask mask,
                                           uint64_t default_mask)
 {
@@ -36,22 +40,23 @@ static inline struct role_mask roles_held(bool is_active, struct role_mask mask,
 
 struct nesting *nesting_new(struct state *state, uint64_t directory);
 void nesting_free(struct nesting *nesting); /* It accepts NULL. */
-/* Takes one step of updating the role masks of the pending groups and of those in them, and of
- * adding pending changes for their users. Returns false if nothing was left. */
+/* Takes one step of updating the role masks of groups with pending changes, and of their subgroups.
+ * The affected users get pending changes in turn. Returns false if nothing was left. */
 bool nesting_next(struct nesting *nesting);
 
 /* --- update.c --------------------------------------------------------------------------------- */
 
-/* Begins rule 3 after a command is carried out. It sets `roles` in the state if there is work. */
+/* After a command, begins to update the role masks (rule 3 of roles.h). It sets `state->roles` if
+ * there is work. */
 void roles_begin(struct applying *entry);
-/* Continues that for about `budget` of work. Returns true when nothing is left. */
+/* Continues the update for about `budget` of work. Returns true when nothing is left. */
 bool roles_continue(struct applying *entry, uint64_t budget);
 /* Frees an entry's pending changes and unfinished work. */
 void roles_end(struct state *state);
 
 /* --- losses.c --------------------------------------------------------------------------------- */
 
-/* What an entry has done to an active user. Only `held` counts a role given by default. */
+/* How an entry has changed an active user's roles. Only `held` includes the default role. */
 struct roles_change {
     struct role_mask taken, gained, held, mapped;
     bool had_mapped_role;
@@ -61,18 +66,19 @@ void losses_record(struct applying *entry, uint64_t id, struct roles_change chan
 void losses_forget_user(struct applying *entry, uint64_t id);
 /* Updates the columns `lost_*` at the end of an entry. They may then borrow from `names`. */
 void losses_settle(const struct applying *entry, struct profile_row *profile, struct writer *names);
-/* Decides anew about a stored warning, in a directory that the entry does not write. */
+/* Re-evaluates an existing `roles_lost` warning, in a directory that the entry does not write. */
 void losses_review(struct state_view *view, uint64_t directory, uint64_t now_ms);
 void losses_dismiss(struct profile_row *profile, uint64_t now_ms);
 
-/* A walk over the users with losses: in one directory for its own role, and otherwise in all. */
+/* A walk over the users who have lost roles, after a role is deleted. It covers one directory for a
+ * custom role, and all directories for a common role. */
 struct losses_walk {
     uint64_t slot;                   /* of the deleted role */
     uint64_t directory, lost_ms, id; /* the last key of INDEX_LOST_ROLES that was passed */
 };
-/* Takes the role out of the next user's losses. Returns false if nobody was left. */
+/* Removes the deleted role from the next user's lost roles. Returns false if no user was left. */
 bool losses_forget_next(struct applying *entry, struct losses_walk *walk);
-/* These count the active users with losses. */
+/* These count the active users who have lost roles. */
 uint64_t losses_count(const struct state_view *view, uint64_t directory, uint64_t from_ms);
 uint64_t losses_count_all(const struct state_view *view);
 
@@ -80,9 +86,9 @@ uint64_t losses_count_all(const struct state_view *view);
 
 struct roles_estimate {
     uint64_t work;
-    bool may_exceed; /* The work may be far more, so the entry must be ready for slices. */
+    bool may_exceed; /* The real work may be far greater, so the entry may need several slices. */
 };
-/* Estimates the work of rule 3 for a command, from a bounded sample of this version. */
+/* Estimates the work of updating the role masks after a command, from a bounded sample of rows. */
 struct roles_estimate roles_estimate(const struct state_view *view,
                                      const struct users_command *command);
 

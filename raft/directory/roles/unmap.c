@@ -1,7 +1,7 @@
 /*
- * Deleting a directory's own role. Its name leaves one mapping a step, and then one waiting mapping
- * a step. Its row stays until the users have lost it, because their events need the name. So
- * nothing has the name or the slot when the entry ends.
+ * Deleting a custom role. Each step removes the role from one mapping, and later from one waiting
+ * mapping. The role's row is deleted last, because the events of the users who lose it need its
+ * name. When the entry ends, nothing refers to the name or the slot.
  */
 #include "raft/directory/roles/unmap.h"
 
@@ -13,7 +13,8 @@ static struct bytes name_of(const struct applying *entry)
     return entry->command->admin.wanted.own_role.name;
 }
 
-/* `roles` is the list in the row. Returns false if it did not have the name. */
+/* Removes the deleted role from `roles`, which points into `row`, and stores the row or deletes it
+ * if it is empty. Returns false if the list did not have the role. */
 static bool strip(struct applying *entry, struct row *row, struct bytes *roles)
 {
     static uint8_t buffer[ROLE_LIST_BYTES_MAX];

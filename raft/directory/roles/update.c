@@ -1,8 +1,11 @@
 /*
- * Rule 3 of roles.h, in steps that do not depend on where slices end. If roles have just begun, all
- * mappings become pending changes first. Then nesting.c updates the groups. Last, each pending user
- * is compared once, in the order of ids; or every user, if roles have just begun, or the default
- * role or the rules are new.
+ * Updates the role masks after a command (rule 3 of roles.h), in steps that do not depend on where
+ * slices end.
+ *
+ *  1. If the directory has just begun to use roles, all its mappings become pending changes.
+ *  2. nesting.c updates the groups.
+ *  3. Each user with a pending change has its old and new roles compared once, in the order of ids.
+ *     Every user is compared if roles have just begun, or the default role or the rules are new.
  */
 #include "raft/directory/history/history_private.h"
 #include "raft/directory/roles/roles_private.h"
@@ -14,12 +17,13 @@
 struct roles_work {
     bool is_load, has_more_mappings, is_for_all;
     bool has_rules, has_new_rules;
-    uint64_t default_mask; /* The directory's row has the old one until the end. */
-    uint64_t mapping;      /* the last that became a pending change */
+    uint64_t default_mask; /* the new default role; the directory's row is updated at the end */
+    uint64_t mapping;      /* the last group whose mapping became a pending change */
     struct nesting *nesting;
     struct unmap unmap;
 
-    /* The user that is being compared. Its groups above `group` are searched for `doubted`. */
+    /* The user that is being compared. `doubted` has the roles that it may have lost. Its groups
+     * with ids above `group` are still to be searched for them. */
     uint64_t user, group;
     struct role_mask old, now, doubted;
     bool was_active, is_active, is_new, has_loss;
@@ -96,13 +100,15 @@ static void finish_user(struct applying *entry, const struct roles_work *work)
     struct role_mask after = roles_held(work->is_active, work->now, work->default_mask);
     if (!role_mask_equal(work->now, work->old))
         role_masks_put(entry->view, directory->number, event.ref, work->now);
-    if (entry->view->counters.format < FORMAT_CAUSES) /* Later, losses_record decides. */
+    /* From FORMAT_CAUSES on, losses_record decides which roles count as taken. */
+    if (entry->view->counters.format < FORMAT_CAUSES)
         entry->state->pending.taken =
             role_mask_or(entry->state->pending.taken, role_mask_without(work->old, work->now));
     if (work->has_loss && work->is_active != work->was_active)
         losses_forget_user(entry, work->user);
     bool is_unchanged = role_mask_equal(before, after) && event.had_roles != 0 && !work->is_new;
-    /* A mapped role may complete an exchange although the user had it as the default. */
+    /* A user may get from a mapping the role that it had by default. Its roles then look unchanged,
+     * but the gain may complete an exchange (losses.c, rule 6). */
     bool may_end_loss = entry->view->counters.format >= FORMAT_CAUSES && work->has_loss &&
                         !role_mask_equal(work->now, work->old);
     if (work->is_load || (is_unchanged && !may_end_loss))
@@ -128,7 +134,7 @@ static bool begin_user(struct applying *entry, struct roles_work *work)
     uint64_t id =
         work->is_for_all ? work->user + 1 : role_masks_next_pending(pending, ITEM_USER, work->user);
     struct row row = ROW(TABLE_USERS, user, entry->directory.number, .id = id);
-    /* Instead of a deleted user this finds the next one, whose comparison does no harm. */
+    /* If the user was deleted, this finds the next user. Comparing that one does no harm. */
     if (id == 0 || !view_find_from(entry->view, &row, 1))
         return false;
     uint64_t ref = ref_of(ITEM_USER, row.user.id);

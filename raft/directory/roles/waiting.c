@@ -73,7 +73,8 @@ void waiting_return(struct applying *entry, const struct group_row *group)
     if (!view_get(view, &mapping)) {
         mapping.mapping.roles = row.waiting.roles;
         view_add(view, &mapping);
-        (void)view_get(view, &mapping); /* The new row may have moved the roles. */
+        /* Adding a row invalidates borrowed bytes, so the mapping is read again. */
+        (void)view_get(view, &mapping);
         struct admin_object after = row_to_object(ADMIN_MAPPING, &mapping);
         mapping_name_group(&after.mapping, group->document, view->counters.format);
         audit_add(entry,

@@ -1,4 +1,7 @@
-/* One directory's feed merges four ordered sources. The feed over all has one: its own index. */
+/*
+ * The feed of one directory merges four ordered sources: users, groups, ended memberships and
+ * tombstones. The feed of all directories reads only INDEX_ALL_CHANGES.
+ */
 #include "raft/directory/scim/changes.h"
 
 #include "raft/directory/protocol/key.h"
@@ -15,7 +18,7 @@ struct change_source {
     bool over_all;
     uint64_t directory, version; /* `version` is NO_VERSION at the end. */
     struct feed_step step;
-    uint64_t finished; /* not 0: it reads the rows of the load that this entry finished */
+    uint64_t finished; /* while a load's rows are read: the entry that finished the load; else 0 */
 };
 
 static void advance(struct change_source *source)
@@ -36,7 +39,8 @@ static void advance(struct change_source *source)
         source->directory = key_get_number(&in);
 }
 
-/* Begins after the keys that have all `count` numbers, and ends with those that have `shared`. */
+/* Positions the source after the keys that begin with all `count` numbers. Its range ends with the
+ * last key that begins with the first `shared` of them. */
 static void seek(struct change_source *source, const struct map *map, uint8_t index,
                  const uint64_t *numbers, size_t count, size_t shared)
 {
@@ -48,8 +52,9 @@ static void seek(struct change_source *source, const struct map *map, uint8_t in
     advance(source);
 }
 
-/* Over all directories, the rows of a load come with the entry that finished it, because a reader
- * may have passed their version before that. This moves the source past the marks of loads. */
+/* Loading a directory takes several entries, and a reader of all directories may pass the version
+ * of its rows before the load is finished. So those rows are reported at the entry that finished
+ * the load. This moves the source from a load's marker to its rows, and back afterwards. */
 static void follow_loads(const struct state_view *view, struct feed_cursor cursor,
                          struct change_source *source)
 {
@@ -75,7 +80,7 @@ static void follow_loads(const struct state_view *view, struct feed_cursor curso
     }
 }
 
-/* Returns the number of sources, which are in the order of their kinds. */
+/* Opens the sources at the feed's cursor, in the order of their kinds, and returns their number. */
 static size_t open_sources(const struct state_view *view, const struct scim_changes *feed,
                            struct change_source *sources)
 {

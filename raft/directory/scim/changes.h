@@ -1,10 +1,11 @@
 /*
  * The change feed in the SCIM view, of one directory or of all. The rules of the simple feed
- * (query.h) hold. Every row is a change at its version, and an entry concerns one directory, so the
- * version and the step (resource.h) order all changes of the state.
+ * (admin/query.h) hold. Every row is a change at its version, and an entry concerns one directory,
+ * so the version and the step (resource.h) order all changes of the state.
  *
- * The rows of a removed directory, and the memberships of a deleted group, are left out: the one
- * tombstone stands for them. It is older than every row of a successor.
+ * The rows of a removed directory, and the memberships of a deleted group, are left out: the
+ * tombstone of the directory or group stands for them. If a directory's name is reused, the
+ * tombstone precedes all rows of the new directory.
  */
 #ifndef ROLLCALL_DIRECTORY_SCIM_CHANGES_H
 #define ROLLCALL_DIRECTORY_SCIM_CHANGES_H
@@ -18,9 +19,9 @@ struct scim_changes {
     const struct directory_row *directory; /* NULL: all directories */
     struct feed_cursor cursor;             /* Zeros are the beginning. */
     uint64_t begin;                        /* as in struct feed_position */
-    uint32_t limit;                        /* 0: none */
+    uint32_t limit;                        /* 0: no limit */
 
-    /* A call sets this. */
+    /* The output of scim_changes_next. */
     bool last; /* No change follows `cursor`. */
 };
 

@@ -1,8 +1,8 @@
 /*
  * The identity of the elements of a multi-valued attribute (RFC 7643 §2.4). Two elements are the
- * same if they have one `value`, and their `type`s do not differ: a missing one matches any.
- * From format 6 their members outside the schema, the extras, must be equal too.
- * Elements are compared by hashes of 64 bits, in a table that serves one array or list at a time.
+ * same if they have the same `value` and the same `type`. A missing `type` matches any. From format
+ * 6 their fields outside the schema, called extras, must be equal too. Elements are compared by
+ * hashes of 64 bits, in a table that serves one array or list at a time.
  */
 #include "raft/base/siphash.h"
 #include "raft/directory/protocol/document_private.h"
@@ -12,14 +12,15 @@
 
 #define SLOTS_MAX (4 * ELEMENTS_MAX)
 
-/* Beside the hash of a type, these mark what a key stands for. */
+/* These replace the hash of a type in a key. ANY_TYPE matches every type, and SOME_TYPE records
+ * that the value was listed with a type. */
 enum { ANY_TYPE = 1, SOME_TYPE };
 
 static struct {
     size_t size;              /* a power of two */
     uint64_t keys[SLOTS_MAX]; /* 0: the slot is free */
     uint16_t numbers[SLOTS_MAX];
-    bool has_type[ELEMENTS_MAX]; /* by number */
+    bool has_type[ELEMENTS_MAX]; /* indexed by an element's number */
 } table;
 
 static bool is_among(struct bytes name, const char *const *names)
@@ -40,7 +41,7 @@ enum element_rule element_rule_of(struct bytes extension, struct bytes name)
                                       : ELEMENTS_CUSTOM;
 }
 
-/* Returns 0 unless the value is a string or a number. A number counts as its digits. */
+/* Hashes a JSON string, or the digits of a number. Returns 0 for any other value. */
 static uint64_t hash_of(struct bytes json, bool folds, uint64_t *work)
 {
     static uint8_t plain[RESOURCE_DOCUMENT_BYTES_MAX], folded[FOLD_GROWTH * sizeof(plain)];
@@ -56,7 +57,7 @@ static uint64_t hash_of(struct bytes json, bool folds, uint64_t *work)
     return siphash((struct siphash_key){0}, folds ? writer_bytes(&out) : text) | UINT64_C(1) << 63;
 }
 
-/* The order of an object's members and the case of their names do not count. */
+/* Hashes a field or an array element, ignoring the order of fields and the case of their names. */
 static uint64_t hash_of_item(struct json_member item, uint64_t *work)
 {
     bool is_array = item.value.at[0] == '[', has_items = is_array || item.value.at[0] == '{';

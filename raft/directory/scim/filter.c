@@ -4,18 +4,19 @@
 
 #include <string.h>
 
-/* A level of the text compiles to an OR, an AND, and a NOT or ANY; the rest is margin. */
+/* Each nesting level of a filter compiles to an OR, an AND, and a NOT or ANY. The factor 5 leaves a
+ * margin. */
 #define NODE_DEPTH_MAX (5 * FILTER_DEPTH_MAX)
 #define EXPONENT_MAX   1000000000
 
 struct matching {
-    const struct filter_subject *subject; /* NULL in an operation */
-    struct bytes root;                    /* the document, or the element of an operation */
+    const struct filter_subject *subject; /* NULL for the filter in a PATCH path */
+    struct bytes root;                    /* the document, or the element that a PATCH path tests */
     uint64_t work, work_max;
 };
 
-/* Folding is slow, so each string is folded once. For the string at offset i of `root`, bit i says
- * that the length and the text stand at FOLD_GROWTH * i. */
+/* Case folding is slow, so its results are cached. If bit i of `is_folded` is set, the string at
+ * offset i of `root` has its folded length and text at `folded[FOLD_GROWTH * i]`. */
 static uint8_t is_folded[RESOURCE_DOCUMENT_BYTES_MAX / 8 + 1];
 static uint8_t folded[FOLD_GROWTH * RESOURCE_DOCUMENT_BYTES_MAX];
 
@@ -58,7 +59,8 @@ bool filter_valid(struct bytes filter)
 
 /* --- comparisons ------------------------------------------------------------------------------ */
 
-/* The number sign * 0.DIGITS * 10^exponent. The digits begin with no 0 and may hold a point. */
+/* The number sign * 0.DIGITS * 10^exponent. The digits have no leading 0, and may include a decimal
+ * point. */
 struct decimal {
     int sign;
     int64_t exponent;
@@ -147,12 +149,12 @@ static struct bytes folded_text_of(struct matching *m, struct bytes string)
 {
     size_t offset = (size_t)(string.at - m->root.at);
     uint8_t *place = folded + FOLD_GROWTH * offset, bit = (uint8_t)(1u << offset % 8);
-    uint32_t len; /* The room of the two quotes holds it. */
+    uint32_t len; /* The length fits into the cache space of the string's two quotes. */
     if ((is_folded[offset / 8] & bit) == 0) {
         struct bytes text = text_of(m, string);
         struct writer out = writer_of(place + sizeof(len), FOLD_GROWTH * text.len);
         fold_put(&out, text);
-        size_t others = 0; /* than ASCII */
+        size_t others = 0; /* non-ASCII bytes */
         for (size_t i = 0; i < text.len; i++)
             others += text.at[i] >> 7;
         m->work += 3 * (text.len - others) + 100 * others;
@@ -229,7 +231,8 @@ static bool link_matches(struct matching *m, const struct filter_node *node)
     return matches;
 }
 
-/* Tests the id or a part of `meta`, which it writes as JSON, already folded if need be. */
+/* Tests the id or a field of `meta`. These are not in the document, so the value is first written
+ * as JSON, in lower case if the comparison ignores case. */
 static bool meta_matches(struct matching *m, const struct filter_node *node)
 {
     const struct resource *resource = &m->subject->resource;
@@ -254,7 +257,8 @@ static bool meta_matches(struct matching *m, const struct filter_node *node)
     return node->kind == FILTER_PR || value_fits(m, node, writer_bytes(&out));
 }
 
-/* Tests each value that the name leads to, if its colons may stand in keys or between them. */
+/* Tests each value that `name` may refer to. A colon in the name can be part of a key, or separate
+ * the keys of nested objects. */
 static bool name_matches(struct matching *m, const struct filter_node *node, struct bytes object,
                          struct bytes name, bool *is_found)
 {
@@ -277,8 +281,9 @@ static bool name_matches(struct matching *m, const struct filter_node *node, str
 }
 
 /*
- * Tests an attribute of an extension in a search, which is no part of the log. Without a schema
- * nobody knows where a URN ends, so `A:B:c` is also found as {"A:B:c":…} and {"A":{"B":{"c":…}}}.
+ * Tests an attribute of an extension. Without a schema the end of the URN is unknown, so `A:B:c` is
+ * also found as {"A:B:c":…} and {"A":{"B":{"c":…}}}. Only searches use this, so it does not affect
+ * the replicated state.
  */
 static bool extension_matches(struct matching *m, const struct filter_node *node)
 {

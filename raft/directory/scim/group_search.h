@@ -8,7 +8,7 @@
 struct group_search {
     struct bytes text; /* of at most GROUP_SEARCH_BYTES_MAX; empty for all groups */
     uint64_t after;    /* the id of the last group that was examined */
-    uint32_t limit;    /* It counts down. 0 means that there is none. */
+    uint32_t limit;    /* the matches still wanted, or 0 for no limit */
 };
 
 /* Packs the summaries of the next matches within SELECT_WORK, and returns true if none is left. */

@@ -1,14 +1,14 @@
 /*
- * Deleting a group. Its departures, and before FORMAT_BOUNDS its memberships too, stay for
- * now: readers (links.h) ignore those of a group that has no row. A row in TABLE_DEAD_GROUPS has
- * them swept later.
+ * Deleting a group. Its departures (ended memberships), and before FORMAT_BOUNDS its memberships
+ * too, are not deleted at once. Readers (store/links.h) ignore them, and a row in TABLE_DEAD_GROUPS
+ * tells a later sweep to delete them.
  */
 #include "raft/directory/roles/waiting.h"
 #include "raft/directory/scim/matching.h"
 #include "raft/directory/scim/scim_private.h"
 #include "raft/directory/store/links.h"
 
-/* Gives a membership or a departure of the group, if it has one. */
+/* Finds a membership or departure that the deleted group has left behind. */
 static bool find_remains(const struct state_view *view, struct dead_group_row dead,
                          struct map_cursor *cursor, struct row *ret_row)
 {
@@ -62,7 +62,7 @@ void groups_check(const struct state_view *view, const struct row *row)
 {
     if (row->table != TABLE_MEMBERS && row->table != TABLE_DEPARTURES)
         return;
-    /* A departure begins with the same fields. */
+    /* A departure_row begins with the same fields as a member_row, so this reads either. */
     struct member_row link = row->member;
     if (view_get(view, &ROW(TABLE_GARBAGE, garbage, link.directory)) ||
         view_get(view, &ROW(TABLE_DEAD_GROUPS, dead_group, link.directory, link.group)))

@@ -1,10 +1,12 @@
 /*
- * Ids that an import keeps. It takes two steps, so that the order of a file does not matter:
+ * An import can keep the ids in its file. That takes two steps, so that the order of a file does
+ * not matter:
  *
- *   1. RESERVE raises the directory's last id, and answers with the one before. No creation gets an
- *      id between the two, and none of them was ever given under the directory's name.
- *   2. KEEP creates a user or a group under one of these ids. The state does not remember which ids
- *      are reserved for whom, so only an administrator may send it.
+ *  1. RESERVE raises the directory's last id, and answers with the previous value. No ordinary
+ *     creation gets an id between the two, and none of them was ever given under the directory's
+ *     name.
+ *  2. KEEP creates a user or a group under one of these ids. The state does not remember which ids
+ *     are reserved for whom, so only an administrator may send it.
  */
 #include "raft/directory/scim/scim_private.h"
 #include "raft/directory/store/values.h"
@@ -29,7 +31,7 @@ struct users_answer ids_reserve(struct applying *entry)
     return ANSWER(USERS_SCIM_DONE, scim_done, .ref = ref_of(ref_type(ref), before));
 }
 
-/* A deleted group is in use until its rows are swept. */
+/* The id of a deleted group stays in use until the group's rows are swept. */
 static bool is_in_use(const struct applying *entry, uint64_t ref)
 {
     uint64_t directory = entry->directory.number;

@@ -40,7 +40,7 @@ static struct user_row user_of(const struct state_view *view, uint64_t directory
     return id != 0 && view_get(view, &row) ? row.user : (struct user_row){.id = 0};
 }
 
-/* Returns the text of a member of a document. It borrows from that, or from the buffer. */
+/* Returns the text of a document's field. It borrows from the document or from the buffer. */
 static struct bytes text_of(uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX], struct bytes document,
                             const char *name)
 {
@@ -63,7 +63,7 @@ static uint64_t next_with_key(const struct state_view *view, uint64_t directory,
     return 0;
 }
 
-/* A name user-ID is made up by Rollcall, so it identifies nobody. */
+/* Finds a user by userName. Rollcall generates the names user-ID, so those match no user here. */
 static struct user_row user_named(const struct state_view *view, uint64_t directory,
                                   struct bytes name)
 {
@@ -72,7 +72,8 @@ static struct user_row user_named(const struct state_view *view, uint64_t direct
     return user_of(view, directory, is_reserved ? 0 : id);
 }
 
-/* Folding makes one name of addresses that have different owners, so only ASCII case may differ. */
+/* Returns true if the userName is this email. Only ASCII case may differ, because Unicode folding
+ * can make different people's emails equal. */
 static bool is_named_by(const struct user_row *user, struct bytes email)
 {
     uint8_t buffer[USER_EMAIL_BYTES_MAX];
@@ -138,7 +139,8 @@ static uint64_t find_group(const struct state_view *view, const struct group_row
     if (marked != 0 || person_key(wanted->document).len == 0 ||
         next_with_key(view, wanted->directory, ITEM_GROUP, wanted->document, 0) != 0)
         return marked;
-    /* For a new key, only a group without one is a rival. */
+    /* The key is new, so only a group without a key can conflict by name. That group is the
+     * match. */
     return view->counters.format >= FORMAT_EVIDENCE
                ? takeover_rival(view, wanted, (struct bytes){0}, true)
                : values_rival(view, wanted);
@@ -160,9 +162,9 @@ uint64_t matching_find(const struct state_view *view, uint64_t directory, enum i
                                                                                            : 0;
 }
 
-/* --- changing another user. No quota refuses that, since it adds few bytes once. -------------- */
+/* --- changing another user. This adds a few bytes once, so the quota is not checked. ---------- */
 
-/* Writes the user's document with one member set, and returns it. */
+/* Writes the user's document with one field set, and returns it. */
 static struct bytes document_with(struct writer *out, const struct state_view *view,
                                   const struct user_row *user, const char *name, struct bytes value)
 {
@@ -255,7 +257,7 @@ bool matching_deactivates(const struct users_scim *command)
     return false;
 }
 
-/* Rules 2 and 6. */
+/* Checks that the write may set, change or omit the key (rules 2 and 6 of matching.h). */
 static struct matching_verdict check_key(const struct applying *entry,
                                          const struct users_scim *command, struct bytes old,
                                          struct bytes now)

@@ -1,24 +1,27 @@
 /*
- * Which person a write means, in a directory that matches by externalId. That attribute is the
- * provider's key. An active user without a key is unclaimed, and an inactive user is a leaver. A
- * provider is a `write` token that is bound to the directory.
+ * Decides which stored user a write refers to, in a directory that matches by externalId.
+ *
+ * The key is the externalId. An active user without a key is unclaimed, and a write claims that
+ * user by giving it a key. A leaver is an inactive user. A provider (identity provider) is a
+ * `write` token that is bound to the directory.
  *
  *  1. A provider that looks up a userName or an email finds only active users with a key. So it
- *     creates everybody else, and sends the key with that request. From FORMAT_EVIDENCE on, none
- *     of its lists has a user without a key, and no unfiltered one a marked group (takeover.h).
- *  2. A provider creates no user without a key.
+ *     creates everybody else, and sends the key with that request. From FORMAT_EVIDENCE on, its
+ *     lists omit users without a key, and its unfiltered lists omit marked groups (takeover.h).
+ *  2. A provider cannot create a user without a key.
  *  3. A creation with a leaver's key brings that leaver back.
  *  4. A creation with a new key claims the unclaimed user with its userName, or else the only one
  *     with its main email. For a group it claims the group that has its name and no key.
- *  5. A write with a key takes the userName from a leaver, who becomes user-ID.
+ *  5. If a write with a key wants a leaver's userName, the leaver is renamed to user-ID.
  *  6. No write gives a user the key of another, and no provider replaces or removes a key. A
  *     replacement without a key keeps the stored one, also in a group. In a live directory, no
- * provider gives a key to a leaver.
- *  7. These rules refuse no deactivation. It keeps the key, and the name if it cannot have another.
- *  8. Of several users with one email, a login gets the only active one, if that has a key and this
- *     main email.
- *  9. If /users changes the email of a user without a key, an equal userName follows it. Otherwise
- *     the next owner of the old address would claim that user.
+ *     provider gives a key to a leaver.
+ *  7. These rules never refuse a deactivation. If its key or userName is not allowed, the user
+ *     keeps the stored one.
+ *  8. If several users share an email, a sign-in finds the only active one, provided that this user
+ *     has a key and the email is its main one.
+ *  9. If /users changes the email of a user without a key, a userName that equals the email changes
+ *     too. Otherwise the next owner of the old email would claim that user.
  *
  * Rules 3 to 5 do not apply to an import, because its file may be older than a deactivation.
  *
@@ -32,7 +35,7 @@
 
 #include "raft/directory/store/store_private.h"
 
-/* If more users have one email, it matches none of them. This bounds the work. */
+/* If more users than this share an email, the email matches none of them. This bounds the work. */
 #define MATCHING_CANDIDATES_MAX 256u
 /* The room that a writer needs for one edited document, and for those of matching_check. */
 #define MATCHING_EDIT_BYTES  (2 * RESOURCE_DOCUMENT_BYTES_MAX)
@@ -40,16 +43,17 @@
 
 /* Returns true if the directory with this number matches by externalId. */
 bool matching_applies(const struct state_view *view, uint64_t directory);
-/* Returns true if the rules that begin with FORMAT_EVIDENCE apply to it too. */
+/* Returns true if the directory matches by externalId, and FORMAT_EVIDENCE has been reached. */
 bool matching_has_evidence(const struct state_view *view, uint64_t directory);
 
 /* Returns true if the entry comes from an import. */
 bool matching_only_adds(const struct applying *entry);
 
-/* Rule 1. */
+/* Returns true if a provider's lookup may find the user: it is active and has a key (rule 1). */
 bool matching_shows(const struct user_row *user);
 
-/* Rules 3 and 4: returns the id of the user or group that a valid document means, or 0. */
+/* Returns the id of the stored user or group that a creation matches, or 0 (rules 3 and 4). The
+ * document must be valid. */
 uint64_t matching_find(const struct state_view *view, uint64_t directory, enum item_type type,
                        struct bytes document);
 
@@ -57,21 +61,22 @@ uint64_t matching_find(const struct state_view *view, uint64_t directory, enum i
 bool matching_deactivates(const struct users_scim *command);
 
 struct matching_verdict {
-    enum scim_refusal refusal; /* or 0 */
+    enum scim_refusal refusal; /* 0 if the write is allowed */
     uint64_t other;            /* the user who has the key, or the leaver who must be renamed */
     struct bytes document;     /* to be stored; it may borrow from `out` */
 };
-/* Rules 2 and 5 to 7, for a write that turns the document of `id` from `old` into `now`. */
+/* Checks a write that changes the document of `id` from `old` to `now` (rules 2 and 5 to 7). */
 struct matching_verdict matching_check(const struct applying *entry,
                                        const struct users_scim *command, uint64_t id,
                                        struct bytes old, struct bytes now, struct writer *out);
-/* Rule 5. It moves the rows. */
+/* Renames a leaver to user-ID (rule 5). This invalidates bytes that were borrowed from the view. */
 void matching_rename(struct applying *entry, uint64_t leaver);
 
-/* Rule 8: returns the id of that user, or 0. */
+/* Returns the id of the user that a sign-in with a shared email finds, or 0 (rule 8). */
 uint64_t matching_login(const struct state_view *view, uint64_t directory, struct bytes email);
 
-/* Rule 9: returns the document for `now`, which may borrow from `out`. */
+/* Returns the document of `now`, with a new userName if that must follow a changed email (rule 9).
+ * The result may borrow from `out`. */
 struct bytes matching_follow_email(const struct state_view *view, const struct user_row *old,
                                    const struct user_row *now, struct writer *out);
 

@@ -11,7 +11,8 @@
  *   Deactivating a user: QUIT its groups, one a step, if the directory's leavers lose them.
  *   Going live:         deactivate one UNCLAIMED user a step, and then QUIT its groups likewise.
  *   Releasing keys:     RELEASE one user, group or waiting mapping a step.
- *   Deleting a role:    STRIP it from one waiting mapping a step, in all directories.
+ *   Deleting a role:    remove it from one user's LOSSES a step. If it is a common role, then
+ *                       STRIP it from one waiting mapping a step, in all directories.
  */
 #include "raft/directory/history/history_private.h"
 #include "raft/directory/roles/roles_private.h"
@@ -28,7 +29,7 @@
 #define MEMBER_WORK (12 * WORK_US)
 #define LEAVE_WORK  (MEMBER_WORK + UINT64_C(2) * RESOURCE_DOCUMENT_BYTES_MAX)
 
-#define REF_END     UINT64_MAX /* follows all references */
+#define REF_END     UINT64_MAX /* sorts after every reference */
 
 enum members_step {
     STEP_COMPARE,
@@ -46,23 +47,26 @@ enum members_step {
 
 struct members_work {
     enum members_step step;
-    struct users_answer answer; /* It borrows nothing, or apply.c replaces it. */
+    /* The command's answer. If it borrows from the view, apply.c replaces it at the end. */
+    struct users_answer answer;
     enum members_step after_quit;
     struct mentions mentions;  /* for STEP_ERASE */
     struct row next;           /* for STEP_RELEASE and STEP_STRIP, which go on from its key */
     struct losses_walk losses; /* for STEP_LOSSES */
-    uint64_t leaver;           /* for the steps from STEP_EMPTY on, which need nothing below */
+    /* The user or group that is deleted or deactivated. The fields after it serve only STEP_COMPARE
+     * and STEP_WRITE. */
+    uint64_t leaver;
 
     struct group_row group; /* with its new document, and with version 0 if it is new */
     uint64_t old_bytes;
     bool is_changed, replaces, has_new_key;
-    bool has_new_writer; /* Its `mark` or `writer` is new. */
+    bool has_new_writer; /* The group's `mark` or `writer` has changed (takeover.h). */
     struct reader change;
     uint64_t previous;
-    struct member_change wanted; /* the next one of `change` */
+    struct member_change wanted; /* the next member in the request, read from `change` */
     struct map pin;              /* the rows before the change, if it replaces the members */
     struct map_cursor cursor;    /* over the members in `pin` */
-    uint64_t present;            /* the next one of `cursor` */
+    uint64_t present;            /* the next stored member, read from `cursor` */
 
     /* Each difference is a reference, doubled, plus 1 for a removal. */
     uint64_t *differences;
@@ -112,7 +116,8 @@ static void next_present(struct members_work *work)
     work->present = work->replaces && view_next(&work->cursor, &row) ? row.member.member : REF_END;
 }
 
-/* Takes the lower of the next wanted and the next present member. */
+/* Takes one step of merging two sorted lists, the requested and the stored members, and records a
+ * difference if there is one. */
 static void compare(const struct applying *entry, struct members_work *work)
 {
     bool is_listed = work->wanted.ref <= work->present;
@@ -147,7 +152,7 @@ static enum members_step decide(struct applying *entry, struct members_work *wor
     uint64_t quota = directory->quota_bytes;
     bool has_reserve = work->removed > 0 && entry->view->counters.format >= FORMAT_WARNINGS;
     uint64_t most = quota + (has_reserve ? quota / STATE_RESERVE_PART : 0);
-    map_drop(&work->pin); /* It would make the writes copy their pages. */
+    map_drop(&work->pin); /* While the old version is pinned, writes would have to copy pages. */
     if (quota > 0 && grows > shrinks && directory->bytes + (grows - shrinks) > most) {
         work->answer = ANSWER(USERS_OVER_LIMIT, over_limit, directory->bytes, quota);
         return STEP_DONE;
@@ -167,7 +172,8 @@ static enum members_step decide(struct applying *entry, struct members_work *wor
     return STEP_WRITE;
 }
 
-/* A creation that claims a group replaces its members. */
+/* Returns true if the command replaces all members. A creation does, because it may match a stored
+ * group (matching.h). */
 static bool is_replace(const struct users_scim *command)
 {
     return command->verb == SCIM_CREATE ||
@@ -208,7 +214,8 @@ struct users_answer groups_store(struct applying *entry, struct group_row group,
     work->differences = allocate((most + 1) * sizeof(*work->differences));
     struct row like = ROW(TABLE_MEMBERS, member, entry->directory.number, .group = group.id);
     if (work->replaces) {
-        work->pin = map_pin(&view->rows); /* The directory's row may change between slices. */
+        /* The pin keeps the cursor valid if the directory's row is written between slices. */
+        work->pin = map_pin(&view->rows);
         map_seek(&work->cursor, &work->pin, view_range(view, &like, 2));
     }
     next_wanted(work);
@@ -259,7 +266,8 @@ static bool leave_group(struct applying *entry, uint64_t member)
     if (id == 0)
         return false;
     if (view_get(view, &ROW(TABLE_DEAD_GROUPS, dead_group, directory, id))) {
-        (void)view_delete(view, &link); /* It ended with its group, and was not swept yet. */
+        /* The group is deleted, and this row only awaited the sweep. */
+        (void)view_delete(view, &link);
         return true;
     }
     bool found = view_get(view, &group);

@@ -16,12 +16,14 @@ struct patching {
     struct patch_operation op; /* with its names escaped as in the text */
     enum patch_result result;  /* After a failure the text no longer changes. */
     enum patch_rules rules;
-    bool merges; /* Elements have an identity (elements.c). */
-    bool defers; /* The next operation adds to the same attribute, and merges for this one too. */
+    bool merges; /* Elements with the same identity (elements.c) are merged. */
+    bool defers; /* Merging can wait for the next operation, which adds to the same attribute. */
     uint64_t work;
     unsigned depth; /* the number of objects and arrays around the slot that is being edited */
     uint8_t *end;   /* of the text */
-    uint8_t text[2 * RESOURCE_DOCUMENT_BYTES_MAX]; /* An element is copied before it is compared. */
+    /* The size is doubled, because a new element is copied in before it is compared with the
+     * others. */
+    uint8_t text[2 * RESOURCE_DOCUMENT_BYTES_MAX];
     uint8_t names[RESOURCE_DOCUMENT_BYTES_MAX];
 };
 
@@ -31,7 +33,7 @@ static void fail(struct patching *p, enum patch_result result)
         p->result = result;
 }
 
-/* Returns true if the patch may go on. Every loop asks it. */
+/* Returns true unless the patch has failed or used up its work. Every loop checks this. */
 static bool is_going(struct patching *p)
 {
     p->work += 2;
@@ -50,7 +52,7 @@ static struct bytes value_at(struct patching *p, const uint8_t *slot)
     return document_first_value(text_from(p, slot), &p->work);
 }
 
-/* Makes the `len` bytes at `at` `new_len` bytes long, and returns a writer for them. */
+/* Resizes the `len` bytes at `at` to `new_len` bytes, and returns a writer for them. */
 static struct writer resize(struct patching *p, uint8_t *at, size_t len, size_t new_len)
 {
     size_t tail = (size_t)(p->end - at) - len;
@@ -72,7 +74,7 @@ static void set(struct patching *p, uint8_t *slot, struct bytes json)
     put_raw(&out, json);
 }
 
-/* Inserts null before a closing bracket, as a member if it has a name. Returns the new item. */
+/* Inserts null before a closing bracket, as a field if `name` is given. Returns the new item. */
 static uint8_t *append(struct patching *p, uint8_t *bracket, const struct bytes *name)
 {
     bool comma = bracket[-1] != '{' && bracket[-1] != '[';
@@ -94,8 +96,8 @@ static uint8_t *after(struct patching *p, uint8_t *slot)
     return end + (*end == ',');
 }
 
-/* Removes the item if its value, at `slot`, is null or empty. Then it returns the next item or the
- * closing bracket, and else NULL. */
+/* If the item's value, at `slot`, is null or empty, removes the item and returns the next item or
+ * the closing bracket. Otherwise it returns NULL. */
 static uint8_t *prune(struct patching *p, uint8_t *item, uint8_t *slot)
 {
     if (!is_going(p))
@@ -124,7 +126,7 @@ static bool next_item(struct patching *p, struct reader *in, struct json_member 
 
 static bool is_equal(struct patching *p, struct bytes a, struct bytes b);
 
-/* Returns true if `given` has a member that is not null, and `stored` has all of those. */
+/* Returns true if `given` has non-null fields, and `stored` has the same value for each of them. */
 static bool has_members(struct patching *p, struct bytes stored, struct bytes given)
 {
     bool any = false;
@@ -139,7 +141,8 @@ static bool has_members(struct patching *p, struct bytes stored, struct bytes gi
     return any && is_going(p);
 }
 
-/* The order of members and the case of their names do not count. Neither changes the length. */
+/* Compares JSON values, ignoring the order of fields and the case of their names. Neither affects
+ * the length, so values of different lengths are unequal. */
 static bool is_equal(struct patching *p, struct bytes a, struct bytes b)
 {
     p->work += 10;
@@ -156,7 +159,7 @@ static bool is_equal(struct patching *p, struct bytes a, struct bytes b)
     return is_going(p);
 }
 
-/* Equal values have equal sums, and a sum is cheaper than is_equal. */
+/* Returns a checksum that equal values share. It is a cheap test to run before is_equal. */
 static size_t sum_of(struct patching *p, struct bytes json)
 {
     size_t sum = 0;
@@ -194,7 +197,7 @@ struct patch_step {
     bool is_attribute; /* The slot is an attribute, so `primary` has a meaning in its elements. */
 };
 
-/* Edits an item of the current slot. */
+/* Applies the step to a field or an element one level deeper, and enforces RESOURCE_DEPTH_MAX. */
 static void descend(struct patching *p, uint8_t *slot, const struct patch_step *step)
 {
     p->depth++;
@@ -309,8 +312,9 @@ static void assign(struct patching *p, uint8_t *slot, const struct patch_step *s
     }
 }
 
-/* Makes a set of the elements that a REMOVE lists. Returns true if all have an identity, and
- * none has extras, which may be only some of those of a stored element. */
+/* Puts the elements that a REMOVE lists into the table of elements.c. Returns true if that table
+ * alone can find all matches: each element has an identity, and none has extras. Listed extras may
+ * be a subset of the stored ones, which a hash cannot match. */
 static bool list_ids(struct patching *p, struct bytes list, bool without_extras)
 {
     enum element_rule rule = element_rule_of(p->op.extension, p->op.name);
@@ -352,7 +356,8 @@ static void clear(struct patching *p, uint8_t *slot, const struct patch_step *st
             has_removed_extras |= id.extras != 0;
         }
     }
-    /* A template marks roles in JSON text, which release 0.4.0 stored without their extras. */
+    /* A REMOVE with a template lists roles that were sent as JSON text. Release 0.4.0 stored those
+     * without their extras, so if no element with extras was removed, try again without them. */
     if (p->rules < PATCH_RULES_6 || p->op.template.len == 0 || only_by_id || has_removed_extras)
         return;
     (void)list_ids(p, step->value, true);
@@ -363,8 +368,8 @@ static void clear(struct patching *p, uint8_t *slot, const struct patch_step *st
 
 /* --- merging elements ------------------------------------------------------------------------- */
 
-/* Gives an element the members of a later one. It keeps the spelling of its identity, and stays
- * primary unless an ADD says otherwise. */
+/* Merges the fields of a later duplicate into an element. The element keeps its spelling of `value`
+ * and `type`, and stays primary unless an ADD sets `primary` to false. */
 static void absorb(struct patching *p, uint8_t *element, struct bytes later)
 {
     struct json_member member;
@@ -406,7 +411,8 @@ static void merge_array(struct patching *p, uint8_t *array)
     }
 }
 
-/* Merges the elements of the attribute that `op` names. Its name may be that of an extension. */
+/* Merges duplicate elements in the attribute that `op` names. If `op` names a whole extension, each
+ * of its arrays is merged. */
 static void merge(struct patching *p, uint8_t *slot)
 {
     bool is_schema = *slot == '{' && memchr(p->op.name.at, ':', p->op.name.len) != NULL;
@@ -496,7 +502,9 @@ static void edit_attribute(struct patching *p, uint8_t *slot, const struct patch
     bool has_filter = op->filter.len > 0;
     if (p->rules >= PATCH_RULES_6 && op->verb == PATCH_REMOVE && op->shape == PATCH_COMPLEX &&
         *slot != '{')
-        return; /* A misplaced extension is an object, so this is another attribute. */
+        /* This REMOVE is meant for an extension that was stored in the wrong place. That would be
+         * an object, so this value is an unrelated attribute. */
+        return;
     if (*slot == 'n' && ((op->shape & PATCH_PLURAL) != 0 || (has_filter && op->shape == 0)))
         set(p, slot, NAME_OF("[]"));
     if (!has_filter && op->sub.len == 0) {
@@ -566,7 +574,8 @@ static struct bytes attribute_at(struct patching *p, struct bytes name)
                        : urn;
 }
 
-/* Release 0.4.0 stored an element for the list `A:B` as an extension. This moves it to the list. */
+/* Release 0.4.0 stored an element of the list `A:B` as if `A:B` were an extension. This moves the
+ * element into the list. */
 static void restore_element(struct patching *p, struct patch_operation op, struct bytes whole)
 {
     static uint8_t copy[sizeof(p->text)];
@@ -593,7 +602,7 @@ static void edit_unknown(struct patching *p, struct patch_operation op)
         restore_element(p, op, whole);
     } else if (flat.len > 0) {
         if (p->rules >= PATCH_RULES_6 && op.verb == PATCH_REMOVE)
-            edit_document(p, op); /* The extension may have a part of the value. */
+            edit_document(p, op); /* A part of the value may also be stored inside the extension. */
         op.name = whole;
         op.extension.len = 0;
     } else if (p->rules >= PATCH_RULES_6 &&
@@ -644,7 +653,7 @@ static void edit_undivided(struct patching *p, struct patch_operation op)
 
 /* --- operations ------------------------------------------------------------------------------- */
 
-/* Writes the name as it stands between the quotes of a key, and a colon. */
+/* Writes the name JSON-escaped, without quotes, and then a colon. Returns it without the colon. */
 static struct bytes escape(struct writer *out, struct bytes name)
 {
     uint8_t *start = out->at;
@@ -692,7 +701,7 @@ static bool adds_list(struct patch_operation op, struct patch_operation other)
            bytes_equal(op.extension, other.extension) && bytes_equal(op.name, other.name);
 }
 
-/* An initialiser would clear the large buffers. */
+/* The fields are set one by one, because an initialiser would also zero the large buffers. */
 static void begin(struct patching *p, struct bytes document, enum patch_rules rules)
 {
     assert(document.len <= RESOURCE_DOCUMENT_BYTES_MAX);

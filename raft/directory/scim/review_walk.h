@@ -1,4 +1,7 @@
-/* One page of a walk over the active users: their access, or their values of an attribute. */
+/*
+ * One page of an access review. It lists the active users with their roles and groups, or counts
+ * the values that they have for an attribute.
+ */
 #ifndef ROLLCALL_DIRECTORY_SCIM_REVIEW_WALK_H
 #define ROLLCALL_DIRECTORY_SCIM_REVIEW_WALK_H
 
@@ -7,16 +10,16 @@
 
 struct review_walk {
     bool counts_values;
-    struct bytes text; /* the attribute; or else the role that users must have, if any */
+    struct bytes text; /* with `counts_values` the attribute; otherwise an optional role filter */
     uint64_t after;    /* the id of the last user that was examined */
     uint32_t limit;
 
     /* These begin as zeros. */
-    enum review_state state; /* Values are packed only after it has left REVIEW_RUNS. */
+    enum review_state state; /* The counted values are packed once this is no longer REVIEW_RUNS. */
     uint32_t items, chunks;
     size_t bytes;
-    struct ancestry user; /* owned: the answer that is partly packed, if its `count` is not 0 */
-    struct map values;    /* owned: by folded value */
+    struct ancestry user; /* owned: the user that is partly packed, if `user.count` is not 0 */
+    struct map values;    /* owned: the count for each case-folded value */
     uint64_t values_sent;
 };
 

@@ -18,7 +18,7 @@ bool users_find(const struct applying *entry, uint64_t id, struct row *row,
                 struct users_answer *ret_answer);
 bool users_check_email(const struct applying *entry, const struct user_row *user,
                        struct users_answer *ret_answer);
-/* `old_bytes` is what the user added to its directory before, or 0 if it is new. */
+/* `old_bytes` is what the user counted against the quota before the write, or 0 if it is new. */
 bool users_check_quota(const struct applying *entry, const struct user_row *user,
                        uint64_t old_bytes, struct users_answer *ret_answer);
 
@@ -38,8 +38,8 @@ struct users_answer ids_keep(struct applying *entry);
 
 /* Returns true if the document or the operations, and the change of members, are well formed. */
 bool scim_command_valid(const struct users_scim *command);
-/* Returns the command for estimates of work. A creation that may change the memberships of a stored
- * user or group (matching.h) gets its id. */
+/* Returns a copy of the command for estimating its work. If a creation matches a stored user or
+ * group (matching.h) and may change memberships or roles, the copy has the id of that match. */
 struct users_command scim_resolve(const struct state_view *view,
                                   const struct users_command *command);
 /* Carries out a command of any size, or rejects it if it is invalid. */
@@ -48,10 +48,10 @@ struct users_answer scim_write(struct applying *entry, const struct users_scim *
 /* --- members.c and groups.c ------------------------------------------------------------------- */
 
 /*
- * These begin a change of members, so each must be the last thing that a command does.
- * groups_store takes the group's row, with version 0 if it is new, its new document, and a valid
- * command. members_delete removes a user or a group from its groups, and deletes it. For
- * an ERASE it goes on with erasure_next.
+ * These begin a change of memberships that members_continue finishes, so each must be the last
+ * thing that a command does. groups_store takes the group's row, with version 0 if it is new, its
+ * new document, and a valid command. members_delete removes a user or a group from its groups, and
+ * deletes it. For an ERASE it goes on with erasure_next.
  */
 struct users_answer groups_store(struct applying *entry, struct group_row group,
                                  struct bytes document, const struct users_scim *command);
@@ -65,7 +65,7 @@ void members_forget_role(struct applying *entry, uint64_t slot);
  * command's answer. Returns true when nothing is left, and `answer` is then the final one. */
 bool members_continue(struct applying *entry, uint64_t budget, struct users_answer *answer);
 void members_work_free(struct members_work *work); /* It accepts NULL. */
-/* Returns about the most work that the command's change of members can cost in this version. */
+/* Returns a rough upper bound for the work of the command's membership changes. */
 uint64_t members_cost(const struct state_view *view, const struct users_command *command);
 
 /* Deletes at most `most` rows that deleted groups have left. */

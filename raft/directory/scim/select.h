@@ -8,12 +8,12 @@
 #include "raft/directory/store/person.h"
 #include "raft/directory/store/view.h"
 
-/* Gives a user or a group. It borrows from the view, or from `scratch`, which needs room for
- * PERSON_PLAIN_BYTES_MAX. */
+/* Reads a user or a group, or returns false if there is none. The result borrows from the view, or
+ * from `scratch`, which needs room for PERSON_PLAIN_BYTES_MAX. */
 bool select_get(const struct state_view *view, uint64_t directory, uint64_t ref,
                 struct writer *scratch, struct resource *ret_resource);
 
-/* A query and its progress. The members down to `filters` are those of a CALL_QUERY. */
+/* A query and its progress. The fields down to `filters` are those of a CALL_QUERY. */
 struct selection {
     uint64_t directory;
     uint8_t types, links;
@@ -24,13 +24,15 @@ struct selection {
     bool is_of_provider;
 
     /* These begin as 0. */
-    uint64_t total;     /* the matches so far */
-    uint8_t type;       /* that is being walked */
-    uint64_t examined;  /* the last id of that type that is done */
-    bool is_counted;    /* An unfiltered type is counted, and `examined` precedes its page. */
-    bool hides;         /* The filter looks a person up, so rule 1 of matching.h applies. */
+    uint64_t total;    /* the matches so far */
+    uint8_t type;      /* the enum item_type that is being walked */
+    uint64_t examined; /* the last id of that type that is done */
+    bool is_counted;   /* This type has no filter, and `total` already includes all its rows. */
+    /* A provider looks up a userName or email, so rule 1 of matching.h applies. */
+    bool hides;
     bool is_too_costly; /* One resource took more than FILTER_WORK_MAX: the query has failed. */
-    uint64_t linking, linked; /* the resource whose links are being packed, and the last of these */
+    /* The resource whose members or groups are being packed, and the last one packed. */
+    uint64_t linking, linked;
 };
 
 /* Returns true if some filter has no index, so that all rows of its type must be examined. */

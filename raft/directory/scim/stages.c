@@ -1,5 +1,6 @@
 /*
- * The parts of commands that take several entries (cut.h).
+ * A command that is too large for one log entry is cut into parts (protocol/cut.h). Each STAGE
+ * command stores one part, and a FINISH joins and executes them.
  *
  *  1. A part changes nothing that a query sees. Storing it again replaces it.
  *  2. A FINISH removes its parts. It executes them only if all are there, they have its digest, and
@@ -39,7 +40,8 @@ static uint32_t delete_parts(struct state_view *view, struct map_range range, ui
     return count;
 }
 
-/* Rule 4. Returns the number of parts that the entry's directory has left. */
+/* Deletes the expired parts of the entry's directory (rule 4), and returns how many parts
+ * remain. */
 static uint64_t expire_own(struct applying *entry)
 {
     struct row like = ROW(TABLE_STAGES, stage, .directory = entry->directory.number);
@@ -78,7 +80,8 @@ void stages_drop(struct applying *entry)
     (void)delete_parts(entry->view, view_range(entry->view, &like, 3), 0, UINT32_MAX);
 }
 
-/* Returns false if a part is missing, or is not that of this FINISH. */
+/* Concatenates the parts. Returns false if one is missing, or the digest is not that of the
+ * FINISH. */
 static bool join(const struct applying *entry, struct writer *out)
 {
     const struct users_finish *finish = &entry->command->finish;

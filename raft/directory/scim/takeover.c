@@ -7,8 +7,8 @@
 #include "raft/directory/store/person.h"
 #include "raft/directory/store/values.h"
 
-/* A walk over the other groups in a range of INDEX_VALUES. It ends after MATCHING_CANDIDATES_MAX.
- */
+/* A walk over the other groups with the same name, and optionally the same key. It ends after
+ * MATCHING_CANDIDATES_MAX groups. */
 struct namesakes {
     uint8_t buffer[MAP_KEY_MAX];
     struct writer key;
@@ -99,7 +99,8 @@ uint64_t takeover_find(const struct state_view *view, const struct group_row *wa
     return are_alike && walk.count <= MATCHING_CANDIDATES_MAX ? first : 0;
 }
 
-/* A release may leave several groups with one name and no key. All of them stay writable. */
+/* Releasing the keys may leave several groups with the same name and no key. They must stay
+ * writable, so a write that keeps the name does not conflict with them. */
 uint64_t takeover_rival(const struct state_view *view, const struct group_row *wanted,
                         struct bytes old, bool ignores_marked)
 {
@@ -120,7 +121,8 @@ uint64_t takeover_rival(const struct state_view *view, const struct group_row *w
     return has_key && namesakes_next(view, &walk) ? other->id : 0;
 }
 
-/* An expired token counts, because its provider may be about to get a new one. */
+/* Returns true if the directory has another `write` token. An expired token counts, because its
+ * provider may be about to get a new one. */
 static bool has_other_provider(const struct applying *entry)
 {
     uint8_t buffer[MAP_KEY_MAX];

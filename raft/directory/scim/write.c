@@ -89,7 +89,7 @@ struct writing {
     const struct users_scim *command;
     uint64_t ref;
     struct row row;        /* Its version is 0 if it is new. */
-    struct bytes old, now; /* the documents */
+    struct bytes old, now; /* the documents before and after the write */
     bool matches;          /* The rules of matching.h apply. */
     uint64_t leaver;       /* the user who must give up the userName, or 0 */
     struct users_answer refusal;
@@ -101,7 +101,8 @@ static bool refuse(struct writing *w, enum scim_refusal why, uint16_t position, 
     return false;
 }
 
-/* Checks the email of an imported user, and names it as a plain user would be named. */
+/* Checks the email of an imported user. If the user needs a userName, it gets its email if that is
+ * free, or else user-ID, like a user of /users. */
 static bool adopt(struct writing *w)
 {
     static uint8_t named[RESOURCE_DOCUMENT_BYTES_MAX];
@@ -131,7 +132,7 @@ static bool has_bounds(const struct writing *w)
     return w->entry->view->counters.format >= FORMAT_BOUNDS;
 }
 
-/* A write that leaves out or removes `active` must not enable the user. */
+/* A write that leaves out or removes `active` must not reactivate the user. */
 static void keep_active(struct writing *w, struct writer *out)
 {
     struct bytes active = person_active(w->old);
@@ -141,8 +142,8 @@ static void keep_active(struct writing *w, struct writer *out)
         w->now = person_put_with(out, w->now, "active", active);
 }
 
-/* A blank displayName counts as null, so that it hides no other name. A PATCH keeps one that is
- * stored already, and so does the import of a user whose name at /users is empty. */
+/* Removes a blank displayName, which would hide the user's other names. It stays if a PATCH finds
+ * it already stored, or in an import, where the user's name at /users may be empty. */
 static void drop_blank_name(struct writing *w)
 {
     static uint8_t without[RESOURCE_DOCUMENT_BYTES_MAX];
@@ -236,7 +237,7 @@ static bool check_name(struct writing *w)
 
 /*
  * Returns true if the write may exceed the quota: it changes `active` and adds nothing else, or it
- * disables the user and adds little, as Entra ID does when it puts digits before the userName.
+ * deactivates the user and adds little, as Entra ID does when it puts digits before the userName.
  */
 static bool is_spared(const struct writing *w, const struct user_row *old)
 {
@@ -249,8 +250,9 @@ static bool is_spared(const struct writing *w, const struct user_row *old)
            person_bytes(w->now) <= person_bytes(w->old) + spare;
 }
 
-/* Sets the user's `excess`, and returns false if the quota refuses the write. A user whose excess
- * is more than one disabling may add is not enabled, so that it cannot grow again. */
+/* Returns false if the quota refuses the write. A deactivation may exceed the quota, and the user's
+ * `excess` records by how much. If that is more than one deactivation may add, reactivation is
+ * refused, so that alternating the two cannot grow the user without limit. */
 static bool check_quota(struct writing *w, const struct user_row *old, uint64_t old_bytes)
 {
     struct user_row *user = &w->row.user;
@@ -269,7 +271,8 @@ static bool check_quota(struct writing *w, const struct user_row *old, uint64_t 
            (old->flags & PERSON_INACTIVE) == 0;
 }
 
-/* The leaver is renamed first, so that no two users have one name at any event. */
+/* If the write takes a deactivated user's userName, that user is renamed first, so that the events
+ * never show two users with the same name. */
 static void change_user(struct writing *w, struct row old)
 {
     if (w->leaver != 0) {
@@ -295,7 +298,8 @@ static struct users_answer store_user(struct writing *w)
         if (entry->view->counters.format >= FORMAT_PLAIN_QUOTA &&
             !users_check_quota(entry, user, old_bytes, &w->refusal))
             return w->refusal;
-        /* Nobody sees a change, but from now on the userName no longer follows the email. */
+        /* The user's generated document is stored for the first time. Clients see no change, but
+         * the userName no longer follows the email. */
         entry->directory.bytes += change_user_bytes(user) - old_bytes;
         view_put(entry->view, &w->row);
     } else if (!is_same) {
@@ -320,7 +324,7 @@ static bool names_active(const struct users_scim *command)
     return false;
 }
 
-/* Stores the user, and updates what `refused` and `roles_kept` know about it. */
+/* Stores the user, and updates its state for the warnings `refused` and `roles_kept`. */
 static struct users_answer write_user(struct writing *w)
 {
     if (w->row.user.version == 0 || w->entry->view->counters.format < FORMAT_CAUSES)
@@ -336,7 +340,7 @@ static struct users_answer write_user(struct writing *w)
     return answer;
 }
 
-/* Returns the stored user or group that a creation means, or 0. */
+/* Returns the id of the stored user or group that a creation matches (matching.h), or 0. */
 static uint64_t find_match(const struct writing *w)
 {
     const struct applying *entry = w->entry;

@@ -62,8 +62,8 @@ struct position_row backlog_position(const struct state_view *view,
     return row.position;
 }
 
-/* Counts the deletions of directories with the lane's name that the endpoint is to get, and gives
- * the first. */
+/* Counts the directory deletions that the lane has yet to deliver, and stores the first in
+ * `ret_row`. */
 static uint64_t find_deletions(const struct state_view *view, const struct webhook_row *endpoint,
                                const struct position_row *lane, struct removal_row *ret_row)
 {
@@ -126,16 +126,19 @@ bool backlog_heal(const struct state_view *view, const struct webhook_row *endpo
     assert(lane->webhook == endpoint->id);
     if (lane->sequence <= last)
         return false;
-    /* In format 5, this is what a seek to the first event after a restore stores. */
+    /* In format 5, a seek to the first event after a restore stored `id_base` as the position. */
     bool is_at_end = lane->sequence == base && lane->sought > base;
     *lane = (struct position_row){lane->webhook, lane->name, .sought = lane->sought};
     if (is_at_end)
         lane->sequence = last;
     else if (is_test(lane->name))
         lane->sequence = larger(last, 1) - 1;
-    else if (lane->sought == 0) /* A seek may have asked for events from before the endpoint. */
+    /* After a seek the lane restarts at 0, because the seek may have asked for events that are
+     * older than the endpoint. */
+    else if (lane->sought == 0)
         lane->sequence = first_position(view, endpoint, lane->name);
-    /* A receiver that gets a deletion again does lack the successor's expired events. */
+    /* Skip the expired events, unless a deletion will be sent again. The receiver then drops its
+     * data, so it must learn that events of the re-created directory are lost. */
     if (find_deletions(view, endpoint, lane, &removal) == 0 &&
         directory_find(view, lane->name, &directory) &&
         events_find_lost(view, directory.number, &lost))
@@ -163,7 +166,8 @@ bool backlog_find_seek(const struct state_view *view, uint64_t rank, struct map_
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
-/* Returns the lane's position, or by rule 3 the one after the directory's EVENT_LOST. */
+/* Returns the position to read from. It is past the directory's EVENT_LOST if the endpoint wanted
+ * none of the lost events (rule 3 of backlog.h). */
 static uint64_t pass_unwanted_loss(const struct state_view *view,
                                    const struct webhook_row *endpoint,
                                    const struct position_row *lane, uint64_t directory)
@@ -173,7 +177,8 @@ static uint64_t pass_unwanted_loss(const struct state_view *view,
     struct map_cursor cursor;
     uint64_t position = lane->sequence;
     for (map_seek(&cursor, &view->rows, view_range(view, &row, 1)); view_next(&cursor, &row);) {
-        /* A lane's first position may be too low, because TABLE_EXPIRED is bounded. */
+        /* A lane's first position may be too low, because TABLE_EXPIRED is bounded. So events that
+         * are older than the endpoint count only after a seek. */
         bool is_owed = lost->sequence > lane->sequence &&
                        (lost->version > endpoint->since || lane->sought != 0);
         if (is_owed && wants(view, endpoint, (enum event_type)lost->type))
@@ -183,8 +188,9 @@ static uint64_t pass_unwanted_loss(const struct state_view *view,
     return position;
 }
 
-/* Returns the lane as it is to be read. In format 5 its row may be wrong although the directory has
- * grown past it, so the sender's position counts even if it is lower. */
+/* Returns the stored lane, updated with the sender's own position if that is valid. In format 5 the
+ * stored position may be too high (rule 2 of backlog.h) without being beyond the last event any
+ * more, so there the sender's position wins even if it is lower. */
 static struct position_row lane_to_read(const struct state_view *view,
                                         const struct webhook_row *endpoint, struct bytes name,
                                         const struct events_reader *reader)
@@ -279,7 +285,8 @@ static void count_type(const struct state_view *view, uint64_t directory, enum e
         count(lane, end - first, row.event.time_ms);
 }
 
-/* Adds what the failed event is. If it is gone, the event that is sent in its place counts. */
+/* Fills in the type and subject of the failed event. If that has expired, the event that is sent in
+ * its place is described. */
 static void describe_failure(const struct state_view *view, struct bytes name, bool is_deleted,
                              struct webhook_failure *failure)
 {
@@ -296,8 +303,9 @@ static void describe_failure(const struct state_view *view, struct bytes name, b
     }
 }
 
-/* Returns true if the lane is to be listed. It also is if its events are all of other types, so
- * that the sender passes them, and after a seek to its end, so that the sender ends its backoff. */
+/* Describes a lane, and returns true if it is to be listed. A lane with only unwanted events is
+ * listed, so that the sender moves past them. So is a lane after a seek to its end, so that the
+ * sender ends its backoff. */
 static bool describe_lane(const struct state_view *view, const struct webhook_row *endpoint,
                           struct bytes name, const struct backlog_walk *walk,
                           struct webhook_lane *ret_lane)
@@ -310,7 +318,8 @@ static bool describe_lane(const struct state_view *view, const struct webhook_ro
     (void)backlog_heal(view, endpoint, &row);
     lane.sought = view->counters.format >= FORMAT_RETRY ? row.sought : 0;
     lane.is_syncing = sync_is_due(view, endpoint, &row);
-    /* A pause that has ended by the log's time has also ended for a host whose clock is behind. */
+    /* A backoff that has ended by the log's time has also ended for a host whose clock is
+     * behind. */
     if (row.next_ms <= view->counters.time_ms && row.next_ms > wall_ms)
         row.next_ms = wall_ms;
     if ((row.failed > row.sequence && (row.type == 0 || lane.is_syncing)) || is_test(name))
@@ -385,7 +394,9 @@ bool backlog_is_refused(const struct state_view *view, struct bytes name)
     return false;
 }
 
-/* Rule 5. All lanes may wait for the names, and another leader's sender may have saved any lane. */
+/* Returns true if an entry after `since` may concern all lanes (rule 5 of backlog.h). For example,
+ * all may have waited for the directory names, or another leader's sender may have moved any
+ * lane. */
 static bool needs_all_lanes(const struct state_view *view, const struct webhook_row *endpoint,
                             uint64_t since)
 {
@@ -416,8 +427,8 @@ static bool find_woken(const struct state_view *view, const struct backlog_walk 
     return true;
 }
 
-/* Gives the name of a lane: those of tests and of names, and then those of all directories that
- * exist or did, unless the walk wants fewer. */
+/* Finds the name of the lane at the walk's rank. The lanes of test events and of directory names
+ * come first, then those of existing and of deleted directories, unless the walk asks for fewer. */
 static bool find_lane(const struct state_view *view, const struct webhook_row *endpoint,
                       const struct backlog_walk *walk, struct map_cursor *cursor,
                       struct bytes *ret_name)

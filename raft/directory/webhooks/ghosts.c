@@ -9,7 +9,8 @@ bool ghosts_are_swept(const struct state_view *view, const struct webhook_row *e
            endpoint->sync_due > view->counters.rise_7;
 }
 
-/* Rule 3. The deletion of an untouched copy follows its EVENT_DIRECTORY_RESTORED. */
+/* Returns true if the deletion must not be repeated (rule 3 of ghosts.h). A restored directory that
+ * was deleted unchanged has at most two events since: EVENT_DIRECTORY_RESTORED and the deletion. */
 static bool is_withheld(const struct counters_row *counters, const struct removed_row *removed)
 {
     return removed->withheld != 0 ||
@@ -43,7 +44,8 @@ bool ghosts_find(const struct state_view *view, const struct webhook_row *endpoi
         !ghosts_is_repeated(view, endpoint, &row.removed))
         return false;
     *ret_row = ghosts_removal(view, &row.removed);
-    if (ret_row->wall_ms == 0) { /* An event needs a time, and an id that no other has. */
+    /* The original record has expired, but the event needs a time and a unique id. */
+    if (ret_row->wall_ms == 0) {
         ret_row->wall_ms = endpoint->created_ms;
         ret_row->nonce =
             siphash((struct siphash_key){ret_row->version, ret_row->wall_ms}, lane->name);

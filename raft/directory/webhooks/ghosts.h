@@ -1,34 +1,40 @@
 /*
- * Ghosts are directories that a receiver still has, although the cluster has not. From FORMAT_ORDER
- * on, each sync of a whole endpoint removes them.
+ * Ghosts are directories that a receiver still has, although the cluster no longer has them. From
+ * FORMAT_ORDER on, each sync of a whole endpoint removes them.
  *
- *  1. The lane of each deleted name goes back to before its deletion, as by a seek. That event
- *     keeps its sequence number, so it does no harm to a directory that has moved elsewhere.
- *  2. A restore has lost directories without a deletion, so a restored cluster also sends its names
- *     (sync.h).
- *  3. The deletion of a stale copy, which a restore has brought back, outranks the live copy. If a
- *     seek skips it before the endpoint is resumed, it is never repeated. Earlier formats did not
- *     record that, so their deletions are repeated only if an event followed the last restore.
+ *  1. The lane (backlog.h) of each deleted directory is rewound, so that its deletion is sent
+ *     again. That event keeps its sequence number, so it does no harm to a directory that has moved
+ *     elsewhere.
+ *  2. A restore can lose directories without any deletion event, so a restored cluster also sends
+ *     the names of all its directories (sync.h).
+ *  3. A restore may bring back a stale copy of a directory that has moved elsewhere. Its deletion
+ *     has a higher sequence number than the live copy's events, so a receiver would delete the live
+ *     data. If a seek skips that deletion before the endpoint is resumed, it is never repeated.
+ *     Earlier formats did not record that, so their deletions are repeated only if an event
+ *     followed the last restore.
  */
 #ifndef ROLLCALL_DIRECTORY_WEBHOOKS_GHOSTS_H
 #define ROLLCALL_DIRECTORY_WEBHOOKS_GHOSTS_H
 
 #include "raft/directory/store/view.h"
 
-/* Returns true if the endpoint's last whole sync has these rules. */
+/* Returns true if the last sync of the whole endpoint was requested under FORMAT_ORDER or later, so
+ * that it removes ghosts. */
 bool ghosts_are_swept(const struct state_view *view, const struct webhook_row *endpoint);
-/* Returns true if that sync repeats this deletion, provided that the endpoint has its lane. */
+/* Returns true if the endpoint's last sync sends this deletion again. The caller must check that
+ * the endpoint has the lane. */
 bool ghosts_is_repeated(const struct state_view *view, const struct webhook_row *endpoint,
                         const struct removed_row *removed);
-/* Applies rule 1. `endpoint` must not borrow from the view. */
+/* Rewinds the lanes of deleted directories (rule 1). `endpoint` must not borrow from the view. */
 void ghosts_rewind(struct state_view *view, const struct webhook_row *endpoint);
-/* Gives the deletion that rule 1 has put ahead of the lane, if there is one. */
+/* Finds the deletion that a rewound lane has yet to send again (rule 1), if there is one. */
 bool ghosts_find(const struct state_view *view, const struct webhook_row *endpoint,
                  const struct position_row *lane, struct removal_row *ret_row);
-/* Applies rule 3 to the lane that a seek has stored. */
+/* Records whether a seek has skipped a deletion while a restore pauses the endpoint (rule 3). */
 void ghosts_record_seek(struct state_view *view, const struct webhook_row *endpoint,
                         const struct position_row *lane);
-/* Returns the deletion of a name. If it expired before FORMAT_ORDER, it has only its numbers. */
+/* Returns the record of a directory's deletion. If that expired before FORMAT_ORDER, only the name,
+ * version and sequence number are known. */
 struct removal_row ghosts_removal(const struct state_view *view, const struct removed_row *removed);
 
 #endif

@@ -1,4 +1,7 @@
-/* The rules of ghosts.h that change rows. They call backlog.c, which calls ghosts.c. */
+/*
+ * The functions of ghosts.h that change rows. They have their own file to avoid a cycle: they call
+ * backlog.c, which calls ghosts.c.
+ */
 #include "raft/directory/store/store_private.h"
 #include "raft/directory/webhooks/backlog.h"
 #include "raft/directory/webhooks/ghosts.h"

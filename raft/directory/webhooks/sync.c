@@ -9,8 +9,8 @@
 #include "raft/directory/store/values.h"
 #include "raft/directory/webhooks/ghosts.h"
 
-/* About what JSON adds to a document, and what a membership or a name takes. The sender makes the
- * exact cut. */
+/* Estimated JSON sizes: the overhead of a user or group, and a whole membership or name. The sender
+ * enforces the exact size of a page. */
 #define RESOURCE_BYTES 320u
 #define ITEM_BYTES     64u
 
@@ -44,9 +44,10 @@ static uint64_t names_due(const struct state_view *view, const struct webhook_ro
                                                                            : endpoint->restored;
 }
 
-/* Returns the index from which on a scan must have begun, or 0 if the lane needs none. A directory
- * that began later needs none, unless the receiver may have rows under its name: a restore or a
- * seek may have hidden the deletion of its predecessor. */
+/* Returns the log index at or after which the lane's scan must have begun, or 0 if it needs no
+ * sync. A directory that was created after the sync was requested needs one only if it was loaded,
+ * or if the receiver may have old rows under its name: a restore or a seek may have hidden a
+ * deletion. */
 static uint64_t due_index(const struct state_view *view, const struct webhook_row *endpoint,
                           const struct position_row *lane)
 {
@@ -135,7 +136,7 @@ static bool pack_row(const struct state_view *view, const struct directory_row *
     return pack(packer, item);
 }
 
-/* Returns true if no row follows the cursor. */
+/* Packs a page of the rows after `at`. Returns true if there were none, so the scan is complete. */
 static bool pack_page(const struct state_view *view, const struct directory_row *directory,
                       struct sync_scan at, struct sync_packer *packer)
 {
@@ -150,7 +151,8 @@ static bool pack_page(const struct state_view *view, const struct directory_row 
         while (view_next(&cursor, &row)) {
             if (at.stage == SYNC_MEMBERS &&
                 !links_group_exists(view, directory->number, row.member.group)) {
-                row.member.member = UINT64_MAX; /* The group's rows only wait for the sweep. */
+                /* Skip the unswept memberships of a deleted group. */
+                row.member.member = UINT64_MAX;
                 map_seek(&cursor, &view->rows, view_range_after(view, &row, 1));
             } else if (!pack_row(view, directory, &row, packer)) {
                 return false;
@@ -160,7 +162,8 @@ static bool pack_page(const struct state_view *view, const struct directory_row 
     return packer->bytes == 0;
 }
 
-/* `after` is the number of the last directory, plus 1. If that is gone, the names begin again. */
+/* Packs the next directory names. `after` is 1 plus the number of the last directory sent, or 0. If
+ * that directory has been deleted, the list starts over. */
 static void pack_names(const struct state_view *view, const struct webhook_row *endpoint,
                        uint64_t after, struct sync_packer *packer)
 {

@@ -1,23 +1,24 @@
 /*
- * Sync: the present state of a directory, within its lane. At sync.finished a receiver deletes the
- * rows that no message has written since the sync began. So that message is sent only if the
- * receiver has applied every row.
+ * A sync scans a directory and sends its present state in pages, within its lane (backlog.h). At
+ * sync.finished a receiver deletes the rows that no message has written since the sync began. So
+ * that message is sent only if the receiver has applied every row.
  *
  *  1. A page is read from the current version, together with the directory's last event. A row that
- *     changes behind the scan therefore reaches the receiver as an event.
+ *     changes after the scan has passed it therefore reaches the receiver as an event.
  *  2. A scan begins again when its lane misses an event: at a loss, a seek, a load or a restore.
  *  3. A receiver answers 2xx to a page that it ignores, because another sender has delivered a
  *     later event. So a page counts only if no new leader has begun since it was read, and
  *     sync.finished needs a linearizable read. A node serves only one sender
  *     (node/calls/workers_feed.c).
- *  4. A frozen directory may have moved to another cluster, whose events have the same effect. Its
- *     sync.finished waits until it is thawed.
- *  5. After a restore, all lanes wait until SYNC_NAMES_LANE has named the directories. Later
- *     syncs of the whole endpoint name them again (ghosts.h), but no event waits for that.
+ *  4. A frozen directory may have moved to another cluster, whose events also make the receiver
+ *     ignore pages. Its sync.finished waits until it is thawed.
+ *  5. After a restore, all lanes wait until SYNC_NAMES_LANE has sent the names of the directories.
+ *     Later syncs of the whole endpoint send the names again (ghosts.h), but no event waits for
+ *     that.
  *
  * A message is packed as events (put_event) whose type is an enum sync_type: one for each user,
  * group, membership or name. `step` is the cursor of the scan after it, and `first` is `from`. For
- * a name, `other` is the name before the message, and an empty `name` ends them all.
+ * a name, `other` is the last name of the previous message, and an empty `name` ends the list.
  */
 #ifndef ROLLCALL_DIRECTORY_WEBHOOKS_SYNC_H
 #define ROLLCALL_DIRECTORY_WEBHOOKS_SYNC_H
@@ -26,18 +27,20 @@
 
 struct sync_scan sync_saved(const struct position_row *lane);
 void sync_store(struct position_row *lane, struct sync_scan scan);
-/* Takes a sender's scan, which it read at index `basis`, into the lane, as far as rule 3 allows. */
+/* Copies the progress that a sender reports into the lane, unless it is outdated or a new leader
+ * has begun since the sender read it at index `basis` (rule 3). */
 void sync_merge(const struct state_view *view, struct position_row *lane, struct sync_scan claimed,
                 uint64_t basis);
 
 /* Returns true if the lane has a sync to begin or to finish. */
 bool sync_is_due(const struct state_view *view, const struct webhook_row *endpoint,
                  const struct position_row *lane);
-/* Rule 5. */
+/* Returns true if the lanes must wait until the directory names are sent after a restore (rule
+ * 5). */
 bool sync_awaits_names(const struct state_view *view, const struct webhook_row *endpoint);
 
-/* Packs the lane's next message, if there is one, after `reader` has packed its events. The
- * reader's scan becomes the cursor before that message. */
+/* Packs the lane's next sync message, if there is one. Call it after `reader` has packed its
+ * events. `reader->scan` becomes the scan's position before that message. */
 void sync_read(const struct state_view *view, const struct webhook_row *endpoint,
                struct position_row lane, struct events_reader *reader, struct writer *out);
 

@@ -11,7 +11,8 @@
 #include "raft/directory/webhooks/sync.h"
 #include "raft/directory/webhooks/webhooks_private.h"
 
-/* A cursor among the events of one entry gives that entry's directory a position of its own. */
+/* A new endpoint may start at a cursor in the middle of one entry's events. `since` cannot express
+ * that, so a position is stored for the lane of that entry's directory. */
 static void begin_within_entry(struct state_view *view, uint64_t id,
                                const struct webhook_endpoint *wanted)
 {
@@ -83,7 +84,8 @@ static struct users_answer seek(struct applying *entry, const struct webhook_end
     return ADMIN_ACCEPTED;
 }
 
-/* Rule 5 of backlog.h. The caller stores the lane. */
+/* Makes the lane appear in the sender's next listing (rule 5 of backlog.h). The caller stores
+ * it. */
 static void mark_woken(struct state_view *view, struct position_row *lane)
 {
     view->counters.webhooks_changed = view->index;
@@ -141,7 +143,8 @@ static void delete_lanes(struct state_view *view, uint64_t id)
         (void)view_delete(view, &lane);
 }
 
-/* A change ends all pauses between attempts, also for a sender that starts only afterwards. */
+/* Changing an endpoint ends the backoff of all its lanes. This is stored in their rows, so that a
+ * sender that starts later sees it too. */
 static void retry_now(struct applying *entry, uint64_t id)
 {
     struct row lane = ROW(TABLE_POSITIONS, position, .webhook = id);
@@ -209,8 +212,8 @@ struct users_answer webhooks_prepare(struct applying *entry, struct admin_change
     return ANSWER(USERS_WEBHOOK_DONE, webhook_done, endpoint->id, wanted->webhook.secret);
 }
 
-/* Records a pause that nobody has asked for, before it is stored. That may move what the row has
- * borrowed, so this reads the row again. */
+/* Writes the audit record of an automatic pause, before the caller stores the pause. That write
+ * invalidates the bytes that `row` borrows, so the row is read again. */
 static void record_pause(const struct applying *entry, struct row *row, const char *cause)
 {
     struct admin_object before = backlog_describe(entry->view, row), after = before;
@@ -226,8 +229,9 @@ static uint64_t owner_id_of(struct bytes customer_id)
     return customer_id.len > 0 ? siphash((struct siphash_key){0}, customer_id) : 0;
 }
 
-/* A load keeps a directory's time of creation. A deletion before format 6 has left no owner in the
- * endpoint, so only the customer_id of its event can tell. */
+/* Returns true if a new directory belongs to the same customer as the deleted one that the endpoint
+ * was bound to: it has the same customer_id, or is loaded with the same creation time. A deletion
+ * before format 6 recorded no owner in the endpoint, so the customer_id of its event is used. */
 static bool is_owner(const struct state_view *view, const struct webhook_row *e,
                      enum admin_verb verb, const struct directory_row *directory, uint64_t id)
 {
@@ -250,7 +254,7 @@ void webhooks_follow_directory(const struct applying *entry, enum admin_verb ver
     for (struct row row = {.table = TABLE_WEBHOOKS};
          view_first_row(view, view_range_after(view, &row, 0), &cursor, &row);) {
         struct webhook_row *e = &row.webhook;
-        /* A creation has no event that would tell the sender of the new directory's sync. */
+        /* Creating a directory emits no event, so the sender must be woken if a sync may be due. */
         if (verb == ADMIN_CREATE && view->counters.format >= FORMAT_ORDER && e->sync != 0 &&
             (view->counters.id_base != 0 || backlog_position(view, e, directory->name).sought != 0))
             may_sync = true;
@@ -278,7 +282,8 @@ bool webhooks_lane_valid(struct bytes name, struct bytes text)
            json_utf8_fits(text, WEBHOOK_ANSWER_BYTES_MAX);
 }
 
-/* Returns the last entry that erased a user of the lane, or all of them with their directory. */
+/* Returns the index of the last entry that erased a user of the lane's directory. Deleting or
+ * re-creating the directory counts as erasing all its users. */
 static uint64_t last_erasure(const struct state_view *view, struct bytes lane)
 {
     struct row removed = ROW(TABLE_REMOVED, removed, .name = lane);
@@ -288,7 +293,8 @@ static uint64_t last_erasure(const struct state_view *view, struct bytes lane)
     return view_get(view, &removed) ? removed.removed.version : 0;
 }
 
-/* A position never goes back, so a report of a sender that has been replaced does no harm. */
+/* Stores a sender's report on one lane. A report never moves a position back, so a late one from a
+ * replaced sender does no harm. */
 static void save(const struct applying *entry, const struct webhook_report *report)
 {
     struct state_view *view = entry->view;
@@ -304,7 +310,8 @@ static void save(const struct applying *entry, const struct webhook_report *repo
     struct position_row old = backlog_position(view, &endpoint.webhook, report->directory);
     if (!backlog_is_current(view, &old, report->basis))
         return;
-    /* The sender has stopped already, so this holds even if its predecessor got further. */
+    /* A 410 response pauses the endpoint. The sender has already stopped, so the pause is stored
+     * even if an earlier sender saved a later position. */
     if (failure->status == 410 && failure->sequence > report->position &&
         report->basis >= endpoint.webhook.version && endpoint.webhook.paused == WEBHOOK_RUNS) {
         record_pause(entry, &endpoint, "410");
@@ -328,7 +335,8 @@ static void save(const struct applying *entry, const struct webhook_report *repo
         lane.position.retry_after_until_ms = failure->retry_after_until_ms;
     sync_store(&lane.position, sync_saved(&old));
     sync_merge(view, &lane.position, report->scan, report->basis);
-    /* The sender lists the lanes again if its scan did not count, or if they waited for names. */
+    /* Wake the sender if its finished scan was not accepted, or if the directory names, for which
+     * other lanes may wait, have just been delivered. */
     bool is_done = lane.position.stage == SYNC_DONE && lane.position.begun >= report->scan.begun;
     if (is_done ? sync_is_names_lane(report->directory) &&
                       (old.stage != SYNC_DONE || old.begun != lane.position.begun)
@@ -353,7 +361,9 @@ void webhooks_heal(struct state_view *view)
 {
     struct row lane = {.table = TABLE_POSITIONS};
     struct map_cursor cursor;
-    if (view_count(view, TABLE_WEBHOOKS) > 0) /* Deletions that `types` left out are due now. */
+    /* From this format on, directory deletions are sent even if an endpoint's `types` omits them,
+     * so the sender must list the lanes again. */
+    if (view_count(view, TABLE_WEBHOOKS) > 0)
         view->counters.webhooks_changed = view->index;
     for (struct map_range range = view_range(view, &lane, 0);
          view_first_row(view, range, &cursor, &lane); range.first++) {

@@ -5,18 +5,20 @@
 #include "raft/directory/store/store_private.h"
 
 struct users_answer webhooks_prepare(struct applying *entry, struct admin_change *change);
-/* Tells the endpoints that are bound to its name that a directory is created, loaded or deleted. */
+/* Updates the endpoints that are bound to a directory's name when it is created, loaded or
+ * deleted. */
 void webhooks_follow_directory(const struct applying *entry, enum admin_verb verb,
                                const struct directory_row *directory);
 /* Begins a sync of this directory at every endpoint that has `sync` and its lane. */
 void webhooks_sync_directory(struct state_view *view, struct bytes name);
-/* Has the sender look at those lanes again, without beginning a sync. */
+/* Makes the sender check the directory's lanes at endpoints with `sync`, without beginning a
+ * sync. */
 void webhooks_wake_syncs(struct state_view *view, struct bytes name);
 struct users_answer webhooks_save(struct applying *entry);
-/* Heals all positions that are beyond their lanes (webhooks/backlog.h). */
+/* Corrects every position that is beyond its lane's last event (backlog.h, rule 2). */
 void webhooks_heal(struct state_view *view);
 bool webhooks_lane_valid(struct bytes name, struct bytes text);
-/* Removes what receivers have answered to a directory's events, since they may have quoted them. */
+/* Clears the stored responses to a directory's webhooks, because they may quote personal data. */
 void webhooks_forget_answers(struct state_view *view, struct bytes directory);
 
 #endif
