@@ -112,8 +112,8 @@ static void drop_causes(struct admin_object *wanted,
         if (kind == WARNING_CUT_OFF)
             state = (struct warning_state){0};
         if (kind == WARNING_ROLES_KEPT) {
-            state.numbers[0] |= state.numbers[1];
-            state.numbers[1] = 0;
+            state.values.has_old_cause |= state.values.has_marked_users;
+            state.values.has_marked_users = 0;
         }
         d->warning_states = warning_states_set(d->warning_states, kind, state, buffer);
     }

@@ -27,17 +27,19 @@ static void add_message(struct writer *out, const char *message, uint64_t number
 static void add_details(struct writer *out, const struct warning_traits *traits,
                         struct warning warning)
 {
-    size_t choice = traits->cases[1].word != NULL ? warning.second % ARRAY_LEN(traits->cases) : 0;
+    struct warning_values values = warning.values;
+    size_t choice = traits->cases[1].word != NULL ? values.detail % ARRAY_LEN(traits->cases) : 0;
     if (warning.kind == WARNING_ROLES_LOST)
         role_list_json(out, "roles", warning.roles);
-    if (traits->first != NULL)
-        (traits->first_is_time ? timestamp_add : json_add_u64)(out, traits->first, warning.first);
+    if (traits->amount_field != NULL)
+        (traits->amount_is_time ? timestamp_add : json_add_u64)(out, traits->amount_field,
+                                                                values.amount);
     if (traits->cases[choice].word != NULL)
-        json_add_string(out, traits->second, bytes_of_text(traits->cases[choice].word));
-    else if (traits->second != NULL)
-        json_add_u64(out, traits->second, warning.second);
+        json_add_string(out, traits->detail_field, bytes_of_text(traits->cases[choice].word));
+    else if (traits->detail_field != NULL)
+        json_add_u64(out, traits->detail_field, values.detail);
     if (traits->cases[choice].message != NULL)
-        add_message(out, traits->cases[choice].message, warning.first, traits->first_is_time);
+        add_message(out, traits->cases[choice].message, values.amount, traits->amount_is_time);
 }
 
 void warning_json_add(struct writer *out, const char *label, struct warning warning, bool has_ended)

@@ -3,7 +3,7 @@
  * and a provider could make one flicker. The leader proposes an ANNOUNCE where one is due.
  *
  *  1. A kind's `announced` is the `since` of its last directory.warning, or 0 once its end was
- *     announced. That of a source has the announced `state` as its first number.
+ *     announced. That of a source has the announced `state` as `announced_cause`.
  *  2. A kind begins at most once in BEGIN_PAUSE_MS. If it still stands then, it is announced late.
  *
  * From FORMAT_CAUSES on:
@@ -11,7 +11,8 @@
  *  3. An application also reads warnings, and gets them with a sync. So one that stood without an
  *     event gets its `announced` too, and with it its end. Its bit in `unannounced` tells it apart.
  *  4. `roles_lost` waits for LOSS_PAUSE_MS, because a leaver may lose its groups just before it is
- *     deactivated. Its first number is 1 once it was announced as large, which rule 2 never delays.
+ *     deactivated. `announced_large` is 1 once it was announced as large, which rule 2 never
+ * delays.
  */
 #include "raft/directory/admin/warnings.h"
 #include "raft/directory/history/history_private.h"
@@ -43,7 +44,7 @@ void warnings_set_known_large(struct state_view *view, uint64_t directory, bool 
 {
     struct profile_row profile = directory_profile(view, directory);
     struct warning_state state = warning_states_get(profile.warning_states, WARNING_ROLES_LOST);
-    state.numbers[0] = is_large;
+    state.values.announced_large = is_large;
     store_state(view, profile, WARNING_ROLES_LOST, state);
 }
 
@@ -72,12 +73,12 @@ static unsigned due_event(const struct state_view *view, const struct profile_ro
         return state.announced != 0 ? EVENT_WARNING_ENDED : 0;
     if (is_loss(view, kind) && is_within(LOSS_PAUSE_MS, profile->lost_since_ms, now_ms))
         return 0;
-    if (is_loss(view, kind) && profile->lost_peak != 0 && state.numbers[0] == 0)
+    if (is_loss(view, kind) && profile->lost_peak != 0 && state.values.announced_large == 0)
         return EVENT_WARNING;
     if (!has_begun(profile, kind, state))
         return is_within(BEGIN_PAUSE_MS, state.announced_ms, now_ms) ? 0 : EVENT_WARNING;
     uint64_t source = warning_source_state(profile->source_state, profile->warning_states, now_ms);
-    return kind == WARNING_SOURCE && source != state.numbers[0] ? EVENT_WARNING : 0;
+    return kind == WARNING_SOURCE && source != state.values.announced_cause ? EVENT_WARNING : 0;
 }
 
 bool warnings_have_news(const struct state_view *view, const struct directory_row *directory,
@@ -105,9 +106,9 @@ static void announce(struct applying *entry, unsigned kind, uint64_t now_ms)
         warning = warning_of(&shown.directory, kind, now_ms);
     put_warning(&out, warning);
     if (kind == WARNING_SOURCE)
-        state.numbers[0] = warning.second;
+        state.values.announced_cause = warning.values.cause;
     if (type == EVENT_WARNING && is_loss(entry->view, kind))
-        state.numbers[0] = profile.lost_peak != 0;
+        state.values.announced_large = profile.lost_peak != 0;
     if (type == EVENT_WARNING && !has_begun(&profile, kind, state))
         state.announced_ms = now_ms;
     state.announced = type == EVENT_WARNING ? warning.since_ms : 0;

@@ -70,7 +70,7 @@ struct cause {
 static struct cause cause_of(const struct profile_row *profile)
 {
     struct warning_state state = warning_states_get(profile->warning_states, WARNING_CUT_OFF);
-    return (struct cause){state.numbers[0], state.numbers[1]};
+    return (struct cause){state.values.from_ms, state.values.cause};
 }
 
 static bool is_in_service(const struct directory_row *directory, const struct profile_row *profile)
@@ -86,7 +86,7 @@ static void set_cause(const struct applying *entry, const struct directory_row *
     if (sources_get(entry->view, directory->number).type != SOURCE_NONE)
         cause = (struct cause){0};
     struct warning_state state = {is_in_service(directory, &profile) ? cause.from_ms : 0,
-                                  .numbers = {cause.from_ms, cause.kind}};
+                                  .values = {.from_ms = cause.from_ms, .cause = cause.kind}};
     warnings_store(entry->view, directory, WARNING_CUT_OFF, state, entry->clock_ms);
 }
 

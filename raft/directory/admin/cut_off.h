@@ -8,7 +8,7 @@
  *  3. Revoking the last working token, or disconnecting the source, is a cause after an hour.
  *  4. A request with a revoked token or to a wrong URL is a cause at once, unless a valid token has
  *     just succeeded.
- *  5. The warning's numbers are the time and the kind of the cause. It has a `since_ms` only while
+ *  5. The warning's values are the time and the kind of the cause. It has a `since_ms` only while
  *     the directory is unfrozen, and is or was live. A source removes the cause.
  *
  * The functions that take an entry or a changeable view may move the rows.

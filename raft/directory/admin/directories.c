@@ -238,7 +238,7 @@ struct users_answer directory_release(struct applying *entry, struct admin_chang
     sign_ins_clear(&own);
     if (own.view->counters.format >= FORMAT_CAUSES) {
         kept_end_all(own.view, own.directory.number);
-        warnings_set(own.view, &own.directory, WARNING_ROLES_KEPT, 0, 0, entry->time_ms);
+        warnings_clear(own.view, &own.directory, WARNING_ROLES_KEPT, entry->time_ms);
     }
     members_release_keys(&own);
     own.directory.modified_ms = entry->time_ms;

@@ -29,7 +29,7 @@ struct users_answer warnings_dismiss(struct applying *entry, const struct admin_
         unsettled_dismiss(entry, directory);
     struct directory_row named = {before->directory.name, .number = directory};
     if (kind == WARNING_ROLES_KEPT)
-        warnings_set(entry->view, &named, WARNING_ROLES_KEPT, 0, 0, entry->time_ms);
+        warnings_clear(entry->view, &named, WARNING_ROLES_KEPT, entry->time_ms);
     if (kind == WARNING_ROLES_KEPT && entry->view->counters.format >= FORMAT_CAUSES)
         kept_end_all(entry->view, directory);
     if (kind == WARNING_CUT_OFF)

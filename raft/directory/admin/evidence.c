@@ -37,9 +37,9 @@ void evidence_dismiss_keys(struct state_view *view, uint64_t directory)
 static void settle_refused(struct state_view *view, const struct directory_row *directory,
                            uint64_t now_ms)
 {
-    warnings_set(view, directory, WARNING_REFUSED,
-                 unsettled_count(view, directory->number, ITEM_USER),
-                 unsettled_count(view, directory->number, ITEM_GROUP), now_ms);
+    struct warning_values values = {.users = unsettled_count(view, directory->number, ITEM_USER),
+                                    .groups = unsettled_count(view, directory->number, ITEM_GROUP)};
+    warnings_set(view, directory, WARNING_REFUSED, values, now_ms);
 }
 
 /* Once `sign_ins` stands, one reported user keeps it up, because a joiner or a leaver repairs
@@ -58,10 +58,11 @@ static void settle_reports(struct state_view *view, const struct directory_row *
         return;
     bool are_enough = reports.users >= SIGN_INS_REPORTED_USERS ||
                       reports.users == search_count_by(view, directory->number, ACTIVITY_ACTIVE);
+    struct warning_values values = {.users = reports.users, .reason = reports.reason};
     if (are_enough || (stands && !was_found))
-        warnings_set(view, directory, WARNING_SIGN_INS, reports.users, reports.reason, now_ms);
+        warnings_set(view, directory, WARNING_SIGN_INS, values, now_ms);
     else
-        warnings_set(view, directory, WARNING_SIGN_INS, 0, 0, now_ms);
+        warnings_clear(view, directory, WARNING_SIGN_INS, now_ms);
 }
 
 /* Where keys are known to work, one person's miss has a cause of its own, such as a new account. */
@@ -88,11 +89,13 @@ void evidence_settle(struct state_view *view, const struct directory_row *direct
     if (names == 0 && profile.names_dismissed != 0)
         set_names_dismissed(view, directory->number, false);
     if (missed > 0)
-        warnings_set(view, directory, WARNING_KEYS, missed, KEYS_MISSED, now_ms);
+        warnings_set(view, directory, WARNING_KEYS,
+                     (struct warning_values){.users = missed, .cause = KEYS_MISSED}, now_ms);
     else if (names > 0 && profile.names_dismissed == 0)
-        warnings_set(view, directory, WARNING_KEYS, names, KEYS_ARE_NAMES, now_ms);
+        warnings_set(view, directory, WARNING_KEYS,
+                     (struct warning_values){.users = names, .cause = KEYS_ARE_NAMES}, now_ms);
     else if (warns_of_keys)
-        warnings_set(view, directory, WARNING_KEYS, 0, 0, now_ms);
+        warnings_clear(view, directory, WARNING_KEYS, now_ms);
     settle_reports(view, directory, false, now_ms);
 }
 

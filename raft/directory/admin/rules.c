@@ -30,11 +30,12 @@ static bool reads_roles(const struct state_view *view, uint64_t directory)
     return rule_attributes_add(&attributes, bytes_of_text("roles.value")) < count;
 }
 
-/* The warning's first number is its cause before FORMAT_CAUSES, which names no user. That one still
- * ends as it did then. The second number stands for marked users. */
+/* Before FORMAT_CAUSES, a PATCH began `roles_kept` without marking a user. Such a warning has
+ * `has_old_cause`, and still ends by the rule of that format. */
 static void set_warning(struct applying *entry, bool stands)
 {
-    warnings_set(entry->view, &entry->directory, WARNING_ROLES_KEPT, stands, 0, entry->time_ms);
+    warnings_set(entry->view, &entry->directory, WARNING_ROLES_KEPT,
+                 (struct warning_values){.has_old_cause = stands}, entry->time_ms);
 }
 
 static struct warning_state warning_in(const struct profile_row *profile)
@@ -48,7 +49,8 @@ void rules_follow_patch(struct applying *entry, struct bytes operations)
     if (!(patch.adds_text || patch.replaces) || !reads_roles(entry->view, entry->directory.number))
         return;
     struct profile_row profile = directory_profile(entry->view, entry->directory.number);
-    if (entry->view->counters.format < FORMAT_CAUSES || warning_in(&profile).numbers[0] != 0)
+    if (entry->view->counters.format < FORMAT_CAUSES ||
+        warning_in(&profile).values.has_old_cause != 0)
         set_warning(entry, !patch.replaces);
 }
 
@@ -58,8 +60,10 @@ void rules_settle_warning(struct state_view *view, const struct directory_row *d
     struct profile_row profile = directory_profile(view, directory->number);
     struct warning_state state = warning_in(&profile);
     bool has_cause = kept_has_active_user(view, &profile) && reads_roles(view, directory->number);
-    if (has_cause != (state.numbers[1] != 0))
-        warnings_set(view, directory, WARNING_ROLES_KEPT, state.numbers[0], has_cause, now_ms);
+    struct warning_values values = {.has_old_cause = state.values.has_old_cause,
+                                    .has_marked_users = has_cause};
+    if (has_cause != (state.values.has_marked_users != 0))
+        warnings_set(view, directory, WARNING_ROLES_KEPT, values, now_ms);
 }
 
 /* --- replacing -------------------------------------------------------------------------------- */

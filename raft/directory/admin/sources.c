@@ -339,9 +339,9 @@ static void set_warning_states(const struct source_row *source, uint64_t overdue
     struct bytes now = warning_states_set(*states, WARNING_SOURCE, state, buffer);
     state = warning_states_get(now, WARNING_SKIPPED);
     if (source->error.len == 0 || source->refused > 0)
-        state.numbers[0] = source->refused;
-    if (state.numbers[0] == 0 || state.since_ms == 0)
-        state.since_ms = state.numbers[0] != 0 ? source->run_ms : 0;
+        state.values.users = source->refused;
+    if (state.values.users == 0 || state.since_ms == 0)
+        state.since_ms = state.values.users != 0 ? source->run_ms : 0;
     now = warning_states_set(now, WARNING_SKIPPED, state, buffer);
     if (!bytes_equal(now, *states))
         *states = now;

@@ -29,18 +29,23 @@ void warnings_store(struct state_view *view, const struct directory_row *directo
 }
 
 void warnings_set(struct state_view *view, const struct directory_row *directory,
-                  enum warning_kind kind, uint64_t first, uint64_t second, uint64_t now_ms)
+                  enum warning_kind kind, struct warning_values values, uint64_t now_ms)
 {
     struct profile_row profile = directory_profile(view, directory->number);
     struct warning_state state = warning_states_get(profile.warning_states, kind);
-    bool waits = kind == WARNING_DELIVERY && second == DELIVERY_WAITS;
-    state.numbers[0] = first;
-    state.numbers[1] = second;
-    if ((first | second) == 0)
+    bool waits = kind == WARNING_DELIVERY && values.waits == DELIVERY_WAITS;
+    state.values = values;
+    if ((values.amount | values.detail) == 0)
         state.since_ms = 0;
     else if (state.since_ms == 0)
         state.since_ms = larger(now_ms, 1) + (waits ? WARNINGS_DELIVERY_MS : 0);
     warnings_store(view, directory, kind, state, now_ms);
+}
+
+void warnings_clear(struct state_view *view, const struct directory_row *directory,
+                    enum warning_kind kind, uint64_t now_ms)
+{
+    warnings_set(view, directory, kind, (struct warning_values){0}, now_ms);
 }
 
 /* Returns the directory's `write` token that was used last, or a row of zeros. */
@@ -64,7 +69,7 @@ void warnings_follow_tokens(struct state_view *view, struct bytes name, uint64_t
         token.expires_ms = 0;
     bool is_long = token.expires_ms > token.created_ms + WARNINGS_TOKEN_MS;
     struct warning_state state = {token.expires_ms - (is_long ? WARNINGS_TOKEN_MS : 0),
-                                  .numbers = {token.expires_ms}};
+                                  .values.expires_ms = token.expires_ms};
     warnings_store(view, &directory, WARNING_TOKEN, state, now_ms);
 }
 
@@ -75,8 +80,8 @@ void warnings_follow_lanes(struct state_view *view, struct bytes name, uint64_t 
         return;
     bool is_refused = backlog_is_refused(view, name);
     bool waits = is_refused && view->counters.format >= FORMAT_CAUSES;
-    warnings_set(view, &directory, WARNING_DELIVERY, is_refused, waits ? DELIVERY_WAITS : 0,
-                 now_ms);
+    struct warning_values values = {.is_refused = is_refused, .waits = waits ? DELIVERY_WAITS : 0};
+    warnings_set(view, &directory, WARNING_DELIVERY, values, now_ms);
 }
 
 static void follow_notes(struct state_view *view, struct bytes notes, uint64_t now_ms)

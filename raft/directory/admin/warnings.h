@@ -34,13 +34,16 @@
 
 struct applying;
 
-/* Gives a kind of FORMAT_EVIDENCE its two numbers. It stands unless both are 0, and begins at
+/* Gives a kind of FORMAT_EVIDENCE its values. It stands unless both are 0, and begins at
  * `now_ms` unless it stood. This may move the rows. */
 void warnings_set(struct state_view *view, const struct directory_row *directory,
-                  enum warning_kind kind, uint64_t first, uint64_t second, uint64_t now_ms);
-/* Does the same with the `since_ms` and the numbers of `state`. */
+                  enum warning_kind kind, struct warning_values values, uint64_t now_ms);
+/* Does the same with the `since_ms` and the values of `state`. */
 void warnings_store(struct state_view *view, const struct directory_row *directory,
                     enum warning_kind kind, struct warning_state state, uint64_t now_ms);
+/* Ends such a warning, by setting both values to 0. */
+void warnings_clear(struct state_view *view, const struct directory_row *directory,
+                    enum warning_kind kind, uint64_t now_ms);
 /* These decide about `token` and `delivery`: of a directory, or of all that a command concerns. */
 void warnings_follow_tokens(struct state_view *view, struct bytes name, uint64_t now_ms);
 void warnings_follow_lanes(struct state_view *view, struct bytes name, uint64_t now_ms);

@@ -115,9 +115,9 @@ static bool is_scheduled(unsigned kind, struct warning_state state, uint64_t sou
     if (kind == WARNING_SOURCE) /* A healthy source has the time at which it will be overdue. */
         return source_state == SOURCE_IS_OK;
     if (kind == WARNING_CUT_OFF)
-        return warning_cut_cause_waits(state.numbers[1]);
+        return warning_cut_cause_waits(state.values.cause);
     if (kind == WARNING_DELIVERY)
-        return state.numbers[1] == DELIVERY_WAITS;
+        return state.values.waits == DELIVERY_WAITS;
     return kind == WARNING_TOKEN;
 }
 
@@ -155,17 +155,18 @@ uint64_t warning_source_state(uint64_t source_state, struct bytes states, uint64
 
 struct warning warning_of(const struct admin_directory *d, unsigned kind, uint64_t now_ms)
 {
-    const uint64_t of_format_7[WARNING_KEYS][2] = {
-        [WARNING_MASS_REMOVAL] = {d->mass_users},
-        [WARNING_ROLES_LOST] = {d->lost_users},
-        [WARNING_RESTORED] = {d->backup_ms},
-        [WARNING_UNCLAIMED] = {d->unclaimed_users},
-        [WARNING_QUOTA] = {d->bytes, d->quota_bytes},
-        [WARNING_SOURCE] = {0, warning_source_state(d->source_state, d->warning_states, now_ms)},
+    const struct warning_values of_format_7[WARNING_KEYS] = {
+        [WARNING_MASS_REMOVAL] = {.users = d->mass_users},
+        [WARNING_ROLES_LOST] = {.users = d->lost_users},
+        [WARNING_RESTORED] = {.backup_ms = d->backup_ms},
+        [WARNING_UNCLAIMED] = {.users = d->unclaimed_users},
+        [WARNING_QUOTA] = {.bytes = d->bytes, .quota_bytes = d->quota_bytes},
+        [WARNING_SOURCE] = {.cause =
+                                warning_source_state(d->source_state, d->warning_states, now_ms)},
     };
     struct warning_state state = warning_states_get(d->warning_states, kind);
-    const uint64_t *numbers = kind < WARNING_KEYS ? of_format_7[kind] : state.numbers;
-    return (struct warning){(uint8_t)kind, WARNING_TIMES(*d, kind).since_ms, numbers[0], numbers[1],
+    struct warning_values values = kind < WARNING_KEYS ? of_format_7[kind] : state.values;
+    return (struct warning){(uint8_t)kind, WARNING_TIMES(*d, kind).since_ms, values,
                             kind == WARNING_ROLES_LOST ? d->lost_roles : (struct bytes){0}};
 }
 

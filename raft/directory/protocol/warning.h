@@ -21,16 +21,16 @@ enum warning_kind {
     WARNING_DELIVERY,
     WARNING_SKIPPED,
     WARNING_ROLES_KEPT,
-    WARNING_SIGN_INS, /* from FORMAT_REPORTS on. Its second number is an enum miss_reason. */
+    WARNING_SIGN_INS, /* from FORMAT_REPORTS on */
     WARNING_CUT_OFF,  /* from FORMAT_CAUSES on */
     WARNING_KINDS
 };
 _Static_assert(WARNING_KINDS <= WARNING_STATES_MAX, "each kind has a state");
 
-/* The second number of WARNING_KEYS. */
+/* The `cause` of WARNING_KEYS. */
 enum warning_keys_cause { KEYS_MISSED = 1, KEYS_ARE_NAMES };
 
-/* The second number of WARNING_SOURCE. Its failures have the numbers of enum source_state. */
+/* The `cause` of WARNING_SOURCE. Its failures have the numbers of enum source_state. */
 enum warning_source_cause {
     SOURCE_OVERDUE,
     SOURCE_FAILING = SOURCE_IS_FAILING,
@@ -38,7 +38,7 @@ enum warning_source_cause {
     SOURCE_UNPROVEN = SOURCE_IS_UNPROVEN
 };
 
-/* The second number of WARNING_CUT_OFF. */
+/* The `cause` of WARNING_CUT_OFF. */
 enum warning_cut_cause { CUT_NO_TOKEN, CUT_NO_SOURCE, CUT_REVOKED_TOKEN, CUT_WRONG_URL };
 
 static inline bool warning_cut_cause_waits(uint64_t cause)
@@ -46,7 +46,7 @@ static inline bool warning_cut_cause_waits(uint64_t cause)
     return cause == CUT_NO_TOKEN || cause == CUT_NO_SOURCE;
 }
 
-/* The second number of WARNING_DELIVERY from FORMAT_CAUSES on. */
+/* From FORMAT_CAUSES on, WARNING_DELIVERY begins after a delay, and has this value as `waits`. */
 #define DELIVERY_WAITS 1u
 
 /* These kinds may end by the clock. The others may begin by it. */
@@ -59,11 +59,11 @@ static inline bool warning_may_expire(unsigned kind)
 struct warning_traits {
     const char *mark, *name;
     enum warning_kind kind;
-    const char *first, *second; /* the names of its numbers in JSON, or NULL */
-    bool first_is_time;
+    const char *amount_field, *detail_field; /* the names of its values in JSON, or NULL */
+    bool amount_is_time;
     const char *remedy; /* what ends it, or NULL if it can be dismissed */
-    /* If the cases have words, the second number selects one. In a message, # stands for the first
-     * number as a count of people, or as a date. */
+    /* If the cases have words, `detail` selects one. In a message, # stands for `amount`,
+     * shown as a count of people, or as a date. */
     struct {
         const char *word, *message;
     } cases[4];
@@ -92,10 +92,16 @@ bool warning_stands(struct warning_times times, uint64_t now_ms);
 uint64_t warning_source_state(uint64_t source_state, struct bytes states, uint64_t now_ms);
 
 /* A warning as answers and events show it. Its encoding is stored. */
+struct warning {
+    uint8_t kind;
+    uint64_t since_ms;
+    struct warning_values values;
+    struct bytes roles;
+};
 /* clang-format off */
-#define WARNING_FIELDS(F) F(u8, kind) F(u64, since_ms) F(u64, first) F(u64, second) F(bytes, roles)
+#define WARNING_FIELDS(F) \
+    F(u8, kind) F(u64, since_ms) F(u64, values.amount) F(u64, values.detail) F(bytes, roles)
 /* clang-format on */
-SCHEMA_STRUCT(warning, WARNING_FIELDS)
 #define WARNINGS_BYTES_MAX (WARNING_KINDS * sizeof(struct warning) + ROLE_LIST_BYTES_MAX)
 
 struct warning warning_of(const struct admin_directory *directory, unsigned kind, uint64_t now_ms);

@@ -9,9 +9,38 @@
 
 #include "raft/base/bytes.h"
 
+/*
+ * Every warning stores two numbers. Code for one kind of warning uses the names that are listed
+ * for that kind. Code for all kinds, such as the encoder, uses `amount` and `detail`.
+ */
+struct warning_values {
+    union {
+        uint64_t amount;
+        uint64_t users;           /* all kinds that count the affected users */
+        uint64_t backup_ms;       /* restored: when the backup was taken */
+        uint64_t bytes;           /* quota: the size of the directory */
+        uint64_t expires_ms;      /* token: when the token expires */
+        uint64_t is_refused;      /* delivery: 1 if a receiver refuses an event */
+        uint64_t has_old_cause;   /* roles_kept: 1 if it began before FORMAT_CAUSES */
+        uint64_t from_ms;         /* cut_off: when the cause begins to count */
+        uint64_t announced_large; /* roles_lost, only in its state: see admin/announcement.c */
+        uint64_t announced_cause; /* source, only in its state: the `cause` in its last event */
+    };
+    union {
+        uint64_t detail;
+        uint64_t cause;            /* source, keys, cut_off: a value of its enum in warning.h */
+        uint64_t reason;           /* sign_ins: an enum miss_reason */
+        uint64_t groups;           /* refused: the number of affected groups */
+        uint64_t quota_bytes;      /* quota: the limit */
+        uint64_t waits;            /* delivery: DELIVERY_WAITS or 0 */
+        uint64_t has_marked_users; /* roles_kept: 1 if an active user is marked (roles/kept.h) */
+    };
+};
+_Static_assert(sizeof(struct warning_values) == 2 * sizeof(uint64_t), "the layout is stored");
+
 struct warning_state {
-    uint64_t since_ms;   /* when the warning begins, or 0 if it has no cause */
-    uint64_t numbers[2]; /* Its kind gives them their meaning. */
+    uint64_t since_ms; /* when the warning begins, or 0 if it has no cause */
+    struct warning_values values;
     /* Whether, and when, an event last said that it began. */
     uint64_t announced, announced_ms;
 };

@@ -138,7 +138,7 @@ static void check_token(const struct state_view *view, const struct attention_mo
     if (view->counters.format < FORMAT_EVIDENCE ||
         sources_get(view, model->number).type == SOURCE_GOOGLE)
         last.expires_ms = 0;
-    RULE(world_now, warning_of(shown, WARNING_TOKEN, 0).first == last.expires_ms,
+    RULE(world_now, warning_of(shown, WARNING_TOKEN, 0).values.expires_ms == last.expires_ms,
          "`token` is wrong");
 }
 
@@ -177,7 +177,7 @@ static void take_beginning(const struct state_view *view, struct attention_model
     uint64_t *begun_ms = &model->begun_ms[told.kind];
     if (model->is_told[told.kind]) {
         RULE(world_now,
-             has_grown || (told.kind == WARNING_SOURCE && told.second != model->told_state),
+             has_grown || (told.kind == WARNING_SOURCE && told.values.cause != model->told_state),
              "an event of a warning is repeated");
     } else {
         RULE(world_now,
@@ -190,7 +190,7 @@ static void take_beginning(const struct state_view *view, struct attention_model
     model->is_told[told.kind] = true;
     if (is_loss)
         model->was_told_large = model->is_told_large = is_large;
-    model->told_state = told.kind == WARNING_SOURCE ? told.second : model->told_state;
+    model->told_state = told.kind == WARNING_SOURCE ? told.values.cause : model->told_state;
 }
 
 static void check_announced(const struct state_view *view, const struct attention_model *model,
@@ -227,7 +227,8 @@ static void check_events(const struct state_view *view, struct attention_model *
         model->may_have_stood[kind] = state.announced != 0;
         model->is_told[kind] = state.announced != 0 && (profile.unannounced >> kind & 1) == 0;
         model->begun_ms[kind] = state.announced_ms;
-        model->told_state = kind == WARNING_SOURCE ? state.numbers[0] : model->told_state;
+        model->told_state =
+            kind == WARNING_SOURCE ? state.values.announced_cause : model->told_state;
     }
     if (!model->is_known || view->index == view->counters.rise_9)
         model->was_told_large = true; /* The model does not know. */

@@ -39,8 +39,8 @@ static void check_keys(const struct state_view *view, const struct profile_row *
         names = 0;
     world_now->counts.identities[COUNT_SINGLE_MISSES] += missed > 0 && !has_misses;
     RULE(world_now,
-         (state.numbers[1] == KEYS_MISSED) == has_misses &&
-             state.numbers[0] == (has_misses ? missed : names),
+         (state.values.cause == KEYS_MISSED) == has_misses &&
+             state.values.users == (has_misses ? missed : names),
          "`keys` is wrong");
 }
 
@@ -61,7 +61,7 @@ static bool is_reported(const struct state_view *view, const struct profile_row 
 
 static void check_sign_ins(const struct state_view *view, const struct profile_row *profile)
 {
-    uint64_t shown = warning_states_get(profile->warning_states, WARNING_SIGN_INS).numbers[0];
+    uint64_t shown = warning_states_get(profile->warning_states, WARNING_SIGN_INS).values.users;
     bool may_warn = profile->match == MATCH_EXTERNAL_ID && profile->rehearses == 0;
     struct row row = row_of_directory(TABLE_USERS, profile->directory);
     struct map_cursor cursor;

@@ -234,7 +234,7 @@ void causes_check_cut_off(const struct step *step, struct cause_model *model)
     if (step->has_new_rules)
         follow(step, model);
     struct warning_times shown = WARNING_TIMES(step->profile, WARNING_CUT_OFF);
-    uint64_t cause = warning_states_get(step->profile.warning_states, WARNING_CUT_OFF).numbers[1];
+    uint64_t cause = warning_states_get(step->profile.warning_states, WARNING_CUT_OFF).values.cause;
     bool waits = cause == CUT_NO_TOKEN || cause == CUT_NO_SOURCE;
     uint64_t since_ms = may_stand(step) ? model->cut_ms : 0;
     RULE(world_now, shown.since_ms == since_ms && (since_ms == 0 || cause == model->cut_cause),

@@ -112,9 +112,9 @@ void causes_check_refused(const struct step *step, struct cause_model *model)
     }
     struct warning_state shown = warning_states_get(step->profile.warning_states, WARNING_REFUSED);
     RULE(world_now,
-         shown.numbers[0] == counts[0] && shown.numbers[1] == counts[1] &&
+         shown.values.users == counts[0] && shown.values.groups == counts[1] &&
              (shown.since_ms != 0) == (counts[0] + counts[1] > 0),
          "`refused` of directory %u has %" PRIu64 " users and %" PRIu64
          " groups instead of %" PRIu64 " and %" PRIu64,
-         step->name, shown.numbers[0], shown.numbers[1], counts[0], counts[1]);
+         step->name, shown.values.users, shown.values.groups, counts[0], counts[1]);
 }

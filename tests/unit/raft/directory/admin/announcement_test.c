@@ -83,8 +83,9 @@ Test(announcement, a_failing_source_still_becomes_overdue)
 {
     SOURCE(ADMIN_BEGIN_RUN, .type = SOURCE_LDAP, .every = 60);
     SOURCE(ADMIN_END_RUN, .run = sources_get(s.view, 1).run, .error = T("It is down."));
-    must(announce(0) == EVENT_WARNING && last.second == SOURCE_FAILING && announce(60000) == 0);
-    must(announce(180000) == EVENT_WARNING && last.second == SOURCE_OVERDUE);
+    must(announce(0) == EVENT_WARNING && last.values.cause == SOURCE_FAILING &&
+         announce(60000) == 0);
+    must(announce(180000) == EVENT_WARNING && last.values.cause == SOURCE_OVERDUE);
 }
 
 Test(announcement, an_unproven_source_warns_while_a_live_directory_has_claimed_users)
@@ -94,7 +95,7 @@ Test(announcement, an_unproven_source_warns_while_a_live_directory_has_claimed_u
     SOURCE(ADMIN_PUT, .type = SOURCE_GOOGLE, .admin = T("it@a.example"), .proof = T("p"));
     must(announce(0) == 0);
     SET(rehearses, 0);
-    must(announce(0) == EVENT_WARNING && last.second == SOURCE_UNPROVEN);
+    must(announce(0) == EVENT_WARNING && last.values.cause == SOURCE_UNPROVEN);
     (void)RUN(&s, USERS_DELETE, delete, 1);
     must(announce(0) == EVENT_WARNING_ENDED);
 }

@@ -55,7 +55,8 @@ Test(cut_off, begins_an_hour_after_the_last_working_token_and_ends_with_a_read)
 {
     revoke_token(OLD);
     must(!stands_after(HOUR_MS - 1, WARNING_CUT_OFF));
-    must(announced_after(1) == EVENT_WARNING && shown(WARNING_CUT_OFF).second == CUT_NO_TOKEN);
+    must(announced_after(1) == EVENT_WARNING &&
+         shown(WARNING_CUT_OFF).values.cause == CUT_NO_TOKEN);
     succeed(read_with(NEW));
     must(announced_after(0) == EVENT_WARNING_ENDED);
 }
@@ -67,7 +68,7 @@ Test(cut_off, a_revoked_token_that_asks_warns_at_once_unless_it_only_read)
     deny(READER, 0);
     must(!stands(WARNING_CUT_OFF));
     deny(OLD, 0);
-    must(shown(WARNING_CUT_OFF).second == CUT_REVOKED_TOKEN);
+    must(shown(WARNING_CUT_OFF).values.cause == CUT_REVOKED_TOKEN);
 }
 
 Test(cut_off, a_superseded_token_raises_nothing)
@@ -128,7 +129,7 @@ Test(cut_off, a_wrong_url_counts_five_minutes_after_the_last_success)
     deny(READER, NOTE_WRONG_URL);
     must(!stands(WARNING_CUT_OFF));
     deny(OLD, NOTE_WRONG_URL);
-    must(shown(WARNING_CUT_OFF).second == CUT_WRONG_URL);
+    must(shown(WARNING_CUT_OFF).values.cause == CUT_WRONG_URL);
 }
 
 Test(cut_off, a_dismissal_lasts_until_a_success)
@@ -162,7 +163,7 @@ Test(cut_off, a_source_ends_it_and_its_disconnection_outlasts_a_late_note)
     succeed(ADMIN(ADMIN_DELETE, {.type = ADMIN_SOURCE}));
     succeed(late);
     must(!stands(WARNING_CUT_OFF) && stands_after(HOUR_MS, WARNING_CUT_OFF));
-    must(shown(WARNING_CUT_OFF).second == CUT_NO_SOURCE);
+    must(shown(WARNING_CUT_OFF).values.cause == CUT_NO_SOURCE);
 }
 
 Test(cut_off, a_second_working_token_makes_the_loss_of_most_users_a_mass_removal)

@@ -28,11 +28,11 @@ static void setup(void)
 
 TestSuite(evidence, .init = setup, .fini = end, .timeout = 60);
 
-static bool warns(enum warning_kind kind, uint64_t first, uint64_t second)
+static bool warns(enum warning_kind kind, uint64_t users, uint64_t detail)
 {
     struct warning_state state =
         warning_states_get(directory_profile(s.view, 1).warning_states, kind);
-    return state.numbers[0] == first && state.numbers[1] == second;
+    return state.values.users == users && state.values.detail == detail;
 }
 
 static void dismiss(enum warning_kind kind)

@@ -7,7 +7,8 @@ Test(warning_state, each_kind_keeps_its_own_state_and_none_takes_no_bytes)
 {
     uint8_t buffer[WARNING_STATES_BYTES_MAX];
     struct bytes states = {0};
-    struct warning_state state = {UINT64_MAX, {UINT64_MAX - 1, UINT64_MAX - 2}, UINT64_MAX - 3, 0};
+    struct warning_state state = {
+        UINT64_MAX, {.amount = UINT64_MAX - 1, .detail = UINT64_MAX - 2}, UINT64_MAX - 3, 0};
     for (unsigned kind = 0; kind < WARNING_STATES_MAX; kind++) {
         cr_assert(warning_states_get(states, kind).since_ms == 0);
         state.announced_ms = UINT64_MAX - kind;

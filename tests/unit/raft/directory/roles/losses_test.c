@@ -119,9 +119,9 @@ Test(losses, end_with_their_roles)
 {
     write_group(SCIM_DELETE, PROJECT, T(""));
     write_group(SCIM_DELETE, ADMINS, T(""));
-    must(shown(WARNING_ROLES_LOST).first == 13);
+    must(shown(WARNING_ROLES_LOST).values.users == 13);
     succeed(ADMIN(ADMIN_DELETE, {ADMIN_OWN_ROLE, .own_role.name = T("_project")}));
-    must(shown(WARNING_ROLES_LOST).first == 1);
+    must(shown(WARNING_ROLES_LOST).values.users == 1);
     s.directory = "default";
     succeed(ADMIN(ADMIN_DELETE, {ADMIN_ROLE, .role.name = T("admin")}));
     must(!stands(WARNING_ROLES_LOST));
@@ -145,7 +145,8 @@ Test(losses, a_small_one_expires_in_a_week_and_is_not_counted_again)
     quit(ADMINS, 1);
     must(stands_after(7 * DAY_MS - 1, WARNING_ROLES_LOST) && !stands_after(1, WARNING_ROLES_LOST));
     write_group(SCIM_DELETE, PROJECT, T(""));
-    must(shown(WARNING_ROLES_LOST).first == 12 && shown(WARNING_ROLES_LOST).since_ms == s.time_ms);
+    must(shown(WARNING_ROLES_LOST).values.users == 12 &&
+         shown(WARNING_ROLES_LOST).since_ms == s.time_ms);
 }
 
 Test(losses, a_large_one_is_announced_again_and_stays)
@@ -155,7 +156,7 @@ Test(losses, a_large_one_is_announced_again_and_stays)
     write_group(SCIM_DELETE, PROJECT, T(""));
     must(announced_after(0) == EVENT_WARNING && announced_after(8 * DAY_MS) == 0);
     write_group(SCIM_PATCH, NURSES, users_between(MEMBERS_AMEND, 1, 13, false));
-    must(shown(WARNING_ROLES_LOST).first == 13);
+    must(shown(WARNING_ROLES_LOST).values.users == 13);
 }
 
 Test(losses_upgrade, ends_a_warning_without_users_and_lets_links_dismiss, .fini = end)
