@@ -1,9 +1,11 @@
 /*
- * The administrative resources, each as one table of fields. Its struct, its encoding in commands,
- * answers and lists, its validation, its JSON and its merge patch all follow from that table.
+ * Each type of administrative object (directory, token, webhook endpoint and so on) is defined by
+ * one table of fields. Its struct, its encoding, its validation, its JSON and its merge patch are
+ * all derived from that table.
  *
- * An object is encoded as its type, the set of the tags that it has, and their values in the order
- * of the tags. So a new field changes no stored byte. Types, verbs and tags are never reused.
+ * A tag is the number of a field. An object is encoded as its type, a bit mask of the tags that it
+ * has, and their values in the order of the tags. So a new field changes no stored byte. The
+ * numbers of types, verbs and tags are never reused.
  */
 #ifndef ROLLCALL_DIRECTORY_LANGUAGE_ADMIN_H
 #define ROLLCALL_DIRECTORY_LANGUAGE_ADMIN_H
@@ -15,7 +17,7 @@
 #include "raft/directory/protocol/warning_state.h"
 
 #define ADMIN_TAGS      64u
-#define ADMIN_BYTES_MAX 6656u /* of an encoded object whose values are valid, without `items` */
+#define ADMIN_BYTES_MAX 6656u /* the largest valid encoded object, not counting `items` */
 
 enum admin_verb {
     ADMIN_CREATE = 1,
@@ -24,21 +26,21 @@ enum admin_verb {
     ADMIN_ROTATE,
     ADMIN_TEST,
     ADMIN_SEEK,
-    ADMIN_BEGIN_LOAD, /* Its answer is a SCIM_DONE whose `ref` is the number `load`. */
+    ADMIN_BEGIN_LOAD, /* Its answer is a SCIM_DONE whose `ref` identifies the load. */
     ADMIN_LOAD,
     ADMIN_SYNC,
     ADMIN_PUT, /* It creates or replaces, and its answer is DONE. */
     ADMIN_RECLAIM,
-    ADMIN_BEGIN_RUN, /* source.h describes these four. */
+    ADMIN_BEGIN_RUN, /* source.h describes this verb and the next three. */
     ADMIN_END_RUN,
     ADMIN_PIN,
     ADMIN_ANNOUNCE,
-    ADMIN_RELEASE, /* of the keys of a directory */
+    ADMIN_RELEASE, /* It removes the keys (externalIds) from a directory's users and groups. */
     ADMIN_RENEW_RUN,
     ADMIN_VERBS
 };
 
-/* The low bits are the verbs that take a field. */
+/* The flags of a field. Each ON_ flag names a verb whose commands may contain the field. */
 enum admin_use {
     ON_CREATE = 1 << ADMIN_CREATE,
     ON_CHANGE = 1 << ADMIN_CHANGE,
@@ -58,75 +60,79 @@ enum admin_use {
     ON_RENEW_RUN = 1 << ADMIN_RENEW_RUN,
     ON_LOAD = 1 << ADMIN_BEGIN_LOAD | 1 << ADMIN_LOAD,
     IS_SETTING = ON_WRITE | ON_LOAD,
-    IS_KEY = 1 << 20,      /* Every verb takes it, except for a creation. */
-    IS_REQUIRED = 1 << 21, /* It cannot be null, and only a change can leave it out. */
+    IS_KEY = 1 << 20,      /* The field identifies the object for every verb but ADMIN_CREATE. */
+    IS_REQUIRED = 1 << 21, /* The field cannot be null, and only ADMIN_CHANGE may omit it. */
     IS_SECRET = 1 << 22,   /* Its value is never printed. */
-    IS_HIDDEN = 1 << 23,   /* Only requests have it. */
-    OR_NULL = 1 << 24,     /* These two say how JSON shows an empty value. */
+    IS_HIDDEN = 1 << 23,   /* The field appears in requests, but never in responses. */
+    OR_NULL = 1 << 24,     /* JSON shows an empty value as null. OR_ABSENT omits it instead. */
     OR_ABSENT = 1 << 25,
     NOT_NULL = 1 << 26, /* A request may leave it out, but cannot set it to null. */
-    IF_KNOWN = 1 << 27, /* JSON has it only if the object has it. Released answers do not. */
-    IF_VALID = 1 << 28, /* A request's invalid text is ignored: 0.7.0 ignored the member. */
+    IF_KNOWN = 1 << 27, /* JSON omits the field if the object lacks it, as older answers do. */
+    IF_VALID = 1 << 28, /* Invalid text is ignored, because 0.7.0 ignored the whole field. */
 };
 
-/* How JSON has a value (app/worker/api/admin/fields.c). */
+/* How a field's value is represented in JSON (app/worker/api/admin/fields.c). */
 enum admin_form {
     AS_PLAIN, /* a string, or a positive integer */
     AS_FLAG,
     AS_NEGATION, /* a flag that is stored as 0 if it is true */
-    AS_CHOICE,   /* the one of its `words` that has this number */
+    AS_CHOICE,   /* a string: the value is an index into the field's `words` */
     AS_TIME,
     AS_ROLE,
     AS_URL,
     AS_TYPES,
     AS_HEADERS,
     AS_CURSOR,
-    AS_MASS_REMOVAL, /* from the other fields `mass_*`. A change that has it dismisses the mark. */
-    AS_WARNINGS,     /* from the fields that warning.h names */
-    AS_SIGN_INS,     /* from this field and `missed_ms` */
+    AS_MASS_REMOVAL, /* built from the `mass_*` fields; a change to it dismisses the warning */
+    AS_WARNINGS,     /* built from the fields that warning.h names */
+    AS_SIGN_INS,     /* built from this field and `missed_ms` */
     AS_SCIM_URL,
-    AS_ROLES,   /* a list of role.h */
+    AS_ROLES,   /* an array of role names, stored as a role list (role.h) */
     AS_GROUP,   /* the id of a group */
-    AS_ESCAPED, /* what stands between the quotes of a JSON string */
+    AS_ESCAPED, /* a string that is stored with JSON's escapes, but without quotes */
     AS_COUNT,   /* an integer that may be 0 */
-    AS_WORDS,   /* an array of strings, as a list of source.h */
-    AS_HOLD,    /* an object with this `id`, and the other fields `held_*` */
+    AS_WORDS,   /* an array of strings, stored with spaces between them (source.h) */
+    AS_HOLD,    /* an object with this value as its `id`, and the `held_*` fields */
 };
 
-/* How a directory recognises a person (scim/matching.h). The numbers are stored. */
+/* The attribute by which a directory matches people (scim/matching.h). The numbers are stored. */
 enum admin_match { MATCH_USER_NAME, MATCH_EXTERNAL_ID };
 
-/* What a release of keys does with a source. The numbers are stored. */
+/* What ADMIN_RELEASE does with the directory's source (source.h). The numbers are stored. */
 enum admin_source_choice { CHOICE_NONE, CHOICE_KEEP, CHOICE_DISCONNECT };
 
-/* Whether a directory's provider has worked (admin/cut_off.h). The numbers are stored. */
+/* Whether a directory's identity provider has had a successful request (admin/cut_off.h). The
+ * numbers are stored. */
 enum admin_provider_state { PROVIDER_UNSEEN, PROVIDER_WORKED, PROVIDER_DISMISSED };
 
 struct admin_field {
-    const char *member; /* NULL if no field has this tag */
+    const char *member; /* the name in the C struct, or NULL if no field has this tag */
     size_t offset;
     bool is_number, is_text;
     const char *label; /* its name in JSON, or NULL */
     enum admin_form form;
     unsigned use;
-    uint64_t max;                     /* of a number, or of a length; 0 if any number is valid */
-    const char *demand;               /* It continues "it must be" in an error. */
-    bool (*valid)(struct bytes text); /* Without it, a hex field has exactly `max` bytes. */
-    uint64_t least;                   /* of a number that is set. Null sets this one. */
-    uint64_t initial; /* The programs send this number if a creation leaves the field out. */
-    uint32_t format;  /* No entry, answer or audit record of an earlier format has the field. */
-    unsigned links;   /* These (OR_LINKS or OR_SUPPORT) may change it; a negation only to true. */
+    uint64_t max;                     /* the largest number or length; 0 if any number is valid */
+    const char *demand;               /* the words that follow "it must be" in an error message */
+    bool (*valid)(struct bytes text); /* If this is NULL, a hex field must have `max` bytes. */
+    uint64_t least;                   /* the smallest valid number, which is also what null sets */
+    uint64_t initial; /* the default that the programs send if a creation omits the field */
+    uint32_t format; /* the first cluster format whose entries, answers and audit records have it */
+    /* Who else may change the field: OR_LINKS or OR_SUPPORT. They may set an AS_NEGATION field only
+     * to true. */
+    unsigned links;
     const char *words[4];
 };
 
 /* clang-format off */
 /*
- * A row has the tag, the type as in store/tables.h, the member, and then struct admin_field from
- * `label` on. JSON has the order of the rows, and requests are checked in the order of the tags.
- * The key has tag 0. The commands of released.h have only tags below 20.
+ * In the tables below, a row has the tag, the type (as in store/tables.h), the name in the C
+ * struct, and then the values of struct admin_field from `label` on. JSON lists the fields in the
+ * order of the rows, and requests are validated in the order of the tags. The key has tag 0. The
+ * commands of released.h have only tags below 20.
  *
- * A field is stored in the column that has the name of its member. A row of a list *_STORED also
- * adds that column, so these lists grow only at their ends.
+ * A field is stored in the column of the same name (store/tables.h). The lists named *_STORED also
+ * define those columns, so add new rows only at the end of such a list.
  */
 #define ADMIN_TEXT \
     DIRECTORY_TEXT_BYTES_MAX, "a string of 1 to 255 bytes without control characters, or null", \
@@ -136,11 +142,16 @@ struct admin_field {
 #define ADMIN_BOOLEAN      1, "true or false"
 #define ADMIN_OF_WARNING   AS_PLAIN, ON_LOAD, .format = FORMAT_WARNINGS
 
-/* A load has the last numbers that the backup's directory gave, and as `digest` the sum of
- * map_row_hash over all rows that LOAD_ROWS have packed. `has_roles` stays 1 from the first mapping
- * or default role on, but is 0 while `never_live` is 1. A change with `warning`, which is a kind
- * plus 1, only dismisses that. A list with `warnings` selects by those that stand at that time.
- * A release that `is_of_ctl` revokes no token, and groups that share a name keep their keys. */
+/*
+ * A directory. A load is the import of one directory from a backup.
+ *   given_*    in a load: the last user id, group id and sequence number that were assigned
+ *   digest     in a load: the sum of map_row_hash over the rows of all LOAD_ROWS commands
+ *   has_roles  stays 1 from the first mapping or default role on, but is 0 while `never_live` is 1
+ *   warning    a kind of warning, plus 1. A change with this field only dismisses that warning
+ *   warnings   in a list request: a time. It selects by the warnings that are active then
+ *   is_of_ctl  marks an ADMIN_RELEASE by rollcallctl, which revokes no token, and lets groups that
+ *              share a name keep their keys
+ */
 #define ADMIN_DIRECTORY_FIELDS(F, X) \
     F(X,  0, text,   name,          "name",          AS_PLAIN, IS_KEY | ON_WRITE | IS_REQUIRED, \
         ADMIN_NAME("a string of 1 to 63 lower-case letters, digits and hyphens that does not " \
@@ -200,7 +211,7 @@ struct admin_field {
     F(X, 23, number, unannounced,   NULL,            AS_PLAIN, ON_LOAD, .format = FORMAT_CAUSES) \
     F(X, 24, number, kept_round,    NULL,            AS_PLAIN, ON_LOAD, .format = FORMAT_CAUSES) \
     F(X, 36, number, lost_until_ms, NULL,            AS_PLAIN, ON_LOAD, .format = FORMAT_CAUSES)
-/* This list is closed, because other columns follow it in TABLE_PROFILES. */
+/* Add no field to this list, because other columns follow it in TABLE_PROFILES. */
 #define ADMIN_DIRECTORY_FORMAT_8(F, X) \
     F(X, 32, text,   default_role,  "default_role",  AS_PLAIN, IS_SETTING | OR_NULL | IF_KNOWN, \
         ROLE_NAME_BYTES_MAX, "the name of a role in /roles, or null", role_name_is_common, \
@@ -223,7 +234,7 @@ struct admin_field {
     F(X, 29, number, missed_ms,     NULL,            AS_PLAIN, ON_LOAD, .format = FORMAT_EVIDENCE) \
     F(X, 30, number, names_dismissed, NULL,          AS_FLAG,  ON_LOAD, ADMIN_BOOLEAN, \
         .format = FORMAT_EVIDENCE)
-/* This list is closed. Later kinds of warnings are in `warning_states`. */
+/* Add no field to this list. Newer kinds of warnings are stored in `warning_states`. */
 #define ADMIN_DIRECTORY_FORMAT_7_WARNINGS(F, X) \
     F(X, 51, text,   lost_roles,         NULL, ADMIN_OF_WARNING, .max = ROLE_LIST_BYTES_MAX, \
         .valid = role_list_valid) \
@@ -241,8 +252,8 @@ struct admin_field {
     F(X, 62, number, source_since_ms,    NULL, .format = FORMAT_SOURCES) \
     F(X, 63, number, source_state,       NULL, .max = SOURCE_IS_UNPROVEN, .format = FORMAT_SOURCES)
 
-/* A creation always has an Idempotency-Key: a retry brings the `hash` of another secret, which is
- * then added to the token that the first try made. */
+/* A command that creates a token always has an Idempotency-Key. A retry carries the `hash` of a new
+ * secret, which is added to the token that the first attempt created. */
 #define ADMIN_TOKEN_FIELDS(F, X) \
     F(X,  0, number, id,         "id",        AS_PLAIN, IS_KEY) \
     F(X,  1, text,   name,       "name",      AS_PLAIN, ON_CREATE | IS_REQUIRED, TOKEN_NAME_MAX, \
@@ -268,10 +279,16 @@ struct admin_field {
         .format = FORMAT_SUPPORT) \
     F(X, 36, number, worked_ms,  NULL, .format = FORMAT_CAUSES)
 
-/* `types` is as in struct event_choice, `paused` an enum webhook_pause, and `version` the entry
- * that last changed it. `old_secret` signs until `old_ms`. `since` and `step` are a cursor in the
- * events. A seek names the next event to be sent. The worker sets `new_secret` and `paused_by`.
- * `retry_epoch` is the entry that last ended all backoffs. While it is 0, `version` counts. */
+/*
+ * A webhook endpoint. The worker fills in `new_secret` and `paused_by`.
+ *   types        a bit mask of event types, as in struct event_choice
+ *   paused       an enum webhook_pause
+ *   version      the log entry that last changed the endpoint
+ *   old_secret   after a rotation, webhooks are also signed with it until `old_ms`
+ *   since, step  the event cursor from which a new endpoint starts
+ *   sequence     in an ADMIN_SEEK: the next event to send
+ *   retry_epoch  the log entry that last reset all backoffs. While it is 0, `version` is used
+ */
 #define ADMIN_WEBHOOK_FIELDS(F, X) \
     F(X,  0, number, id,         "id",        AS_PLAIN, IS_KEY) \
     F(X,  4, text,   url,        "url",       AS_URL,   ON_WRITE | IS_REQUIRED, \
@@ -317,7 +334,8 @@ struct admin_field {
         "a string of 1 to 512 bytes without control characters, or null", directory_text_is_plain) \
     F(X, 3, number, created_ms,   "created",      AS_TIME)
 
-/* A role of the directory of the request's scope, whose number the node sets. */
+/* A custom role, which exists in one directory only. The node sets `directory` to the number of the
+ * request's directory. */
 #define ADMIN_OWN_ROLE_FIELDS(F, X) \
     F(X, 0, text,   name,         "name",         AS_PLAIN, IS_KEY | ON_WRITE | IS_REQUIRED, \
         ROLE_NAME_BYTES_MAX, "a string of 2 to 63 lower-case letters, digits, '-', '_', '.' and " \
@@ -326,8 +344,12 @@ struct admin_field {
     F(X, 4, number, directory,    NULL) \
     F(X, 5, number, unmap,        "unmap",        AS_FLAG,  ON_DELETE | OR_ABSENT, ADMIN_BOOLEAN)
 
-/* A mapping is in the directory of the request's scope, whose number the node sets. Only a waiting
- * one has `expires_ms`. A list with that field selects those that still wait at that time. */
+/*
+ * A mapping gives roles to the members of a group. The node sets `directory` to the number of the
+ * request's directory. If the group is deleted, its mapping waits until `expires_ms` for the group
+ * to be created again. A list request with `expires_ms` selects the mappings that are still waiting
+ * at that time.
+ */
 #define ADMIN_MAPPING_FIELDS(F, X) \
     F(X, 0, number, group,      "group",       AS_GROUP, IS_KEY | IS_REQUIRED, USER_ID_MAX) \
     F(X, 2, text,   group_name, "displayName", AS_ESCAPED, 0, MAPPING_NAME_BYTES_MAX) \
@@ -342,8 +364,8 @@ struct admin_field {
     F(X, 8, number, expires_ms, "expires",     AS_TIME,  OR_ABSENT, .format = FORMAT_EVIDENCE) \
     F(X, 4, number, directory,  NULL)
 
-/* Commands and lists have all rules of the scope's directory as `list`, which ADMIN_BYTES_MAX does
- * not count. An audit record has one rule in the other fields. */
+/* Role rules (rule.h). Commands and lists carry all rules of a directory in `list`, which does not
+ * count towards ADMIN_BYTES_MAX. An audit record describes a single rule, in the other fields. */
 #define ADMIN_RULE_FIELDS(F, X) \
     F(X, 0, number, directory, NULL) \
     F(X, 1, hex,    list,      NULL, AS_PLAIN, ON_PUT, RULES_BYTES_MAX, .valid = rule_list_valid) \
@@ -351,8 +373,12 @@ struct admin_field {
     F(X, 3, text,   value,     "value",     AS_PLAIN, 0, RULE_VALUE_BYTES_MAX) \
     F(X, 4, text,   roles,     "roles",     AS_ROLES, 0, ROLE_LIST_BYTES_MAX)
 
-/* See source.h. `life` is 1 above the counters' `id_base` unless the source is paused. At `full_ms`
- * it has its whole burst of runs again. At `renewed_ms` the Google run was last known alive. */
+/*
+ * A directory's source (source.h).
+ *   life        the counters' `id_base` plus 1. With any other value, the source is paused
+ *   full_ms     when the rate limit will again allow a whole burst of SOURCE_BURST runs
+ *   renewed_ms  when the Google run was last known to be alive
+ */
 #define ADMIN_CODE  SOURCE_CODE_BYTES_MAX, "a string of 1 to 64 visible ASCII characters", \
     source_code_valid
 #define ADMIN_COUNT AS_COUNT, ON_END_RUN | IS_HIDDEN, USER_ID_MAX, "an integer from 0 on"
@@ -409,8 +435,8 @@ struct admin_field {
     F(X, 31, number, by_follower,  NULL,       AS_FLAG,  ON_BEGIN_RUN, ADMIN_BOOLEAN, \
         .format = FORMAT_EVIDENCE)
 
-/* A Google source that needs a run or has one. A list selects those that are due at `due_ms`.
- * Only if it sets `is_late` does its answer have the fields of format 8. */
+/* A Google source that is running or due for a run. A list request selects the sources that are due
+ * at `due_ms`. The answer includes the fields of format 8 only if the request sets `is_late`. */
 #define ADMIN_DUE_FIELDS(F, X) \
     F(X,  0, number, run,        NULL) \
     F(X, 10, number, requested,  NULL) \
@@ -420,8 +446,8 @@ struct admin_field {
     F(X, 31, number, by_follower, NULL, .format = FORMAT_EVIDENCE) \
     F(X, 46, number, is_late,    NULL, .format = FORMAT_EVIDENCE)
 
-/* A held removal of a user, a group or a member of `group`. A list sets `all`, and its answer
- * begins with the source itself. */
+/* A removal that a source holds back for approval: of a user, a group, or a member of `group`. A
+ * list request sets `all`, and the first item of its answer is the source itself. */
 #define ADMIN_HELD_FIELDS(F, X) \
     F(X, 36, number, directory,  NULL) \
     F(X, 38, number, all,        NULL) \
@@ -431,9 +457,12 @@ struct admin_field {
     F(X, 43, text,   shown_name, "displayName", AS_ESCAPED, 0, SOURCE_NAME_BYTES_SHOWN) \
     F(X, 44, text,   group_name, "displayName", AS_ESCAPED, 0, SOURCE_NAME_BYTES_SHOWN)
 
-/* The columns after the number are those of struct admin_resource from `is_closed` on. Tokens and
- * endpoints must be closed, because a misspelt `directory` would give access to every customer.
- * ADMIN_DUE and ADMIN_HELD are encoded with the number of ADMIN_SOURCE, and told by their tags. */
+/*
+ * The columns after the number are the values of struct admin_resource from `is_closed` on. Tokens
+ * and endpoints must refuse unknown fields, because an ignored misspelling of `directory` would
+ * give access to every customer. ADMIN_DUE and ADMIN_HELD are encoded with the number of
+ * ADMIN_SOURCE, and the decoder recognises them by their tags.
+ */
 #define ADMIN_TYPES(M) \
     M(ADMIN_DIRECTORY, admin_directory,  directory, 1, false, 0) \
     M(ADMIN_TOKEN,     admin_token,      token,     2, true,  0) \
@@ -460,7 +489,8 @@ struct admin_field {
 ADMIN_TYPES(ADMIN_STRUCT)
 enum admin_type { ADMIN_TYPES(SCHEMA_FAMILY_ENUM) };
 
-/* An object has the fields that are not 0 or empty, and those in `sets`. It borrows its bytes. */
+/* An object "has" a field if the value is not 0 or empty, or if the field's bit is in `sets`. The
+ * object borrows its bytes. */
 struct admin_object {
     enum admin_type type;
     uint64_t sets; /* for example ADMIN_BIT(ADMIN_DIRECTORY_frozen) */
@@ -469,7 +499,7 @@ struct admin_object {
     };
 };
 #define ADMIN_BIT(tag) (UINT64_C(1) << (tag))
-/* All arms of the union begin where the first does. */
+/* Accesses a field by its offset. All arms of the union have the same address, so any will do. */
 #define ADMIN_CELL(type, object, field) \
     (*(type *)(void *)((char *)&(object)->directory + (field)->offset))
 #define ADMIN_NUMBER(object, field) ADMIN_CELL(uint64_t, object, field)
@@ -478,32 +508,34 @@ struct admin_object {
 struct admin_resource {
     const char *noun;
     struct admin_field fields[ADMIN_TAGS]; /* by tag */
-    uint8_t order[ADMIN_TAGS + 1];         /* the tags of the rows, and then ADMIN_TAGS */
-    bool is_closed;                        /* A body with an unknown member is refused. */
-    uint32_t format;                       /* from which on it can be listed */
+    uint8_t order[ADMIN_TAGS + 1];         /* the tags in table order, ended by ADMIN_TAGS */
+    bool is_closed;                        /* If true, a body with an unknown field is refused. */
+    uint32_t format; /* the first cluster format in which the type can be listed */
 };
 /* Returns NULL if there is no such type. */
 const struct admin_resource *admin_resource(unsigned type);
 
-/* What an operation belongs to. A read waits only for those that may change its answer. */
+/* What an operation can affect. A read waits only for operations that may change its answer. */
 enum admin_reach {
-    REACH_CLUSTER, /* It may change who can read at all. */
+    REACH_CLUSTER, /* It may affect any read, for example by revoking a token. */
     REACH_NAMED,   /* It is global, but changes only the directory that its object names. */
     REACH_SCOPE,   /* It belongs to the directory of the request, as a write of users does. */
 };
 struct admin_operation {
     enum admin_type type;
     unsigned verbs;
-    unsigned role; /* that its sender needs: an enum token_role, and see OR_LINKS */
+    unsigned role; /* the enum token_role that the caller needs, plus OR_LINKS or OR_SUPPORT */
     enum admin_reach reach;
 };
-/* For a verb that the type lacks, it returns a row of that type whose `verbs` lack it. */
+/* Returns the operation for a type and a verb. If the type does not support the verb, it returns
+ * another operation of that type, so the caller must check `verbs`. */
 const struct admin_operation *admin_operation(enum admin_type type, unsigned verb);
 
 /* Returns an object without fields. */
 struct admin_object admin_empty(enum admin_type type);
 
-/* These return sets of tags: those that the object has, and those with any bit of `use`. */
+/* Both return a bit mask of tags. admin_tags selects the fields that the object has, and
+ * admin_tags_for the fields with any of the flags in `use`. */
 uint64_t admin_tags(const struct admin_object *object);
 uint64_t admin_tags_for(enum admin_type type, unsigned use);
 /* Returns the tags that a cluster of this format knows. */
@@ -515,19 +547,19 @@ unsigned admin_links_for(const struct admin_object *wanted);
 /* Gives a new object the `initial` value of each field that it lacks. */
 void admin_add_defaults(struct admin_object *object);
 bool admin_has(const struct admin_object *object, unsigned tag);
-/* Removes all other fields from the object. */
+/* Removes from the object every field that is not in `tags`. */
 void admin_keep(struct admin_object *object, uint64_t tags);
 bool admin_is_empty(const struct admin_object *object, const struct admin_field *field);
 /* Returns true if `object` has the same value in each field that `like` has. */
 bool admin_matches(const struct admin_object *object, const struct admin_object *like);
 
 bool admin_field_valid(const struct admin_object *object, const struct admin_field *field);
-/* Checks the fields that the object has, and those of `needed` that are required. */
+/* Validates the fields that the object has. Required fields among `needed` must be present. */
 bool admin_values_valid(const struct admin_object *object, uint64_t needed);
 bool admin_command_valid(unsigned verb, const struct admin_object *wanted);
 /* Returns NULL, or why a token's role and directory do not go together. */
 const char *admin_token_fault(const struct admin_token *token);
-/* Returns true if Rollcall's own programs act under this name, in any case. */
+/* Returns true if Rollcall's own programs use this actor name. Case is ignored. */
 bool admin_is_own_actor(struct bytes name);
 
 #define SCHEMA_TYPE_admin_object struct admin_object

@@ -6,7 +6,8 @@
 
 SCHEMA_FIELD_CODEC(audit_record, AUDIT_RECORD_FIELDS)
 
-/* Workers refuse credentials in a URL, but the state takes any text from the node's socket. */
+/* Writes the URL without credentials, query and fragment. Workers refuse credentials in a URL, but
+ * a command that is sent directly to the node's socket may still have them. */
 static void put_public_url(struct writer *out, struct bytes url)
 {
     size_t authority = 0, host = 0, end = 0;

@@ -5,7 +5,8 @@
 #include "raft/directory/protocol/admin.h"
 
 /* clang-format off */
-/* `before` and `after` are encoded objects (admin.h), or empty. An erasure has `user` instead. */
+/* `before` and `after` are encoded objects (admin.h), or empty. The record of a user's erasure has
+ * `user` instead. */
 #define AUDIT_RECORD_FIELDS(F) \
     F(u64, sequence) F(u64, time_ms) F(bytes, action) F(bytes, actor) F(u64, token) \
     F(bytes, directory) F(u64, user) F(bytes, before) F(bytes, after)

@@ -36,7 +36,7 @@ void cut_put(struct writer *out, const struct cut *cut, uint32_t number)
         entry = (struct users_command){
             .scope = entry.scope, .kind = USERS_STAGE, .stage = {cut->id, number, part}};
     } else if (parts > 0) {
-        entry.kind = USERS_FINISH; /* It keeps the scope, the key and the conditions. */
+        entry.kind = USERS_FINISH; /* Scope, Idempotency-Key and conditions are kept. */
         entry.finish = (struct users_finish){cut->id, parts, cut_digest(cut->command)};
     }
     users_command_put(out, &entry);

@@ -17,8 +17,8 @@
 #define CUT_ENTRY_BYTES_MAX (CUT_PART_BYTES + USERS_COMMAND_BYTES_MAX)
 
 struct cut {
-    struct bytes command; /* as users_command_put wrote it */
-    struct request_id id; /* of the whole command */
+    struct bytes command; /* encoded by users_command_put */
+    struct request_id id; /* the request id of the whole command */
     size_t part_bytes;    /* CUT_PART_BYTES; tests use less */
 };
 
@@ -26,7 +26,8 @@ struct cut {
 size_t cut_command_bytes(const struct users_command *command);
 /* Returns the number of STAGEs, which is 0 if the command fits into one entry. */
 uint32_t cut_parts(const struct cut *cut);
-/* Writes STAGE `number`. For the number cut_parts() it writes the FINISH, or the uncut command. */
+/* Writes the STAGE with this number. If `number` equals cut_parts(), it writes the FINISH instead,
+ * or the whole command if that needs no stages. */
 void cut_put(struct writer *out, const struct cut *cut, uint32_t number);
 uint64_t cut_digest(struct bytes command);
 

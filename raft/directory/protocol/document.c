@@ -109,8 +109,8 @@ struct bytes document_first_value(struct bytes json, uint64_t *work)
     return (struct bytes){json.at, (size_t)(at - json.at)};
 }
 
-/* Does what document_first_value does for a string, and counts the same work, on which the result
- * of a PATCH depends. */
+/* A faster document_first_value for strings. It must count exactly the same work, because that
+ * count decides whether a PATCH is refused. */
 static inline struct bytes first_string(struct bytes json, uint64_t *work)
 {
     size_t len = (size_t)(closing_quote(json.at, json.at + json.len, work) + 1 - json.at);
@@ -201,7 +201,8 @@ struct bytes document_text(struct bytes json, struct writer *texts)
     return bytes_of(start, in.bad ? 0 : (size_t)(texts->at - start));
 }
 
-/* Reads a value once, however deeply it is nested. The hashes of an object's members add up. */
+/* Hashes the next value in one pass. The hashes of an object's fields are summed, so that their
+ * order does not matter. */
 static uint64_t hash_next(struct reader *in, uint64_t seed)
 {
     uint8_t open = *in->at;

@@ -13,41 +13,43 @@
  * has no white space, and its strings are escaped as by json_put_string, so equal texts have equal
  * bytes. The other functions take only compact JSON. */
 bool document_valid(struct bytes json);
-/* Does the same for a value of any type and size. */
+/* Like document_valid, but for a JSON value of any type and size. */
 bool document_value_valid(struct bytes json);
-/* Returns the value of a member, ignoring ASCII case; empty if it is missing, or `json` no object.
- * `name` is compared with the key as it stands between its quotes. */
+/* Returns the value of a field, ignoring ASCII case. The result is empty if the field is missing or
+ * `json` is not an object. Keys are not unescaped before they are compared with `name`. */
 struct bytes document_member(struct bytes json, const char *name);
-/* Gives the next element of an array; any other value counts as its only element, and an empty one
- * has none. `in` begins as reader_of(json). */
+/* Gives the next element of an array. Any other value is treated as an array of one element, and
+ * empty `json` has no elements. Initialize `in` with reader_of(json). */
 bool document_next_element(struct reader *in, struct bytes json, struct bytes *ret_element);
-/* Returns the text of a JSON string, which borrows from `json` or `texts`; else it is empty. */
+/* Returns the unescaped text of a JSON string, or empty bytes for any other value. The result
+ * borrows from `json` or `texts`. */
 struct bytes document_text(struct bytes json, struct writer *texts);
 
-/* Returns true if two values differ at most in the order of their objects' members. It compares
- * hashes, so `seed` must be a number that their author cannot foresee. */
+/* Returns true if two JSON values are equal apart from the order of fields. It compares hashes, so
+ * clients must not be able to predict `seed`. */
 bool document_same(struct bytes a, struct bytes b, uint64_t seed);
 
 /* --- filter.c --------------------------------------------------------------------------------- */
 
-/* What a filter is asked about. */
+/* The user or group against which a filter is evaluated. */
 struct filter_subject {
     struct resource resource;
-    /* Returns true if the resource has this member or group; with `ref` 0, any. It serves
-     * FILTER_MEMBERS and FILTER_GROUPS, which know only FILTER_EQ and FILTER_PR. */
+    /* Returns true if the resource has `ref` as a member or group, or has any if `ref` is 0. It is
+     * called for FILTER_MEMBERS and FILTER_GROUPS, which support only FILTER_EQ and FILTER_PR. */
     bool (*is_linked)(const void *context, uint64_t resource, uint64_t ref);
     const void *context;
 };
 
 /* Returns true if the bytes are one well-formed filter of bounded depth. */
 bool filter_valid(struct bytes filter);
-/* Stops once it has added more than FILTER_WORK_MAX to the meter. Its answer is then void. */
+/* filter_matches stops once it has added more than this to work_meter. The caller must then ignore
+ * its result. */
 #define FILTER_WORK_MAX (10 * WORK_MS)
 bool filter_matches(struct bytes filter, const struct filter_subject *subject);
 
 /* --- patch.c ---------------------------------------------------------------------------------- */
 
-/* The work after which a PATCH is refused. It is part of the cluster's format. */
+/* A PATCH that needs more work is refused. Changing this limit needs a new cluster format. */
 #define PATCH_WORK_MAX (40 * WORK_MS)
 
 enum patch_result {
@@ -58,11 +60,13 @@ enum patch_result {
     PATCH_TOO_COSTLY
 };
 
-/* An entry keeps the rules of the cluster's format in which it was written. */
+/* A log entry is always applied with the PATCH rules of the format in which it was written. */
 enum patch_rules {
-    PATCH_RULES_4, /* Two elements are the same only if all their members are. */
-    PATCH_RULES_5, /* An operation leaves no two elements with one identity (elements.c). */
-    PATCH_RULES_6, /* The document tells where a URN ends. Extra members keep elements apart. */
+    PATCH_RULES_4, /* Two array elements are the same only if all their fields are equal. */
+    PATCH_RULES_5, /* Elements with the same identity are merged (scim/elements.c). */
+    /* The stored document decides where a path's URN ends. Elements that differ in fields outside
+     * the schema are not merged. */
+    PATCH_RULES_6,
 };
 
 static inline enum patch_rules patch_rules_of(uint64_t format)
@@ -74,13 +78,13 @@ static inline enum patch_rules patch_rules_of(uint64_t format)
 
 bool patch_valid(struct bytes operations);
 /*
- * Writes the patched document to `out`, which has room for RESOURCE_DOCUMENT_BYTES_MAX. Operations
- * that change nothing leave every byte as it is. After a failure, `*ret_position` is that of the
- * operation. The work of one call is bounded, so that no turn is long: see PATCH_TOO_COSTLY.
+ * Writes the patched document to `out`, which must have room for RESOURCE_DOCUMENT_BYTES_MAX.
+ * Operations that change nothing leave every byte as it is. After a failure, `*ret_position` names
+ * the failed operation. A call that would block the node too long returns PATCH_TOO_COSTLY.
  */
 enum patch_result patch_apply(struct bytes document, struct bytes operations,
                               enum patch_rules rules, struct writer *out, uint16_t *ret_position);
-/* Writes the document with the elements of one identity merged, in all of its attributes. */
+/* Writes the document, merging the elements that have the same identity in each attribute. */
 enum patch_result patch_merge(struct bytes document, enum patch_rules rules, struct writer *out);
 
 #endif

@@ -31,18 +31,19 @@
 enum event_type { EVENT_TYPES(EVENT_ENUM) EVENT_TYPES_END };
 
 /*
- * Which events a reader wants. `order` is an enum event_order. `types` has the bit 1 << type for
- * each, and `user` and `group` are references. 0 selects all. EVENT_LOST is never left out.
+ * Selects the events that a reader wants. `order` is an enum event_order. `types` has the bit
+ * 1 << type for each wanted type, and `user` and `group` are references (resource.h). For these
+ * three, 0 selects all. EVENT_LOST is never left out.
  *
- * Only the sender of webhooks has a `revision`: the index at which it has listed the endpoints.
- * With `webhook`, it reads a lane of that endpoint (webhooks/backlog.h).
+ * Only the sender of webhooks sets `revision`, the log index at which it listed the endpoints. If
+ * it sets `webhook`, it reads one lane (webhook.h) of that endpoint; see webhooks/backlog.h.
  */
 #define EVENT_CHOICE_FIELDS(F) \
     F(number, order) F(number, types) F(number, user) F(number, group) F(number, revision) \
     F(number, webhook)
 
 /*
- * An event. `after` and `step` are the reader's cursor once it has this one. `nonce` and `sequence`
+ * An event. `after` and `step` are the reader's cursor after this event. `nonce` and `sequence`
  * make up its id. EVENT_LOST stands for the sequence numbers from `first` to `sequence`. In an
  * EVENT_USER_DELETED, `first` is 1 if an erasure made it.
  *
@@ -58,8 +59,8 @@ enum event_type { EVENT_TYPES(EVENT_ENUM) EVENT_TYPES_END };
  * Only an EVENT_USER_ROLES_CHANGED and an item of a SYNC_PAGE pack the fields of roles, so other
  * events are as in release 0.4.0. `had_roles` is 0 if the directory had no roles before it.
  *
- * The user of a SYNC_PAGE or of a login is of no entry: its `index` is EVENT_UNCONFIRMED or 0.
- * Release 0.6.0 sends 0 there, and does not read it.
+ * The user of a SYNC_PAGE or of a login belongs to no log entry, so its `index` is
+ * EVENT_UNCONFIRMED or 0. Release 0.6.0 sends 0 there, and does not read it.
  */
 #define EVENT_UNCONFIRMED 1u
 #define SCHEMA_TYPE_resource struct resource
@@ -72,8 +73,9 @@ enum event_type { EVENT_TYPES(EVENT_ENUM) EVENT_TYPES_END };
 #define EVENT_ALL_FIELDS(F)  EVENT_FIELDS(F) EVENT_ROLE_FIELDS(F)
 /* clang-format on */
 
-/* Selects the events of one actor from `from_ms` on and before `until_ms`. Zeros select all. It has
- * no padding, so memcmp compares it. put_event_choice leaves it out, as released workers do. */
+/* Selects the events of one actor in the interval [`from_ms`, `until_ms`). Zeros select all. The
+ * struct has no padding, so memcmp can compare it. put_event_choice does not encode it, which keeps
+ * the encoding of older workers. */
 struct event_filter {
     uint64_t from_ms, until_ms;
     char actor[TOKEN_NAME_MAX + 8];
@@ -83,15 +85,15 @@ struct event_filter {
 SCHEMA_STRUCT(event_choice, EVENT_CHOICE_MEMBERS)
 SCHEMA_STRUCT(event, EVENT_ALL_FIELDS)
 
-/* A call that is not for events has the order 0. */
+/* In a call that does not ask for events, `order` is 0. */
 enum event_order {
     EVENTS_ASCENDING = 1,
     EVENTS_DESCENDING,
-    EVENTS_HEADS, /* over all directories: one event of each entry, without its resources */
-    EVENTS_END,   /* none: it only finds the cursor after all */
+    EVENTS_HEADS, /* one event for each log entry of any directory, without its resources */
+    EVENTS_END,   /* no events, only the cursor after the last one */
 };
 
-#define EVENT_BYTES_MAX (2u * RESOURCE_DOCUMENT_BYTES_MAX + 2304u) /* of one that is packed */
+#define EVENT_BYTES_MAX (2u * RESOURCE_DOCUMENT_BYTES_MAX + 2304u) /* the largest encoded event */
 #define EVENTS_PAGE_MAX 1000u
 
 void put_event(struct writer *out, struct event event);

@@ -68,7 +68,7 @@ static const struct { int32_t first, last; } ranges[] = {
 /* The checksum of the folded form and the combining class of every code point above. */
 #define LIBRARY_DIGEST 0x37FF6FD9u
 
-#define PIECES_MAX     8 /* of a decomposed code point; the longest has 4 */
+#define PIECES_MAX     8 /* room for a decomposed code point; the longest has 4 pieces */
 
 static bool is_in_ranges(int32_t point)
 {
@@ -83,8 +83,8 @@ static bool is_in_ranges(int32_t point)
     return low < ARRAY_LEN(ranges) && point >= ranges[low].first;
 }
 
-/* utf8proc decomposes a width variant all the way. So the macron and the Hangul letters, whose
- * variants would otherwise differ from them, are decomposed in the same way. */
+/* utf8proc decomposes a full-width or half-width form completely, past its usual form. The macron
+ * and the Hangul letters get the same decomposition, or they would not match their width forms. */
 static bool has_width_forms(int32_t point)
 {
     int type = utf8proc_get_property(point)->decomp_type;
@@ -109,7 +109,7 @@ static void put_cut(struct writer *out, const uint8_t *at, size_t len)
     put_raw(out, bytes_of(at, len < writer_room(out) ? len : writer_room(out)));
 }
 
-/* Code points pass two stages, each of which holds some back. */
+/* Folding has two stages, each with a buffer: it sorts combining marks, and then composes. */
 struct folding {
     struct writer *out;
     unsigned marks, held;
@@ -195,8 +195,8 @@ static size_t fold_next(struct folding *f, struct bytes text)
     return len;
 }
 
-/* Folds the ASCII that begins `text`, as far as it fits, and returns its length. ASCII composes
- * only with a mark that follows it, so the byte before any other is left. */
+/* Folds the leading ASCII bytes of `text`, as far as they fit, and returns their number. It leaves
+ * the last byte before a non-ASCII character, because that character may be a combining mark. */
 static size_t fold_ascii(struct writer *out, struct bytes text)
 {
     uint8_t *to = out->at;
@@ -206,7 +206,8 @@ static size_t fold_ascii(struct writer *out, struct bytes text)
         memcpy(&word, text.at + len, sizeof(word));
         if (((word | text.at[len + 8]) & each * 0x80) != 0)
             break;
-        /* Only for a capital does the first sum reach 0x80 while the second does not. */
+        /* Lowers 8 bytes at once. Only for A to Z does the first sum reach 0x80 while the second
+         * does not. */
         word |= ((word + each * (0x80 - 'A')) & ~(word + each * (0x7f - 'Z')) & each * 0x80) >> 2;
         memcpy(to + len, &word, sizeof(word));
     }

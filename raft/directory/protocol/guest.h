@@ -1,4 +1,7 @@
-/* Entra ID names a guest like bo_home.example#EXT#@acme.example, which receives no mail. */
+/*
+ * Recognises the names that Entra ID gives to guests, such as bo_home.example#EXT#@acme.example.
+ * They look like emails, but receive no mail.
+ */
 #ifndef ROLLCALL_DIRECTORY_GUEST_H
 #define ROLLCALL_DIRECTORY_GUEST_H
 

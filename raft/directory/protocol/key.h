@@ -4,14 +4,14 @@
 
 #include "raft/base/bytes.h"
 
-/* A number is the count of its significant bytes, and then these, the most significant first. */
+/* A number is encoded as a length byte, and then its significant bytes in big-endian order. */
 void key_put_number(struct writer *out, uint64_t number);
 uint64_t key_get_number(struct reader *in);
 
 /*
- * A text is folded (fold.h) and cut at KEY_TEXT_BYTES_MAX. Each byte is raised by 1, so that a 0
- * can end it. key_put_text_prefix leaves out that end: all texts that begin so have this prefix.
- * Since texts are cut and folded, whoever finds a row by a text must compare the row's own text.
+ * A text is folded (fold.h) and truncated to KEY_TEXT_BYTES_MAX. Each byte is incremented, so that
+ * 0 can terminate it. key_put_text_prefix omits the terminator, for searches by prefix. Different
+ * texts can have the same key, so the caller must compare the text of each row that it finds.
  */
 #define KEY_TEXT_BYTES_MAX 960u
 void key_put_text(struct writer *out, struct bytes text);

@@ -4,22 +4,23 @@
 
 #include "raft/directory/protocol/resource.h"
 
-/* A question is one of these bytes, and then the value. */
+/* A lookup (a "question") is encoded as one of these bytes, and then the value to look up. */
 enum login_key { LOGIN_USER_NAME, LOGIN_ID, LOGIN_EXTERNAL_ID, LOGIN_EMAIL, LOGIN_KEYS };
 #define LOGIN_VALUE_BYTES_MAX 4096u
 
-/* What a lookup shows about a directory's keys. The numbers are sent. */
+/* Whether a sign-in's key found its user. The numbers are part of the wire format. */
 enum login_outcome { LOGIN_UNNOTED, LOGIN_FOUND, LOGIN_MISSED, LOGIN_REPORTED };
 struct login_evidence {
     uint8_t outcome;
-    /* If the hint is another user's address: that user, and the one that was found, or 0. */
+    /* If the email that came with the lookup as a hint belongs to another user, `user` is that
+     * user, and `holder` is the user that the key found, or 0. */
     uint64_t user, holder;
 };
 
 /* The list of a user's groups is cut when it reaches one of these limits. */
 #define LOGIN_GROUPS_MAX 5000u
 #define LOGIN_LINKS_MAX  100000u    /* memberships that are followed */
-#define LOGIN_BYTES_MAX  (1u << 20) /* of names and roles */
+#define LOGIN_BYTES_MAX  (1u << 20) /* bytes of group names and roles */
 
 /* An item with this `ref` may precede the groups. Its `name` has the rules that apply (rule.h). */
 #define LOGIN_RULES            UINT64_MAX
@@ -29,15 +30,16 @@ struct login_evidence {
 
 /* clang-format off */
 /*
- * An answer is the user as an event of roles, and then its groups, nearest first. `member` is the
- * user, or the next group on a shortest way to it. `name` is a JSON string. An item whose `ref` is
- * 0 ends a list that was cut. The first chunk has the directory's sequence as `changed`.
+ * The answer to a lookup is the user, encoded as an event with roles, and then the user's groups,
+ * nearest first. `member` is the user, or for nested groups the next group on a shortest path to
+ * the user. `name` is a JSON string. A truncated list ends with an item whose `ref` is 0. In the
+ * first chunk, `changed` is the directory's sequence number.
  */
 #define LOGIN_GROUP_FIELDS(F) F(u64, ref) F(u64, member) F(bytes, name) F(bytes, roles)
-/* What a search finds. `name` is a text, and the numbers count direct members. */
+/* A group that a search found. `name` is plain text. `users` and `groups` count direct members. */
 #define GROUP_SUMMARY_FIELDS(F) \
     F(u64, ref) F(u64, users) F(u64, groups) F(bytes, name) F(bytes, roles)
-/* Release 0.5.0 does not know the externalId, which takes no bytes if it is empty. */
+/* `key` is the externalId. It is encoded only if it is not empty, since 0.5.0 does not know it. */
 #define GROUP_SUMMARY_ALL_FIELDS(F) GROUP_SUMMARY_FIELDS(F) F(bytes, key)
 /* clang-format on */
 SCHEMA_STRUCT(login_group, LOGIN_GROUP_FIELDS)

@@ -1,4 +1,4 @@
-/* How a mapping, and its audit record, name their group. */
+/* The group's name and externalId, as a role mapping and its audit record show them. */
 #ifndef ROLLCALL_DIRECTORY_LANGUAGE_MAPPING_H
 #define ROLLCALL_DIRECTORY_LANGUAGE_MAPPING_H
 
@@ -6,7 +6,7 @@
 
 /* Sets the name and the externalId, which borrow from the group's document. */
 void mapping_name_group(struct admin_mapping *mapping, struct bytes document, uint64_t format);
-/* Returns at most `max` bytes from between the quotes of this member of a document. */
+/* Returns at most `max` bytes of a string field of the document, escaped but without quotes. */
 struct bytes mapping_show(struct bytes document, const char *member, size_t max);
 /* Returns true if the text can stand between the quotes of a JSON string. */
 bool mapping_text_valid(struct bytes text);

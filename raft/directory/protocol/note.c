@@ -61,7 +61,7 @@ static bool ends_in(struct bytes segment, const char *word)
            user_text_compare(bytes_from(segment, segment.len - end.len), end) == 0;
 }
 
-/* A client may join its base URL and the name without a slash. */
+/* Segments are matched by suffix, since a client may append "Users" to its URL without a slash. */
 bool note_path_names_resources(struct bytes path)
 {
     struct bytes last = take_last_segment(&path);
@@ -81,7 +81,7 @@ uint64_t refusal_target(const struct refusal *r)
         return 0;
     struct bytes path = r->path;
     uint64_t ref = ref_read(take_last_segment(&path));
-    /* /Groups/7 has another server's id of a group, and does not mean user 7. */
+    /* Our group ids look like g7. /Groups/7 has another server's id, and does not mean user 7. */
     const char *other = ref_type(ref) == ITEM_USER ? "Groups" : "Users";
     return user_text_compare(take_last_segment(&path), bytes_of_text(other)) != 0 ? ref : 0;
 }

@@ -1,20 +1,22 @@
-/* What workers note about requests: that a token was used, why a SCIM request failed, and whether
- * a sign-in found its user. */
+/*
+ * A note is a worker's report about a request: that a token was used, why a SCIM request failed (a
+ * refusal), or whether a sign-in found its user. A sign-in that did not is called a miss.
+ */
 #ifndef ROLLCALL_DIRECTORY_NOTE_H
 #define ROLLCALL_DIRECTORY_NOTE_H
 
 #include "raft/base/schema.h"
 
-#define NOTE_REFUSALS_MAX      200u /* that a directory keeps */
-#define NOTE_WORD_BYTES_MAX    16u  /* of a method and of a scimType */
+#define NOTE_REFUSALS_MAX      200u /* refusals that a directory keeps */
+#define NOTE_WORD_BYTES_MAX    16u  /* the longest HTTP method or scimType */
 #define NOTE_PATH_BYTES_MAX    160u
 #define NOTE_DETAIL_BYTES_MAX  400u
 #define NOTE_SUBJECT_BYTES_MAX 256u
-#define NOTE_MISSES_MAX        50u /* sign-ins that a directory keeps */
+#define NOTE_MISSES_MAX        50u /* missed sign-ins that a directory keeps */
 #define NOTE_KEY_BYTES_MAX     256u
 
-/* It stands for the id of a token that is bound to the note's directory, and was denied because it
- * has ended or its URL was wrong. No token has this id, so earlier formats treat it as 0. */
+/* A note has this token id if a token of its directory was denied, because the token is no longer
+ * valid or the URL was wrong. No real token has this id, so earlier formats treat it as 0. */
 #define NOTE_DENIED_TOKEN (UINT64_MAX - 1)
 
 /* Why a sign-in missed. The numbers are stored. All but the first are reports: the application
@@ -22,20 +24,22 @@
 enum miss_reason { MISS_OF_KEY, MISS_OTHER_ISSUER, MISS_NO_CLAIM, MISS_REASONS };
 
 /* clang-format off */
-/* `ref` is the user or group that the path names, or 0. `token` is a name. */
+/* A refused SCIM request. `ref` is the user or group that the path names, or 0. `token` is the
+ * token's name. */
 #define REFUSAL_FIELDS(F) \
     F(u64, time_us) F(u64, count) F(u16, status) F(u64, ref) F(bytes, method) F(bytes, path) \
     F(bytes, scim_type) F(bytes, detail) F(bytes, token) F(bytes, subject)
 /*
- * `token` is the id of a replicated token that was accepted, or 0. `directory` is empty unless the
- * request was one of SCIM, and `index` is that of a state in which the directory was looked up. A
- * request that did not fail has the status 0, and only its time.
+ * `token` is the id of the replicated token that was accepted, or 0. `directory` is set only for
+ * SCIM requests, and `index` is the log index at which it was looked up. If the request succeeded,
+ * `refusal` has the status 0 and only its time is set.
  */
 #define NOTE_FIELDS(F) F(u64, token) F(bytes, directory) F(u64, index) F(refusal, refusal)
 /*
- * A lookup in the state of entry `index`. Only a miss whose hint was the address of `user` has the
- * fields from `user` on. `key` was looked up `by` an enum login_key, and found `holder` or nobody.
- * `missed` is 0, or 1 plus an enum miss_reason. Of the later fields, a report has at most `user`.
+ * A sign-in that was looked up at log index `index`. `missed` is 0, or 1 plus an enum miss_reason.
+ * The later fields are set only for a miss whose email hint belongs to `user`: `key` is the value
+ * that was looked up, `by` its enum login_key, and `holder` the user that it found, or 0. A miss
+ * that the application reported sets at most `user`.
  */
 #define SIGN_IN_FIELDS(F) \
     F(bytes, directory) F(u64, index) F(u64, time_us) F(u64, count) F(u8, missed) F(u64, user) \
@@ -46,7 +50,7 @@ SCHEMA_STRUCT(refusal, REFUSAL_FIELDS)
 SCHEMA_STRUCT(note, NOTE_FIELDS)
 SCHEMA_STRUCT(sign_in, SIGN_IN_FIELDS)
 
-/* No packed note, refusal or sign-in takes more, if it fits. */
+/* The largest encoded note, refusal or sign-in whose texts are within the limits above. */
 #define NOTE_BYTES_MAX 1152u
 
 void put_refusal(struct writer *out, struct refusal refusal);
@@ -62,13 +66,14 @@ void print_sign_in(struct writer *out, const char *name, struct sign_in sign_in)
 /* The numbers are stored. */
 enum note_flag {
     NOTE_SUCCEEDED = 1,   /* A bound `write` token got a 2xx for its own Users or Groups. */
-    NOTE_WRONG_URL = 2,   /* A bound token has asked for Users or Groups elsewhere. */
+    NOTE_WRONG_URL = 2,   /* A bound token asked for Users or Groups at a wrong URL. */
     NOTE_DEACTIVATES = 4, /* The refused body had `active:false`. */
 };
 /*
- * What FORMAT_CAUSES knows about a request besides its note. It is packed before that note, as one
- * without token, directory and status. Earlier formats ignore those, so a worker need not know the
- * format. `secret` is the hash of a bound token that got 401 or had a wrong URL, or is empty.
+ * Further facts about a request, used from FORMAT_CAUSES on. They are encoded before the request's
+ * note, as an extra note without token, directory and status. Earlier formats ignore such a note,
+ * so a worker need not know the format. `secret` is the hash of a bound token that got 401 or used
+ * a wrong URL, or is empty.
  */
 struct note_facts {
     uint64_t flags;
@@ -78,13 +83,13 @@ struct note_facts {
 void note_put_with_facts(struct writer *out, struct note note, struct note_facts facts);
 struct note note_get_with_facts(struct reader *in, struct note_facts *ret_facts);
 
-/* An unknown reason, like a sign-in that was found, gives MISS_OF_KEY. */
+/* Returns why the sign-in missed, or MISS_OF_KEY if it did not miss or the reason is unknown. */
 enum miss_reason sign_in_reason(const struct sign_in *sign_in);
 /* Returns the name that a report's reason has in the API. */
 const char *miss_reason_text(enum miss_reason reason);
 
-/* Returns the user or group in whose id the path of a PUT, PATCH or DELETE ends, if that got a 4xx
- * other than 412 and 429. Otherwise it returns 0. */
+/* If a PUT, PATCH or DELETE got a 4xx other than 412 and 429, returns the user or group whose id
+ * ends the path. Otherwise it returns 0. */
 uint64_t refusal_target(const struct refusal *refusal);
 /* Returns true if the path ends in Users or Groups, or in one more segment after them. */
 bool note_path_names_resources(struct bytes path);

@@ -1,6 +1,7 @@
 /*
- * An overview is a list of directories or tokens for people: it is searched by words, and paged by
- * offset. Each item is packed as an admin_object and a u32 with the bit 1 << mark for each mark.
+ * An overview lists directories or tokens for display. It is searched by words, and paged by
+ * offset. Each item is encoded as an admin_object, and a u32 with a bit for each enum
+ * overview_mark.
  */
 #ifndef ROLLCALL_DIRECTORY_OVERVIEW_H
 #define ROLLCALL_DIRECTORY_OVERVIEW_H
@@ -40,7 +41,7 @@ void overview_put_marks(struct writer *out, uint32_t marks);
 
 struct overview_query {
     uint8_t type; /* ADMIN_DIRECTORY or ADMIN_TOKEN */
-    uint8_t role; /* of the reader. Marks about tokens and endpoints need admin or support. */
+    uint8_t role; /* the reader's role; only admin and support see marks of tokens and endpoints */
     bool only_warned, only_marked;
     uint64_t offset;
     struct bytes search;

@@ -9,11 +9,11 @@
 #include "raft/base/schema.h"
 
 #define FILTER_TEXT_BYTES_MAX 4096u
-#define FILTER_DEPTH_MAX      16u         /* of its text */
-#define FILTER_BYTES_MAX      (60u << 10) /* compiled */
+#define FILTER_DEPTH_MAX      16u         /* levels of nesting in the filter's text */
+#define FILTER_BYTES_MAX      (60u << 10) /* the largest compiled filter */
 
 enum filter_kind {
-    FILTER_AND = 1, /* These three have one or more filters in `operand`; NOT has one. */
+    FILTER_AND = 1, /* AND and OR have one or more filters in `operand`, and NOT has one. */
     FILTER_OR,
     FILTER_NOT,
     FILTER_ANY, /* Some element of the attribute matches the filter in `operand`. */
@@ -38,7 +38,7 @@ enum filter_type {
     FILTER_TIME,     /* milliseconds since 1970, in decimal; for the times in `meta` */
 };
 
-/* Where the values are. Only FILTER_DOCUMENT uses the names of the path. */
+/* Where a filter reads the values to compare. Only FILTER_DOCUMENT uses the attribute path. */
 enum filter_source {
     FILTER_DOCUMENT,
     FILTER_ID,
@@ -52,16 +52,16 @@ enum filter_source {
 
 enum patch_verb { PATCH_ADD = 1, PATCH_REPLACE, PATCH_REMOVE };
 
-/* What the attribute table says of the attribute that `name` names; neither if it is unknown. Then
- * the JSON types of the stored and of the given value decide. */
+/* The shape of an operation's attribute, from the worker's attribute table. An unknown attribute
+ * has neither flag, and the JSON types of the stored and the new value then decide. */
 enum patch_shape { PATCH_PLURAL = 1, PATCH_COMPLEX = 2 };
 
 /* clang-format off */
 /*
- * A path is `extension`, `name` and `sub`; the first and the last may be empty. Names are matched
- * without ASCII case. An array on the way stands for each of its elements. Below FILTER_ANY, and in
- * the filter of an operation, `name` is a member of the element; "value" also names an element that
- * is not an object.
+ * An attribute path consists of `extension`, `name` and `sub`, of which only `name` is required.
+ * Names are matched ignoring ASCII case. If the path meets an array, it continues in each element.
+ * Below FILTER_ANY, and in the filter of a PATCH operation, `name` is a field of the element. If
+ * the element is not an object, "value" names the element itself.
  */
 #define FILTER_NODE_FIELDS(F) \
     F(u8, kind) F(u8, type) F(u8, source) F(bytes, extension) F(bytes, name) F(bytes, sub) \

@@ -20,7 +20,8 @@
 #define PUT(type, name)  put_##type(out, NARROW_##type from->name);
 /* clang-format on */
 
-/* The bits of a CONFIGURE's `sets` are those of the tags. These are the tags of a WEBHOOK's. */
+/* The tag for each bit of `sets` in a USERS_WEBHOOK. USERS_CONFIGURE needs no such table, because
+ * its bit numbers equal the tags. */
 static const unsigned webhook_tags[] = {ADMIN_WEBHOOK_url, ADMIN_WEBHOOK_types, ADMIN_WEBHOOK_batch,
                                         ADMIN_WEBHOOK_paused, ADMIN_WEBHOOK_since};
 
@@ -147,7 +148,7 @@ static struct token_info to_token_info(const struct admin_token *from, bool deta
     return (struct token_info){.used_ms = details ? from->used_ms : 0, TOKEN_INFO_FIELDS(COPY)};
 }
 
-/* What release 0.3.0 could do takes its commands, which work in format 4. */
+/* If release 0.3.0 has a command for the request, that one is used, since it works in format 4. */
 static void to_directory(struct users_command *c, uint8_t verb, const struct admin_object *wanted)
 {
     const struct admin_directory *from = &wanted->directory;
@@ -195,7 +196,8 @@ void released_downgrade(struct users_command *c)
         BECOME(c, USERS_REVOKE_TOKEN, revoke_token, from->id);
 }
 
-/* The rollcallctl of 0.3.0 cannot read details. It sends ADD_DIRECTORY, which sets none. */
+/* The answer to ADD_DIRECTORY omits the directory's details, because the rollcallctl of 0.3.0 sends
+ * that command and cannot decode them. */
 void released_downgrade_answer(struct users_answer *answer, const struct users_command *sent,
                                uint64_t format)
 {

@@ -1,6 +1,7 @@
 /*
- * How releases up to 0.4.0 encode administration. Their logs, their remembered answers and their
- * programs have these forms, and so has every entry before FORMAT_ADMIN. Nothing is added here.
+ * The encodings of administrative commands and answers in releases up to 0.4.0, called "released"
+ * here. The logs, cached answers and programs of those releases use them, and so does every entry
+ * before FORMAT_ADMIN. Add nothing to this file.
  */
 #ifndef ROLLCALL_DIRECTORY_LANGUAGE_RELEASED_H
 #define ROLLCALL_DIRECTORY_LANGUAGE_RELEASED_H
@@ -60,14 +61,15 @@ struct users_answer;
 /* Returns true if release 0.4.0 knows all fields and types of events that the object has. */
 bool released_knows(const struct admin_object *object);
 
-/* The first makes a USERS_ADMIN of a released command. The second makes of a USERS_ADMIN the very
- * bytes that 0.4.0 sends for the same request, if there are any. Both leave other commands alone.
- */
+/* released_upgrade converts a released command to USERS_ADMIN. released_downgrade converts a
+ * USERS_ADMIN to exactly the command that 0.4.0 sends for that request, if there is one. Both leave
+ * other commands unchanged. */
 void released_upgrade(struct users_command *command);
 void released_downgrade(struct users_command *command);
 
-/* The first makes a USERS_OBJECT of a directory or a token. The second gives a USERS_OBJECT the
- * form in which `sent` is answered in a cluster of this format. */
+/* released_upgrade_answer converts an answer with a directory or a token to USERS_OBJECT.
+ * released_downgrade_answer converts a USERS_OBJECT to the answer that the command `sent` gets in a
+ * cluster of this format. */
 void released_upgrade_answer(struct users_answer *answer);
 void released_downgrade_answer(struct users_answer *answer, const struct users_command *sent,
                                uint64_t format);

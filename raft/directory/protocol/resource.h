@@ -3,7 +3,7 @@
  *
  * A document is a compact JSON object with the attributes that are stored. It has no `id`, `meta`,
  * `schemas`, `members`, `groups` or `password`, and no null, empty array or empty object. Known
- * attributes are spelled as the worker's attribute table spells them, and an extension is a member
+ * attributes are spelled as the worker's attribute table spells them, and an extension is a field
  * whose name is its URN. No object has two names that differ only in ASCII case.
  */
 #ifndef ROLLCALL_DIRECTORY_RESOURCE_H
@@ -13,8 +13,8 @@
 #include "raft/base/schema.h"
 
 #define RESOURCE_DOCUMENT_BYTES_MAX (32u << 10)
-#define RESOURCE_DEPTH_MAX          16u     /* of a document */
-#define RESOURCE_MEMBERS_MAX        250000u /* in one request */
+#define RESOURCE_DEPTH_MAX          16u     /* levels of nesting in a document */
+#define RESOURCE_MEMBERS_MAX        250000u /* group members in one request */
 #define RESOURCE_OPERATIONS_MAX     10000u
 #define RESOURCE_PAGE_MAX           1000u
 #define MEMBERSHIP_BYTES            64u /* what a membership adds to the bytes of its directory */
@@ -43,16 +43,16 @@ void ref_put(struct writer *out, uint64_t ref);
 uint64_t ref_read(struct bytes text);
 
 /*
- * A change of members is empty, or one byte of enum members_mode and then ascending references,
- * each once. An item is the difference to the reference before it, doubled, plus 1 if the member is
- * to be removed, as a number of key.h.
+ * A change of a group's members is encoded as one byte of enum members_mode, and then the members'
+ * references in strictly ascending order. Each is written as a number (key.h): twice the difference
+ * from the previous reference, plus 1 if the member is removed. Empty bytes change nothing.
  */
-enum members_mode { MEMBERS_AMEND = 1, MEMBERS_REPLACE /* Members that are not listed go. */ };
+enum members_mode { MEMBERS_AMEND = 1, MEMBERS_REPLACE /* Unlisted members are removed. */ };
 struct member_change {
     uint64_t ref;
     bool remove;
 };
-/* `*previous` begins as 0, and both update it. */
+/* `*previous` is the last reference in the list so far. Start with 0; both functions update it. */
 void member_change_put(struct writer *out, uint64_t *previous, struct member_change change);
 struct member_change member_change_get(struct reader *in, uint64_t *previous);
 
@@ -84,13 +84,14 @@ void resource_item_get(struct reader *in, struct resource_item *value);
 
 /* --- the change feed in the SCIM view (changes.h) --------------------------------------------- */
 
-/* A step names one change of an entry. Steps are ordered by `kind`, `first` and `second`. */
+/* A step identifies one change within a log entry. Steps are ordered by `kind`, `first` and
+ * `second`. The comments below give `first` and `second` for each kind. */
 enum feed_kind {
     FEED_USER = 1,  /* ITEM_USER, id */
     FEED_GROUP,     /* the group's id, and 0 for the group itself or the reference of a member */
     FEED_DEPARTURE, /* the group's id, the reference of a former member */
     FEED_TOMBSTONE, /* enum item_type, id */
-    FEED_REMOVAL,   /* 0, 0: of a directory */
+    FEED_REMOVAL,   /* 0, 0: a directory was deleted */
     FEED_EVENT,     /* a cursor among the events: see history/events.h */
     FEED_LOAD,      /* only in INDEX_ALL_CHANGES: the version of the loaded rows, 0 */
 };
@@ -106,7 +107,7 @@ enum feed_kind {
 #define FEED_ITEM_FIELDS(F) \
     F(number, index) F(feed_step, step) F(u8, ends_entry) F(number, created_ms) \
     F(number, modified_ms) F(bytes, directory) F(bytes, text)
-/* `etag` is that of the resource if it is not `index`, and otherwise 0. Then it takes no bytes. */
+/* `etag` is the resource's ETag if that differs from `index`. Otherwise it is 0 and not encoded. */
 #define FEED_ITEM_ALL_FIELDS(F) FEED_ITEM_FIELDS(F) F(number, etag)
 /* clang-format on */
 SCHEMA_STRUCT(feed_step, FEED_STEP_FIELDS)
@@ -124,8 +125,8 @@ bool feed_step_is_member(struct feed_step step);
 /* Returns the reference of the user, the group or the member that the step names. */
 uint64_t feed_step_ref(struct feed_step step);
 
-/* A client has all changes up to entry `after`, and those of the next entry up to `step`. The step
- * is all zeros between entries, and always in the simple view. */
+/* A client's position in the feed: it has all changes up to entry `after`, and those of the next
+ * entry up to `step`. The step is all zeros between entries, and always in the feed of /users. */
 struct feed_cursor {
     uint64_t after;
     struct feed_step step;

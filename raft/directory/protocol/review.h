@@ -1,9 +1,11 @@
 /*
- * A page of an access list or of an attribute's values, as a node sends it to a worker.
+ * A page of an access review, as a node sends it to a worker. It lists either users with their
+ * roles and groups, or the values of an attribute.
  *
- * A chunk begins with an enum review_state, and its `total` is the last id that was examined.
- * An item of an access list is a part of one user's answer (login.h): a byte of review_part flags,
- * and then the part as put_bytes writes it. An item of values is a u64 of users and such a text.
+ * A chunk begins with an enum review_state, and its `total` is the last id that was examined. In a
+ * list of users, an item is a byte of review_part flags, and then a part of one user's answer
+ * (login.h), written by put_bytes. In a list of values, an item is the number of users as a u64,
+ * and then the value, written by put_bytes.
  */
 #ifndef ROLLCALL_DIRECTORY_LANGUAGE_REVIEW_H
 #define ROLLCALL_DIRECTORY_LANGUAGE_REVIEW_H
@@ -19,7 +21,7 @@ enum review_part { REVIEW_FIRST_PART = 1, REVIEW_LAST_PART = 2 };
 
 /* A page examines no further user once it has reached one of these limits. */
 #define REVIEW_ITEMS_MAX  1000u
-#define REVIEW_BYTES_MAX  (256u << 10) /* of packed answers */
+#define REVIEW_BYTES_MAX  (256u << 10) /* bytes of encoded answers */
 #define REVIEW_CHUNKS_MAX 64u
 
 #endif

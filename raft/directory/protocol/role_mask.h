@@ -1,5 +1,7 @@
-/* A set of roles, with one bit for each slot. The first word has the common roles, and the other
- * words have a directory's own roles. */
+/*
+ * A role mask is a set of roles. Each role has one bit, whose number is called its slot. The first
+ * word has the common roles, and the other words have a directory's custom roles.
+ */
 #ifndef ROLLCALL_DIRECTORY_LANGUAGE_ROLE_MASK_H
 #define ROLLCALL_DIRECTORY_LANGUAGE_ROLE_MASK_H
 

@@ -60,7 +60,8 @@ struct rule_visitor {
     struct bytes sub;
 };
 
-/* An array stands for its elements, and an object for `sub`, and below that for its `value`. */
+/* Visits the strings in `value`. It descends into every element of an array, into the field `sub`
+ * of an object, and into the field "value" of any object below that. */
 static void visit_value(const struct rule_visitor *visitor, struct bytes value, struct bytes sub)
 {
     static uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX];
@@ -77,7 +78,8 @@ static void visit_value(const struct rule_visitor *visitor, struct bytes value, 
         visitor->visit(visitor->context, document_text(value, &texts));
 }
 
-/* The colons of a name may stand in keys or between them. */
+/* Finds an attribute whose name has colons. Each colon may be part of a JSON key, as in a URN, or
+ * separate the keys of nested objects. */
 static void visit_name(const struct rule_visitor *visitor, struct bytes object, struct bytes name)
 {
     struct json_member item;
@@ -124,7 +126,7 @@ static uint64_t condition_hash(unsigned attribute, struct bytes value)
     return siphash((struct siphash_key){attribute, 0}, writer_bytes(&folded));
 }
 
-/* No two rules share a condition, so the work for a user is linear in its values. */
+/* Duplicate conditions are refused, so that each value of a user matches at most one rule. */
 const char *rule_list_fault(struct bytes list, unsigned *position)
 {
     struct rule_attributes attributes = {.count = 0};

@@ -1,4 +1,7 @@
-/* A rule gives roles to the users who have a value in an attribute. A list of rules is packed. */
+/*
+ * A rule gives roles to the users who have a certain value in an attribute. A list of rules is
+ * their encodings, one after the other.
+ */
 #ifndef ROLLCALL_DIRECTORY_LANGUAGE_RULE_H
 #define ROLLCALL_DIRECTORY_LANGUAGE_RULE_H
 
@@ -6,12 +9,12 @@
 
 #define RULES_MAX                256u
 #define RULES_ATTRIBUTES_MAX     4u
-#define RULES_BYTES_MAX          32768u /* of a packed list */
+#define RULES_BYTES_MAX          32768u /* the largest encoded list */
 #define RULE_ATTRIBUTE_BYTES_MAX 255u
 #define RULE_VALUE_BYTES_MAX     255u
 
 /* clang-format off */
-/* `roles` is a list of role.h that is not empty. The encoding is stored. */
+/* `roles` is a non-empty role list (role.h). The encoding is stored. */
 #define RULE_FIELDS(F) F(bytes, attribute) F(bytes, value) F(bytes, roles)
 /* clang-format on */
 SCHEMA_STRUCT(role_rule, RULE_FIELDS)
@@ -24,7 +27,7 @@ bool rule_list_next(struct bytes *list, struct role_rule *ret_rule);
 /* Returns NULL, or what is wrong with the rule at `*position`, which counts from 0. */
 const char *rule_list_fault(struct bytes list, unsigned *position);
 bool rule_list_valid(struct bytes list);
-/* The tag depends only on the rules, so it stays right after a restore or a move. */
+/* The ETag is a hash of the rules, so it stays valid after a restore or a move. */
 uint64_t rule_list_etag(struct bytes list);
 void rule_list_json(struct writer *out, const char *member, struct bytes list);
 
@@ -33,13 +36,15 @@ struct rule_attributes {
     struct bytes names[RULES_ATTRIBUTES_MAX];
     unsigned count;
 };
-/* Returns the number of the attribute, or RULES_ATTRIBUTES_MAX if a new one has no room. */
+/* Adds the attribute if it is new, and returns its index, or RULES_ATTRIBUTES_MAX if it does not
+ * fit. */
 unsigned rule_attributes_add(struct rule_attributes *attributes, struct bytes name);
 
 /* Returns true if a rule can read this attribute. ASCII case does not count. */
 bool rule_attribute_valid(struct bytes attribute);
-/* Calls `visit` with each text that a valid attribute has in the document, as a filter finds them.
- * A text may repeat, is not empty, and lasts for that call. The work is linear in the document. */
+/* Calls `visit` for each non-empty string that the attribute has in the document, as a filter would
+ * find them, duplicates included. `attribute` must be valid. `text` is borrowed for that one call.
+ * The work is linear in the size of the document. */
 void rule_visit_values(struct bytes document, struct bytes attribute,
                        void (*visit)(void *context, struct bytes text), void *context);
 

@@ -66,7 +66,8 @@ void print_scope(struct writer *out, const char *name, struct scope scope)
         put_text(out, " token=yes");
 }
 
-/* Details come first, after a byte with which the length of no name begins. */
+/* If a directory has details, its encoding begins with this byte and the details. Otherwise it
+ * begins with the length of the name, whose first byte never has this value. */
 #define MARK_DETAILS 0xfeu
 
 void put_directory_info(struct writer *out, struct directory_info info)
@@ -98,8 +99,8 @@ void print_directory_info(struct writer *out, const char *name, struct directory
     DIRECTORY_INFO_FIELDS(SCHEMA_PRINT)
 }
 
-/* These bits of the role say that `used_ms` follows, that `may_map` is 1, and that `return_url` and
- * `contact` follow. */
+/* Flags in the encoded role byte. MARK_USED says that `used_ms` follows, MARK_MAPS that `may_map`
+ * is 1, and MARK_HELP that `return_url` and `contact` follow. */
 #define MARK_USED 0x80u
 #define MARK_MAPS 0x40u
 #define MARK_HELP 0x20u

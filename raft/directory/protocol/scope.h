@@ -1,4 +1,7 @@
-/* Directories and replicated tokens, as workers and nodes speak of them. */
+/*
+ * Directories and replicated tokens, as workers and nodes exchange them. A replicated token is
+ * stored in the cluster's state. A bound token is valid for one directory only.
+ */
 #ifndef ROLLCALL_DIRECTORY_SCOPE_H
 #define ROLLCALL_DIRECTORY_SCOPE_H
 
@@ -7,23 +10,23 @@
 #include "raft/base/token.h"
 
 #define DIRECTORY_DEFAULT          "default"
-#define DIRECTORY_ALL              "-" /* no name: it stands for all directories in a feed */
+#define DIRECTORY_ALL              "-" /* selects all directories in a feed; not a valid name */
 #define DIRECTORY_NAME_BYTES_MAX   63u
-#define DIRECTORY_QUOTA_BYTES      (UINT64_C(1) << 30) /* unless it is set; 0 means none */
-#define DIRECTORY_HISTORY_DAYS     30u                 /* unless it is set */
+#define DIRECTORY_QUOTA_BYTES      (UINT64_C(1) << 30) /* the default; 0 means no quota */
+#define DIRECTORY_HISTORY_DAYS     30u                 /* the default */
 #define DIRECTORY_HISTORY_DAYS_MAX 400u
-#define DIRECTORY_TOKENS_MAX       1000u /* that are bound to one directory */
-#define DIRECTORY_TEXT_BYTES_MAX   255u  /* of its display_name, and of its customer_id */
-#define TOKEN_SETUP_MS             (UINT64_C(7) * 24 * 3600 * 1000) /* unless it is set */
-#define TOKEN_ACCESS_MS            (UINT64_C(3600) * 1000) /* the life of an access token */
-#define TOKEN_ACCESS_MAX           16u /* of one token; a further one ends the oldest */
+#define DIRECTORY_TOKENS_MAX       1000u /* tokens bound to one directory */
+#define DIRECTORY_TEXT_BYTES_MAX   255u  /* the longest display_name or customer_id */
+#define TOKEN_SETUP_MS             (UINT64_C(7) * 24 * 3600 * 1000) /* a link's default lifetime */
+#define TOKEN_ACCESS_MS            (UINT64_C(3600) * 1000) /* the lifetime of an access token */
+#define TOKEN_ACCESS_MAX           16u /* access tokens per token; one more evicts the oldest */
 #define TOKEN_DAYS_MAX             36500u
-#define TOKEN_URL_BYTES_MAX        512u              /* of the return_url of a set-up link */
+#define TOKEN_URL_BYTES_MAX        512u              /* the longest return_url of a set-up link */
 #define TOKEN_OF_CONSOLE           "console-session" /* OWN_TOKEN in app/console/api.js */
-#define TOKEN_PREFIX               "rcd_"            /* of the secret of a replicated token */
+#define TOKEN_PREFIX               "rcd_" /* begins the secret of every replicated token */
 
-/* One of these is added to the enum token_role that a request needs, if set-up links pass too: all
- * of them, or those with `may_map`. */
+/* If set-up links may also make a request, one of these flags is added to the enum token_role that
+ * it needs. OR_ANY_LINK admits every link, and OR_MAPPING_LINK only those with `may_map`. */
 #define OR_ANY_LINK     0x10u
 #define OR_MAPPING_LINK 0x20u
 #define OR_LINKS        (OR_ANY_LINK | OR_MAPPING_LINK)
@@ -36,10 +39,10 @@ bool directory_text_valid(struct bytes text);
 bool directory_text_is_plain(struct bytes text);
 
 /*
- * Where a request goes, and who sends it. `directory` is empty for `default`. `token` is the
- * SHA-256 of a replicated token, which the node must accept; it is empty if the worker has accepted
- * the request itself. As a field of a schema it must be the last: an empty scope takes no bytes,
- * so that releases without directories read such a message.
+ * The directory and the token of a request. `directory` is empty for `default`. `token` is the
+ * SHA-256 of a replicated token, which the node has to check, or empty if the worker has authorized
+ * the request itself. A scope must be the last field of its schema, because an empty scope is not
+ * encoded at all. That lets releases without directories read the message.
  */
 struct scope {
     struct bytes directory, token;
@@ -57,32 +60,32 @@ enum denial {
     DENIAL_NONE,
     DENIAL_TOKEN,     /* 401: the token is unknown, revoked or expired */
     DENIAL_DIRECTORY, /* 404: there is no such directory, or the token is bound to another */
-    DENIAL_ROLE,      /* 403: the token's role, or that it is bound, does not allow this */
+    DENIAL_ROLE,      /* 403: the token's role, or its binding to a directory, forbids this */
     /* These are kinds of DENIAL_TOKEN that a node tells its workers. They are never stored. */
     DENIAL_REVOKED,
-    DENIAL_RENEW, /* An access token has ended, and its client's token is valid. */
+    DENIAL_RENEW, /* An access token has expired, but the client can get a new one. */
 };
 
 /* clang-format off */
 #define DIRECTORY_INFO_FIELDS(F) \
     F(bytes, name) F(u64, users) F(u64, groups) F(u64, bytes) F(u64, quota_bytes) \
     F(u64, created_ms) F(u64, modified_ms)
-/* Release 0.3.0 knows none of these. They take no bytes if `history_days` is 0. */
+/* Release 0.3.0 does not know these fields. They are not encoded if `history_days` is 0. */
 #define DIRECTORY_DETAILS_FIELDS(F) \
     F(u64, history_days) F(u64, history_bytes) F(bytes, display_name) F(bytes, customer_id) \
     F(u64, request_ms) F(u64, refusal_ms) F(u8, frozen)
 #define DIRECTORY_ALL_FIELDS(F)     DIRECTORY_INFO_FIELDS(F) DIRECTORY_DETAILS_FIELDS(F)
-/* `role` is an enum token_role. `directory` is empty if it is bound to none. */
+/* `role` is an enum token_role. `directory` is empty if the token is not bound to a directory. */
 #define TOKEN_INFO_FIELDS(F) \
     F(u64, id) F(bytes, name) F(u8, role) F(bytes, directory) F(u64, created_ms) F(u64, expires_ms)
-/* Release 0.3.0 does not know the last four, which take no bytes if they are 0 or empty. */
+/* Release 0.3.0 does not know the last four fields. They are not encoded if they are 0 or empty. */
 #define TOKEN_ALL_FIELDS(F) \
     TOKEN_INFO_FIELDS(F) F(u64, used_ms) F(u8, may_map) F(bytes, return_url) F(bytes, contact)
 /* clang-format on */
 SCHEMA_STRUCT(directory_info, DIRECTORY_ALL_FIELDS)
 SCHEMA_STRUCT(token_info, TOKEN_ALL_FIELDS)
 
-/* Both are fields of schemas, and items of packed lists. Neither takes more than this. */
+/* The largest encoded directory_info or token_info. Both are used in schemas and in lists. */
 #define SCOPE_INFO_BYTES_MAX       1024u
 #define SCHEMA_TYPE_directory_info struct directory_info
 #define SCHEMA_TYPE_token_info     struct token_info

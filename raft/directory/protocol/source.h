@@ -1,5 +1,6 @@
 /*
- * The source of a directory (ADMIN_SOURCE), as workers, nodes and the connector speak of it.
+ * A source (ADMIN_SOURCE) is a Google Workspace or an LDAP server from which the connector fills a
+ * directory. One pass of the connector is called a run.
  * admin/sources.c has the rules. A command belongs to the directory of its scope.
  *
  *   verb             fields                  effect
@@ -11,8 +12,8 @@
  *                                            SHA-256 of the run's token, and `follows` is 1
  *                                            above the number of the last run, or 0 for any
  *   ADMIN_RENEW_RUN  run                     says that a Google run is still alive
- *   ADMIN_PIN        run, workspace          ends the proof
- *   ADMIN_END_RUN    run, error, counts …    reports
+ *   ADMIN_PIN        run, workspace          records the Workspace whose ownership was proved
+ *   ADMIN_END_RUN    run, error, counts …    reports the result of the run
  *   ADMIN_ANNOUNCE   client_id               switches Google on in the cluster. It has no scope
  *
  * The other answers are DONE and SOURCE_FAULT. A list gives the scope's source, whose `type` may be
@@ -27,8 +28,8 @@
 #include "raft/directory/protocol/user.h"
 
 #define SOURCE_GROUPS_BYTES_MAX 3000u
-#define SOURCE_REPORT_BYTES_MAX 1000u /* of an error */
-#define SOURCE_CODE_BYTES_MAX   64u   /* of a proof, and of the ids of holds, Workspaces and keys */
+#define SOURCE_REPORT_BYTES_MAX 1000u /* the longest error message */
+#define SOURCE_CODE_BYTES_MAX   64u   /* the longest proof, or id of a hold, Workspace or key */
 #define SOURCE_MEMO_BYTES_MAX   1024u
 #define SOURCE_NAME_BYTES_SHOWN 256u
 #define SOURCE_ITEMS_MAX        1000u
@@ -42,7 +43,7 @@
 #define SOURCE_TOKEN_ID   USER_ID_MAX
 #define SOURCE_TOKEN_NAME "google"
 
-/* The numbers of these three are stored. */
+/* The numbers of these three enums are stored. */
 enum source_type { SOURCE_NONE, SOURCE_GOOGLE, SOURCE_LDAP };
 enum source_state { SOURCE_IS_OK, SOURCE_IS_FAILING, SOURCE_IS_HELD, SOURCE_IS_UNPROVEN };
 enum source_refusal {
@@ -64,9 +65,10 @@ enum source_refusal {
     SOURCE_REFUSALS
 };
 
-/* `groups` and `items` are lists of words with a blank between them. This takes the first. */
+/* Takes the first word from a space-separated list, such as a source's `groups` or `items`. */
 bool source_next_word(struct bytes *list, struct bytes *ret_word);
-/* Reads "7", "g3" or "g3:7". Returns the last reference, or 0 if the word is no item. */
+/* Parses a user ("7"), a group ("g3") or a membership ("g3:7"). Returns the last reference in the
+ * word, or 0 if the word is invalid. `*ret_group` is the group of a membership, and otherwise 0. */
 uint64_t source_read_item(struct bytes word, uint64_t *ret_group);
 
 bool source_code_valid(struct bytes text);

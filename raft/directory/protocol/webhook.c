@@ -6,12 +6,12 @@
 
 #define STATUS_HAS_DETAILS (UINT32_C(1) << 31)
 #define STATUS_IS_TYPED    (UINT32_C(1) << 30)
-#define ITEM_OBJECT        3u /* the tag of an endpoint that has no released form */
+#define ITEM_OBJECT        3u /* the tag of an endpoint that released.h cannot encode */
 #define ITEM_SYNCING       4u /* the tag of a lane that `is_syncing` */
-#define ITEM_SOUGHT        5u /* This tag and `sought` precede the tag of a lane that has one. */
+#define ITEM_SOUGHT        5u /* If a lane's `sought` is set, this tag and that value come first. */
 #define ID_HAS_SCAN        (UINT64_C(1) << 63)
 
-/* Before FORMAT_RETRY, this begins the error of a blameless lane. */
+/* Before FORMAT_RETRY, this prefix of the error text marks a WEBHOOK_BLAMELESS failure. */
 #define NOT_SENT "not sent: "
 
 /* --- failures --------------------------------------------------------------------------------- */
@@ -87,7 +87,7 @@ struct webhook_failure webhook_failure_upgrade(struct webhook_failure failure)
         return failure;
     }
     failure.kind = WEBHOOK_REFUSED;
-    /* Backoffs doubled from one second, so their number follows from their duration. */
+    /* The backoff began at one second and doubled, so the elapsed time gives the attempts. */
     uint64_t ms = failure.next_ms > failure.since_ms ? failure.next_ms - failure.since_ms : 0;
     for (; ms >= 1000; ms /= 2)
         failure.attempts++;

@@ -1,8 +1,9 @@
 /*
- * Endpoints of webhooks, as nodes, workers and the sender exchange them.
+ * Webhook endpoints, as nodes, workers and the sender exchange them.
  *
- * A lane is one directory, by its name, at one endpoint. Its position is the sequence number of the
- * last event that was delivered or passed over. Test events have a lane of their own.
+ * A lane is the stream of events from one directory, identified by name, to one endpoint. Its
+ * position is the sequence number of the last event that was delivered or skipped. Test events have
+ * a lane of their own.
  */
 #ifndef ROLLCALL_DIRECTORY_WEBHOOK_H
 #define ROLLCALL_DIRECTORY_WEBHOOK_H
@@ -23,7 +24,7 @@
 #define WEBHOOK_HEADERS_TEXT_BYTES_MAX 4096u
 #define WEBHOOK_HEADERS_BYTES_MAX      (WEBHOOK_HEADERS_TEXT_BYTES_MAX + 3 * WEBHOOK_HEADERS_MAX)
 
-/* The numbers are stored. */
+/* Whether an endpoint is paused, and why. The numbers are stored. */
 enum webhook_pause {
     WEBHOOK_RUNS,
     WEBHOOK_BY_REQUEST,
@@ -32,26 +33,27 @@ enum webhook_pause {
     WEBHOOK_BY_SUCCESSOR
 };
 
-/* What a failure says about its lane. The numbers are stored. */
+/* How the deliveries of a lane have failed. The numbers are stored. */
 enum webhook_failure_kind {
-    WEBHOOK_UNTYPED,   /* It was saved before FORMAT_RETRY. */
+    WEBHOOK_UNTYPED,   /* unknown, because the failure was saved before FORMAT_RETRY */
     WEBHOOK_BLAMELESS, /* No request that reached the receiver has failed. */
-    WEBHOOK_REFUSED,   /* The last one that reached it was refused quickly. */
-    WEBHOOK_SILENT,    /* That request got a slow refusal, or no answer. */
+    WEBHOOK_REFUSED,   /* The last request that reached the receiver was refused quickly. */
+    WEBHOOK_SILENT,    /* The last such request was refused slowly, or got no answer. */
 };
 
 /* clang-format off */
 /*
- * The last attempt of a lane, if it failed or was a test; otherwise `sequence` is 0. `status` is 0
- * if no answer came, and `text` is then the error, and otherwise the beginning of the answer.
- * `since_ms` is the time of the first failure of this event.
+ * A lane's last delivery attempt, if it failed or was a test. Otherwise `sequence` is 0. `text` is
+ * the beginning of the response. If no response came, `status` is 0 and `text` is the error.
+ * `since_ms` is when this event first failed.
  *
- * The details are 0 before FORMAT_LANES. `through` is the last event of a failed batch. The
- * node adds the others to a list: the event's type, and the references of its subject and group.
- * For a message of a sync, the sender gives the type, and `sequence` follows the position.
+ * The detail fields are 0 before FORMAT_LANES. `through` is the last event of a failed batch. The
+ * node fills in the event's `type`, `subject` and `group` when it lists the lanes. For a sync
+ * message, the sender sets `type`, and `sequence` is the number after the lane's position.
  *
- * The next sender resumes from the retry fields, which are 0 before FORMAT_RETRY. `attempts` counts
- * the failures that doubled the backoff. `retry_after_until_ms` is 0 unless Retry-After applies.
+ * The retry fields let the next sender continue the backoff. They are 0 before FORMAT_RETRY.
+ * `attempts` counts the failures that doubled the backoff. `retry_after_until_ms` is 0 unless
+ * Retry-After applies.
  */
 #define WEBHOOK_FAILURE_FIELDS(F) \
     F(u64, sequence) F(u32, status) F(bytes, text) F(u64, since_ms) F(u64, next_ms) \
@@ -63,8 +65,8 @@ enum webhook_failure_kind {
 #define WEBHOOK_LANE_FIELDS(F) \
     F(bytes, directory) F(u64, waiting) F(u64, oldest_ms) F(webhook_failure, failure)
 
-/* What the sender saves of a lane. `basis` is the index at which it last read the lane's position,
- * so that a later seek wins. */
+/* The progress that the sender saves for a lane. `basis` is the log index at which the sender last
+ * read the lane's position, so that the report cannot undo a later seek. */
 #define WEBHOOK_REPORT_FIELDS(F) \
     F(u64, webhook) F(bytes, directory) F(u64, basis) F(u64, position) F(webhook_failure, failure)
 /* clang-format on */
@@ -77,11 +79,11 @@ struct webhook_report {
 struct webhook_lane {
     WEBHOOK_LANE_FIELDS(SCHEMA_MEMBER)
     bool is_syncing;
-    uint64_t sought; /* from FORMAT_RETRY, the entry of its last seek */
+    uint64_t sought; /* the log index of the lane's last seek, from FORMAT_RETRY on */
 };
 
-/* The items of a list, each after its tag. An ENDPOINT is followed by those of its LANEs that have
- * events to send or to pass over, a sync, or the result of a test. */
+/* The items of a list of endpoints, each after its tag. An ENDPOINT is followed by a LANE for each
+ * of its lanes that has pending events, a sync, or the result of a test. */
 enum webhook_item_kind { WEBHOOK_ENDPOINT = 1, WEBHOOK_LANE };
 struct webhook_item {
     enum webhook_item_kind kind;
@@ -91,11 +93,11 @@ struct webhook_item {
     };
 };
 
-/* No packed item or report takes more. */
+/* The largest encoded item or report. */
 #define WEBHOOK_ITEM_BYTES_MAX (ADMIN_BYTES_MAX + 1u)
 
-/* A page of a lane has this number as `second` of its step, so that even one without events names
- * its lane. A node of release 0.4.0 has 0 there. */
+/* Returns a hash of a lane's name. A page of events carries it in `second` of its step, so that
+ * even an empty page identifies its lane. A node of release 0.4.0 sends 0 there. */
 uint64_t webhook_lane_mark(struct bytes name);
 
 void webhook_item_put(struct writer *out, const struct webhook_item *value);

@@ -1,4 +1,4 @@
-/* The headers of an endpoint, as lines. */
+/* Parses and validates the custom HTTP headers of a webhook endpoint. */
 #include "raft/directory/protocol/webhook.h"
 
 #include <string.h>

@@ -6,7 +6,7 @@
 /* --- retention -------------------------------------------------------------------------------- */
 
 enum { BUDGET_ADMINS, BUDGET_WRITERS, BUDGET_CUSTOMERS };
-#define BUDGET_SUPPORT (UINT64_C(1) << 52) /* beyond those of all directories */
+#define BUDGET_SUPPORT (UINT64_C(1) << 52) /* above the budget numbers of all directories */
 
 static uint64_t budget_of(const struct applying *entry, enum users_audit audit)
 {
@@ -112,7 +112,8 @@ void audit_date_restored(struct state_view *view, uint64_t time_ms)
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
-/* Returns the record of this rank in INDEX_AUDIT, whose key has its number after `prefix` bytes. */
+/* Returns the record at this rank of INDEX_AUDIT. The index key has the record's sequence number
+ * after its first `prefix` bytes. */
 static struct audit_record record_at(const struct state_view *view, uint64_t rank, size_t prefix)
 {
     struct map_cursor cursor;

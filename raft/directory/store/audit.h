@@ -18,7 +18,7 @@
 
 struct applying;
 
-/* What happened. All of it may borrow from the view. */
+/* An action to record. All fields may borrow from the view. */
 struct audit_act {
     const char *noun, *verb; /* the two words of the action */
     struct bytes directory;
@@ -27,14 +27,15 @@ struct audit_act {
     uint64_t user;
 };
 
-/* Adds a record, if the row of the entry's command says that it is audited. */
+/* Adds a record, unless the entry's kind of command is not audited (users_command_traits). */
 void audit_add(const struct applying *entry, struct audit_act act);
-/* A restore has no request, so its record gets its time from the next one. */
+/* The state learns the time only from requests, and a restore is not a request. So
+ * audit_date_restored sets the time of the restore's record when the next request is applied. */
 void audit_add_restored(struct state_view *view);
 void audit_date_restored(struct state_view *view, uint64_t time_ms);
 
 bool audit_is_due(const struct state_view *view, uint64_t now_ms);
-/* Removes at most so many records that are too old by the log's time. */
+/* Removes up to `rows` records that are older than AUDIT_AGE_MS, by the log's time. */
 void audit_expire(struct state_view *view, unsigned rows);
 
 struct audit_reader {

@@ -6,18 +6,18 @@
 
 /* How many answers are remembered: over a minute of writes at 30,000 a second. */
 #define STATE_ANSWERS_MAX (UINT64_C(1) << 21)
-/* In each table that LASTS (tables.h), a directory keeps this part of its quota, but at least the
- * minimum; or the last amount if it has no quota. */
+/* The bytes that a directory may keep in each expiring table (LASTS in tables.h): its quota divided
+ * by STATE_RETAINED_PART, but at least the minimum. Without a quota, the last constant applies. */
 #define STATE_RETAINED_PART            4u
 #define STATE_RETAINED_BYTES_MIN       (UINT64_C(1) << 20)
 #define STATE_RETAINED_BYTES_UNLIMITED (UINT64_C(256) << 20)
-/* So many rows of each such table expire with an entry, so a backlog shrinks. */
+/* Rows that expire from each such table per applied entry, so that a backlog shrinks. */
 #define STATE_EXPIRE_AT_ONCE 16u
-/* One EXPIRE takes at most so many times as many. */
+/* An EXPIRE command removes up to this many times STATE_EXPIRE_AT_ONCE rows. */
 #define STATE_EXPIRE_ROUNDS 16u
-/* A write that disables a user may add this much beyond the quota. */
+/* A write that deactivates a user may exceed the quota by this many bytes. */
 #define STATE_DISABLE_BYTES_MAX 1024u
-/* A write that removes a member may take the directory beyond its quota by this part of it. */
+/* A write that removes a group member may exceed the quota by the quota divided by this number. */
 #define STATE_RESERVE_PART 8u
 /* How many parts of unfinished commands a directory keeps, and how long in the log's time. */
 #define STATE_STAGES_MAX UINT64_C(512)

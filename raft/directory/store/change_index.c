@@ -37,15 +37,16 @@ static void set_change(struct map *indexes, bool add, uint64_t directory, uint64
             NUMBERS(directory, version, step.first, step.second));
 }
 
-/* A new directory's `floor` is its creation, although none of its tombstones is missing. */
+/* Returns the log index up to which the directory's tombstones may be missing. A new directory's
+ * `floor` is the index of its creation, which is ignored here because nothing has expired yet. */
 static uint64_t floor_of(const struct directory_row *directory)
 {
     uint64_t floor = directory->floor > directory->created ? directory->floor : 0;
     return floor > directory->departures_floor ? floor : directory->departures_floor;
 }
 
-/* The first mark precedes the rows of a load. The second follows all steps of the entry that
- * finished it, or is left out if `finished` is 0. */
+/* Indexes the two markers of a directory's load. The first sorts before the loaded rows. The second
+ * sorts after all changes of the entry `finished`, and is omitted while that is 0. */
 static void set_load(struct map *indexes, bool add, uint64_t directory, uint64_t version,
                      uint64_t finished)
 {

@@ -12,7 +12,7 @@ void change_index(struct map *indexes, bool add, const struct row *row);
 struct bytes change_index_key(uint8_t buffer[CHANGE_KEY_BYTES_MAX], uint8_t index,
                               const uint64_t *numbers, size_t count);
 
-/* Makes the two last arguments of that function. */
+/* Expands to the `numbers` and `count` arguments of change_index_key. */
 #define NUMBERS(...) (const uint64_t[]){__VA_ARGS__}, ARRAY_LEN(((const uint64_t[]){__VA_ARGS__}))
 
 #endif

@@ -4,8 +4,8 @@
 
 #include "raft/directory/store/view.h"
 
-/* In INDEX_TRACES, a row is filed under the number of its table, or an event without a document
- * under this one. */
+/* A key of INDEX_TRACES contains the number of the row's table. For an event without a document, it
+ * contains this number instead. */
 #define TRACE_BARE_EVENT 0u
 
 /* Adds or removes the index rows of a row of any table. */

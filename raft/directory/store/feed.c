@@ -16,7 +16,8 @@ static void seek(struct map_cursor *cursor, const struct state_view *view, enum 
     map_seek(cursor, &view->indexes, range);
 }
 
-/* Reads the next key of either index as the key of a tombstone. */
+/* Reads the next key of INDEX_CHANGES or INDEX_DELETED_USERS. Both have a tombstone's key
+ * fields. */
 static bool next_key(struct map_cursor *cursor, struct tombstone_row *ret_key)
 {
     struct map_row next;
@@ -30,7 +31,7 @@ static bool next_key(struct map_cursor *cursor, struct tombstone_row *ret_key)
     return true;
 }
 
-/* Both functions return an item with id 0 at the end. */
+/* next_user and next_tombstone return an item with id 0 when the cursor is at its end. */
 static struct user next_user(struct map_cursor *cursor, const struct state_view *view)
 {
     struct user user = {.id = 0};

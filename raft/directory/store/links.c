@@ -98,7 +98,7 @@ bool links_has(const struct state_view *view, uint64_t directory, uint64_t resou
 /* The most rows of each table that links_may_have_left reads. */
 #define HISTORY_ROWS_MAX 64u
 
-/* A deleted group leaves no trace of its members, so every deletion of a group counts. */
+/* A group's tombstone does not list its members, so any deleted group may have had this user. */
 static bool may_have_deleted_group(const struct state_view *view, const struct user_row *user)
 {
     struct row row = ROW(TABLE_TOMBSTONES, tombstone, user->directory, .version = user->version);

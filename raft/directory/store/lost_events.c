@@ -11,7 +11,8 @@ bool events_find_lost(const struct state_view *view, uint64_t directory, struct 
     return true;
 }
 
-/* The oldest row hands its sequence number on, so that no reader is told of too few events. */
+/* Records the first sequence number of an expiring entry. If the table is full, the oldest row is
+ * dropped and the next takes its sequence number, so that a loss is never understated. */
 static void note_expired_entry(struct state_view *view, const struct event_row *first)
 {
     struct row oldest =

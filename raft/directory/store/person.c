@@ -330,7 +330,7 @@ struct bytes person_put_with_text(struct writer *out, struct bytes object, const
     return person_put_with(out, object, name, writer_bytes(&string));
 }
 
-/* Writes `emails` with another address in the element that is shown. */
+/* Writes `emails`, replacing the email that /users shows with `email`. */
 static void put_emails(struct writer *out, struct bytes emails, struct bytes email, uint64_t format)
 {
     struct bytes shown = shown_email(emails, format);
@@ -352,7 +352,7 @@ struct bytes person_put_edited(struct writer *out, const struct user_row *user,
     struct bytes document = user->document;
     if (!bytes_equal(texts.email, user->email)) {
         if (format >= FORMAT_WORK_EMAIL && !person_agrees(format, user))
-            format = FORMAT_WORK_EMAIL - 1; /* The row shows the address of an older format. */
+            format = FORMAT_WORK_EMAIL - 1; /* An older format chose the row's email. */
         if (texts.email.len > 0)
             put_emails(&steps, document_member(document, "emails"), texts.email, format);
         document = person_put_with(&steps, document, "emails", writer_bytes(&steps));

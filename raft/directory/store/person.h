@@ -1,8 +1,8 @@
 /*
- * A user's two views: the document that SCIM shows, and the name, email and `active` of /users.
+ * A user has two representations: the SCIM document, and the name, email and `active` of /users.
  *
- * A plain user was never written by SCIM and has no document; one is made from its row on demand.
- * For any other user the document is the truth, and the row's texts and flags follow from it.
+ * A "plain" user was never written by SCIM and has no stored document, so one is built from its row
+ * on demand. For any other user, the row's name, email and flags are derived from the document.
  */
 #ifndef ROLLCALL_DIRECTORY_PERSON_H
 #define ROLLCALL_DIRECTORY_PERSON_H
@@ -16,12 +16,13 @@ enum person_flag {
     PERSON_NAMED_BY_ID = 2, /* The email of this plain user is another user's userName. */
 };
 
-/* With its id, this is the userName of a plain user that is not named by its email. */
+/* If a plain user's email cannot be its userName, the userName is this prefix and the user's id. */
 #define PERSON_NAME_PREFIX "user-"
 /* No document of a plain user is larger. */
 #define PERSON_PLAIN_BYTES_MAX \
     (160u + JSON_STRING_BYTES_MAX(USER_TEXTS_BYTES_MAX + USER_EMAIL_BYTES_MAX))
-/* A user's document always has room for `active`, so that its size never prevents disabling it. */
+/* The largest user document without `active`. Room for that field is reserved, so that the size
+ * limit never prevents a deactivation. */
 #define PERSON_BYTES_MAX (RESOURCE_DOCUMENT_BYTES_MAX - (sizeof(",\"active\":false") - 1))
 
 /* Returns the user as /users shows it. */
@@ -29,35 +30,40 @@ struct user person_simple(const struct user_row *user);
 /* Sets the name, the email and the flags from the document. They borrow from `texts`. A row from
  * before FORMAT_WORK_EMAIL keeps its email until a write. */
 void person_derive_in(uint64_t format, struct user_row *user, uint8_t texts[USER_TEXTS_BYTES_MAX]);
-/* The same, as before FORMAT_WORK_EMAIL. */
+/* Like person_derive_in, but chooses the email by the rules before FORMAT_WORK_EMAIL. */
 void person_derive(struct user_row *user, uint8_t texts[USER_TEXTS_BYTES_MAX]);
-/* The same, for a write that replaces `old`. From FORMAT_PAST on, a user who is or becomes inactive
- * keeps an old email, because an application may find the leaver's account by it. */
+/* Like person_derive_in, for a write that replaces `old`, whose email may have been chosen by the
+ * earlier rules. From FORMAT_PAST on, those rules still apply if the user is inactive after the
+ * write, because an application may find the leaver's account by that email. */
 void person_derive_after(uint64_t format, const struct user_row *old, struct user_row *user,
                          uint8_t texts[USER_TEXTS_BYTES_MAX]);
 /* Returns true if the row shows an email that FORMAT_WORK_EMAIL would not choose. */
 bool person_has_old_email(const struct user_row *user);
-/* Returns true if the flags are possible, and a document is valid and agrees with the row. */
+/* Returns true if the flags are valid, and the document, if any, is valid and matches the row. */
 bool person_valid(const struct user_row *user);
-/* Returns true if a write in this format derives the row's texts and flags from its document. */
+/* Returns true if the row's name, email and flags are what this format derives from its
+ * document. */
 bool person_agrees(uint64_t format, const struct user_row *user);
 /* Returns true if any email of the user is this one, apart from ASCII case. */
 bool person_has_email(const struct user_row *user, struct bytes email);
-/* Does the same for the email that /users shows, or without one for the userName. */
+/* Returns true if /users shows this email for the user, apart from ASCII case. If it shows none,
+ * the userName is compared instead. */
 bool person_has_main_email(const struct user_row *user, struct bytes email);
-/* Returns the externalId as a JSON string, or nothing if it is missing or empty. */
+/* Returns the key (externalId) as a JSON string, or empty bytes if it is missing or empty. */
 struct bytes person_key(struct bytes document);
-/* Returns a hash of the key, also of a missing one. It is never 0. */
+/* Returns a hash of the externalId. It is never 0, even if the externalId is missing. */
 uint64_t person_key_hash(struct bytes document);
-/* Returns true if the key is just a name, which may pass to another person or group. Apart from
- * ASCII case, it is then the userName, an email, the part of these before the @, or the displayName
- * of a group. */
+/* Returns true if the externalId is merely a name, which another person or group could get later.
+ * That is so if it equals the userName, an email, the part of either before the @, or a group's
+ * displayName, ignoring ASCII case. */
 bool person_key_is_name(struct bytes document);
 /* Returns true if the user is active and has no externalId. */
 bool person_is_unclaimed(const struct user_row *user);
-/* Returns true if an imported user may have an email that another user holds. It needs a userName,
- * and one of the two must be inactive. An active user without a key may be an outdated copy of a
- * leaver who has one, so these two share nothing. */
+/*
+ * Returns true if an imported user may share an email with an existing user, the holder. The
+ * imported user needs a userName, and one of the two must be inactive. If only the inactive holder
+ * has an externalId, an active user is refused, because it may be an outdated copy of that leaver.
+ */
 bool person_may_share_email(struct bytes document, bool holder_left, bool holder_has_key);
 /* Returns true if the displayName is a string that is empty or has only spaces. */
 bool person_has_blank_name(struct bytes document);
@@ -70,17 +76,18 @@ size_t person_bytes(struct bytes document);
 /* Returns the id of the user who is the `manager`, if that has a `displayName`; otherwise 0. */
 uint64_t person_named_manager(struct bytes document);
 
-/* These write a document and return it. If it does not fit, the writer becomes bad. */
+/* The functions from here on write a document and return it. If it does not fit, the writer is
+ * marked bad. */
 struct bytes person_put_plain(struct writer *out, const struct user_row *user, bool named_by_email);
-/* These set one member of an object, to a JSON value or to a text. An empty value removes it. */
+/* These set one field of an object, to a JSON value or to a text. An empty `value` removes it. */
 struct bytes person_put_with(struct writer *out, struct bytes object, const char *name,
                              struct bytes value);
 struct bytes person_put_with_text(struct writer *out, struct bytes object, const char *name,
                                   struct bytes text);
-/* Writes the user's document as it is after /users has set these texts. */
+/* Writes the user's document with the name and email that a request to /users has set. */
 struct bytes person_put_edited(struct writer *out, const struct user_row *user,
                                struct user_texts texts, uint64_t format);
-/* Writes a document that has a named manager without that name. */
+/* Writes the document without its manager's displayName. The document must have that name. */
 struct bytes person_put_without_manager_name(struct writer *out, struct bytes document);
 
 #endif

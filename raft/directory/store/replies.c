@@ -1,16 +1,18 @@
 /*
- * Remembered answers, so that a request that is tried again takes effect once: those of recent
- * requests by request id, and for a day those with an Idempotency-Key, by directory and key.
+ * The reply cache, which makes a retried request take effect only once. It keeps the answers to
+ * recent requests by request id. Answers with an Idempotency-Key are also kept for a day, by
+ * directory and key.
  *
- * Each gets the next sequence number of its table. The oldest page of answers is evicted when there
- * are too many, or their texts are too long. From FORMAT_BOUNDS, their texts are rows of the
- * directory, which expire like its keys (retention.c). Before it, keys are evicted like answers.
- * A change to these rules needs a new format of the cluster.
+ * Each answer gets the next sequence number of its table. When there are too many answers, or their
+ * texts (users' names and emails) are too long, the oldest page of REPLIES_PAGE answers is evicted.
+ * From FORMAT_BOUNDS on, the texts are in TABLE_TEXTS, and retention.c expires texts and keys.
+ * Before that format, keys are evicted like answers. Changing these rules needs a new cluster
+ * format.
  */
 #include "raft/directory/protocol/key.h"
 #include "raft/directory/store/store_private.h"
 
-/* The bytes of text that are allowed for each answer that may be remembered. */
+/* The average bytes of name and email per answer that a full cache allows. */
 #define TEXT_BYTES_EACH 256u
 
 static struct siphash_key hash_key;
@@ -35,7 +37,7 @@ uint64_t replies_text_bytes(struct bytes answer)
     return decoded.kind == USERS_PATCHED ? texts->name.len + texts->email.len : 0;
 }
 
-/* The newest page always stays. */
+/* Returns true if a page must be evicted. Long texts alone never evict the last page. */
 static bool is_over(uint64_t count, uint64_t text_bytes, uint64_t max)
 {
     return count > max || (count > REPLIES_PAGE && text_bytes > max * TEXT_BYTES_EACH);
@@ -99,7 +101,8 @@ static bool has_own_texts(const struct state_view *view, const struct users_answ
     return answer->kind == USERS_PATCHED && view->counters.format >= FORMAT_BOUNDS;
 }
 
-/* No row tells the directory of such an answer, so an erasure removes the texts of all. */
+/* Answers from before FORMAT_BOUNDS contain names and emails, but do not record their directory. So
+ * the erasure of any user removes the texts from all of them. */
 void replies_begin_scrub(struct state *state)
 {
     struct counters_row *counters = &state->view.counters;
@@ -227,7 +230,7 @@ void replies_expire_keys(struct state_view *view, struct directory_row *director
 {
     if (directory->keys - directory->keys_first <= REPLIES_PAGE)
         return;
-    /* Times rise with sequence numbers, and a gap is a key that had expired. */
+    /* The page has expired if its newest key has. A missing key has expired earlier. */
     struct row newest = ROW(TABLE_KEYS, keyed, .directory = directory->number,
                             .sequence = directory->keys_first + REPLIES_PAGE - 1);
     if (!view_get(view, &newest) || view->counters.time_ms - newest.keyed.time_ms >= STATE_KEYS_MS)

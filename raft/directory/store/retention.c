@@ -1,11 +1,12 @@
 /*
- * Expiry in the tables that LAST (tables.h). The oldest rows of a directory go first, while they
- * are too old, too many, or from FORMAT_BOUNDS on, too large together. Events that an
- * endpoint has not passed may also take the unused part of the quota.
+ * Expires the rows of the tables marked LASTS (tables.h). A directory's oldest rows are removed
+ * while they are too old, too many or, from FORMAT_BOUNDS on, too large in total. Events that a
+ * webhook endpoint has not yet passed may also fill the unused part of the quota.
  *
- * An entry removes STATE_EXPIRE_AT_ONCE rows of a table, and beyond its bound in bytes as many as
- * make up EXPIRE_BYTES. That is more than it can add, so a backlog shrinks. Departures and events
- * make room for themselves (history/change.c), so they need only the former.
+ * Each applied entry removes up to STATE_EXPIRE_AT_ONCE rows of a table. If the table exceeds its
+ * byte limit, the entry continues until it has freed EXPIRE_BYTES. That is more than an entry can
+ * add, so a backlog shrinks. Departures and events need no such extra step, because
+ * history/change.c makes room when it adds them.
  */
 #include "raft/directory/protocol/key.h"
 #include "raft/directory/store/lost_events.h"
@@ -54,7 +55,7 @@ static bool find_oldest(const struct state_view *view, enum table table, uint64_
                                          : (struct row){.table = table};
     if (table == TABLE_WAITING)
         return find_oldest_waiting(view, row);
-    if (table != TABLE_DEPARTURES) { /* The keys of the others rise with their times. */
+    if (table != TABLE_DEPARTURES) { /* In the other tables, the lowest key is the oldest. */
         bool found = view_find_from(view, row, table_is_per_directory(table));
         if (!found || table != TABLE_EVENTS || row->event.type != EVENT_LOST)
             return found;
@@ -73,7 +74,7 @@ static bool find_oldest(const struct state_view *view, enum table table, uint64_
     return view_get(view, row);
 }
 
-/* Each row counts for at least ROW_BYTES of `held`, so the rows seldom need to be counted. */
+/* `held` includes at least ROW_BYTES for each row. If it is small, the rows need not be counted. */
 static bool has_too_many(const struct state *state, const struct row *oldest, uint64_t held)
 {
     uint64_t rows = table_retention(oldest->table).rows;
@@ -83,7 +84,8 @@ static bool has_too_many(const struct state *state, const struct row *oldest, ui
     return all.end - all.first > state_limit(state, rows);
 }
 
-/* Notes up to where rows may be missing, so that their readers can tell. */
+/* Advances the table's floor, the point up to which rows may be missing, so that readers can detect
+ * a gap. */
 static void raise_floor(struct state_view *view, struct directory_row *directory,
                         const struct row *expired)
 {

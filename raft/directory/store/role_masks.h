@@ -12,20 +12,20 @@ void role_masks_put(struct state_view *view, uint64_t directory, uint64_t ref,
                     struct role_mask mask);
 
 struct pending_change {
-    struct role_mask gained;  /* roles that have got a new way to the user or group */
-    struct role_mask doubted; /* roles that have lost one, but may have another */
-    uint64_t toggled;   /* 1 if the user has become active or inactive. A new one was inactive. */
-    uint64_t created;   /* 1 if the user is new, from FORMAT_PEOPLE on */
-    uint64_t rematched; /* 1 if other rules apply to the user */
+    struct role_mask gained;  /* roles that reach the user or group by a new path */
+    struct role_mask doubted; /* roles that lost a path, and must be checked for another */
+    uint64_t toggled;         /* 1 if `active` changed; a new user counts as previously inactive */
+    uint64_t created;         /* 1 if the user is new, from FORMAT_PEOPLE on */
+    uint64_t rematched;       /* 1 if the set of role rules that match the user has changed */
 };
 
 struct pending_changes {
     struct map by_id;
     struct pending_change of_groups; /* the sum over all groups */
     bool has_new_rules;
-    uint64_t returned; /* the group that has got a waiting mapping, or 0 */
-    bool deletes_role; /* The deletion of an own role was accepted. */
-    /* The entry deletes a group. Its command does not show that if it came in stages. */
+    uint64_t returned; /* the group that took over a deleted group's mapping, or 0 */
+    bool deletes_role; /* The entry deletes a custom role. */
+    /* The entry deletes a group. If the command came in stages, its FINISH does not show that. */
     bool deletes_group;
     struct role_mask
         taken; /* the roles that a user has lost, or that a deleted user or group had */

@@ -1,18 +1,19 @@
 /*
- * Index rows whose order has nothing to do with that of their table: names, hashes, and the groups
- * and events of a user. Each put of one waits for pages that are not in the processor's cache, so
- * a load collects them in a batch, and puts them in sorted order.
+ * Some index rows are in a very different order from their table: names, hashes, and a user's
+ * groups and events. Inserting these "scattered" rows one by one causes CPU cache misses, so a load
+ * collects them in a batch and inserts them in sorted order.
  */
 #ifndef ROLLCALL_DIRECTORY_SCATTERED_H
 #define ROLLCALL_DIRECTORY_SCATTERED_H
 
 #include "raft/map/batch.h"
 
-/* Adds or removes such a row. It has no value. */
+/* Adds or removes a scattered index row, whose value is empty. */
 void scattered_set(struct map *indexes, bool add, struct bytes key);
 
-/* Until it is called with NULL, this thread's rows go to `batch`. They must be additions to one
- * map, in which they may be missing until scattered_flush. */
+/* Makes scattered_set collect this thread's rows in `batch`, until this is called with NULL.
+ * Meanwhile rows may only be added, all to the same map, and may not appear there before
+ * scattered_flush. */
 void scattered_collect(struct map_batch *batch);
 void scattered_flush(struct map_batch *batch, struct map *indexes);
 

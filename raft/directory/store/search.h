@@ -7,8 +7,8 @@
 #include "raft/directory/store/view.h"
 
 /*
- * Returns false only if the command cannot change what a read of this directory shows in this
- * version, nor who may read it. `ref` is the one user or group that is read, or 0 for any read.
+ * Returns true if applying the command to this view might change the result of a read of this
+ * directory, or who may read it. `ref` is the one user or group that is read, or 0 for any read.
  */
 bool search_is_concerned(const struct state_view *view, struct bytes directory, uint64_t ref,
                          struct bytes command);
@@ -18,9 +18,10 @@ bool directory_find(const struct state_view *view, struct bytes name,
                     struct directory_row *ret_directory);
 /* Gives the name of the directory with this number, which borrows from the view. */
 bool directory_name_of(const struct state_view *view, uint64_t number, struct bytes *ret_name);
-/* Returns the row of the directory with this number, or an empty one. */
+/* Returns the directory's row in TABLE_PROFILES, or an empty row if it has none. */
 struct profile_row directory_profile(const struct state_view *view, uint64_t directory);
-/* Returns the stored fields and the count of unclaimed users, which is all that warnings show. */
+/* Returns what warnings need of a directory: its stored fields, and the number of active users
+ * without an externalId. */
 struct admin_object directory_fields(const struct state_view *view,
                                      const struct directory_row *directory);
 /* Returns true if the directory has rows that are too old at this time, or too large together. The
@@ -40,10 +41,11 @@ bool search_get(const struct state_view *view, uint64_t directory, uint64_t id,
                 struct user *ret_user);
 /* Returns false if the directory warns of a restore, and the user was not written since. */
 bool search_is_confirmed(const struct state_view *view, uint64_t directory, uint64_t id);
-/* The same, for answers with a sequence number. A receiver tells by that number whether the warning
- * stood, so a dismissal counts only from its event on. No write may depend on this function. */
+/* Like search_is_confirmed, for answers that carry a sequence number. Clients infer from that
+ * number whether the warning was active, so a dismissal counts only once its event exists. No write
+ * may depend on this function. */
 bool search_shows_confirmed(const struct state_view *view, uint64_t directory, uint64_t id);
-/* These return the number of users in O(log n). Only a search counts the confirmed ones. */
+/* These return the number of users in O(log n). To count confirmed users, use search_next. */
 uint64_t search_count(const struct state_view *view, uint64_t directory);
 uint64_t search_count_by(const struct state_view *view, uint64_t directory,
                          enum user_activity activity);
@@ -60,7 +62,7 @@ struct search {
     enum search_kind kind;
     uint64_t directory;
     struct bytes sought;
-    /* The search continues after this user; 0: it begins. */
+    /* The search continues after the user with this id. Use 0 to start. */
     uint64_t id;
     struct bytes text;  /* SEARCH_PREFIX: the text by which that user was found */
     uint64_t etag_base; /* It is added to the index of each packed user. */
@@ -83,14 +85,16 @@ uint32_t search_next(const struct state_view *view, struct search *search, uint3
  * Every user has the index of its last change, and a deleted user has a tombstone with it. Sorted
  * by these indexes, a directory is a feed that contains each user once, in its current state.
  *
- * A position says that a client has all changes up to `after`, and began with the state of entry
- * `begin`. Zeros are the beginning. Any state that has applied both can continue from it. But until
- * the client reaches the end, no page may come from an older state than the page before: that one
- * left out users that changed in between, and the older state would not have them later either.
+ * A position says that a client has all changes up to log index `after`, and started reading at
+ * index `begin`. A new client passes zeros. Any node that has applied both can serve the next page.
+ * But until the client reaches the end, no page may come from an older state than the previous one.
+ * A user who changed between the two states could otherwise be missing from both pages.
  */
 struct feed_position {
     uint64_t after, begin;
-    uint64_t id; /* Loaded users share one index: it also has those of `after` + 1 up to this id. */
+    /* All users of a load share one log index, so a page may end among them. The client then also
+     * has the users with index `after` + 1, up to this id. */
+    uint64_t id;
 };
 
 /*

@@ -57,7 +57,7 @@ bool undelivered_has(struct undelivered *summary, const struct state_view *view,
     return event->sequence > summary->position[type] || event->version > summary->since[type];
 }
 
-/* Gives the endpoint's lane if that has yet to get the deletion. */
+/* Returns true, and the endpoint's lane, if the endpoint has not yet received this deletion. */
 static bool find_waiting_lane(const struct state_view *view, const struct webhook_row *endpoint,
                               const struct removal_row *removal, struct row *ret_lane)
 {

@@ -1,4 +1,4 @@
-/* The checks of untrusted rows that the loads of a state and of one directory share. */
+/* Validation of untrusted rows, used when loading a whole state or a single directory. */
 #ifndef ROLLCALL_DIRECTORY_VALID_H
 #define ROLLCALL_DIRECTORY_VALID_H
 

@@ -1,6 +1,6 @@
 /*
- * INDEX_VALUES: the names, emails and external ids in documents. It has hashes, so a long value
- * takes no more room than a short one, and whoever finds a row must compare its value.
+ * INDEX_VALUES indexes the names, emails and external ids in documents. It stores hashes, so a long
+ * value takes no more room than a short one. Callers must compare the value of each row they find.
  */
 #ifndef ROLLCALL_DIRECTORY_VALUE_INDEX_H
 #define ROLLCALL_DIRECTORY_VALUE_INDEX_H
@@ -15,7 +15,7 @@ enum value_kind {
     VALUE_USER_EXTERNAL_ID,
     VALUE_GROUP_NAME,
     VALUE_GROUP_EXTERNAL_ID,
-    VALUE_GROUP_PAIR, /* of both, so that many groups may share either */
+    VALUE_GROUP_PAIR, /* a group's name and externalId together, since many may share one */
 };
 
 #define VALUE_FOLDED_BYTES_MAX (FOLD_GROWTH * RESOURCE_DOCUMENT_BYTES_MAX)
@@ -23,10 +23,12 @@ struct bytes value_fold(uint8_t buffer[VALUE_FOLDED_BYTES_MAX], struct bytes tex
 
 /* Adds or removes the index rows of a user or a group. */
 void value_index(struct map *indexes, bool add, const struct row *row);
-/* Begins the key that an id completes. Here and below, `value` is folded if its kind is. */
+/* Returns the index key of a value, without the final id. Here and below, the caller must already
+ * have folded `value`, unless it is an external id. */
 struct writer value_key(uint8_t buffer[MAP_KEY_MAX], uint64_t directory, enum value_kind kind,
                         struct bytes value);
-/* Returns the text of a single-valued attribute as the index has it, until the next call. */
+/* Returns a single-valued attribute's text, folded as for the index. The next call may overwrite
+ * it. */
 struct bytes value_of_row(const struct row *row, enum value_kind kind);
 /* Begins the key of VALUE_GROUP_PAIR for a group. */
 struct writer value_pair_key(uint8_t buffer[MAP_KEY_MAX], const struct row *row);

@@ -21,7 +21,7 @@ static struct writer plain_key(uint8_t buffer[MAP_KEY_MAX], uint64_t directory, 
     return key;
 }
 
-/* Moves `row` to the next plain user after this key that is not named by its id. */
+/* Advances `row` to the next plain user under this index key that lacks PERSON_NAMED_BY_ID. */
 static bool next_unflagged(const struct state_view *view, struct writer key, struct row *row)
 {
     while ((row->user.id = next_id(view, key, row->user.id)) != VALUES_NONE)
@@ -91,7 +91,8 @@ static uint64_t other_id(const struct state_view *view, struct writer key, uint6
     return id != VALUES_NONE ? id : 0;
 }
 
-/* A group without an externalId is the only one with its name, so any other one tells. */
+/* A group without an externalId never shares its name. So checking one other group of this name is
+ * enough to learn whether all of them have an externalId. */
 uint64_t values_rival(const struct state_view *view, const struct group_row *group)
 {
     uint8_t buffer[MAP_KEY_MAX];
@@ -123,8 +124,9 @@ struct bytes values_document(const struct state_view *view, const struct user_ro
                                 plain_owner(view, user->directory, user->email) == user->id);
 }
 
-/* Flags the plain users that share this one's folded email but do not have the name, so that none
- * inherits it without a new version. Returns true if rows moved. */
+/* Old plain users may share a folded email, which is the userName of only the first. This flags the
+ * others as PERSON_NAMED_BY_ID, so that their userName does not silently change when the first
+ * gives it up. Returns true if it wrote any row. */
 static bool settle_name(struct state_view *view, const struct user_row *user)
 {
     uint8_t buffer[MAP_KEY_MAX];

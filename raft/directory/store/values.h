@@ -1,9 +1,10 @@
 /*
- * Finding users and groups by the value of an attribute, and the owners of unique names.
+ * Finds users and groups by the value of an attribute, and the owners of unique names.
  *
- * Plain users (person.h) are not in INDEX_VALUES: INDEX_EMAILS serves for their emails and names.
- * A plain user's userName is its email unless it has the flag PERSON_NAMED_BY_ID. Rows from before
- * FORMAT_ROWS have no flags, so of those with one folded email the lowest id has the name.
+ * Plain users (person.h) are not in INDEX_VALUES, and are found through INDEX_EMAILS instead. A
+ * plain user's userName is its email, unless it has the flag PERSON_NAMED_BY_ID. Rows from before
+ * FORMAT_ROWS have no flags. If several of them share a folded email, it is the userName of the
+ * user with the lowest id.
  */
 #ifndef ROLLCALL_DIRECTORY_VALUES_H
 #define ROLLCALL_DIRECTORY_VALUES_H
@@ -23,20 +24,20 @@ static inline struct row row_of_ref(uint64_t directory, uint64_t ref)
 }
 
 /* Returns the lowest id above `after` that may have this value, plain users included, or
- * VALUES_NONE. `value` is folded already if its kind is. */
+ * VALUES_NONE. `value` must be folded, unless it is an external id. */
 uint64_t values_next(const struct state_view *view, uint64_t directory, enum value_kind kind,
                      struct bytes value, uint64_t after);
 /* Gives the next user above `after` that may have this email, which need not be folded. */
 bool values_next_by_email(const struct state_view *view, uint64_t directory, struct bytes email,
                           uint64_t after, struct user_row *ret_user);
 
-/* Returns the id of the user with this userName, or of the group with this displayName, or 0. Any
- * name "user-N" belongs to user N, whether it exists or not; `*ret_reserved` tells of that. */
+/* Returns the id of the user with this userName, or of the group with this displayName, or 0. A
+ * name "user-N" is reserved for user N, even if there is no such user, and sets `*ret_reserved`. */
 uint64_t values_owner(const struct state_view *view, uint64_t directory, enum item_type type,
                       struct bytes name, bool *ret_reserved);
 
-/* Returns the id of another group that keeps this one from having its displayName, or 0. Groups
- * may share a name if each has an externalId, and these differ. */
+/* Returns the id of another group whose displayName conflicts with this group's, or 0. Groups may
+ * share a name only if each has an externalId, and these differ. */
 uint64_t values_rival(const struct state_view *view, const struct group_row *group);
 
 /* Returns the document of a user. That of a plain user is written to `scratch`, which needs room
@@ -44,7 +45,8 @@ uint64_t values_rival(const struct state_view *view, const struct group_row *gro
 struct bytes values_document(const struct state_view *view, const struct user_row *user,
                              struct writer *scratch);
 
-/* Does what view_get does, for a user or a group that is about to change. It may move the rows. */
+/* Like view_get, for a user or a group that is about to change. It may write to the view, which
+ * invalidates rows that were read earlier. */
 bool values_get_for_write(struct state_view *view, struct row *row);
 
 #endif
