@@ -226,6 +226,20 @@ bool search_is_confirmed(const struct state_view *view, uint64_t directory, uint
     return restore_id == 0 || (view_get(view, &row) && row.user.restore_id == restore_id);
 }
 
+/* Returns true if the user cannot have come from the directory's last restore or load. */
+static bool is_newer_than_backup(const struct state_view *view, const struct user_row *user)
+{
+    struct bytes name = {0};
+    struct directory_row directory;
+    (void)directory_name_of(view, user->directory, &name);
+    if (user->id <= view->counters.id_base || !directory_find(view, name, &directory))
+        return false;
+    if (directory.loaded <= view->counters.id_base)
+        return true;
+    /* A load keeps the ids of its file, so only a user whose last change created it is certain. */
+    return user->version > directory.loaded && user->created_ms == user->modified_ms;
+}
+
 bool search_shows_confirmed(const struct state_view *view, uint64_t directory, uint64_t id)
 {
     struct profile_row profile = directory_profile(view, directory);
@@ -234,8 +248,10 @@ bool search_shows_confirmed(const struct state_view *view, uint64_t directory, u
         return search_is_confirmed(view, directory, id);
     /* The dismissal has cleared `restore_id`. After a restore it was `id_base`. */
     struct row row = user_key(directory, id);
-    return view_get(view, &row) && row.user.restore_id != 0 &&
-           row.user.restore_id == view->counters.id_base;
+    if (!view_get(view, &row))
+        return false;
+    bool was_written = row.user.restore_id != 0 && row.user.restore_id == view->counters.id_base;
+    return was_written || is_newer_than_backup(view, &row.user);
 }
 
 static bool has_activity(const struct state_view *view, const struct search *search,

@@ -199,6 +199,8 @@ def a_dismissal_confirms_a_user_only_from_its_event_on(d):
     user, answers = d.user(), []
     _reload(d)
     ask(204, "DELETE", d.root + "/warnings/restored")
+    look_up()
+    same(ask(200, "GET", f"{d.root}/access?id={d.user()}")["confirmed"], True)
     wait_until(look_up)
     end = wait_until(lambda: _end_of_restored(d))
     same([one["confirmed"] for one in answers], [one["sequence"] >= end for one in answers])
