@@ -6,7 +6,7 @@
 #include <string.h>
 #include <time.h>
 
-/* The messages of the table need no escaping. */
+/* Adds the message, with `number` in place of its #. The fixed messages need no JSON escaping. */
 static void add_message(struct writer *out, const char *message, uint64_t number, bool is_time)
 {
     const char *mark = strchrnul(message, '#');

@@ -9,13 +9,14 @@
 struct users_answer admin_apply(struct applying *entry);
 
 void directory_put(struct state_view *view, const struct directory_row *directory);
-/* Completes the row of a new directory, which continues the ids of a removed one of its name. */
+/* Completes the row of a new directory. If a deleted directory had the same name, the new one
+ * continues its ids and sequence numbers. */
 void directory_begin(const struct applying *entry, struct directory_row *directory,
                      uint64_t number);
 /* Sets `never_live` and `has_roles` as the settings and mappings of the directory demand. */
 void directory_settle_roles(const struct state_view *view, struct profile_row *profile);
 struct users_answer directory_prepare(struct applying *entry, struct admin_change *change);
-/* Starts a rehearsal in which no user or group has a key. */
+/* Releases the keys: starts a rehearsal in which no user or group has an externalId. */
 struct users_answer directory_release(struct applying *entry, struct admin_change *change);
 struct users_answer directory_sweep(struct applying *entry);
 
@@ -25,7 +26,7 @@ struct admin_object tokens_describe(const struct state_view *view, const struct 
 /* Returns the lowest id above `after` of a token that is bound to this directory, or 0. */
 uint64_t tokens_next_bound(const struct state_view *view, struct bytes directory, uint64_t after);
 struct users_answer tokens_prepare(struct applying *entry, struct admin_change *change);
-/* Gives the secret of a repeated creation to the token with this id. */
+/* When the creation of a token is retried with a new secret, adds that secret to token `id`. */
 struct users_answer tokens_add_secret(struct applying *entry, uint64_t id);
 struct users_answer tokens_exchange(struct applying *entry);
 /* Revokes the `write` tokens that are bound to the directory, each as a DELETE would. */
@@ -37,14 +38,15 @@ struct users_answer catalogue_prepare(struct applying *entry, struct admin_chang
 struct users_answer catalogue_prepare_own(struct applying *entry, struct admin_change *change);
 /* Returns true if a new row of TABLE_OWN_ROLES is valid, has a free slot, and fits the limits. */
 bool catalogue_takes_own(const struct state_view *view, const struct row *row);
-/* Returns true if the directory lacks a role of the list, and then gives the refusal. */
+/* If one of `roles` does not exist for the directory, sets the refusal and returns true. */
 bool catalogue_lacks(const struct state_view *view, uint64_t directory, struct bytes roles,
                      struct users_answer *ret_refusal);
 struct admin_object mappings_describe(const struct state_view *view, const struct row *row);
 struct users_answer mappings_prepare(struct applying *entry, struct admin_change *change);
 
 struct users_answer directory_load(struct applying *entry, struct admin_change *change);
-/* Gives up a move: thaws the directory, and lifts and announces it as a load does. */
+/* Cancels a move to another cluster. Unfreezes the directory and, as a load does, raises its
+ * sequence numbers and adds an EVENT_DIRECTORY_LOADED. */
 struct users_answer directory_reclaim(struct applying *entry, struct admin_change *change);
 struct users_answer directory_load_rows(struct applying *entry);
 

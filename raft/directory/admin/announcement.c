@@ -2,17 +2,19 @@
  * The events of warnings. No write emits them, because warnings also begin and end by the clock,
  * and a provider could make one flicker. The leader proposes an ANNOUNCE where one is due.
  *
- *  1. A kind's `announced` is the `since` of its last directory.warning, or 0 once its end was
- *     announced. That of a source has the announced `state` as `announced_cause`.
- *  2. A kind begins at most once in BEGIN_PAUSE_MS. If it still stands then, it is announced late.
+ *  1. A kind's `announced` is the `since` of its last directory.warning event, or 0 once its end
+ *     was announced. For `source`, `announced_cause` is the `state` in that event.
+ *  2. The beginning of a kind is announced at most once in BEGIN_PAUSE_MS. A warning that begins
+ *     again sooner is announced after the pause, if it still stands.
  *
  * From FORMAT_CAUSES on:
  *
- *  3. An application also reads warnings, and gets them with a sync. So one that stood without an
- *     event gets its `announced` too, and with it its end. Its bit in `unannounced` tells it apart.
- *  4. `roles_lost` waits for LOSS_PAUSE_MS, because a leaver may lose its groups just before it is
- *     deactivated. `announced_large` is 1 once it was announced as large, which rule 2 never
- * delays.
+ *  3. An application can also learn of a warning by a read or a sync, and then needs an event for
+ *     its end. So a warning that stood without an event gets `announced` too. Its bit in
+ *     `unannounced` records that its beginning had no event.
+ *  4. A leaver may lose its groups just before it is deactivated, so the event for `roles_lost`
+ *     waits for LOSS_PAUSE_MS. When the loss becomes large, that is announced despite rule 2, and
+ *     `announced_large` is set.
  */
 #include "raft/directory/admin/warnings.h"
 #include "raft/directory/history/history_private.h"
@@ -48,7 +50,8 @@ void warnings_set_known_large(struct state_view *view, uint64_t directory, bool 
     store_state(view, profile, WARNING_ROLES_LOST, state);
 }
 
-/* A time far ahead comes from a clock that was wrong. */
+/* Returns true if the two times are less than `pause_ms` apart. A `then_ms` far in the future came
+ * from a wrong clock, and must not delay the event. */
 static bool is_within(uint64_t pause_ms, uint64_t then_ms, uint64_t now_ms)
 {
     return then_ms != 0 && now_ms < then_ms + pause_ms && then_ms < now_ms + pause_ms;

@@ -136,7 +136,7 @@ struct admin_object mappings_describe(const struct state_view *view, const struc
     return object;
 }
 
-/* A PUT without roles becomes a deletion, also of a mapping that does not exist. */
+/* A PUT without roles deletes the mapping, and succeeds even if the group has none. */
 struct users_answer mappings_prepare(struct applying *entry, struct admin_change *change)
 {
     struct state_view *view = entry->view;

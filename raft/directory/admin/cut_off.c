@@ -6,9 +6,9 @@
 #include "raft/directory/protocol/key.h"
 #include "raft/directory/scim/matching.h"
 
-/* A token's `worked_ms` may lag by so much, so that most writes leave its row alone. */
+/* A token's `worked_ms` is updated once in this interval, so most writes do not change its row. */
 #define WORKED_STEP_MS UINT64_C(10000)
-/* So many of the tokens that succeeded last are searched for a valid one. */
+/* The search for a valid token reads at most this many, starting with the latest to succeed. */
 #define TOKENS_SEARCHED 16u
 
 static bool applies(const struct state_view *view)
@@ -51,8 +51,9 @@ bool cut_off_ignores(const struct applying *entry, const struct directory_row *d
     if (secret.len == 0 || view_get(entry->view, &ROW(TABLE_SECRETS, secret, .hash = secret)) ||
         !tokens_find_revoked(entry->view, secret, &revoked))
         return false;
-    /* An earlier format kept no id. A token that has succeeded since then is the successor, but one
-     * that was only tried before must not hide the provider. */
+    /* A revocation from an earlier format has no token id to compare. Such a token counts as
+     * superseded only if another token has succeeded since the revocation. An earlier success may
+     * have been a mere test. */
     if (revoked.token == 0 &&
         working_token(entry, directory->name).worked_ms >= larger(revoked.time_ms, 1))
         return true;
@@ -78,7 +79,7 @@ static bool is_in_service(const struct directory_row *directory, const struct pr
     return directory->frozen == 0 && profile->never_live == 0;
 }
 
-/* Rule 5. */
+/* Stores the cause. The warning stays hidden while the directory is out of service (rule 5). */
 static void set_cause(const struct applying *entry, const struct directory_row *directory,
                       struct cause cause)
 {
@@ -90,7 +91,8 @@ static void set_cause(const struct applying *entry, const struct directory_row *
     warnings_store(entry->view, directory, WARNING_CUT_OFF, state, entry->clock_ms);
 }
 
-/* A further cause never postpones the warning, and one that waits replaces no other. */
+/* If the warning already has a cause, a second cause never postpones its start. If that second
+ * cause is one with a delay (rule 3), it is ignored. */
 static void add_cause(const struct applying *entry, const struct directory_row *directory,
                       enum warning_cut_cause kind)
 {
@@ -128,7 +130,7 @@ void cut_off_dismiss(const struct applying *entry, const struct directory_row *d
 
 /* --- successes -------------------------------------------------------------------------------- */
 
-/* Rule 1. `token` is zeros for a Google run. */
+/* Records a success of the provider (rule 1). For a Google run, `token` is all zeros. */
 static void follow_success(const struct applying *entry, const struct directory_row *directory,
                            struct token_row token, uint64_t time_ms)
 {
@@ -151,8 +153,9 @@ static void follow_success(const struct applying *entry, const struct directory_
         set_cause(entry, directory, (struct cause){0});
 }
 
-/* Rule 2. If a newer token was only tried, the older one becomes the writer again
- * with its next write. A Google run counts as newer than all tokens so far. */
+/* Updates the profile's `writer` (rule 2). If a newer token was only tested and is idle now, the
+ * older token becomes the writer again with its next write. A Google run counts as newer than all
+ * existing tokens. */
 static void follow_writer(const struct applying *entry)
 {
     struct state_view *view = entry->view;
@@ -177,7 +180,8 @@ void cut_off_follow_write(const struct applying *entry)
     struct token_row token = token_of(entry->view, entry->token);
     if (token.role != TOKEN_WRITE && entry->token != SOURCE_TOKEN_ID)
         return;
-    /* Where people are matched by key, a provider is bound, so this is the vendor's own write. */
+    /* If users are matched by externalId, the provider's token is bound to the directory. So a
+     * write with an unbound token comes from the vendor, and says nothing about the provider. */
     if (!entry->is_bound && matching_applies(entry->view, entry->directory.number))
         return;
     follow_success(entry, &entry->directory, token, entry->clock_ms);
@@ -201,7 +205,8 @@ void cut_off_adopt(struct state_view *view, const struct directory_row *director
 
 /* --- losing the provider ---------------------------------------------------------------------- */
 
-/* Rule 3. A token that a rotation left behind long ago is valid, but no provider has it. */
+/* Rule 3. An older token may still be valid, although the provider stopped using it at a rotation.
+ * Such a token does not prevent the warning. */
 void cut_off_follow_revocation(const struct applying *entry, const struct token_row *token)
 {
     struct directory_row directory;
@@ -216,7 +221,8 @@ void cut_off_follow_revocation(const struct applying *entry, const struct token_
         add_cause(entry, &directory, CUT_NO_TOKEN);
 }
 
-/* A source that never had a good run did not replace the provider, which may still work. */
+/* If the source never had a successful run, a SCIM provider may still be at work. Then the
+ * disconnection is a cause only if the directory has no working token. */
 void cut_off_follow_disconnection(const struct applying *entry, const struct source_row *source)
 {
     if (!applies(entry->view))
@@ -243,7 +249,7 @@ static void follow_read(const struct applying *entry, const struct directory_row
     }
 }
 
-/* Rule 4. */
+/* Adds a cause if the refused request had a revoked token or a wrong URL (rule 4). */
 static void follow_refusal(const struct applying *entry, const struct directory_row *directory,
                            struct note_facts facts, uint64_t time_ms)
 {

@@ -1,17 +1,17 @@
 /*
  * The warning `cut_off`, from FORMAT_CAUSES on: a provider that once worked no longer gets through.
  *
- *  1. A provider succeeds by a SCIM write, or by a read that a worker notes. That removes the cause
- *     and a dismissal. A bound token keeps the time as `worked_ms`.
- *  2. The profile's `writer` is the newest token that has written. It supersedes older
- *     revoked ones.
+ *  1. A success is a SCIM write by the provider, or a read that a worker reports. It clears the
+ *     cause and any dismissal. A token that is bound to the directory records it in `worked_ms`.
+ *  2. The profile's `writer` is the newest token that has written. Older revoked tokens count as
+ *     superseded, and requests with them are ignored.
  *  3. Revoking the last working token, or disconnecting the source, is a cause after an hour.
  *  4. A request with a revoked token or to a wrong URL is a cause at once, unless a valid token has
  *     just succeeded.
  *  5. The warning's values are the time and the kind of the cause. It has a `since_ms` only while
- *     the directory is unfrozen, and is or was live. A source removes the cause.
+ *     the directory is unfrozen, and is or was live. Connecting a source clears the cause.
  *
- * The functions that take an entry or a changeable view may move the rows.
+ * Functions that take an entry or a writable view may invalidate rows borrowed from the view.
  */
 #ifndef ROLLCALL_DIRECTORY_CUT_OFF_H
 #define ROLLCALL_DIRECTORY_CUT_OFF_H
@@ -19,22 +19,24 @@
 #include "raft/directory/store/store_private.h"
 
 #define CUT_OFF_WAIT_MS (UINT64_C(3600) * 1000)
-/* This must exceed the time between two notes of a worker about one token's success. */
+/* After a token has succeeded, it counts as in use for this long. This must exceed the interval at
+ * which a worker reports one token's successes. */
 #define CUT_OFF_TRUST_MS (UINT64_C(300) * 1000)
 
-/* The entry's SCIM write has succeeded. */
+/* Call this after the entry's SCIM write has succeeded. */
 void cut_off_follow_write(const struct applying *entry);
-/* Takes a note unless cut_off_ignores its secret, which the caller checks. */
+/* Applies a worker's note about a request. The caller must check cut_off_ignores first. */
 void cut_off_follow_note(const struct applying *entry, const struct directory_row *directory,
                          const struct note *note, struct note_facts facts);
-/* The token's row was deleted. `token` must not borrow from the entry's view. */
+/* Call this after a token's row was deleted. `token` must not borrow from the entry's view. */
 void cut_off_follow_revocation(const struct applying *entry, const struct token_row *token);
-/* The source of the entry's directory was disconnected. */
+/* Call this after the source of the entry's directory was disconnected. */
 void cut_off_follow_disconnection(const struct applying *entry, const struct source_row *source);
 void cut_off_dismiss(const struct applying *entry, const struct directory_row *directory);
 /* Applies rule 5 after an administrator's change. */
 void cut_off_settle(const struct applying *entry, const struct directory_row *directory);
-/* Earlier formats kept only the uses of tokens. This takes them for successes. */
+/* Formats before FORMAT_CAUSES recorded when a token was used, but not whether it succeeded. After
+ * an upgrade or a load, this counts those uses as successes. */
 void cut_off_adopt(struct state_view *view, const struct directory_row *directory);
 
 /* Returns true if the secret is revoked, and its token is superseded or could only read. */

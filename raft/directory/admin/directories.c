@@ -129,7 +129,8 @@ static bool changes_live(const struct admin_change *change)
            change->wanted->directory.rehearses != change->before->directory.rehearses;
 }
 
-/* Another default role and a change of `live` cause events, and a frozen directory has none. */
+/* Returns true if the change would add events to a directory that stays frozen, which is not
+ * allowed. Changing the default role or `live` adds events. */
 static bool has_frozen_events(const struct admin_change *change)
 {
     if (change->before == NULL || change->before->directory.frozen == 0 ||
@@ -150,7 +151,8 @@ void directory_settle_roles(const struct state_view *view, struct profile_row *p
     profile->has_roles = has_choice && profile->never_live == 0;
 }
 
-/* Announces a change of `live`, and begins to deactivate the users that nobody has claimed. */
+/* Adds the event for a change of `live`. If the directory goes live and matches by externalId, this
+ * begins to deactivate the users that the provider has not sent. */
 static void switch_live(struct applying *entry, struct directory_row *directory,
                         const struct profile_row *profile)
 {
@@ -207,7 +209,7 @@ struct users_answer directory_prepare(struct applying *entry, struct admin_chang
         webhooks_follow_directory(entry, ADMIN_CREATE, directory);
         (void)view_delete(view, &ROW(TABLE_REMOVED, removed, .name = directory->name));
     }
-    struct directory_row old; /* To freeze a directory does not modify it. */
+    struct directory_row old; /* Freezing a directory leaves `modified_ms` unchanged. */
     if (has_new_profile || !directory_find(view, directory->name, &old) ||
         old.quota_bytes != directory->quota_bytes || old.history_days != directory->history_days)
         directory->modified_ms = entry->time_ms;
@@ -246,7 +248,8 @@ struct users_answer directory_release(struct applying *entry, struct admin_chang
     return ADMIN_ACCEPTED;
 }
 
-/* Returns the rows that this one counts as in a SWEEP. A document may have many index rows. */
+/* Returns the cost of deleting this row in a SWEEP, counted in rows. A large document costs more,
+ * because it may have many index rows. */
 static uint32_t weight_of(const struct state_view *view, const struct row *row)
 {
     size_t bytes = row->table == TABLE_USERS    ? row->user.document.len
@@ -256,7 +259,7 @@ static uint32_t weight_of(const struct state_view *view, const struct row *row)
     return 1 + (weighs ? (uint32_t)(bytes / STATE_SWEEP_ROW_BYTES) : 0);
 }
 
-/* Deletes rows of a removed directory until they count as `most`, and returns their count. */
+/* Deletes rows of a deleted directory until their cost reaches `most`, and returns that cost. */
 static uint32_t sweep(struct state_view *view, struct garbage_row garbage, uint32_t most)
 {
     uint32_t count = 0;

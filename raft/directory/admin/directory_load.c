@@ -1,12 +1,12 @@
 /*
  * Loading one directory from a backup into a running cluster.
  *
- *  1. BEGIN_LOAD gives it a directory number. Until the LOAD, that number is garbage which
- *     the sweep passes over, so no query sees its rows. A load that fails or expires is swept.
- *  2. LOAD_ROWS are not trusted. All get the index of BEGIN_LOAD as their version. A membership
- *     must follow its group and its member, and a mapping its group. Tokens wait in a table of
- *     their own.
- *  3. LOAD makes the directory and its tokens appear, if the rows have its digest.
+ *  1. BEGIN_LOAD reserves a directory number. Until the LOAD, that number is listed as garbage, so
+ *     no query sees its rows. The sweep deletes them only if the load fails or expires.
+ *  2. The rows of LOAD_ROWS are validated, and get the index of BEGIN_LOAD as their version. A
+ *     membership must come after its group and its member, and a mapping after its group. Tokens
+ *     wait in TABLE_GUESTS.
+ *  3. If the rows match the digest in LOAD, the directory and its tokens become visible.
  *  4. The directory may have lived on after the backup, in any cluster. So ids skip a large random
  *     amount, ETags get a random base, and sequence numbers are lifted (history/sequence.h).
  */
@@ -25,7 +25,7 @@
 #include "raft/directory/store/valid.h"
 #include "raft/directory/webhooks/webhooks_private.h"
 
-/* Rule 4: the skip is at least this, and less than twice as much. */
+/* Ids skip at least this amount, and less than twice as much (rule 4). */
 #define SKIP (UINT64_C(1) << 36)
 
 static struct users_answer give_up(struct state_view *view, uint64_t load, struct users_answer why)
@@ -61,7 +61,8 @@ static bool adopt_rules(const struct state_view *view, uint64_t directory, struc
            !rules_lack_role(view, row, &unused);
 }
 
-/* Gives a row the load's number and version. Returns false if the load cannot have it. */
+/* Gives a row of the backup the load's directory number and version. Returns false if the row is
+ * invalid, or needs a newer format. */
 static bool adopt(const struct state_view *view, struct load_row *load, struct row *row)
 {
     struct member_row *link = &row->member;
@@ -77,7 +78,8 @@ static bool adopt(const struct state_view *view, struct load_row *load, struct r
         if (view->counters.format < FORMAT_ACTIVE && row->user.document.len == 0 &&
             (row->user.flags & PERSON_INACTIVE) != 0)
             return false;
-        /* Slots differ between clusters, so any new role ends the loss. */
+        /* Role slots differ between clusters, so the mask of lost roles is dropped. Any role that
+         * the user gains then ends the loss. */
         MASK_SET(row->user.lost_mask, ROLE_MASK_NONE);
         if (!valid_user(&row->user) ||
             (view->counters.format < FORMAT_WORK_EMAIL && row->user.document.len > 0 &&
@@ -173,7 +175,8 @@ static uint64_t highest_id(const struct state_view *view, enum table table, uint
     return larger(last, table == TABLE_USERS ? row.user.id : row.group.id);
 }
 
-/* Rule 4. If this cluster has told later events under the name, the sequence simply goes on. */
+/* Raises the ids, sequence numbers and ETags (rule 4). If this cluster has already used higher
+ * sequence numbers under the directory's name, the sequence continues from those. */
 static void skip_numbers(const struct applying *entry, struct directory_row *directory)
 {
     const struct admin_directory *file = &entry->command->admin.wanted.directory;
@@ -191,8 +194,8 @@ static void skip_numbers(const struct applying *entry, struct directory_row *dir
     directory->etag_base = UINT64_C(1) << 62 | entry->nonce >> 3;
 }
 
-/* A token gets an id of this cluster, and keeps its first one as its OAuth client id. A secret that
- * another token has here is left out. */
+/* Creates the tokens of a loaded directory. Each gets a new id, and keeps its original id as its
+ * OAuth client id. A secret that already exists in this cluster is skipped. */
 static void admit_tokens(const struct applying *entry, const struct directory_row *directory)
 {
     struct state_view *view = entry->view;
@@ -239,7 +242,8 @@ static struct users_answer finish(struct applying *entry, struct admin_change *c
         highest = larger(highest, directory.last_event + 1);
     struct map_range guests =
         view_range(view, &ROW(TABLE_GUESTS, guest, .directory = file->load), 1);
-    /* A restore relies on two rules: no token's id is above the index, and see `id_lead`. */
+    /* A restore relies on two bounds: no token's id exceeds the log index, and no other id exceeds
+     * it by more than `id_lead`. */
     if (load.load.digest != file->digest || highest > USERS_KEPT_ID_MAX ||
         directory.last_event > SEQUENCE_LOADED_MAX ||
         larger(view->counters.tokens, view->counters.id_base) + guests.end - guests.first >
@@ -265,7 +269,7 @@ static struct users_answer finish(struct applying *entry, struct admin_change *c
     return ADMIN_ACCEPTED;
 }
 
-/* The rows have not changed, so ids, ETags and cursors stay. */
+/* Unlike a load, a reclaim keeps the existing rows, so ids, ETags and cursors stay valid. */
 struct users_answer directory_reclaim(struct applying *entry, struct admin_change *change)
 {
     struct applying of_directory = *entry;

@@ -42,8 +42,9 @@ static void settle_refused(struct state_view *view, const struct directory_row *
     warnings_set(view, directory, WARNING_REFUSED, values, now_ms);
 }
 
-/* Once `sign_ins` stands, one reported user keeps it up, because a joiner or a leaver repairs
- * nothing. After a sign-in that was found, it needs the full number again. */
+/* Once `sign_ins` stands, one reported user is enough to keep it, because adding or removing users
+ * does not repair the sign-in. After a sign-in has found its user (`was_found`), the full threshold
+ * applies again. */
 static void settle_reports(struct state_view *view, const struct directory_row *directory,
                            bool was_found, uint64_t now_ms)
 {
@@ -65,7 +66,8 @@ static void settle_reports(struct state_view *view, const struct directory_row *
         warnings_clear(view, directory, WARNING_SIGN_INS, now_ms);
 }
 
-/* Where keys are known to work, one person's miss has a cause of its own, such as a new account. */
+/* Counts the users whom a sign-in failed to find. If sign-ins have worked in this live directory, a
+ * single such user is ignored: the cause is probably individual, such as a new account. */
 static uint64_t count_missed(const struct state_view *view, const struct profile_row *profile)
 {
     uint64_t users = sign_ins_count_missed(view, profile);
@@ -83,7 +85,7 @@ void evidence_settle(struct state_view *view, const struct directory_row *direct
     bool has_keys = profile.match == MATCH_EXTERNAL_ID;
     bool warns_of_keys = warning_states_get(profile.warning_states, WARNING_KEYS).since_ms != 0;
     if (warning_states_get(profile.warning_states, WARNING_REFUSED).since_ms != 0)
-        settle_refused(view, directory, now_ms); /* Only a note begins it. */
+        settle_refused(view, directory, now_ms); /* Only a note can begin `refused`. */
     uint64_t missed = has_keys ? count_missed(view, &profile) : 0;
     uint64_t names = has_keys ? count_names(view, directory->number) : 0;
     if (names == 0 && profile.names_dismissed != 0)

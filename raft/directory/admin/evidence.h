@@ -1,4 +1,5 @@
-/* The warnings `keys`, `sign_ins` and `refused`, and the workers' notes from which they follow. */
+/* The warnings `keys`, `sign_ins` and `refused`. They follow from notes, in which workers report
+ * the requests and sign-ins that they have seen. */
 #ifndef ROLLCALL_DIRECTORY_EVIDENCE_H
 #define ROLLCALL_DIRECTORY_EVIDENCE_H
 
@@ -7,10 +8,11 @@
 /* Applies packed notes (put_note) and packed sign-ins (put_sign_in). */
 struct users_answer evidence_take(struct applying *entry, struct bytes notes,
                                   struct bytes sign_ins);
-/* Makes these warnings follow their causes. It moves the rows. */
+/* Recomputes these three warnings. Rows that were borrowed from the view become invalid. */
 void evidence_settle(struct state_view *view, const struct directory_row *directory,
                      uint64_t now_ms);
-/* Removes both causes of `keys`. Names count again once most keys have been something else. */
+/* Dismisses both causes of `keys`. KEYS_ARE_NAMES can return only after a time in which at most
+ * half of the keys were names. */
 void evidence_dismiss_keys(struct state_view *view, uint64_t directory);
 
 #endif

@@ -12,12 +12,13 @@ static uint32_t mark_if(bool holds, enum overview_mark mark)
     return holds ? UINT32_C(1) << mark : 0;
 }
 
-/* `end_ms` is 0 for no token. */
+/* When a token was last used, and when it expires. `end_ms` is 0 if there is no token. */
 struct token_times {
     uint64_t used_ms, end_ms;
 };
 
-/* The provider has the token that was used last, or else the one that lasts longest. */
+/* Returns the token that the provider more likely has: the one that was used last, or in a tie the
+ * one that expires last. */
 static struct token_times likelier(struct token_times a, struct token_times b)
 {
     return (a.used_ms != b.used_ms ? a.used_ms > b.used_ms : a.end_ms > b.end_ms) ? a : b;
@@ -47,7 +48,7 @@ uint32_t marks_of(const struct state_view *view, const struct directory_row *dir
 {
     uint64_t number = directory->number;
     struct profile_row profile = directory_profile(view, number);
-    /* `default` often has no provider, or one with a token of the file. */
+    /* The directory `default` often has no provider, or one whose token is in the token file. */
     bool has_provider = !bytes_equal(directory->name, bytes_of_text(DIRECTORY_DEFAULT));
     bool has_users = search_count(view, number) > 0, has_asked = profile.request_ms != 0;
     uint32_t marks =
@@ -61,7 +62,7 @@ uint32_t marks_of(const struct state_view *view, const struct directory_row *dir
         if (row->name != NULL && mark != MARK_TOKEN_EXPIRED && mark != MARK_HELD_UP)
             marks |= mark_if(WARNING_STANDS(profile, row->kind, now_ms), mark);
     }
-    /* The other marks also cover unused tokens and paused endpoints, which readers do not see. */
+    /* The remaining marks reveal tokens and endpoints, so only admin and support see them. */
     if (role != TOKEN_ADMIN && role != TOKEN_SUPPORT)
         return marks;
     if (sources_get(view, number).type != SOURCE_GOOGLE)

@@ -66,7 +66,7 @@ static bool next_row(const struct state_view *view, struct admin_walk *walk, str
         walk->id = ADMIN_NUMBER(&last, key);
     else
         ADMIN_BYTES(&last, key) = admin_walk_after(walk, ADMIN_BYTES(&last, key));
-    row_set_fields(row, &last); /* Its name borrowed from the cursor. */
+    row_set_fields(row, &last); /* Use the walk's copy of the name, not the cursor's. */
     return true;
 }
 
@@ -168,7 +168,8 @@ static struct bytes directory_of(const struct applying *entry, const struct admi
     UNREACHABLE();
 }
 
-/* It compares whole values, so a new value of a header counts although no record shows it. */
+/* Returns true if an update leaves all settings as they were. Secret values are compared too, so a
+ * new value of a header is a change, although the audit record hides it. */
 static bool changes_nothing(const struct admin_change *change, struct admin_object after)
 {
     if (change->before == NULL || (change->verb != ADMIN_CHANGE && change->verb != ADMIN_PUT))
@@ -203,7 +204,7 @@ static void record(const struct applying *entry, const struct admin_change *chan
     } else if (wanted->type == ADMIN_DIRECTORY && admin_has(wanted, ADMIN_DIRECTORY_mass_removal) &&
                act.before != NULL && act.before->directory.mass_until_ms > entry->time_ms) {
         marked = *act.before;
-        marked.directory.mass_until_ms = UINT64_MAX; /* In a record, the mark does not run out. */
+        marked.directory.mass_until_ms = UINT64_MAX; /* In the record, it never expires. */
         after.directory.mass_until_ms = 0;
         act.before = &marked;
         act.more = ADMIN_BIT(ADMIN_DIRECTORY_mass_removal) | ADMIN_BIT(ADMIN_DIRECTORY_mass_users) |
@@ -216,8 +217,8 @@ static void record(const struct applying *entry, const struct admin_change *chan
         audit_add(entry, act);
 }
 
-/* Makes every change that a command asks for. The actor is that of the entry. `old` is a pin of the
- * version before the change, so that `before` stays valid to the end. */
+/* Creates, changes or deletes the object that the command names, and adds the audit record. `old`
+ * is a pinned view from before the change, which keeps `before` valid throughout. */
 static struct users_answer change_object(struct applying *entry, const struct state_view *old)
 {
     const struct admin_object *wanted = &entry->command->admin.wanted;
@@ -256,14 +257,15 @@ static struct users_answer change_object(struct applying *entry, const struct st
         return ANSWER(USERS_DONE, done, id);
     }
     view_put(entry->view, &change.row);
-    (void)view_get(entry->view, &change.row); /* The answer outlives the pin. */
+    (void)view_get(entry->view, &change.row); /* The answer must not borrow from `old`. */
     struct admin_object after = types[wanted->type].describe(entry->view, &change.row);
-    if (change.verb == ADMIN_PUT) /* A mapping is too large for the table of answers. */
+    if (change.verb == ADMIN_PUT) /* A mapping is too large for the reply cache. */
         return ANSWER(USERS_DONE, done, id);
     return answer.kind == USERS_OBJECT ? ANSWER(USERS_OBJECT, object, after) : answer;
 }
 
-/* The entry has its own copy of a directory's row, and that may be the object. */
+/* The entry holds a copy of its directory's row, and the command may change that same row. So the
+ * copy is stored before the change, and read again afterwards. */
 struct users_answer admin_apply(struct applying *entry)
 {
     if (entry->command->admin.wanted.type == ADMIN_SOURCE)

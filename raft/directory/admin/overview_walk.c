@@ -100,8 +100,8 @@ static bool next_warned(const struct state_view *view, uint64_t now_ms, uint64_t
     return false;
 }
 
-/* Passes the rows without warnings that precede a plain page. Each warned row among them moves the
- * page's rank by one. */
+/* For an unfiltered page, skips the rows without warnings that precede it. Rows with warnings were
+ * listed first, so each of those on the way moves the start by one. */
 static void skip_to_page(const struct state_view *view, struct overview_walk *walk, struct row row)
 {
     uint64_t first = view_range(view, &row, 0).first;

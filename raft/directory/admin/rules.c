@@ -91,7 +91,7 @@ static void record(const struct applying *entry, struct role_rule rule, struct b
                                             now.len > 0 ? &after : NULL, .more = UINT64_MAX});
 }
 
-/* Two lists do not fit into an audit record, so each rule that differs gets its own. */
+/* The old and new lists do not fit into one audit record, so each changed rule gets a record. */
 static void record_all(const struct applying *entry, struct bytes now)
 {
     struct state_view pinned = view_pin(entry->view);
@@ -130,7 +130,8 @@ struct users_answer rules_apply(struct applying *entry)
     struct rules_row row = {entry->directory.number, .list = command->admin.wanted.rule.list};
     uint64_t etag = rule_list_etag(roles_rules(entry->view, row.directory));
     struct users_answer refusal;
-    /* apply.c adds the base to the tag of every answer, but this tag is no version. */
+    /* apply.c adds `etag_base` to the ETag of every answer. This ETag is not a version, so the base
+     * is subtracted in advance. */
     if (!conditions_hold(&command->if_match, &command->if_none_match, etag))
         return ANSWER(USERS_CONDITION_FAILED, condition_failed, 0,
                       etag - entry->directory.etag_base);

@@ -5,7 +5,7 @@
 #include "raft/directory/store/store_private.h"
 
 struct users_answer rules_apply(struct applying *entry);
-/* Takes a role out of the rules of the entry's directory. A rule without roles ends. */
+/* Removes a role from the rules of the entry's directory, and deletes rules left without roles. */
 void rules_strip(struct applying *entry, struct bytes role);
 
 bool rules_row_valid(const struct rules_row *row);
@@ -13,9 +13,9 @@ bool rules_row_valid(const struct rules_row *row);
 bool rules_lack_role(const struct state_view *view, const struct rules_row *row,
                      struct users_answer *ret_refusal);
 
-/* Applies FORMAT_EVIDENCE's rule for `roles_kept` after these operations have patched a user. */
+/* After a PATCH of a user, updates `roles_kept` by the rule from before FORMAT_CAUSES. */
 void rules_follow_patch(struct applying *entry, struct bytes operations);
-/* Makes the warning follow the marks of roles/kept.h. */
+/* Recomputes `roles_kept` from the users that are marked (roles/kept.h). */
 void rules_settle_warning(struct state_view *view, const struct directory_row *directory,
                           uint64_t now_ms);
 

@@ -1,19 +1,23 @@
 /*
- * The commands on sources.
+ * The commands on sources. A source is a Google Workspace or an LDAP server that a connector copies
+ * into a directory. A run is one pass of that connector.
  *
  *  1. A source has at most one current run, and the writes of any other are refused. A report, a
  *     later run, a change of the settings, a restore, a load and a release of the keys end it.
  *  2. A run's number is at least the time plus the log's index. So it does not repeat after a
  *     restore, a move, or the deletion of the directory.
- *  3. A request for a run takes one of SOURCE_BURST turns, of which one comes back every
- *     SOURCE_PACE_MS. So does an LDAP run that nobody has requested. The row outlives a DELETE for
- *     the sake of this rule.
- *  4. Only the token of a Google run pins a Workspace, and only while the proof is valid and no
- *     other directory has it. Until then nothing is written, and a report tells nothing.
- *  5. An approval belongs to one hold, and ends with it. A failed read changes neither.
+ *  3. Runs are rate-limited. A request for a run takes one of SOURCE_BURST turns, and so does an
+ *     LDAP run that nobody has requested. One turn comes back every SOURCE_PACE_MS. A DELETE keeps
+ *     the row, so that it cannot reset the limit.
+ *  4. A Google source must be pinned (tied) to one Workspace. Only the run's token can do that, and
+ *     only while the proof is valid and no other directory has that Workspace. Until then, the
+ *     run's writes are refused, and its report is replaced by a fixed error.
+ *  5. A run may hold removals back for approval. An approval applies only to that hold, and ends
+ *     with it. A run that fails to read changes neither.
  *  6. A restore pauses a source until an administrator requests a run.
- *  7. A Google run names the run that it follows, so the first of two hosts wins. A follower's host
- *     may begin only a run that is late, or replace one that has not been renewed for as long.
+ *  7. A Google run names the run that it follows, so if two hosts try to begin one, the first wins.
+ *     A follower's host may begin a run only if it is SOURCE_LATE_MS late, or if the current run
+ *     has not been renewed for that long.
  */
 #include "raft/directory/admin/sources.h"
 
@@ -33,10 +37,11 @@ struct source_change {
     const struct admin_source *wanted;
     struct source_row now;
     const char *action; /* the verb of its audit record, or NULL */
-    uint64_t shown;     /* the further fields of that record */
+    uint64_t shown;     /* additional fields to show in that record */
 };
 
-/* Rule 3. If `full_ms` is far ahead, the clock was set back. */
+/* Takes a turn from the rate limit (rule 3), and returns false if none was left. `full_ms` is when
+ * all turns will be available again. If it is far ahead, the clock was set back. */
 static bool take_turn(struct source_row *source, uint64_t now_ms)
 {
     const uint64_t burst_ms = SOURCE_BURST * SOURCE_PACE_MS;
@@ -46,7 +51,7 @@ static bool take_turn(struct source_row *source, uint64_t now_ms)
     return source->full_ms <= now_ms + burst_ms;
 }
 
-/* Returns the time to store for rule 7, which earlier formats lack. */
+/* Returns the time to store for rule 7, or 0 if the format does not store such times. */
 static uint64_t schedule_time(const struct source_change *c)
 {
     return c->entry->view->counters.format >= FORMAT_EVIDENCE ? c->entry->clock_ms : 0;
@@ -158,7 +163,7 @@ static enum source_refusal begin_run(struct source_change *c)
     return SOURCE_ACCEPTED;
 }
 
-/* Rule 4. */
+/* Ties the source to the Workspace that the run has verified (rule 4). */
 static enum source_refusal pin(struct source_change *c)
 {
     struct source_row *source = &c->now;
@@ -203,7 +208,8 @@ static void end_run(const struct state_view *view, struct source_row *source,
     source->items = report.items;
 }
 
-/* The daemon has no token when it reports for a run whose process has died. */
+/* Pins, renews or ends the current run. Only pinning requires the run's own token, because the
+ * connector daemon lacks that token when it reports for a run whose process has died. */
 static enum source_refusal continue_run(struct source_change *c, unsigned verb)
 {
     const struct applying *entry = c->entry;
@@ -306,7 +312,7 @@ enum source_refusal sources_release(struct applying *entry)
     return refusal;
 }
 
-/* An answer is remembered beyond an erasure, so it has no address and no error. */
+/* The cached answer may outlive an erasure, so it must not contain an email or an error text. */
 struct users_answer sources_apply(struct applying *entry)
 {
     struct state_view old = view_pin(entry->view);
@@ -347,7 +353,7 @@ static void set_warning_states(const struct source_row *source, uint64_t overdue
         *states = now;
 }
 
-/* While all is well, the warning begins in the future, when the source will be overdue. */
+/* For a healthy source, the warning gets a future start: the time when it will be overdue. */
 void sources_warn(const struct state_view *view, struct profile_row *profile, uint64_t now_ms,
                   uint8_t states[static WARNING_STATES_BYTES_MAX])
 {
@@ -366,7 +372,7 @@ void sources_warn(const struct state_view *view, struct profile_row *profile, ui
         set_warning_states(&source, overdue_ms, &profile->warning_states, states);
 }
 
-/* rollcallctl sends a `life` of 0 if the source is to wait. */
+/* rollcallctl sends a `life` of 0 if the loaded source should be paused. */
 bool sources_adopt(const struct state_view *view, uint64_t load, struct row *row)
 {
     struct source_row *source = &row->source;

@@ -9,14 +9,14 @@ struct applying;
 /* --- sources.c -------------------------------------------------------------------------------- */
 
 struct users_answer sources_apply(struct applying *entry);
-/* Follows a release of the keys: it ends the run, or deletes the source. */
+/* When a directory's keys are released, ends its source's run, or deletes the source. */
 enum source_refusal sources_release(struct applying *entry);
 /* Returns why a write of users or groups may not be carried out, or SOURCE_ACCEPTED. */
 enum source_refusal sources_fence(const struct applying *entry);
 /* Sets the warnings `source` and `skipped`. The profile may then borrow from `states`. */
 void sources_warn(const struct state_view *view, struct profile_row *profile, uint64_t now_ms,
                   uint8_t states[static WARNING_STATES_BYTES_MAX]);
-/* Makes an untrusted row one of the load with this number. Returns false if it is invalid. */
+/* Assigns an untrusted row of a backup to the given load. Returns false if the row is invalid. */
 bool sources_adopt(const struct state_view *view, uint64_t load, struct row *row);
 
 /* --- sources_read.c --------------------------------------------------------------------------- */
@@ -28,7 +28,7 @@ struct admin_object sources_describe(const struct state_view *view,
 bool sources_has_failed(const struct state_view *view, const struct source_row *source);
 enum source_state sources_state(const struct state_view *view, const struct source_row *source);
 bool sources_is_paused(const struct state_view *view, const struct source_row *source);
-/* Returns from when on the source is overdue, or 0 if it has no schedule yet. */
+/* Returns when the source becomes overdue, or 0 if it has no schedule yet. */
 uint64_t sources_overdue_ms(const struct state_view *view, const struct source_row *source);
 /* Returns true if any host may begin the next run of this Google source. */
 bool sources_is_late(const struct source_row *source, uint64_t now_ms);

@@ -18,7 +18,8 @@ struct source_row sources_get(const struct state_view *view, uint64_t directory)
     return row.source;
 }
 
-/* A connector reports refusals only for a run that it has completed, and names them in `error`. */
+/* A run that completed but skipped entries has both `refused` and an `error` that names them. From
+ * FORMAT_EVIDENCE on, such a run does not count as failed. */
 bool sources_has_failed(const struct state_view *view, const struct source_row *source)
 {
     return source->error.len > 0 &&
@@ -73,7 +74,8 @@ struct admin_object sources_describe(const struct state_view *view, const struct
     (void)view_get(view, &key);
     shown->client_id = key.source.client_id;
     shown->hash.len = shown->items.len = 0;
-    /* The proof stays until the run that has found it reports, so `ok` means a whole copy. */
+    /* The source is shown as unproven until the run that verified it has ended, so that `ok` always
+     * means a complete copy. */
     shown->state = source->proof.len > 0 ? SOURCE_IS_UNPROVEN : sources_state(view, source);
     shown->paused = sources_is_paused(view, source);
     shown->running = source->running != 0 && sources_obstacle(view, source) == SOURCE_ACCEPTED;
@@ -83,7 +85,8 @@ struct admin_object sources_describe(const struct state_view *view, const struct
     return object;
 }
 
-/* Adds the memo, and the errors that no run reports. An unproven source keeps its state. */
+/* Adds the connector's memo to `object`. If the source is paused or overdue at `now_ms`, also adds
+ * that error, and shows the source as failing unless it is unproven. */
 static void describe_at(const struct state_view *view, const struct source_row *source,
                         uint64_t now_ms, struct admin_object *object)
 {

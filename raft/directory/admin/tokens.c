@@ -1,4 +1,5 @@
-/* Replicated tokens. A secret's hash leads to its token, and indexes lead back for revocation. */
+/* Replicated tokens. A token is found by the hash of one of its secrets. For a revocation, indexes
+ * list the secrets of each token. */
 #include "raft/directory/admin/admin_private.h"
 #include "raft/directory/admin/cut_off.h"
 #include "raft/directory/admin/sources.h"
@@ -32,7 +33,7 @@ struct indexed {
     struct map_cursor cursor;
 };
 
-/* Returns false if there are none. */
+/* Finds the index rows whose keys begin with `number` and `text`. Returns false if none exists. */
 static bool find_indexed(const struct state_view *view, enum view_index index, uint64_t number,
                          struct bytes text, struct indexed *ret_rows)
 {
@@ -202,7 +203,7 @@ struct users_answer tokens_add_secret(struct applying *entry, uint64_t id)
     }
     if (secret.secret.token != id)
         return ANSWER(USERS_REJECTED, rejected, 0);
-    token.token.used_ms = token.token.worked_ms = 0; /* as in the first answer */
+    token.token.used_ms = token.token.worked_ms = 0; /* A retry gets the original answer. */
     return ANSWER(USERS_OBJECT, object, tokens_describe(view, &token));
 }
 
@@ -262,8 +263,8 @@ static struct users_answer create(struct applying *entry, struct token_row *add,
     return ADMIN_ACCEPTED;
 }
 
-/* Deletes a token's secrets in this index, those that expire first, until `left` are left. Each
- * leaves a row like `trace`, unless that is NULL. */
+/* Deletes a token's secrets in this index, earliest expiry first, until `left` remain. Unless
+ * `trace` is NULL, a copy of that row records the revocation of each secret. */
 static void delete_secrets(struct state_view *view, enum view_index index, uint64_t id,
                            uint64_t left, const struct row *trace)
 {
@@ -280,7 +281,8 @@ static void delete_secrets(struct state_view *view, enum view_index index, uint6
     }
 }
 
-/* An access token cannot get another, or it would never end. */
+/* Exchanges a token's secret for an OAuth access token. An access token cannot itself be exchanged,
+ * because its holder could then renew it forever. */
 struct users_answer tokens_exchange(struct applying *entry)
 {
     struct state_view *view = entry->view;
@@ -326,7 +328,7 @@ static void revoke_secrets(struct applying *entry, const struct admin_token *tok
                                STATE_SECRETS_MAX + TOKEN_ACCESS_MAX, 0);
 }
 
-/* For a set-up link, a token that it may not revoke does not exist. */
+/* If a set-up link tries to revoke a token that it may not revoke, the answer is "not found". */
 struct users_answer tokens_prepare(struct applying *entry, struct admin_change *change)
 {
     if (change->verb == ADMIN_CREATE)

@@ -10,7 +10,7 @@ uint64_t tokens_next_bound(const struct state_view *view, struct bytes directory
     return view_index_next(view, key, after);
 }
 
-/* A load can bring a secret back, so its latest revocation counts. */
+/* A load can bring a revoked secret back, so it may be revoked twice. This finds the latest row. */
 bool tokens_find_revoked(const struct state_view *view, struct bytes hash,
                          struct revoked_row *ret_revoked)
 {

@@ -1,4 +1,5 @@
-/* Storing the cause of a warning, and finding those in a directory's tokens and lanes. */
+/* Stores the state of a warning, and derives the warnings `token` and `delivery` from a directory's
+ * tokens and lanes. A lane is the queue of one directory's events for one webhook endpoint. */
 #include "raft/directory/admin/sources.h"
 #include "raft/directory/admin/warnings.h"
 #include "raft/directory/protocol/key.h"
@@ -93,7 +94,7 @@ static void follow_notes(struct state_view *view, struct bytes notes, uint64_t n
     }
 }
 
-/* Decides anew in all directories whose `delivery` stands or waits. */
+/* Recomputes `delivery` for every directory in which that warning stands or is pending. */
 static void review_deliveries(struct state_view *view, uint64_t now_ms)
 {
     uint8_t buffer[MAP_KEY_MAX];
@@ -128,7 +129,8 @@ static void follow_reports(struct state_view *view, struct bytes reports, uint64
         review_deliveries(view, now_ms);
 }
 
-/* A change of an endpoint may end any warning, or make a failure of its own lanes count again. */
+/* When an endpoint changes, `delivery` may end in any directory. It may also begin again in the
+ * directories whose lanes to this endpoint have failed. */
 static void follow_endpoint(struct state_view *view, uint64_t id, uint64_t now_ms)
 {
     review_deliveries(view, now_ms);
@@ -142,7 +144,8 @@ static void follow_endpoint(struct state_view *view, uint64_t id, uint64_t now_m
 void warnings_follow_command(const struct applying *entry)
 {
     const struct users_command *command = entry->command;
-    /* Readers compare a wait with their clocks, and the log's time may be far ahead of those. */
+    /* Readers compare the start of a delayed warning with their own clocks. The log's time may be
+     * far ahead of those, so the delay counts from the leader's clock. */
     uint64_t now_ms =
         entry->view->counters.format >= FORMAT_CAUSES ? entry->clock_ms : entry->time_ms;
     if (command->kind == USERS_NOTES)

@@ -29,8 +29,10 @@ static bool has_unclaimed(const struct state_view *view, const struct profile_ro
     return view_index_next(view, key, 0) != 0;
 }
 
-/* The kinds with columns of their own end in many places, so their end is owed from the start. That
- * of a source may have begun by the clock since the last entry. It reads only the rows' numbers. */
+/* The kinds below WARNING_KEYS have their own columns in the profile, and many functions can end
+ * them. So as soon as one stands, this records that its end must be announced. `old` is checked
+ * too, because `source` may have begun by the clock since the last entry. Only the numeric fields
+ * of the two rows are read. */
 static void owe_ends(struct state_view *view, const struct profile_row *old,
                      const struct profile_row *profile, uint64_t now_ms)
 {
@@ -43,7 +45,7 @@ static void owe_ends(struct state_view *view, const struct profile_row *old,
     }
 }
 
-/* Completes `profile`, and stores it if it differs from the old one. */
+/* Updates the warnings in `profile` from their causes, and stores it if it differs from `old`. */
 static void decide(struct state_view *view, const struct directory_row *directory,
                    const struct profile_row *old, struct profile_row profile, uint64_t now_ms,
                    uint64_t clock_ms)
@@ -76,7 +78,7 @@ static void decide(struct state_view *view, const struct directory_row *director
 static uint64_t written_user(const struct users_command *command, const struct users_answer *answer)
 {
     if (command->kind == USERS_ADMIN || command->kind == USERS_RESERVE)
-        return 0; /* Their answers have other numbers as `ref`. */
+        return 0; /* In their answers, `ref` is not a user's reference. */
     if (answer->kind == USERS_SCIM_DONE)
         return ref_type(answer->scim_done.ref) == ITEM_USER ? ref_id(answer->scim_done.ref) : 0;
     return answer->kind == USERS_CREATED    ? answer->created.id
@@ -115,7 +117,7 @@ bool warnings_settle(struct applying *entry, struct users_answer *answer)
     struct state_view *view = entry->view;
     struct directory_row directory = entry->directory;
     struct bytes name = users_directory_of(entry->command);
-    if (entry->command->kind == USERS_ANNOUNCE) /* It must leave what it has announced. */
+    if (entry->command->kind == USERS_ANNOUNCE) /* An announcement changes no warning. */
         return false;
     if (view->counters.format < FORMAT_WARNINGS ||
         (!bytes_equal(name, directory.name) && !directory_find(view, name, &directory)))
@@ -130,7 +132,7 @@ bool warnings_settle(struct applying *entry, struct users_answer *answer)
         cut_off_settle(entry, &directory);
     }
     struct profile_row old = directory_profile(view, directory.number), profile = old;
-    if (profile.backup_ms != 0 && profile.restore_id == 0) /* It has just been loaded. */
+    if (profile.backup_ms != 0 && profile.restore_id == 0) /* The directory was just loaded. */
         profile.restore_id = entry->nonce >> 32 | 1;
     losses_settle(entry, &profile, &names);
     if (entry->command->kind == USERS_ADMIN || entry->command->kind == USERS_ERASE ||
@@ -169,7 +171,7 @@ void warnings_settle_all(struct state_view *view, uint64_t now_ms, bool is_resto
         struct profile_row old = directory_profile(view, row.directory.number), profile = old;
         if (is_restore) {
             profile.restore_id = view->counters.id_base;
-            if (profile.backup_ms == 0) /* Otherwise an earlier gap is still to be reviewed. */
+            if (profile.backup_ms == 0) /* An undismissed earlier restore keeps its time. */
                 profile.backup_ms = view->counters.backup_ms;
             profile.restored_since_ms = larger(now_ms, profile.backup_ms);
         }

@@ -1,20 +1,21 @@
 /*
  * The warnings of a directory (protocol/warning.h), from FORMAT_WARNINGS on. They are part of
- * its profile, and warnings_settle decides them at the end of each entry.
+ * its profile, and warnings_settle recomputes them at the end of each entry.
  *
  *   mass_removal  history/mass_removal.c begins it. It ends when the users are back.
  *   roles_lost    roles/losses.c begins and ends it.
  *   restored      A restore or a load begins it. Only a dismissal ends it, because nothing tells
  *                 which creations and changes of groups were lost. Meanwhile each user that is
  *                 written gets the profile's `restore_id`.
- *   unclaimed     It stands while a live directory that matches by externalId has such users.
+ *   unclaimed     It stands while a live directory that matches by externalId has users that
+ *                 the provider has not sent.
  *   quota         It stands while the directory has more than 80 % of its quota.
  *   source        It stands while the source fails, is held or is overdue (sources.c). From
  *                 FORMAT_EVIDENCE on, also while it is unproven and a live directory has keys.
  *   keys          evidence.c begins and ends it, and `refused` and `sign_ins` too.
- *   token         It stands from WARNINGS_TOKEN_MS before the end of the `write` token that was
- *                 used last, or from that end if the token was issued for no longer.
- *   delivery      It stands while a lane of the directory has a failure that reached the receiver.
+ *   token         It stands from WARNINGS_TOKEN_MS before the last used `write` token expires.
+ *                 If the token's whole lifetime is no longer than that, it stands from the expiry.
+ *   delivery      It stands while a webhook receiver refuses an event of the directory.
  *                 From FORMAT_CAUSES on, only after WARNINGS_DELIVERY_MS, and not while paused.
  *   skipped       It stands while the last run that did not fail has left entries out (sources.c).
  *   roles_kept    rules.c begins and ends it.
@@ -26,7 +27,8 @@
 #include "raft/directory/admin/query.h"
 #include "raft/directory/protocol/warning.h"
 
-/* The answer to a write is remembered, and has room for so many bytes of lost roles. */
+/* The answer to a write is kept in the reply cache, so its list of lost roles is cut to this
+ * size. */
 #define WARNINGS_ANSWER_ROLES_BYTES 192u
 
 #define WARNINGS_TOKEN_MS           (UINT64_C(14) * 24 * 3600 * 1000)
@@ -34,17 +36,19 @@
 
 struct applying;
 
-/* Gives a kind of FORMAT_EVIDENCE its values. It stands unless both are 0, and begins at
- * `now_ms` unless it stood. This may move the rows. */
+/* Sets the values of a warning whose kind is WARNING_KEYS or later. If both are 0, the warning
+ * ends. Otherwise it begins at `now_ms`, unless it already has a start time. Rows that were
+ * borrowed from the view become invalid. */
 void warnings_set(struct state_view *view, const struct directory_row *directory,
                   enum warning_kind kind, struct warning_values values, uint64_t now_ms);
-/* Does the same with the `since_ms` and the values of `state`. */
+/* Like warnings_set, but takes both the values and the start time from `state`. */
 void warnings_store(struct state_view *view, const struct directory_row *directory,
                     enum warning_kind kind, struct warning_state state, uint64_t now_ms);
 /* Ends such a warning, by setting both values to 0. */
 void warnings_clear(struct state_view *view, const struct directory_row *directory,
                     enum warning_kind kind, uint64_t now_ms);
-/* These decide about `token` and `delivery`: of a directory, or of all that a command concerns. */
+/* These recompute the warnings `token` and `delivery`, for the named directory or for all
+ * directories that the entry's command concerns. */
 void warnings_follow_tokens(struct state_view *view, struct bytes name, uint64_t now_ms);
 void warnings_follow_lanes(struct state_view *view, struct bytes name, uint64_t now_ms);
 void warnings_follow_command(const struct applying *entry);
@@ -53,25 +57,27 @@ void warnings_follow_command(const struct applying *entry);
 bool warnings_have_news(const struct state_view *view, const struct directory_row *directory,
                         uint64_t now_ms);
 struct users_answer warnings_announce(struct applying *entry);
-/* Readers may have seen this warning, so its end will be announced even if its beginning is not. */
+/* Records that the end of this warning must be announced even if its beginning never is, because an
+ * application may have read the warning in the meantime. */
 void warnings_owe_end(struct state_view *view, uint64_t directory, unsigned kind,
                       uint64_t since_ms);
-/* Records whether applications know `roles_lost` as a large loss. */
+/* Records whether applications were told that `roles_lost` is a large loss. */
 void warnings_set_known_large(struct state_view *view, uint64_t directory, bool is_large);
 
-/* Ends an entry that has this answer. Returns true if it has brought that answer up to date. */
+/* Recomputes the warnings after an entry was applied. If `answer` describes a directory, refreshes
+ * it and returns true. */
 bool warnings_settle(struct applying *entry, struct users_answer *answer);
 /* Shortens the list of lost roles, if the answer is a directory. */
 void warnings_fit_answer(struct users_answer *answer);
-/* Decides for all directories, when the format rises or the cluster was restored. */
+/* Recomputes the warnings of all directories, after a format upgrade or a restore. */
 void warnings_settle_all(struct state_view *view, uint64_t now_ms, bool is_restore);
-/* Ends the warning that the command names, and records that if it stood. */
+/* Ends the warning that the command names. If the warning stood, adds an audit record. */
 struct users_answer warnings_dismiss(struct applying *entry, const struct admin_object *before,
                                      uint64_t directory);
 
 /* Returns the number of directories that have this warning at this time, in O(log n). */
 uint64_t warnings_count(const struct state_view *view, enum warning_kind kind, uint64_t now_ms);
-/* Takes a value of INDEX_WARNED. */
+/* Given a directory's value in INDEX_WARNED, returns true if it has a warning at `now_ms`. */
 bool warnings_any_stands(struct bytes indexed, uint64_t now_ms);
 /* Does what admin_next does, for the directories that have a warning at the time
  * `like.directory.warnings`. `object` may be NULL. */

@@ -1,7 +1,7 @@
 /*
- * The one place where users, groups and memberships change. It keeps what follows from a change:
- * the version and time of the row, the sums and times of its directory, the tombstone, and from
- * FORMAT_BOUNDS the event. It also collects the pending changes of roles.
+ * The one place where users, groups and memberships change. It also updates the row's version and
+ * time, the directory's totals and times, and the tombstones. From FORMAT_BOUNDS on, it adds the
+ * event. It also collects the pending changes of roles.
  */
 #include "raft/directory/history/events.h"
 #include "raft/directory/history/history_private.h"
@@ -32,8 +32,9 @@ static uint64_t bytes_of_row(const struct row *row)
                                         : MEMBERSHIP_BYTES;
 }
 
-/* Each new departure expires an old one if it can, so there are never too many. The tombstone of a
- * deleted group stands for its departures. */
+/* When a membership ends, a departure row records that. Adding one also expires an old one if
+ * possible, which bounds the table. A deleted group needs no departures, because its tombstone
+ * implies them. */
 static void change_membership(struct applying *entry, struct member_row link, bool begins)
 {
     struct state_view *view = entry->view;
@@ -197,9 +198,9 @@ void change_apply(struct applying *entry, const struct row *old, struct row *now
         return;
     events_add(entry, event);
     if (entry->view->counters.format >= FORMAT_NOTICES && entry->directory.bytes > old_bytes)
-        growth =
-            entry->directory.bytes - old_bytes; /* Undelivered events may have had this room. */
-    /* The new event makes room for itself, so even one large entry stays within the bound. */
+        growth = entry->directory.bytes - old_bytes; /* Growth leaves less room for events. */
+    /* Each new event expires old ones to make room, so even an entry with many events keeps the
+     * history within its size limit. */
     retention_expire_table(entry->state, &entry->directory, TABLE_EVENTS, 0,
                            ROW_BYTES + entry->actor.len + event.document.len + growth);
 }

@@ -1,10 +1,10 @@
 /*
- * Erasing a user's attributes from the rows that outlive it. INDEX_TRACES leads to them.
- * From FORMAT_MENTIONS, refusals are searched for its names, and it loses its name as a
- * manager.
+ * Erases a user's attributes from the rows that outlive the user, which INDEX_TRACES lists. From
+ * FORMAT_MENTIONS on, refusals that mention the user are deleted too, and the user's name is
+ * removed wherever it appears as a manager.
  *
- * Older copies of these rows are in logs and snapshots. `erased` in the counters tells each node
- * from which entry on its files may stay.
+ * Logs and snapshots still hold older copies of these rows. The counter `erased` is the index of
+ * the last erasure, and tells each node to replace its older files.
  */
 #include "raft/directory/history/events.h"
 
@@ -37,7 +37,7 @@ static struct map_range managed_by(const struct state_view *view, uint64_t direc
                       change_index_key(buffer, INDEX_MANAGERS, NUMBERS(directory, id)));
 }
 
-/* A managed user counts twice, because its change adds an event. */
+/* Each user who has this user as manager counts twice, because changing it adds an event. */
 uint64_t erasure_count(const struct state_view *view, uint64_t directory, uint64_t id)
 {
     struct map_range range = traces_of(view, directory, id),
@@ -62,7 +62,7 @@ static struct row key_of_trace(enum table table, uint64_t directory, uint64_t nu
     return ROW(table, tombstone, directory, number, ITEM_USER, .id = id);
 }
 
-/* A retry under this key is told that the user is gone. */
+/* Replaces the answer stored under an idempotency key, so that a retry gets "not found". */
 static void erase_key(struct applying *entry, struct row *row, uint64_t id)
 {
     uint8_t buffer[USERS_ANSWER_BYTES_MAX];
@@ -89,7 +89,7 @@ static void erase_refusals(struct applying *entry, uint64_t id, struct bytes doc
     if (range.first == range.end)
         return;
     person_derive(&user, texts);
-    struct writer login = writer_of(copy, sizeof(copy)); /* The document moves with the rows. */
+    struct writer login = writer_of(copy, sizeof(copy)); /* Deleting rows invalidates `document`. */
     put_raw(&login, json_utf8_cut(document_text(document_member(document, "userName"), &scratch),
                                   sizeof(copy)));
     const struct bytes names[] = {writer_bytes(&login), user.name, user.email};
@@ -149,8 +149,9 @@ static struct row row_at(const struct state_view *view, uint64_t rank, uint64_t 
     return row;
 }
 
-/* A present user changes as by any write, so that applications replace their copies. A later step
- * finds the name in the event of that change. Returns false if no row was left. */
+/* Removes the erased user's name from one row that names it as manager. Returns false if no such
+ * row was left. A user's row is changed as by a normal write, so that applications update their
+ * copies. The event of that write holds the old document, which a later step cleans. */
 static bool erase_manager(struct applying *entry, uint64_t id)
 {
     static uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX];
@@ -177,7 +178,8 @@ bool erasure_next(struct applying *entry, uint64_t id, struct mentions *mentions
     if (erases_mentions(view) && mentions_index_next(mentions, entry))
         return true;
     if (range.first == range.end) {
-        /* This comes last, because its events may expire those that have the user's names. */
+        /* Managers are erased last. That adds events, which may expire the older events from which
+         * the previous steps read the user's names. */
         if (erases_mentions(view) && erase_manager(entry, id))
             return true;
         struct row profile = {.table = TABLE_PROFILES,
@@ -194,7 +196,7 @@ bool erasure_next(struct applying *entry, uint64_t id, struct mentions *mentions
         if (mentions_erase(mentions, entry, row.event.document))
             return true;
         erase_refusals(entry, id, row.event.document);
-        (void)view_get(view, &row); /* That may have moved what the row borrowed. */
+        (void)view_get(view, &row); /* Read the row again after each change of the view. */
         sign_ins_erase(entry, id, row.event.document);
         (void)view_get(view, &row);
         erase_source(entry, row.event.document);

@@ -42,7 +42,8 @@ void events_add_restored(struct state_view *view)
     view->counters.undated = 1;
 }
 
-/* No endpoint has got the event under its first number, because only a request resumes one. */
+/* Gives `last`, the event of a restore, a higher sequence number. No endpoint has received it under
+ * the old number, because endpoints stay paused until a request resumes them. */
 static void lift_restored(struct state_view *view, struct directory_row directory, struct row last,
                           uint64_t clock_ms)
 {
@@ -110,7 +111,7 @@ static void check_history(const struct state_view *view, const struct directory_
         assert(event->type != EVENT_LOST || last.sequence == 0);
     }
     assert(last.sequence == 0 || last.sequence == directory->last_event);
-    /* No type has lost an event that is still kept. */
+    /* Everything that TABLE_LOST_TYPES records as expired has really expired. */
     (void)events_find_lost(view, directory->number, &lost);
     row = row_of_directory(TABLE_LOST_TYPES, directory->number);
     for (map_seek(&cursor, &view->rows, view_range(view, &row, 1)); view_next(&cursor, &row);)

@@ -3,8 +3,8 @@
  *
  *  1. change.c adds an event in the entry that makes its change. Sequence numbers have no gaps,
  *     except that a restore or a reclaim lifts them (sequence.h).
- *  2. An update or a deletion stores the document before it. So a resource as of an event is the
- *     document of its next such event, or else its current row.
+ *  2. The event of an update or a deletion stores the previous document. So the state of a resource
+ *     after any event is found in its next update or deletion, or else in its current row.
  *  3. Events expire oldest first, so rule 2 always finds what it needs. The last one that expired
  *     stays as an EVENT_LOST, which readers meet in its place.
  *  4. An erased user has neither a row nor an event with a document.
@@ -30,26 +30,28 @@ uint64_t events_sequence_at(const struct state_view *view, const struct director
                             uint64_t version);
 
 /*
- * A reader's cursor lies between two events. With a step, it follows the sequence number
- * `step.first`, which over all directories is one of entry `after` + 1. There `step.second` is 0,
- * or the entry from which on the reader has passed events that are lost without being told yet.
- * That is one number for all directories, so an EVENT_LOST may then begin with events it has got.
- * Without a step, the cursor follows entry `after`. Zeros are the oldest event, or in descending
- * order the newest.
+ * A reader's cursor lies between two events. A cursor of zeros starts at the oldest event, or in
+ * descending order at the newest. A cursor without a step lies after log entry `after`. A cursor
+ * with a step lies after the sequence number `step.first`.
+ *
+ * For a reader of all directories, `step.first` belongs to entry `after` + 1. If that reader may
+ * have passed expired events whose EVENT_LOST is still ahead, `step.second` is the entry where this
+ * began, and otherwise 0. All directories share that number, so the range of an EVENT_LOST may
+ * include events that the reader did receive.
  */
 struct events_reader {
     const struct directory_row *directory; /* NULL: all directories, and no `user` or `group` */
     struct event_choice choice;
     struct feed_cursor cursor;
-    uint64_t begin; /* It began with the oldest event at this index, or it is 0. */
+    uint64_t begin; /* the log index when the reader started from the oldest event, or 0 */
     uint32_t limit; /* 0: EVENTS_PAGE_MAX */
 
-    /* Only the reader of a lane has these (webhooks/sync.h). */
+    /* These fields are used only when reading for a webhook endpoint (webhooks/sync.h). */
     struct sync_scan scan;
     bool is_linearizable;
     uint64_t wall_ms;
 
-    /* A call sets these. */
+    /* events_next sets these fields. */
     bool last;     /* No event follows `cursor`. */
     uint32_t lost; /* how many EVENT_LOST it packed */
 };

@@ -19,8 +19,9 @@ struct number_key {
 };
 
 /*
- * Moves the key to the first one above all that begin with its first `given` numbers, or
- * `backwards` to the one before that. Returns false unless the first `shared` numbers stay.
+ * Advances `key` past all keys that share its first `given` numbers. With `backwards`, takes the
+ * key just before that position instead. Returns false if there is no such key, or if it differs in
+ * the first `shared` numbers.
  */
 static bool move(struct number_key *key, size_t given, size_t shared, bool backwards)
 {
@@ -59,8 +60,8 @@ static bool had_old_email(const struct state_view *view, const struct event_row 
     return change->old_email != 0 || change->version < view->counters.rise_6;
 }
 
-/* Returns a user or a group as it was after this event: rules 2 and 4. Only for a user that is not
- * erased, it also sets `*ret_has_old_email`. */
+/* Returns a user or a group as it was after this event (rules 2 and 4 of events.h). Sets
+ * `*ret_has_old_email` only for a user that is not erased. */
 static struct resource resource_after(const struct state_view *view, const struct event_row *event,
                                       uint64_t ref, struct writer *scratch, bool *ret_has_old_email)
 {
@@ -144,8 +145,9 @@ static void describe(const struct state_view *view, const struct event_row *row,
 
 /* --- cursors ---------------------------------------------------------------------------------- */
 
-/* Returns the sequence number of a directory's first expired event from entry `version` on, or a
- * lower one. `skipped` is a sequence number of that very entry, or 0. */
+/* Returns a lower bound for the sequence number of the directory's first expired event from entry
+ * `version` on. If the reader has read part of that entry, `skipped` is the last sequence number
+ * that it read, and otherwise 0. */
 static uint64_t first_expired(const struct state_view *view, uint64_t directory, uint64_t version,
                               uint64_t skipped)
 {
@@ -178,7 +180,7 @@ uint64_t events_sequence_at(const struct state_view *view, const struct director
     return sequence;
 }
 
-/* Gives the cursor a step. */
+/* Converts a new cursor, or one that names only a log entry, to a cursor with a step. */
 static void settle_cursor(const struct state_view *view, struct events_reader *reader)
 {
     struct feed_cursor *cursor = &reader->cursor;
@@ -207,8 +209,8 @@ static bool is_loss_ahead(const struct state_view *view, struct feed_cursor curs
 
 /* --- the next event --------------------------------------------------------------------------- */
 
-/* These give the event beside the cursor, and the name of its directory. The name is empty if that
- * directory was removed. */
+/* next_of_all and next_of_one find the event after the cursor, or with `backwards` before it, and
+ * the name of its directory. The name is empty if that directory was deleted. */
 static bool next_of_all(const struct state_view *view, struct feed_cursor cursor, bool backwards,
                         struct event_row *ret_row, struct bytes *ret_name)
 {
@@ -265,7 +267,7 @@ static bool next_of_one(const struct state_view *view, const struct events_reade
     return true;
 }
 
-/* Times may fall when the leader changes, so each event is compared. */
+/* Event times can go backwards when the leader changes, so the filter tests every event. */
 static bool passes(const struct event_filter *filter, const struct event_row *row)
 {
     return row->time_ms >= filter->from_ms &&

@@ -11,29 +11,31 @@
 void change_apply(struct applying *entry, const struct row *old, struct row *now);
 /* Returns what a user adds to the `bytes` of its directory. */
 uint64_t change_user_bytes(const struct user_row *user);
-/* Returns true if the entry is an erasure whose event says so. */
+/* Returns true if the entry is an erasure, and the format marks its deletion event as such. */
 bool change_reports_erasure(const struct applying *entry);
 
 uint64_t events_next_sequence(const struct applying *entry, const struct directory_row *directory);
 /* Adds an event to the entry's directory, and fills in the fields that follow from the entry. */
 void events_add(struct applying *entry, struct event_row event);
-/* Gives each directory its EVENT_DIRECTORY_RESTORED, with the first entry after a restore. That
- * entry has no time, so the first request calls the second function, before anything expires.
- * From FORMAT_ORDER on, that also lifts the sequence numbers of these events. */
+/* The first entry after a restore calls events_add_restored, which gives each directory an
+ * EVENT_DIRECTORY_RESTORED. That entry has no time, so the first request calls events_date_restored
+ * before anything expires. From FORMAT_ORDER on, this also lifts the sequence numbers of these
+ * events. */
 void events_add_restored(struct state_view *view);
 void events_date_restored(struct state_view *view, uint64_t time_ms, uint64_t clock_ms);
 
 void refusals_take_note(struct applying *entry, struct note note);
 struct refusal refusals_of_row(const struct refusal_row *row);
 
-/* Returns the number of rows, beside its own, that may have attributes of a user. */
+/* Returns how many rows, other than the user's own row, may hold the user's attributes. */
 uint64_t erasure_count(const struct state_view *view, uint64_t directory, uint64_t id);
-/* Takes one step of removing those rows. Returns false if it was the last. */
+/* Takes one step of erasing the user from those rows. Returns false after the last step. */
 bool erasure_next(struct applying *entry, uint64_t id, struct mentions *mentions);
 /* Removes the texts of a refusal that happened before an erasure, and is noted after it. */
 void erasure_redact(const struct state_view *view, struct refusal *refusal);
-/* The entry has a text about this directory as of index `basis`. If an erasure came between, the
- * files are renewed again, because the log has the text even if no row takes it. */
+/* Call this if the current entry carries personal data that was read at index `basis`. If the
+ * directory has had an erasure since then, the log may hold erased data again, even if no row
+ * stores it. In that case, this makes the nodes replace their files once more. */
 void erasure_cover_entry(struct state_view *view, struct bytes name, uint64_t basis);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- *  1. A directory's loss is the distance of its active users from their peak in a sliding window.
- *     So users who come and go one at a time add up to nothing.
+ *  1. A directory's loss is how far its number of active users is below the peak in a sliding
+ *     window. So users who come and go one at a time do not add up to a loss.
  *  2. The profile's `peaks` has the candidates for that peak: the time of a removal and the count
  *     before it. Counts fall along the list, and times rise by at least STEP_MS. A candidate stands
  *     for the removals of its step, so the window is one step longer than an hour.
@@ -18,18 +18,19 @@
 #define WINDOW_MS (PEAKS_MAX * STEP_MS)
 #define MARK_MS   (UINT64_C(7) * 24 * 3600 * 1000)
 
-/* A large loss has at least so many users, and more than this share of the peak. */
+/* A loss is large if it has at least LOSS_USERS users and exceeds LOSS_PERCENT of the peak. */
 #define LOSS_USERS   10u
 #define LOSS_PERCENT 20u
-/* So few are enough if a live directory has lost everybody, or most users to a second provider. */
+/* The lower threshold for a live directory that has lost all users, or most of them to a second
+ * provider. */
 #define TOTAL_LOSS_USERS 3u
 
 struct peak {
     uint64_t time_ms, users;
 };
 
-/* Writes the candidates that remain with the new one, and returns the highest. A clock that was
- * set back moves their times back too. */
+/* Adds `latest` to the candidates (rule 2), writes those that remain to `out`, and returns the
+ * highest. If the clock was set back, times in the future are clamped to the present. */
 static struct peak slide(struct bytes peaks, struct peak latest, struct writer *out)
 {
     struct peak kept[PEAKS_MAX + 1];
@@ -101,8 +102,8 @@ static uint64_t second_token_ms(const struct state_view *view, uint64_t director
     return view_get(view, &newer) ? newer.token.created_ms : UINT64_MAX;
 }
 
-/* A second provider that deletes the other's users leaves its own, so that the loss is never total.
- * Returns true if at least as many users were created since its token as are still active. */
+/* If a second provider deletes the first provider's users, its own users remain, so the loss is
+ * never total. Returns true if at least `active` users were created since the second token was. */
 static bool leaves_only_newcomers(const struct state_view *view, uint64_t directory,
                                   uint64_t active)
 {

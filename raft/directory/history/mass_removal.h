@@ -1,4 +1,5 @@
-/* The mark of a directory that has lost many of its active users in a short time. */
+/* The warning `mass_removal`, here called the mark: a directory has lost many of its active users
+ * in a short time. */
 #ifndef ROLLCALL_DIRECTORY_MASS_REMOVAL_H
 #define ROLLCALL_DIRECTORY_MASS_REMOVAL_H
 
@@ -7,17 +8,19 @@
 /* Records a change of a user, after it was made. `now` is NULL for a deletion. */
 void mass_removal_record(struct state_view *view, const struct row *old, const struct row *now,
                          uint64_t now_ms);
-/* Ends the directory's mark, if it has one. The removals so far then count for no further mark. */
+/* Ends the directory's mark, if it has one. Past removals then do not count towards a new mark. */
 void mass_removal_dismiss(struct state_view *view, uint64_t directory, uint64_t now_ms);
 /* Forgets the recent peaks, before users are deactivated on purpose. A mark stays. */
 void mass_removal_restart(struct state_view *view, uint64_t directory);
-/* These end the mark in a profile that the caller stores; the second only if the users are back. */
+/* These end the mark in `profile`, which the caller then stores. mass_removal_settle does so only
+ * if the number of active users has recovered. */
 void mass_removal_end(struct profile_row *profile);
 void mass_removal_settle(const struct state_view *view, struct profile_row *profile);
 
-/* Returns true if a loss of so many among these users deserves a warning. */
+/* Returns true if losing `loss` out of `users` users deserves a warning. */
 bool mass_removal_is_large(uint64_t loss, uint64_t users);
-/* Returns true if so little is left of a loss that those users may be true leavers. */
+/* Returns true if a loss has shrunk so far from its maximum, `deepest`, that the remaining users
+ * may really have left. */
 bool mass_removal_is_undone(uint64_t loss, uint64_t deepest);
 
 #endif

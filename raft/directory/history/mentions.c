@@ -5,7 +5,7 @@
 #include "raft/directory/protocol/document.h"
 #include "raft/directory/protocol/fold.h"
 
-/* Only so much of a name is compared, so that one is found although its refusal has cut it. */
+/* Only this many bytes of a name are compared, because a refusal may have truncated the name. */
 #define PHRASE_BYTES_MAX 64u
 #define WORDS_BYTES_MAX  (FOLD_GROWTH * NOTE_DETAIL_BYTES_MAX + 1)
 #define MATCHES_AT_ONCE  256u
@@ -101,7 +101,7 @@ static void match_text(struct matches *matches, struct bytes name)
     }
 }
 
-/* Takes the name that these members of an object make together. `second` may be NULL. */
+/* Matches the name that consists of these two fields of a JSON object. `second` may be NULL. */
 static void match(struct matches *matches, struct bytes object, const char *first,
                   const char *second)
 {
@@ -125,7 +125,7 @@ bool mentions_erase(struct mentions *mentions, struct applying *entry, struct by
     match(&matches, document, "displayName", NULL);
     match(&matches, document, "nickName", NULL);
     if (document_member(document, "externalId").len >=
-        sizeof("\"1234567\"")) /* unlike ids in paths */
+        sizeof("\"1234567\"")) /* A shorter one could match an id in a path. */
         match(&matches, document, "externalId", NULL);
     match(&matches, name, "formatted", NULL);
     match(&matches, name, "givenName", "familyName");

@@ -9,16 +9,16 @@
 
 #include "raft/directory/store/store_private.h"
 
-/* It begins as zeros, and its owner drops the map. */
+/* Initialize this to zeros. The owner must drop the map afterwards. */
 struct mentions {
     struct map phrases; /* phrase, 0, time and kind of a refusal */
-    uint64_t indexed;   /* the number of refusals */
+    uint64_t indexed;   /* the number of refusals indexed so far */
 };
 
 /* Indexes one more refusal of the entry's directory. Returns false if none was left. */
 bool mentions_index_next(struct mentions *mentions, const struct applying *entry);
-/* Deletes refusals that have a name from this document, which may borrow from the view. The work
- * is bounded, so call it until it returns false. That call has changed no row. */
+/* Deletes refusals that mention a name from this document, which may borrow from the view. Each
+ * call does bounded work, so repeat it until it returns false. That last call changes no row. */
 bool mentions_erase(struct mentions *mentions, struct applying *entry, struct bytes document);
 
 #endif

@@ -1,16 +1,18 @@
 /*
- * A worker's note arrives up to a second after its request. TABLE_RECENT remembers for some minutes
- * the acts that outdate a note and leave no other trace, such as a write that changes nothing.
+ * A worker's note about a request arrives up to a second late, and something may have made it
+ * obsolete by then. Some such acts leave no other trace, for example a write that changes nothing.
+ * TABLE_RECENT remembers them for some minutes.
  */
 #ifndef ROLLCALL_DIRECTORY_RECENT_H
 #define ROLLCALL_DIRECTORY_RECENT_H
 
 #include "raft/directory/store/store_private.h"
 
-/* An act is the reference of what was written, or one of these. The numbers are stored. */
-#define RECENT_RELEASE   UINT64_MAX       /* of the keys */
-#define RECENT_DISMISSAL (UINT64_MAX - 1) /* of the warning `refused` */
-/* With a user's reference: a write that would have settled its refused removal. */
+/* An act is identified by the reference of the user or group that was written, or by one of these
+ * constants. The numbers are stored. */
+#define RECENT_RELEASE   UINT64_MAX       /* The keys were released. */
+#define RECENT_DISMISSAL (UINT64_MAX - 1) /* The warning `refused` was dismissed. */
+/* This bit is added to a user's reference if the write was a decision (unsettled.h). */
 #define RECENT_DECISION (UINT64_C(1) << 62)
 
 void recent_add(struct applying *entry, uint64_t directory, uint64_t act);

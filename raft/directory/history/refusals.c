@@ -1,4 +1,5 @@
-/* The notes of workers: the refusals of a directory, and the last use of directories and tokens. */
+/* Applies the workers' notes, which report refused requests and the use of directories and
+ * tokens. */
 #include "raft/directory/protocol/note.h"
 
 #include "raft/directory/history/history_private.h"
@@ -22,7 +23,7 @@ static uint64_t find_subject(const struct state_view *view, const struct refusal
 {
     static uint8_t folded[VALUE_FOLDED_BYTES_MAX];
     uint8_t buffer[MAP_KEY_MAX];
-    struct bytes path = r->path; /* That of a creation ends in "Users" or "Groups". */
+    struct bytes path = r->path; /* The path of a creation ends in "Users" or "Groups". */
     path.len -= path.len > 0 && path.at[path.len - 1] == '/';
     bool is_group = r->ref != 0 ? ref_type(r->ref) == ITEM_GROUP
                                 : path.len > 6 && user_text_compare(bytes_from(path, path.len - 6),
@@ -107,7 +108,7 @@ static void add_refusal(struct state *state, struct directory_row *directory, st
     retention_expire_table(state, directory, TABLE_REFUSALS, 1, 0);
 }
 
-/* Returns false if the token is one that only reads, as an application's does. */
+/* Records the token's last use. Returns false for a `read` token, which no provider would use. */
 static bool note_use(struct state_view *view, uint64_t id, uint64_t time_ms)
 {
     struct row row = ROW(TABLE_TOKENS, token, .id = id);
@@ -121,7 +122,8 @@ static bool note_use(struct state_view *view, uint64_t id, uint64_t time_ms)
     return writes;
 }
 
-/* A note may be a second old, so it may be of a predecessor, or name a user who is erased now. */
+/* A note may be a second old. So it may concern a deleted directory of the same name, or mention a
+ * user who has been erased since. */
 void refusals_take_note(struct applying *entry, struct note note)
 {
     struct state_view *view = entry->view;

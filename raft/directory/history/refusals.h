@@ -4,9 +4,9 @@
 
 #include "raft/directory/store/view.h"
 
-/* Packs a directory's refusals (put_refusal), newest first, after the `*given` ones, which it
- * raises. Returns true if none is left. A packed `ref` is 0 unless the refusal's user or group has
- * changed since. */
+/* Packs a directory's refusals (put_refusal), newest first. Skips the first `*given`, and adds the
+ * number packed to `*given`. Returns true if none is left. A packed `ref` is 0 unless the user or
+ * group has changed since the refusal. */
 bool refusals_list(const struct state_view *view, uint64_t directory, uint64_t *given,
                    struct writer *out);
 

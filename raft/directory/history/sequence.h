@@ -16,7 +16,7 @@
 #define SEQUENCE_LOADED_MAX ((UINT64_C(1) << 53) - (UINT64_C(1) << 46))
 
 uint64_t sequence_of_clock(uint64_t clock_ms);
-/* Returns a number above `known`: that of the clock, unless the clock is behind. */
+/* Returns the clock's sequence number if it exceeds `known`, or else `known` plus a fixed skip. */
 uint64_t sequence_lift(uint64_t known, uint64_t clock_ms);
 /* Returns the number that the next event follows. A restore may have put it above `last_event`. */
 uint64_t sequence_reached(const struct state_view *view, uint64_t last_event);

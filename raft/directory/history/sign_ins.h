@@ -1,16 +1,20 @@
 /*
- * What sign-ins have shown in a directory that matches by externalId, from FORMAT_EVIDENCE on. Its
- * profile has when one was last found and last missed. TABLE_MISSES has the latest misses whose
- * hint was the address of a user, and from FORMAT_REPORTS on the latest reports (enum miss_reason).
+ * The results of sign-ins in a directory that matches by externalId, from FORMAT_EVIDENCE on. A
+ * sign-in is "found" if its key belongs to a user, and is otherwise a "miss". The profile has the
+ * last time of each.
+ *
+ * TABLE_MISSES keeps the latest misses whose hint was a user's email. From FORMAT_REPORTS on, it
+ * also keeps the latest "reports": sign-ins that the application reported as failed for another
+ * reason (enum miss_reason).
  */
 #ifndef ROLLCALL_DIRECTORY_SIGN_INS_H
 #define ROLLCALL_DIRECTORY_SIGN_INS_H
 
 #include "raft/directory/store/view.h"
 
-/* A sign-in that was found outweighs all earlier misses, and later ones for this long. */
+/* After a sign-in has found its user, earlier misses are ignored, and new ones for this long. */
 #define SIGN_INS_TRUST_MS (UINT64_C(24) * 3600 * 1000)
-/* Reports about so many active users raise the warning `sign_ins`. */
+/* The warning `sign_ins` begins when this many active users have been reported. */
 #define SIGN_INS_REPORTED_USERS 3u
 
 struct sign_ins_reports {
@@ -25,7 +29,7 @@ void sign_ins_take(struct applying *entry, struct directory_row *directory, stru
 void sign_ins_clear(struct applying *entry);
 /* Deletes the misses that have this user's id, or a key from `document`, which may be empty. */
 void sign_ins_erase(struct applying *entry, uint64_t id, struct bytes document);
-/* The present misses of keys, or the present reports, stay listed, but no longer count. */
+/* These dismiss the stored misses or reports, which stay listed but no longer cause a warning. */
 void sign_ins_dismiss_keys(struct state_view *view, uint64_t directory);
 void sign_ins_dismiss_reports(struct state_view *view, uint64_t directory);
 

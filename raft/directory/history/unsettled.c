@@ -5,7 +5,7 @@
 #include "raft/directory/store/valid.h"
 #include "raft/directory/store/values.h"
 
-/* So many of a directory's tokens are searched for a name, which bounds the work. */
+/* The search for a token by name reads at most this many tokens, which bounds the work. */
 #define TOKENS_SEARCHED 64u
 
 static struct row key_of(uint64_t directory, uint64_t ref)
@@ -25,8 +25,9 @@ bool unsettled_row_valid(const struct unsettled_row *row)
     return row->type <= ITEM_GROUP && valid_id(row->id) && row->removes <= 1;
 }
 
-/* A provider has a `write` token of the directory. A denied token is known only by its name, so it
- * counts unless the directory's tokens of that name all have other roles. */
+/* Returns true if the refused request came from the provider: from a Google run, or with a bound
+ * `write` token. A denied token is known only by its name. It counts as the provider's, unless the
+ * directory has tokens of that name and none of them has the role `write`. */
 static bool is_of_provider(const struct state_view *view, const struct note *note)
 {
     uint8_t buffer[MAP_KEY_MAX];
@@ -51,8 +52,9 @@ static bool is_of_provider(const struct state_view *view, const struct note *not
     return true;
 }
 
-/* Returns true for a mapped group, and for an active user who has not changed since this entry and
- * time. A group's version proves no write, because the deletion of a member raises it too. */
+/* Returns true if a refused write can affect access: the group is mapped to roles, or the user is
+ * active and has not changed since `index` and `time_ms`. A group's version is not checked, because
+ * deleting a member raises it too. */
 static bool is_at_stake(const struct state_view *view, uint64_t directory, uint64_t ref,
                         uint64_t index, uint64_t time_ms)
 {
@@ -63,8 +65,9 @@ static bool is_at_stake(const struct state_view *view, uint64_t directory, uint6
            (row.user.version <= index || row.user.modified_ms < time_ms);
 }
 
-/* A write is later than the refusal only if index and time agree on that, because the worker's node
- * may have lagged, and clocks may differ. */
+/* Returns true if nothing has settled the refusal while its note was under way. A write counts as
+ * later than the refusal only if both index and time say so, because the worker's node may have
+ * lagged, and clocks may differ. */
 static bool is_still_open(const struct state_view *view, uint64_t number, uint64_t ref,
                           const struct note *note, bool removes)
 {

@@ -1,28 +1,30 @@
 /*
- * The users and groups whose last write by a provider was refused, from FORMAT_EVIDENCE on. They
- * are the cause of the warning `refused`.
+ * A user or group is "unsettled" if the provider's last write to it was refused. From
+ * FORMAT_EVIDENCE on, these are stored, and cause the warning `refused`. A later successful write
+ * normally settles them.
  *
- * From FORMAT_CAUSES on, a row has `removes` if that write would have deleted or deactivated its
- * user. The leaver is still active after an unrelated write, so only a decision settles it.
+ * From FORMAT_CAUSES on, a row has `removes` if the refused write would have deleted or deactivated
+ * its user. An unrelated write leaves that user active, so only a "decision" settles the row: a
+ * write that deletes the user, sets `active`, or gives the user a key.
  */
 #ifndef ROLLCALL_DIRECTORY_UNSETTLED_H
 #define ROLLCALL_DIRECTORY_UNSETTLED_H
 
 #include "raft/directory/store/store_private.h"
 
-/* A directory keeps so many of each type, because a dismissal deletes them in one step. */
+/* The most unsettled users, and groups, per directory. A dismissal deletes them all in one step. */
 #define UNSETTLED_MAX 2000u
 
-/* Returns true if the note has added a user or a group. */
+/* Applies a worker's note of a refusal. Returns true if a user or group became unsettled. */
 bool unsettled_take(struct applying *entry, const struct directory_row *directory,
                     const struct note *note, struct note_facts facts);
-/* The user has changed. `now` is NULL if it was deleted. */
+/* Call this after a user has changed. `now` is NULL if the user was deleted. */
 void unsettled_follow_change(struct applying *entry, uint64_t id, const struct row *now);
-/* A write of the user has named `active`, or given it a key. */
+/* Call this after a write has set a user's `active`, or given the user a key. */
 void unsettled_follow_decision(struct applying *entry, uint64_t id);
-/* The group's mapping has ended. */
+/* Call this when a group's mapping to roles is deleted. */
 void unsettled_follow_unmapping(struct applying *entry, uint64_t id);
-/* A request has written the resource, with or without a change. */
+/* Call this after a request has written the user or group, even if nothing changed. */
 void unsettled_follow_write(struct applying *entry, uint64_t ref);
 void unsettled_dismiss(struct applying *entry, uint64_t directory);
 

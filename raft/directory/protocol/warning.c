@@ -109,7 +109,7 @@ const struct warning_traits *warning_traits(unsigned kind)
     UNREACHABLE();
 }
 
-/* Returns true if the warning is stored ahead of its time, and so begins without an entry. */
+/* Returns true if the warning is stored with a future start, and so begins without a log entry. */
 static bool is_scheduled(unsigned kind, struct warning_state state, uint64_t source_state)
 {
     if (kind == WARNING_SOURCE) /* A healthy source has the time at which it will be overdue. */

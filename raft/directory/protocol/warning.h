@@ -1,6 +1,9 @@
 /*
- * What needs attention in a directory. One table in warning.c has all marks of the overview, and
- * says which of them are warnings too. admin/warnings.h says when those begin and end.
+ * Warnings tell applications and customers what needs attention in a directory. A warning "stands"
+ * while it is in effect, and admin/warnings.h says when each kind begins and ends.
+ *
+ * A "mark" is a label of a directory in the overview. The table in warning.c has a row for each
+ * mark, and says which marks are also warnings.
  */
 #ifndef ROLLCALL_DIRECTORY_WARNING_H
 #define ROLLCALL_DIRECTORY_WARNING_H
@@ -49,21 +52,22 @@ static inline bool warning_cut_cause_waits(uint64_t cause)
 /* From FORMAT_CAUSES on, WARNING_DELIVERY begins after a delay, and has this value as `waits`. */
 #define DELIVERY_WAITS 1u
 
-/* These kinds may end by the clock. The others may begin by it. */
+/* Returns true if the passing of time alone can end this kind. Other kinds can only begin that
+ * way. */
 static inline bool warning_may_expire(unsigned kind)
 {
     return kind == WARNING_MASS_REMOVAL || kind == WARNING_ROLES_LOST;
 }
 
-/* A row of the table. One without a `name` is only a mark. */
+/* A row of the table in warning.c. If `name` is NULL, the mark is not a warning. */
 struct warning_traits {
     const char *mark, *name;
     enum warning_kind kind;
     const char *amount_field, *detail_field; /* the names of its values in JSON, or NULL */
     bool amount_is_time;
     const char *remedy; /* what ends it, or NULL if it can be dismissed */
-    /* If the cases have words, `detail` selects one. In a message, # stands for `amount`,
-     * shown as a count of people, or as a date. */
+    /* The messages. If a kind has several, `detail` selects one, and JSON shows its `word` instead
+     * of that number. In a message, # stands for `amount`, as a count of people or a date. */
     struct {
         const char *word, *message;
     } cases[4];
@@ -88,7 +92,8 @@ struct warning_times warning_times(unsigned kind, const uint64_t since_ms[static
                                    uint64_t mass_until_ms, uint64_t lost_until_ms,
                                    uint64_t source_state, struct bytes states);
 bool warning_stands(struct warning_times times, uint64_t now_ms);
-/* Returns the enum warning_source_cause of a warning that stands. SOURCE_OVERDUE prevails. */
+/* Returns the enum warning_source_cause of a `source` warning that stands. If the source is overdue
+ * and has another problem too, the result is SOURCE_OVERDUE. */
 uint64_t warning_source_state(uint64_t source_state, struct bytes states, uint64_t now_ms);
 
 /* A warning as answers and events show it. Its encoding is stored. */
@@ -115,7 +120,7 @@ void put_warning(struct writer *out, struct warning warning);
 struct warning get_warning(struct reader *in);
 void print_warning(struct writer *out, const char *name, struct warning warning);
 
-/* The fields of a directory that only its warnings have. */
+/* The fields of a directory that store its warnings. */
 #define WARNING_TAGS                                                                          \
     ((ADMIN_BIT(ADMIN_DIRECTORY_mass_users + 1) - ADMIN_BIT(ADMIN_DIRECTORY_mass_since_ms)) | \
      (ADMIN_BIT(ADMIN_DIRECTORY_quota_since_ms + 1) - ADMIN_BIT(ADMIN_DIRECTORY_mass_peak)) | \

@@ -1,8 +1,9 @@
 /*
- * What a directory stores about its warnings from FORMAT_EVIDENCE on. It is one field of the
- * directory, `warning_states`, so a new kind takes no tag, and moves with the directory.
+ * What a directory stores about its warnings from FORMAT_EVIDENCE on. All kinds share the field
+ * `warning_states`, so a new kind needs no new field, and is included when a directory moves.
  *
- * The field has a state for each kind in turn, as numbers of key.h. Trailing zeros are left out.
+ * The field holds one struct warning_state for each kind in turn, as numbers in the encoding of
+ * key.h. Trailing zeros are left out.
  */
 #ifndef ROLLCALL_DIRECTORY_WARNING_STATE_H
 #define ROLLCALL_DIRECTORY_WARNING_STATE_H
@@ -41,7 +42,8 @@ _Static_assert(sizeof(struct warning_values) == 2 * sizeof(uint64_t), "the layou
 struct warning_state {
     uint64_t since_ms; /* when the warning begins, or 0 if it has no cause */
     struct warning_values values;
-    /* Whether, and when, an event last said that it began. */
+    /* `announced` is the `since_ms` of a warning whose end still needs an event, or 0.
+     * `announced_ms` is when a beginning was last announced (admin/announcement.c). */
     uint64_t announced, announced_ms;
 };
 
