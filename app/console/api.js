@@ -211,7 +211,7 @@ export function explain({path, status, body}, writes = false) {
   // The advice about the base URL is for a provider, not for a visitor of this page.
   const said = `${body?.detail ?? ''}`.replace(/^Failed to deserialize[^:]*: |, or the token is for another;.*/, '');
   const detail = said && `${/^\S+:/.test(said) ? said : said[0].toUpperCase() + said.slice(1)}.`;
-  const perhaps = 'It may be done. Try again: it is done once, however often it is sent.';
+  const perhaps = 'The change may have been saved. You can safely try again: it will not be applied twice.';
   return {
     0: writes ? `No answer came. ${perhaps}` : 'No answer came.',
     401: 'A token is needed.',

@@ -33,7 +33,7 @@ export async function unanswered() {
       await route.fulfill({status: 504, ...PROBLEM});
     }, {times: 1});
     await act(page, 'Add user', {'User name': typed}, 'Save');
-    await has(dialog(page), 'It may be done.');
+    await has(dialog(page), 'The change may have been saved.');
     if (corrected)
       await field(page, 'User name').fill(corrected);
     await button(page, corrected ? 'Save' : 'Try again').click();

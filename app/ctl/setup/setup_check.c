@@ -52,7 +52,7 @@ static const struct setting rows[] = {
     {"fronts", "ADDR ...", "ROLLCALL_FRONTS", "", SETTING_TEXT, AT(fronts), 0, WORDS_BYTES_MAX,
      "fronts on other hosts"},
     {"front-of", "ADDR:PORT ...", "ROLLCALL_FRONT_OF", "", SETTING_TEXT, AT(front_of), 0,
-     WORDS_BYTES_MAX, "nodes that a front asks"},
+     WORDS_BYTES_MAX, "the nodes to which this reverse proxy forwards requests"},
     {"nginx-workers", "N", "ROLLCALL_NGINX_WORKERS", "0", SETTING_U32, AT(nginx_workers), 0, 256,
      "worker processes of nginx; 0: by processors and memory"},
 };
