@@ -35,7 +35,7 @@ install: all ## into DESTDIR and PREFIX
 	  $(MAN)/man1 $(MAN)/man5 $(MAN)/man8
 	cd deploy/units && for unit in *.* *.d/*; do [ -d $$unit ] || \
 	  sed 's|/usr/local|$(PREFIX)|g' $$unit > $(UNITS)/$$unit || exit; done
-	$(B)/rollcallctl --help | $(MANUAL) -v section=1 > $(MAN)/man1/rollcallctl.1
+	$(B)/rollcallctl --help all | $(MANUAL) -v section=1 > $(MAN)/man1/rollcallctl.1
 	$(MANUAL) -v section=5 deploy/rollcall.conf > $(MAN)/man5/rollcall.conf.5
 	for name in rollcall-node rollcall-app rollcall-sender; do \
 	  $(B)/$$name --help | $(MANUAL) -v section=8 > $(MAN)/man8/$$name.8 || exit; done

@@ -12,7 +12,7 @@ from typing import Any
 
 ROOT = Path(__file__).resolve().parents[2]
 MARK = "<!-- `make reference` writes the rest of this page. Edit its source instead. -->\n"
-COMMANDS = ["rollcallctl", "rollcall-node", "rollcall-app", "rollcall-sender",
+COMMANDS = ["rollcall-node", "rollcall-app", "rollcall-sender",
             "rollcall-connector ldap", "rollcall-connector google"]
 # An option of --help: name with value, meaning, variable, range and default.
 OPTION = re.compile(r"^  (--\S+(?: \S+)?) *(.*)\n"
@@ -173,7 +173,18 @@ def settings(helps: dict[str, str]) -> Iterator[str]:
                 yield f"{label}: {code(value) or 'empty'}.{bounds}"
 
 
-def commands(helps: dict[str, str]) -> Iterator[str]:
+def ctl_commands(text: str) -> Iterator[str]:
+    """Gives each command of `rollcallctl --help all` a heading."""
+    title, overview, *pages = re.split(r"^(?=usage: )", text, flags=re.M)
+    yield "## rollcallctl"
+    yield f"```text\n{title}{overview.strip()}\n```"
+    for page in pages:
+        yield "### " + re.findall(r"rollcallctl(?: [a-z][a-z-]*)+", page)[0]
+        yield f"```text\n{page.strip()}\n```"
+
+
+def commands(ctl_help: str, helps: dict[str, str]) -> Iterator[str]:
+    yield from ctl_commands(ctl_help)
     for command, text in helps.items():
         options = list(OPTION.finditer(text))
         if OPTION.sub("", text[options[0].start():options[-1].end()]):
@@ -228,8 +239,9 @@ def main() -> None:
     parser.add_argument("--check", action="store_true", help="only fail if a page is stale")
     arguments = parser.parse_args()
     helps = {command: help_of(arguments.programs, command) for command in COMMANDS}
+    ctl_help = help_of(arguments.programs, "rollcallctl all")
     for name, blocks in [("routes", routes()), ("settings", settings(helps)),
-                         ("commands", commands(helps)), ("alerts", alerts())]:
+                         ("commands", commands(ctl_help, helps)), ("alerts", alerts())]:
         page = f"docs/reference/{name}.md"
         text = read(page).split(MARK)[0] + MARK
         text += "".join(f"\n{block.strip()}\n" for block in blocks if block.strip())

@@ -37,8 +37,6 @@ static void show_help(const struct settings *settings)
 {
     char text[96];
     fputs(settings->usage, stdout);
-    for (const char *const *at = settings->commands; at != NULL && *at != NULL; at++)
-        fputs(*at, stdout);
     putchar('\n');
     for (uint32_t i = 0; i < settings->rows; i++) {
         const struct setting *s = &settings->row[i];
@@ -165,6 +163,12 @@ enum settings_result settings_read(const struct settings *settings, int argc, ch
     while ((got = getopt_long(argc, argv, "", options, &row)) != -1) {
         if (got != 0)
             return SETTINGS_REFUSED; /* getopt_long said what is wrong */
+        if (row == help && settings->show_help != NULL) {
+            /* Only at its end has getopt_long moved all other words behind the options. */
+            while (getopt_long(argc, argv, ":", options, &row) != -1)
+                continue;
+            return settings->show_help(argc - optind, argv + optind);
+        }
         if (row == help)
             show_help(settings);
         else if (row == version)

@@ -31,21 +31,21 @@ struct setting {
     const char *help;
 };
 
-struct settings {
-    const char *program;
-    const char *usage; /* what --help says before the settings */
-    const char *notes; /* and after them */
-    const char *const
-        *commands; /* help for each command, behind `usage`; NULL, or ends with NULL */
-    const struct setting *row;
-    uint32_t rows; /* at most SETTINGS_ROWS_MAX */
-};
-
 enum settings_result {
     SETTINGS_RUN = -1,
     /* The program is to end, with this status. */
     SETTINGS_SHOWN = 0,   /* --help or --version was printed */
     SETTINGS_REFUSED = 2, /* what is wrong was said */
+};
+
+struct settings {
+    const char *program;
+    const char *usage; /* what --help says before the settings */
+    const char *notes; /* and after them */
+    /* If set, this function answers --help. It gets the arguments that are not options. */
+    enum settings_result (*show_help)(int count, char **words);
+    const struct setting *row;
+    uint32_t rows; /* at most SETTINGS_ROWS_MAX */
 };
 
 /*
