@@ -82,7 +82,8 @@ const char *ctl_fit_command(const char *socket, struct users_command *command)
     return needs_5 && format < FORMAT_BOUNDS ? NEEDS_FORMAT(5) : NULL;
 }
 
-/* Reads the directory before a change of `live`. Returns NULL, or why that cannot change now. */
+/* Reads the directory before a rehearsal begins or ends. Returns NULL, or the reason why that
+ * change is not possible now. */
 static const char *read_directory(const struct ctl_arguments *arguments,
                                   struct admin_directory *directory)
 {
@@ -96,7 +97,8 @@ static const char *read_directory(const struct ctl_arguments *arguments,
     return result != 0 ? caller_text(&caller, result) : directory->frozen != 0 ? FROZEN : NULL;
 }
 
-/* Sends the command until it is answered. It happens once. `*ret_id` is that of a new token. */
+/* Resends the command until it is answered; the cluster applies it only once. If the command
+ * creates a token, `*ret_id` is its id. */
 static enum ctl_exit execute(const struct ctl_arguments *arguments, enum admin_verb verb,
                              struct admin_object wanted, uint64_t *ret_id)
 {
@@ -324,7 +326,8 @@ enum ctl_exit ctl_directory_reclaim(const struct ctl_arguments *arguments)
     return code;
 }
 
-/* At a terminal it shows the warning, and returns true only if the directory's name is typed. */
+/* At a terminal, shows the warning and returns true only if the operator types the directory's
+ * name. Without a terminal, returns true. */
 static bool confirm(const struct ctl_arguments *arguments, const char *warning)
 {
     char typed[DIRECTORY_NAME_BYTES_MAX + 2];
@@ -405,7 +408,8 @@ enum ctl_exit ctl_directory_revoke(const struct ctl_arguments *arguments)
     return ctl_report(CTL_USAGE, "ID is the number of a token; see `directory list`");
 }
 
-/* Prints a text as a JSON string, unless it is empty. It has no C0 controls, but may have C1. */
+/* Prints key="text" with JSON escapes, or nothing for an empty text. Stored texts have no C0
+ * control characters, so only those of C1 are escaped. */
 static void print_text(const char *key, struct bytes text)
 {
     if (text.len == 0)
@@ -458,7 +462,8 @@ static int print_token(void *context, struct reader *in)
     return 0;
 }
 
-/* The format decides which list it asks for, because the node may not have been upgraded yet. */
+/* A node of an older release does not know the detailed list, so the cluster's format decides which
+ * list is requested. */
 enum ctl_exit ctl_directory_list(const struct ctl_arguments *arguments)
 {
     struct caller caller;

@@ -14,7 +14,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-#define WRITES_MAX 256u /* under way at once */
+#define WRITES_MAX 256u /* the most writes in flight */
 
 struct dismissal {
     struct caller caller; /* Its `why` also explains a failed write. */
@@ -47,7 +47,8 @@ static bool read_warned(struct reader *in, struct admin_directory *directory)
     return !in->bad && directory->restore_id != 0;
 }
 
-/* The times differ if an earlier restore or load has not been reviewed yet. */
+/* Prints a directory that has the warning, with the time of its backup. That time is older if the
+ * warning remains from an earlier restore or load. */
 static int show(void *context, struct reader *in)
 {
     struct dismissal *d = context;
@@ -78,7 +79,7 @@ static int dismiss(void *context, struct reader *in)
     return await(d, WRITES_MAX - 1);
 }
 
-/* Returns NULL, or why it failed. */
+/* Calls `each` for every directory. Returns NULL, or the reason for a failure. */
 static const char *visit(struct dismissal *d, const char *socket,
                          int (*each)(void *context, struct reader *in))
 {

@@ -125,7 +125,8 @@ static void add_edge(struct doctor_report *report, enum doctor_edge edge)
     add_line(report, line);
 }
 
-/* Workers learn the name of the token file only when they start. */
+/* Workers read ROLLCALL_TOKENS only when they start. If tokens are configured but the running
+ * workers ask for none, this function reports a problem. */
 static void compare_tokens(const struct doctor_report *report, enum doctor_edge edge,
                            struct setup_finding *tokens)
 {

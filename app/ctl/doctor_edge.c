@@ -10,7 +10,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* The units give nginx a folder of its own. deploy/node and the container keep all parts in one. */
+/* Finds the unix socket of nginx. Under systemd it has a folder of its own; deploy/node and the
+ * container put it beside the node's socket. */
 static bool find_edge(const char *node_socket, char path[static PATH_MAX])
 {
     if (strcmp(node_socket, "/run/rollcall/raft.sock") == 0) {
@@ -25,7 +26,8 @@ static bool find_edge(const char *node_socket, char path[static PATH_MAX])
     return has_nginx;
 }
 
-/* Returns the status of a request that needs a worker and a token, but no node; or 0. */
+/* Sends a request without a token, which a worker answers without calling the node. Returns the
+ * HTTP status, or 0 if there is no answer. */
 static long ask_status(int fd)
 {
     static const char request[] = "HEAD /openapi.json HTTP/1.0\r\nHost: localhost\r\n\r\n";

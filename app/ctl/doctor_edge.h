@@ -1,4 +1,4 @@
-/* The doctor's request to nginx and the workers, which the node cannot see. */
+/* The edge is nginx with the workers. The node cannot see them, so `doctor` sends a request. */
 #ifndef ROLLCALL_CTL_DOCTOR_EDGE_H
 #define ROLLCALL_CTL_DOCTOR_EDGE_H
 
@@ -10,7 +10,8 @@ enum doctor_edge {
     DOCTOR_EDGE_WITH_TOKENS,
 };
 
-/* Asks at the unix socket of that node's nginx, because another program may have taken its port. */
+/* Probes the nginx of that node. The request goes to nginx's unix socket, because another program
+ * may have taken its TCP port. */
 enum doctor_edge doctor_ask_edge(const char *node_socket);
 
 #endif

@@ -2,7 +2,7 @@
 
 static const struct remedy {
     const char *package;
-    const char *container; /* NULL if it is the same */
+    const char *container; /* the remedy in a container, or NULL if it is the same */
 } remedies[DOCTOR_SETTINGS] = {
     [DOCTOR_LEADER] =
         {"Run `systemctl start rollcall.target` on the hosts that are down, and check the network "

@@ -1,5 +1,6 @@
-/* Removes the externalIds of a directory's users and groups. From FORMAT_EVIDENCE on that is one
- * write. Before it, each key takes a patch, and a run that was interrupted is simply repeated. */
+/* Removes the keys (externalIds) of a directory's users and groups. From FORMAT_EVIDENCE on, one
+ * write removes them all. A cluster of an older format needs a patch for each key, and an
+ * interrupted run can be repeated. */
 #include "app/ctl/ctl.h"
 
 #include "app/ctl/caller.h"
@@ -12,7 +13,7 @@
 #include <inttypes.h>
 #include <sys/random.h>
 
-#define PATCHES_MAX 256u /* under way at once */
+#define PATCHES_MAX 256u /* the most patches in flight */
 
 struct release {
     struct caller caller; /* Its `why` also explains a failed write. */
@@ -142,7 +143,7 @@ static int report_kept(void *context, struct reader *in)
     log_event("key_kept", "id=%s%" PRIu64 " name=%.*s", is_group ? "g" : "",
               ref_id(item.resource.ref), (int)name.len, (const char *)name.at);
     r->kept++;
-    if (r->is_one_write && r->released[is_group] > 0) /* count_key has counted it. */
+    if (r->is_one_write && r->released[is_group] > 0) /* count_key() counted it as released. */
         r->released[is_group]--;
     return 0;
 }

@@ -22,21 +22,22 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-/* An entry is sent once it has so many bytes, and so many entries are under way. */
+/* Rows are batched into a log entry until it has ENTRY_BYTES. At most ENTRIES_MAX entries are in
+ * flight. */
 #define ENTRY_BYTES 4096u
 #define ENTRIES_MAX 16u
 #define BAR         "##############################"
 
 struct loader {
-    const struct state_view *view; /* of the file */
+    const struct state_view *view; /* the state in the backup */
     struct directory_row directory;
     struct admin_directory load;
     const char *socket;
     uint32_t format; /* This and `is_released` describe the cluster. */
     bool is_released, finishes;
-    uint64_t made_ms; /* of the file */
+    uint64_t made_ms; /* when the backup was made */
     struct pipeline *pipeline;
-    const char *why; /* Once it has failed, nothing more is sent. */
+    const char *why; /* The reason for a failure. Once it is set, nothing more is sent. */
     unsigned open, packed;
     uint64_t sent, total, shown_ms;
     struct writer rows;
@@ -100,7 +101,8 @@ static void submit(struct loader *l, struct users_command command)
     l->open++;
 }
 
-/* Leaves out what a cluster of format 8 does not know. Its lanes decide anew about `delivery`. */
+/* Removes the warning data that a cluster of format 8 does not know. That cluster derives the
+ * warning `delivery` from its own webhook deliveries. */
 static void drop_causes(struct admin_object *wanted,
                         uint8_t buffer[static WARNING_STATES_BYTES_MAX])
 {
@@ -131,7 +133,7 @@ static void step(struct loader *l, enum admin_verb verb)
         drop_causes(&command.admin.wanted, states);
     if (l->format < FORMAT_WARNINGS)
         admin_keep(&command.admin.wanted, ~WARNING_TAGS);
-    if (l->format < FORMAT_EVIDENCE) /* Its fields are no settings, so they may get lost. */
+    if (l->format < FORMAT_EVIDENCE) /* The newer fields hold no settings, so they can go. */
         admin_keep(&command.admin.wanted, admin_tags_in(ADMIN_DIRECTORY, FORMAT_WARNINGS));
     if (l->why == NULL && verb == ADMIN_BEGIN_LOAD) {
         l->why = ctl_fit_command(l->socket, &command);
@@ -177,7 +179,8 @@ static struct map_range rows_of(const struct loader *l, enum table table)
     return view_range(l->view, &first, 1);
 }
 
-/* Entries may overtake each other, so all of one table are answered before the next begins. */
+/* Sends the directory's rows of one table. Entries in flight can be reordered, so the function
+ * waits for all answers before the next table begins. */
 static void send_table(struct loader *l, enum table table)
 {
     struct map_cursor cursor;
@@ -185,9 +188,9 @@ static void send_table(struct loader *l, enum table table)
     for (struct row row; l->why == NULL && view_next(&cursor, &row); l->sent++) {
         if (table == TABLE_USERS && l->format < FORMAT_WARNINGS)
             row.user.restore_id = row.user.lost_ms = 0;
-        if (table == TABLE_USERS) /* A load drops the mask, and older releases know one word. */
+        if (table == TABLE_USERS) /* A load ignores this mask, and older nodes read only 64 bits. */
             MASK_SET(row.user.lost_mask, ROLE_MASK_NONE);
-        if (table == TABLE_USERS) /* Slots differ between clusters. */
+        if (table == TABLE_USERS) /* A role's slot number differs between clusters. */
             row.user.gained_ms = row.user.gained_slot = 0;
         if (table == TABLE_USERS && l->format < FORMAT_CAUSES)
             row.user.kept_mark = 0;
@@ -203,7 +206,8 @@ static void send_table(struct loader *l, enum table table)
     await(l, 0);
 }
 
-/* A source goes on by itself only after a move. Of its held items, as many go as fit an entry. */
+/* Sends the connector's source. It keeps syncing only if the directory was frozen for a move, and
+ * is paused otherwise. Its list of held items is cut to fit one entry. */
 static void send_source(struct loader *l)
 {
     struct source_row source = sources_get(l->view, l->directory.number);
@@ -217,7 +221,7 @@ static void send_source(struct loader *l)
     flush(l);
 }
 
-/* Each secret takes an entry, because no token's id may exceed the log's index. */
+/* A token's id may not exceed the log's index, so each secret is sent in an entry of its own. */
 static void send_tokens(struct loader *l)
 {
     struct map_cursor cursor;
@@ -255,7 +259,7 @@ static void log_unknown(struct writer *known, struct bytes roles)
 {
     for (struct bytes name; role_list_next(&roles, &name);) {
         size_t len = writer_len(known);
-        if (!role_name_is_own(name)) /* Those come with the directory. */
+        if (!role_name_is_own(name)) /* Custom roles are loaded with the directory. */
             role_list_add(known, name);
         if (writer_len(known) > len)
             log_event("load_lacks_role", "role=%.*s", (int)name.len, (const char *)name.at);
@@ -304,7 +308,7 @@ static void send_directory(struct loader *l)
     l->rows = writer_of(rows, sizeof(rows));
     l->load =
         directory_describe(l->view, &(struct row){TABLE_DIRECTORIES, .directory = *d}).directory;
-    if (d->frozen == 0) { /* The directory may have changed since, so it gets a new warning. */
+    if (d->frozen == 0) { /* The backup may be outdated, so `restored` is raised anew. */
         l->load.backup_ms = l->load.backup_ms != 0 ? l->load.backup_ms : l->made_ms;
         l->load.restore_id = l->load.restored_since_ms = 0;
     }
@@ -371,7 +375,7 @@ enum ctl_exit ctl_directory_load(const struct ctl_arguments *arguments)
     int result = 0;
     struct users_command probe = {.kind = USERS_ADMIN,
                                   .admin = {ADMIN_LOAD, admin_empty(ADMIN_DIRECTORY)}};
-    l.why = ctl_fit_command(l.socket, &probe); /* A large file takes long to read. */
+    l.why = ctl_fit_command(l.socket, &probe); /* Fail early, before a large file is read. */
     if (l.why == NULL)
         l.why = ctl_read_format(l.socket, &l.format);
     if (l.why == NULL) {

@@ -8,7 +8,8 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-/* ACME clients renew when a third of 45 or 90 days is left, so by now a renewal has failed. */
+/* ACME clients renew a certificate of 45 or 90 days when a third of that time is left. If less than
+ * 14 days are left, a renewal has failed. */
 #define HTTPS_WARNING_S (14 * INT64_C(86400))
 
 static PRINTF_LIKE(3, 4) void set_problem(struct setup_finding *finding, const char *remedy,
@@ -72,7 +73,8 @@ void exposure_check_tokens(const struct edge *edge, const struct options *app, c
                     "ROLLCALL_PUBLIC_URL is set, but there are no tokens, so everybody who "
                     "reaches it may read and write users%s",
                     unused);
-    /* A proxy that adds no header looks like a local client, so nothing can rule one out. */
+    /* A reverse proxy that adds no forwarding header looks like a local client, so even a host that
+     * listens only on loopback may be exposed. */
     else if (app->tokens == NULL && (!app->open_access || has_unused))
         set_problem(finding, how_to_get_tokens(app),
                     "there are no tokens, so behind a proxy that hides its clients this host is "

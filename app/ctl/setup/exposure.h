@@ -1,5 +1,5 @@
-/* Faults in how a host faces its clients that prevent no start: tokens, and the HTTPS certificate.
- * `conf` is the path of the settings, beside which both files lie. */
+/* Checks the tokens and the HTTPS certificate for problems that do not prevent a start. `conf` is
+ * the path of rollcall.conf; tokens and certificate are looked for beside it. */
 #ifndef ROLLCALL_CTL_EXPOSURE_H
 #define ROLLCALL_CTL_EXPOSURE_H
 

@@ -10,7 +10,7 @@ struct setup_finding {
     const char *kind; /* as in ROLLCALL_DOCTOR_IGNORE */
     enum { SETUP_UNCHECKED, SETUP_OK, SETUP_PROBLEM } state;
     char cause[1024];   /* one line: the problem, or why nothing was checked */
-    const char *remedy; /* of a problem; it suits a package or a container, whichever this is */
+    const char *remedy; /* for SETUP_PROBLEM; worded for a package or for a container */
 };
 
 /* Checks the settings at `path`, or a container's variables, and prints nothing. The environment

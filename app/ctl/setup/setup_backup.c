@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define AGE_KEY_BYTES       62u /* Those of plugins are longer. */
+#define AGE_KEY_BYTES       62u /* The keys of age's plugins are longer. */
 #define BECH32_CHECK_DIGITS 6u
 
 struct backup_schedule {
@@ -65,12 +65,12 @@ static bool is_age_key(const char *at, size_t len)
             return false;
         sum = bech32_add(sum, (uint32_t)(digit - digits));
     }
-    /* A key of age itself has 256 bits, so its last digit ends in four zeros. */
+    /* A key without a plugin has 256 bits, so its last digit has four zero bits of padding. */
     char last = at[len - BECH32_CHECK_DIGITS - 1];
     return sum == 1 && (prefix > 3 || (len == AGE_KEY_BYTES && (last == 'q' || last == 's')));
 }
 
-/* The message quotes no word, because it may be a private key. */
+/* An invalid recipient may be a private key, so the error message does not quote it. */
 static bool recipients_valid(const char *at)
 {
     for (unsigned number = 1; *(at += strspn(at, " ")) != '\0'; number++) {
@@ -94,7 +94,7 @@ static bool remote_valid(const struct backup_schedule *schedule)
     const char *remote = schedule->remote, *why = NULL;
     if (remote[0] == '\0')
         return true;
-    /* Options follow the name after a comma, and may have slashes. */
+    /* In rclone's syntax, a comma and options may follow the name, and may contain slashes. */
     if (strchr(remote, ':') == NULL || remote[strcspn(remote, ":,/")] == '/' || remote[0] == '-')
         why = "expected the name of an rclone remote, a colon and a path, such as vault:bucket; "
               "otherwise the copies would stay on this host";
@@ -124,7 +124,8 @@ bool setup_backup_valid(const char *folder)
            remote_valid(&schedule);
 }
 
-/* A file that is hidden from this user may be there for the one that takes backups. */
+/* Returns true if the program is certainly absent. If access is denied, the user that takes backups
+ * may still be able to run it. */
 static bool is_missing(const char *program)
 {
     char path[2 * PATH_MAX];
@@ -154,7 +155,7 @@ void setup_backup_warn(const char *folder)
     char program[1024] = "", script[1024] = "";
     if (!read_schedule(&schedule))
         return;
-    /* An empty folder says that this host is to take none. */
+    /* An empty ROLLCALL_BACKUP_DIR turns backups off on purpose, so only an unset one warns. */
     if (schedule.remote[0] != '\0' && getenv("ROLLCALL_BACKUP_DIR") == NULL)
         fputs("rollcallctl: warning: ROLLCALL_BACKUP_REMOTE gets no backups until you set "
               "ROLLCALL_BACKUP_DIR, for example to /var/backups/rollcall\n",

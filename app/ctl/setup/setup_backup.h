@@ -1,4 +1,4 @@
-/* The settings of deploy/backup. The node's table has the folder and the interval. */
+/* The settings of deploy/backup. The folder and the interval are in raft/node/config.c. */
 #ifndef ROLLCALL_CTL_SETUP_BACKUP_H
 #define ROLLCALL_CTL_SETUP_BACKUP_H
 

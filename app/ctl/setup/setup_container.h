@@ -1,5 +1,6 @@
-/* A container has no rollcall.conf. Its settings are its variables, and what
- * deploy/container/entry adds to them, which `docker exec` does not pass on. */
+/* A container has no rollcall.conf. Its settings are environment variables, to which
+ * deploy/container/entry adds defaults. A process of `docker exec` does not inherit those defaults,
+ * so this module repeats them. */
 #ifndef ROLLCALL_CTL_SETUP_CONTAINER_H
 #define ROLLCALL_CTL_SETUP_CONTAINER_H
 
@@ -8,9 +9,9 @@
 /* Returns true if this process runs in Rollcall's image. */
 bool setup_in_container(void);
 
-/* Makes the variable's value one line, because one that comes from a file may have several. */
+/* Joins the lines of a variable's value. A value that was read from a file may have several. */
 void setup_container_join_lines(const char *name);
-/* Sets the variables that the entry would add. */
+/* Sets the variables that deploy/container/entry would add. */
 void setup_container_add_defaults(void);
 
 #endif

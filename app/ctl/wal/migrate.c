@@ -37,7 +37,8 @@ struct migration {
     uint8_t bytes[WAL_SEGMENT_BYTES];
 };
 
-/* The old log is untouched and the new one is never used, so the process just ends. */
+/* Logs the error and exits. No cleanup is needed: the old log is unchanged, and the incomplete new
+ * log is never used. */
 static _Noreturn void refuse(const struct migration *migration, const char *what, int error)
 {
     log_event("migrate_refused", "dir=%s text=\"%s: %s; the log was not changed\"", migration->from,
