@@ -33,6 +33,8 @@ def complete(*words: str) -> set[str]:
 
 def check_parser(name: str, example: list[str], described: set[str]) -> None:
     """The parser refuses --key last, so that option keeps any command but `setup` from running."""
+    if name == "setup":
+        example = ["setup", "--check"]  # If this runs by mistake, it changes nothing.
     last = ["--key", ABSENT]
     for option in described & {"socket", "config"}:
         last += [f"--{option}", ABSENT]
