@@ -14,7 +14,7 @@
 struct options {
     const char *node;       /* the node's unix socket */
     const char *pid_file;   /* NULL: none */
-    const char *tokens;     /* the token file (access.h); NULL: none */
+    const char *tokens;     /* the token file (token_file.h); NULL: none */
     bool open_access;       /* anybody may ask, from anywhere, without a token */
     const char *public_url; /* public_url.h; NULL: none */
     const char *brand;      /* brand.h; NULL: none */

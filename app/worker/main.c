@@ -335,7 +335,7 @@ static void stop(struct worker *worker, int signal)
 /* Reads the file of the tokens; 0 when what it says holds from now on. */
 static int load_tokens(void)
 {
-    struct access_fault fault;
+    struct token_file_fault fault;
     int error = access_load(&who_may, &fault);
     if (error != 0)
         log_event("tokens-refused", "file=%s line=%u text=\"%s\"", who_may.path, fault.line,

@@ -4,7 +4,7 @@
  *     6e340b9cffb37a989ca544e6bb780a2c78901d3fb33738768511a30617afa01d write alice
  *
  * 64 lower case hexadecimal digits (the token's SHA-256), a role and a name, with blanks between.
- * rollcallctl writes such lines, app/worker/http/access.c reads them.
+ * rollcallctl writes such lines, app/shared/token_file.c reads them.
  */
 #ifndef ROLLCALL_BASE_TOKEN_H
 #define ROLLCALL_BASE_TOKEN_H

@@ -10,7 +10,7 @@
 #include "app/ctl/setup/setup_sender.h"
 
 #include "app/shared/daemon_options.h"
-#include "app/worker/http/access.h"
+#include "app/shared/token_file.h"
 #include "app/shared/options.h"
 #include "app/shared/authorities.h"
 #include "raft/node/config.h"
@@ -244,13 +244,13 @@ static bool is_hidden(const char *path)
 static bool validate_tokens(const char *path)
 {
     char what[SETUP_PATH_BYTES + 32];
-    struct access access;
-    struct access_fault fault;
+    struct token *tokens = NULL;
+    size_t count;
+    struct token_file_fault fault;
     if (is_hidden(path))
         return true;
-    access_init(&access, path, false);
-    int result = access_load(&access, &fault);
-    access_done(&access);
+    int result = token_file_read(path, &tokens, &count, &fault);
+    free(tokens);
     if (result == 0)
         return true;
     snprintf(what, sizeof(what), fault.line > 0 ? "%s, line %u" : "%s", path, fault.line);

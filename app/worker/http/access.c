@@ -2,15 +2,9 @@
 
 #include "app/shared/digest.h"
 #include "raft/directory/protocol/scope.h"
-#include "raft/base/csv.h"
-#include "raft/sys/file.h"
 
-#include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define FILE_BYTES_MAX (1u << 20)
 
 void access_init(struct access *access, const char *path, bool open)
 {
@@ -24,83 +18,15 @@ void access_done(struct access *access)
     *access = (struct access){0};
 }
 
-/* --- the file --------------------------------------------------------------------------------- */
-
-static int fault(struct access_fault *ret_fault, unsigned line, const char *what)
-{
-    ret_fault->line = line;
-    snprintf(ret_fault->what, sizeof(ret_fault->what), "%s", what);
-    return -EBADMSG;
-}
-
-static const char *find_double(const struct token *tokens, size_t count, const struct token *token)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (memcmp(tokens[i].hash, token->hash, TOKEN_HASH_BYTES) == 0)
-            return "this hash is also on an earlier line";
-        if (strcmp(tokens[i].name, token->name) == 0)
-            return "this name is also on an earlier line";
-    }
-    return NULL;
-}
-
-/* All lines of `text` into room for ACCESS_TOKENS_MAX. */
-static int read_tokens(struct bytes text, struct token *ret_tokens, size_t *ret_count,
-                       struct access_fault *ret_fault)
-{
-    size_t count = 0;
-    struct reader in = reader_of(text);
-    for (unsigned number = 1; reader_left(&in) > 0; number++) {
-        const uint8_t *end = memchr(in.at, '\n', reader_left(&in));
-        if (end == NULL)
-            return fault(ret_fault, number,
-                         "the last line has no newline: the file may be cut off");
-        struct bytes line = csv_trim(get_raw(&in, (size_t)(end - in.at)));
-        (void)get_u8(&in);
-        struct reader words = reader_of(line);
-        struct bytes first = token_word(&words);
-        if (first.len == 0 || first.at[0] == '#')
-            continue;
-        if (count == ACCESS_TOKENS_MAX)
-            return fault(ret_fault, number, "there are more than 1024 tokens");
-        struct token token;
-        const char *what = token_line_read(line, &token);
-        what = what != NULL ? what : find_double(ret_tokens, count, &token);
-        if (what != NULL)
-            return fault(ret_fault, number, what);
-        ret_tokens[count++] = token;
-    }
-    *ret_count = count;
-    return 0;
-}
-
-static int load(const char *path, uint8_t *text, struct token *tokens, size_t *ret_count,
-                struct access_fault *ret_fault)
-{
-    ssize_t len = file_read(path, text, FILE_BYTES_MAX);
-    if (len < 0) {
-        (void)fault(ret_fault, 0, strerror((int)-len));
-        return (int)len;
-    }
-    if (len == FILE_BYTES_MAX)
-        return fault(ret_fault, 0, "it is longer than 1 MiB");
-    return read_tokens(bytes_of(text, (size_t)len), tokens, ret_count, ret_fault);
-}
-
-int access_load(struct access *access, struct access_fault *ret_fault)
+int access_load(struct access *access, struct token_file_fault *ret_fault)
 {
     if (access->path == NULL)
         return 0;
-    uint8_t *text = malloc(FILE_BYTES_MAX);
-    struct token *tokens = calloc(ACCESS_TOKENS_MAX, sizeof(*tokens));
-    size_t count = 0;
-    int error = text != NULL && tokens != NULL ? load(access->path, text, tokens, &count, ret_fault)
-                                               : fault(ret_fault, 0, "no memory");
-    free(text);
-    if (error != 0) {
-        free(tokens);
+    struct token *tokens;
+    size_t count;
+    int error = token_file_read(access->path, &tokens, &count, ret_fault);
+    if (error != 0)
         return error;
-    }
     free(access->tokens);
     access->tokens = tokens;
     access->count = count;

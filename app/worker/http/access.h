@@ -1,11 +1,5 @@
 /*
- * Who may ask for what: bearer tokens (RFC 6750). A file holds the SHA-256 and role of each token.
- *
- *     # comment, or nothing at all
- *     6e340b9cffb37a989ca544e6bb780a2c78901d3fb33738768511a30617afa01d write alice
- *
- * A line is 64 lower case hexadecimal digits, a role and a name, separated by blanks. Hashes and
- * names are unique. Nobody can use a token by reading the file.
+ * Who may ask for what: bearer tokens (RFC 6750), as listed in the token file (token_file.h).
  *
  * An empty file lets nobody in. Without a file, anybody may ask on loopback, and nobody from
  * elsewhere, unless the operator opened access. A guarded request (route.h) then needs a token
@@ -18,10 +12,9 @@
 #ifndef ROLLCALL_APP_ACCESS_H
 #define ROLLCALL_APP_ACCESS_H
 
+#include "app/shared/token_file.h"
 #include "app/worker/http/request.h"
 #include "raft/base/token.h"
-
-#define ACCESS_TOKENS_MAX 1024u
 
 struct access {
     const char *path; /* borrowed; NULL: there are no tokens */
@@ -38,12 +31,6 @@ struct access_scope {
     uint8_t hash[TOKEN_HASH_BYTES]; /* of its token */
     char name[TOKEN_NAME_MAX + 1];  /* for the access log: a known token's, "" without one */
     enum token_role role;           /* of that token; TOKEN_NONE if the node has denied it */
-};
-
-/* What is wrong with a file. `line` is 0 if it is not a single line. */
-struct access_fault {
-    unsigned line;
-    char what[96];
 };
 
 enum access_verdict {
@@ -64,7 +51,7 @@ void access_done(struct access *access);
  * Reads the file. On an error (-EBADMSG, or that of open or read) the old tokens stay, and
  * *ret_fault says what is wrong. Does nothing if there is no path.
  */
-NODISCARD int access_load(struct access *access, struct access_fault *ret_fault);
+NODISCARD int access_load(struct access *access, struct token_file_fault *ret_fault);
 
 /* Decides by the request's token and address whether it has the `needed` role (see route.h).
  * *ret_scope names the owner of a known token, even if its role does not suffice. */

@@ -217,7 +217,7 @@ static void load(struct access *access)
     int fd = mkstemp(path);
     cr_assert(fd >= 0 && write(fd, tokens, strlen(tokens)) == (ssize_t)strlen(tokens));
     close(fd);
-    struct access_fault fault;
+    struct token_file_fault fault;
     access->path = path;
     int error = access_load(access, &fault);
     access->path = "loaded";

@@ -27,7 +27,7 @@ TestSuite(access, .timeout = 60);
 /* --- the file --------------------------------------------------------------------------------- */
 
 /* Loads a file that holds this. */
-static int load(struct access *access, struct bytes text, struct access_fault *ret_fault)
+static int load(struct access *access, struct bytes text, struct token_file_fault *ret_fault)
 {
     static char path[] = "/tmp/rollcall-tokens-XXXXXX";
     snprintf(path, sizeof(path), "/tmp/rollcall-tokens-XXXXXX");
@@ -43,7 +43,7 @@ static int load(struct access *access, struct bytes text, struct access_fault *r
 static struct access access_of_three(void)
 {
     struct access access;
-    struct access_fault fault;
+    struct token_file_fault fault;
     access_init(&access, NULL, false);
     cr_assert(eq(int, load(&access, bytes_of_text(file_of_three), &fault), 0), "%s", fault.what);
     cr_assert(eq(sz, access.count, 3));
@@ -67,13 +67,13 @@ Test(access, file_that_is_no_good_is_refused_by_line_and_the_old_one_stays)
     };
     struct access access = access_of_three();
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-        struct access_fault fault;
+        struct token_file_fault fault;
         cr_expect(eq(int, load(&access, bytes_of_text(rows[i].text), &fault), -EBADMSG));
         cr_expect(eq(uint, fault.line, rows[i].line), "row %zu", i);
         cr_expect(strstr(fault.what, rows[i].what) != NULL, "row %zu: %s", i, fault.what);
         cr_expect(eq(sz, access.count, 3));
     }
-    struct access_fault fault;
+    struct token_file_fault fault;
     access.path = "/nowhere/tokens";
     cr_expect(eq(int, access_load(&access, &fault), -ENOENT));
     cr_expect(strstr(fault.what, "No such file") != NULL);
@@ -85,7 +85,7 @@ Test(access, file_without_a_line_is_nobody)
     const char *const texts[] = {"", "# nobody\n"};
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
         struct access access = access_of_three();
-        struct access_fault fault;
+        struct token_file_fault fault;
         cr_expect(eq(int, load(&access, bytes_of_text(texts[i]), &fault), 0));
         cr_expect(eq(sz, access.count, 0));
         access_done(&access);
@@ -94,20 +94,20 @@ Test(access, file_without_a_line_is_nobody)
 
 Test(access, file_has_room_for_so_many_tokens_and_no_more)
 {
-    static char text[ACCESS_TOKENS_MAX * 96 + 96];
+    static char text[TOKEN_FILE_TOKENS_MAX * 96 + 96];
     for (unsigned more = 0; more < 2; more++) {
         size_t len = 0;
-        for (unsigned i = 0; i < ACCESS_TOKENS_MAX + more; i++)
+        for (unsigned i = 0; i < TOKEN_FILE_TOKENS_MAX + more; i++)
             len += (size_t)snprintf(text + len, sizeof(text) - len, "%064x read n%u\n", i, i);
         struct access access;
-        struct access_fault fault;
+        struct token_file_fault fault;
         access_init(&access, NULL, false);
         cr_expect(eq(int, load(&access, bytes_of(text, len), &fault), more == 0 ? 0 : -EBADMSG));
-        cr_expect(more == 0 || fault.line == ACCESS_TOKENS_MAX + 1);
+        cr_expect(more == 0 || fault.line == TOKEN_FILE_TOKENS_MAX + 1);
         access_done(&access);
     }
     struct access access;
-    struct access_fault fault;
+    struct token_file_fault fault;
     char *long_one = calloc(1, 1 << 20);
     memset(long_one, '\n', 1 << 20);
     access_init(&access, NULL, false);
