@@ -3,6 +3,7 @@
  * node; a request that waits costs no thread. `serve` is a request's table of contents.
  */
 #include "app/worker/api/brand.h"
+#include "app/worker/api/state.h"
 #include "app/worker/http/access.h"
 #include "app/worker/http/exchange.h"
 #include "app/worker/fastcgi/acceptor.h"
@@ -13,6 +14,7 @@
 #include "app/worker/http/route.h"
 #include "app/worker/fastcgi/supervisor.h"
 #include "app/worker/api/feeds/watchers.h"
+#include "app/worker/routes.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/log.h"
 #include "raft/sys/signals.h"
@@ -30,6 +32,8 @@
 #define LISTEN_FD          STDIN_FILENO /* FastCGI's contract: FCGI_LISTENSOCK_FILENO */
 #define DESCRIPTORS_WANTED 65536u
 #define BEAT_MS            1000u
+
+_Static_assert(_Alignof(union handler_state) <= _Alignof(struct exchange), "x->state follows x");
 
 static struct access who_may; /* the parent's, of which each worker begins with a copy */
 
@@ -122,7 +126,7 @@ static void on_turn(struct paced *paced, bool is_late)
     else if (paced->is_large)
         fastcgi_load_body(x->connection);
     else
-        route_find(x->request.method, x->request.path).handler(x);
+        route_find(x->service->routes, x->request.method, x->request.path).handler(x);
 }
 
 /* An unchecked request is charged to no directory, because anybody can name one. */
@@ -184,13 +188,13 @@ static void on_body(struct exchange *x, struct bytes body, bool too_big)
 {
     x->request.body = body;
     x->request.too_big = too_big;
-    route_find(x->request.method, x->request.path).handler(x);
+    route_find(x->service->routes, x->request.method, x->request.path).handler(x);
 }
 
 static void on_authorized(struct node_call *call, const struct node_answer *answer)
 {
     struct exchange *x = exchange_of(call);
-    struct route route = route_find(x->request.method, x->request.path);
+    struct route route = route_find(x->service->routes, x->request.method, x->request.path);
     if (answer->kind == NODE_REFUSED) {
         respond_refusal(x, answer->refused);
         return;
@@ -251,7 +255,7 @@ static void serve(struct exchange *x)
     bool too_big = fastcgi_body(x->connection, &body) != 0;
     const char *fault =
         request_read(fastcgi_environment(x->connection), body, too_big, &x->request);
-    struct route route = route_find(x->request.method, x->request.path);
+    struct route route = route_find(x->service->routes, x->request.method, x->request.path);
     x->request.scim = route.scim;
     x->request.astray = (route.astray && may_be_provider(&x->request)) ||
                         (route.mistakable && access_has_scim_form(&x->request));
@@ -394,7 +398,8 @@ static int worker_init(struct worker *worker, const struct options *options)
     worker->deadline_ms = options->deadline_ms;
     worker->service.loop = &worker->loop;
     worker->service.access = &who_may;
-    worker->service.route_template = route_template;
+    worker->service.routes = &routes;
+    worker->service.state_bytes = sizeof(union handler_state);
     const struct fastcgi_events events = {
         .service = &worker->service,
         .on_open = exchange_open,

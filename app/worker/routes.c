@@ -1,4 +1,4 @@
-#include "app/worker/http/routes.h"
+#include "app/worker/routes.h"
 
 #include "app/worker/api/admin/admin.h"
 #include "app/worker/api/brand.h"
@@ -21,7 +21,7 @@
 #define CONTENTS   .has_prefix = true, .in_directory = true
 
 /* A token that is bound to a directory passes only in that one, and nowhere with `is_global`. */
-const struct routes_area routes_plain = {BY_METHOD};
+static const struct routes_area routes_plain = {BY_METHOD};
 static const struct routes_area
     everybody = {.reads.role = TOKEN_NONE, .writes.role = TOKEN_NONE},
     oauth     = {.oauth = true, .has_prefix = true}, /* A proxy chooses a cluster by the prefix. */
@@ -55,7 +55,7 @@ static const struct routes_area
     [METHOD_##method] = {handler, TOKEN_##role, support, link, parameters, traits},
 
 /*         method  role   support  link     handler                parameters, traits */
-const struct routes_path routes[] = {
+static const struct routes_path paths[] = {
     {"/users/{id}", &directory, {
         ON(GET,    READ,  true,  NO_LINK,   item_get,              READING, 0)
         ON(PUT,    WRITE, false, NO_LINK,   writes_put,            "", 0)
@@ -216,5 +216,5 @@ const struct routes_path routes[] = {
 };
 /* clang-format on */
 
-const size_t routes_count = ARRAY_LEN(routes);
-_Static_assert(ARRAY_LEN(routes) < COUNTS_ROUTES, "each path is counted, and so is any other");
+const struct route_table routes = {paths, ARRAY_LEN(paths), &routes_plain};
+_Static_assert(ARRAY_LEN(paths) < COUNTS_ROUTES, "each path is counted, and so is any other");

@@ -1,5 +1,6 @@
 #include "app/worker/api/listing.h"
 
+#include "app/worker/api/state.h"
 #include "app/worker/http/exchange.h"
 #include "app/shared/public_url.h"
 #include "app/worker/api/reading.h"
@@ -24,6 +25,7 @@
 #define PIECE_BYTES_MAX (FASTCGI_WRITE_BYTES_MAX - RESPONSE_HEAD_BYTES_MAX)
 
 _Static_assert(PIECE_BYTES_MAX > 2 * LISTING_ITEM_BYTES_MAX, "a piece holds several of any items");
+_Static_assert(LISTING_TEXTS_BYTES_MAX == EXCHANGE_TEXT_BYTES, "x->text holds a query's texts");
 
 static uint8_t piece[FASTCGI_WRITE_BYTES_MAX]; /* one loop, one piece at a time */
 
@@ -31,7 +33,7 @@ static void go_on(struct exchange *x);
 
 static void free_packed(struct exchange *x)
 {
-    free(x->listing.packed);
+    free(x->state->listing.packed);
 }
 
 static const struct body_sender sender = {.on_room = go_on, .done = free_packed};
@@ -120,7 +122,7 @@ static enum listing_form form_of(const struct request *request)
 
 const char *listing_begin(struct exchange *x, const struct listing_kind *kind)
 {
-    struct listing *l = &x->listing;
+    struct listing *l = &x->state->listing;
     x->sender = &sender;
     *l = (struct listing){.kind = kind};
     const char *fault = reading_begin(x);
@@ -141,7 +143,7 @@ const char *listing_begin(struct exchange *x, const struct listing_kind *kind)
 /* Reads the rest of a query for users. */
 static const char *read_query(struct exchange *x)
 {
-    struct listing *l = &x->listing;
+    struct listing *l = &x->state->listing;
     l->form = form_of(&x->request);
     int exact = reading_choice(&x->request, "exact", "false", "true");
     if (exact < 0)
@@ -184,11 +186,11 @@ static const struct {
 static void put_user(struct writer *out, const struct exchange *x, struct reader *in)
 {
     struct user user = user_get(in);
-    if (x->listing.form == LISTING_CSV)
-        user_csv_put(out, &user, x->listing.csv_mode);
+    if (x->state->listing.form == LISTING_CSV)
+        user_csv_put(out, &user, x->state->listing.csv_mode);
     else
         user_json_put(out, &user);
-    if (x->listing.form == LISTING_NDJSON)
+    if (x->state->listing.form == LISTING_NDJSON)
         put_text(out, "\n");
 }
 
@@ -198,10 +200,10 @@ static void put_items(struct writer *out, const struct exchange *x, struct reade
 {
     while (!in->bad && reader_left(in) > 0 && writer_room(out) > LISTING_ITEM_BYTES_MAX) {
         if (*between)
-            put_text(out, forms[x->listing.form].between);
+            put_text(out, forms[x->state->listing.form].between);
         *between = true;
         struct writer item = writer_of(out->at, writer_room(out));
-        x->listing.kind->put(&item, x, in);
+        x->state->listing.kind->put(&item, x, in);
         in->bad |= item.bad;
         out->at = item.at;
     }
@@ -210,7 +212,7 @@ static void put_items(struct writer *out, const struct exchange *x, struct reade
 /* The length of a body with all of them; 0 when they are not what they should be. */
 static uint64_t body_length(const struct exchange *x, struct bytes packed)
 {
-    const struct listing *l = &x->listing;
+    const struct listing *l = &x->state->listing;
     struct reader in = reader_of(packed);
     LENT struct writer out = writer_of(piece, sizeof(piece));
     put_text(&out, forms[l->form].before);
@@ -231,7 +233,7 @@ static uint64_t body_length(const struct exchange *x, struct bytes packed)
 
 static struct response list_response(const struct exchange *x)
 {
-    const struct listing *l = &x->listing;
+    const struct listing *l = &x->state->listing;
     struct response response = reading_response(x, l->index, l->changed);
     response.vary = "Accept, Accept-Encoding"; /* nginx compresses short ones */
     response.content_type = forms[l->form].type;
@@ -246,7 +248,7 @@ static struct response list_response(const struct exchange *x)
 static void fail(struct exchange *x, const char *why)
 {
     node_client_cancel(x->service->node, &x->call);
-    if (!x->listing.begun) {
+    if (!x->state->listing.begun) {
         respond_refused(x, why);
         return;
     }
@@ -257,7 +259,7 @@ static void fail(struct exchange *x, const char *why)
 
 static void on_refused(struct exchange *x, struct node_refusal refusal)
 {
-    if (x->listing.begun)
+    if (x->state->listing.begun)
         fail(x, refusal.why);
     else
         respond_refusal(x, refusal);
@@ -273,7 +275,7 @@ static void fail_distrusting(struct exchange *x)
 static bool answer_small(struct exchange *x, struct bytes packed, struct response *response)
 {
     static uint8_t body[PIECE_BYTES_MAX];
-    enum listing_form form = x->listing.form;
+    enum listing_form form = x->state->listing.form;
     LENT struct writer out = writer_of(body, sizeof(body));
     struct reader in = reader_of(packed);
     bool between = false;
@@ -317,7 +319,7 @@ static bool keep(struct listing *l, struct bytes users)
 /* Writes what the peer takes now, then waits for room or for the node. */
 static void go_on(struct exchange *x)
 {
-    struct listing *l = &x->listing;
+    struct listing *l = &x->state->listing;
     if (uv_hrtime() - x->began_ns > LISTING_SECONDS_MAX * UINT64_C(1000000000)) {
         fail(x, "its client reads too slowly: lists end after 10 minutes; use `limit`");
         return;
@@ -364,9 +366,9 @@ static void begin_stream(struct exchange *x, struct response *response)
         response->hides_type = x->request.restores_type;
     response_put(&out, response);
     if (!response->omit_body)
-        put_text(&out, forms[x->listing.form].before);
+        put_text(&out, forms[x->state->listing.form].before);
     assert(!out.bad);
-    x->listing.begun = true;
+    x->state->listing.begun = true;
     if (!fastcgi_write(x->connection, writer_bytes(&out))) {
         fail(x, "the client is gone");
     } else if (response->omit_body) {
@@ -379,7 +381,7 @@ static void begin_stream(struct exchange *x, struct response *response)
 
 static void answer_known(struct exchange *x, struct bytes packed, struct response *response)
 {
-    struct listing *l = &x->listing;
+    struct listing *l = &x->state->listing;
     if (answer_small(x, packed, response))
         return;
     response->length_is = LENGTH_GIVEN;
@@ -399,9 +401,9 @@ static bool cut_page(const struct exchange *x, struct bytes *page, struct reader
 {
     struct reader in = reader_of(*page);
     struct writer nowhere = writer_of(NULL, 0);
-    for (uint64_t i = 0; i < x->listing.limit && reader_left(&in) > 0; i++) {
+    for (uint64_t i = 0; i < x->state->listing.limit && reader_left(&in) > 0; i++) {
         *ret_last = in;
-        x->listing.kind->put_after(&nowhere, x, &in);
+        x->state->listing.kind->put_after(&nowhere, x, &in);
     }
     size_t beyond = reader_left(&in);
     if (in.bad || beyond == 0)
@@ -447,10 +449,10 @@ static void put_next(struct writer *out, const struct exchange *x, struct reader
     put_text(out, "<");
     put_raw(out, public_url());
     put_raw(out, x->request.prefix);
-    put_text(out, x->listing.kind->path);
+    put_text(out, x->state->listing.kind->path);
     put_text(out, "?limit=");
-    put_decimal(out, x->listing.limit);
-    x->listing.kind->put_after(out, x, last);
+    put_decimal(out, x->state->listing.limit);
+    x->state->listing.kind->put_after(out, x, last);
     for (size_t i = 0; i < ARRAY_LEN(ways); i++) {
         if (list->by != (uint8_t)ways[i].by)
             continue;
@@ -467,7 +469,7 @@ static void put_next(struct writer *out, const struct exchange *x, struct reader
                                              [ACTIVITY_CONFIRMED] = "&confirmed=true",
                                              [ACTIVITY_UNCONFIRMED] = "&confirmed=false"};
     put_text(out, activities[list->activity]);
-    put_text(out, x->listing.csv_mode == CSV_EXACT ? "&exact=true" : "");
+    put_text(out, x->state->listing.csv_mode == CSV_EXACT ? "&exact=true" : "");
     put_text(out, list->consistency == CALL_STALE ? "&consistency=stale" : "");
     if (list->min_index > 0) {
         put_text(out, "&min_index=");
@@ -479,7 +481,7 @@ static void put_next(struct writer *out, const struct exchange *x, struct reader
 
 static void answer_page(struct exchange *x)
 {
-    struct listing *l = &x->listing;
+    struct listing *l = &x->state->listing;
     struct bytes page = bytes_of(l->packed, l->packed_len);
     struct response response = list_response(x);
     struct reader last = reader_of(page);
@@ -496,7 +498,7 @@ static void answer_page(struct exchange *x)
 
 static void take_page_part(struct exchange *x, const struct call_users *users)
 {
-    struct listing *l = &x->listing;
+    struct listing *l = &x->state->listing;
     bool has_objects = l->kind->by == CALL_BY_FIELDS || l->kind->by == CALL_BY_OVERVIEW;
     size_t item_bytes = has_objects                     ? ADMIN_BYTES_MAX
                         : l->kind->by == CALL_BY_GROUPS ? LISTING_ITEM_BYTES_MAX
@@ -516,7 +518,7 @@ static void take_page_part(struct exchange *x, const struct call_users *users)
 
 static void take(struct exchange *x, const struct call_users *users)
 {
-    struct listing *l = &x->listing;
+    struct listing *l = &x->state->listing;
     bool first = !l->begun && l->packed_len == 0;
     l->index = users->index;
     l->changed = users->changed;

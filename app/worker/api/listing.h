@@ -52,7 +52,7 @@ struct listing_kind {
     const char *missing; /* the detail of a 404 */
 };
 
-/* What an exchange keeps of it (exchange.h). */
+/* The state of one request (api/state.h). */
 struct listing {
     const struct listing_kind *kind;
     uint8_t *packed; /* owned: users as the node sent them, not yet all written; NULL for none */

@@ -2,6 +2,7 @@
 #include "app/worker/api/login.h"
 
 #include "app/shared/event_json.h"
+#include "app/worker/api/listing.h"
 #include "app/worker/api/reading.h"
 #include "raft/directory/protocol/document.h"
 #include "raft/directory/protocol/login.h"

@@ -2,6 +2,7 @@
 
 #include "app/worker/fastcgi/counts.h"
 #include "app/worker/http/page.h"
+#include "app/worker/http/route.h"
 
 #include <stdlib.h>
 
@@ -46,8 +47,8 @@ static void put_durations(struct writer *out, const struct counts *counts, struc
 static void put_each(struct writer *out, const struct service *service,
                      void (*put)(struct writer *, const struct counts *, struct series))
 {
-    for (struct series s = {0}; service->route_template(s.route) != NULL; s.route++) {
-        const char *route = service->route_template(s.route);
+    for (struct series s = {0}; route_template(service->routes, s.route) != NULL; s.route++) {
+        const char *route = route_template(service->routes, s.route);
         s.labels[0] = (struct metric_label){"route", bytes_of_text(route)};
         for (s.method = METHOD_GET; s.method <= METHOD_OTHER; s.method++) {
             s.labels[1] = (struct metric_label){"method", bytes_of_text(method_names[s.method])};

@@ -333,8 +333,9 @@ struct exchange *exchange_of(struct node_call *call)
 
 struct exchange *exchange_open(struct service *service, struct connection *connection)
 {
-    struct exchange *x = calloc(1, sizeof(*x));
+    struct exchange *x = calloc(1, sizeof(*x) + service->state_bytes);
     if (x != NULL) {
+        x->state = (union handler_state *)(x + 1);
         x->service = service;
         x->connection = connection;
         x->call.on_checked = on_checked;

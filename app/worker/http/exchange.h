@@ -1,5 +1,5 @@
 /*
- * An exchange: one request and its response. An endpoint is a function, named in route.c, that
+ * An exchange: one request and its response. An endpoint is a function, named in routes.c, that
  * answers now, or asks the node and answers when the node has.
  *
  * It lives as long as its connection, so that a request costs no allocation.
@@ -10,9 +10,6 @@
 #include "app/worker/http/access.h"
 #include "app/worker/fastcgi/counts.h"
 #include "app/worker/fastcgi/fastcgi.h"
-#include "app/worker/api/admin/webhooks.h"
-#include "app/worker/api/feeds/feed.h"
-#include "app/worker/api/listing.h"
 #include "app/shared/node/node_client.h"
 #include "app/worker/http/notes.h"
 #include "app/worker/http/pacing.h"
@@ -24,6 +21,8 @@
 
 /* A write is answered within this time of its arrival. deploy/nginx/large.conf waits longer. */
 #define EXCHANGE_WRITE_MS 50000u
+/* Room for a name, an email and the beginning of a cursor. */
+#define EXCHANGE_TEXT_BYTES (USER_NAME_BYTES_MAX + USER_EMAIL_BYTES_MAX + 32u)
 
 struct service {
     uv_loop_t *loop;
@@ -34,8 +33,9 @@ struct service {
     const struct access *access;
     struct watchers *watchers;
     struct notes *notes;
-    const char *(*route_template)(unsigned index); /* route.h */
-    size_t staged_bytes;                           /* what the commands of staged.h take */
+    const struct route_table *routes;
+    size_t state_bytes;  /* the size of union handler_state */
+    size_t staged_bytes; /* what the commands of staged.h take */
     struct pacing pacing;
 };
 
@@ -83,14 +83,12 @@ struct exchange {
     uint8_t tags[PRECONDITIONS_BYTES];
     uint8_t command[USERS_COMMAND_BYTES_MAX]; /* what call.ask.write.command points to */
     struct bytes refused_command;             /* in `command`, while writes.c reads the user */
-    uint8_t text[LISTING_TEXTS_BYTES_MAX];    /* texts that must last as long as the call */
-    const struct body_sender *sender; /* NULL: no body is being sent; else it uses one of: */
+    uint8_t text[EXCHANGE_TEXT_BYTES];        /* texts that must last as long as the call */
+    union handler_state *state;               /* The handlers define it; http/ only allocates it. */
+    const struct body_sender *sender; /* NULL: no body is being sent; else it may use one of: */
     union {
-        struct listing listing;
         struct page page;
-        struct writer chunks; /* of a list that is answered whole */
-        struct feed feed;
-        struct webhooks_request webhooks;
+        struct writer chunks;    /* of a list that is answered whole */
         struct scim_reply *scim; /* app/worker/api/scim/reply.h */
     };
 };

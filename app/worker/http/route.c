@@ -1,8 +1,9 @@
 #include "app/worker/http/route.h"
 
 #include "app/worker/http/problems.h"
-#include "app/worker/http/routes.h"
+#include "app/worker/http/route_table.h"
 #include "app/shared/scim/attributes.h"
+#include "raft/base/json.h"
 
 #include <string.h>
 #include <strings.h>
@@ -10,11 +11,11 @@
 /* Sets of types, as in a QUERY. */
 enum { USERS = 1u << ITEM_USER, GROUPS = 1u << ITEM_GROUP };
 
-const char *route_template(unsigned index)
+const char *route_template(const struct route_table *table, unsigned index)
 {
     if (index == ROUTE_ELSEWHERE)
         return "elsewhere";
-    return index <= routes_count ? routes[index - 1].path : NULL;
+    return index <= table->count ? table->paths[index - 1].path : NULL;
 }
 
 /* Each macro doubles a list of texts: first without its method, and then with it. */
@@ -34,8 +35,8 @@ static const char *allow_of(const struct routes_path *resource)
     return texts[set] + 1;
 }
 
-static struct route route_in(const struct routes_path *resource, enum method method,
-                             struct bytes item)
+static struct route route_in(const struct route_table *table, const struct routes_path *resource,
+                             enum method method, struct bytes item)
 {
     const struct routes_method *get = &resource->methods[METHOD_GET];
     struct route route = {
@@ -44,7 +45,7 @@ static struct route route_in(const struct routes_path *resource, enum method met
         .parameters = (method == METHOD_OPTIONS ? get : &resource->methods[method])->parameters,
         .item = item,
         .mistakable = (get->traits & MISTAKABLE) != 0,
-        .index = (unsigned)(resource - routes) + 1,
+        .index = (unsigned)(resource - table->paths) + 1,
     };
     struct bytes path = bytes_of_text(resource->path);
     route.types = bytes_begin(path, ROUTE_SCIM "/Users")    ? USERS
@@ -109,9 +110,9 @@ static bool is_scim(struct bytes path)
 }
 
 /* Returns true if the segment is the name of a SCIM endpoint, in any case. */
-static bool is_scim_endpoint(struct bytes segment)
+static bool is_scim_endpoint(const struct route_table *table, struct bytes segment)
 {
-    for (const struct routes_path *it = routes; it < routes + routes_count; it++)
+    for (const struct routes_path *it = table->paths; it < table->paths + table->count; it++)
         if (it->area->scim && it->path[strlen(ROUTE_SCIM)] == '/' &&
             attribute_name_is(segment, it->path + strlen(ROUTE_SCIM "/")))
             return true;
@@ -120,14 +121,14 @@ static bool is_scim_endpoint(struct bytes segment)
 
 /* Returns true if a provider with a wrong base URL may ask for this path. `users` in lower case is
  * no sign of that, since it belongs to the plain API. */
-static bool resembles_scim(struct bytes path)
+static bool resembles_scim(const struct route_table *table, struct bytes path)
 {
     for (size_t start = 0, end = 0; start < path.len; start = ++end) {
         while (end < path.len && path.at[end] != '/')
             end++;
         struct bytes segment = bytes_of(path.at + start, end - start);
         if ((segment.len >= 4 && attribute_name_is(bytes_of(segment.at, 4), "scim")) ||
-            (is_scim_endpoint(segment) && !bytes_equal(segment, bytes_of_text("users"))))
+            (is_scim_endpoint(table, segment) && !bytes_equal(segment, bytes_of_text("users"))))
             return true;
     }
     return false;
@@ -137,9 +138,10 @@ static bool resembles_scim(struct bytes path)
  * Returns the resource at a path under /scim/v2. A placeholder stands for any one segment but the
  * name of an endpoint, which comes from a base URL that ends in /Users.
  */
-static const struct routes_path *scim_resource_at(struct bytes path, struct bytes *ret_item)
+static const struct routes_path *scim_resource_at(const struct route_table *table,
+                                                  struct bytes path, struct bytes *ret_item)
 {
-    const struct routes_path *it = routes, *last = &routes[routes_count - 1];
+    const struct routes_path *it = table->paths, *last = &table->paths[table->count - 1];
     path = bytes_from(path, strlen(ROUTE_SCIM));
     path = bytes_from(path, bytes_begin(path, "//"));
     path.len -= path.len > 0 && path.at[path.len - 1] == '/';
@@ -151,9 +153,9 @@ static const struct routes_path *scim_resource_at(struct bytes path, struct byte
         if (path.len < len || strncasecmp((const char *)path.at, own, len) != 0)
             continue;
         *ret_item = bytes_from(path, len);
-        if (own[len] == '\0'
-                ? ret_item->len == 0
-                : memchr(ret_item->at, '/', ret_item->len) == NULL && !is_scim_endpoint(*ret_item))
+        if (own[len] == '\0' ? ret_item->len == 0
+                             : memchr(ret_item->at, '/', ret_item->len) == NULL &&
+                                   !is_scim_endpoint(table, *ret_item))
             return it;
     }
     *ret_item = path;
@@ -164,16 +166,16 @@ static const struct routes_path *scim_resource_at(struct bytes path, struct byte
  * Returns the resource at this path, or NULL. A path under a resource of which there are many is as
  * open as they are, also where there is none; other paths leave *ret_area as it is.
  */
-static const struct routes_path *resource_at(struct bytes path, bool in_directory,
-                                             const struct routes_area **ret_area,
+static const struct routes_path *resource_at(const struct route_table *table, struct bytes path,
+                                             bool in_directory, const struct routes_area **ret_area,
                                              struct bytes *ret_item)
 {
     if (is_scim(path)) {
-        *ret_area = routes[routes_count - 1].area;
-        return scim_resource_at(path, ret_item);
+        *ret_area = table->paths[table->count - 1].area;
+        return scim_resource_at(table, path, ret_item);
     }
     path.len -= bytes_equal(path, bytes_of_text("/oauth/token/"));
-    for (const struct routes_path *it = routes; it < routes + routes_count; it++) {
+    for (const struct routes_path *it = table->paths; it < table->paths + table->count; it++) {
         bool needs_prefix = strncmp(it->path, ROUTES_PREFIX "/", sizeof(ROUTES_PREFIX)) == 0;
         const char *own = it->path + (needs_prefix ? strlen(ROUTES_PREFIX) : 0);
         size_t len = strcspn(own, "{");
@@ -206,22 +208,22 @@ static void set_rights(struct route *route, const struct routes_method *row)
     route->constant = (row->traits & CONSTANT) != 0;
 }
 
-struct route route_find(enum method method, struct bytes path)
+struct route route_find(const struct route_table *table, enum method method, struct bytes path)
 {
     method = method == METHOD_HEAD ? METHOD_GET : method;
-    const struct routes_area *area = &routes_plain;
+    const struct routes_area *area = table->plain;
     struct bytes prefix, item = {0}, name = directory_of(path, &prefix);
     struct bytes rest = bytes_from(path, prefix.len);
     bool named = directory_name_valid(name) ||
                  bytes_equal(path, bytes_of_text("/directories/" DIRECTORY_ALL "/changes")) ||
                  bytes_equal(path, bytes_of_text("/directories/" DIRECTORY_ALL "/events"));
     const struct routes_path *resource =
-        named || prefix.len == 0 ? resource_at(rest, named, &area, &item) : NULL;
+        named || prefix.len == 0 ? resource_at(table, rest, named, &area, &item) : NULL;
     const struct routes_method *row =
         method == METHOD_GET || method == METHOD_OPTIONS ? &area->reads : &area->writes;
     struct route route = {.kind = ROUTE_NOT_FOUND, .index = ROUTE_ELSEWHERE};
     if (resource != NULL) {
-        route = route_in(resource, method, item);
+        route = route_in(table, resource, method, item);
         route.user_id = strstr(resource->path, "{group}") ? ref_id(ref_read(item)) : id_of(item);
         row = route.handler != NULL ? &resource->methods[method] : row;
     }
@@ -229,7 +231,7 @@ struct route route_find(enum method method, struct bytes path)
     route.parameters = route.parameters != NULL ? route.parameters : "";
     route.is_global = area->is_global;
     route.scim = is_scim(rest);
-    route.astray = resource == NULL && !route.scim && resembles_scim(rest);
+    route.astray = resource == NULL && !route.scim && resembles_scim(table, rest);
     route.misnamed = resource == NULL && has_invalid_name(path);
     route.prefix = prefix;
     route.oauth = area->oauth;

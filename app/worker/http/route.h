@@ -12,6 +12,9 @@
 #include "app/worker/http/exchange.h"
 #include "raft/base/token.h"
 
+struct exchange;
+struct route_table;
+
 enum route_kind {
     ROUTE_HANDLER,
     ROUTE_OPTIONS,     /* the path exists: answer with its methods */
@@ -59,12 +62,12 @@ struct route {
 /* The index of all paths that do not exist. */
 #define ROUTE_ELSEWHERE 0u
 
-struct route route_find(enum method method, struct bytes path);
+struct route route_find(const struct route_table *table, enum method method, struct bytes path);
 
 /*
  * Requests are counted by the index of their resource, which is below COUNTS_ROUTES. Returns its
  * path, "elsewhere" for ROUTE_ELSEWHERE, or NULL if there is no such index.
  */
-const char *route_template(unsigned index);
+const char *route_template(const struct route_table *table, unsigned index);
 
 #endif

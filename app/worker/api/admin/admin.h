@@ -2,6 +2,7 @@
 #ifndef ROLLCALL_APP_ADMIN_H
 #define ROLLCALL_APP_ADMIN_H
 
+#include "app/worker/api/state.h"
 #include "app/worker/http/exchange.h"
 
 /* The callbacks of a struct listing_kind for administrative objects. The first writes an object as

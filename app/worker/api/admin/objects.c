@@ -50,7 +50,7 @@ static void answer_one(struct exchange *x, const struct call_users *chunk)
     response.etagged = false;
     response.body = writer_bytes(&out);
     if (in.bad)
-        respond_not_found(x, chunk->index, x->listing.kind->missing);
+        respond_not_found(x, chunk->index, x->state->listing.kind->missing);
     else
         respond(x, &response);
 }
@@ -58,7 +58,7 @@ static void answer_one(struct exchange *x, const struct call_users *chunk)
 void objects_get(struct exchange *x, const struct listing_kind *kind, enum admin_type type)
 {
     const char *fault = reading_begin(x);
-    x->listing.kind = kind;
+    x->state->listing.kind = kind;
     objects_select(x, fields_of_path(x, type));
     reading_ask(x, fault, answer_one, respond_refusal);
 }

@@ -25,7 +25,7 @@ static void put_after(struct writer *out, const struct exchange *x, struct reade
     (void)get_admin_object(in);
     (void)get_u32(in);
     put_text(out, "&offset=");
-    put_decimal(out, query.offset + x->listing.limit);
+    put_decimal(out, query.offset + x->state->listing.limit);
     put_text(out, query.only_warned ? "&warnings=true" : "");
     put_text(out, query.only_marked ? "&filter=marked" : "");
     put_text(out, query.search.len > 0 ? "&search=" : "");
@@ -60,8 +60,8 @@ static const char *read_query(struct exchange *x, enum admin_type type)
     query.search = writer_bytes(&search);
     overview_query_put(&packed, &query);
     x->call.ask.list.text = writer_bytes(&packed);
-    if (x->listing.limit == 0) {
-        x->listing.limit = DEFAULT_LIMIT;
+    if (x->state->listing.limit == 0) {
+        x->state->listing.limit = DEFAULT_LIMIT;
         x->call.ask.list.limit = DEFAULT_LIMIT + 1;
     }
     return NULL;

@@ -30,6 +30,7 @@ void refusals_get(struct exchange *x)
     static const struct listing_kind kind = {"/refusals", CALL_BY_REFUSALS, put_item,
                                              .put_after = NULL};
     const char *fault = listing_begin(x, &kind);
-    x->listing.limit = x->call.ask.list.limit = x->call.ask.list.count = 0; /* no pagination */
+    x->state->listing.limit = 0; /* no pagination */
+    x->call.ask.list.limit = x->call.ask.list.count = 0;
     listing_ask(x, fault);
 }

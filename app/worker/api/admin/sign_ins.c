@@ -28,7 +28,8 @@ void sign_ins_get(struct exchange *x)
     static const struct listing_kind kind = {"/sign-ins", CALL_BY_SIGN_INS, put_item,
                                              .put_after = NULL};
     const char *fault = listing_begin(x, &kind);
-    x->listing.limit = x->call.ask.list.limit = x->call.ask.list.count = 0; /* no pagination */
+    x->state->listing.limit = 0; /* no pagination */
+    x->call.ask.list.limit = x->call.ask.list.count = 0;
     listing_ask(x, fault);
 }
 

@@ -27,7 +27,7 @@ static void refuse_for_sync(struct exchange *x, struct users_answer answer, uint
 static bool on_written(struct exchange *x, const struct users_answer *answer)
 {
     char detail[128];
-    uint8_t verb = x->webhooks.asked.command.admin.verb;
+    uint8_t verb = x->state->webhooks.asked.command.admin.verb;
     bool names_lane = verb == ADMIN_SEEK || verb == ADMIN_SYNC;
     if (answer->kind == USERS_WEBHOOK_DONE && (verb == ADMIN_TEST || names_lane)) {
         respond(x,
@@ -75,7 +75,7 @@ static void on_cursor_checked(struct node_call *call, const struct node_answer *
         respond_denial(x, answer->denied->index, answer->denied->denial);
     else if (answer->changes->result == CALL_FEED_GOOD ||
              answer->changes->result == CALL_FEED_NOT_YET)
-        objects_submit(x, &x->webhooks.asked, on_written);
+        objects_submit(x, &x->state->webhooks.asked, on_written);
     else
         respond_problem(x, PROBLEM_INVALID_BODY, BAD_SINCE);
 }
@@ -84,7 +84,7 @@ static void on_cursor_checked(struct node_call *call, const struct node_answer *
  * If `seen` is 0, the cursor points to the end of a log entry, so its step is not stored. */
 static void check_cursor(struct exchange *x, const struct cursor *cursor)
 {
-    struct admin_object *wanted = &x->webhooks.asked.command.admin.wanted;
+    struct admin_object *wanted = &x->state->webhooks.asked.command.admin.wanted;
     wanted->sets |= ADMIN_BIT(ADMIN_WEBHOOK_since);
     wanted->webhook.since = cursor->after;
     wanted->webhook.step =
@@ -104,7 +104,7 @@ static void check_cursor(struct exchange *x, const struct cursor *cursor)
 
 static void submit(struct exchange *x, enum admin_verb verb)
 {
-    struct webhooks_request *r = &x->webhooks;
+    struct webhooks_request *r = &x->state->webhooks;
     struct writer store = writer_of(x->text, sizeof(x->text));
     struct cursor cursor;
     if (!fields_read(x, ADMIN_WEBHOOK, verb, &r->asked))

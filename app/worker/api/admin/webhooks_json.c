@@ -6,6 +6,7 @@
 #include "app/worker/api/reading.h"
 #include "app/shared/digest.h"
 #include "app/shared/timestamp.h"
+#include "app/worker/api/state.h"
 #include "raft/directory/protocol/event.h"
 
 #include <stdlib.h>
@@ -16,7 +17,7 @@ _Static_assert(WEBHOOK_SECRET_BYTES == DIGEST_BYTES, "digest_put_base64 takes a 
 
 static void release(struct exchange *x)
 {
-    free(x->webhooks.text.start);
+    free(x->state->webhooks.text.start);
 }
 
 /* This sender only frees the buffer. page_respond sends the body once it is complete. */
@@ -40,7 +41,7 @@ static void open_endpoint(struct exchange *x, struct webhook_endpoint endpoint)
                                          [WEBHOOK_BY_410] = "410",
                                          [WEBHOOK_BY_RESTORE] = "restore",
                                          [WEBHOOK_BY_SUCCESSOR] = "name_reused"};
-    struct webhooks_request *r = &x->webhooks;
+    struct webhooks_request *r = &x->state->webhooks;
     uint8_t store[2 * WEBHOOK_SECRET_BYTES];
     struct writer secret = writer_of(store, sizeof(store));
     if (r->written.webhook_done.secret.len > 0) {
@@ -135,7 +136,7 @@ static void close_endpoint(struct webhooks_request *r)
 
 static void on_refused(struct exchange *x, struct node_refusal refusal)
 {
-    if (x->webhooks.written.index == 0)
+    if (x->state->webhooks.written.index == 0)
         respond_refusal(x, refusal);
     else
         respond_problem(x, PROBLEM_OUTCOME_UNKNOWN,
@@ -144,7 +145,7 @@ static void on_refused(struct exchange *x, struct node_refusal refusal)
 
 static void finish(struct exchange *x, uint64_t index)
 {
-    struct webhooks_request *r = &x->webhooks;
+    struct webhooks_request *r = &x->state->webhooks;
     uint8_t path[32];
     struct writer location = writer_of(path, sizeof(path));
     struct response response =
@@ -165,7 +166,7 @@ static void finish(struct exchange *x, uint64_t index)
 
 static void on_items(struct exchange *x, const struct call_users *chunk)
 {
-    struct webhooks_request *r = &x->webhooks;
+    struct webhooks_request *r = &x->state->webhooks;
     struct reader in = reader_of(chunk->users);
     bool is_list = x->call.ask.list.limit == 0, has_room = make_room(&r->text);
     if (has_room && is_list && writer_len(&r->text) == 0)
@@ -209,7 +210,7 @@ static void begin(struct exchange *x, uint64_t id)
 void webhooks_get(struct exchange *x)
 {
     const char *fault = reading_begin(x);
-    x->webhooks = (struct webhooks_request){.is_open = false};
+    x->state->webhooks = (struct webhooks_request){.is_open = false};
     begin(x, x->request.user_id);
     struct writer name = writer_of(x->text, DIRECTORY_NAME_BYTES_MAX);
     int found = x->request.user_id == 0 ? request_parameter(&x->request, "backlog_of", &name) : 0;
@@ -229,7 +230,7 @@ static void on_written_items(struct node_call *call, const struct node_answer *a
 
 void webhooks_show_written(struct exchange *x, const struct users_answer *answer)
 {
-    struct webhooks_request *r = &x->webhooks;
+    struct webhooks_request *r = &x->state->webhooks;
     *r = (struct webhooks_request){.written = *answer};
     struct writer secret = writer_of(r->secret, sizeof(r->secret));
     put_raw(&secret, answer->webhook_done.secret);

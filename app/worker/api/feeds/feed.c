@@ -1,5 +1,6 @@
 #include "app/worker/api/feeds/feed.h"
 
+#include "app/worker/api/state.h"
 #include "app/worker/http/exchange.h"
 #include "app/shared/timestamp.h"
 #include "app/worker/api/feeds/watchers.h"
@@ -25,8 +26,8 @@ static void go_on(struct exchange *x);
 
 static void release(struct exchange *x)
 {
-    node_client_unseat(x->service->node, x->feed.seat);
-    free(x->feed.text);
+    node_client_unseat(x->service->node, x->state->feed.seat);
+    free(x->state->feed.text);
 }
 
 static const struct body_sender sender = {.on_room = go_on, .done = release};
@@ -41,18 +42,18 @@ static const char *read_cursor(struct exchange *x)
     if (found < 0)
         return "`since` must be a cursor as in `next`, given once";
     struct bytes cursor = writer_bytes(&out);
-    if (x->feed.is_stream && x->request.last_event_id != NULL &&
+    if (x->state->feed.is_stream && x->request.last_event_id != NULL &&
         x->request.last_event_id[0] != '\0') { /* newer than the URL */
         cursor = bytes_of_text(x->request.last_event_id);
         found = cursor.len > 0;
     }
-    x->feed.from_now = found > 0 && bytes_equal(cursor, bytes_of_text("now"));
-    x->feed.has_cursor = found > 0 && !x->feed.from_now;
-    if (x->feed.has_cursor && changes_cursor_read(cursor, &x->feed.cursor) != 0)
+    x->state->feed.from_now = found > 0 && bytes_equal(cursor, bytes_of_text("now"));
+    x->state->feed.has_cursor = found > 0 && !x->state->feed.from_now;
+    if (x->state->feed.has_cursor && changes_cursor_read(cursor, &x->state->feed.cursor) != 0)
         return "`since` and `Last-Event-ID` must be a cursor from `next` or from an event's `id`";
-    uint64_t kind = x->feed.cursor.step.kind;
-    if (kind != 0 && x->feed.view != VIEW_SIMPLE &&
-        (kind == FEED_EVENT) != (x->feed.view == VIEW_EVENTS))
+    uint64_t kind = x->state->feed.cursor.step.kind;
+    if (kind != 0 && x->state->feed.view != VIEW_SIMPLE &&
+        (kind == FEED_EVENT) != (x->state->feed.view == VIEW_EVENTS))
         return "`since` must be a cursor of this resource; /events also takes the `next` of an "
                "answer of /changes?view=scim in which `more` is false";
     return NULL;
@@ -63,7 +64,7 @@ static const char *read_view(struct exchange *x)
     int scim = reading_choice(&x->request, "view", "simple", "scim");
     if (scim < 0)
         return "`view` must be `simple` or `scim`, given once";
-    x->feed.view = scim > 0 ? VIEW_SCIM : VIEW_SIMPLE;
+    x->state->feed.view = scim > 0 ? VIEW_SCIM : VIEW_SIMPLE;
     if (scim == 0 && scope_is_all(x->target))
         return "the feed over all directories has only one view: add `view=scim`";
     return NULL;
@@ -123,13 +124,13 @@ static const char *read_filter(const struct request *request, struct event_filte
 
 static const char *read_choice(struct exchange *x)
 {
-    struct event_choice *choice = &x->feed.choice;
+    struct event_choice *choice = &x->state->feed.choice;
     int descends = reading_choice(&x->request, "order", "asc", "desc");
-    x->feed.view = VIEW_EVENTS;
+    x->state->feed.view = VIEW_EVENTS;
     choice->order = descends > 0 ? EVENTS_DESCENDING : EVENTS_ASCENDING;
     if (descends < 0)
         return "`order` must be `asc` or `desc`, given once";
-    if (descends > 0 && (x->feed.is_stream || x->feed.wait_s > 0))
+    if (descends > 0 && (x->state->feed.is_stream || x->state->feed.wait_s > 0))
         return "`order=desc` reads the past: leave it out to wait for events or to stream them";
     if (!read_ref(&x->request, "user", ITEM_USER, &choice->user))
         return "`user` must be the id of a user, such as 7, given once";
@@ -150,15 +151,15 @@ static const char *read_query(struct exchange *x, const char *(*read_own)(struct
     x->call.ask = (struct call){.kind = CALL_FOLLOW, .follow = {.scope = x->target}};
     const char *fault = reading_freshness(&x->request, &follow->consistency, &follow->min_index);
     x->sender = &sender;
-    x->feed = (struct feed){
+    x->state->feed = (struct feed){
         .limit = FEED_LIMIT_MAX,
         .is_stream = request_prefers(&x->request, "text/event-stream", "application/json"),
     };
     if (fault != NULL)
         return fault;
-    if (reading_number(&x->request, "limit", 1, FEED_LIMIT_MAX, &x->feed.limit) < 0)
+    if (reading_number(&x->request, "limit", 1, FEED_LIMIT_MAX, &x->state->feed.limit) < 0)
         return "`limit` must be a number from 1 to 1000, given once";
-    if (reading_number(&x->request, "wait", 0, FEED_WAIT_S_MAX, &x->feed.wait_s) < 0)
+    if (reading_number(&x->request, "wait", 0, FEED_WAIT_S_MAX, &x->state->feed.wait_s) < 0)
         return "`wait` must be a number of seconds from 0 to 60, given once";
     fault = read_own(x);
     return fault != NULL ? fault : read_cursor(x);
@@ -170,16 +171,16 @@ static struct response head_of(const struct exchange *x, const struct call_chang
 {
     struct response response = reading_response(x, changes->index, 0);
     response.etagged = false;
-    response.content_type = x->feed.is_stream ? "text/event-stream" : "application/json";
+    response.content_type = x->state->feed.is_stream ? "text/event-stream" : "application/json";
     response.vary = "Accept";
-    response.unbuffered = x->feed.is_stream;
+    response.unbuffered = x->state->feed.is_stream;
     response.length_is = LENGTH_STREAMED; /* page_respond sets the length of a page */
     return response;
 }
 
 static void fail(struct exchange *x, const char *why)
 {
-    if (x->feed.begun)
+    if (x->state->feed.begun)
         exchange_abort(x); /* it comes back with the id of its last event */
     else
         respond_refused(x, why);
@@ -190,12 +191,12 @@ static void answer_page(struct exchange *x, const struct call_changes *changes)
 {
     LENT struct writer out = writer_of(page, sizeof(page));
     struct reader in = reader_of(changes->changes);
-    put_text(&out, changes_page_head(x->feed.view));
+    put_text(&out, changes_page_head(x->state->feed.view));
     for (bool first = true; !in.bad && reader_left(&in) > 0; first = false) {
         put_text(&out, first ? "" : ",");
-        (void)change_put(&out, &in, x->feed.view);
+        (void)change_put(&out, &in, x->state->feed.view);
     }
-    changes_page_end(&out, &x->feed.cursor, changes->last == 0);
+    changes_page_end(&out, &x->state->feed.cursor, changes->last == 0);
     uint8_t *owned = in.bad || out.bad ? NULL : malloc(writer_len(&out));
     if (owned == NULL) {
         fail(x, "the page could not be written");
@@ -216,12 +217,12 @@ static void watch(struct exchange *x, uint64_t index)
         return;
     }
     struct watch wanted = {
-        .cursor = x->feed.cursor,
-        .view = x->feed.view,
-        .choice = x->feed.choice,
-        .is_stream = x->feed.is_stream,
-        .limit = (uint32_t)x->feed.limit,
-        .wait_ms = 1000 * (uint32_t)x->feed.wait_s,
+        .cursor = x->state->feed.cursor,
+        .view = x->state->feed.view,
+        .choice = x->state->feed.choice,
+        .is_stream = x->state->feed.is_stream,
+        .limit = (uint32_t)x->state->feed.limit,
+        .wait_ms = 1000 * (uint32_t)x->state->feed.wait_s,
         .index = index,
     };
     memcpy(wanted.token, x->scope.name, sizeof(wanted.token));
@@ -229,8 +230,8 @@ static void watch(struct exchange *x, uint64_t index)
     struct writer scope = writer_of(packed, sizeof(packed));
     put_scope(&scope, x->target);
     struct service *service = x->service;
-    uint64_t seat = x->feed.seat;
-    x->feed.seat = 0;
+    uint64_t seat = x->state->feed.seat;
+    x->state->feed.seat = 0;
     exchange_ended(x, 200);
     int fd = fastcgi_release(x->connection, &wanted.request);
     if (fd < 0 || !watchers_add(service->watchers, fd, &wanted, writer_bytes(&scope), seat))
@@ -243,13 +244,13 @@ static void watch(struct exchange *x, uint64_t index)
  * others would be given again what changed since. */
 static bool is_behind(const struct exchange *x)
 {
-    return node_client_index(x->service->node) > x->feed.cursor.after + FEED_LIMIT_MAX;
+    return node_client_index(x->service->node) > x->state->feed.cursor.after + FEED_LIMIT_MAX;
 }
 
 /* Writes what the client takes now, then waits for room; then comes the next page. */
 static void go_on(struct exchange *x)
 {
-    struct feed *feed = &x->feed;
+    struct feed *feed = &x->state->feed;
     if (!exchange_send(x, &feed->left))
         return;
     free(feed->text);
@@ -266,17 +267,17 @@ static void send_events(struct exchange *x, const struct call_changes *changes,
     LENT struct writer out = writer_of(page, sizeof(page));
     struct reader in = reader_of(changes->changes);
     struct response response = head_of(x, changes);
-    if (!x->feed.begun) {
+    if (!x->state->feed.begun) {
         exchange_set_raft_headers(x, &response);
         response_put(&out, &response);
         put_text(&out, ": the feed begins\n\n"); /* so that the head goes out */
     }
     while (!in.bad && reader_left(&in) > 0)
-        change_put_event(&out, &in, x->feed.view, from);
-    if (!x->feed.begun && !x->feed.has_cursor && changes->changes.len == 0) {
+        change_put_event(&out, &in, x->state->feed.view, from);
+    if (!x->state->feed.begun && !x->state->feed.has_cursor && changes->changes.len == 0) {
         /* Without data it is no event; but whoever comes again says this id. */
         put_text(&out, "id: ");
-        changes_cursor_put(&out, &x->feed.cursor);
+        changes_cursor_put(&out, &x->state->feed.cursor);
         put_text(&out, "\n\n");
     }
     uint8_t *text = in.bad || out.bad ? NULL : malloc(writer_len(&out) + 1);
@@ -285,9 +286,9 @@ static void send_events(struct exchange *x, const struct call_changes *changes,
         return;
     }
     memcpy(text, page, writer_len(&out));
-    x->feed.begun = true;
-    x->feed.text = text;
-    x->feed.left = bytes_of(text, writer_len(&out));
+    x->state->feed.begun = true;
+    x->state->feed.text = text;
+    x->state->feed.left = bytes_of(text, writer_len(&out));
     go_on(x);
 }
 
@@ -313,7 +314,7 @@ static struct call_changes without_past(const struct call_changes *changes)
 
 static void take(struct exchange *x, const struct call_changes *changes)
 {
-    struct feed *feed = &x->feed;
+    struct feed *feed = &x->state->feed;
     struct cursor from = {
         .cluster = changes->cluster,
         .after = feed->cursor.after,
@@ -344,11 +345,11 @@ static void on_changes(struct exchange *x, const struct call_changes *changes)
     struct call_changes end;
     switch ((enum call_feed)changes->result) {
     case CALL_FEED_GOOD:
-        if (x->feed.from_now && x->feed.view != VIEW_EVENTS) {
+        if (x->state->feed.from_now && x->state->feed.view != VIEW_EVENTS) {
             end = without_past(changes);
             changes = &end;
         }
-        x->feed.from_now = false;
+        x->state->feed.from_now = false;
         take(x, changes);
         return;
     case CALL_FEED_OUTDATED: /* Only the sender gets this. */
@@ -359,12 +360,12 @@ static void on_changes(struct exchange *x, const struct call_changes *changes)
     case CALL_FEED_OTHER_CLUSTER:
         break;
     }
-    if (x->feed.begun) {
+    if (x->state->feed.begun) {
         fail(x, "the feed cannot go on");
         return;
     }
     respond_problem(x, PROBLEM_CHANGES_GONE,
-                    changes->result == CALL_FEED_GONE && x->feed.view == VIEW_EVENTS
+                    changes->result == CALL_FEED_GONE && x->state->feed.view == VIEW_EVENTS
                         ? "this cursor is older than the first event that was recorded; read "
                           "/changes?view=scim to its end, and go on from there"
                     : changes->result == CALL_FEED_GONE
@@ -378,7 +379,7 @@ static void on_answer(struct node_call *call, const struct node_answer *answer)
     struct exchange *x = exchange_of(call);
     if (answer->kind == NODE_CHANGES)
         on_changes(x, answer->changes);
-    else if (x->feed.begun)
+    else if (x->state->feed.begun)
         exchange_abort(x);
     else if (answer->kind == NODE_REFUSED)
         respond_refusal(x, answer->refused);
@@ -389,7 +390,7 @@ static void on_answer(struct node_call *call, const struct node_answer *answer)
 /* The page after the cursor. */
 static void ask(struct exchange *x)
 {
-    const struct feed *feed = &x->feed;
+    const struct feed *feed = &x->state->feed;
     x->call.ask.follow.cluster = feed->cursor.cluster;
     x->call.ask.follow.after = feed->cursor.after;
     x->call.ask.follow.step = feed->cursor.step;
@@ -415,13 +416,14 @@ static void get(struct exchange *x, const char *fault)
         return;
     }
     /* Other steps belong to the other view, and an older node cannot read them. */
-    if (x->feed.view == VIEW_SIMPLE && x->feed.cursor.step.kind != FEED_USER)
-        x->feed.cursor.step = (struct feed_step){0};
-    bool stays = (x->feed.is_stream || x->feed.wait_s > 0) && x->request.method != METHOD_HEAD;
+    if (x->state->feed.view == VIEW_SIMPLE && x->state->feed.cursor.step.kind != FEED_USER)
+        x->state->feed.cursor.step = (struct feed_step){0};
+    bool stays =
+        (x->state->feed.is_stream || x->state->feed.wait_s > 0) && x->request.method != METHOD_HEAD;
     if (stays && x->target.directory.len > 0)
-        x->feed.seat = node_client_seat(x->service->node);
-    x->call.ask.follow.scim = x->feed.view != VIEW_SIMPLE;
-    x->call.ask.follow.seat = x->feed.seat;
+        x->state->feed.seat = node_client_seat(x->service->node);
+    x->call.ask.follow.scim = x->state->feed.view != VIEW_SIMPLE;
+    x->call.ask.follow.seat = x->state->feed.seat;
     ask(x);
 }
 

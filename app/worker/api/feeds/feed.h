@@ -16,7 +16,7 @@
 
 struct exchange;
 
-/* What an exchange keeps of it (exchange.h). */
+/* The state of one request (api/state.h). */
 struct feed {
     struct cursor cursor;
     uint64_t limit, wait_s;

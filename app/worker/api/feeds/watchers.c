@@ -1,5 +1,6 @@
 #include "app/worker/api/feeds/watchers.h"
 
+#include "app/worker/api/feeds/feed.h"
 #include "app/worker/http/exchange.h"
 #include "raft/base/loan.h"
 #include "raft/sys/clock.h"

@@ -20,7 +20,7 @@
 /* Returns the path of the request's route, without /scim/v2. */
 static struct bytes endpoint_of(const struct exchange *x)
 {
-    return bytes_of_text(x->service->route_template(x->route) + strlen(ROUTE_SCIM));
+    return bytes_of_text(route_template(x->service->routes, x->route) + strlen(ROUTE_SCIM));
 }
 
 static enum item_type type_of(const struct exchange *x)

@@ -1,5 +1,6 @@
 #include "app/worker/api/scim/reply.h"
 
+#include "app/worker/api/listing.h"
 #include "app/worker/api/reading.h"
 #include "app/worker/http/idempotency.h"
 #include "app/shared/public_url.h"

@@ -4,6 +4,7 @@
  */
 #include "app/worker/http/route.h"
 
+#include "app/worker/routes.h"
 #include "tests/unit/app/worker/stage.h"
 
 #include <ctype.h>
@@ -228,7 +229,7 @@ static void load(struct access *access)
 static enum access_verdict judge(const struct access *access, struct request *request)
 {
     struct access_scope scope;
-    struct route route = route_find(request->method, request->path);
+    struct route route = route_find(&routes, request->method, request->path);
     request->guarded = route.guarded;
     request->scim = route.scim;
     return access_authorize(access, route.role | route.support, request, &scope);
@@ -256,11 +257,11 @@ static char letter_of(enum access_verdict verdict)
 
 Test(access_table, has_every_resource)
 {
-    for (unsigned index = ROUTE_ELSEWHERE; route_template(index) != NULL; index++) {
+    for (unsigned index = ROUTE_ELSEWHERE; route_template(&routes, index) != NULL; index++) {
         bool found = false;
         for (size_t i = 0; i < ARRAY_LEN(rows); i++)
-            found |= route_find(METHOD_GET, bytes_of_text(rows[i].path)).index == index;
-        cr_expect(found, "no row for %s", route_template(index));
+            found |= route_find(&routes, METHOD_GET, bytes_of_text(rows[i].path)).index == index;
+        cr_expect(found, "no row for %s", route_template(&routes, index));
     }
 }
 

@@ -1,6 +1,7 @@
 /* The pages to which problem documents lead, and the document that describes the API. */
 #include "app/worker/http/problems.h"
 #include "app/worker/http/route.h"
+#include "app/worker/routes.h"
 #include "raft/base/json.h"
 #include "tests/unit/app/worker/stage.h"
 
@@ -94,12 +95,12 @@ Test(problems, and_all_else_are_in_the_document_that_the_worker_has_with_it)
         snprintf(slug, sizeof slug, "\"%s\"", strrchr(rows[i].path, '/') + 1);
         cr_expect(strstr(text, slug) != NULL, "%s", slug);
     }
-    for (unsigned i = ROUTE_ELSEWHERE + 1; route_template(i) != NULL; i++) {
+    for (unsigned i = ROUTE_ELSEWHERE + 1; route_template(&routes, i) != NULL; i++) {
         char path[64];
-        if (strncmp(route_template(i), "/scim/", 6) == 0)
+        if (strncmp(route_template(&routes, i), "/scim/", 6) == 0)
             continue; /* SCIM describes itself, at /Schemas and /ResourceTypes. */
-        snprintf(path, sizeof path, "\n    \"%s\": {", route_template(i));
-        cr_expect(strstr(text, path) != NULL, "no path %s", route_template(i));
+        snprintf(path, sizeof path, "\n    \"%s\": {", route_template(&routes, i));
+        cr_expect(strstr(text, path) != NULL, "no path %s", route_template(&routes, i));
     }
 
     struct stage *stage = stage_start((struct stage_options){.nginx = true});

@@ -7,13 +7,14 @@
 #include "app/worker/api/metrics.h"
 #include "app/worker/http/problems.h"
 #include "app/worker/api/writes.h"
+#include "app/worker/routes.h"
 
 #include <criterion/criterion.h>
 #include <criterion/new/assert.h>
 
 static struct route find(enum method method, const char *path)
 {
-    return route_find(method, bytes_of_text(path));
+    return route_find(&routes, method, bytes_of_text(path));
 }
 
 Test(route, leads_each_method_to_its_handler)
@@ -38,20 +39,20 @@ Test(route, has_an_index_for_each_resource_and_one_for_all_else)
     static const char *const paths[] = {"/users",   "/livez",        "/readyz",  "/cluster",
                                         "/metrics", "/openapi.json", "/problems"};
     for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
-        const char *at_index = route_template(find(METHOD_GET, paths[i]).index);
+        const char *at_index = route_template(&routes, find(METHOD_GET, paths[i]).index);
         cr_expect(eq(str, (char *)at_index, (char *)paths[i]));
         cr_expect(eq(uint, find(METHOD_OTHER, paths[i]).index, find(METHOD_GET, paths[i]).index));
     }
-    const char *templated = route_template(find(METHOD_GET, "/problems/not-found").index);
+    const char *templated = route_template(&routes, find(METHOD_GET, "/problems/not-found").index);
     cr_expect(eq(str, (char *)templated, "/problems/{type}"));
     cr_expect(eq(uint, find(METHOD_GET, "/problems/none").index, ROUTE_ELSEWHERE));
     cr_expect(eq(uint, find(METHOD_GET, "/nope").index, ROUTE_ELSEWHERE));
-    cr_expect(eq(str, (char *)route_template(ROUTE_ELSEWHERE), "elsewhere"));
+    cr_expect(eq(str, (char *)route_template(&routes, ROUTE_ELSEWHERE), "elsewhere"));
     unsigned indexes = 0;
-    while (route_template(indexes) != NULL)
+    while (route_template(&routes, indexes) != NULL)
         indexes++;
     cr_expect(indexes > ARRAY_LEN(paths) && indexes <= COUNTS_ROUTES);
-    cr_expect(route_template(UINT32_MAX) == NULL);
+    cr_expect(route_template(&routes, UINT32_MAX) == NULL);
 }
 
 Test(route, allows_on_users_exactly_what_the_reference_says)

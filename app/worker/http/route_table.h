@@ -1,6 +1,7 @@
-/* The table of all routes and their rights. route.c finds a request's row in it. */
-#ifndef ROLLCALL_APP_ROUTES_H
-#define ROLLCALL_APP_ROUTES_H
+/* The types of the table of routes. app/worker/routes.c fills the table, and route.c searches it.
+ */
+#ifndef ROLLCALL_APP_ROUTE_TABLE_H
+#define ROLLCALL_APP_ROUTE_TABLE_H
 
 #include "app/worker/http/route.h"
 
@@ -40,12 +41,13 @@ struct routes_path {
     struct routes_method methods[METHOD_OTHER + 1]; /* HEAD takes the row of GET. */
 };
 
-/* The last row takes all other paths under /scim/v2. */
-extern const struct routes_path routes[];
-extern const size_t routes_count;
+struct route_table {
+    const struct routes_path *paths; /* The last one matches all other paths under /scim/v2. */
+    size_t count;
+    const struct routes_area *plain; /* the area of the paths that belong to no other */
+};
+
 /* A path that begins with this and a slash exists only under a directory. */
 #define ROUTES_PREFIX "/directories/{directory}"
-/* The area of the paths that belong to no other. */
-extern const struct routes_area routes_plain;
 
 #endif
