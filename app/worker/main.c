@@ -39,6 +39,8 @@ static struct access who_may; /* the parent's, of which each worker begins with 
 
 /* --- a request -------------------------------------------------------------------------------- */
 
+#define WRONG_BASE_URL "there is nothing at this path; " ROUTE_SCIM_ADVICE
+
 static void respond_allow(struct exchange *x, const struct route *route)
 {
     struct response response = {.status = 204, .length_is = LENGTH_NONE};
@@ -59,10 +61,10 @@ static void respond_no_token(struct exchange *x, const char *detail)
 }
 
 /* Returns true unless the worker itself denies the request, which it then answers. */
-static bool is_granted(struct exchange *x, enum token_role needed)
+static bool is_granted(struct exchange *x)
 {
-    x->role = needed;
-    switch (access_authorize(x->service->access, needed | x->support, &x->request, &x->scope)) {
+    unsigned needed = x->request.route.role | x->request.route.support;
+    switch (access_authorize(x->service->access, needed, &x->request, &x->scope)) {
     case ACCESS_GRANTED:
         return true;
     case ACCESS_REPLICATED:
@@ -107,7 +109,7 @@ static const char *detail_of_nothing(const struct route *route)
     if (route->misnamed)
         return "there is nothing at this path: " ROUTE_NAME_ADVICE;
     if (route->astray)
-        return "there is nothing at this path; " ROUTE_SCIM_ADVICE;
+        return WRONG_BASE_URL;
     return "there is nothing at this path; the users are at /users, SCIM at "
            "/directories/{name}/scim/v2, the description "
            "of the API at /openapi.json, and the console at /console/";
@@ -126,7 +128,7 @@ static void on_turn(struct paced *paced, bool is_late)
     else if (paced->is_large)
         fastcgi_load_body(x->connection);
     else
-        route_find(x->service->routes, x->request.method, x->request.path).handler(x);
+        x->request.route.handler(x);
 }
 
 /* An unchecked request is charged to no directory, because anybody can name one. */
@@ -141,10 +143,11 @@ static void pace(struct exchange *x, bool is_large)
 }
 
 /* Answers a request whose sender may ask. */
-static void dispatch(struct exchange *x, struct route route)
+static void dispatch(struct exchange *x)
 {
+    const struct route *route = &x->request.route;
     if (x->request.probe) {
-        if (route.large)
+        if (route->large)
             respond(x, &(struct response){.status = 204, .length_is = LENGTH_NONE});
         else
             respond_problem(x, PROBLEM_FORBIDDEN,
@@ -152,33 +155,34 @@ static void dispatch(struct exchange *x, struct route route)
         return;
     }
     bool is_provider = x->scope.role == TOKEN_WRITE && x->noted.directory[0] != '\0';
-    if (route.mistakable && (is_provider || x->request.astray)) {
-        route = (struct route){.kind = ROUTE_NOT_FOUND, .astray = true, .index = ROUTE_ELSEWHERE};
+    if (route->mistakable && (is_provider || x->request.astray)) {
         x->request.astray = true;
+        respond_problem(x, PROBLEM_NOT_FOUND, WRONG_BASE_URL);
+        return;
     }
-    x->route = route.index;
-    switch (route.kind) {
+    x->counted_as = route->index;
+    switch (route->kind) {
     case ROUTE_HANDLER:
-        if (route.large && fastcgi_body_is_unread(x->connection))
+        if (route->large && fastcgi_body_is_unread(x->connection))
             pace(x, true);
         else if (x->request.too_big && !reads_body(x->request.method))
             respond_too_big(x);
-        else if (!reads_body(x->request.method) && !exchange_knows_query(x, route.parameters))
+        else if (!reads_body(x->request.method) && !exchange_knows_query(x, route->parameters))
             return;
         else if (is_long(&x->request))
             pace(x, false);
         else
-            route.handler(x);
+            route->handler(x);
         return;
     case ROUTE_OPTIONS:
-        if (exchange_knows_query(x, route.parameters))
-            respond_allow(x, &route);
+        if (exchange_knows_query(x, route->parameters))
+            respond_allow(x, route);
         return;
     case ROUTE_NOT_ALLOWED:
-        respond_allow(x, &route);
+        respond_allow(x, route);
         return;
     case ROUTE_NOT_FOUND:
-        respond_problem(x, PROBLEM_NOT_FOUND, detail_of_nothing(&route));
+        respond_problem(x, PROBLEM_NOT_FOUND, detail_of_nothing(route));
         return;
     }
     UNREACHABLE();
@@ -188,22 +192,22 @@ static void on_body(struct exchange *x, struct bytes body, bool too_big)
 {
     x->request.body = body;
     x->request.too_big = too_big;
-    route_find(x->service->routes, x->request.method, x->request.path).handler(x);
+    x->request.route.handler(x);
 }
 
 static void on_authorized(struct node_call *call, const struct node_answer *answer)
 {
     struct exchange *x = exchange_of(call);
-    struct route route = route_find(x->service->routes, x->request.method, x->request.path);
+    const struct route *route = &x->request.route;
     if (answer->kind == NODE_REFUSED) {
         respond_refusal(x, answer->refused);
         return;
     }
     bool granted = answer->kind == NODE_GRANTED;
     /* A token that is bound to another directory may still ask for what belongs to none. */
-    if (granted || (answer->denied->denial == DENIAL_DIRECTORY && !route.in_directory &&
-                    route.role != TOKEN_ADMIN))
-        dispatch(x, route);
+    if (granted || (answer->denied->denial == DENIAL_DIRECTORY && !route->in_directory &&
+                    route->role != TOKEN_ADMIN))
+        dispatch(x);
     else
         respond_denial(x, answer->denied->index, answer->denied->denial);
 }
@@ -217,15 +221,16 @@ static bool may_wait(const struct exchange *x)
 }
 
 /* Lets the node decide about the request's replicated token and its directory. */
-static void authorize(struct exchange *x, struct route route)
+static void authorize(struct exchange *x)
 {
+    const struct route *route = &x->request.route;
     /* The node decides when such a handler reads or writes, or before it answers an error. */
     bool asks =
-        route.kind == ROUTE_HANDLER && !route.constant && (route.in_directory || route.guarded);
-    bool loads = route.large && fastcgi_body_is_unread(x->connection);
-    if (asks && !loads && !route.mistakable && !x->request.probe && !may_wait(x)) {
+        route->kind == ROUTE_HANDLER && !route->constant && (route->in_directory || route->guarded);
+    bool loads = route->large && fastcgi_body_is_unread(x->connection);
+    if (asks && !loads && !route->mistakable && !x->request.probe && !may_wait(x)) {
         x->unchecked = true;
-        dispatch(x, route);
+        dispatch(x);
         return;
     }
     if (!asks) /* The body ends with this call, and no such handler reads it. */
@@ -255,40 +260,27 @@ static void serve(struct exchange *x)
     bool too_big = fastcgi_body(x->connection, &body) != 0;
     const char *fault =
         request_read(fastcgi_environment(x->connection), body, too_big, &x->request);
-    struct route route = route_find(x->service->routes, x->request.method, x->request.path);
-    x->request.scim = route.scim;
-    x->request.astray = (route.astray && may_be_provider(&x->request)) ||
-                        (route.mistakable && access_has_scim_form(&x->request));
-    x->request.large = route.large;
-    x->request.oauth = route.oauth;
-    x->is_global = route.is_global;
-    x->misnamed = route.misnamed;
-    x->in_directory = route.in_directory;
-    x->takes_link = route.takes_link;
-    x->links = route.links;
-    x->support = route.support;
-    if (route.scim &&
-        !x->request.probe) /* A provider with a wrong token shows in the metrics of its endpoint. */
-        x->route = route.index;
+    x->request.route = route_find(x->service->routes, x->request.method, x->request.path);
+    const struct route *route = &x->request.route;
+    x->request.astray = (route->astray && may_be_provider(&x->request)) ||
+                        (route->mistakable && access_has_scim_form(&x->request));
+    /* A provider with a wrong token shows in the metrics of its endpoint. */
+    if (route->scim && !x->request.probe)
+        x->counted_as = route->index;
     if (fault != NULL) {
         respond_problem(x, PROBLEM_BAD_REQUEST, fault);
         return;
     }
-    x->request.prefix = route.prefix;
-    x->request.item = route.item;
-    x->request.user_id = route.user_id;
-    x->request.guarded = route.guarded;
-    x->request.types = route.types;
-    x->call.patient = route.scim || route.directory.len > 0;
-    x->target = (struct scope){.directory = route.directory};
-    if (!is_granted(x, route.role))
+    x->call.patient = route->scim || route->directory.len > 0;
+    x->target = (struct scope){.directory = route->directory};
+    if (!is_granted(x))
         return;
     notes_read_body(x);
-    idempotency_narrow(x->scope.at, route.directory);
+    idempotency_narrow(x->scope.at, route->directory);
     if (scope_is_empty(x->target))
-        dispatch(x, route);
+        dispatch(x);
     else
-        authorize(x, route);
+        authorize(x);
 }
 
 /* --- the worker ------------------------------------------------------------------------------- */

@@ -16,7 +16,7 @@ bool item_take(struct exchange *x, const struct call_users *users, struct user *
         respond_refused(x, "the node's answer could not be read");
         return false;
     }
-    if (user.id != x->request.user_id) {
+    if (user.id != x->request.route.user_id) {
         respond_not_found(x, users->index, NO_SUCH_USER);
         return false;
     }
@@ -42,7 +42,7 @@ static void answer_item(struct exchange *x, const struct call_users *users)
 void item_ask(struct exchange *x, const char *fault,
               void (*on_users)(struct exchange *x, const struct call_users *users))
 {
-    x->call.ask.list.after = x->request.user_id - 1;
+    x->call.ask.list.after = x->request.route.user_id - 1;
     x->call.ask.list.limit = 1;
     x->call.ask.list.one = true;
     reading_ask(x, fault, on_users, respond_refusal);

@@ -159,7 +159,7 @@ static const char *read_query(struct exchange *x)
         if (claimed < 0 || x->call.ask.list.activity == ACTIVITY_INACTIVE)
             return "`claimed` must be `true` or `false`, given once; it selects among active users";
         x->call.ask.list.activity = claimed > 0 ? ACTIVITY_CLAIMED : ACTIVITY_UNCLAIMED;
-        x->links = claimed > 0 ? 0 : OR_MAPPING_LINK;
+        x->request.route.links = claimed > 0 ? 0 : OR_MAPPING_LINK;
     }
     int confirmed = reading_choice(&x->request, "confirmed", "false", "true");
     if (request_has_parameter(&x->request, "confirmed")) {
@@ -167,7 +167,7 @@ static const char *read_query(struct exchange *x)
             return "`confirmed` must be `true` or `false`, given once and without `claimed`; it "
                    "selects among active users";
         x->call.ask.list.activity = confirmed > 0 ? ACTIVITY_CONFIRMED : ACTIVITY_UNCONFIRMED;
-        x->links = confirmed > 0 ? 0 : OR_MAPPING_LINK;
+        x->request.route.links = confirmed > 0 ? 0 : OR_MAPPING_LINK;
     }
     const char *fault = look_for(x);
     return fault != NULL ? fault : read_begin(x);
@@ -448,7 +448,7 @@ static void put_next(struct writer *out, const struct exchange *x, struct reader
     const struct call_list *list = &x->call.ask.list;
     put_text(out, "<");
     put_raw(out, public_url());
-    put_raw(out, x->request.prefix);
+    put_raw(out, x->request.route.prefix);
     put_text(out, x->state->listing.kind->path);
     put_text(out, "?limit=");
     put_decimal(out, x->state->listing.limit);

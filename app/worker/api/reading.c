@@ -128,7 +128,7 @@ bool reading_answers(struct exchange *x, const struct response *response)
     struct response not_modified = *response;
     /* nginx weakens the tag of a list that it compresses. A 304 must repeat the tag of the 200 (RFC
      * 9110 §15.4.5), and the client's If-None-Match shows which form that had. */
-    not_modified.weak = x->request.user_id == 0 && has_tag(&x->request, response, true);
+    not_modified.weak = x->request.route.user_id == 0 && has_tag(&x->request, response, true);
     not_modified.status = 304;
     not_modified.content_type = NULL;
     not_modified.length_is = LENGTH_NONE;

@@ -30,7 +30,7 @@ static bool would_pass(const struct exchange *x, enum token_role role, bool guar
 {
     struct request request = x->request;
     struct access_scope scope;
-    request.guarded = guarded;
+    request.route.guarded = guarded;
     return access_authorize(x->service->access, role, &request, &scope) == ACCESS_GRANTED;
 }
 

@@ -38,7 +38,7 @@ static void answer_user(struct exchange *x, const struct users_answer *answer, u
         .status = 200, .content_type = "application/json", .etagged = true, .etag = etag};
     if (answer->kind == USERS_CREATED) {
         response.status = 201;
-        response.location = x->request.prefix;
+        response.location = x->request.route.prefix;
         response.location_id = id;
     }
     response.body = writer_bytes(&out);
@@ -441,11 +441,12 @@ static bool is_of_path(struct exchange *x, struct bytes id)
     uint8_t store[24];
     char detail[96];
     struct writer path = writer_of(store, sizeof(store));
-    put_decimal(&path, x->request.user_id);
+    put_decimal(&path, x->request.route.user_id);
     if (id.len == 0 || bytes_equal(id, writer_bytes(&path)))
         return true;
     snprintf(detail, sizeof(detail),
-             "id: it must be %" PRIu64 ", as in the path; ids do not change", x->request.user_id);
+             "id: it must be %" PRIu64 ", as in the path; ids do not change",
+             x->request.route.user_id);
     respond_problem(x, PROBLEM_INVALID_USER, detail);
     return false;
 }
@@ -470,7 +471,7 @@ void writes_put(struct exchange *x)
         return;
     /* A program may send "active":true with every user, and must not readmit leavers by that. */
     bool deactivates = (user.sets & USERS_SETS_INACTIVE) != 0;
-    command.replace = (struct users_replace){x->request.user_id, user.texts, deactivates};
+    command.replace = (struct users_replace){x->request.route.user_id, user.texts, deactivates};
     writes_submit(x, &command, NULL);
 }
 
@@ -481,16 +482,16 @@ void writes_patch(struct exchange *x)
     struct body_user user;
     if (!read_body(x, true, &command, &text, &user) || !is_of_path(x, user.id))
         return;
-    command.patch = (struct users_patch){x->request.user_id, user.sets, user.texts};
+    command.patch = (struct users_patch){x->request.route.user_id, user.sets, user.texts};
     writes_submit(x, &command, NULL);
 }
 
 void writes_delete(struct exchange *x)
 {
-    struct users_command command = {.kind = USERS_DELETE, .delete = {x->request.user_id}};
+    struct users_command command = {.kind = USERS_DELETE, .delete = {x->request.route.user_id}};
     int erases = reading_choice(&x->request, "erase", "false", "true");
     if (erases > 0)
-        command = (struct users_command){.kind = USERS_ERASE, .erase = {x->request.user_id}};
+        command = (struct users_command){.kind = USERS_ERASE, .erase = {x->request.route.user_id}};
     if (erases < 0)
         respond_problem(x, PROBLEM_INVALID_PARAMETER,
                         "`erase` must be `true` or `false`, given once");

@@ -159,7 +159,7 @@ static enum access_verdict authorize_without_token(const struct access *access,
                                                    const struct request *request)
 {
     bool loopback = is_loopback(request->address);
-    if (request->guarded)
+    if (request->route.guarded)
         return loopback && !access->proxied && !request->forwarded ? ACCESS_GRANTED
                                                                    : ACCESS_GUARDED;
     return loopback || access->open ? ACCESS_GRANTED : ACCESS_UNSET;
@@ -174,9 +174,10 @@ enum access_verdict access_authorize(const struct access *access, unsigned neede
     uint8_t store[PASSWORD_BYTES_MAX];
     struct bytes text;
     enum form form = form_of(request->authorization, store, &text);
-    bool has_token = request->scim || request->astray ? form >= FORM_BEARER : form == FORM_BEARER;
+    bool has_token =
+        request->route.scim || request->astray ? form >= FORM_BEARER : form == FORM_BEARER;
     bool replicated = has_token && bytes_begin(text, TOKEN_PREFIX);
-    if (access->path == NULL && !replicated && !request->scim)
+    if (access->path == NULL && !replicated && !request->route.scim)
         return authorize_without_token(access, request);
     if (!has_token)
         return ACCESS_NO_TOKEN;

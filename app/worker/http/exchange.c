@@ -82,14 +82,14 @@ void respond(struct exchange *x, const struct response *response)
     static uint8_t store[FASTCGI_WRITE_BYTES_MAX]; /* one loop, one answer at a time */
     struct response answer = *response;
     answer.omit_body = x->request.method == METHOD_HEAD;
-    answer.weak |= x->request.scim;
-    if ((x->request.scim || x->request.astray) && answer.status >= 400)
+    answer.weak |= x->request.route.scim;
+    if ((x->request.route.scim || x->request.astray) && answer.status >= 400)
         make_scim_error(x, &answer);
-    if (x->request.oauth && answer.status >= 400) {
+    if (x->request.route.oauth && answer.status >= 400) {
         response_make_oauth_error(&answer);
         notes_explain(&x->noted, answer.status, NULL, answer.detail);
     }
-    answer.pragma = x->request.oauth ? "no-cache" : NULL; /* RFC 6749 §5.1 */
+    answer.pragma = x->request.route.oauth ? "no-cache" : NULL; /* RFC 6749 §5.1 */
     if (x->request.probe && answer.status / 100 == 4 && answer.status != 429)
         answer.status = 403; /* nginx' auth_request takes this as a refusal, and adds no header. */
     exchange_set_raft_headers(x, &answer);
@@ -133,7 +133,7 @@ void respond_problem(struct exchange *x, enum problem problem, const char *detai
 bool exchange_knows_query(struct exchange *x, const char *known)
 {
     char detail[UNKNOWN_PARAMETERS_DETAIL_BYTES];
-    if (x->request.scim || !unknown_parameters_mislead(&x->request, known, detail))
+    if (x->request.route.scim || !unknown_parameters_mislead(&x->request, known, detail))
         return true;
     respond_problem(x, PROBLEM_INVALID_PARAMETER, detail);
     return false;
@@ -142,9 +142,9 @@ bool exchange_knows_query(struct exchange *x, const char *known)
 void respond_too_big(struct exchange *x)
 {
     const char *detail = "the body is longer than 65536 bytes";
-    if (x->request.large && x->request.types == 1u << ITEM_USER)
+    if (x->request.route.large && x->request.route.types == 1u << ITEM_USER)
         detail = "the body is longer than 16777216 bytes; leave out `groups`, which is read-only";
-    else if (x->request.large)
+    else if (x->request.route.large)
         detail =
             "the body is longer than 16777216 bytes; add the members in several PATCH requests";
     respond_problem(x, PROBLEM_BODY_TOO_LARGE, detail);
@@ -178,32 +178,33 @@ static const char *token_fault(const struct exchange *x, uint8_t denial)
     if (x->target.token.len == 0) /* It is not in the token file. */
         return "this token is unknown";
     if (x->noted.token != 0) /* The node had accepted its secret. */
-        return x->request.oauth ? WRONG_CLIENT : NULL;
+        return x->request.route.oauth ? WRONG_CLIENT : NULL;
     return x->scope.name[0] != '\0' ? "this token has expired" : NULL;
 }
 
 void respond_denial(struct exchange *x, uint64_t index, uint8_t denial)
 {
+    const struct route *route = &x->request.route;
     char detail[96], challenge[96];
-    const char *role = token_role_text(x->role);
+    const char *role = token_role_text(route->role);
     struct response response = response_of_denial(denial);
     if (denial == DENIAL_ROLE) {
         snprintf(detail, sizeof(detail), "a token with the role %s is required%s", role,
-                 x->links == OR_MAPPING_LINK ? ", or a set-up link with `may_map`" : "");
+                 route->links == OR_MAPPING_LINK ? ", or a set-up link with `may_map`" : "");
         snprintf(challenge, sizeof(challenge),
                  CHALLENGE ", error=\"insufficient_scope\", scope=\"%s\"", role);
         /* A read is denied only because its token is bound, or is a set-up link. */
         response = response_of_problem(
-            PROBLEM_FORBIDDEN, x->role == TOKEN_READ && x->links != OR_MAPPING_LINK
+            PROBLEM_FORBIDDEN, route->role == TOKEN_READ && route->links != OR_MAPPING_LINK
                                    ? "a token that is bound to no directory is required, or at a "
                                      "directory's own paths one that is no set-up link"
                                    : detail);
-        if (x->misnamed) /* A greater role would not help. */
+        if (route->misnamed) /* A greater role would not help. */
             response = response_of_problem(PROBLEM_FORBIDDEN, ROUTE_NAME_ADVICE);
         response.www_authenticate = challenge;
-    } else if (denial == DENIAL_DIRECTORY && (x->request.scim || x->request.astray)) {
+    } else if (denial == DENIAL_DIRECTORY && (route->scim || x->request.astray)) {
         response.detail = NO_SUCH_DIRECTORY ", or the token is for another; " ROUTE_SCIM_ADVICE;
-    } else if (denial == DENIAL_DIRECTORY && x->misnamed) {
+    } else if (denial == DENIAL_DIRECTORY && route->misnamed) {
         response = response_of_problem(PROBLEM_NOT_FOUND, ROUTE_NAME_ADVICE);
     } else if (denial == DENIAL_DIRECTORY && x->is_login) {
         response_extend_problem(&response, bytes_of_text("{\"reason\":\"no_directory\"}"));
@@ -212,8 +213,8 @@ void respond_denial(struct exchange *x, uint64_t index, uint8_t denial)
         response.body = response_of_problem(PROBLEM_UNAUTHORIZED, response.detail).body;
     }
     /* If a token ends while its write is in the log, only the next request can tell why. */
-    x->noted.is_routine = !x->request.oauth && (denial == DENIAL_RENEW ||
-                                                (denial == DENIAL_TOKEN && x->noted.token != 0));
+    x->noted.is_routine = !route->oauth && (denial == DENIAL_RENEW ||
+                                            (denial == DENIAL_TOKEN && x->noted.token != 0));
     response.at_index = index != 0;
     response.raft_index = index;
     respond(x, &response);
@@ -225,7 +226,7 @@ void respond_refusal(struct exchange *x, struct node_refusal refusal)
     snprintf(detail, sizeof(detail), "%s; nothing was executed, try again", refusal.why);
     bool limited = refusal.reason == CALL_LIMIT || refusal.reason == CALL_FROZEN ||
                    refusal.reason == CALL_LOG_BUSY ||
-                   (refusal.reason == CALL_BUSY && x->request.scim);
+                   (refusal.reason == CALL_BUSY && x->request.route.scim);
     struct response response =
         response_of_problem(limited ? PROBLEM_TOO_MANY_REQUESTS : PROBLEM_UNAVAILABLE, detail);
     if (refusal.reason == CALL_FROZEN)
@@ -270,13 +271,15 @@ void exchange_ask(struct exchange *x,
 void exchange_authorize(struct exchange *x, bool fresh,
                         void (*on_answer)(struct node_call *, const struct node_answer *))
 {
+    const struct route *route = &x->request.route;
     x->unchecked = false; /* If this call is refused too, there is nothing else to answer. */
     x->call.ask = (struct call){
         .kind = CALL_AUTHORIZE,
-        .authorize = {.role = (uint8_t)(!x->takes_link           ? x->role | x->links | x->support
-                                        : x->role == TOKEN_ADMIN ? TOKEN_SETUP | x->support
+        .authorize = {.role =
+                          (uint8_t)(!route->takes_link ? route->role | route->links | route->support
+                                    : route->role == TOKEN_ADMIN ? TOKEN_SETUP | route->support
                                                                  : TOKEN_NONE),
-                      .global = x->is_global || scope_is_all(x->target),
+                      .global = route->is_global || scope_is_all(x->target),
                       .fresh = fresh,
                       .scope = x->target},
     };
@@ -300,9 +303,9 @@ struct bytes exchange_account(const struct exchange *x)
 {
     if (x->noted.directory[0] != '\0') /* Its token is a customer's. */
         return bytes_of_text(x->noted.directory);
-    if (x->is_global || scope_is_all(x->target))
+    if (x->request.route.is_global || scope_is_all(x->target))
         return bytes_of_text(FAIR_ADMIN);
-    if (!x->in_directory)
+    if (!x->request.route.in_directory)
         return bytes_of_text(FAIR_UNCHECKED);
     return x->target.directory.len > 0 ? x->target.directory : bytes_of_text(DIRECTORY_DEFAULT);
 }
@@ -362,7 +365,7 @@ void exchange_began(struct exchange *x)
 {
     assert(x->sender == NULL);
     x->began_ns = uv_hrtime();
-    x->route = ROUTE_ELSEWHERE;
+    x->counted_as = ROUTE_ELSEWHERE;
     x->has_items = x->is_login = false;
     x->noted.token = x->noted.status = 0;
     x->noted.is_routine = x->noted.deactivates = false;
@@ -389,14 +392,14 @@ void exchange_ended(struct exchange *x, unsigned status)
     if (x->began_ns == 0)
         return;
     const struct counts_request request = {
-        .route = x->route,
+        .route = x->counted_as,
         .method = x->request.method,
         .status = status,
         .took_ns = uv_hrtime() - x->began_ns,
     };
     x->began_ns = 0;
     bool was_served = status / 100 == 2 || status == 304 || (status == 404 && x->noted.token != 0);
-    if (was_served && (x->in_directory || x->is_global))
+    if (was_served && (x->request.route.in_directory || x->request.route.is_global))
         pacing_ask(&x->service->pacing, exchange_account(x));
     notes_take(x->service->notes, x, status);
     counts_end(x->service->slot, &request);

@@ -48,8 +48,8 @@ struct body_sender {
 struct exchange {
     struct service *service;
     struct connection *connection;
-    uint64_t began_ns; /* when its request arrived; 0: it has been counted */
-    unsigned route;    /* its index: route.h */
+    uint64_t began_ns;   /* when its request arrived; 0: it has been counted */
+    unsigned counted_as; /* the index of the route under which the metrics count it */
     struct request request;
     struct node_call call;
     void (*on_users)(struct exchange *x, const struct call_users *users); /* of a read: reading.h */
@@ -63,14 +63,7 @@ struct exchange {
     size_t staged_bytes;        /* the size of that allocation */
     struct access_scope scope;  /* whose request it is */
     struct scope target;        /* its directory and replicated token, for calls to the node */
-    enum token_role role;       /* the role that it needs */
-    unsigned support;           /* OR_SUPPORT, or 0 */
-    bool takes_link;            /* A set-up link may ask too. */
     bool is_login;              /* It asks /access, whose 404 has a `reason`. */
-    unsigned links;             /* See struct route. */
-    bool is_global;             /* See struct route. */
-    bool misnamed;              /* See struct route. */
-    bool in_directory;          /* Its route belongs to a directory. */
     bool has_items;             /* The node has sent a first chunk. */
     struct noted noted;
     struct oauth_request {
@@ -122,7 +115,7 @@ void exchange_ask(struct exchange *x,
 struct node_refusal exchange_try_ask(struct exchange *x,
                                      void (*on_answer)(struct node_call *,
                                                        const struct node_answer *));
-/* Asks the node whether x->target has x->role. See CALL_AUTHORIZE_FIELDS for `fresh`. */
+/* Asks the node whether x->target has the route's role. See CALL_AUTHORIZE_FIELDS for `fresh`. */
 void exchange_authorize(struct exchange *x, bool fresh,
                         void (*on_answer)(struct node_call *, const struct node_answer *));
 /* Returns the name of the account that the request counts for: base/fair.h. */

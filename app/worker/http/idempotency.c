@@ -85,7 +85,7 @@ const char *idempotency_read(const struct request *request,
 
     out = writer_of(store, sizeof(store));
     put_u8(&out, (uint8_t)request->method);
-    size_t prefix = request->prefix.len; /* /directories/default/users is /users */
+    size_t prefix = request->route.prefix.len; /* /directories/default/users is /users */
     put_bytes(&out, bytes_of(request->path.at + prefix, request->path.len - prefix));
     /* Writes ignore the query. Stored fingerprints cover an empty one, so it keeps its place. */
     put_bytes(&out, bytes_of_text(""));

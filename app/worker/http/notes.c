@@ -1,6 +1,7 @@
 #include "app/worker/http/notes.h"
 
 #include "app/worker/http/deactivation.h"
+#include "app/worker/http/exchange.h"
 #include "app/worker/http/route.h"
 #include "app/shared/scim/fault.h"
 #include "raft/base/loan.h"
@@ -309,24 +310,25 @@ static struct bytes put_path(struct writer *out, struct bytes path, struct bytes
 static struct bytes directory_of(const struct exchange *x)
 {
     const struct request *request = &x->request;
-    if (!request->scim && !request->astray && !request->oauth)
+    if (!request->route.scim && !request->astray && !request->route.oauth)
         return (struct bytes){0};
     if (x->noted.directory[0] != '\0')
         return bytes_of_text(x->noted.directory);
     bool is_of_file = x->target.token.len == 0; /* The state knows the role of any other token. */
     bool is_vendor_side = x->scope.role == TOKEN_ADMIN || x->scope.role == TOKEN_SUPPORT ||
                           (x->scope.role == TOKEN_READ && is_of_file);
-    if ((is_vendor_side && x->role == TOKEN_READ) || strcmp(x->scope.name, TOKEN_OF_CONSOLE) == 0)
+    if ((is_vendor_side && x->request.route.role == TOKEN_READ) ||
+        strcmp(x->scope.name, TOKEN_OF_CONSOLE) == 0)
         return (struct bytes){0};
-    if (request->oauth && request->prefix.len > 0)
-        return bytes_from(request->prefix, strlen("/directories/"));
+    if (request->route.oauth && request->route.prefix.len > 0)
+        return bytes_from(request->route.prefix, strlen("/directories/"));
     return x->target.directory.len > 0 ? x->target.directory : bytes_of_text(DIRECTORY_DEFAULT);
 }
 
 /* Returns true for SCIM's Users and for its Groups. Other routes have both types, or none. */
 static bool reaches_resources(const struct request *request)
 {
-    return request->types == 1u << ITEM_USER || request->types == 1u << ITEM_GROUP;
+    return request->route.types == 1u << ITEM_USER || request->route.types == 1u << ITEM_GROUP;
 }
 
 /* `is_own` says that the path names the directory of the note. */
@@ -370,8 +372,8 @@ void notes_take(struct notes *notes, const struct exchange *x, unsigned status)
         return;
     /* An exchange that fails is no use of its token, and one that succeeds is no request of SCIM.
      */
-    struct note note = {.token = request->oauth && status != 200 ? 0 : noted->token};
-    if (!request->oauth || status != 200)
+    struct note note = {.token = request->route.oauth && status != 200 ? 0 : noted->token};
+    if (!request->route.oauth || status != 200)
         note.directory = directory_of(x);
     if (note.token != 0 || note.directory.len > 0)
         add_use(notes, x, note, status);
@@ -386,11 +388,11 @@ void notes_take(struct notes *notes, const struct exchange *x, unsigned status)
         return;
     uint8_t path[NOTE_PATH_BYTES_MAX];
     struct writer out = writer_of(path, sizeof(path));
-    uint64_t ref = is_own ? ref_read(request->item) : 0;
+    uint64_t ref = is_own ? ref_read(request->route.item) : 0;
     if (note.token == 0 && noted->directory[0] != '\0' && status != 403)
         note.token = NOTE_DENIED_TOKEN;
     note.refusal = (struct refusal){.status = (uint16_t)status,
-                                    .ref = request->types == 1u << ref_type(ref) ? ref : 0,
+                                    .ref = request->route.types == 1u << ref_type(ref) ? ref : 0,
                                     .method = bytes_of_text(method_names[request->method]),
                                     .path = put_path(&out, request->path, note.directory),
                                     .scim_type = bytes_of_text(noted->scim_type),

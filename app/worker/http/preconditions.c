@@ -71,7 +71,8 @@ const char *preconditions_read(const struct request *request,
                                uint8_t store[static PRECONDITIONS_BYTES],
                                struct preconditions *ret_conditions)
 {
-    int match = read_condition(&request->if_match, request->scim, store, &ret_conditions->if_match);
+    int match =
+        read_condition(&request->if_match, request->route.scim, store, &ret_conditions->if_match);
     int none_match = read_condition(&request->if_none_match, true, store + CONDITION_BYTES_MAX,
                                     &ret_conditions->if_none_match);
     if (match == -EBADMSG)

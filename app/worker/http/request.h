@@ -8,18 +8,9 @@
 #ifndef ROLLCALL_APP_REQUEST_H
 #define ROLLCALL_APP_REQUEST_H
 
+#include "app/worker/http/route.h"
 #include "raft/base/bytes.h"
 
-enum method {
-    METHOD_GET,
-    METHOD_HEAD,
-    METHOD_POST,
-    METHOD_PUT,
-    METHOD_PATCH,
-    METHOD_DELETE,
-    METHOD_OPTIONS,
-    METHOD_OTHER, /* any other method; no resource supports it */
-};
 extern const char *const method_names[METHOD_OTHER + 1];
 
 /* The lines of a header field that may be repeated; together they are one list. */
@@ -33,11 +24,8 @@ struct request {
     enum method method;
     struct bytes path;  /* raw: nginx's own normalisation is not ours (axum routes on raw bytes) */
     struct bytes query; /* raw, without the '?' */
-    /* These come from its route (route.h). */
-    struct bytes prefix, item;
-    uint64_t user_id;
-    bool guarded, scim, large, oauth;
-    uint8_t types;
+    /* It is looked up once. A handler may adjust `links` and `support`, and decode `item`. */
+    struct route route;
     bool astray; /* It may be from a provider with a wrong base URL, so it gets SCIM errors. */
     struct bytes content_type;  /* empty when there is none */
     struct bytes address;       /* our address at which it arrived; empty if unknown */

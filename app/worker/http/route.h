@@ -9,7 +9,7 @@
 #ifndef ROLLCALL_APP_ROUTE_H
 #define ROLLCALL_APP_ROUTE_H
 
-#include "app/worker/http/exchange.h"
+#include "app/worker/http/method.h"
 #include "raft/base/token.h"
 
 struct exchange;

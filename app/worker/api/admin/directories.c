@@ -98,13 +98,14 @@ static void on_empty_patch(struct node_call *call, const struct node_answer *ans
 void directories_patch(struct exchange *x)
 {
     struct fields_request r;
-    x->support = 0; /* Whether the support role may write depends on the patched fields. */
+    /* Whether the support role may write depends on the patched fields. */
+    x->request.route.support = 0;
     if (!fields_read(x, ADMIN_DIRECTORY, ADMIN_CHANGE, &r))
         return;
     unsigned others = admin_links_for(&r.command.admin.wanted);
-    x->links = others & OR_LINKS;
-    x->support = others & OR_SUPPORT;
-    if (x->scope.role == TOKEN_SUPPORT && x->support == 0)
+    x->request.route.links = others & OR_LINKS;
+    x->request.route.support = others & OR_SUPPORT;
+    if (x->scope.role == TOKEN_SUPPORT && x->request.route.support == 0)
         /* The node does not check tokens from the token file, so the worker must deny this one. */
         respond_denial(x, 0, DENIAL_ROLE);
     else if (r.fault != NULL ||
@@ -116,7 +117,7 @@ void directories_patch(struct exchange *x)
 
 void directories_delete(struct exchange *x)
 {
-    struct bytes name = x->request.item;
+    struct bytes name = x->request.route.item;
     struct fields_request r;
     struct writer confirm = writer_of(x->text, DIRECTORY_NAME_BYTES_MAX);
     if (bytes_equal(name, bytes_of_text(DIRECTORY_DEFAULT)))
@@ -155,7 +156,7 @@ void directories_release(struct exchange *x)
     if (!fields_read(x, ADMIN_DIRECTORY, ADMIN_RELEASE, &r))
         return;
     r.command.admin.wanted.directory.name =
-        x->request.prefix.len > 0 ? bytes_from(x->request.prefix, sizeof(PATH "/") - 1)
-                                  : bytes_of_text(DIRECTORY_DEFAULT);
+        x->request.route.prefix.len > 0 ? bytes_from(x->request.route.prefix, sizeof(PATH "/") - 1)
+                                        : bytes_of_text(DIRECTORY_DEFAULT);
     objects_submit(x, &r, on_released);
 }

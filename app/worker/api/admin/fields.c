@@ -143,9 +143,9 @@ struct admin_object fields_of_path(const struct exchange *x, enum admin_type typ
     const struct admin_field *key = admin_resource(type)->fields;
     struct admin_object object = admin_empty(type);
     if (key->is_number)
-        ADMIN_NUMBER(&object, key) = x->request.user_id;
+        ADMIN_NUMBER(&object, key) = x->request.route.user_id;
     else
-        ADMIN_BYTES(&object, key) = x->request.item;
+        ADMIN_BYTES(&object, key) = x->request.route.item;
     return object;
 }
 

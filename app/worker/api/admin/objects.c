@@ -78,7 +78,7 @@ void objects_answer(struct exchange *x, const struct users_answer *answer, const
     uint8_t store[3 * DIRECTORY_NAME_BYTES_MAX];
     struct writer location = writer_of(store, sizeof(store));
     if (x->request.method == METHOD_POST) {
-        put_raw(&location, x->request.prefix);
+        put_raw(&location, x->request.route.prefix);
         put_text(&location, path);
         put_text(&location, "/");
         put_key(&location, &answer->object.now);

@@ -11,7 +11,7 @@
 
 static enum admin_type type_of(const struct exchange *x)
 {
-    return x->request.prefix.len > 0 ? ADMIN_OWN_ROLE : ADMIN_ROLE;
+    return x->request.route.prefix.len > 0 ? ADMIN_OWN_ROLE : ADMIN_ROLE;
 }
 
 static bool is_name(const struct exchange *x, struct bytes name)
@@ -24,13 +24,13 @@ static bool is_name(const struct exchange *x, struct bytes name)
 static bool read_name(struct exchange *x)
 {
     struct writer name = writer_of(x->text, ROLE_NAME_BYTES_MAX + 1);
-    for (struct bytes rest = x->request.item; rest.len > 0;) {
+    for (struct bytes rest = x->request.route.item; rest.len > 0;) {
         bool is_colon = bytes_begin(rest, "%3A") || bytes_begin(rest, "%3a");
         put_u8(&name, is_colon ? ':' : rest.at[0]);
         rest = bytes_from(rest, is_colon ? 3 : 1);
     }
-    x->request.item = writer_bytes(&name);
-    if (is_name(x, x->request.item))
+    x->request.route.item = writer_bytes(&name);
+    if (is_name(x, x->request.route.item))
         return true;
     respond_problem(x, PROBLEM_NOT_FOUND, NO_SUCH_ROLE);
     return false;

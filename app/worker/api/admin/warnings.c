@@ -39,17 +39,17 @@ static void respond_no_kind(struct exchange *x)
 
 void warnings_delete(struct exchange *x)
 {
-    struct bytes name = x->request.prefix.len > 0
-                            ? bytes_from(x->request.prefix, sizeof("/directories/") - 1)
+    struct bytes name = x->request.route.prefix.len > 0
+                            ? bytes_from(x->request.route.prefix, sizeof("/directories/") - 1)
                             : bytes_of_text(DIRECTORY_DEFAULT);
     unsigned kind = 0;
     while (kind < WARNING_KINDS &&
-           !bytes_equal(x->request.item, bytes_of_text(warning_traits(kind)->name)))
+           !bytes_equal(x->request.route.item, bytes_of_text(warning_traits(kind)->name)))
         kind++;
     struct users_command command = {
         .kind = USERS_ADMIN,
         .admin = {ADMIN_CHANGE, {ADMIN_DIRECTORY, .directory = {name, .warning = kind + 1}}}};
-    x->links = admin_links_for(&command.admin.wanted) & OR_LINKS;
+    x->request.route.links = admin_links_for(&command.admin.wanted) & OR_LINKS;
     if (kind == WARNING_KINDS)
         respond_no_kind(x);
     else if (warning_traits(kind)->remedy != NULL)

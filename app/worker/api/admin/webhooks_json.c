@@ -153,7 +153,7 @@ static void finish(struct exchange *x, uint64_t index)
     response.etagged = false;
     response.replayed = r->written.replayed;
     response.cache_control = "no-store";
-    if (x->request.method == METHOD_POST && x->request.user_id == 0) {
+    if (x->request.method == METHOD_POST && x->request.route.user_id == 0) {
         put_text(&location, WEBHOOKS_PATH "/");
         put_decimal(&location, r->written.webhook_done.id);
         response.location = writer_bytes(&location);
@@ -211,9 +211,10 @@ void webhooks_get(struct exchange *x)
 {
     const char *fault = reading_begin(x);
     x->state->webhooks = (struct webhooks_request){.is_open = false};
-    begin(x, x->request.user_id);
+    begin(x, x->request.route.user_id);
     struct writer name = writer_of(x->text, DIRECTORY_NAME_BYTES_MAX);
-    int found = x->request.user_id == 0 ? request_parameter(&x->request, "backlog_of", &name) : 0;
+    int found =
+        x->request.route.user_id == 0 ? request_parameter(&x->request, "backlog_of", &name) : 0;
     if (found < 0 || (found > 0 && !directory_name_valid(writer_bytes(&name))))
         fault = "`backlog_of` must be the name of a directory, given once; leave it out for all";
     x->call.ask.list.text = writer_bytes(&name);

@@ -20,18 +20,19 @@
 /* Returns the path of the request's route, without /scim/v2. */
 static struct bytes endpoint_of(const struct exchange *x)
 {
-    return bytes_of_text(route_template(x->service->routes, x->route) + strlen(ROUTE_SCIM));
+    return bytes_of_text(route_template(x->service->routes, x->request.route.index) +
+                         strlen(ROUTE_SCIM));
 }
 
 static enum item_type type_of(const struct exchange *x)
 {
-    return x->request.types == 1u << ITEM_GROUP ? ITEM_GROUP : ITEM_USER;
+    return x->request.route.types == 1u << ITEM_GROUP ? ITEM_GROUP : ITEM_USER;
 }
 
 /* Returns the resource that the path names; 0 if the request has been answered with 404. */
 static uint64_t ref_of_path(struct exchange *x)
 {
-    uint64_t ref = ref_read(x->request.item);
+    uint64_t ref = ref_read(x->request.route.item);
     if (ref != 0 && ref_type(ref) == type_of(x))
         return ref;
     reply_not_found(x);
@@ -66,8 +67,9 @@ static bool takes_body(struct exchange *x)
 static bool begin_query(struct exchange *x, struct scim_fault *ret_fault)
 {
     struct call_query *query = &x->call.ask.query;
-    x->call.ask = (struct call){
-        .kind = CALL_QUERY, .query = {.types = x->request.types, .limit = 1, .scope = x->target}};
+    x->call.ask =
+        (struct call){.kind = CALL_QUERY,
+                      .query = {.types = x->request.route.types, .limit = 1, .scope = x->target}};
     if (bytes_begin(x->request.user_agent, "rollcall-connector/"))
         query->links = CALL_SEES_ALL;
     const char *fault = reading_freshness(&x->request, &query->consistency, &query->min_index);
@@ -372,8 +374,8 @@ void endpoints_write(struct exchange *x)
         [METHOD_PATCH] = SCIM_PATCH,
         [METHOD_DELETE] = SCIM_DELETE,
     };
-    if (x->request.method == METHOD_DELETE && type_of(x) == ITEM_USER && x->request.user_id != 0 &&
-        request_has_parameter(&x->request, "erase")) {
+    if (x->request.method == METHOD_DELETE && type_of(x) == ITEM_USER &&
+        x->request.route.user_id != 0 && request_has_parameter(&x->request, "erase")) {
         writes_delete(x);
         return;
     }
@@ -423,7 +425,7 @@ void endpoints_discover(struct exchange *x)
     }
     struct writer out = writer_of(store, DISCOVERY_BYTES_MAX);
     reply_put_base(&base, x);
-    if (request_decode(x->request.item, &name) != 0 ||
+    if (request_decode(x->request.route.item, &name) != 0 ||
         !scim_discover(&out, kind, writer_bytes(&name), writer_bytes(&base))) {
         free(store);
         respond_problem(x, PROBLEM_NOT_FOUND, "there is none with this id; see the whole list");
@@ -446,7 +448,8 @@ void endpoints_other(struct exchange *x)
         .detail = "there is nothing at this path; the endpoints are /Users, /Groups, "
                   "/ServiceProviderConfig, /ResourceTypes and /Schemas, and " ROUTE_SCIM_ADVICE,
     };
-    if (attribute_name_is(x->request.item, "/Bulk") || attribute_name_is(x->request.item, "/Me")) {
+    if (attribute_name_is(x->request.route.item, "/Bulk") ||
+        attribute_name_is(x->request.route.item, "/Me")) {
         response.status = 501;
         response.detail = "/Bulk and /Me are not supported: send requests to /Users and /Groups";
     }

@@ -42,7 +42,7 @@ static void free_reply(struct exchange *x)
 void reply_put_base(struct writer *out, const struct exchange *x)
 {
     put_raw(out, public_url().len > 0 ? public_url() : x->request.origin);
-    put_raw(out, x->request.prefix);
+    put_raw(out, x->request.route.prefix);
     put_text(out, ROUTE_SCIM);
 }
 

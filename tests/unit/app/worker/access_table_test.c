@@ -2,6 +2,7 @@
  * Who may ask for what, written out: every method at every path, and at paths where there is
  * nothing, by everybody who may come. The tokens are those of access_test.c.
  */
+#include "app/worker/http/access.h"
 #include "app/worker/http/route.h"
 
 #include "app/worker/routes.h"
@@ -230,8 +231,7 @@ static enum access_verdict judge(const struct access *access, struct request *re
 {
     struct access_scope scope;
     struct route route = route_find(&routes, request->method, request->path);
-    request->guarded = route.guarded;
-    request->scim = route.scim;
+    request->route = route;
     return access_authorize(access, route.role | route.support, request, &scope);
 }
 

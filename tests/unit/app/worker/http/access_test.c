@@ -211,7 +211,7 @@ Test(access, scim_takes_a_token_in_further_forms_and_says_which_came)
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct access_scope scope;
         struct request request = ask(rows[i].authorization);
-        request.scim = true;
+        request.route.scim = true;
         cr_expect(eq(int, access_authorize(&access, TOKEN_READ, &request, &scope), rows[i].verdict),
                   "%s", rows[i].authorization);
         cr_expect(strstr(access_describe(&request), rows[i].form) != NULL, "%s",

@@ -95,7 +95,7 @@ Test(admin, a_proxy_closes_the_new_paths_and_no_others)
         expect(stage, ask, 200, "[]");
     }
     stage_stop(stage);
-    struct request request = {.address = bytes_of_text("127.0.0.1"), .guarded = true};
+    struct request request = {.address = bytes_of_text("127.0.0.1"), .route.guarded = true};
     struct access_scope scope;
     cr_expect_eq(access_authorize(&(struct access){.proxied = true}, TOKEN_ADMIN, &request, &scope),
                  ACCESS_GUARDED);
