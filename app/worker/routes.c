@@ -5,15 +5,13 @@
 #include "app/worker/api/documents.h"
 #include "app/worker/api/feeds/feed.h"
 #include "app/worker/api/health.h"
-#include "app/worker/api/item.h"
-#include "app/worker/api/listing.h"
 #include "app/worker/api/login.h"
 #include "app/worker/api/metrics.h"
+#include "app/worker/api/users.h"
 #include "app/worker/http/problems.h"
 #include "app/worker/api/scim/endpoints.h"
 #include "app/worker/api/review.h"
 #include "app/worker/api/whoami.h"
-#include "app/worker/api/writes.h"
 
 /* clang-format off */
 #define BY_METHOD  .reads.role = TOKEN_READ, .writes.role = TOKEN_WRITE
@@ -57,13 +55,13 @@ static const struct routes_area
 /*         method  role   support  link     handler                parameters, traits */
 static const struct routes_path paths[] = {
     {"/users/{id}", &directory, {
-        ON(GET,    READ,  true,  NO_LINK,   item_get,              READING, 0)
-        ON(PUT,    WRITE, false, NO_LINK,   writes_put,            "", 0)
-        ON(PATCH,  WRITE, false, NO_LINK,   writes_patch,          "", 0)
-        ON(DELETE, WRITE, false, NO_LINK,   writes_delete,         "erase", 0)}},
+        ON(GET,    READ,  true,  NO_LINK,   api_users_get,         READING, 0)
+        ON(PUT,    WRITE, false, NO_LINK,   api_users_put,         "", 0)
+        ON(PATCH,  WRITE, false, NO_LINK,   api_users_patch,       "", 0)
+        ON(DELETE, WRITE, false, NO_LINK,   api_users_delete,      "erase", 0)}},
     {"/users", &directory, { /* A link with `may_map` lists the unclaimed and unconfirmed users. */
-        ON(GET,    READ,  true,  SOME_LINK, listing_get,           USERS, 0)
-        ON(POST,   WRITE, true,  NO_LINK,   writes_post,           "", 0)}}, /* if never live */
+        ON(GET,    READ,  true,  SOME_LINK, api_users_list,        USERS, 0)
+        ON(POST,   WRITE, true,  NO_LINK,   api_users_post,        "", 0)}}, /* if never live */
     {"/changes", &directory, {
         ON(GET,    READ,  true,  NO_LINK,   feed_get,              FEED " view", 0)}},
     {"/events", &directory, {

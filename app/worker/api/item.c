@@ -1,4 +1,3 @@
-/* GET and HEAD of /users/{id}: the list of that one. */
 #include "app/worker/api/item.h"
 
 #include "app/worker/api/reading.h"
@@ -24,21 +23,6 @@ bool item_take(struct exchange *x, const struct call_users *users, struct user *
     return true;
 }
 
-static void answer_item(struct exchange *x, const struct call_users *users)
-{
-    struct user user;
-    if (!item_take(x, users, &user))
-        return;
-    struct response response = reading_response(x, users->index, user.index);
-    if (reading_answers(x, &response))
-        return;
-    uint8_t body[USER_JSON_BYTES_MAX];
-    struct writer out = writer_of(body, sizeof(body));
-    user_json_put(&out, &user);
-    response.body = writer_bytes(&out);
-    respond(x, &response);
-}
-
 void item_ask(struct exchange *x, const char *fault,
               void (*on_users)(struct exchange *x, const struct call_users *users))
 {
@@ -46,9 +30,4 @@ void item_ask(struct exchange *x, const char *fault,
     x->call.ask.list.limit = 1;
     x->call.ask.list.one = true;
     reading_ask(x, fault, on_users, respond_refusal);
-}
-
-void item_get(struct exchange *x)
-{
-    item_ask(x, reading_begin(x), answer_item);
 }

@@ -1,10 +1,8 @@
-/* GET and HEAD of /users/{id}. */
+/* Reads the user that the request's path names from the node, as a list of one. */
 #ifndef ROLLCALL_APP_ITEM_H
 #define ROLLCALL_APP_ITEM_H
 
 #include "app/worker/http/exchange.h"
-
-void item_get(struct exchange *x);
 
 /* Narrows the list in x->call to the user of the path, and asks as reading_ask does. */
 void item_ask(struct exchange *x, const char *fault,

@@ -68,9 +68,6 @@ struct listing {
     bool first_written; /* in an array, what comes next needs a comma */
 };
 
-/* GET and HEAD of /users. */
-void listing_get(struct exchange *x);
-
 /* Makes call.ask a LIST of this kind, with the query's `limit` and consistency. Returns NULL, or
  * what is wrong with the query. */
 const char *listing_begin(struct exchange *x, const struct listing_kind *kind);

@@ -351,9 +351,7 @@ bool writes_read_fields(struct exchange *x, struct users_command *command)
     return true;
 }
 
-/* Checks all that precedes the body's text, in the reference's order: 415, 413, 400. False: the
- * request is answered. */
-static bool read_head(struct exchange *x, bool patch, struct users_command *command)
+bool writes_read_head(struct exchange *x, bool patch, struct users_command *command)
 {
     bool typed = patch ? request_is_merge_patch(&x->request) : request_is_json(&x->request);
     if (!typed || request_is_coded(&x->request))
@@ -370,28 +368,11 @@ static bool read_head(struct exchange *x, bool patch, struct users_command *comm
     return false;
 }
 
-/* The body's user, or patch. False: the request is answered. */
-static bool read_body(struct exchange *x, bool patch, struct users_command *command,
-                      struct body_text *text, struct body_user *ret_user)
-{
-    struct body_fault fault;
-    if (!read_head(x, patch, command))
-        return false;
-    int bad = patch ? body_read_patch(x->request.body, text, ret_user, &fault)
-                    : body_read_user(x->request.body, text, ret_user, &fault);
-    if (bad == 0 && command->kind != USERS_CREATE)
-        bad = body_read_active(x->request.body, ret_user, &fault);
-    if (bad != 0)
-        respond_problem(x, fault.malformed ? PROBLEM_MALFORMED_JSON : PROBLEM_INVALID_USER,
-                        fault.what);
-    return bad == 0;
-}
-
 bool writes_read_object(struct exchange *x, struct users_command *command,
                         const struct body_form *form, struct bytes *ret_values)
 {
     struct body_fault fault;
-    if (!read_head(x, x->request.method == METHOD_PATCH, command))
+    if (!writes_read_head(x, x->request.method == METHOD_PATCH, command))
         return false;
     int bad = body_read_object(x->request.body, form, ret_values, &fault);
     if (bad != 0)
@@ -432,69 +413,4 @@ void writes_submit(struct exchange *x, struct users_command *command,
                    bool (*on_written)(struct exchange *x, const struct users_answer *answer))
 {
     writes_submit_showing(x, command, (struct call_write){0}, on_written);
-}
-
-/* PUT and PATCH: an `id` in the body is the path's, or somebody is mistaken. False: it is answered.
- */
-static bool is_of_path(struct exchange *x, struct bytes id)
-{
-    uint8_t store[24];
-    char detail[96];
-    struct writer path = writer_of(store, sizeof(store));
-    put_decimal(&path, x->request.route.user_id);
-    if (id.len == 0 || bytes_equal(id, writer_bytes(&path)))
-        return true;
-    snprintf(detail, sizeof(detail),
-             "id: it must be %" PRIu64 ", as in the path; ids do not change",
-             x->request.route.user_id);
-    respond_problem(x, PROBLEM_INVALID_USER, detail);
-    return false;
-}
-
-void writes_post(struct exchange *x)
-{
-    struct users_command command = {.kind = USERS_CREATE};
-    struct body_text text;
-    struct body_user user;
-    if (!read_body(x, false, &command, &text, &user))
-        return;
-    command.create.texts = user.texts;
-    writes_submit(x, &command, NULL);
-}
-
-void writes_put(struct exchange *x)
-{
-    struct users_command command = {.kind = USERS_REPLACE};
-    struct body_text text;
-    struct body_user user;
-    if (!read_body(x, false, &command, &text, &user) || !is_of_path(x, user.id))
-        return;
-    /* A program may send "active":true with every user, and must not readmit leavers by that. */
-    bool deactivates = (user.sets & USERS_SETS_INACTIVE) != 0;
-    command.replace = (struct users_replace){x->request.route.user_id, user.texts, deactivates};
-    writes_submit(x, &command, NULL);
-}
-
-void writes_patch(struct exchange *x)
-{
-    struct users_command command = {.kind = USERS_PATCH};
-    struct body_text text;
-    struct body_user user;
-    if (!read_body(x, true, &command, &text, &user) || !is_of_path(x, user.id))
-        return;
-    command.patch = (struct users_patch){x->request.route.user_id, user.sets, user.texts};
-    writes_submit(x, &command, NULL);
-}
-
-void writes_delete(struct exchange *x)
-{
-    struct users_command command = {.kind = USERS_DELETE, .delete = {x->request.route.user_id}};
-    int erases = reading_choice(&x->request, "erase", "false", "true");
-    if (erases > 0)
-        command = (struct users_command){.kind = USERS_ERASE, .erase = {x->request.route.user_id}};
-    if (erases < 0)
-        respond_problem(x, PROBLEM_INVALID_PARAMETER,
-                        "`erase` must be `true` or `false`, given once");
-    else if (writes_read_fields(x, &command))
-        writes_submit(x, &command, NULL);
 }

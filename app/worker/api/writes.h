@@ -1,5 +1,5 @@
 /*
- * Requests that change users: POST /users, and PUT, PATCH and DELETE of /users/{id}. A request
+ * What all handlers that write share: sending a command to the node, and answering. A request
  * becomes a command (body.h, preconditions.h, idempotency.h). The replicated state decides whether
  * it is possible, and whether its conditions hold, when it applies the command.
  */
@@ -9,13 +9,9 @@
 #include "app/worker/http/body.h"
 #include "app/worker/http/exchange.h"
 
-void writes_post(struct exchange *x);
-void writes_put(struct exchange *x);
-void writes_patch(struct exchange *x);
-void writes_delete(struct exchange *x);
-
-/* --- for other endpoints that write ----------------------------------------------------------- */
-
+/* Validates all but the body's text, in the reference server's order (415, 413, 400), and calls
+ * writes_read_fields. Returns false if it has answered the request. */
+bool writes_read_head(struct exchange *x, bool patch, struct users_command *command);
 /* Read the header fields into the command; the second also reads a JSON body (body_read_object).
  * They return false if they have answered the request. */
 bool writes_read_fields(struct exchange *x, struct users_command *command);

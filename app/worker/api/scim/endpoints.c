@@ -1,6 +1,7 @@
 #include "app/worker/api/scim/endpoints.h"
 
 #include "app/worker/api/reading.h"
+#include "app/worker/api/users.h"
 #include "app/worker/api/writes.h"
 #include "app/worker/fastcgi/fcgi_request.h"
 #include "app/worker/http/route.h"
@@ -376,7 +377,7 @@ void endpoints_write(struct exchange *x)
     };
     if (x->request.method == METHOD_DELETE && type_of(x) == ITEM_USER &&
         x->request.route.user_id != 0 && request_has_parameter(&x->request, "erase")) {
-        writes_delete(x);
+        api_users_delete(x);
         return;
     }
     if (reply_open(x) == NULL)

@@ -1,12 +1,10 @@
+#include "app/worker/api/users.h"
 #include "app/worker/http/route.h"
 
 #include "app/worker/api/documents.h"
 #include "app/worker/api/health.h"
-#include "app/worker/api/item.h"
-#include "app/worker/api/listing.h"
 #include "app/worker/api/metrics.h"
 #include "app/worker/http/problems.h"
-#include "app/worker/api/writes.h"
 #include "app/worker/routes.h"
 
 #include <criterion/criterion.h>
@@ -19,9 +17,9 @@ static struct route find(enum method method, const char *path)
 
 Test(route, leads_each_method_to_its_handler)
 {
-    cr_assert(find(METHOD_GET, "/users").handler == listing_get);
-    cr_assert(find(METHOD_HEAD, "/users").handler == listing_get);
-    cr_assert(find(METHOD_POST, "/users").handler == writes_post);
+    cr_assert(find(METHOD_GET, "/users").handler == api_users_list);
+    cr_assert(find(METHOD_HEAD, "/users").handler == api_users_list);
+    cr_assert(find(METHOD_POST, "/users").handler == api_users_post);
     cr_assert(eq(int, find(METHOD_PUT, "/users").kind, ROUTE_NOT_ALLOWED));
     cr_assert(eq(int, find(METHOD_DELETE, "/users").kind, ROUTE_NOT_ALLOWED));
     cr_assert(find(METHOD_GET, "/livez").handler == health_get_livez);
@@ -70,11 +68,11 @@ Test(route, leads_to_an_item_by_its_id)
     static const char *const paths[] = {"/users/1", "/users/70", "/users/9007199254740991"};
     static const uint64_t ids[] = {1, 70, USER_ID_MAX};
     for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
-        cr_expect(find(METHOD_GET, paths[i]).handler == item_get);
-        cr_expect(find(METHOD_HEAD, paths[i]).handler == item_get);
-        cr_expect(find(METHOD_PUT, paths[i]).handler == writes_put);
-        cr_expect(find(METHOD_PATCH, paths[i]).handler == writes_patch);
-        cr_expect(find(METHOD_DELETE, paths[i]).handler == writes_delete);
+        cr_expect(find(METHOD_GET, paths[i]).handler == api_users_get);
+        cr_expect(find(METHOD_HEAD, paths[i]).handler == api_users_get);
+        cr_expect(find(METHOD_PUT, paths[i]).handler == api_users_put);
+        cr_expect(find(METHOD_PATCH, paths[i]).handler == api_users_patch);
+        cr_expect(find(METHOD_DELETE, paths[i]).handler == api_users_delete);
         cr_expect(eq(u64, find(METHOD_DELETE, paths[i]).user_id, ids[i]));
         cr_expect(eq(int, find(METHOD_POST, paths[i]).kind, ROUTE_NOT_ALLOWED));
         struct route options = find(METHOD_OPTIONS, paths[i]);
