@@ -108,8 +108,9 @@ static void answer_source_fault(struct exchange *x, const struct users_answer *a
         [SOURCE_OTHER_WORKSPACE] = {PROBLEM_CONFLICT,
             "the administrator belongs to another Workspace than the one that was proved"},
         [SOURCE_NEEDS_CHOICE] = {PROBLEM_CONFLICT,
-            "source: one is connected, and its next run would put its keys back; send "
-            "{\"source\":\"keep\"} or {\"source\":\"disconnect\"}"},
+            "source: this directory has a connected source, whose next run would restore the "
+            "released externalIds; send {\"source\":\"disconnect\"} to disconnect it, or "
+            "{\"source\":\"keep\"} to keep it"},
     };
     /* clang-format on */
     _Static_assert(ARRAY_LEN(refusals) == SOURCE_REFUSALS, "every refusal has a text");
