@@ -18,7 +18,8 @@
 #define FOR_ADMINS .reads.role = TOKEN_ADMIN, .writes.role = TOKEN_ADMIN
 #define CONTENTS   .has_prefix = true, .in_directory = true
 
-/* A token that is bound to a directory passes only in that one, and nowhere with `is_global`. */
+/* A token that is bound to a directory is accepted only in that directory, and never in an area
+ * with `is_global`. */
 static const struct routes_area routes_plain = {BY_METHOD};
 static const struct routes_area
     everybody = {.reads.role = TOKEN_NONE, .writes.role = TOKEN_NONE},
@@ -61,7 +62,8 @@ static const struct routes_path paths[] = {
         ON(DELETE, WRITE, false, NO_LINK,   api_users_delete,      "erase", 0)}},
     {"/users", &directory, { /* A link with `may_map` lists the unclaimed and unconfirmed users. */
         ON(GET,    READ,  true,  SOME_LINK, api_users_list,        USERS, 0)
-        ON(POST,   WRITE, true,  NO_LINK,   api_users_post,        "", 0)}}, /* if never live */
+        /* Support may create users only in a directory that was never live. */
+        ON(POST,   WRITE, true,  NO_LINK,   api_users_post,        "", 0)}},
     {"/changes", &directory, {
         ON(GET,    READ,  true,  NO_LINK,   feed_get,              FEED " view", 0)}},
     {"/events", &directory, {
@@ -83,13 +85,13 @@ static const struct routes_path paths[] = {
     {"/directories", &cluster, {
         ON(GET,    READ,  true,  NO_LINK,   directories_get_all,   DIRECTORIES, 0)
         ON(POST,   ADMIN, true,  NO_LINK,   directories_post,      "", 0)}},
-    {"/directories/{directory}", &cluster, { /* Links and support PATCH fields with `links`. */
+    {"/directories/{directory}", &cluster, { /* Links and support may PATCH only some fields. */
         ON(GET,    READ,  true,  ANY_LINK,  directories_get,       READING, 0)
         ON(PATCH,  ADMIN, true,  SOME_LINK, directories_patch,     "", 0)
         ON(DELETE, ADMIN, false, NO_LINK,   directories_delete,    "", 0)}},
     {"/warnings/{kind}", &named, { /* A link with `may_map` may dismiss some kinds. */
         ON(DELETE, ADMIN, true,  SOME_LINK, warnings_delete,       "", 0)}},
-    {"/release-keys", &named, { /* Support and links pass only if it was never live. */
+    {"/release-keys", &named, { /* Support and links: only if the directory was never live. */
         ON(POST,   ADMIN, true,  MAP_LINK,  directories_release,   "", 0)}},
     {"/tokens", &cluster, { /* Support creates and revokes only links. */
         ON(GET,    ADMIN, true,  OWN_LINK,  tokens_get_all,        TOKENS, 0)

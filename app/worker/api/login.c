@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A body of this size is written together with its head. */
+/* A body of up to this size is written together with its head. */
 #define SMALL_BYTES_MAX 4096u
 
 static const char *const key_names[] = {[LOGIN_USER_NAME] = "userName",
@@ -41,7 +41,8 @@ static void add_user(struct writer *out, struct reader *in, const struct call_us
     json_begin(out, "groups", '[');
 }
 
-/* The rules follow the user at once, so the text ends with the opening of `groups`. */
+/* The node sends the matching rules right after the user. add_user has already opened `groups` by
+ * then, so this takes that text back, and opens `groups` again after the rules. */
 static void add_rules(struct writer *out, struct bytes list)
 {
     out->at -= strlen(",\"groups\":[");
@@ -49,7 +50,7 @@ static void add_rules(struct writer *out, struct bytes list)
     json_begin(out, "groups", '[');
 }
 
-/* Returns false if the item says that the list was cut. */
+/* Returns false if the item is the marker of a truncated list of groups. */
 static bool add_group(struct writer *out, struct login_group group)
 {
     if (group.ref == 0)
@@ -139,8 +140,8 @@ static void take(struct exchange *x, const struct call_users *chunk)
         login_respond(x, chunk->index);
 }
 
-/* Returns the part of the query that shows how the client encodes a blank. The hint is left out,
- * because it must not change the answer. */
+/* Returns the query if a parameter other than `hint` encodes a space as %20, and else an empty
+ * text. listing_restore_pluses decides by it what `+` means, and a hint must not affect that. */
 static struct bytes encoding_sample(struct bytes query)
 {
     uint8_t store[REQUEST_NAME_BYTES_MAX];
@@ -153,7 +154,8 @@ static struct bytes encoding_sample(struct bytes query)
     return bytes_of_text("");
 }
 
-/* Returns the first hint, in x->text. One that is malformed or too long counts as none. */
+/* Returns the first `hint` parameter (the person's email), stored in x->text. A malformed or
+ * overlong hint is ignored. */
 static struct bytes read_hint(struct exchange *x)
 {
     _Static_assert(USER_EMAIL_BYTES_MAX <= sizeof(x->text), "an address fits");
@@ -162,11 +164,12 @@ static struct bytes read_hint(struct exchange *x)
     if (request_parameter_next(&in, "hint", &out) <= 0)
         return bytes_of_text("");
     for (uint8_t *blank; (blank = memchr(x->text, ' ', writer_len(&out))) != NULL;)
-        *blank = '+'; /* No address has a blank, so this was a plus that was not encoded. */
+        *blank = '+'; /* No email has a space, so this was a plus that was not encoded. */
     return writer_bytes(&out);
 }
 
-/* Writes the question to x->long_command. Returns NULL, or what is wrong with the query. */
+/* Encodes the lookup's attribute and value in x->long_command. Returns NULL, or what is wrong with
+ * the query. */
 static const char *read_question(struct exchange *x)
 {
     unsigned key = 0, given = 0;
@@ -206,7 +209,9 @@ static enum miss_reason read_reason(const struct request *request)
     return choice == 0 ? MISS_OTHER_ISSUER : MISS_NO_CLAIM;
 }
 
-/* Does what read_question does, for a report. It asks for an id that nobody has. */
+/* With `missed`, the application reports a sign-in that it could not look up. The node only has to
+ * resolve the hint, so this asks for the id 0, which no user has. Returns NULL, or what is wrong
+ * with the query. */
 static const char *read_report(struct exchange *x)
 {
     static const uint8_t question[] = {LOGIN_ID, '0'};

@@ -1,4 +1,4 @@
-/* GET and HEAD of /access: may this person enter, and as what. */
+/* GET and HEAD of /access, which says whether a person may sign in, and with which roles. */
 #ifndef ROLLCALL_APP_LOGIN_H
 #define ROLLCALL_APP_LOGIN_H
 

@@ -1,4 +1,5 @@
-/* A page is gathered in x->page, so that a slow client holds no version in the node. */
+/* The whole page is buffered in x->page, so that the node need not keep an old version of its state
+ * for a slow client. */
 #include "app/worker/api/review.h"
 
 #include "app/worker/api/login.h"

@@ -1,5 +1,5 @@
 /*
- * Writes whose command does not fit into one entry. It is kept on the heap, and sent in several,
+ * Sends a command that is too large for one log entry. It is kept on the heap, and sent in parts,
  * one after the other (raft/directory/protocol/cut.h).
  *
  * Until the last entry is sent nothing is executed, so any failure before it is a refusal. An entry
@@ -10,8 +10,8 @@
 
 #include "app/shared/node/node_client.h"
 
-/* What the commands of all connections may take together. Those whose token the node has not
- * accepted yet get no more than half of it. */
+/* The memory for all staged commands of a worker. A request whose token the node has not yet
+ * accepted may fill only half of it. */
 #define STAGED_BYTES_MAX (32u << 20)
 
 struct exchange;

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-/* Accepted in one turn: more would let one worker take what its idle sibling could. */
+/* Connections accepted per turn of the loop. The limit leaves the rest to idle workers. */
 #define ACCEPTS_PER_TURN 4
 /* Out of descriptors: how long to leave new connections in the backlog. */
 #define ACCEPT_PAUSE_MS 100u
@@ -46,7 +46,7 @@ static void on_listener(uv_poll_t *poll, int status, int events)
         } else if (errno == EAGAIN) {
             return;
         } else if (!is_passing(errno)) {
-            /* EMFILE, ENFILE, ENOBUFS, ENOMEM: those that are open must go on and will close. */
+            /* EMFILE, ENFILE, ENOBUFS, ENOMEM: wait for open connections to free resources. */
             log_event("accept-failed", "count=%u text=\"%s\"", a->count, strerror(errno));
             pause_accepting(a);
             uv_timer_start(&a->pause, on_accept_pause, ACCEPT_PAUSE_MS, 0);

@@ -19,7 +19,8 @@ struct acceptor {
 
 bool acceptor_is_listening(int fd);
 NODISCARD int acceptor_start(struct acceptor *acceptor, uv_loop_t *loop);
-/* Goes on after a connection was closed, unless it waits for descriptors or is stopped. */
+/* Call this when a connection has closed. Accepting resumes, unless the acceptor is stopped or is
+ * backing off after a failed accept. */
 void acceptor_resume(struct acceptor *acceptor);
 void acceptor_stop(struct acceptor *acceptor);
 

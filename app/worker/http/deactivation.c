@@ -25,7 +25,7 @@ static bool names_active(struct bytes name)
            equals(word, USER_URN ".active");
 }
 
-/* `key` has its quotes. The result is null if there is no such member. */
+/* Returns the value of a field, or JSON's null if it is missing. `key` includes the quotes. */
 static struct bytes member_of(struct bytes object, const char *key)
 {
     struct reader in = reader_of(object);

@@ -1,4 +1,5 @@
-/* Recognising a deactivation in a body that no handler may ever read, as after a wrong token. */
+/* A request may be refused before its body is parsed, for example for a wrong token. This module
+ * detects whether that request would have deactivated a user. */
 #ifndef ROLLCALL_APP_DEACTIVATION_H
 #define ROLLCALL_APP_DEACTIVATION_H
 

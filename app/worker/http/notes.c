@@ -17,11 +17,13 @@
 #define PACKED_BYTES_MAX (NOTE_FACTS_BYTES_MAX + NOTE_BYTES_MAX)
 
 struct waiting_note {
-    uint64_t home, kind; /* hashes of its directory, and of all but its time and count */
+    /* `home` is a hash of the note's directory. `kind` is a hash of its content without time and
+     * count, by which equal notes are merged. */
+    uint64_t home, kind;
     uint64_t time_us, count, index;
     bool is_sign_in;
     bool is_listed; /* It becomes a row of the refusals or of the misses. */
-    uint32_t turn;  /* how many notes of its directory waited when it came */
+    uint32_t turn;  /* Lower turns are sent first. It grows with the directory's waiting notes. */
     size_t len;
     uint8_t packed[];
 };
@@ -35,8 +37,8 @@ struct notes {
     struct waiting_note *waiting[NOTES_WAITING_MAX];
     struct {
         uint64_t hash, wall_ms;
-    } uses[USES];          /* that were noted lately. Two in one slot only cause more notes. */
-    uint16_t places[USES]; /* by kind: where in `waiting` such a note was last put */
+    } uses[USES];          /* recently noted uses; a hash collision only causes an extra note */
+    uint16_t places[USES]; /* a cache that maps a note's `kind` to its index in `waiting` */
     uint8_t command[NOTES_ENTRY_BYTES + USERS_COMMAND_BYTES_MAX];
 };
 
@@ -56,12 +58,13 @@ static void on_written(struct node_call *call, const struct node_answer *answer)
 {
     struct notes *notes = CONTAINER_OF(call, struct notes, call);
     loan_end(notes->command, call->ask.write.command.len);
-    if (answer == NULL || answer->kind != NODE_WRITTEN) /* The next use is noted again. */
+    /* The notes may be lost, so the next use of each token must be noted again. */
+    if (answer == NULL || answer->kind != NODE_WRITTEN)
         memset(notes->uses, 0, sizeof(notes->uses));
     schedule(notes);
 }
 
-/* The notes that go first come last. */
+/* Sorts by descending turn, because notes are sent from the end of the array. */
 static int compare_turns(const void *first, const void *second)
 {
     uint32_t a = (*(struct waiting_note *const *)first)->turn,
@@ -88,7 +91,8 @@ static void put_waiting(struct writer *out, const struct waiting_note *waiting)
     }
 }
 
-/* Only a cluster that knows EVIDENCE gives a worker sign-ins to note. */
+/* Sends one batch of notes. USERS_EVIDENCE is safe during an upgrade, because the node reports the
+ * outcome of a sign-in only if the cluster supports that command. */
 static void on_timer(uv_timer_t *timer)
 {
     static uint8_t packed[2][NOTES_ENTRY_BYTES];
@@ -130,9 +134,9 @@ struct notes *notes_open(uv_loop_t *loop, struct node_client *node)
 
 /* --- gathering -------------------------------------------------------------------------------- */
 
-/* Returns the place of the note of this kind, which it adds if it is new, or NULL without memory.
- * A directory with too many notes loses its oldest. If all are too many, the one with the latest
- * turn goes, which belongs to a directory with many. */
+/* Returns the slot of the waiting note of this kind, and adds the note if it is new. Returns NULL
+ * without memory. If the directory has too many notes, its oldest is dropped. If the whole queue is
+ * full, the note with the highest turn is dropped, which belongs to a busy directory. */
 static struct waiting_note **place(struct notes *notes, const struct waiting_note *like,
                                    struct bytes packed)
 {
@@ -168,7 +172,7 @@ static struct waiting_note **place(struct notes *notes, const struct waiting_not
     return slot;
 }
 
-/* Counts one more request for the note at this place, which may be NULL. */
+/* Counts one more request for the note in this slot, which may be NULL. */
 static void count(struct notes *notes, struct waiting_note **slot, uint64_t index)
 {
     uv_timeval64_t now;
@@ -195,7 +199,8 @@ static void add(struct notes *notes, struct note note, struct note_facts facts)
 void notes_take_sign_in(struct notes *notes, const struct exchange *x,
                         const struct call_users *chunk, enum miss_reason reason)
 {
-    /* An application may have a support token too. Unlike the staff, it sends hints and reports. */
+    /* Lookups by staff are not sign-ins. An application may use a support token too, and is then
+     * recognised by its `hint` or `missed` parameter. */
     bool is_report = reason != MISS_OF_KEY;
     bool is_of_application = is_report || x->call.ask.list.after_text.len > 0;
     if (x->scope.role == TOKEN_SETUP || (x->scope.role == TOKEN_SUPPORT && !is_of_application) ||
@@ -209,7 +214,7 @@ void notes_take_sign_in(struct notes *notes, const struct exchange *x,
     uint64_t home = siphash((struct siphash_key){0}, note.directory), kind = home + note.missed;
     if (is_report) {
         kind = siphash((struct siphash_key){kind, note.user}, bytes_of_text(""));
-    } else if (note.user != 0) { /* The key of a stranger is not kept. */
+    } else if (note.user != 0) { /* The value is kept only if it concerns a known user. */
         note.by = question.at[0];
         note.key = json_utf8_cut(bytes_from(question, 1), NOTE_KEY_BYTES_MAX);
         kind = siphash((struct siphash_key){home, note.user}, note.key);
@@ -256,8 +261,8 @@ void notes_read_body(struct exchange *x)
     x->noted.deactivates = changes && x->target.token.len > 0 && deactivation_is_in(request->body);
 }
 
-/* Returns true if the segment is one of Rollcall's own, an id, or a UUID, and so neither a secret
- * nor a person's name. */
+/* Returns true if the segment is a fixed word of Rollcall's paths, an id, or a UUID, and so neither
+ * a secret nor a person's name. */
 static bool is_harmless(struct bytes segment)
 {
     static const char *const words[] = {"",
@@ -288,7 +293,8 @@ static bool is_harmless(struct bytes segment)
     return ref_read(segment) != 0 || (segment.len == 36 && hex == 36);
 }
 
-/* A path that is too long loses its middle, because its end tells what was to be written. */
+/* Writes the path with "…" for each segment that may be private. An overlong path loses its middle,
+ * because its end names the resource. */
 static struct bytes put_path(struct writer *out, struct bytes path, struct bytes directory)
 {
     for (size_t start = 1, end = 1; start <= path.len; start = ++end) {
@@ -346,8 +352,8 @@ static struct note_facts facts_of_refusal(const struct exchange *x, unsigned sta
     return facts;
 }
 
-/* The state compares the time of a success with the wall clock, so that clock also ends the pause.
- */
+/* Notes a use, unless the same one was noted within NOTES_USE_MS. That interval is measured by the
+ * wall clock, because the state machine judges the age of a success by that clock too. */
 static void add_use(struct notes *notes, const struct exchange *x, struct note note,
                     unsigned status)
 {
@@ -370,8 +376,8 @@ void notes_take(struct notes *notes, const struct exchange *x, unsigned status)
     const struct request *request = &x->request;
     if (x->scope.name[0] == '\0' || request->probe || noted->is_routine)
         return;
-    /* An exchange that fails is no use of its token, and one that succeeds is no request of SCIM.
-     */
+    /* At /oauth/token, a failure does not count as a use of the token, and a success does not count
+     * as a SCIM request to the directory. */
     struct note note = {.token = request->route.oauth && status != 200 ? 0 : noted->token};
     if (!request->route.oauth || status != 200)
         note.directory = directory_of(x);

@@ -1,10 +1,8 @@
-/*
- * What a worker tells the cluster about its requests (raft/directory/protocol/note.h): why SCIM
- * and OAuth requests failed, which tokens and directories are in use, and what sign-ins found. It
- * is best effort. No request waits for it, and a worker sends at most one entry of
- * NOTES_ENTRY_BYTES a second, in which directories take turns. A token that the cluster does not
- * know causes no note.
- */
+/* Notes are what a worker reports to the cluster about its requests: why SCIM and OAuth requests
+ * failed, which tokens and directories are in use, and what sign-ins found (see
+ * raft/directory/protocol/note.h). Delivery is best effort, and no request waits for it. A worker
+ * sends at most one log entry of NOTES_ENTRY_BYTES a second, which the directories share fairly. A
+ * request with an unknown token causes no note. */
 #ifndef ROLLCALL_APP_NOTES_H
 #define ROLLCALL_APP_NOTES_H
 
@@ -14,19 +12,19 @@
 #define NOTES_WAITING_MAX 1024u
 #define NOTES_ENTRY_BYTES (32u << 10)
 #define NOTES_PAUSE_MS    1000u
-/* A further use of a token, or of a directory, is noted after this time. */
+/* Once a use of a token or directory is noted, further uses are not noted for this long. */
 #define NOTES_USE_MS 270000u
 
 struct exchange;
 struct notes;
 
-/* What an exchange keeps of it (exchange.h). */
+/* What a request collects for its note, as x->noted. */
 struct noted {
     uint64_t token;   /* the id of its replicated token, once that is granted */
     unsigned status;  /* of the answer that `detail` explains, or 0 */
-    bool is_routine;  /* Its failure is an access token's end, after which the client renews it. */
-    bool deactivates; /* Its body has `active:false`. */
-    char directory[DIRECTORY_NAME_BYTES_MAX + 1]; /* that its token is bound to */
+    bool is_routine;  /* The failure is normal, like an expired access token, and is not noted. */
+    bool deactivates; /* The body deactivates a user (deactivation.h). */
+    char directory[DIRECTORY_NAME_BYTES_MAX + 1]; /* the directory that the token is bound to */
     char scim_type[NOTE_WORD_BYTES_MAX + 1];
     char detail[NOTE_DETAIL_BYTES_MAX + 1];
     char subject[NOTE_SUBJECT_BYTES_MAX + 1];
@@ -35,16 +33,16 @@ struct noted {
 /* Returns NULL if there is no memory. */
 struct notes *notes_open(uv_loop_t *loop, struct node_client *node);
 
-/* These keep the beginning of a text for the request's note. `scim_type` may be NULL. */
+/* These store texts for the request's note, truncated to fit. `scim_type` may be NULL. */
 void notes_explain(struct noted *noted, unsigned status, const char *scim_type, const char *detail);
 void notes_set_subject(struct noted *noted, struct bytes name);
-/* Keeps what the note needs of the body, which ends before the request does. */
+/* Records whether the body deactivates a user, because the body is gone when the note is made. */
 void notes_read_body(struct exchange *x);
 
 /* Notes a request that has ended with this status. */
 void notes_take(struct notes *notes, const struct exchange *x, unsigned status);
-/* Notes a lookup at /access whose chunk has evidence. Only a report has another `reason` than
- * MISS_OF_KEY. */
+/* Notes the outcome of a lookup at /access, from chunk->evidence. `reason` is MISS_OF_KEY unless
+ * the application itself reported a miss, with `missed`. */
 void notes_take_sign_in(struct notes *notes, const struct exchange *x,
                         const struct call_users *chunk, enum miss_reason reason);
 

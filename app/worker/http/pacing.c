@@ -47,7 +47,8 @@ bool pacing_keep(struct paced *paced, struct bytes *input)
     return paced->input != NULL;
 }
 
-/* Takes over the open account. The step may end the request, so `paced` is not used after it. */
+/* Runs the step, and takes over the caller's reference to `account`. The step may end the request,
+ * so `paced` is not used after it. */
 static void run(struct pacing *pacing, struct fair_account *account, struct paced *paced,
                 bool is_late)
 {

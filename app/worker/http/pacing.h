@@ -1,8 +1,9 @@
 /*
- * How directories share a worker, by base/fair.h. Reading a request and rendering an answer take
- * time that the node does not see, so the worker measures these steps in processor time.
+ * Shares a worker fairly between directories. Each has an account (raft/base/fair.h), which is held
+ * (delayed) after costly work. A step parses a request or renders an answer. Steps take time that
+ * the node does not see, so the worker measures them in processor time.
  *
- *  1. A step is long if its input exceeds PACING_LONG_BYTES. No other is measured or ever waits.
+ *  1. A step is long if its input exceeds PACING_LONG_BYTES. Only long steps are measured or wait.
  *  2. A long step waits while its account is held. After a step of over FAIR_TURN_WORK, all long
  *     steps wait for the next turn of the loop.
  *  3. Large bodies are compiled on a thread, so they have a queue of their own. An account has one
@@ -22,23 +23,24 @@
 
 struct pacing {
     struct fair steps, bodies;
-    bool yields;    /* rule 2 */
+    bool yields;    /* Long steps wait for the next turn of the loop (rule 2). */
     uv_idle_t idle; /* It is active while a step is due. */
     uv_timer_t timer;
 };
 
-/* The part of a request that waits. It begins as zeros. */
+/* A request's place in the queue. It must be zeroed before its first use. */
 struct paced {
     struct fair_item item;
-    /* It may end the request. If `is_late`, it refuses the request, unless that is impossible. */
+    /* Runs the step, and may end the request. `is_late` means that the request cannot wait any
+     * longer: the step then refuses it, if it still can. */
     void (*step)(struct paced *paced, bool is_late);
     bool is_large;
-    struct fair_account *blocked; /* by this request's large body, or NULL */
+    struct fair_account *blocked; /* the account that this large body blocks (rule 3), or NULL */
     uint8_t *input;               /* owned: a copy of the next step's input, or NULL */
 
     /* An answer of the node that is to be rendered. */
     struct node_call *call;
-    struct node_client *refuser; /* with which a late call is cancelled; NULL: it is rendered */
+    struct node_client *refuser; /* cancels a late call; if NULL, a late answer is rendered */
     struct node_answer answer;
     union {
         struct call_users users;
@@ -48,21 +50,22 @@ struct paced {
 
 NODISCARD int pacing_init(struct pacing *pacing, uv_loop_t *loop);
 
-/* Counts a request that was served. */
+/* Counts a served request towards the request rate of the account `name`. */
 void pacing_ask(struct pacing *pacing, struct bytes name);
 /* Returns true if a long step of this account would wait. */
 bool pacing_would_wait(const struct pacing *pacing, struct bytes name);
-/* Makes `input` last until the next step has run. Returns false if there is no memory. */
+/* Copies `input`, to keep it until the next step has run. Returns false if there is no memory. */
 NODISCARD bool pacing_keep(struct paced *paced, struct bytes *input);
-/* Calls paced->step now or later. It is late from `until_ms` on, or if it cannot wait. */
+/* Calls paced->step now, or in the account's turn. `is_late` is set if `until_ms` has passed, or if
+ * the request cannot be queued. */
 void pacing_run(struct pacing *pacing, struct bytes name, struct paced *paced, struct bytes *input,
                 uint64_t until_ms);
 /* Does the same for the on_answer of paced->call. `answer` is NODE_USERS or NODE_CHANGES. */
 void pacing_render(struct pacing *pacing, struct bytes name, struct paced *paced,
                    const struct node_answer *answer, uint64_t until_ms);
-/* Charges the work of the thread, which may outlast its request. */
+/* Charges the account for compiling a large body. The request may have ended by then. */
 void pacing_charge_body(struct pacing *pacing, struct bytes name, uint64_t spent_ns);
-/* The request has ended. */
+/* Removes a request that has ended from its queue, and frees what it holds. */
 void pacing_leave(struct pacing *pacing, struct paced *paced);
 
 #endif

@@ -1,11 +1,11 @@
-/* The types of the table of routes. app/worker/routes.c fills the table, and route.c searches it.
- */
+/* The types of the route table. app/worker/routes.c fills it, and route.c searches it. */
 #ifndef ROLLCALL_APP_ROUTE_TABLE_H
 #define ROLLCALL_APP_ROUTE_TABLE_H
 
 #include "app/worker/http/route.h"
 
-/* Which set-up links may ask, always only about their own directory. */
+/* Which set-up links may call a route. A set-up link is a token for a customer's administrator, and
+ * is valid only in that customer's directory. */
 enum routes_link {
     NO_LINK,
     MAP_LINK,  /* those with `may_map` */
@@ -14,15 +14,17 @@ enum routes_link {
     SOME_LINK, /* The fields or parameters of the request decide, and the row's comment says how. */
 };
 
-/* See the members of struct route that have these names. */
+/* See the fields of struct route that have these names. */
 enum routes_trait { LARGE = 1, CONSTANT = 2, MISTAKABLE = 4 };
 
 struct routes_method {
     void (*handler)(struct exchange *x); /* NULL if the path does not support the method */
     enum token_role role;                /* the least role that may ask */
-    bool support;                        /* The role support may ask. It may wherever read may. */
+    bool support;                        /* Support tokens may ask. Always true for TOKEN_READ. */
     enum routes_link link;
-    const char *parameters; /* of the query; those after a semicolon came with a later release */
+    /* The known query parameters. Those after a semicolon are newer than the route, and are not
+     * checked for misspellings. */
+    const char *parameters;
     unsigned traits;
 };
 
@@ -31,7 +33,8 @@ struct routes_area {
     bool has_prefix;                       /* Its paths are served under /directories/{name} too. */
     bool in_directory, is_global, guarded; /* as in struct route */
     bool scim, oauth;
-    /* Who may learn that a path or method is missing, by GET, HEAD or OPTIONS and otherwise. */
+    /* If the path or method does not exist, a client needs these rights to get the 404 or 405.
+     * `reads` applies to GET, HEAD and OPTIONS. */
     struct routes_method reads, writes;
 };
 

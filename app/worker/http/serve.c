@@ -59,8 +59,8 @@ static bool is_granted(struct exchange *x)
     UNREACHABLE();
 }
 
-/* Whether a body of this method is read: then its handler refuses too long a one, after what it
- * refuses before. */
+/* Returns true if handlers of this method read the body. They refuse an overlong body themselves,
+ * because other errors take precedence. */
 static bool reads_body(enum method method)
 {
     return method == METHOD_POST || method == METHOD_PUT || method == METHOD_PATCH;
@@ -95,7 +95,8 @@ static void on_turn(struct paced *paced, bool is_late)
         x->request.route.handler(x);
 }
 
-/* An unchecked request is charged to no directory, because anybody can name one. */
+/* Runs the request in its account's turn (pacing.h). Until the node has checked the token, no
+ * directory is charged, because anybody can put a directory's name into a URL. */
 static void pace(struct exchange *x, bool is_large)
 {
     x->paced.step = on_turn;
@@ -106,7 +107,7 @@ static void pace(struct exchange *x, bool is_large)
                &x->request.body, clock_ms() + (is_large ? PACING_LARGE_WAIT_MS : FAIR_WAIT_MS));
 }
 
-/* Answers a request whose sender may ask. */
+/* Runs the route's handler, or answers OPTIONS, 404 or 405. */
 static void dispatch(struct exchange *x)
 {
     const struct route *route = &x->request.route;
@@ -168,7 +169,7 @@ static void on_authorized(struct node_call *call, const struct node_answer *answ
         return;
     }
     bool granted = answer->kind == NODE_GRANTED;
-    /* A token that is bound to another directory may still ask for what belongs to none. */
+    /* A token that is bound to another directory may still ask for paths outside directories. */
     if (granted || (answer->denied->denial == DENIAL_DIRECTORY && !route->in_directory &&
                     route->role != TOKEN_ADMIN))
         dispatch(x);
@@ -176,7 +177,8 @@ static void on_authorized(struct node_call *call, const struct node_answer *answ
         respond_denial(x, answer->denied->index, answer->denied->denial);
 }
 
-/* A request that may have to wait is checked first, so that it waits in its own account. */
+/* Returns true if pacing may delay the request. Its token is then checked first, so that it waits
+ * in its own directory's account. */
 static bool may_wait(const struct exchange *x)
 {
     const struct pacing *pacing = &x->service->pacing;
@@ -188,7 +190,8 @@ static bool may_wait(const struct exchange *x)
 static void authorize(struct exchange *x)
 {
     const struct route *route = &x->request.route;
-    /* The node decides when such a handler reads or writes, or before it answers an error. */
+    /* If the handler calls the node anyway, that call checks the token too. An earlier error is
+     * held back until the node has checked it: see respond. */
     bool asks =
         route->kind == ROUTE_HANDLER && !route->constant && (route->in_directory || route->guarded);
     bool loads = route->large && fastcgi_body_is_unread(x->connection);
@@ -197,7 +200,7 @@ static void authorize(struct exchange *x)
         dispatch(x);
         return;
     }
-    if (!asks) /* The body ends with this call, and no such handler reads it. */
+    if (!asks) /* These handlers read no body, so it need not be copied. */
         x->request.body = bytes_of_text("");
     if (pacing_keep(&x->paced, &x->request.body))
         exchange_authorize(x, !asks, on_authorized);

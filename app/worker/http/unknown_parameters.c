@@ -46,7 +46,7 @@ static void put_letters(struct writer *out, struct bytes name)
 /* Returns true if at most `edits` edits turn `a` into `b`. */
 static bool is_near(struct bytes a, struct bytes b, unsigned edits)
 {
-    /* What an edit takes off the front of each: insert, delete, replace, swap. */
+    /* The bytes of `a` and `b` that each edit consumes: insert, delete, replace, swap. */
     static const struct {
         size_t a, b;
     } steps[] = {{0, 1}, {1, 0}, {1, 1}, {2, 2}};

@@ -4,7 +4,7 @@
 
 #include "raft/base/bytes.h"
 
-/* No document takes more, if its base URL has at most 1 KiB. */
+/* The size limit of a document, provided that the base URL has at most 1 KiB. */
 #define DISCOVERY_BYTES_MAX    (40u << 10)
 #define DISCOVERY_PAGE_DEFAULT 100u /* resources in a page without `count` */
 

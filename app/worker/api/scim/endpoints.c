@@ -218,8 +218,8 @@ static void note_skipped(struct exchange *x, uint32_t count)
     notes_explain(&x->noted, status, NULL, detail);
 }
 
-/* Keeps the name in a body or a document, in case the write fails. A user whose mapping lacks the
- * userName is known by its displayName. */
+/* Remembers the resource's name for the list of refusals, in case the write fails. If the provider
+ * sent a user without a userName, the displayName is used. */
 static void note_subject(struct exchange *x, struct bytes object)
 {
     static uint8_t text[RESOURCE_DOCUMENT_BYTES_MAX];
@@ -272,19 +272,19 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
     return true;
 }
 
-/* A write whose body is compiled. */
+/* A SCIM write while its JSON body is compiled into a command. */
 struct compiling {
     struct bytes body;
     struct users_command command;
     bool is_valid;
     struct compiled compiled;
     struct scim_fault fault;
-    /* These serve a large body, which would hold up the loop, and so is compiled on a thread. */
+    /* A large body would block the event loop, so a thread compiles it, with these fields. */
     uv_work_t work;
     struct service *service;
     struct fastcgi *lender;
     uint8_t account[DIRECTORY_NAME_BYTES_MAX];
-    struct writer name; /* of that account */
+    struct writer name; /* writes the pacing account's name to `account` */
     uint64_t spent_ns;
 };
 

@@ -23,7 +23,8 @@ static bool put_value(struct writer *out, struct bytes json, bool is_list)
     return !in.bad && !out->bad;
 }
 
-/* Like request_parameter; the members of `search` come first. A list may be given repeatedly. */
+/* Like request_parameter, but a field of the search's body takes precedence over the query. A list
+ * parameter may be repeated in the query. */
 static int get_parameter(const struct request *request, struct bytes search, const char *name,
                          bool is_list, struct writer *out)
 {
@@ -88,7 +89,8 @@ static bool read_integer(const struct request *request, struct bytes search, con
     return true;
 }
 
-/* Compiles the filter for each type that is wanted, and makes the salt of the list's cursors. */
+/* Compiles the filter for each requested resource type. Also hashes types, directory and filter
+ * into `cursor_salt`, so that a cursor is valid only for the same query. */
 static bool read_filter(struct exchange *x, struct bytes search, struct scim_fault *ret_fault)
 {
     struct scim_reply *r = x->scim;

@@ -61,7 +61,8 @@ struct scim_reply *reply_open(struct exchange *x)
     r->text = writer_of(r->text_bytes, sizeof(r->text_bytes));
     reply_put_base(&r->store, x);
     r->rendering.base = writer_bytes(&r->store);
-    r->rendering.shows_no_members = true; /* Older authentik fills no group that lacks `members`. */
+    /* Older versions of authentik add no members to a group that is shown without `members`. */
+    r->rendering.shows_no_members = true;
     x->sender = &sender;
     return x->scim = r;
 }
@@ -122,7 +123,8 @@ static bool is_inside_resource(const struct scim_reply *r)
     return r->seen > 0 && r->seen <= r->count;
 }
 
-/* Counts the ignored groups that precede the user's next link. Both come in ascending order. */
+/* Compares the ignored `groups` of the body with `link`, the user's next real group, and counts
+ * those that the user is not in. Both lists are in ascending order. */
 static void pass_groups(struct scim_reply *r, uint64_t link)
 {
     uint64_t previous = r->last_group;
@@ -196,8 +198,9 @@ static void put_end(struct exchange *x)
 
 /* --- sending ---------------------------------------------------------------------------------- */
 
-/* A user's version does not cover its `groups`. So the tag of a read also has a digest of the body,
- * unless the user has been without groups ever since that version; then this returns 0. */
+/* A user's version does not change with its `groups`, so the ETag of a read also includes a digest
+ * of the body. Returns that digest, or 0 if none is needed, as for a user that has had no groups
+ * since that version. */
 static uint64_t digest_for_tag(const struct scim_reply *r)
 {
     if (r->of_write || ref_type(r->ref) != ITEM_USER ||
@@ -260,7 +263,8 @@ static bool begin(struct exchange *x)
     response_put(&out, &response);
     assert(!out.bad);
     r->begun = true;
-    (void)!fastcgi_write(x->connection, writer_bytes(&out)); /* What follows fails as well. */
+    /* If this write fails, the next one fails too, and ends the request. */
+    (void)!fastcgi_write(x->connection, writer_bytes(&out));
     if (!response.omit_body)
         return true;
     node_client_cancel(x->service->node, &x->call);
@@ -268,7 +272,8 @@ static bool begin(struct exchange *x)
     return false;
 }
 
-/* Ends a reply that cannot be completed. The client of a write still gets the head. */
+/* Ends a reply that cannot be completed. After a write, the client still gets the status and
+ * headers, and so learns that the write succeeded. */
 static void give_up(struct exchange *x, const char *why)
 {
     struct scim_reply *r = x->scim;
@@ -314,7 +319,8 @@ static bool fill(struct exchange *x)
 }
 
 /* Returns true if the head of a read's reply would come after nginx has given up, provided that the
- * next chunk takes as long as the last. A directory's holds cause that. */
+ * next chunk takes as long as the last. That happens when the fair queue delays a busy directory.
+ */
 static bool is_too_late(struct exchange *x)
 {
     struct scim_reply *r = x->scim;
