@@ -2,8 +2,8 @@
  * The certificate authorities that the sender trusts. All connections share one store, because
  * parsing a bundle for each would hold up the loop. libcurl's own cache takes only a single file.
  */
-#ifndef ROLLCALL_APP_SENDER_AUTHORITIES_H
-#define ROLLCALL_APP_SENDER_AUTHORITIES_H
+#ifndef ROLLCALL_SHARED_AUTHORITIES_H
+#define ROLLCALL_SHARED_AUTHORITIES_H
 
 #include <stdbool.h>
 #include <sys/stat.h>

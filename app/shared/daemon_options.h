@@ -1,6 +1,6 @@
 /* The settings of `rollcall-connector google`. `rollcallctl setup --check` knows them too. */
-#ifndef ROLLCALL_APP_CONNECTOR_DAEMON_OPTIONS_H
-#define ROLLCALL_APP_CONNECTOR_DAEMON_OPTIONS_H
+#ifndef ROLLCALL_SHARED_DAEMON_OPTIONS_H
+#define ROLLCALL_SHARED_DAEMON_OPTIONS_H
 
 #include "raft/sys/settings.h"
 

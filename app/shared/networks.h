@@ -3,8 +3,8 @@
  * An IPv4 address counts as its IPv4-mapped IPv6 form, so both spellings get the same verdict.
  * An address of NAT64 counts as the IPv4 address in it.
  */
-#ifndef ROLLCALL_APP_SENDER_NETWORKS_H
-#define ROLLCALL_APP_SENDER_NETWORKS_H
+#ifndef ROLLCALL_SHARED_NETWORKS_H
+#define ROLLCALL_SHARED_NETWORKS_H
 
 #include "raft/base/attr.h"
 

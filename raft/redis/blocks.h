@@ -17,8 +17,8 @@
  * save removes the fields 1 and 129, and writes the field 2 (2 to 64) and the field 129 (129 to
  * 150). Blocks are never joined, so at worst each row has a field of its own.
  */
-#ifndef ROLLCALL_SNAPSHOTS_BLOCKS_H
-#define ROLLCALL_SNAPSHOTS_BLOCKS_H
+#ifndef ROLLCALL_REDIS_BLOCKS_H
+#define ROLLCALL_REDIS_BLOCKS_H
 
 #include "raft/map/map.h"
 

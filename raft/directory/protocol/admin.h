@@ -7,8 +7,8 @@
  * has, and their values in the order of the tags. So a new field changes no stored byte. The
  * numbers of types, verbs and tags are never reused.
  */
-#ifndef ROLLCALL_DIRECTORY_LANGUAGE_ADMIN_H
-#define ROLLCALL_DIRECTORY_LANGUAGE_ADMIN_H
+#ifndef ROLLCALL_DIRECTORY_PROTOCOL_ADMIN_H
+#define ROLLCALL_DIRECTORY_PROTOCOL_ADMIN_H
 
 #include "raft/directory/protocol/role.h"
 #include "raft/directory/protocol/rule.h"

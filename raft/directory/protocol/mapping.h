@@ -1,6 +1,6 @@
 /* The group's name and externalId, as a role mapping and its audit record show them. */
-#ifndef ROLLCALL_DIRECTORY_LANGUAGE_MAPPING_H
-#define ROLLCALL_DIRECTORY_LANGUAGE_MAPPING_H
+#ifndef ROLLCALL_DIRECTORY_PROTOCOL_MAPPING_H
+#define ROLLCALL_DIRECTORY_PROTOCOL_MAPPING_H
 
 #include "raft/directory/protocol/admin.h"
 

@@ -3,8 +3,8 @@
  * here. The logs, cached answers and programs of those releases use them, and so does every entry
  * before FORMAT_ADMIN. Add nothing to this file.
  */
-#ifndef ROLLCALL_DIRECTORY_LANGUAGE_RELEASED_H
-#define ROLLCALL_DIRECTORY_LANGUAGE_RELEASED_H
+#ifndef ROLLCALL_DIRECTORY_PROTOCOL_RELEASED_H
+#define ROLLCALL_DIRECTORY_PROTOCOL_RELEASED_H
 
 #include "raft/directory/protocol/admin.h"
 

@@ -7,8 +7,8 @@
  * (login.h), written by put_bytes. In a list of values, an item is the number of users as a u64,
  * and then the value, written by put_bytes.
  */
-#ifndef ROLLCALL_DIRECTORY_LANGUAGE_REVIEW_H
-#define ROLLCALL_DIRECTORY_LANGUAGE_REVIEW_H
+#ifndef ROLLCALL_DIRECTORY_PROTOCOL_REVIEW_H
+#define ROLLCALL_DIRECTORY_PROTOCOL_REVIEW_H
 
 enum review_state {
     REVIEW_RUNS, /* Another chunk of this page follows. */

@@ -2,8 +2,8 @@
  * Role names and role lists. A role list is text: names in ascending order, separated by single
  * spaces. Common roles exist in all directories, and a custom ("own") role in one.
  */
-#ifndef ROLLCALL_DIRECTORY_LANGUAGE_ROLE_H
-#define ROLLCALL_DIRECTORY_LANGUAGE_ROLE_H
+#ifndef ROLLCALL_DIRECTORY_PROTOCOL_ROLE_H
+#define ROLLCALL_DIRECTORY_PROTOCOL_ROLE_H
 
 #include "raft/base/schema.h"
 

@@ -2,8 +2,8 @@
  * A role mask is a set of roles. Each role has one bit, whose number is called its slot. The first
  * word has the common roles, and the other words have a directory's custom roles.
  */
-#ifndef ROLLCALL_DIRECTORY_LANGUAGE_ROLE_MASK_H
-#define ROLLCALL_DIRECTORY_LANGUAGE_ROLE_MASK_H
+#ifndef ROLLCALL_DIRECTORY_PROTOCOL_ROLE_MASK_H
+#define ROLLCALL_DIRECTORY_PROTOCOL_ROLE_MASK_H
 
 #include "raft/directory/protocol/role.h"
 

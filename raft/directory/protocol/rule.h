@@ -2,8 +2,8 @@
  * A rule gives roles to the users who have a certain value in an attribute. A list of rules is
  * their encodings, one after the other.
  */
-#ifndef ROLLCALL_DIRECTORY_LANGUAGE_RULE_H
-#define ROLLCALL_DIRECTORY_LANGUAGE_RULE_H
+#ifndef ROLLCALL_DIRECTORY_PROTOCOL_RULE_H
+#define ROLLCALL_DIRECTORY_PROTOCOL_RULE_H
 
 #include "raft/directory/protocol/role.h"
 

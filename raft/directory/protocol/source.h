@@ -22,8 +22,8 @@
  * A list with `run_ms` describes the source at that time, and adds its `memo`. Nodes of format 7
  * ignore that field, and their workers and connectors, which cannot decode a memo, do not set it.
  */
-#ifndef ROLLCALL_DIRECTORY_LANGUAGE_SOURCE_H
-#define ROLLCALL_DIRECTORY_LANGUAGE_SOURCE_H
+#ifndef ROLLCALL_DIRECTORY_PROTOCOL_SOURCE_H
+#define ROLLCALL_DIRECTORY_PROTOCOL_SOURCE_H
 
 #include "raft/directory/protocol/user.h"
 
