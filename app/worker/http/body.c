@@ -85,7 +85,7 @@ int body_read_object(struct bytes text, const struct body_form *form, struct byt
         else if (i < form->count)
             ret_values[i] = member.value;
         else if (form->closed) /* A key that was cut off might not be UTF-8. */
-            bad = invalid(ret_fault, "%.*s: this member is unknown; see /openapi.json",
+            bad = invalid(ret_fault, "%.*s: this field is unknown; see /openapi.json",
                           member.key.len <= 64 ? (int)member.key.len : 0, member.key.at);
     }
     return bad;

@@ -364,7 +364,7 @@ def a_misspelt_setting_is_refused(d):
                          ("lvie", "live"), ("customerId", "customer_id")):
         for method, path in ("POST", "/directories"), ("PATCH", d.root):
             same(ask(422, method, path, {"name": "misspelt", wrong: "externalId"})["detail"],
-                 f"{wrong}: this member is unknown; use `{right}` instead")
+                 f"{wrong}: this field is unknown; use `{right}` instead")
     ask(404, "GET", "/directories/misspelt")
     ask(422, "POST", "/roles", {"name": "misspelt", "descripton": "Reads"})
     others = {"comment": 1, "offset": 1, "liv": 1, "": 1, "match" * 99: 1}

@@ -177,7 +177,7 @@ static bool refuse_misspelling(struct exchange *x, const struct admin_field *fie
             if (!unknown_parameters_misspell(name, form->names[i]))
                 continue;
             char detail[BODY_FAULT_BYTES_MAX];
-            snprintf(detail, sizeof(detail), "%.*s: this member is unknown; use `%s` instead",
+            snprintf(detail, sizeof(detail), "%.*s: this field is unknown; use `%s` instead",
                      (int)name.len, name.at, form->names[i]);
             respond_problem(x, PROBLEM_INVALID_BODY, detail);
             return true;
