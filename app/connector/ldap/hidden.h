@@ -26,7 +26,7 @@ struct hidden_signs {
  */
 void hidden_search(struct hidden_signs *signs, struct ldap_listing *listing,
                    const struct records *directory, struct source_memo *memo);
-/* Returns why this record of the directory may only be hidden, or "". */
+/* Returns the evidence that a missing record's LDAP entry is hidden rather than deleted, or "". */
 const char *hidden_reason(struct hidden_signs *signs, const struct record_item *stored);
 /* Indexes the folded names that a record's LDAP entry may have as its cn or uid. */
 void hidden_index_names(struct dn_index *index, const struct record_item *stored, uint32_t number);

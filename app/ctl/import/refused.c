@@ -56,8 +56,9 @@ static bool has_bare_formula(const struct sheet *sheet, struct bytes text, size_
 }
 
 /*
- * Returns true if the row needs SHEET_GUARD_NOTE. A formula at the start of a cell needs none,
- * because without --exact, import removes the apostrophe of `'=1` from any file.
+ * FILE.refused has an apostrophe before each formula, so that a spreadsheet does not run it.
+ * Returns true if the next import must be told, by SHEET_GUARD_NOTE, to remove these apostrophes.
+ * Without --exact, import removes one at the start of a cell, as in `'=1`, without being told.
  */
 static bool needs_note(const struct sheet *sheet, const struct csv_record *record)
 {

@@ -95,7 +95,7 @@ static enum source_refusal connect_google(struct source_change *c)
     if (source->workspace.len == 0 && source->proof_ms <= now_ms) {
         source->proof = c->wanted->proof;
         source->proof_ms = now_ms + SOURCE_PROOF_MS;
-        stop_run(source); /* That run may have found the old code. */
+        stop_run(source); /* A run in progress may have accepted the expired proof of ownership. */
     }
     source->admin = c->wanted->admin;
     source->groups = c->wanted->groups;

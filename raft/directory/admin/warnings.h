@@ -79,8 +79,8 @@ struct users_answer warnings_dismiss(struct applying *entry, const struct admin_
 uint64_t warnings_count(const struct state_view *view, enum warning_kind kind, uint64_t now_ms);
 /* Given a directory's value in INDEX_WARNED, returns true if it has a warning at `now_ms`. */
 bool warnings_any_stands(struct bytes indexed, uint64_t now_ms);
-/* Does what admin_next does, for the directories that have a warning at the time
- * `like.directory.warnings`. `object` may be NULL. */
+/* Continues a listing like admin_next, but finds only directories that have a warning. The walk's
+ * field `like.directory.warnings` holds the time at which to judge that. `object` may be NULL. */
 bool warnings_next(const struct state_view *view, struct admin_walk *walk,
                    struct admin_object *object);
 

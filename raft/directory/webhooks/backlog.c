@@ -427,8 +427,9 @@ static bool find_woken(const struct state_view *view, const struct backlog_walk 
     return true;
 }
 
-/* Finds the name of the lane at the walk's rank. The lanes of test events and of directory names
- * come first, then those of existing and of deleted directories, unless the walk asks for fewer. */
+/* A lane is one of an endpoint's delivery queues. Finds the name of the lane at `walk->rank`, in
+ * this order: test events, the sync of directory names, existing directories, deleted directories.
+ * A walk may be limited to one directory, or to those with news after `walk->since`. */
 static bool find_lane(const struct state_view *view, const struct webhook_row *endpoint,
                       const struct backlog_walk *walk, struct map_cursor *cursor,
                       struct bytes *ret_name)

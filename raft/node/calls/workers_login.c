@@ -38,7 +38,7 @@ void workers_send_login(struct open_call *open, const struct directory_row *dire
                        false);
 }
 
-/* A page is bounded, so it does not count as a scan. */
+/* A page of a review takes bounded work, so it does not count towards WORKERS_SCANS_MAX. */
 void workers_send_review(struct open_call *open, const struct directory_row *directory)
 {
     const struct state_view *view = workers_view(open);

@@ -81,7 +81,8 @@ static void on_cursor_checked(struct node_call *call, const struct node_answer *
 }
 
 /* Asks the node whether the `since` cursor belongs to this cluster, which the worker cannot know.
- * If `seen` is 0, the cursor points to the end of a log entry, so its step is not stored. */
+ * A cursor's `step` is a position within a log entry. If `seen` is 0, the client has read that
+ * whole entry, so the endpoint stores no step. */
 static void check_cursor(struct exchange *x, const struct cursor *cursor)
 {
     struct admin_object *wanted = &x->state->webhooks.asked.command.admin.wanted;
