@@ -1,7 +1,6 @@
 /*
  * What stands between the web server's bytes and libfcgi: a request that is taken for whole must be
- * so at no shorter length, whatever the bytes. The worker's own source is compiled in, since the
- * fuzzers are linked with nothing of app/.
+ * so at no shorter length, whatever the bytes.
  */
 #include "app/worker/fastcgi/fcgi_request.c" /* NOLINT(bugprone-suspicious-include) */
 

@@ -1,8 +1,7 @@
 /*
  * What a client writes into header fields: conditions and a key. What is
  * taken must fit a command that decodes to itself, and be taken again when it is written as we
- * write it. The worker's own sources are compiled in, since the fuzzers are linked only with the
- * parts of app/ that rollcallctl uses.
+ * write it.
  */
 #include "app/worker/http/idempotency.c" /* NOLINT(bugprone-suspicious-include) */
 #define skip_blanks skip_blanks_of_conditions
