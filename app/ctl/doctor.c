@@ -26,7 +26,7 @@ struct doctor_line {
 };
 
 struct doctor_report {
-    struct writer *json; /* NULL prints text. */
+    struct writer *json; /* If this is NULL, the report is printed as plain text. */
     bool in_container;
     unsigned problems;
 };

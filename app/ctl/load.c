@@ -308,7 +308,8 @@ static void send_directory(struct loader *l)
     l->rows = writer_of(rows, sizeof(rows));
     l->load =
         directory_describe(l->view, &(struct row){TABLE_DIRECTORIES, .directory = *d}).directory;
-    if (d->frozen == 0) { /* The backup may be outdated, so `restored` is raised anew. */
+    if (d->frozen == 0) {
+        /* The backup may be outdated, so the warning `restored` is raised anew. */
         l->load.backup_ms = l->load.backup_ms != 0 ? l->load.backup_ms : l->made_ms;
         l->load.restore_id = l->load.restored_since_ms = 0;
     }

@@ -34,7 +34,7 @@ static void add_file(X509_STORE *store, const char *path)
         log_event("authorities_unusable", "path=%s text=\"%s\"", path, fault);
 }
 
-/* Updates `seen`, and returns true if it was out of date. */
+/* Returns true if the file has changed since `seen` was recorded, and updates `seen`. */
 static bool has_changed(const char *path, struct stat *seen)
 {
     struct stat old = *seen;

@@ -14,7 +14,7 @@
 
 #define TOKEN_FILE_TOKENS_MAX 1024u
 
-/* What is wrong with a file. `line` is 0 if it is not a single line. */
+/* An error in the token file. `line` is 0 if the error concerns the whole file. */
 struct token_file_fault {
     unsigned line;
     char what[96];

@@ -49,7 +49,7 @@ static const struct routes_area
 #define TOKENS      PAGING "; directory offset search"
 #define AUDIT       READING " since limit order directory"
 
-/* A row that leaves out a column does not compile. */
+/* Defines one method of a path. As a macro, it makes a forgotten column a compile error. */
 #define ON(method, role, support, link, handler, parameters, traits) \
     [METHOD_##method] = {handler, TOKEN_##role, support, link, parameters, traits},
 

@@ -29,7 +29,7 @@ enum column_field {
     COLUMN_ACTIVE,
     COLUMN_BLOCKED,
     COLUMN_ID,      /* the old id; a row that has one may have an empty name */
-    COLUMN_IGNORED, /* by --columns */
+    COLUMN_IGNORED, /* --columns says to ignore the column. */
     COLUMN_NOTE,    /* `line` or `reason` of a FILE.refused */
     COLUMN_UNKNOWN,
     COLUMN_FIELDS,
@@ -55,9 +55,10 @@ struct column {
     bool is_secondary; /* --columns sets the status columns, but does not name this one. */
     bool is_unclear;   /* The column is secondary, and a possible status in it is ignored. */
     bool holds_addresses;
-    bool holds_objects;   /* A value is an array of objects. */
-    bool holds_status;    /* Its values look like an account status (status_survey()). */
-    bool may_hold_status; /* a weaker sign, which counts only without a status column */
+    bool holds_objects; /* A value is an array of objects. */
+    bool holds_status;  /* Its values look like an account status (status_survey()). */
+    /* Its values may be a status. This matters only if the file has no status column. */
+    bool may_hold_status;
     /* It has values such as `Full-time`, so another column may show who has left. */
     bool holds_employment;
     bool holds_lists;           /* It lists groups with a separator other than the comma. */

@@ -30,12 +30,12 @@
 struct import_batch {
     struct import *files;
     size_t count;
-    struct emails emails; /* of a dry run */
+    struct emails emails; /* the emails that a dry run has seen */
     struct relink relink;
-    uint64_t format; /* of the cluster; 0: no node has answered */
+    uint64_t format; /* the cluster's data format, or 0 if no node has answered */
 };
 
-/* One file. */
+/* The state of the import of one file. */
 struct import {
     const struct ctl_arguments *arguments;
     const char *path;

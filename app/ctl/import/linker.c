@@ -13,7 +13,7 @@
 
 /* The most patches in flight at once. Each may hold thousands of members. */
 #define PATCHES_MAX 64u
-/* The members of one command. Each takes at most 9 bytes. */
+/* The most group members that one command adds. Each takes at most 9 bytes. */
 #define MEMBERS_AT_ONCE 2048u
 #define FULL            "the directory is full: raise its quota_bytes"
 

@@ -13,7 +13,7 @@ struct linker {
     struct memberships memberships;
     uint64_t id[2];   /* the last request id: a random number and a counter */
     uint64_t patches; /* the number of unanswered patches */
-    const char *why;  /* after a failure */
+    const char *why;  /* the error message after a failure */
 };
 
 /*

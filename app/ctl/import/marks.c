@@ -51,7 +51,7 @@ struct bytes marks_unwrap(struct bytes text)
     return bytes_of(cell.at + 2, cell.len - 3);
 }
 
-/* Autocorrection turns a typed apostrophe into a curly one. */
+/* Returns the length of a leading apostrophe, which autocorrection may have made a curly one. */
 static size_t apostrophe_len(struct bytes text)
 {
     if (bytes_begin(text, "\u2018") || bytes_begin(text, "\u2019"))

@@ -11,7 +11,7 @@
 static const char *const lists[] = {"users",   "value",   "Resources", "data",     "items",
                                     "results", "records", "members",   "contacts", "people",
                                     "entries", "rows",    "result",    "nodes"};
-/* The objects that may stand around such a list. */
+/* The names of JSON objects in which the list of users may be nested. */
 #define WRAPPERS " embedded data result results response body payload d users "
 
 /* The fields that give the number of rows on all pages. */

@@ -29,7 +29,7 @@ struct import_row {
     bool is_short; /* CSV: it has fewer fields than the header */
     uint32_t cells;
     struct cell cell[CSV_FIELDS_MAX];
-    struct row_fields fields;                /* after row_user() */
+    struct row_fields fields;                /* row_user() fills these in. */
     uint8_t store[2 * CSV_RECORD_BYTES_MAX]; /* for the texts of cells that had escapes */
     uint8_t name[USER_NAME_BYTES_MAX + 1];   /* for a name that is joined from its parts */
 };

@@ -38,7 +38,10 @@ static void unguard_record(struct sheet *sheet, char separator)
 
 /* --- the header ------------------------------------------------------------------------------- */
 
-/* Returns the number of different fields of a user that the record names. */
+/*
+ * Returns how many different user fields, such as name and email, the record would provide if it
+ * were the header.
+ */
 static unsigned count_fields(const struct csv_record *record, const struct columns *columns)
 {
     unsigned seen = 0;

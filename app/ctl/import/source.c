@@ -132,7 +132,7 @@ static bool convert(struct source *source, const char *encoding, char why[static
     iconv_t converter = iconv_open("UTF-8", encoding);
     if ((intptr_t)converter == -1)
         return WHY(why, "the encoding %s is unknown: `iconv -l` lists the names", encoding);
-    /* A byte becomes at most four, and pages that stay unused cost no memory. */
+    /* An input byte becomes at most four bytes of UTF-8. Untouched pages cost no memory. */
     size_t left = source->text.len, capacity = 4 * left + 1, room = capacity;
     uint8_t *memory = malloc(capacity);
     char *in = (char *)source->text.at, *out = (char *)memory;

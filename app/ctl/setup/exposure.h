@@ -12,7 +12,7 @@ void exposure_check_tokens(const struct edge *edge, const struct options *app, c
                            struct setup_finding *finding);
 void exposure_check_https(const struct edge *edge, const char *conf, struct setup_finding *finding);
 
-/* Prints a warning for each problem that those two find. */
+/* Checks the tokens and the certificate, and prints a warning for each problem. */
 void exposure_warn(const struct edge *edge, const struct options *app, const char *conf);
 
 #endif

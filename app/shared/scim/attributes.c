@@ -29,7 +29,7 @@
     COMPLEX(name, PLURAL, about, \
         value, STRING("display", 0, "The value as it is shown to people"), TYPE(types), PRIMARY)
 
-/* §3 and §3.1 */
+/* The attributes that every resource has (RFC 7643 §3 and §3.1). */
 #define COMMON_ATTRIBUTES \
     REFERENCE("schemas", COMMON | READ_ONLY | PLURAL, "uri", "The schemas of the resource"), \
     STRING("id", COMMON | READ_ONLY | EXACT | UNIQUE, "The id that Rollcall gave the resource"), \
@@ -41,7 +41,7 @@
         REFERENCE("location", READ_ONLY | EXACT, "uri", "The URL of the resource"), \
         STRING("version", READ_ONLY | EXACT, "The entity tag of the resource"))
 
-/* §4.1, without `password`, which is never stored. */
+/* The User schema (RFC 7643 §4.1), without `password`, which is never stored. */
 static const struct attribute user[] = {
     COMMON_ATTRIBUTES,
     STRING("userName", REQUIRED | UNIQUE, "The name for signing in, unique in the directory"),
@@ -93,7 +93,7 @@ static const struct attribute user[] = {
     {0},
 };
 
-/* §4.2 */
+/* The Group schema (RFC 7643 §4.2). */
 static const struct attribute group[] = {
     COMMON_ATTRIBUTES,
     STRING("displayName", REQUIRED,
@@ -105,7 +105,7 @@ static const struct attribute group[] = {
     {0},
 };
 
-/* §4.3 */
+/* The enterprise extension of users (RFC 7643 §4.3). */
 static const struct attribute enterprise[] = {
     STRING("employeeNumber", 0, "The number or code by which the employer knows the person"),
     STRING("costCenter", 0, "The cost center to which the person is charged"),

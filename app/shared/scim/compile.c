@@ -20,7 +20,7 @@ static void read_body(struct compiler *c, struct bytes body, bool is_patch)
         compile_resource(c, body);
 }
 
-/* Puts the change and the change of members into one allocation of the size that they need. */
+/* Copies the compiled attributes and the membership changes into one allocation for the caller. */
 static void hand_over(struct compiler *c, struct users_scim *write, struct compiled *ret_compiled)
 {
     size_t capacity = writer_len(&c->change) + 1 + 9 * (size_t)c->members.count;

@@ -181,7 +181,7 @@ struct bytes quirk_single(struct bytes value)
                : value;
 }
 
-/* An unknown attribute may be a list, so it keeps its array. */
+/* An unknown attribute may be multi-valued, so its array of one element is not unwrapped. */
 struct bytes quirk_unwrapped(const struct attribute *attribute, struct bytes value)
 {
     return attribute == NULL || (attribute->flags & ATTRIBUTE_PLURAL) ? value : quirk_single(value);

@@ -243,7 +243,7 @@ static void put_meta(struct writer *out, const struct resource *resource, struct
     (void)put_shown_member(out, true, member, core);
 }
 
-/* The name of an attribute has no colon (RFC 7643 §2.1); a URI has. */
+/* A key with a colon is an extension's URI, because attribute names have none (RFC 7643 §2.1). */
 static bool is_extension(struct json_member member)
 {
     return memchr(member.key.at, ':', member.key.len) != NULL && bytes_begin(member.value, "{");

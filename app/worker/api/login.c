@@ -140,8 +140,11 @@ static void take(struct exchange *x, const struct call_users *chunk)
         login_respond(x, chunk->index);
 }
 
-/* Returns the query if a parameter other than `hint` encodes a space as %20, and else an empty
- * text. listing_restore_pluses decides by it what `+` means, and a hint must not affect that. */
+/*
+ * A `+` in a query may mean a space or a plus. listing_restore_pluses decides by whether the client
+ * writes spaces as %20, and `hint` must not affect that. So this function returns the query if
+ * another parameter has a %20, and otherwise an empty text.
+ */
 static struct bytes encoding_sample(struct bytes query)
 {
     uint8_t store[REQUEST_NAME_BYTES_MAX];

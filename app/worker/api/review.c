@@ -13,7 +13,7 @@
 #define ROLE_FAULT "`role` must be a common role or one of this directory's own, given once"
 #define UNREADABLE "the node's answer could not be read"
 
-/* Like the next three functions, this returns NULL or why it has failed. */
+/* Appends text to the page. Returns NULL or an error message, as the next three functions do. */
 static const char *append(struct page *page, struct bytes more)
 {
     size_t size = page->left.len + more.len;

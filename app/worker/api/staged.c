@@ -8,7 +8,7 @@
 struct staged {
     struct cut cut;
     struct call_write last;
-    uint32_t number; /* of the entry that is under way */
+    uint32_t number; /* the number of the part that is being sent */
     bool in_doubt;   /* the last entry may have been executed */
     void (*on_answer)(struct node_call *, const struct node_answer *);
     uint8_t entry[CUT_ENTRY_BYTES_MAX];

@@ -34,7 +34,7 @@ static const char *look_for(struct exchange *x)
     return json_utf8_valid(list->text) ? NULL : "`name`, `email` and `prefix` must be UTF-8";
 }
 
-/* Reads "7-name-Alice" as where a search goes on. Returns false if the text is no such cursor. */
+/* Parses a search cursor such as "7-name-Alice". Returns false if the text is not one. */
 static bool read_cursor(struct bytes text, struct call_list *list)
 {
     struct reader in = reader_of(text);
@@ -67,7 +67,10 @@ static const char *read_begin(struct exchange *x)
                  "and given once";
 }
 
-/* At equal weights JSON comes first, then NDJSON. JSON is also the default. */
+/*
+ * Chooses the output format by the Accept header. Among equal q-values, JSON wins, then NDJSON. The
+ * default is JSON.
+ */
 static enum listing_form form_of(const struct request *request)
 {
     static const char json[] = "application/json", ndjson[] = "application/x-ndjson";

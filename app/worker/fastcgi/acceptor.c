@@ -9,7 +9,7 @@
 
 /* Connections accepted per turn of the loop. The limit leaves the rest to idle workers. */
 #define ACCEPTS_PER_TURN 4
-/* Out of descriptors: how long to leave new connections in the backlog. */
+/* If the process runs out of file descriptors, it accepts no connections for this long. */
 #define ACCEPT_PAUSE_MS 100u
 
 static void pause_accepting(struct acceptor *a)

@@ -22,7 +22,7 @@ struct waiting_note {
     uint64_t home, kind;
     uint64_t time_us, count, index;
     bool is_sign_in;
-    bool is_listed; /* It becomes a row of the refusals or of the misses. */
+    bool is_listed; /* The note will appear in /refusals or /sign-ins. */
     uint32_t turn;  /* Lower turns are sent first. It grows with the directory's waiting notes. */
     size_t len;
     uint8_t packed[];
@@ -156,7 +156,7 @@ static struct waiting_note **place(struct notes *notes, const struct waiting_not
     if (fresh == NULL)
         return NULL;
     *fresh = *like;
-    /* Sign-ins are frequent, so they yield to the first refusal of any directory. */
+    /* Notes of sign-ins are frequent, so they are sent after each directory's first refusal. */
     fresh->turn = (like->is_listed ? own : 0) + (like->is_sign_in ? 2 : 0);
     fresh->len = packed.len;
     memcpy(fresh->packed, packed.at, packed.len);

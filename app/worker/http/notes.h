@@ -21,7 +21,7 @@ struct notes;
 /* What a request collects for its note, as x->noted. */
 struct noted {
     uint64_t token;   /* the id of its replicated token, once that is granted */
-    unsigned status;  /* of the answer that `detail` explains, or 0 */
+    unsigned status;  /* the HTTP status of the error that `detail` explains, or 0 */
     bool is_routine;  /* The failure is normal, like an expired access token, and is not noted. */
     bool deactivates; /* The body deactivates a user (deactivation.h). */
     char directory[DIRECTORY_NAME_BYTES_MAX + 1]; /* the directory that the token is bound to */

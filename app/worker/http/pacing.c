@@ -52,7 +52,8 @@ bool pacing_keep(struct paced *paced, struct bytes *input)
 static void run(struct pacing *pacing, struct fair_account *account, struct paced *paced,
                 bool is_late)
 {
-    if (paced->is_large && !is_late) { /* rule 3 */
+    if (paced->is_large && !is_late) {
+        /* An account has one large body at a time (pacing.h, rule 3). */
         paced->blocked = account;
         account->is_blocked = true;
         paced->step(paced, false);

@@ -17,8 +17,8 @@
 
 #define PACING_LONG_BYTES    2048u
 #define PACING_LARGE_WAIT_MS 16000u
-#define PACING_WAITING_MAX   256u /* for one account */
-/* A read that has nothing to send by then gets 429, before nginx would answer 504. */
+#define PACING_WAITING_MAX   256u /* the most requests that may wait in one account */
+/* If a read has nothing to send after this time, it gets 429, before nginx would answer 504. */
 #define REPLY_HEAD_MS 5500u
 
 struct pacing {
@@ -60,7 +60,10 @@ NODISCARD bool pacing_keep(struct paced *paced, struct bytes *input);
  * the request cannot be queued. */
 void pacing_run(struct pacing *pacing, struct bytes name, struct paced *paced, struct bytes *input,
                 uint64_t until_ms);
-/* Does the same for the on_answer of paced->call. `answer` is NODE_USERS or NODE_CHANGES. */
+/*
+ * Like pacing_run, but the step passes the node's answer to the on_answer of paced->call. `answer`
+ * is NODE_USERS or NODE_CHANGES.
+ */
 void pacing_render(struct pacing *pacing, struct bytes name, struct paced *paced,
                    const struct node_answer *answer, uint64_t until_ms);
 /* Charges the account for compiling a large body. The request may have ended by then. */

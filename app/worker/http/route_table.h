@@ -8,9 +8,9 @@
  * is valid only in that customer's directory. */
 enum routes_link {
     NO_LINK,
-    MAP_LINK,  /* those with `may_map` */
-    ANY_LINK,  /* all */
-    OWN_LINK,  /* all, and the node narrows the request to what belongs to the link */
+    MAP_LINK,  /* only links with the right `may_map` */
+    ANY_LINK,  /* every link */
+    OWN_LINK,  /* every link, but the node limits the request to the link's own objects */
     SOME_LINK, /* The fields or parameters of the request decide, and the row's comment says how. */
 };
 
@@ -19,8 +19,9 @@ enum routes_trait { LARGE = 1, CONSTANT = 2, MISTAKABLE = 4 };
 
 struct routes_method {
     void (*handler)(struct exchange *x); /* NULL if the path does not support the method */
-    enum token_role role;                /* the least role that may ask */
-    bool support;                        /* Support tokens may ask. Always true for TOKEN_READ. */
+    enum token_role role;                /* the lowest token role that may call the route */
+    /* Support tokens may call it. Always true for TOKEN_READ. */
+    bool support;
     enum routes_link link;
     /* The known query parameters. Those after a semicolon are newer than the route, and are not
      * checked for misspellings. */

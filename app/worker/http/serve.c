@@ -208,7 +208,10 @@ static void authorize(struct exchange *x)
         respond_refused(x, "the worker has no memory");
 }
 
-/* Every provider sends a token. A client without one keeps the errors of the plain API. */
+/*
+ * Returns true if the request may come from an identity provider, which always sends a token. A
+ * client without a token gets errors in the plain API's format, and not in SCIM's.
+ */
 static bool may_be_provider(const struct request *request)
 {
     return request->authorization.len > 0 ||
@@ -216,14 +219,15 @@ static bool may_be_provider(const struct request *request)
 }
 
 /*
- * Authorization comes first, so unauthenticated clients cannot probe which paths exist. Then 404
- * and 405, here; the endpoint validates the rest. tests/e2e/api/parity.txt fixes this order.
+ * Authorization comes first, so unauthenticated clients cannot probe which paths exist. The checks
+ * for 404 and 405 follow, and the handler validates the rest. tests/e2e/api/parity.txt tests this
+ * order.
  */
 void serve_request(struct exchange *x)
 {
     struct bytes body = bytes_of_text("");
     exchange_began(x);
-    x->scope = (struct access_scope){0}; /* not who asked on this connection before */
+    x->scope = (struct access_scope){0}; /* Forget the rights of the previous request. */
     bool too_big = fastcgi_body(x->connection, &body) != 0;
     const char *fault =
         request_read(fastcgi_environment(x->connection), body, too_big, &x->request);
@@ -231,7 +235,7 @@ void serve_request(struct exchange *x)
     const struct route *route = &x->request.route;
     x->request.astray = (route->astray && may_be_provider(&x->request)) ||
                         (route->mistakable && access_has_scim_form(&x->request));
-    /* A provider with a wrong token shows in the metrics of its endpoint. */
+    /* A SCIM request counts in its endpoint's metrics even if its token is wrong. */
     if (route->scim && !x->request.probe)
         x->counted_as = route->index;
     if (fault != NULL) {

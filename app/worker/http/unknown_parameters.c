@@ -4,7 +4,7 @@
 #include <string.h>
 
 #define EDITS_MAX 2u
-/* Shorter names are too near to each other: `foo` is two edits away from `from`. */
+/* Shorter names are not checked for misspellings: `foo` is only two edits away from `from`. */
 #define MISSPELT_LETTERS_MIN 4u
 
 #define PAGING               "limit after since"

@@ -20,7 +20,7 @@
  */
 bool unknown_parameters_mislead(const struct request *request, const char *known,
                                 char ret_detail[static UNKNOWN_PARAMETERS_DETAIL_BYTES]);
-/* Returns true if an unknown name stands for the `known` one, by rule 2 or 3. */
+/* Returns true if `name` is `known` in another case, or a misspelling of it (rules 2 and 3). */
 bool unknown_parameters_misspell(struct bytes name, const char *known);
 
 #endif

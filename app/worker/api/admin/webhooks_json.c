@@ -20,7 +20,7 @@ static void release(struct exchange *x)
     free(x->state->webhooks.text.start);
 }
 
-/* This sender only frees the buffer. page_respond sends the body once it is complete. */
+/* This body_sender only frees the response buffer. page_respond sends the complete body. */
 static const struct body_sender gatherer = {.done = release};
 
 static bool make_room(struct writer *text)

@@ -36,7 +36,7 @@ static void end_resource(struct writer *out, const char *type, struct bytes base
     json_begin(out, "meta", '{');
     add_text(out, "resourceType", type);
     json_add_string(out, "location", base);
-    out->at -= !out->bad; /* The string goes on in place of its closing quote. */
+    out->at -= !out->bad; /* Remove the closing quote, to append to the string. */
     put_text(out, path);
     put_text(out, id);
     put_text(out, "\"}}");

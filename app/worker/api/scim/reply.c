@@ -272,8 +272,10 @@ static bool begin(struct exchange *x)
     return false;
 }
 
-/* Ends a reply that cannot be completed. After a write, the client still gets the status and
- * headers, and so learns that the write succeeded. */
+/*
+ * Ends a reply that cannot be completed. If the request was an applied write, the client still gets
+ * the status and headers, and so learns that the write succeeded.
+ */
 static void give_up(struct exchange *x, const char *why)
 {
     struct scim_reply *r = x->scim;
@@ -340,7 +342,7 @@ static void ask_for_more(struct exchange *x)
     respond_refusal(x, node_refusal_of(CALL_LIMIT));
 }
 
-/* Writes what the client takes now, then waits for room or for the node. */
+/* Sends as much as the client's socket accepts, then waits for the socket or for the node. */
 static void go_on(struct exchange *x)
 {
     struct scim_reply *r = x->scim;
