@@ -210,7 +210,7 @@ static void authorize(struct exchange *x)
 
 /*
  * Returns true if the request may come from an identity provider, which always sends a token. A
- * client without a token gets errors in the plain API's format, and not in SCIM's.
+ * client that has no token and does not ask for SCIM gets the errors of the plain API.
  */
 static bool may_be_provider(const struct request *request)
 {
