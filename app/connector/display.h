@@ -1,4 +1,4 @@
-/* What a run prints. Users' texts pass through error_set, so they cannot steer a terminal. */
+/* Prints a run's progress and changes. error_set replaces the control characters in users' text. */
 #ifndef ROLLCALL_APP_CONNECTOR_DISPLAY_H
 #define ROLLCALL_APP_CONNECTOR_DISPLAY_H
 

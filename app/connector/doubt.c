@@ -113,7 +113,8 @@ static void mark_stored_hold(struct resolver *r)
 /* --- the percentage of missing items ---------------------------------------------------------- */
 
 /*
- * The totals omit unclaimed records and inactive users, which would lower the missing percentage.
+ * Returns true if the record counts towards the total from which the percentage of missing items is
+ * computed. Inactive users and records without a key would only lower that percentage.
  */
 static bool is_counted(const struct record_item *record)
 {
@@ -267,7 +268,10 @@ static void follow_group(struct resolver *r, uint32_t item, uint32_t group)
         note_unknown(r, item);
 }
 
-/* Confirms missing items. While the set needs approval, `sample` absences of each kind suffice. */
+/*
+ * Asks the source whether each missing item is really gone. If the removals need approval anyway,
+ * it stops asking about a kind of item once `sample` of them are confirmed.
+ */
 static void confirm(struct resolver *r, uint32_t sample)
 {
     const struct source_plan *plan = r->plan;
@@ -360,7 +364,7 @@ static void decide(struct resolver *r)
     r->holds_all |= (too_many && !r->aborted) || name_set(r) > DOUBT_LISTED_MAX;
     if (name_set(r) > 0 && strcmp(doubt->id, doubt->approved) == 0) {
         confirm(r, UINT32_MAX);
-        /* An approval is not spent on a run in which the source fails to answer. */
+        /* If the source failed to answer, the approval stays valid for the next run. */
         doubt->used_approval = !r->aborted && (r->any_gone || !doubt->failed || doubt->other_scope);
     }
     for (uint32_t i = 0; i < count_items(plan); i++) {
@@ -387,8 +391,8 @@ bool doubt_reconcile(struct doubt *doubt, struct source_plan *plan,
     doubt->other_scope = source->memo && memo_has_other_scope(source->memo);
     r.holds_all = doubt->other_scope;
     /*
-     * A claim cannot be undone, so it needs a complete read of the pinned scope. Otherwise an
-     * unread entry might have the same name or email.
+     * Linking an existing user to a source entry (a claim) cannot be undone. It needs a complete
+     * read of the accepted scope, because an unread entry might have the same name or email.
      */
     plan_suspend(plan, !doubt->incomplete && !doubt->other_scope);
     mark_stored_hold(&r);

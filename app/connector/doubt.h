@@ -26,8 +26,8 @@
 #define DOUBT_PERCENT_MAX 20u
 #define DOUBT_COUNT_MIN   10u
 /*
- * While a set needs approval, a run confirms only this many absences of each kind. It confirms the
- * rest after the approval.
+ * While removals wait for approval, a run asks the source to confirm only this many missing items
+ * of each kind. The rest are confirmed after the approval.
  */
 #define DOUBT_SAMPLE     1000u
 #define DOUBT_LISTED_MAX 1000u
@@ -58,7 +58,10 @@ struct doubt {
 /* Records an item of the stored hold. `item` is RECORD_NONE if the directory no longer has it. */
 void doubt_list(struct doubt *doubt, enum doubt_kind kind, uint32_t item);
 
-/* Initialises the plan and carries it out by these rules. Returns false if there is no memory. */
+/*
+ * Initialises the plan and carries it out by the rules at the top of this file. Returns false if
+ * there is no memory.
+ */
 NODISCARD bool doubt_reconcile(struct doubt *doubt, struct source_plan *plan,
                                const struct source_reader *source);
 

@@ -82,8 +82,8 @@ static void pick_all(struct bytes object, const char *const *names, size_t count
 }
 
 /*
- * Returns the work email of a claimed user. For an unclaimed user, returns the main email, which is
- * the one used for matching.
+ * Returns the work email of a user who has an externalId (`claimed`). For any other user, returns
+ * the main email, by which the user is matched to a source entry.
  */
 static struct bytes pick_email(struct bytes emails, bool claimed)
 {

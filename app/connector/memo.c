@@ -116,7 +116,10 @@ void memo_put(struct writer *out, const struct source_memo *memo, bool approved)
     for (uint32_t i = 0; i < next.count; i++)
         put_hex(out, next.hidden[i], DIGITS);
 
-    /* The separating zero takes the room of one hash, and each group takes two hashes. */
+    /*
+     * Groups get the space that the hidden containers leave in the memo. A separator takes the
+     * space of one hash, and each group takes two hashes.
+     */
     uint32_t room = next.count < MEMO_HIDDEN_MAX ? (MEMO_HIDDEN_MAX - next.count - 1) / 2 : 0;
     for (uint32_t i = 0; i < memo->seen.groups && i < room; i++) {
         if (i == 0)

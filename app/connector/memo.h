@@ -60,7 +60,8 @@ bool memo_has_other_scope(const struct source_memo *memo);
 /* Returns a hash of what an approval would add to the memo, or 0 if it would add nothing. */
 uint64_t memo_hash_unapproved(const struct source_memo *memo);
 /*
- * Writes the memo that pins this run's scope. It adds newly hidden containers only if `approved`.
+ * Writes a memo that stores this run's scope as the accepted one. Newly hidden containers are
+ * included only if `approved` is true.
  */
 void memo_put(struct writer *out, const struct source_memo *memo, bool approved);
 

@@ -193,7 +193,7 @@ static bool index_names(struct pairer *p)
         if (!record->field[RECORD_NAME][0])
             continue;
         struct name_slot *slot = name_of(p, record);
-        /* Groups with keys may share a name, so such a group is never the name's holder. */
+        /* Groups that have keys may share a name, so they do not reserve it. */
         if (record->kind == RECORD_USER || !record->key[0])
             slot->holder = i;
         slot->holders += record->kind == RECORD_GROUP && !record->key[0];
@@ -326,7 +326,7 @@ static size_t pair_by_key(struct pairer *p)
         uint32_t *stored = &p->pairing->of_source[wanted].stored;
         alike += *stored == RECORD_NONE &&
                  strcmp(record->field[RECORD_NAME], p->source->at[wanted].field[RECORD_NAME]) == 0;
-        /* Of records that share a key, the first active one is kept up to date. */
+        /* If several directory records have the same key, pair the first active one. */
         if (*stored == RECORD_NONE || (p->directory->at[*stored].disabled && !record->disabled))
             *stored = i;
     }

@@ -6,9 +6,9 @@
 enum {
     MARK_RENAMED = 1, /* The user no longer has the name with which it was read. */
     MARK_REFUSED = 2, /* The user's update was refused, so the user is not reactivated. */
-    /* The record, or a path up to one of its groups, has a pending removal. */
+    /* A removal is pending for the record, or for a group or membership above it. */
     MARK_REMOVAL_ABOVE = 4,
-    /* The record, or a path down to one of its members, has a pending removal. */
+    /* A removal is pending for the record, or for a member or membership below it. */
     MARK_REMOVAL_BELOW = 8,
 };
 
@@ -104,7 +104,7 @@ void plan_deactivate(struct source_plan *plan, uint32_t stored)
     bool written = plan->directory->at[stored].key[0]
                        ? emit_for(plan, STEP_DEACTIVATE, stored_subject(plan, stored))
                        : claim(plan, stored);
-    /* After a refusal the removal is pending, but the user does not count as missing. */
+    /* If the write was refused, the user is still active, but must not count as missing. */
     plan->state[stored] = written ? PLAN_ITEM_REMOVED : PLAN_ITEM_OMITTED;
 }
 
@@ -127,7 +127,8 @@ bool plan_lacks_edge(const struct source_plan *plan, uint32_t edge)
     if (!edge_exists(plan, edge))
         return false;
     /*
-     * An unclaimed user may stay a member of a source's group, but an unclaimed group is removed.
+     * A member without a key does not come from the source. Such a user may stay in a group of the
+     * source, but such a nested group loses its membership.
      */
     if (!plan_manages_edge(plan, edge))
         return group != RECORD_NONE && stored->kind == RECORD_GROUP && !stored->key[0];
@@ -281,7 +282,9 @@ static uint32_t changed_fields(const struct record_item *stored, const struct re
 {
     uint32_t fields = 0, count = stored->kind == RECORD_USER ? RECORD_FIELDS : 1;
     for (uint32_t i = 0; i < count; i++) {
-        /* For an unclaimed user the main email was read, so the stored work email is unknown. */
+        /*
+         * For a user without a key, inventory.c read the main email, so the work email is unknown.
+         */
         bool is_unknown = stored->flaw || (i == RECORD_EMAIL && !stored->key[0]);
         if (is_unknown || strcmp(stored->field[i], wanted->field[i]) != 0)
             fields |= 1u << i;
@@ -315,7 +318,8 @@ static void create_record(struct source_plan *plan, uint32_t wanted)
                   : "several entries share the name of an existing group";
     else if (record->disabled || plan_has_namesake(plan, wanted, PLAN_ITEM_MISSING))
         /*
-         * This is no refusal. If a held record has the same name, the hold's message reports that.
+         * Skip the record without an error. A disabled user needs no account, and a name clash with
+         * a record whose removal awaits approval is reported with that removal.
          */
         return;
     else

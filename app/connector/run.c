@@ -76,7 +76,7 @@ static int read_settings(struct connector_run *run)
     struct http_answer answer;
     if (target_send(run->target, "GET", "/source", bytes_of_text(""), &answer, &run->error))
         return -EIO;
-    /* Before the first run there is no source, but the 404 has the settings. */
+    /* Before the first run, GET /source returns 404, but the body still has the settings. */
     struct bytes loses = pick_member(answer.body, "leavers_lose_groups");
     if (loses.len == 0)
         return target_explain(&answer, &run->error);
@@ -338,8 +338,8 @@ static void explain_new_keys(struct connector_run *run)
 }
 
 /*
- * A wrong LDAP filter finds no users and gives no error. If the directory has no claimed users yet,
- * no hold reveals the mistake, so the run fails instead.
+ * A wrong LDAP filter finds no users and gives no error. If no user was copied before, nobody goes
+ * missing and the mistake would stay unnoticed. So the run fails.
  */
 static void explain_emptiness(struct connector_run *run)
 {
@@ -428,7 +428,7 @@ static int report(const struct connector_run *run, struct error_text *ret_error)
     struct writer out = writer_of(buffer, sizeof buffer);
     json_begin(&out, NULL, '{');
     json_add_string_or_null(&out, "error", bytes_of_text(error.text));
-    /* An incomplete run reports zeros. The directory then keeps its hold and its approval. */
+    /* An incomplete run reports zeros, so the server keeps the held removals and any approval. */
     json_add_u64(&out, "users", run->complete ? run->source.users : 0);
     json_add_u64(&out, "groups", run->complete ? run->source.groups : 0);
     /* If `refused` is not 0, the directory treats `error` as a list of refusals, not a failure. */

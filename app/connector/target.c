@@ -13,8 +13,8 @@
 #define URL_BYTES_MAX    1024u
 #define ANSWER_BYTES_MAX (32u << 20)
 /*
- * How long a request is retried. The short limit applies if the server does not respond outside a
- * run, because the URL is then probably wrong.
+ * How long a request is retried. FIRST_PATIENCE_MS applies if no run has begun and the server does
+ * not respond, because the URL is then probably wrong.
  */
 #define PATIENCE_MS       60000u
 #define FIRST_PATIENCE_MS 2000u

@@ -105,8 +105,8 @@ static void on_posted(struct post *post)
     outcome->status = post->status;
     outcome->text = mask(post->text, bytes_of(a->headers, a->headers_len), masked);
     outcome->retry_after_ms = post->retry_after_ms;
-    /* If any API request has changed the endpoint since the events were read, the node ignores a
-     * 410. The attempt then counts as outdated, and is retried. */
+    /* An attempt is outdated, and is retried, if a PATCH or seek came after its events were read.
+     * For 410 Gone, any change of the endpoint counts, because the node then ignores the 410. */
     outcome->is_outdated = outcome->basis < (post->status == 410 ? a->receiver->settings.version
                                                                  : a->lane->retry_epoch);
     outcome->linger_ms = a->is_batch ? ATTEMPT_LINGER_MS : 0;
@@ -201,7 +201,7 @@ static void append(struct attempt *a, struct bytes text)
 {
     uint8_t *body = realloc(a->body, a->len + text.len);
     if (body == NULL)
-        abort(); /* The next sender repeats what this one has not saved. */
+        abort(); /* After a restart, delivery resumes from the last saved position. */
     memcpy(body + a->len, text.at, text.len);
     a->body = body;
     a->len += text.len;

@@ -5,8 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* For each queue: its share of the slots in eighths, the interval between retries and the burst
- * allowance of the rate limiter (rule 4), and the kind under which a failure is saved. */
+/* The limits of each queue: how many eighths of the endpoint's concurrent requests it may use, the
+ * interval between its retries, and how far a burst may run ahead of that rate (rule 4 in
+ * schedule.h). `saved` is the kind of failure that is reported to the node. */
 static const struct {
     uint32_t eighths, cost_ms, ahead_ms;
     uint8_t saved;
@@ -164,7 +165,8 @@ static void resume(struct schedule *s, struct lane *lane, struct webhook_failure
                  least(saved.retry_after_until_ms - now.wall_ms, SCHEDULE_RETRY_AFTER_MS));
 }
 
-/* Ends the lane's backoffs if `epoch`, the index of a PATCH or seek, is new to it (rule 9). */
+/* After a PATCH of the endpoint or a seek, the lane retries at once (rule 9 in schedule.h). `epoch`
+ * is the log index of that change, so that each change takes effect only once. */
 static void retry(struct schedule *s, struct lane *lane, uint64_t epoch, bool is_failing)
 {
     struct flow *flows[] = {&lane->events, &lane->sync};
@@ -220,7 +222,7 @@ static uint64_t backoff_ms(uint32_t failures, uint32_t max_ms, uint32_t random)
     return ms < max_ms ? ms + random % (ms / 10) : max_ms - random % (max_ms / 10);
 }
 
-/* Returns true if the concurrency limits of rules 1, 2 and 4 let this flow begin. */
+/* Returns true if the concurrency limits (rules 1, 2 and 4 in schedule.h) let this flow begin. */
 static bool has_slot(const struct schedule *s, const struct flow *flow)
 {
     uint32_t slots = flow->kind == FLOW_SYNC ? s->slots / 2 : s->slots, pages = 0;
@@ -322,7 +324,8 @@ static bool is_unanswered(const struct attempt_outcome *outcome)
            (outcome->status == 0 || (outcome->status >= 502 && outcome->status <= 504));
 }
 
-/* Ends the backoff of each flow in the list that is waiting to be excused (rule 5). */
+/* Once the endpoint responds again, ends the backoff of the flows in `from` whose failure may have
+ * been an outage of the whole endpoint (rule 5 in schedule.h). */
 static void excuse(struct schedule *s, struct flows *from)
 {
     for (struct flow *flow = TAILQ_FIRST(from), *next; flow != NULL; flow = next) {
@@ -368,8 +371,8 @@ static void record_failure(struct lane *lane, const struct attempt_outcome *outc
                            .type = outcome->sync_type, .kind = QUEUES[queue].saved});
 }
 
-/* Frees the flow's slot. If the result moves the flow to a better queue (`earned`), the attempt is
- * refunded to the old queue's rate limiter. */
+/* Frees the flow's slot after an attempt. `earned` is the queue that the result calls for. If that
+ * is better than the current queue, the attempt does not count against the retry rate limit. */
 static void free_slot(struct schedule *s, struct flow *flow, enum flow_queue earned)
 {
     struct schedule_queue *queue = &s->queues[flow->kind][flow->queue];
@@ -433,7 +436,8 @@ static void advance(struct schedule *s, struct lane *lane, const struct attempt_
     }
 }
 
-/* A lane that changes while it is being saved goes to the end, so that all get their turn. */
+/* Queues the lane for saving. A lane that changes during a save goes to the back of the queue, so
+ * that busy lanes cannot starve the others. */
 static void mark_unsaved(struct schedule *s, struct lane *lane)
 {
     if (lane->save == SAVE_RUNNING)

@@ -64,7 +64,7 @@ struct flow {
     enum flow_state {
         FLOW_IDLE,    /* It has nothing to send. */
         FLOW_READY,   /* It is in its queue. */
-        FLOW_BUSY,    /* It is in an attempt: the events always, the sync if it has a slot. */
+        FLOW_BUSY,    /* An attempt is running. A sync flow is busy only if it got a slot. */
         FLOW_BACKOFF, /* It is in `backoffs`. */
         FLOW_BLOCKED, /* The sync is due, but waits for the lane's events. */
     } state;
@@ -77,8 +77,10 @@ struct flow {
         uint64_t backoff_until_ms;
     };
     enum flow_queue queue;
-    enum { EXCUSE_NONE, EXCUSE_AWAITED, EXCUSE_USED } excuse; /* rule 5 */
-    uint32_t failures; /* of single items, since the last success */
+    /* Whether the endpoint's next response ends this flow's backoff, or has done so (rule 5
+     * above). */
+    enum { EXCUSE_NONE, EXCUSE_AWAITED, EXCUSE_USED } excuse;
+    uint32_t failures; /* failed requests with a single item, since the last success */
     uint32_t limit;    /* the most items in its next request */
     uint32_t hold;     /* the successes that it needs before `limit` grows */
 };
@@ -101,14 +103,14 @@ struct lane {
 TAILQ_HEAD(flows, flow);
 
 struct schedule {
-    uint64_t id; /* of the endpoint */
+    uint64_t id; /* the endpoint's id */
     uint32_t slots, busy;
     bool is_paused;
     void *by_name; /* a tree of tsearch(3) */
     struct schedule_queue {
         struct flows ready;
         uint32_t busy;
-        uint64_t spent_ms; /* the rate limiter of rule 4: each retry moves this time forward */
+        uint64_t spent_ms; /* Each retry advances this time, which limits their rate (rule 4). */
     } queues[FLOW_KINDS][FLOW_QUEUES];
     struct flows backoffs;
     TAILQ_HEAD(, lane) unsaved;
@@ -116,7 +118,7 @@ struct schedule {
     uint64_t backoff_ms;  /* No backoff ends earlier. */
     uint64_t troubled_ms; /* Until this time, the newest lane gets every second turn (rule 1). */
     bool took_last;       /* The previous turn went to the newest lane. */
-    bool has_doubts;      /* Some flow may be waiting to be excused (rule 5). */
+    bool has_doubts;      /* The next response may end some flow's backoff (rule 5 above). */
     uint64_t answered_ms; /* when the last answer came */
     uint32_t probes;      /* failed probes since the endpoint went down; 0: it is up */
     uint64_t probe_ms;    /* the time of the next probe, while the endpoint is down */
@@ -136,9 +138,9 @@ struct attempt_outcome {
     uint64_t before, after; /* the lane's positions before the events, and after them */
     bool more;              /* Further events may follow. */
     bool has_page;      /* A message of a sync follows the events, whether it was sent or not. */
-    uint32_t count;     /* of the events */
+    uint32_t count;     /* the number of events */
     uint64_t linger_ms; /* after a success, how long the lane waits for more events to gather */
-    uint64_t sequence, through; /* of the first event and the last */
+    uint64_t sequence, through; /* the sequence numbers of the first and last event */
     uint32_t status;            /* 0: there was no answer */
     struct bytes text;          /* UTF-8 of at most WEBHOOK_ANSWER_BYTES_MAX */
     uint64_t retry_after_ms;
@@ -176,8 +178,8 @@ void schedule_finish(struct schedule *schedule, struct lane *lane,
                      const struct attempt_outcome *outcome, struct schedule_time now,
                      uint32_t random);
 
-/* Packs reports (put_webhook_report) of the unsaved lanes. Returns false if not all fit. `format`
- * is the cluster's. */
+/* Writes a progress report (put_webhook_report) for each unsaved lane. Returns false if not all
+ * fit. `format` is the cluster's data format version. */
 bool schedule_save(struct schedule *schedule, uint64_t format, struct writer *out);
 /* Reports the result of the write that schedule_save packed. If it failed, the lanes stay
  * unsaved. */

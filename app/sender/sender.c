@@ -44,7 +44,7 @@ struct sender {
 static void list_receivers(struct sender *s);
 static void serve(struct sender *s);
 
-/* Returns false if the call is still open, or cannot be opened. */
+/* Sends a request to the node. Returns false if `call` is still in use, or cannot be started. */
 static bool ask(struct sender *s, struct node_call *call, struct call asked,
                 void (*on_answer)(struct node_call *, const struct node_answer *))
 {
@@ -205,8 +205,9 @@ static struct receiver *take_endpoint(struct sender *s, struct bytes packed, uin
     webhook_item_get(&in, &item);
     if (item.endpoint.version != r->settings.version) {
         bool was_paused = r->schedule.is_paused;
-        /* If another customer has taken over the directory's name, sending continues: the node
-         * withholds that customer's events, and the old directory's deletion may be undelivered. */
+        /* WEBHOOK_BY_SUCCESSOR means that another customer now has the directory's name. Sending
+         * continues, so that the old directory's deletion is delivered. The node withholds the new
+         * customer's events. */
         r->schedule.is_paused =
             item.endpoint.paused != WEBHOOK_RUNS && item.endpoint.paused != WEBHOOK_BY_SUCCESSOR;
         s->has_resumed |= was_paused && !r->schedule.is_paused;

@@ -228,8 +228,8 @@ static int get(struct google_api *api, struct writer *url, struct bytes *ret_bod
         if (attempt >= (r == -EBUSY ? THROTTLE_ATTEMPTS : attempts) || paused_ms > PAUSES_MAX_MS) {
             api->failures++;
             /*
-             * A long Retry-After applies to all requests, so it uses up the run's time for
-             * failures.
+             * If Retry-After asks for more time than the run can wait, later requests would fail
+             * too. Raising failed_ms to its limit stops them from being sent.
              */
             api->failed_ms += paused_ms > PAUSES_MAX_MS && answer.retry_after_s > 0
                                   ? FAILED_MAX_MS

@@ -245,7 +245,10 @@ static void follow_schedule(void)
             renew(slot);
             continue;
         }
-        /* A former leader's write would be forwarded, and would end the new leader's run. */
+        /*
+         * Check that the node still leads. Otherwise it would forward our request to begin a run,
+         * which would end the run of the new leader's daemon.
+         */
         struct call_status_response status;
         if (self.term != 0 && (!daemon_node_status(&status) || status.role != CALL_LEADER))
             return;
@@ -297,7 +300,10 @@ static void tick(void)
         return;
     if (!self.is_announced)
         announce();
-    /* A follower begins runs only if its key has the announced client id. Others would fail. */
+    /*
+     * A follower begins runs only if its Google key has the client id that the leader published. A
+     * run with another key would fail.
+     */
     if (term != 0 ||
         (self.shares_runs && self.is_announced && clock_ms() - self.listed_ms >= FOLLOW_MS))
         follow_schedule();

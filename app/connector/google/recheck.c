@@ -115,8 +115,10 @@ static uint32_t add_group(struct records *groups, const char *key)
                        &(struct record_input){.kind = RECORD_GROUP, .key = bytes_of_text(key)});
 }
 
-/* Adds the customer's groups among the candidates to the scope. Unless `first` is RECORD_NONE,
- * they must be members of a group of the scope from `first` on. */
+/*
+ * Adds each candidate that is a group of this Workspace to the scope. Unless `first` is
+ * RECORD_NONE, the candidate must also be a member of a group in `scope` at index `first` or later.
+ */
 static void widen_scope(struct recheck *recheck, const struct records *candidates, uint32_t first)
 {
     for (uint32_t i = 0; i < candidates->count; i++) {
@@ -220,9 +222,9 @@ static int report_doubt(struct recheck *recheck, enum presence *ret_presence)
 }
 
 /*
- * Reports an absence as gone. If a selected group does not exist, an absence that a lost group
- * explains is doubtful instead. The directory stores no group emails, so any lost group may be the
- * selected one.
+ * Reports a missing item as gone. But if the item vanished along with a group (`follows_group`),
+ * and a group that the customer selected does not exist, the removal needs approval. They may be
+ * the same group: the directory stores no group emails to compare.
  */
 static int report_gone(struct recheck *recheck, bool follows_group, enum presence *ret_presence)
 {

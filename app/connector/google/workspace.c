@@ -299,7 +299,10 @@ int workspace_read(struct workspace *workspace)
             r = fetch_selected(workspace, address);
     }
     records_done(&walk.found);
-    /* A failed run still deactivates disabled users, and matches unclaimed ones by these emails. */
+    /*
+     * A failed run still deactivates disabled users. Copy all users, because the directory's users
+     * without an externalId are matched by email.
+     */
     if (r < 0)
         copy_everybody(workspace, RECORD_NONE);
 

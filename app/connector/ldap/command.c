@@ -147,7 +147,7 @@ static int prepare(struct command *command, struct error_text *ret_error)
 
 int connector_ldap_main(int argc, char **argv)
 {
-    /* With this, libldap reads no ldap.conf, no ldaprc and no other variable. */
+    /* LDAPNOINIT makes libldap ignore ldap.conf, ldaprc and its environment variables. */
     setenv("LDAPNOINIT", "1", 1);
     signal(SIGPIPE, SIG_IGN);
     struct command command = {.to_ca = NULL};

@@ -47,7 +47,7 @@ static enum session_outcome find_key(struct session *session, enum record_class 
     snprintf(text, sizeof text, "(%s=%s)", session->dialect.name[DIALECT_KEY], key);
     search.filter = text;
     bool found = session_search_all(session, session_roots(session), search);
-    /* The server may refuse a search above the bases. */
+    /* If the wider search failed, search only the configured base DNs. */
     if (session_recover(session))
         found = session_search_all(session, &session->bases[kind], search);
     return found ? SESSION_FOUND : SESSION_ABSENT;
@@ -314,7 +314,10 @@ static void check_urls(struct confirmation *check, uint32_t group, const char *d
         session_fail_hidden(session, DIALECT_MEMBER_URL, check->group_dn);
 }
 
-/* A member who was renamed during the run stays until the next one. */
+/*
+ * Checks whether a member has really left a group. If the member's entry was renamed during the
+ * run, the membership stays until the next run.
+ */
 static void confirm_membership(struct confirmation *check)
 {
     const struct ldap_listing *listing = check->listing;
@@ -366,7 +369,7 @@ int confirmation_ask(void *context, const struct absence *absence, enum presence
         *ret_error = check.reason;
     int result = ldap_listing_result(listing, ret_error);
     if (check.presence == PRESENCE_DISABLED)
-        result = 0; /* A later error does not undo a status that was read. */
+        result = 0; /* A user who was seen disabled is deactivated despite a later error. */
     if (result == 0)
         *ret_presence = check.presence;
     return result;

@@ -133,7 +133,7 @@ uint32_t dialect_excluded(const struct dialect *dialect, const struct dialect_en
 
 bool dialect_has_unclear_lock(const struct dialect *dialect, const struct dialect_entry *entry)
 {
-    /* A lock time in the year 0 is always an administrator's lock, so it is not unclear. */
+    /* Only an administrator sets a lock time in the year 0, so that lock's cause is known. */
     const char *lock = dialect_text(entry, DIALECT_STATUS);
     return dialect->server == DIALECT_OPENLDAP && *lock != '\0' && strncmp(lock, "0000", 4) != 0 &&
            entry->values[DIALECT_FAILURES] == NULL &&

@@ -5,7 +5,10 @@
 #include <string.h>
 #include <utf8proc.h>
 
-/* Full case folding would confuse Weiß with Weiss, whom the servers keep apart. */
+/*
+ * Writes a value in lower case. Full Unicode case folding would make Weiß equal to Weiss, but LDAP
+ * servers treat them as different names.
+ */
 static void put_folded(struct writer *out, struct bytes value)
 {
     int32_t codes[DN_BYTES_MAX];

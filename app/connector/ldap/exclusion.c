@@ -33,7 +33,10 @@ static void visit_candidate(void *context, const struct dialect_entry *entry)
         snprintf(lookup->new_dn, sizeof lookup->new_dn, "%s", entry->dn);
 }
 
-/* Returns true if a remembered group is not found under its name, and then searches for its key. */
+/*
+ * Returns true if a group that an earlier run saw is no longer at `dn`. In that case it also
+ * searches for the group by its stored key.
+ */
 static bool has_left_name(struct group_lookup *lookup, const char *dn)
 {
     struct session *session = lookup->session;
@@ -51,7 +54,7 @@ static bool has_left_name(struct group_lookup *lookup, const char *dn)
     search.filter = session->dialect.classes[RECORD_GROUP];
     search.visit = visit_candidate;
     session_search_all(session, session_roots(session), search);
-    /* The server may refuse a search above the bases. */
+    /* If the wider search failed, search only the configured base DNs. */
     if (session_recover(session)) {
         lookup->error = session->error;
         session_search_all(session, &session->bases[RECORD_GROUP], search);

@@ -42,8 +42,8 @@ static void index_missing(struct hidden_scan *scan)
 }
 
 /*
- * Records a hidden container, which puts all missing entries in doubt until it is approved. Samba
- * needs no such rule, because a lookup by key tells whether that entry is hidden.
+ * Records a container whose entries are hidden. Any missing entry may be inside, so removals wait
+ * for an approval. Samba is exempt, because its lookup by key tells whether an entry is hidden.
  */
 static void note_container(struct hidden_scan *scan, const char *dn, const struct error_text *why)
 {

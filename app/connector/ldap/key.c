@@ -33,7 +33,7 @@ static struct key_count count_keys(struct session *session, const struct records
                                     .visit = visit_user,
                                     .context = &count};
     session_search_all(session, session_roots(session), search);
-    /* The server may refuse a search above the bases. */
+    /* If the wider search failed, search only the configured base DNs. */
     if (session_recover(session))
         session_search_all(session, &session->bases[RECORD_USER], search);
     session_recover(session);

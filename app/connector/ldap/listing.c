@@ -8,8 +8,8 @@
 #include <string.h>
 
 /*
- * Once this many entries were found to hide attributes, further unverified entries are put in doubt
- * without asking the server.
+ * Once this many entries were found to hide attributes, the remaining unverified entries are
+ * treated as unreadable (records_doubt) without asking the server.
  */
 #define DOUBTS_CHECKED_MAX 1000u
 
@@ -32,7 +32,7 @@ uint32_t ldap_listing_resolve(struct ldap_listing *listing, const char *dn)
     return only(&listing->folded, dn_fold(dn, &folded));
 }
 
-/* If the session has a recoverable error, clears it and puts only this record in doubt. */
+/* If the session has a recoverable error, clears it and marks only this record as unreadable. */
 static void doubt_if_failed(struct ldap_listing *listing, uint32_t record)
 {
     if (session_recover(&listing->session) && !listing->session.broken)

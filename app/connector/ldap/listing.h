@@ -13,7 +13,7 @@ struct ldap_listing_entry {
     bool expanded;
 };
 
-/* It serves one run, and begins as zeros. */
+/* What one run has read from the LDAP server. Initialise it with zeros. */
 struct ldap_listing {
     struct session session;
     struct records *records;

@@ -175,8 +175,8 @@ void selectors_read(struct selectors *selectors, struct ldap_listing *listing,
 }
 
 /*
- * Returns the DN of a missing, non-negated selector with this group's name, or NULL. If `group` is
- * NULL, any such selector that is not approved matches.
+ * Returns the DN of a group that the filter selects but the server does not show, or NULL. It must
+ * have the name of `group`. If `group` is NULL, any group whose absence is not approved matches.
  */
 static const char *find_missing(const struct selectors *selectors, const struct record_item *group)
 {

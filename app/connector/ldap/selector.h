@@ -18,7 +18,7 @@ struct selector {
     uint32_t group; /* the listing's record, or RECORD_NONE */
     bool negated;
     bool missing;  /* The server has shown neither this group nor a member of it. */
-    bool approved; /* A hold was approved while it was missing. */
+    bool approved; /* An administrator approved removals while this group was missing. */
 };
 
 /* The selectors of one filter. Initialise it with zeros. */

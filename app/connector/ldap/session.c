@@ -205,7 +205,7 @@ enum session_outcome session_search(struct session *session, const struct sessio
 {
     struct paging paging = {.found = false};
     int code = read_page(session, search, &paging);
-    /* OpenLDAP refuses a page that is larger than its size.pr. */
+    /* OpenLDAP refuses a page size above its configured limit (size.pr), so try smaller pages. */
     while (code == LDAP_ADMINLIMIT_EXCEEDED && !paging.found && session->page_size > 1) {
         session->page_size /= 2;
         code = read_page(session, search, &paging);
@@ -509,8 +509,9 @@ void session_close(struct session *session)
 }
 
 /*
- * The scope omits the URL, so that a customer can switch to a replica. It also omits the default
- * filters, because releases change them.
+ * Records the settings that select entries, so that a later run notices a change. The URL is
+ * omitted, so that a customer can switch to a replica. So are the default filters, which releases
+ * change.
  */
 void session_add_scope(const struct session *session, struct source_memo *memo)
 {

@@ -70,7 +70,7 @@ void session_close(struct session *session);
 /* Returns `failed`, and clears it unless the session is broken. The text in `error` is kept. */
 bool session_recover(struct session *session);
 void session_add_scope(const struct session *session, struct source_memo *memo);
-/* Returns the highest entries above the bases from which the reader may search. */
+/* Returns the highest ancestors of the base DNs under which the --bind-dn account may search. */
 const struct dn_index *session_roots(struct session *session);
 void session_fail(struct session *session, const char *format, ...) PRINTF_LIKE(2, 3);
 void session_fail_hidden(struct session *session, enum dialect_attribute attribute, const char *dn);
