@@ -118,7 +118,8 @@ void fair_spend(struct fair *fair, struct fair_account *account, uint64_t work)
     if ((account->turn_work += work) < FAIR_TURN_WORK)
         return;
     account->turn_work = 0;
-    if (account->queued > 0) { /* rule 2 */
+    /* The account's turn is over, so it moves to the back of the queue (fair.h, rule 2). */
+    if (account->queued > 0) {
         TAILQ_REMOVE(&fair->turns, account, link);
         TAILQ_INSERT_TAIL(&fair->turns, account, link);
     }
@@ -140,7 +141,8 @@ void fair_hold(struct fair *fair, struct fair_account *account, uint64_t work, u
     uint64_t hold_ns = (work - FAIR_TURN_WORK) * least(rate, times * FAIR_RATE) / FAIR_RATE;
     uint64_t from_ns = account->due_ns > now_ms * WORK_MS ? account->due_ns : now_ms * WORK_MS;
     account->kept_ms = now_ms + FAIR_HOLD_MS;
-    account->due_ns = least(from_ns + hold_ns, account->kept_ms * WORK_MS); /* rule 4 */
+    /* The hold ends at most FAIR_HOLD_MS after this step (fair.h, rule 4). */
+    account->due_ns = least(from_ns + hold_ns, account->kept_ms * WORK_MS);
 }
 
 uint64_t fair_held_ms(const struct fair_account *account, uint64_t now_ms)

@@ -59,8 +59,8 @@ struct fair_account {
     TAILQ_HEAD(fair_items, fair_item) items;
     struct bytes name;
     uint32_t opened, queued; /* references and items; each item is also a reference */
-    uint64_t due_ns;         /* It is held until this time. */
-    uint64_t turn_work;      /* spent in its present turn */
+    uint64_t due_ns;         /* Its items are not served before this time. */
+    uint64_t turn_work;      /* the work done in the account's current turn */
     uint64_t kept_ms;        /* when its hold and its request count have expired */
     struct fair_rate rate;
     /*
@@ -74,7 +74,7 @@ struct fair_account {
 struct fair {
     LIST_HEAD(, fair_account) by_name[FAIR_BUCKETS];
     TAILQ_HEAD(fair_accounts, fair_account) turns, idle;
-    struct fair_rate rate; /* of all requests */
+    struct fair_rate rate; /* the request counts of all accounts together */
     size_t account_bytes, accounts;
 };
 
@@ -93,7 +93,7 @@ void fair_close(struct fair *fair, struct fair_account *account);
 /* Counts one authenticated request. If `account` is NULL, it counts only in the total. */
 void fair_ask(struct fair *fair, struct fair_account *account, uint64_t now_ms);
 void fair_ask_as(struct fair *fair, struct bytes name, uint64_t now_ms);
-/* Counts one step, which has ended at `now_ms`. */
+/* Charges a step that ended at `now_ms` to the account's turn and hold (rules 2 and 3 above). */
 void fair_charge(struct fair *fair, struct fair_account *account, uint64_t work, uint64_t now_ms);
 /* Counts a step only towards the account's turn, for work that must never be held. */
 void fair_spend(struct fair *fair, struct fair_account *account, uint64_t work);
@@ -107,10 +107,12 @@ void fair_push(struct fair *fair, struct fair_account *account, struct fair_item
                uint64_t until_ms);
 /* Takes an item out of its queue, if it is in one. */
 void fair_remove(struct fair *fair, struct fair_item *item);
-/* Returns the item to remove next, or NULL. The caller refuses it if it is overdue, and else serves
- * it. Of an account that is held, only overdue items are returned. */
+/*
+ * Returns the next item, or NULL. The caller removes the item and serves it, or refuses it if its
+ * deadline has passed. While an account is held, only its overdue items are returned.
+ */
 struct fair_item *fair_next(const struct fair *fair, uint64_t now_ms);
-/* Returns after how long fair_next has an item, or UINT64_MAX if none is queued. */
+/* Returns the time until fair_next will return an item, or UINT64_MAX if none is queued. */
 uint64_t fair_wait_ms(const struct fair *fair, uint64_t now_ms);
 
 #endif

@@ -26,7 +26,7 @@
 /* Release 0.5.0 */
 #define FORMAT_ADMIN       6u /* USERS_ADMIN, roles, the audit log and mass removals */
 #define FORMAT_LANES       6u /* checked positions, details of failures, headers and syncs */
-#define FORMAT_MENTIONS    6u /* An erasure reaches what other rows say about the user. */
+#define FORMAT_MENTIONS    6u /* Erasing a user also removes mentions in other rows. */
 #define FORMAT_NOTICES     6u /* events of restores and erasures; more room for undelivered ones */
 #define FORMAT_PLAIN_QUOTA 6u /* A plain user gains SCIM attributes only within the quota. */
 #define FORMAT_READS       6u /* Followers tell the leader which directories are read. */

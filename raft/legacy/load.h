@@ -36,7 +36,7 @@ int legacy_load_packed(struct fsm_legacy_load *load, enum fsm_legacy_part part, 
 int legacy_load_end(struct fsm_legacy_load *load, struct writer *why);
 void legacy_load_close(struct fsm_legacy_load *load);
 
-/* Writes the phrase and returns -EBADMSG. */
+/* Writes `phrase` to `why` as the reason that the load failed, and returns -EBADMSG. */
 int legacy_refuse(struct writer *why, const char *phrase);
 
 #endif

@@ -15,7 +15,7 @@
 enum { INDEXES, USERS, ANSWERS };
 #define PACKED_BYTES_MAX (80u + USERS_ANSWER_BYTES_MAX)
 
-/* Reads the text if it comes next. */
+/* If the input continues with `text`, consumes it and returns true. */
 static bool take(struct reader *in, const char *text)
 {
     struct reader ahead = *in;
@@ -25,7 +25,7 @@ static bool take(struct reader *in, const char *text)
     return !ahead.bad;
 }
 
-/* Reads the text and the number after it. */
+/* Consumes the literal `text`, and returns the number that follows it. */
 static uint64_t get_after(struct reader *in, const char *text)
 {
     json_get_literal(in, text);

@@ -9,7 +9,7 @@ static bool at_end(const struct map_cursor *cursor)
     return cursor->left.first >= cursor->left.end;
 }
 
-/* Makes `rank` the next row. The descent from the root is paid once for each leaf of a walk. */
+/* Moves the cursor to the row at `rank`. A scan descends from the root only once per leaf. */
 static void move_to(struct map_cursor *cursor, uint64_t rank)
 {
     cursor->left.first = rank;
@@ -34,7 +34,8 @@ static struct map_row peek(struct map_cursor *cursor)
 {
     const struct map_page *leaf = cursor->path[0].page;
     uint32_t at = leaf->count - (uint32_t)(cursor->path[0].end - cursor->left.first);
-    map_page_prefetch(leaf, at + 4); /* A walk would otherwise wait for each value. */
+    /* Prefetch a later row's value, to avoid a CPU cache miss when the cursor reaches it. */
+    map_page_prefetch(leaf, at + 4);
     return (struct map_row){map_page_key(leaf, at, cursor->key), map_page_value(leaf, at)};
 }
 

@@ -31,7 +31,8 @@ struct fsm_request {
     struct bytes command;
     uint64_t lag_ms;
 };
-#define FSM_REQUEST_HEAD_BYTES 24u /* without a lag */
+/* The encoded size of a request before its command, if `lag_ms` is 0. */
+#define FSM_REQUEST_HEAD_BYTES 24u
 #define FSM_REQUEST_LAG_BYTES  8u
 
 /* If the top byte of the time has this value, a nonzero lag follows. It needs cluster format 4. */
@@ -63,7 +64,7 @@ struct fsm {
 
 /* A pinned version. Later entries do not change it. It may outlive its state; map_drop ends it. */
 struct fsm_version {
-    uint64_t index; /* of its last entry */
+    uint64_t index; /* the last log entry that this version includes */
     struct map rows;
 };
 
@@ -72,7 +73,7 @@ struct fsm_version {
 SCHEMA_STRUCT(fsm_summary, FSM_SUMMARY_FIELDS)
 
 struct fsm_status {
-    uint64_t index;   /* of the last entry; 0 at first */
+    uint64_t index;   /* the last applied log entry; 0 at first */
     uint64_t time_ms; /* the latest time of any applied request */
     uint64_t digest;  /* of the rows that a version pinned now would have */
     /* The last entry that erased data, or 0. Files with older rows or entries must be replaced. */
@@ -132,7 +133,10 @@ struct fsm_ops {
     /* Returns 0 if the command may be proposed in a cluster of this format (wire/peer.h),
      * -EPROTONOSUPPORT if it needs a later format, and -EBADMSG if it is invalid. */
     int (*check)(struct bytes command, uint32_t format);
-    /* Estimates a checked command in the current version. NULL: no command ever waits. */
+    /*
+     * Estimates the work of a validated command in the current state. If this pointer is NULL,
+     * admission control never delays a command.
+     */
     struct fsm_cost (*cost)(const struct fsm *fsm, struct bytes command);
     /*
      * Applies entry `index`, and writes and remembers its answer. A request whose id is remembered
@@ -156,7 +160,8 @@ struct fsm_ops {
     uint64_t (*base)(const struct fsm *fsm, uint64_t seed);
     void (*move_to_base)(struct fsm *fsm, uint64_t seed);
 
-    struct fsm_version (*pin)(const struct fsm *fsm); /* O(log n) */
+    /* Returns an immutable version of the current state, in O(log n). */
+    struct fsm_version (*pin)(const struct fsm *fsm);
 
     /*
      * Loading fills an empty state. Rows may come in any order, and more than once. `load` returns
@@ -191,7 +196,7 @@ struct fsm_ops {
 };
 
 struct fsm_status fsm_status(const struct fsm *fsm);
-void fsm_destroy(struct fsm *fsm); /* It accepts NULL. */
+void fsm_destroy(struct fsm *fsm); /* Frees the state. `fsm` may be NULL. */
 struct fsm_summary fsm_summary_of(const struct fsm_version *version);
 
 /* A packed row is its key and its value, each with its length. */

@@ -10,7 +10,7 @@
 /* The input and output of one check. */
 struct exam {
     const struct doctor_facts *now, *before;
-    char *cause;   /* It stays empty if all is well. */
+    char *cause;   /* the description of the fault, or empty if there is none */
     bool is_early; /* The fault stays pending, even if this check found one last time too. */
 };
 

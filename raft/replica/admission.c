@@ -8,7 +8,7 @@ struct log_account {
     uint64_t waited_ms; /* the last tick at which it waited for a large entry */
 };
 
-/* An entry that is not applied. It keeps its account open. */
+/* An admitted log entry that is not yet applied. It holds a reference to its account. */
 struct admitted {
     TAILQ_ENTRY(admitted) link;
     struct log_account *account;
@@ -41,13 +41,15 @@ bool admission_is_large(const struct admission *admission, const struct fsm_cost
 
 uint64_t admission_due_ms(const struct admission *admission, const struct fsm_cost *cost)
 {
-    if (admission->has_large) /* rule 3 */
+    /* No write is admitted until the pending large entry is applied (admission.h, rule 3). */
+    if (admission->has_large)
         return UINT64_MAX;
     const struct log_account *account =
         (struct log_account *)fair_find(&admission->fair, bytes_of_text(cost->account));
     if (account == NULL)
         return 0;
-    if (account->expected >= ADMISSION_WORK && !admission_is_large(admission, cost)) /* rule 2 */
+    /* A small write waits while its account has too much unapplied work (admission.h, rule 2). */
+    if (account->expected >= ADMISSION_WORK && !admission_is_large(admission, cost))
         return UINT64_MAX;
     return account->fair.due_ns / WORK_MS;
 }
@@ -126,7 +128,8 @@ void admission_applied(struct admission *admission, uint64_t index, uint64_t wor
     if (first == NULL || first->index > index)
         return;
     fair_hold(&admission->fair, &first->account->fair, work, now_ms);
-    if (first->work > ADMISSION_WORK) { /* rule 3 */
+    /* A large write uses up its account's whole turn (admission.h, rule 3). */
+    if (first->work > ADMISSION_WORK) {
         fair_spend(&admission->fair, &first->account->fair, FAIR_TURN_WORK);
         /*
          * A forwarded write leaves the queue whenever it is sent back to its node. `last_turn`

@@ -58,7 +58,10 @@ NODISCARD bool admission_add(struct admission *admission, const struct fsm_cost 
 void admission_cancel(struct admission *admission, uint64_t index);
 void admission_applied(struct admission *admission, uint64_t index, uint64_t work, uint64_t now_ms);
 
-/* These count requests for rule 4. Call admission_count_wait each tick for each waiting write. */
+/*
+ * These count reads and waiting writes as requests of their accounts (rule 4 above). Call
+ * admission_count_wait each tick for each waiting write.
+ */
 void admission_count_reads(struct admission *admission, const struct peer_reads *reads,
                            uint64_t now_ms);
 void admission_count_wait(struct admission *admission, const struct fsm_cost *cost,

@@ -24,7 +24,7 @@ struct fitness {
     raft_index commit;  /* the highest commit index seen in that term */
     raft_index awaited; /* a committed entry that was not durable here at `since_ms` */
     uint64_t since_ms;  /* when the wait for `awaited` began */
-    bool lacks;         /* An entry of rule 2 is missing now. */
+    bool lacks;         /* This node lacks a committed entry or its leader's first entry. */
     uint64_t report_ms; /* when the next report is due */
 };
 

@@ -22,7 +22,8 @@ void forwards_done(struct forwards *forwards)
 
 void forwards_lead(struct forwards *forwards, raft_term term)
 {
-    assert(term.n > forwards->term.n); /* The tickets of a term are never forgotten within it. */
+    /* Forgetting the tickets within a term could let a duplicate write through. */
+    assert(term.n > forwards->term.n);
     forwards_done(forwards);
     forwards->term = term;
 }

@@ -32,7 +32,10 @@ struct forwards {
 void forwards_done(struct forwards *forwards);
 /* Begins a term in which this process leads. */
 void forwards_lead(struct forwards *forwards, raft_term term);
-/* Returns true if rule 2 accepts the FORWARD. A ticket 64 or more behind the newest is dropped. */
+/*
+ * Returns true if the FORWARD is for the term that this process last led, and its ticket is new
+ * (rule 2 above). A ticket 64 or more behind the sender's newest is dropped.
+ */
 bool forwards_take(struct forwards *forwards, raft_node_id from,
                    const struct peer_forward *forward);
 

@@ -8,7 +8,7 @@
 
 /* Reads the file, or its first `size` bytes, and returns the length. It adds no NUL. */
 NODISCARD ssize_t file_read(const char *path, void *at, size_t size);
-/* The same for a file in an open directory. A symbolic link is an error. */
+/* Like file_read, for a file in an open directory. A symbolic link is an error. */
 NODISCARD ssize_t file_read_at(int directory, const char *name, void *at, size_t size);
 
 /* Writes all of `bytes` to a blocking descriptor. */

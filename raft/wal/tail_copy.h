@@ -42,7 +42,7 @@ void wal_tail_copy_seal(uint8_t page[DISK_PAGE_BYTES], uint64_t generation, uint
 bool wal_tail_copy_decode(const uint8_t page[DISK_PAGE_BYTES], uint64_t generation,
                           uint64_t segment, uint64_t *ret_end);
 
-/* What the copies of one segment say. */
+/* What recovery learns from the two tail copies of a segment. */
 struct wal_tail_copies {
     uint32_t valid;
     bool complete;       /* none is damaged: no block after newest_end was acknowledged */

@@ -118,8 +118,10 @@ struct admin_field {
     uint64_t least;                   /* the smallest valid number, which is also what null sets */
     uint64_t initial; /* the default that the programs send if a creation omits the field */
     uint32_t format; /* the first cluster format whose entries, answers and audit records have it */
-    /* Who else may change the field: OR_LINKS or OR_SUPPORT. They may set an AS_NEGATION field only
-     * to true. */
+    /*
+     * OR_LINKS or OR_SUPPORT, if set-up links or support tokens may also change the field. They may
+     * set an AS_NEGATION field only to true.
+     */
     unsigned links;
     const char *words[4];
 };
@@ -542,7 +544,7 @@ uint64_t admin_tags_for(enum admin_type type, unsigned use);
 uint64_t admin_tags_in(enum admin_type type, uint64_t format);
 /* Returns the first format that knows all fields and values of the object. */
 uint32_t admin_format_of(const struct admin_object *object);
-/* Returns who else (OR_LINKS or OR_SUPPORT) may ask for this change. */
+/* Returns the OR_LINKS and OR_SUPPORT flags of the tokens that may also make this change. */
 unsigned admin_links_for(const struct admin_object *wanted);
 /* Gives a new object the `initial` value of each field that it lacks. */
 void admin_add_defaults(struct admin_object *object);

@@ -36,7 +36,8 @@ void cut_put(struct writer *out, const struct cut *cut, uint32_t number)
         entry = (struct users_command){
             .scope = entry.scope, .kind = USERS_STAGE, .stage = {cut->id, number, part}};
     } else if (parts > 0) {
-        entry.kind = USERS_FINISH; /* Scope, Idempotency-Key and conditions are kept. */
+        /* The FINISH keeps the original command's scope, Idempotency-Key and conditions. */
+        entry.kind = USERS_FINISH;
         entry.finish = (struct users_finish){cut->id, parts, cut_digest(cut->command)};
     }
     users_command_put(out, &entry);

@@ -6,7 +6,7 @@
 #include "raft/directory/protocol/scope.h"
 
 /* clang-format off */
-/* The numbers are stored. */
+/* The event types. Their numbers are stored, so they must never change. */
 #define EVENT_TYPES(T) \
     T(EVENT_USER_CREATED,       1, "user.created") \
     T(EVENT_USER_UPDATED,       2, "user.updated") \

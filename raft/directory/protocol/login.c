@@ -4,7 +4,8 @@
 
 SCHEMA_FIELD_CODEC(login_group, LOGIN_GROUP_FIELDS)
 
-#define MARK_KEY (UINT64_C(1) << 63) /* This bit of `users` says that `key` follows. */
+/* If this bit is set in the encoded `users` count, the group's `key` is encoded too. */
+#define MARK_KEY (UINT64_C(1) << 63)
 
 void put_group_summary(struct writer *out, struct group_summary summary)
 {

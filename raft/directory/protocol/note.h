@@ -63,7 +63,7 @@ void put_sign_in(struct writer *out, struct sign_in sign_in);
 struct sign_in get_sign_in(struct reader *in);
 void print_sign_in(struct writer *out, const char *name, struct sign_in sign_in);
 
-/* The numbers are stored. */
+/* The flags of struct note_facts. Their values are stored, so they must never change. */
 enum note_flag {
     NOTE_SUCCEEDED = 1,   /* A bound `write` token got a 2xx for its own Users or Groups. */
     NOTE_WRONG_URL = 2,   /* A bound token asked for Users or Groups at a wrong URL. */
@@ -93,7 +93,7 @@ const char *miss_reason_text(enum miss_reason reason);
 uint64_t refusal_target(const struct refusal *refusal);
 /* Returns true if the path ends in Users or Groups, or in one more segment after them. */
 bool note_path_names_resources(struct bytes path);
-/* Returns true if its texts are UTF-8 within their limits. */
+/* Returns true if the refusal's strings are valid UTF-8 and within their length limits. */
 bool refusal_fits(const struct refusal *refusal);
 /* Returns a number that two refusals share if they differ only in time and count. It is stored. */
 uint64_t refusal_kind(struct refusal refusal);

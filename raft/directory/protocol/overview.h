@@ -48,7 +48,7 @@ struct overview_query {
 };
 
 void overview_query_put(struct writer *out, const struct overview_query *query);
-/* Returns false if it is invalid. The query borrows from `packed`. */
+/* Decodes a query, which borrows from `packed`. Returns false if the query is invalid. */
 bool overview_query_read(struct bytes packed, struct overview_query *query);
 
 #endif

@@ -61,7 +61,7 @@ void resource_item_get(struct reader *in, struct resource_item *value)
 #define print_number print_u64
 SCHEMA_FIELD_CODEC(feed_step, FEED_STEP_FIELDS)
 
-/* This bit of `ends_entry` says that `etag` follows. */
+/* If this bit is set in a feed item's encoded `ends_entry`, its `etag` is encoded too. */
 #define MARK_ETAG 2u
 
 void put_feed_item(struct writer *out, struct feed_item item)

@@ -19,7 +19,7 @@
 #define RESOURCE_PAGE_MAX           1000u
 #define MEMBERSHIP_BYTES            64u /* what a membership adds to the bytes of its directory */
 
-/* The numbers are stored. */
+/* These values are stored in rows, so they must never change. */
 enum item_type { ITEM_USER, ITEM_GROUP };
 
 /* A reference is the id of a user or a group together with its type. 0 refers to nothing. */
@@ -112,8 +112,9 @@ enum feed_kind {
 /* clang-format on */
 SCHEMA_STRUCT(feed_step, FEED_STEP_FIELDS)
 SCHEMA_STRUCT(feed_item, FEED_ITEM_ALL_FIELDS)
-#define FEED_ITEM_HEAD_BYTES_MAX 144u /* without its text */
-#define FEED_ITEM_BYTES_MAX      (FEED_ITEM_HEAD_BYTES_MAX + RESOURCE_DOCUMENT_BYTES_MAX)
+#define FEED_ITEM_HEAD_BYTES_MAX 144u /* The largest encoded feed_item, not counting its `text`. \
+                                       */
+#define FEED_ITEM_BYTES_MAX (FEED_ITEM_HEAD_BYTES_MAX + RESOURCE_DOCUMENT_BYTES_MAX)
 
 void put_feed_step(struct writer *out, struct feed_step step);
 struct feed_step get_feed_step(struct reader *in);

@@ -50,7 +50,8 @@ struct scope {
 #define SCOPE_BYTES_MAX   (8u + DIRECTORY_NAME_BYTES_MAX + TOKEN_HASH_BYTES)
 #define SCHEMA_TYPE_scope struct scope
 bool scope_is_empty(struct scope scope);
-bool scope_is_all(struct scope scope); /* Its directory is DIRECTORY_ALL. */
+/* Returns true if the scope selects all directories (DIRECTORY_ALL). */
+bool scope_is_all(struct scope scope);
 void put_scope(struct writer *out, struct scope scope);
 struct scope get_scope(struct reader *in);
 void print_scope(struct writer *out, const char *name, struct scope scope);

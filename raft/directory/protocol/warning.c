@@ -112,7 +112,8 @@ const struct warning_traits *warning_traits(unsigned kind)
 /* Returns true if the warning is stored with a future start, and so begins without a log entry. */
 static bool is_scheduled(unsigned kind, struct warning_state state, uint64_t source_state)
 {
-    if (kind == WARNING_SOURCE) /* A healthy source has the time at which it will be overdue. */
+    /* A healthy source stores the future time at which it would become overdue. */
+    if (kind == WARNING_SOURCE)
         return source_state == SOURCE_IS_OK;
     if (kind == WARNING_CUT_OFF)
         return warning_cut_cause_waits(state.values.cause);

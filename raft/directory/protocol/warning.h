@@ -52,8 +52,10 @@ static inline bool warning_cut_cause_waits(uint64_t cause)
 /* From FORMAT_CAUSES on, WARNING_DELIVERY begins after a delay, and has this value as `waits`. */
 #define DELIVERY_WAITS 1u
 
-/* Returns true if the passing of time alone can end this kind. Other kinds can only begin that
- * way. */
+/*
+ * Returns true if this kind of warning can expire without a log entry. For the other kinds, the
+ * passing of time can begin a warning but never end it.
+ */
 static inline bool warning_may_expire(unsigned kind)
 {
     return kind == WARNING_MASS_REMOVAL || kind == WARNING_ROLES_LOST;
@@ -75,11 +77,11 @@ struct warning_traits {
 const struct warning_traits *warning_traits_of_mark(enum overview_mark mark);
 const struct warning_traits *warning_traits(unsigned kind);
 
-/* A warning stands from `from_ms` and before `until_ms`, by the reader's clock. */
+/* A warning is active while the reader's clock is in the range [`from_ms`, `until_ms`). */
 struct warning_times {
     uint64_t since_ms, from_ms, until_ms;
 };
-/* These take a struct admin_directory or a struct profile_row. */
+/* In these macros, `d` is a struct admin_directory or a struct profile_row. */
 #define WARNING_TIMES(d, kind)                                                                    \
     warning_times(kind,                                                                           \
                   (const uint64_t[]){(d).mass_since_ms, (d).lost_since_ms, (d).restored_since_ms, \
@@ -110,7 +112,7 @@ struct warning {
 #define WARNINGS_BYTES_MAX (WARNING_KINDS * sizeof(struct warning) + ROLE_LIST_BYTES_MAX)
 
 struct warning warning_of(const struct admin_directory *directory, unsigned kind, uint64_t now_ms);
-/* Packs the warnings that stand, and returns them. */
+/* Encodes the directory's active warnings into `out`, and returns the encoded bytes. */
 struct bytes warning_pack_all(struct writer *out, const struct admin_directory *directory,
                               uint64_t now_ms);
 /* Returns true if the bytes are any number of packed warnings. */

@@ -31,7 +31,7 @@ static bool is_same_name(struct bytes a, struct bytes b)
     return i == a.len && i == b.len;
 }
 
-/* RFC 9110 §5.6.2. */
+/* Returns true if the header name is a valid HTTP token (RFC 9110 §5.6.2). */
 static bool is_token(struct bytes name)
 {
     static const char delimiters[] = "\"(),/:;<=>?@[\\]{}";

@@ -27,8 +27,10 @@ enum person_flag {
 
 /* Returns the user as /users shows it. */
 struct user person_simple(const struct user_row *user);
-/* Sets the name, the email and the flags from the document. They borrow from `texts`. A row from
- * before FORMAT_WORK_EMAIL keeps its email until a write. */
+/*
+ * Derives the row's name, email and flags from its document. The strings borrow from `texts`. A row
+ * from before FORMAT_WORK_EMAIL keeps its email until the user is written again.
+ */
 void person_derive_in(uint64_t format, struct user_row *user, uint8_t texts[USER_TEXTS_BYTES_MAX]);
 /* Like person_derive_in, but chooses the email by the rules before FORMAT_WORK_EMAIL. */
 void person_derive(struct user_row *user, uint8_t texts[USER_TEXTS_BYTES_MAX]);

@@ -12,7 +12,10 @@ static uint64_t next_id(const struct state_view *view, struct writer key, uint64
     return id != 0 ? id : VALUES_NONE;
 }
 
-/* Folded emails are too short to be cut, so the ids after this key have exactly this email. */
+/*
+ * Returns the index key for plain users with this email. An email is too short to be truncated in a
+ * key, so every id under the key has exactly this folded email.
+ */
 static struct writer plain_key(uint8_t buffer[MAP_KEY_MAX], uint64_t directory, struct bytes email)
 {
     _Static_assert(FOLD_GROWTH * USER_EMAIL_BYTES_MAX < KEY_TEXT_BYTES_MAX, "no email is cut");

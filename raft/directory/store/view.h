@@ -48,7 +48,7 @@ bool view_find_from(const struct state_view *view, struct row *row, unsigned fie
  * and returns false if there is no such row. */
 void view_put(struct state_view *view, const struct row *row);
 bool view_delete(struct state_view *view, const struct row *row);
-/* Does the same as view_put with one search less, for a row whose key must be new. */
+/* Like view_put, but the row's key must be new, which saves one lookup. */
 void view_add(struct state_view *view, const struct row *row);
 /* Like view_put, but does not update the indexes. Use it if the row's index rows do not change. */
 void view_store(struct state_view *view, const struct row *row);

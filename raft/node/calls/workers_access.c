@@ -25,13 +25,19 @@
 
 #define WAIT_MS_MAX 60000u
 
-/* Rule 2. */
+/*
+ * Returns true for a write whose missing directory or expired token is checked only when its log
+ * entry is applied (rule 2 above).
+ */
 static bool is_left_to_log(const struct open_call *open)
 {
     return open->kind == OPEN_WRITE && open->connection->version < CALL_VERSION_WORKER;
 }
 
-/* Rule 3. */
+/*
+ * Returns true if the call has a replicated token, and this node has been without a leader for too
+ * long to trust its own copy of the tokens (rule 3 above).
+ */
 static bool is_leaderless(const struct open_call *open)
 {
     const struct workers *workers = open->connection->workers;
@@ -44,7 +50,10 @@ static uint32_t applied_format(struct replica *replica)
     return replica_members_at(replica, (raft_index){replica_view(replica)->index})->format;
 }
 
-/* Rule 4. */
+/*
+ * Returns true if a write must wait until this node has applied FORMAT_BOUNDS, because its actor
+ * would otherwise be lost (rule 4 above).
+ */
 static bool awaits_format(struct replica *replica, const struct open_call *open)
 {
     return open->kind == OPEN_WRITE && open->write.actor.len > 0 &&
@@ -280,13 +289,14 @@ void workers_advance(struct open_call *open)
         denial = DENIAL_DIRECTORY; /* The directory was deleted and recreated during the listing. */
     bool foreign = denial == DENIAL_NONE && workers_is_foreign(open, &grant.directory);
     bool doubted = denial != DENIAL_NONE || (foreign && grant.directory.number != 0);
-    /* Rule 3 covers writes too, because a retry is answered from the applied state. */
+    /* Without a leader, a write's token is doubted too: a retry is answered from local state. */
     doubted = doubted || (writes && is_leaderless(open));
     bool frozen = denial == DENIAL_NONE && is_frozen(view, open, &grant);
     doubted = doubted || frozen || awaits_format(replica, open);
     if (first && denial == DENIAL_NONE)
         note_grant(open, &grant);
-    if (doubted && first && !open->fresh) { /* rule 1 */
+    /* The local state may be stale, so catch up before denying the call (rule 1 above). */
+    if (doubted && first && !open->fresh) {
         await_state(open, false, 0);
     } else if (denial != DENIAL_NONE && !(lenient && denial == DENIAL_DIRECTORY)) {
         deny(open, view->index, denial, &grant);
@@ -436,7 +446,7 @@ static bool describe_write(struct open_call *open, const struct call_write *ask)
     struct users_command command;
     *open = (struct open_call){.number = ask->call, .kind = OPEN_WRITE, .write = *ask};
     if (users_command_decode(ask->command, &command) != 0) {
-        open->write.shows = false; /* The replica refuses it. */
+        open->write.shows = false; /* The replica will refuse this command. */
         return true;
     }
     struct users_traits traits = users_traits_of(&command);

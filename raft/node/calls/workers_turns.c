@@ -62,7 +62,8 @@ void workers_applied(struct workers *workers, const struct fsm_request *request)
  */
 static void serve(struct fair *fair, struct open_call *open, uint64_t now_ms)
 {
-    if (fair_held_ms(&open->share->account, now_ms) > 0) { /* The call timed out during a hold. */
+    /* The call timed out while the fair queue was delaying its directory. */
+    if (fair_held_ms(&open->share->account, now_ms) > 0) {
         workers_refuse_call(open, CALL_LIMIT);
         return;
     }

@@ -128,7 +128,7 @@ bool workers_upkeep(struct workers *workers)
     if (view_count(view, TABLE_STAGES) + view_count(view, TABLE_LOADS) == 0)
         upkeep->stages_ms = now_ms;
     bool sweeps = directory_has_garbage(view) || now_ms - upkeep->stages_ms >= STAGES_PAUSE_MS;
-    /* A restore takes its time from the next request, so a SWEEP is proposed. */
+    /* A restore's events get their timestamp from the next request, so a SWEEP supplies one. */
     sweeps |= view->counters.undated != 0;
     bool expires = view->counters.format >= FORMAT_BOUNDS && now_ms >= upkeep->round_ms;
     bool announces = view->counters.format >= FORMAT_EVIDENCE && now_ms >= upkeep->news_ms;

@@ -23,7 +23,7 @@ static void schedule(const struct renewal *renewal, struct renewal_schedule *fil
     files->due_ms = now_ms + period_ms / 4 * 3;
 }
 
-/* (3) Returns the entry up to which the log must be cut, or 0. */
+/* Renews the log after an erasure (3). Returns the index up to which entries must go, or 0. */
 static uint64_t renew_log(struct renewal *renewal, const struct driver *driver)
 {
     raft_index erased = {renewal->log.under_way.index}, last = raft_status(driver->raft).last;
@@ -44,7 +44,7 @@ static uint64_t renew_log(struct renewal *renewal, const struct driver *driver)
     return 0;
 }
 
-/* (5) Returns the entry up to which the log must be cut, or 0. */
+/* Rids the log of damaged entries (5). Returns the index up to which entries must go, or 0. */
 static uint64_t drop_damage(struct renewal *renewal, const struct driver *driver, bool damaged)
 {
     raft_index last = raft_status(driver->raft).last;
@@ -78,7 +78,8 @@ void renewal_tick(struct renewal *renewal, const struct driver *driver, struct s
 uint64_t renewal_store_wanted(const struct renewal *renewal, const struct saves *saves)
 {
     uint64_t erased = renewal->store.under_way.index;
-    return saves->last >= erased ? erased : 0; /* (4) */
+    /* Redis rewrites its files only once a saved snapshot includes the erasure (4). */
+    return saves->last >= erased ? erased : 0;
 }
 
 void renewal_store_done(struct renewal *renewal, const struct driver *driver,
