@@ -103,7 +103,7 @@ static int check(struct bytes bytes, uint32_t format)
     if (command.kind == USERS_SCIM && !scim_command_valid(&command.scim))
         return -EBADMSG;
     uint64_t needed = larger(users_traits_of(&command).format, format_of_fields(&command));
-    /* A node that knows no cluster yet has the format 0. */
+    /* Until a node has joined a cluster, its format is 0, which counts as format 1 here. */
     return needed > larger(format, 1) ? -EPROTONOSUPPORT : 0;
 }
 

@@ -32,11 +32,10 @@ const struct state_view *state_view(const struct state *state);
  */
 struct users_answer state_apply(struct state *state, uint64_t index,
                                 const struct users_request *request);
-/*
- * Does the same, but returns false if the entry is unfinished after about `budget` of work. It must
- * then be called again with the same entry before any other is applied. Until it returns true,
- * every function shows the version before the entry. The result does not depend on `budget`.
- */
+/* Works like state_apply, but returns false if the entry is unfinished after about `budget` of
+ * work. It must then be called again with the same entry before any other is applied. Until it
+ * returns true, every function shows the version before the entry. The result does not depend on
+ * `budget`. */
 NODISCARD bool state_apply_slice(struct state *state, uint64_t index,
                                  const struct users_request *request, uint64_t budget,
                                  struct users_answer *ret_answer);

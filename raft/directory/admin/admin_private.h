@@ -16,7 +16,8 @@ void directory_begin(const struct applying *entry, struct directory_row *directo
 /* Sets `never_live` and `has_roles` as the settings and mappings of the directory demand. */
 void directory_settle_roles(const struct state_view *view, struct profile_row *profile);
 struct users_answer directory_prepare(struct applying *entry, struct admin_change *change);
-/* Releases the keys: starts a rehearsal in which no user or group has an externalId. */
+/* Prepares for a new identity provider: removes the externalId of every user and group, and starts
+ * a rehearsal, during which the directory is not live. */
 struct users_answer directory_release(struct applying *entry, struct admin_change *change);
 struct users_answer directory_sweep(struct applying *entry);
 

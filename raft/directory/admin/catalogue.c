@@ -15,7 +15,7 @@ struct admin_object catalogue_describe(const struct state_view *view, const stru
     return row_to_object(row->table == TABLE_ROLES ? ADMIN_ROLE : ADMIN_OWN_ROLE, row);
 }
 
-/* Returns the slots that roles have, each as the bit 1 << slot. */
+/* A role's slot is its bit position in a role mask. Returns a mask of the slots in use. */
 static uint64_t used_slots(const struct state_view *view)
 {
     struct row row = {.table = TABLE_ROLES};

@@ -130,7 +130,8 @@ void cut_off_dismiss(const struct applying *entry, const struct directory_row *d
 
 /* --- successes -------------------------------------------------------------------------------- */
 
-/* Records a success of the provider (rule 1). For a Google run, `token` is all zeros. */
+/* Records a success of the provider (rule 1 of cut_off.h). For a Google run, `token` is all
+ * zeros. */
 static void follow_success(const struct applying *entry, const struct directory_row *directory,
                            struct token_row token, uint64_t time_ms)
 {
@@ -143,7 +144,7 @@ static void follow_success(const struct applying *entry, const struct directory_
     }
     struct profile_row profile = directory_profile(view, directory->number);
     struct cause cause = cause_of(&profile);
-    /* The note of a connector's last read may arrive after the disconnection. */
+    /* A worker may report a connector's last read only after the source was disconnected. */
     if (cause.kind == CUT_NO_SOURCE && time_ms + CUT_OFF_WAIT_MS < cause.from_ms &&
         time_ms < entry->clock_ms)
         return;
@@ -153,9 +154,9 @@ static void follow_success(const struct applying *entry, const struct directory_
         set_cause(entry, directory, (struct cause){0});
 }
 
-/* Updates the profile's `writer` (rule 2). If a newer token was only tested and is idle now, the
- * older token becomes the writer again with its next write. A Google run counts as newer than all
- * existing tokens. */
+/* Records the newest token that has written as the profile's `writer` (rule 2 of cut_off.h). If a
+ * newer token was only tested and is idle now, the older token becomes the writer again with its
+ * next write. A Google run counts as newer than all existing tokens. */
 static void follow_writer(const struct applying *entry)
 {
     struct state_view *view = entry->view;
@@ -205,8 +206,9 @@ void cut_off_adopt(struct state_view *view, const struct directory_row *director
 
 /* --- losing the provider ---------------------------------------------------------------------- */
 
-/* Rule 3. An older token may still be valid, although the provider stopped using it at a rotation.
- * Such a token does not prevent the warning. */
+/* Revoking the last working token causes `cut_off` (rule 3 of cut_off.h). An older token may still
+ * be valid, although the provider stopped using it at a rotation. Such a token does not prevent the
+ * warning. */
 void cut_off_follow_revocation(const struct applying *entry, const struct token_row *token)
 {
     struct directory_row directory;
@@ -243,13 +245,14 @@ static void follow_read(const struct applying *entry, const struct directory_row
         follow_success(entry, directory, token, time_ms);
     } else if (directory_profile(entry->view, directory->number).provider_state ==
                PROVIDER_UNSEEN) {
-        /* The first token was revoked before its note arrived. */
+        /* The provider's first token was revoked before the worker reported its success. */
         set_provider_state(entry->view, directory->number, PROVIDER_WORKED);
         add_cause(entry, directory, CUT_NO_TOKEN);
     }
 }
 
-/* Adds a cause if the refused request had a revoked token or a wrong URL (rule 4). */
+/* A request that was refused for a revoked token or a wrong URL can cause the warning `cut_off`
+ * (rule 4 of cut_off.h). */
 static void follow_refusal(const struct applying *entry, const struct directory_row *directory,
                            struct note_facts facts, uint64_t time_ms)
 {

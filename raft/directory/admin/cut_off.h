@@ -33,7 +33,8 @@ void cut_off_follow_revocation(const struct applying *entry, const struct token_
 /* Call this after the source of the entry's directory was disconnected. */
 void cut_off_follow_disconnection(const struct applying *entry, const struct source_row *source);
 void cut_off_dismiss(const struct applying *entry, const struct directory_row *directory);
-/* Applies rule 5 after an administrator's change. */
+/* After an administrator's change, updates the warning for the directory's new state: for example,
+ * a frozen directory does not show it (rule 5). */
 void cut_off_settle(const struct applying *entry, const struct directory_row *directory);
 /* Formats before FORMAT_CAUSES recorded when a token was used, but not whether it succeeded. After
  * an upgrade or a load, this counts those uses as successes. */

@@ -196,7 +196,7 @@ struct users_answer directory_prepare(struct applying *entry, struct admin_chang
         mass_removal_dismiss(view, directory->number, entry->time_ms);
     if (change->before != NULL && change->before->directory.frozen > directory->frozen &&
         view->counters.format >= FORMAT_LANES)
-        webhooks_wake_syncs(view, directory->name); /* A sync may have waited for the thaw. */
+        webhooks_wake_syncs(view, directory->name); /* No sync can finish while frozen. */
     struct row profile = {TABLE_PROFILES, .profile = directory_profile(view, directory->number)};
     bool has_new_profile = row_set_fields(&profile, change->wanted);
     profile.profile.never_live |= change->verb == ADMIN_CREATE;

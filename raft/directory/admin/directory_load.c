@@ -25,7 +25,8 @@
 #include "raft/directory/store/valid.h"
 #include "raft/directory/webhooks/webhooks_private.h"
 
-/* Ids skip at least this amount, and less than twice as much (rule 4). */
+/* Ids issued after the backup must not be reused, so a load skips at least this many, and fewer
+ * than twice as many (rule 4). */
 #define SKIP (UINT64_C(1) << 36)
 
 static struct users_answer give_up(struct state_view *view, uint64_t load, struct users_answer why)
@@ -269,7 +270,8 @@ static struct users_answer finish(struct applying *entry, struct admin_change *c
     return ADMIN_ACCEPTED;
 }
 
-/* Unlike a load, a reclaim keeps the existing rows, so ids, ETags and cursors stay valid. */
+/* A reclaim cancels a move to another cluster. Unlike a load, it keeps the existing rows, so ids,
+ * ETags and cursors stay valid. */
 struct users_answer directory_reclaim(struct applying *entry, struct admin_change *change)
 {
     struct applying of_directory = *entry;

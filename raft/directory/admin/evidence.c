@@ -6,8 +6,8 @@
 #include "raft/directory/history/sign_ins.h"
 #include "raft/directory/history/unsettled.h"
 
-/* Returns the number of active users whose key is just a name, if they are most of those with a
- * key, and otherwise 0. */
+/* Returns the number of active users whose key (externalId) is a name rather than a stable id.
+ * Returns 0 unless they are the majority of the users with a key. */
 static uint64_t count_names(const struct state_view *view, uint64_t directory)
 {
     uint8_t buffer[MAP_KEY_MAX];
@@ -42,9 +42,9 @@ static void settle_refused(struct state_view *view, const struct directory_row *
     warnings_set(view, directory, WARNING_REFUSED, values, now_ms);
 }
 
-/* Once `sign_ins` stands, one reported user is enough to keep it, because adding or removing users
- * does not repair the sign-in. After a sign-in has found its user (`was_found`), the full threshold
- * applies again. */
+/* Once the warning `sign_ins` has begun, one user with a failed sign-in is enough to keep it,
+ * because adding or removing users does not repair the sign-in. After a sign-in has found its user
+ * (`was_found`), the full threshold applies again. */
 static void settle_reports(struct state_view *view, const struct directory_row *directory,
                            bool was_found, uint64_t now_ms)
 {

@@ -8,7 +8,8 @@
 /* Applies packed notes (put_note) and packed sign-ins (put_sign_in). */
 struct users_answer evidence_take(struct applying *entry, struct bytes notes,
                                   struct bytes sign_ins);
-/* Recomputes these three warnings. Rows that were borrowed from the view become invalid. */
+/* Recomputes the warnings `keys`, `sign_ins` and `refused`. Rows that were borrowed from the view
+ * become invalid. */
 void evidence_settle(struct state_view *view, const struct directory_row *directory,
                      uint64_t now_ms);
 /* Dismisses both causes of `keys`. KEYS_ARE_NAMES can return only after a time in which at most

@@ -54,7 +54,8 @@ static uint32_t marks_of_row(const struct state_view *view, const struct overvie
                : 0;
 }
 
-/* Marks cost more than texts, so they are computed only if they can change the result. */
+/* Returns true if the row matches the search. A directory's status marks (marks.h) are expensive,
+ * so they are computed only if they can change the result. */
 static bool matches(const struct state_view *view, const struct overview_walk *walk,
                     const struct row *row, struct bytes words)
 {

@@ -9,7 +9,7 @@ struct users_answer rules_apply(struct applying *entry);
 void rules_strip(struct applying *entry, struct bytes role);
 
 bool rules_row_valid(const struct rules_row *row);
-/* Does what catalogue_lacks does, for all rules of a valid row. */
+/* If a rule in this valid row names an unknown role, sets the refusal and returns true. */
 bool rules_lack_role(const struct state_view *view, const struct rules_row *row,
                      struct users_answer *ret_refusal);
 

@@ -51,7 +51,8 @@ static bool take_turn(struct source_row *source, uint64_t now_ms)
     return source->full_ms <= now_ms + burst_ms;
 }
 
-/* Returns the time to store for rule 7, or 0 if the format does not store such times. */
+/* Returns the timestamp from which hosts later judge whether a run is late (rule 7), or 0 if the
+ * format does not store such times. */
 static uint64_t schedule_time(const struct source_change *c)
 {
     return c->entry->view->counters.format >= FORMAT_EVIDENCE ? c->entry->clock_ms : 0;
@@ -198,7 +199,7 @@ static void end_run(const struct state_view *view, struct source_row *source,
     source->success_ms = sources_has_failed(view, source) ? source->success_ms : now_ms;
     if (report.error.len > 0 &&
         report.read_users + report.read_groups + report.refused + report.held.len == 0)
-        return; /* rule 5 */
+        return; /* A failed read keeps the held removals and their approval (rule 5). */
     if (!bytes_equal(report.held, source->held))
         source->approved.len = 0;
     source->held = report.held;

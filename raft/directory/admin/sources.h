@@ -41,7 +41,8 @@ bool sources_is_pinned(const struct state_view *view, struct bytes workspace);
 bool sources_find_token(const struct state_view *view, struct bytes hash,
                         struct token_info *ret_token);
 bool sources_row_valid(const struct row *row);
-/* Does what admin_next does, for ADMIN_SOURCE, ADMIN_DUE and ADMIN_HELD. */
+/* Finds the next object of a listing, like admin_next, for ADMIN_SOURCE, ADMIN_DUE and
+ * ADMIN_HELD. */
 bool sources_next(const struct state_view *view, struct admin_walk *walk,
                   struct admin_object *object);
 

@@ -154,7 +154,7 @@ bool sources_row_valid(const struct row *row)
 
 /* --- lists ------------------------------------------------------------------------------------ */
 
-/* The walk's `steps` is a rank in INDEX_DUE. */
+/* Finds the next source in the schedule of runs. The walk's `steps` is a position in INDEX_DUE. */
 static bool next_due(const struct state_view *view, struct admin_walk *walk, struct admin_due *due)
 {
     uint8_t buffer[MAP_KEY_MAX];
@@ -194,7 +194,7 @@ static struct bytes name_of(const struct state_view *view, uint64_t directory, u
     return document.len > 0 ? mapping_show(document, attribute, SOURCE_NAME_BYTES_SHOWN) : document;
 }
 
-/* The walk's `id` is an offset in the items. */
+/* Finds the next removal that awaits approval. The walk's `id` is an offset in their list. */
 static bool next_held(const struct state_view *view, const struct source_row *source,
                       struct admin_walk *walk, struct admin_held *item)
 {

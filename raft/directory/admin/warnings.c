@@ -30,9 +30,9 @@ static bool has_unclaimed(const struct state_view *view, const struct profile_ro
 }
 
 /* The kinds below WARNING_KEYS have their own columns in the profile, and many functions can end
- * them. So as soon as one stands, this records that its end must be announced. `old` is checked
- * too, because `source` may have begun by the clock since the last entry. Only the numeric fields
- * of the two rows are read. */
+ * them. So as soon as such a warning begins, this function records that its end must be announced.
+ * `old` is checked too, because `source` may have begun by the clock since the last entry. Only the
+ * numeric fields of the two rows are read. */
 static void owe_ends(struct state_view *view, const struct profile_row *old,
                      const struct profile_row *profile, uint64_t now_ms)
 {

@@ -44,7 +44,7 @@ void warnings_set(struct state_view *view, const struct directory_row *directory
 /* Like warnings_set, but takes both the values and the start time from `state`. */
 void warnings_store(struct state_view *view, const struct directory_row *directory,
                     enum warning_kind kind, struct warning_state state, uint64_t now_ms);
-/* Ends such a warning, by setting both values to 0. */
+/* Ends a warning whose kind is WARNING_KEYS or later, by setting both values to 0. */
 void warnings_clear(struct state_view *view, const struct directory_row *directory,
                     enum warning_kind kind, uint64_t now_ms);
 /* These recompute the warnings `token` and `delivery`, for the named directory or for all

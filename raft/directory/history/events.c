@@ -93,12 +93,14 @@ static void check_history(const struct state_view *view, const struct directory_
     struct map_cursor cursor;
     map_seek(&cursor, &view->rows, view_range(view, &row, 1));
     for (; view_next(&cursor, &row); last = *event) {
-        /* Rule 1: events are in the order of their entries, and only a lift leaves a gap. */
+        /* Rule 1: events are in the order of their entries, and sequence numbers have a gap only
+         * where they were raised on purpose (sequence.h). */
         assert(event->version >= last.version && event->version <= view->index);
         assert(last.sequence == 0 || event->sequence == last.sequence + 1 ||
                event->type == EVENT_DIRECTORY_RESTORED || event->type == EVENT_DIRECTORY_LOADED ||
                event->sequence <= view->counters.id_base + 1);
-        /* Rules 2 and 4: exactly updates and deletions have a document, unless it was erased. */
+        /* An update or a deletion stores the previous document, unless that was erased. No other
+         * event stores one (rules 2 and 4 of events.h). */
         bool is_link = event->type == EVENT_MEMBER_ADDED || event->type == EVENT_MEMBER_REMOVED;
         bool is_new = event->type == EVENT_USER_CREATED || event->type == EVENT_GROUP_CREATED;
         assert(is_link == (event->group != 0));
@@ -107,7 +109,7 @@ static void check_history(const struct state_view *view, const struct directory_
         else if (event->document.len == 0)
             assert(ref_type(event->ref) == ITEM_USER && has_no_older_user(view, event) &&
                    view->counters.erased >= event->version);
-        /* Rule 3: only the oldest row stands for expired events. */
+        /* An EVENT_LOST replaces the expired events, so it must come first (rule 3 of events.h). */
         assert(event->type != EVENT_LOST || last.sequence == 0);
     }
     assert(last.sequence == 0 || last.sequence == directory->last_event);

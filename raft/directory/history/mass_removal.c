@@ -29,8 +29,9 @@ struct peak {
     uint64_t time_ms, users;
 };
 
-/* Adds `latest` to the candidates (rule 2), writes those that remain to `out`, and returns the
- * highest. If the clock was set back, times in the future are clamped to the present. */
+/* `peaks` holds recent counts of active users (rule 2). Adds `latest`, writes the counts that can
+ * still be the window's maximum to `out`, and returns the highest. If the clock was set back, times
+ * in the future are clamped to the present. */
 static struct peak slide(struct bytes peaks, struct peak latest, struct writer *out)
 {
     struct peak kept[PEAKS_MAX + 1];

@@ -8,12 +8,13 @@
 /* Records a change of a user, after it was made. `now` is NULL for a deletion. */
 void mass_removal_record(struct state_view *view, const struct row *old, const struct row *now,
                          uint64_t now_ms);
-/* Ends the directory's mark, if it has one. Past removals then do not count towards a new mark. */
+/* Ends the directory's warning, if it has one. Past removals do not count towards a new one. */
 void mass_removal_dismiss(struct state_view *view, uint64_t directory, uint64_t now_ms);
-/* Forgets the recent peaks, before users are deactivated on purpose. A mark stays. */
+/* Call this before users are deactivated on purpose. It forgets the recent peak counts of active
+ * users, but does not end an existing warning. */
 void mass_removal_restart(struct state_view *view, uint64_t directory);
-/* These end the mark in `profile`, which the caller then stores. mass_removal_settle does so only
- * if the number of active users has recovered. */
+/* These functions end the warning in `profile`, which the caller then stores. mass_removal_settle
+ * does so only if the number of active users has recovered. */
 void mass_removal_end(struct profile_row *profile);
 void mass_removal_settle(const struct state_view *view, struct profile_row *profile);
 

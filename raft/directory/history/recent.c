@@ -2,7 +2,8 @@
 
 #include "raft/directory/protocol/key.h"
 
-/* Returns the key of the act's only row. Its version is 0 if there is none. */
+/* TABLE_RECENT has at most one row for an act, such as a write to one user (recent.h). Returns the
+ * key of that row, with version 0 if there is none. */
 static struct row key_of(const struct state_view *view, uint64_t directory, uint64_t act)
 {
     uint8_t buffer[MAP_KEY_MAX];

@@ -12,7 +12,8 @@
  * constants. The numbers are stored. */
 #define RECENT_RELEASE   UINT64_MAX       /* The keys were released. */
 #define RECENT_DISMISSAL (UINT64_MAX - 1) /* The warning `refused` was dismissed. */
-/* This bit is added to a user's reference if the write was a decision (unsettled.h). */
+/* This bit is added to a user's reference if the write decided the user's access, for example by
+ * setting `active` (unsettled.h). */
 #define RECENT_DECISION (UINT64_C(1) << 62)
 
 void recent_add(struct applying *entry, uint64_t directory, uint64_t act);

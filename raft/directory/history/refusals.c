@@ -68,7 +68,8 @@ bool refusals_list(const struct state_view *view, uint64_t directory, uint64_t *
     return *given == range.end - range.first;
 }
 
-/* A PATCH or a DELETE has no name in its body, so its resource gives the subject. */
+/* A PATCH or a DELETE has no name in its body, so the refusal shows the name of the stored user or
+ * group. */
 static struct bytes subject_of(const struct state_view *view, uint64_t directory, uint64_t ref,
                                uint8_t copy[NOTE_SUBJECT_BYTES_MAX])
 {
@@ -122,8 +123,8 @@ static bool note_use(struct state_view *view, uint64_t id, uint64_t time_ms)
     return writes;
 }
 
-/* A note may be a second old. So it may concern a deleted directory of the same name, or mention a
- * user who has been erased since. */
+/* A worker's note about a request may arrive a second late. So it may concern a deleted directory
+ * of the same name, or mention a user who has been erased since. */
 void refusals_take_note(struct applying *entry, struct note note)
 {
     struct state_view *view = entry->view;

@@ -4,8 +4,8 @@
 
 /* This is the year 2100. A later clock counts as this one, so that numbers stay below 2^53. */
 #define CLOCK_MS_MAX UINT64_C(4102444800000)
-/* If the clock is behind, a lift skips this many numbers, to get past the events that another copy
- * of the directory may have added. */
+/* If the clock is behind, sequence_lift skips this many numbers, to get past the events that
+ * another copy of the directory may have added. */
 #define BLIND_SKIP UINT64_C(1000000)
 
 uint64_t sequence_of_clock(uint64_t clock_ms)

@@ -12,7 +12,7 @@
 
 #include "raft/directory/store/view.h"
 
-/* A load refuses a higher number, which would leave too few below 2^53. */
+/* Loading a directory fails above this sequence number, because too few would remain below 2^53. */
 #define SEQUENCE_LOADED_MAX ((UINT64_C(1) << 53) - (UINT64_C(1) << 46))
 
 uint64_t sequence_of_clock(uint64_t clock_ms);

@@ -38,7 +38,7 @@ static bool would_find(const struct miss_row *miss, const struct row *user)
 
 /* --- writing ---------------------------------------------------------------------------------- */
 
-/* A repeated miss replaces the earlier one. */
+/* Stores a failed sign-in (a miss). If the same miss is already stored, the new one replaces it. */
 static void add_miss(struct state *state, struct directory_row *directory, struct miss_row miss)
 {
     struct state_view *view = &state->view;
@@ -95,7 +95,8 @@ void sign_ins_clear(struct applying *entry)
     recent_add(entry, directory, RECENT_RELEASE);
 }
 
-/* A wrong mapping can make any of these attributes the key of a sign-in. */
+/* A misconfigured identity provider may send any of these attributes in place of the externalId at
+ * sign-in, so `key` is compared with all of them. */
 static bool is_named_in(struct bytes document, struct bytes key)
 {
     static uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX];

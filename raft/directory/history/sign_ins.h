@@ -12,7 +12,8 @@
 
 #include "raft/directory/store/view.h"
 
-/* After a sign-in has found its user, earlier misses are ignored, and new ones for this long. */
+/* After a sign-in has found its user, earlier misses no longer count, nor do those that follow
+ * within this time. */
 #define SIGN_INS_TRUST_MS (UINT64_C(24) * 3600 * 1000)
 /* The warning `sign_ins` begins when this many active users have been reported. */
 #define SIGN_INS_REPORTED_USERS 3u
@@ -25,7 +26,8 @@ struct sign_ins_reports {
 struct applying;
 
 void sign_ins_take(struct applying *entry, struct directory_row *directory, struct sign_in note);
-/* Forgets the sign-ins of the entry's directory, also those whose notes are still under way. */
+/* Forgets the sign-ins of the entry's directory, including those that workers have yet to
+ * report. */
 void sign_ins_clear(struct applying *entry);
 /* Deletes the misses that have this user's id, or a key from `document`, which may be empty. */
 void sign_ins_erase(struct applying *entry, uint64_t id, struct bytes document);
@@ -33,7 +35,8 @@ void sign_ins_erase(struct applying *entry, uint64_t id, struct bytes document);
 void sign_ins_dismiss_keys(struct state_view *view, uint64_t directory);
 void sign_ins_dismiss_reports(struct state_view *view, uint64_t directory);
 
-/* Returns how many active users with a key were missed, and would be missed again. */
+/* Returns how many active users with an externalId a sign-in failed to find, and still would not
+ * find. */
 uint64_t sign_ins_count_missed(const struct state_view *view, const struct profile_row *profile);
 /* Counts the active users that were reported since the last found sign-in or dismissal. */
 struct sign_ins_reports sign_ins_count_reports(const struct state_view *view,

@@ -65,9 +65,9 @@ static bool is_at_stake(const struct state_view *view, uint64_t directory, uint6
            (row.user.version <= index || row.user.modified_ms < time_ms);
 }
 
-/* Returns true if nothing has settled the refusal while its note was under way. A write counts as
- * later than the refusal only if both index and time say so, because the worker's node may have
- * lagged, and clocks may differ. */
+/* A worker reports a refused write with a delay. Returns true if nothing has resolved the refusal
+ * in the meantime. A write counts as later than the refusal only if both index and time say so,
+ * because the worker's node may have lagged, and clocks may differ. */
 static bool is_still_open(const struct state_view *view, uint64_t number, uint64_t ref,
                           const struct note *note, bool removes)
 {

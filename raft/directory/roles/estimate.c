@@ -158,7 +158,8 @@ static uint64_t rules_work(const struct state_view *view, const struct users_com
     return sample.work;
 }
 
-/* A write to a group may bring back a waiting mapping (waiting.h), which can affect every user. */
+/* A write to a group may bring back the role mapping of a deleted group (waiting.h), which can
+ * affect every user. */
 struct roles_estimate roles_estimate(const struct state_view *view,
                                      const struct users_command *command)
 {

@@ -70,8 +70,8 @@ static void store_user(struct state_view *view, const struct user_row *old, stru
     view_store(view, &(struct row){TABLE_USERS, .user = user});
 }
 
-/* Returns true if the change completes an exchange of roles (rule 6), and updates `gained_*`.
- * `lacked` has the roles that the user lost earlier. */
+/* Returns true if the change completes a swap of one role for another, which is no loss (rule 6),
+ * and updates `gained_*`. `lacked` has the roles that the user lost earlier. */
 static bool follow_exchange(const struct applying *entry, struct user_row *user,
                             struct roles_change change, struct role_mask lacked, bool is_overdue)
 {
@@ -216,7 +216,7 @@ static struct role_mask only_lacked(const struct state_view *view, uint64_t dire
     return lacked;
 }
 
-/* Returns those of the roles that no user holds, but no more than a warning can name. */
+/* Returns the roles of `mask` that no user holds, limited to as many as a warning can list. */
 static struct role_mask without_holders(const struct state_view *view, uint64_t directory,
                                         struct role_mask mask)
 {

@@ -30,7 +30,8 @@ struct bytes roles_of_mapping(const struct state_view *view, uint64_t directory,
 /* Returns the packed rules of a directory, which borrow from the view. */
 struct bytes roles_rules(const struct state_view *view, uint64_t directory);
 
-/* Asserts rule 1 by computing all role masks again. It is slow, so it is for tests. */
+/* Recomputes all role masks, and asserts that they equal the stored ones (rule 1). It is slow, so
+ * it is for tests. */
 void roles_check(const struct state_view *view);
 
 #endif

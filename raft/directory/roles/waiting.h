@@ -18,8 +18,8 @@
 /* Saves the mapping of a group that is about to be deleted (rule 1). This invalidates bytes that
  * were borrowed from the view. */
 void waiting_begin(struct applying *entry, const struct group_row *group);
-/* Gives a group that was stored with a new key the mapping that waits for it, if any (rule 2).
- * `group` must not borrow from the view. */
+/* Call this after a group gets a new externalId. If a deleted group had the same one, this group
+ * inherits its role mapping (rule 2). `group` must not borrow from the view. */
 void waiting_return(struct applying *entry, const struct group_row *group);
 /* Removes deleted roles from a waiting mapping, and deletes the mapping if none is left (rule
  * 3). */

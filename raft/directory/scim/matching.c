@@ -139,8 +139,8 @@ static uint64_t find_group(const struct state_view *view, const struct group_row
     if (marked != 0 || person_key(wanted->document).len == 0 ||
         next_with_key(view, wanted->directory, ITEM_GROUP, wanted->document, 0) != 0)
         return marked;
-    /* The key is new, so only a group without a key can conflict by name. That group is the
-     * match. */
+    /* No group has this externalId, so the creation can only match a group that has the same name
+     * and no externalId. */
     return view->counters.format >= FORMAT_EVIDENCE
                ? takeover_rival(view, wanted, (struct bytes){0}, true)
                : values_rival(view, wanted);

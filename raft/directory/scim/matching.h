@@ -69,7 +69,8 @@ struct matching_verdict {
 struct matching_verdict matching_check(const struct applying *entry,
                                        const struct users_scim *command, uint64_t id,
                                        struct bytes old, struct bytes now, struct writer *out);
-/* Renames a leaver to user-ID (rule 5). This invalidates bytes that were borrowed from the view. */
+/* Renames an inactive user to user-ID, to free its userName (rule 5). This invalidates bytes that
+ * were borrowed from the view. */
 void matching_rename(struct applying *entry, uint64_t leaver);
 
 /* Returns the id of the user that a sign-in with a shared email finds, or 0 (rule 8). */
@@ -80,7 +81,8 @@ uint64_t matching_login(const struct state_view *view, uint64_t directory, struc
 struct bytes matching_follow_email(const struct state_view *view, const struct user_row *old,
                                    const struct user_row *now, struct writer *out);
 
-/* Deactivates the first unclaimed user, and returns its id, or 0 if there is none. */
+/* Deactivates the first active user without an externalId, and returns its id, or 0 if there is
+ * none. */
 uint64_t matching_deactivate_unclaimed(struct applying *entry);
 /* Removes the user's externalId, if it has one. `user` may borrow from the view. */
 void matching_release(struct applying *entry, const struct user_row *user);

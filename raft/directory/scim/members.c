@@ -68,7 +68,7 @@ struct members_work {
     struct map_cursor cursor;    /* over the members in `pin` */
     uint64_t present;            /* the next stored member, read from `cursor` */
 
-    /* Each difference is a reference, doubled, plus 1 for a removal. */
+    /* Each element is 2 * the member's reference, plus 1 if the member is to be removed. */
     uint64_t *differences;
     uint64_t added, removed, written;
     uint32_t skipped;

@@ -189,7 +189,7 @@ static bool is_listed(struct patching *p, struct bytes element)
 
 /* --- assigning values ------------------------------------------------------------------------- */
 
-/* What is done to a slot. `edit` is one of the functions of this type below. */
+/* An edit of one JSON value. `edit` applies it at `slot`, the value's address in the text. */
 struct patch_step {
     void (*edit)(struct patching *p, uint8_t *slot, const struct patch_step *step);
     struct bytes value;
@@ -313,8 +313,8 @@ static void assign(struct patching *p, uint8_t *slot, const struct patch_step *s
 }
 
 /* Puts the elements that a REMOVE lists into the table of elements.c. Returns true if that table
- * alone can find all matches: each element has an identity, and none has extras. Listed extras may
- * be a subset of the stored ones, which a hash cannot match. */
+ * alone can find all matches: each element has an identity, and none has extras (fields outside the
+ * schema). Listed extras may be a subset of the stored ones, which a hash cannot match. */
 static bool list_ids(struct patching *p, struct bytes list, bool without_extras)
 {
     enum element_rule rule = element_rule_of(p->op.extension, p->op.name);
@@ -336,7 +336,8 @@ static bool list_ids(struct patching *p, struct bytes list, bool without_extras)
     return known == count && !has_extras;
 }
 
-/* Does REMOVE at the end of a path. A value selects elements of an array. */
+/* Does REMOVE at the end of a path. If the operation has a value, only the array elements that
+ * match it are removed. */
 static void clear(struct patching *p, uint8_t *slot, const struct patch_step *step)
 {
     if (*slot != '[' || step->value.len == 0) {
@@ -357,7 +358,8 @@ static void clear(struct patching *p, uint8_t *slot, const struct patch_step *st
         }
     }
     /* A REMOVE with a template lists roles that were sent as JSON text. Release 0.4.0 stored those
-     * without their extras, so if no element with extras was removed, try again without them. */
+     * without their extras (fields outside the schema), so if no element with extras was removed,
+     * try again without them. */
     if (p->rules < PATCH_RULES_6 || p->op.template.len == 0 || only_by_id || has_removed_extras)
         return;
     (void)list_ids(p, step->value, true);
@@ -455,7 +457,8 @@ static void edit_element(struct patching *p, uint8_t *element, const struct patc
             }
             last.value = first.value;
         }
-        /* REPLACE replaces the whole element, but keeps what the filter says about it. */
+        /* REPLACE replaces the whole element, but keeps the fields that the path's filter implies,
+         * such as `type` in emails[type eq "work"]. */
         if (step->verb == PATCH_REPLACE && !step->is_attribute)
             merge_template(p, element);
         assign(p, element, &last);

@@ -61,8 +61,9 @@ void members_follow_deactivation(struct applying *entry, uint64_t ref);
 void members_deactivate_unclaimed(struct applying *entry);
 void members_release_keys(struct applying *entry);
 void members_forget_role(struct applying *entry, uint64_t slot);
-/* Continues that change, if there is one, for about `budget` of work. The first call takes the
- * command's answer. Returns true when nothing is left, and `answer` is then the final one. */
+/* Continues the change of memberships, if there is one, for about `budget` of work. The first call
+ * takes the command's answer. Returns true when nothing is left, and `answer` is then the final
+ * one. */
 bool members_continue(struct applying *entry, uint64_t budget, struct users_answer *answer);
 void members_work_free(struct members_work *work); /* It accepts NULL. */
 /* Returns a rough upper bound for the work of the command's membership changes. */
@@ -80,7 +81,7 @@ void groups_check(const struct state_view *view, const struct row *row);
 
 struct users_answer stages_store(struct applying *entry);
 struct users_answer stages_finish(struct applying *entry);
-/* Deletes the parts of the entry's FINISH. */
+/* Deletes the stored parts of the large command that the entry's FINISH completes. */
 void stages_drop(struct applying *entry);
 /* Deletes at most `most` expired parts, and returns how many. */
 uint32_t stages_sweep(struct state_view *view, uint32_t most);

@@ -28,7 +28,8 @@ struct selection {
     uint8_t type;      /* the enum item_type that is being walked */
     uint64_t examined; /* the last id of that type that is done */
     bool is_counted;   /* This type has no filter, and `total` already includes all its rows. */
-    /* A provider looks up a userName or email, so rule 1 of matching.h applies. */
+    /* A provider looks up a userName or email, so it finds only active users with an externalId
+     * (rule 1 of matching.h). */
     bool hides;
     bool is_too_costly; /* One resource took more than FILTER_WORK_MAX: the query has failed. */
     /* The resource whose members or groups are being packed, and the last one packed. */

@@ -63,10 +63,10 @@ struct users_answer stages_store(struct applying *entry)
     struct answer_row finished;
     if (stage->part >= CUT_PARTS_MAX || stage->bytes.len > CUT_PART_BYTES)
         return ANSWER(USERS_REJECTED, rejected, 0);
-    if (replies_find(entry->state, id, &finished)) /* rule 3 */
+    if (replies_find(entry->state, id, &finished)) /* The FINISH came first (rule 3). */
         return ANSWER(USERS_SCIM_DONE, scim_done, 0);
     uint64_t count = expire_own(entry), most = state_limit(entry->state, STATE_STAGES_MAX);
-    if (count >= most && !view_get(entry->view, &old)) /* rule 5 */
+    if (count >= most && !view_get(entry->view, &old)) /* too many parts (rule 5) */
         return ANSWER(USERS_OVER_LIMIT, over_limit, count, most);
     row.stage.time_ms = entry->view->counters.time_ms;
     row.stage.bytes = stage->bytes;

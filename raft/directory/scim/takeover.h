@@ -22,18 +22,21 @@
  * written the group. */
 enum takeover_writer { WRITER_UNKNOWN, WRITER_NONE };
 
-/* Rule 1: removes the key and sets the mark. `group` may borrow from the view. */
+/* Removes the group's externalId, and marks it for takeover by a new provider (rule 1). `group` may
+ * borrow from the view. */
 void takeover_release(struct applying *entry, const struct group_row *group);
 /* Updates the group's `mark` and `writer` for a command that gives it this document. */
 void takeover_note_write(const struct applying *entry, const struct users_scim *command,
                          struct bytes document, struct group_row *group);
 /* Returns the id of the marked group that a creation takes over, or 0 (rule 2). */
 uint64_t takeover_find(const struct state_view *view, const struct group_row *wanted);
-/* Returns the id of a group whose name conflicts with `wanted`, or 0, like values_rival but under
- * rule 3. `old` is the stored document, or empty in a creation. */
+/* Returns the id of a group whose name conflicts with `wanted`, or 0, like values_rival. With
+ * `ignores_marked`, groups that await a takeover do not conflict (rule 3). `old` is the stored
+ * document, or empty in a creation. */
 uint64_t takeover_rival(const struct state_view *view, const struct group_row *wanted,
                         struct bytes old, bool ignores_marked);
-/* Returns true if rule 4 forbids giving the group the key in this document. */
+/* Returns true if the group must not get this document's externalId, because it is mapped to roles
+ * and may belong to another provider (rule 4). */
 bool takeover_is_refused(const struct applying *entry, const struct group_row *group,
                          struct bytes document);
 

@@ -25,7 +25,7 @@ static bool has_lane(const struct webhook_row *endpoint, struct bytes name)
            bytes_equal(endpoint->directory, name);
 }
 
-/* Returns the position of a lane without a row. */
+/* Returns the sequence number after which delivery starts, if the lane has no stored position. */
 static uint64_t first_position(const struct state_view *view, const struct webhook_row *endpoint,
                                struct bytes name)
 {
@@ -105,7 +105,8 @@ void backlog_check(const struct state_view *view)
     }
     row.table = TABLE_POSITIONS;
     for (map_seek(&cursor, &view->rows, view_range(view, &row, 0)); view_next(&cursor, &row);) {
-        /* No lane outlives its endpoint, and rule 2 holds once the format has risen. */
+        /* No lane outlives its endpoint, and after the format upgrade no position is beyond its
+         * lane's last event (rule 2 of backlog.h). */
         struct row endpoint = ROW(TABLE_WEBHOOKS, webhook, .id = row.position.webhook);
         bool exists = view_get(view, &endpoint);
         assert(exists && row.position.sought <= counters->webhooks_changed);
@@ -188,9 +189,9 @@ static uint64_t pass_unwanted_loss(const struct state_view *view,
     return position;
 }
 
-/* Returns the stored lane, updated with the sender's own position if that is valid. In format 5 the
- * stored position may be too high (rule 2 of backlog.h) without being beyond the last event any
- * more, so there the sender's position wins even if it is lower. */
+/* Returns the stored lane, updated with the sender's own position if that is valid. Format 5 may
+ * have stored a position that is too high (rule 2 of backlog.h), and newer events can hide that
+ * error. So in that format the sender's position wins even if it is lower. */
 static struct position_row lane_to_read(const struct state_view *view,
                                         const struct webhook_row *endpoint, struct bytes name,
                                         const struct events_reader *reader)

@@ -57,8 +57,8 @@ bool backlog_admits(const struct state_view *view, const struct webhook_row *end
 /* Corrects `lane` if its position is beyond its last event (rule 2). Returns true if it was. */
 bool backlog_heal(const struct state_view *view, const struct webhook_row *endpoint,
                   struct position_row *lane);
-/* If the row of TABLE_POSITIONS with this rank breaks rule 2, returns true and a seek that corrects
- * it. The seek borrows from `cursor`. */
+/* If the row of TABLE_POSITIONS with this rank is beyond its lane's last event (rule 2), returns
+ * true and a seek that corrects it. The seek borrows from `cursor`. */
 bool backlog_find_seek(const struct state_view *view, uint64_t rank, struct map_cursor *cursor,
                        struct users_webhook *ret_seek);
 

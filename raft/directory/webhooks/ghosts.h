@@ -25,7 +25,8 @@ bool ghosts_are_swept(const struct state_view *view, const struct webhook_row *e
  * the endpoint has the lane. */
 bool ghosts_is_repeated(const struct state_view *view, const struct webhook_row *endpoint,
                         const struct removed_row *removed);
-/* Rewinds the lanes of deleted directories (rule 1). `endpoint` must not borrow from the view. */
+/* Rewinds the lanes of deleted directories, so that each deletion is sent again (rule 1).
+ * `endpoint` must not borrow from the view. */
 void ghosts_rewind(struct state_view *view, const struct webhook_row *endpoint);
 /* Finds the deletion that a rewound lane has yet to send again (rule 1), if there is one. */
 bool ghosts_find(const struct state_view *view, const struct webhook_row *endpoint,

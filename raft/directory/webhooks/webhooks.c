@@ -190,7 +190,8 @@ struct users_answer webhooks_prepare(struct applying *entry, struct admin_change
             endpoint->restored = endpoint->sync_due = view->index;
         endpoint->paused = wanted->webhook.paused != 0 ? WEBHOOK_BY_REQUEST : WEBHOOK_RUNS;
         endpoint->id_base = view->counters.id_base;
-        /* Only resuming from WEBHOOK_BY_SUCCESSOR gives the endpoint the new customer's events. */
+        /* If another customer got the directory's name, the endpoint was paused. It receives that
+         * customer's events only after it is resumed from that pause. */
         if (endpoint->paused == WEBHOOK_RUNS && change->verb == ADMIN_CHANGE &&
             change->before->webhook.paused == WEBHOOK_BY_SUCCESSOR)
             endpoint->succeeded = 0;
@@ -324,7 +325,7 @@ static void save(const struct applying *entry, const struct webhook_report *repo
     struct bytes text = failure->text;
     if (view->counters.format >= FORMAT_MENTIONS && failure->status != 0 &&
         report->basis < last_erasure(view, report->directory))
-        text.len = 0; /* The receiver may have quoted what is erased now. */
+        text.len = 0; /* The receiver may have quoted a user who is now erased. */
     struct row lane =
         ROW(TABLE_POSITIONS, position, report->webhook, report->directory, report->position,
             old.sought, failure->sequence, failure->status, text,
@@ -356,7 +357,8 @@ struct users_answer webhooks_save(struct applying *entry)
     return ANSWER(USERS_DONE, done, 0);
 }
 
-/* Healing counts as a seek, so the sender drops its own position and lists the lanes again. */
+/* Correcting a lane's position counts as a seek, so the sender drops its own position and lists the
+ * lanes again. */
 void webhooks_heal(struct state_view *view)
 {
     struct row lane = {.table = TABLE_POSITIONS};
