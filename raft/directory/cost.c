@@ -44,7 +44,8 @@ static uint64_t stored_bytes(const struct state_view *view, const struct directo
     return is_user ? row.user.document.len : row.group.document.len;
 }
 
-/* In a PATCH, each byte of the operations may be compared with each byte of the document. */
+/* Estimates the work of changing a document of `stored` bytes. A PATCH adds a quadratic term,
+ * because each byte of its operations may be compared with each byte of the document. */
 static uint64_t document_work(const struct users_command *command, uint64_t stored)
 {
     bool is_scim = command->kind == USERS_SCIM;
@@ -73,7 +74,7 @@ struct fsm_cost cost_of(const struct state_view *view, const struct users_comman
     struct fsm_cost cost = {.work = traits.work_us * WORK_US + roles_estimate(view, command).work};
     struct writer account = writer_of(cost.account, FSM_ACCOUNT_BYTES_MAX);
     struct directory_row directory;
-    /* A directory that is being loaded has a number, but no name yet. */
+    /* A directory that is being loaded has no name yet, so its account is named by its number. */
     if (command->kind == USERS_LOAD_ROWS) {
         put_text(&account, "#");
         put_decimal(&account, command->load_rows.load);
@@ -86,7 +87,8 @@ struct fsm_cost cost_of(const struct state_view *view, const struct users_comman
     }
     put_raw(&account, directory.name);
     uint64_t ref = subject_of(command);
-    /* The memberships that a FINISH changes are unknown until its parts are joined. */
+    /* Membership changes are not counted for a FINISH (protocol/cut.h), because they are unknown
+     * until the parts of its command are joined. */
     if (command->kind != USERS_FINISH)
         cost.work += members_cost(view, command);
     cost.subject = ref != 0 ? directory.number * 7919 + ref : 0;

@@ -13,7 +13,8 @@ static const enum table own_tables[] = {
 
 /* --- finding the rows ------------------------------------------------------------------------- */
 
-/* The last three steps are repeated for each token. */
+/* The steps in which an excerpt's rows are collected. The last three are repeated for each of the
+ * directory's tokens. */
 enum {
     STEP_COUNTERS,
     STEP_ROLES,
@@ -124,7 +125,8 @@ static bool belongs(struct excerpt *excerpt, struct row *row)
     return row->table == TABLE_ROLES; /* Restoring the excerpt needs the common roles. */
 }
 
-/* Stores a row. A directory's rows are not indexed, because that would take most of the time. */
+/* Adds a row to the excerpt's state. Rows of per-directory tables are stored without index entries,
+ * because indexing them would take most of the time. */
 static int store(struct state *state, const struct row *row)
 {
     if (!table_is_per_directory(row->table))

@@ -24,7 +24,8 @@ static void destroy(struct fsm *fsm)
     state_free(state_of(fsm));
 }
 
-/* The counters change with every entry, so they become a row only when a version is wanted. */
+/* A buffer for the counters, encoded as a row. They change with every entry, so they are kept in a
+ * struct, and encoded only when the state is pinned or hashed. */
 struct counters_buffer {
     uint8_t at[2 + 9 * sizeof(struct counters_row) / sizeof(uint64_t)];
 };
@@ -39,7 +40,8 @@ static struct map_row counters_of(const struct state_view *view, struct counters
     return (struct map_row){key, writer_since(&out, key.at + key.len)};
 }
 
-/* The status is asked for several times between two entries, so the last hash is kept. */
+/* Returns the hash of the counters' row. The result is cached, because status() is called several
+ * times between two entries. */
 static uint64_t hash_counters(const struct state_view *view)
 {
     static _Thread_local struct counters_row hashed;
@@ -81,7 +83,8 @@ static bool can_read(struct bytes bytes)
     return users_command_decode(bytes, &command) == 0;
 }
 
-/* Returns the format that a command needs for fields that are newer than its kind. */
+/* Some fields were added to existing commands in later cluster formats. Returns the first format
+ * that supports all such fields that this command uses. */
 static uint32_t format_of_fields(const struct users_command *command)
 {
     if (command->kind == USERS_DELIVERED)
@@ -225,7 +228,9 @@ static bool load_slice(struct fsm *fsm)
 
 struct fsm *state_fsm(struct state *state, const struct fsm_legacy_ops *legacy)
 {
-    static struct fsm_ops ops[2]; /* Without and with legacy readers. They outlive every state. */
+    /* ops[1] has the readers of earlier formats, and ops[0] does not. The array is static, because
+     * every state keeps a pointer into it. */
+    static struct fsm_ops ops[2];
     ops[legacy != NULL] = (struct fsm_ops){
         .create = create,
         .destroy = destroy,

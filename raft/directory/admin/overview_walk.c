@@ -32,7 +32,8 @@ static void put_names(struct writer *out, const struct state_view *view, const s
     put_text(out, profile.rehearses != 0 ? "rehearsal" : "");
 }
 
-/* Returns true if each word is in the texts, or in the names of these marks. */
+/* Returns true if each search word occurs in `texts` (a row's names), or in the name of one of the
+ * status marks in the bit mask `marks` (marks.h). */
 static bool has_words(struct writer texts, uint32_t marks, struct bytes words)
 {
     overview_put_marks(&texts, marks);
@@ -83,7 +84,8 @@ static bool is_warned(const struct state_view *view, const struct row *row, uint
            warnings_any_stands(times, now_ms);
 }
 
-/* Gives the first warned directory from `rank` on, and moves `rank` past it. */
+/* Finds the next directory that has a warning at `now_ms`. The search starts at position `*rank` of
+ * INDEX_WARNED, and advances `*rank` past the result. */
 static bool next_warned(const struct state_view *view, uint64_t now_ms, uint64_t *rank,
                         struct map_cursor *cursor, struct row *row)
 {
@@ -101,8 +103,9 @@ static bool next_warned(const struct state_view *view, uint64_t now_ms, uint64_t
     return false;
 }
 
-/* For an unfiltered page, skips the rows without warnings that precede it. Rows with warnings were
- * listed first, so each of those on the way moves the start by one. */
+/* In an unfiltered listing, jumps to the table row at which the requested page starts. Directories
+ * with warnings were already counted at the top of the listing, so the jump grows by one row for
+ * each such directory that it passes. */
 static void skip_to_page(const struct state_view *view, struct overview_walk *walk, struct row row)
 {
     uint64_t first = view_range(view, &row, 0).first;

@@ -11,17 +11,19 @@
 #include "raft/directory/protocol/overview.h"
 #include "raft/directory/store/view.h"
 
-/* All steps of a walk must read the same version. Initialize the fields after `now_ms` to 0. */
+/* The progress of reading one page. Every call of overview_walk_next must get the same version of
+ * the state. Initialize the fields after `now_ms` to 0. */
 struct overview_walk {
     struct overview_query query;
     uint32_t limit; /* how many more items the page may take */
     uint64_t now_ms;
     bool is_past_warned;
-    uint64_t rank;  /* of the next row in INDEX_WARNED, and then in the table */
+    uint64_t rank;  /* the next position in INDEX_WARNED or, if `is_past_warned`, in the table */
     uint64_t total; /* the number of matches so far */
 };
 
-/* Packs the next items, for about WORK_MS. Returns true at the end. */
+/* Writes the next items of the page to `out`, and stops after about a millisecond of work
+ * (WORK_MS). Returns true if the page is complete. */
 bool overview_walk_next(const struct state_view *view, struct overview_walk *walk,
                         struct writer *out);
 

@@ -9,9 +9,9 @@ bool directory_find_customer(const struct state_view *view, struct bytes custome
                              struct directory_row *ret_directory);
 /* Describes a row of TABLE_DIRECTORIES. The object borrows from the row and from the view. */
 struct admin_object directory_describe(const struct state_view *view, const struct row *row);
-/* These return the number of directories, `default` included, and the number of users in all of
- * them. Both take O(log n). Counting users takes that again for each deleted directory that is not
- * swept yet. */
+/* These functions return the number of directories, `default` included, and the number of users in
+ * all of them. Both take O(log n). Counting users takes another O(log n) for each deleted directory
+ * whose rows have not been removed yet. */
 uint64_t directory_count(const struct state_view *view);
 uint64_t directory_count_users(const struct state_view *view);
 /* Returns true if the leader should propose a SWEEP: a deleted directory or group has rows left, or
@@ -21,7 +21,7 @@ bool directory_has_garbage(const struct state_view *view);
 /* The permission that a request needs. A `global` request concerns no single directory. If such a
  * request needs no role either, every valid token passes. */
 struct need {
-    unsigned role; /* an enum token_role, and see OR_LINKS */
+    unsigned role; /* an enum token_role, plus any OR_* flags (protocol/scope.h) */
     bool global;
 };
 
@@ -29,7 +29,7 @@ struct need {
  * expired or was revoked recently, only its name and its directory are set. */
 struct grant {
     struct token_info token;
-    struct directory_row directory; /* unless the need is global */
+    struct directory_row directory; /* the request's directory; not set for a global request */
     enum denial cause;              /* the more exact reason for a DENIAL_TOKEN, if any */
 };
 
@@ -44,7 +44,8 @@ bool directory_is_frozen(const struct state_view *view, bool global, const struc
  */
 enum denial tokens_authorize(const struct state_view *view, struct scope scope, struct need need,
                              uint64_t now_ms, struct grant *ret_grant);
-/* Authorizes a command at the log's time, and enforces the limits of set-up links and support. */
+/* Like tokens_authorize, but for a command in the log. It also enforces the restrictions on what
+ * set-up links and support tokens may change. */
 enum denial tokens_authorize_command(const struct state_view *view,
                                      const struct users_command *command, struct grant *ret_grant);
 
@@ -56,7 +57,7 @@ struct admin_walk {
     uint8_t name[DIRECTORY_NAME_BYTES_MAX];
     size_t name_bytes;
 };
-/* Copies the name to the walk, and returns that copy. */
+/* Makes the iterator resume after `name`. Returns the iterator's own copy of the name. */
 struct bytes admin_walk_after(struct admin_walk *walk, struct bytes name);
 /* Gives the next object, which borrows from the view and the walk, or returns false. */
 bool admin_next(const struct state_view *view, struct admin_walk *walk,

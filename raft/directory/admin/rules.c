@@ -30,8 +30,9 @@ static bool reads_roles(const struct state_view *view, uint64_t directory)
     return rule_attributes_add(&attributes, bytes_of_text("roles.value")) < count;
 }
 
-/* Before FORMAT_CAUSES, a PATCH began `roles_kept` without marking a user. Such a warning has
- * `has_old_cause`, and still ends by the rule of that format. */
+/* Begins or ends the warning `roles_kept` as formats before FORMAT_CAUSES did: for the whole
+ * directory, without recording which user caused it. `has_old_cause` identifies such a warning, so
+ * that it still ends in the old way after an upgrade. */
 static void set_warning(struct applying *entry, bool stands)
 {
     warnings_set(entry->view, &entry->directory, WARNING_ROLES_KEPT,
@@ -68,7 +69,8 @@ void rules_settle_warning(struct state_view *view, const struct directory_row *d
 
 /* --- replacing -------------------------------------------------------------------------------- */
 
-/* Returns the roles that the list has for the attribute and value of `like`, or nothing. */
+/* Finds the rule in `list` with the same attribute and value as `like`, and returns its roles. The
+ * result is empty if there is no such rule. */
 static struct bytes roles_in(struct bytes list, struct role_rule like)
 {
     for (struct role_rule rule; rule_list_next(&list, &rule); work_meter += 20)

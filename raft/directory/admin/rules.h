@@ -1,4 +1,4 @@
-/* Replacing the rules of a directory (protocol/rule.h), and the warning `roles_kept`. */
+/* Replaces a directory's role rules (protocol/rule.h), and maintains its warning `roles_kept`. */
 #ifndef ROLLCALL_DIRECTORY_ADMIN_RULES_H
 #define ROLLCALL_DIRECTORY_ADMIN_RULES_H
 
@@ -13,9 +13,11 @@ bool rules_row_valid(const struct rules_row *row);
 bool rules_lack_role(const struct state_view *view, const struct rules_row *row,
                      struct users_answer *ret_refusal);
 
-/* After a PATCH of a user, updates `roles_kept` by the rule from before FORMAT_CAUSES. */
+/* Call this after a PATCH of a user. It begins or ends the warning `roles_kept`, but only if the
+ * cluster's format or the existing warning is older than FORMAT_CAUSES. */
 void rules_follow_patch(struct applying *entry, struct bytes operations);
-/* Recomputes `roles_kept` from the users that are marked (roles/kept.h). */
+/* Recomputes the warning `roles_kept`. The warning applies if a rule reads `roles.value`, and an
+ * active user is marked as possibly keeping an old role (roles/kept.h). */
 void rules_settle_warning(struct state_view *view, const struct directory_row *directory,
                           uint64_t now_ms);
 

@@ -40,8 +40,9 @@ struct source_change {
     uint64_t shown;     /* additional fields to show in that record */
 };
 
-/* Takes a turn from the rate limit (rule 3), and returns false if none was left. `full_ms` is when
- * all turns will be available again. If it is far ahead, the clock was set back. */
+/* Counts one run against the source's rate limit, and returns false if the limit is exceeded.
+ * `full_ms` is when a whole burst of runs will be allowed again. If that time is implausibly far
+ * ahead, the clock was set back, so the limit is reset. */
 static bool take_turn(struct source_row *source, uint64_t now_ms)
 {
     const uint64_t burst_ms = SOURCE_BURST * SOURCE_PACE_MS;
@@ -109,7 +110,9 @@ static enum source_refusal request_run(struct source_change *c)
 {
     struct source_row *source = &c->now;
     enum source_refusal obstacle = sources_obstacle(c->entry->view, source);
-    if (obstacle == SOURCE_PAUSED && !c->entry->is_of_link) { /* rule 6 */
+    /* After a restore, an administrator's request resumes the source, but a set-up link's request
+     * does not (rule 6). */
+    if (obstacle == SOURCE_PAUSED && !c->entry->is_of_link) {
         c->action = "resumed";
         source->life = c->entry->view->counters.id_base + 1;
         source->approved.len = 0;
@@ -146,7 +149,8 @@ static enum source_refusal begin_run(struct source_change *c)
         replace(c, SOURCE_LDAP);
     if (source->type != c->wanted->type)
         return SOURCE_WRONG_TYPE;
-    if (c->wanted->follows != 0 && c->wanted->follows != source->run + 1) /* rule 7 */
+    /* If two hosts try to begin the same run, the second host is refused (rule 7). */
+    if (c->wanted->follows != 0 && c->wanted->follows != source->run + 1)
         return SOURCE_OTHER_RUN;
     if (c->wanted->by_follower != 0 && !sources_is_late(source, c->entry->clock_ms))
         return SOURCE_OTHER_RUN;
@@ -278,7 +282,8 @@ static enum source_refusal decide(struct source_change *c, unsigned verb)
     return SOURCE_ACCEPTED;
 }
 
-/* The rows borrow from `old`, a pin of the version before the change. */
+/* Applies the command to the directory's source, and adds the audit record. `old` is a pinned view
+ * of the state before the change, so rows that are read from it stay valid meanwhile. */
 static enum source_refusal change(struct applying *entry, const struct state_view *old)
 {
     const struct source_row source = sources_get(old, entry->directory.number);
@@ -313,7 +318,8 @@ enum source_refusal sources_release(struct applying *entry)
     return refusal;
 }
 
-/* The cached answer may outlive an erasure, so it must not contain an email or an error text. */
+/* The answer omits the source's emails and error text. Answers are cached for retries, so such
+ * personal data could otherwise survive a user's erasure. */
 struct users_answer sources_apply(struct applying *entry)
 {
     struct state_view old = view_pin(entry->view);
@@ -336,7 +342,8 @@ static bool serves_claimed_users(const struct state_view *view, const struct pro
                search_count_by(view, profile->directory, ACTIVITY_UNCLAIMED);
 }
 
-/* Stores when the source is overdue, and how many entries its last whole run has skipped. */
+/* Updates two warnings in `*states`. `source` gets the time at which the next run becomes overdue,
+ * and `skipped` gets the number of entries that the last completed run left out. */
 static void set_warning_states(const struct source_row *source, uint64_t overdue_ms,
                                struct bytes *states,
                                uint8_t buffer[static WARNING_STATES_BYTES_MAX])

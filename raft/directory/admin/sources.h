@@ -9,19 +9,23 @@ struct applying;
 /* --- sources.c -------------------------------------------------------------------------------- */
 
 struct users_answer sources_apply(struct applying *entry);
-/* When a directory's keys are released, ends its source's run, or deletes the source. */
+/* Call this when a directory's keys (externalIds) are removed by ADMIN_RELEASE. It ends the
+ * source's current run, and deletes the source if the command asks for that. */
 enum source_refusal sources_release(struct applying *entry);
-/* Returns why a write of users or groups may not be carried out, or SOURCE_ACCEPTED. */
+/* Refuses a connector's write of users or groups if its run is no longer current, or its Workspace
+ * is not verified. Returns SOURCE_ACCEPTED for every other write. */
 enum source_refusal sources_fence(const struct applying *entry);
 /* Sets the warnings `source` and `skipped`. The profile may then borrow from `states`. */
 void sources_warn(const struct state_view *view, struct profile_row *profile, uint64_t now_ms,
                   uint8_t states[static WARNING_STATES_BYTES_MAX]);
-/* Assigns an untrusted row of a backup to the given load. Returns false if the row is invalid. */
+/* When a directory is loaded from a backup, prepares its source's row for the new directory number
+ * `load`. The row is untrusted input, so this returns false if it is invalid. */
 bool sources_adopt(const struct state_view *view, uint64_t load, struct row *row);
 
 /* --- sources_read.c --------------------------------------------------------------------------- */
 
-/* The row borrows from the view. Its type is SOURCE_NONE if the directory has no source. */
+/* Returns the directory's source, which borrows from the view. Its type is SOURCE_NONE if the
+ * directory has no source. */
 struct source_row sources_get(const struct state_view *view, uint64_t directory);
 struct admin_object sources_describe(const struct state_view *view,
                                      const struct source_row *source);
@@ -30,14 +34,16 @@ enum source_state sources_state(const struct state_view *view, const struct sour
 bool sources_is_paused(const struct state_view *view, const struct source_row *source);
 /* Returns when the source becomes overdue, or 0 if it has no schedule yet. */
 uint64_t sources_overdue_ms(const struct state_view *view, const struct source_row *source);
-/* Returns true if any host may begin the next run of this Google source. */
+/* Returns true if a run of this Google source is so late that a follower's host may begin it
+ * instead of the leader's host. */
 bool sources_is_late(const struct source_row *source, uint64_t now_ms);
 /* Returns why the source cannot have a run, or SOURCE_ACCEPTED. */
 enum source_refusal sources_obstacle(const struct state_view *view,
                                      const struct source_row *source);
-/* Returns true if a directory that exists has pinned this Workspace. */
+/* Returns true if the source of an existing directory is already tied to this Google Workspace. */
 bool sources_is_pinned(const struct state_view *view, struct bytes workspace);
-/* Gives the token of the current Google run whose secret has this hash. */
+/* Each Google run has a temporary token. Finds the token whose secret has this hash, and returns
+ * false if no current run has it. */
 bool sources_find_token(const struct state_view *view, struct bytes hash,
                         struct token_info *ret_token);
 bool sources_row_valid(const struct row *row);

@@ -101,13 +101,13 @@ static void describe_at(const struct state_view *view, const struct source_row *
     else
         return;
     if (source->type == SOURCE_GOOGLE && source->admin.len == 0)
-        shown->error = source->error; /* It says that the administrator was erased. */
+        shown->error = source->error; /* Keep the error that reports the administrator's erasure. */
     if (shown->state != SOURCE_IS_UNPROVEN)
         shown->state = SOURCE_IS_FAILING;
 }
 
-/* Returns 1 more than the number of the directory that an index has under this text, or 0. The rows
- * of deleted directories and of unfinished loads do not count. */
+/* Looks `text` up in an index, and returns the number of the directory that owns it plus 1, or 0 if
+ * none does. Directories that are deleted or still being loaded are ignored. */
 static uint64_t find_owner(const struct state_view *view, enum view_index index, struct bytes text,
                            struct bytes *ret_name)
 {
@@ -181,7 +181,8 @@ static bool next_due(const struct state_view *view, struct admin_walk *walk, str
     return false;
 }
 
-/* Returns nothing if there is no such user, group or attribute. */
+/* Returns an attribute of the user or group `ref`, shortened for display. The result is empty if
+ * the user, group or attribute does not exist. */
 static struct bytes name_of(const struct state_view *view, uint64_t directory, uint64_t ref,
                             const char *attribute)
 {

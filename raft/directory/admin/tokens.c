@@ -29,7 +29,7 @@ static bool has_expired(uint64_t expires_ms, uint64_t now_ms)
 /* The rows of an index whose keys begin with a number and a text. */
 struct indexed {
     uint64_t count;
-    struct reader rest; /* of the first row's key; it borrows from `cursor` */
+    struct reader rest; /* the first row's key after that prefix; it borrows from `cursor` */
     struct map_cursor cursor;
 };
 
@@ -114,8 +114,8 @@ static bool is_for_link(const struct admin_token *token, struct bytes directory)
     return token->role == TOKEN_WRITE && bytes_equal(token->directory, directory);
 }
 
-/* Of all tokens, support may create and revoke only set-up links. It may add users only to a
- * directory that was never live. */
+/* Returns true if a support token may send this command. The only tokens that it may create or
+ * revoke are set-up links, and it may add users only to a directory that was never live. */
 static bool is_for_support(const struct state_view *view, const struct users_command *command,
                            uint64_t directory)
 {
@@ -199,15 +199,19 @@ struct users_answer tokens_add_secret(struct applying *entry, uint64_t id)
             secrets.count >= STATE_SECRETS_MAX)
             return ANSWER(USERS_OVER_LIMIT, over_limit, secrets.count, STATE_SECRETS_MAX);
         view_put(view, &secret);
-        (void)view_get(view, &token); /* The put may have moved what the row borrowed. */
+        /* Read the token again, because view_put may have moved it. */
+        (void)view_get(view, &token);
     }
     if (secret.secret.token != id)
         return ANSWER(USERS_REJECTED, rejected, 0);
-    token.token.used_ms = token.token.worked_ms = 0; /* A retry gets the original answer. */
+    /* The times of last use are left out, so that a retry gets the same answer as the first
+     * attempt. */
+    token.token.used_ms = token.token.worked_ms = 0;
     return ANSWER(USERS_OBJECT, object, tokens_describe(view, &token));
 }
 
-/* A token that a set-up link creates ends within the link's `token_days`. */
+/* If the set-up link that creates the token `add` has `token_days`, makes the token expire after at
+ * most that many days. */
 static void limit_lifetime(const struct applying *entry, struct token_row *add)
 {
     struct row secret = ROW(TABLE_SECRETS, secret, .hash = entry->command->scope.token);

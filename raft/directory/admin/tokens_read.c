@@ -10,7 +10,8 @@ uint64_t tokens_next_bound(const struct state_view *view, struct bytes directory
     return view_index_next(view, key, after);
 }
 
-/* A load can bring a revoked secret back, so it may be revoked twice. This finds the latest row. */
+/* Loading a backup can bring a revoked secret back, so one secret may be revoked twice. This
+ * function finds the latest revocation. */
 bool tokens_find_revoked(const struct state_view *view, struct bytes hash,
                          struct revoked_row *ret_revoked)
 {

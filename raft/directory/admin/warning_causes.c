@@ -19,7 +19,7 @@ void warnings_store(struct state_view *view, const struct directory_row *directo
     state.announced_ms = old.announced_ms;
     if (view->counters.format < FORMAT_EVIDENCE || memcmp(&old, &state, sizeof(state)) == 0)
         return;
-    /* The name may borrow from an index, which the put changes. */
+    /* The name is copied, because it may point into an index that view_put changes below. */
     profile.listed_as =
         bytes_of(memcpy(name, directory->name.at, directory->name.len), directory->name.len);
     struct warning_times before = WARNING_TIMES(profile, kind);

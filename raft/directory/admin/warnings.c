@@ -29,10 +29,10 @@ static bool has_unclaimed(const struct state_view *view, const struct profile_ro
     return view_index_next(view, key, 0) != 0;
 }
 
-/* The kinds below WARNING_KEYS have their own columns in the profile, and many functions can end
- * them. So as soon as such a warning begins, this function records that its end must be announced.
- * `old` is checked too, because `source` may have begun by the clock since the last entry. Only the
- * numeric fields of the two rows are read. */
+/* For each active warning of a kind below WARNING_KEYS, records that an event must later announce
+ * its end. This is done in advance, because many functions end these warnings by writing the
+ * profile directly. `old` is checked too, because the warning `source` may have become active
+ * between two entries, as time passed. Only the numeric fields of the two profiles are read. */
 static void owe_ends(struct state_view *view, const struct profile_row *old,
                      const struct profile_row *profile, uint64_t now_ms)
 {
@@ -68,7 +68,9 @@ static void decide(struct state_view *view, const struct directory_row *director
         return;
     rules_settle_warning(view, directory, now_ms);
     owe_ends(view, old, &profile, clock_ms);
-    if (skipped_ms != 0) /* sources_warn ends it without warnings_store. */
+    /* sources_warn may have ended the warning `skipped` without recording that the end must be
+     * announced, so that is recorded here. */
+    if (skipped_ms != 0)
         warnings_owe_end(view, directory->number, WARNING_SKIPPED, skipped_ms);
     if (old->lost_peak != 0 && profile.lost_peak == 0 && profile.lost_since_ms != 0)
         warnings_set_known_large(view, directory->number, false);
@@ -171,11 +173,14 @@ void warnings_settle_all(struct state_view *view, uint64_t now_ms, bool is_resto
         struct profile_row old = directory_profile(view, row.directory.number), profile = old;
         if (is_restore) {
             profile.restore_id = view->counters.id_base;
-            if (profile.backup_ms == 0) /* An undismissed earlier restore keeps its time. */
+            /* If the warning of an earlier restore was not dismissed, its backup time is kept. */
+            if (profile.backup_ms == 0)
                 profile.backup_ms = view->counters.backup_ms;
             profile.restored_since_ms = larger(now_ms, profile.backup_ms);
         }
-        if (view->counters.rise_8 == view->index) /* A source's clock may be ahead of the log's. */
+        /* This entry raises the cluster to format 8. The start of a `source` warning may be ahead
+         * of the log's time, so the later of the two times is used. */
+        if (view->counters.rise_8 == view->index)
             sources_warn(view, &profile, larger(now_ms, profile.source_since_ms), states);
         decide(view, &row.directory, &old, profile, now_ms, now_ms);
         if (view->counters.rise_9 == view->index) {

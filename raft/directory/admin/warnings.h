@@ -1,10 +1,11 @@
 /*
  * The warnings of a directory (protocol/warning.h), from FORMAT_WARNINGS on. They are part of
- * its profile, and warnings_settle recomputes them at the end of each entry.
+ * its profile, and warnings_settle recomputes them at the end of each entry. A warning "stands"
+ * while it is active. This table says what begins and ends each kind:
  *
  *   mass_removal  history/mass_removal.c begins it. It ends when the users are back.
  *   roles_lost    roles/losses.c begins and ends it.
- *   restored      A restore or a load begins it. Only a dismissal ends it, because nothing tells
+ *   restored      A restore or a load begins it. Only a dismissal ends it, because it is unknown
  *                 which creations and changes of groups were lost. Meanwhile each user that is
  *                 written gets the profile's `restore_id`.
  *   unclaimed     It stands while a live directory that matches by externalId has users that
@@ -12,7 +13,7 @@
  *   quota         It stands while the directory has more than 80 % of its quota.
  *   source        It stands while the source fails, is held or is overdue (sources.c). From
  *                 FORMAT_EVIDENCE on, also while it is unproven and a live directory has keys.
- *   keys          evidence.c begins and ends it, and `refused` and `sign_ins` too.
+ *   keys          evidence.c begins and ends this warning, as well as `refused` and `sign_ins`.
  *   token         It stands from WARNINGS_TOKEN_MS before the last used `write` token expires.
  *                 If the token's whole lifetime is no longer than that, it stands from the expiry.
  *   delivery      It stands while a webhook receiver refuses an event of the directory.
@@ -36,9 +37,9 @@
 
 struct applying;
 
-/* Sets the values of a warning whose kind is WARNING_KEYS or later. If both are 0, the warning
- * ends. Otherwise it begins at `now_ms`, unless it already has a start time. Rows that were
- * borrowed from the view become invalid. */
+/* Sets the two numbers that describe a warning whose kind is WARNING_KEYS or later. If both numbers
+ * are 0, the warning ends. Otherwise it begins at `now_ms`, unless it already has a start time.
+ * Rows that were borrowed from the view become invalid. */
 void warnings_set(struct state_view *view, const struct directory_row *directory,
                   enum warning_kind kind, struct warning_values values, uint64_t now_ms);
 /* Like warnings_set, but takes both the values and the start time from `state`. */
@@ -53,7 +54,8 @@ void warnings_follow_tokens(struct state_view *view, struct bytes name, uint64_t
 void warnings_follow_lanes(struct state_view *view, struct bytes name, uint64_t now_ms);
 void warnings_follow_command(const struct applying *entry);
 
-/* Returns true if an ANNOUNCE at this time would add an event. */
+/* Returns true if the directory's warnings have a change that no event has reported yet, so that a
+ * USERS_ANNOUNCE command at `now_ms` would add an event. */
 bool warnings_have_news(const struct state_view *view, const struct directory_row *directory,
                         uint64_t now_ms);
 struct users_answer warnings_announce(struct applying *entry);

@@ -129,8 +129,8 @@ static enum event_type type_of_update(const struct row *old, const struct row *n
                                                     : EVENT_USER_REACTIVATED;
 }
 
-/* Returns the event of a change that is about to be made. Its type is 0 if no attribute changes.
- * It has a copy of the old document, because the change moves the rows. */
+/* Returns the event for a change that is about to be made. The event's type is 0 if no attribute
+ * changes. The old document is copied, because the change invalidates pointers into the rows. */
 static struct event_row event_of_resource(const struct applying *entry, const struct row *old,
                                           const struct row *now)
 {
@@ -190,7 +190,9 @@ void change_apply(struct applying *entry, const struct row *old, struct row *now
         change_membership(entry, either->member, old == NULL);
     else
         change_resource(entry, old, now);
-    if (entry->command->kind != USERS_ADMIN) /* Going live is no mass removal. */
+    /* An administrative command, such as going live, deactivates users on purpose. So its changes
+     * do not count towards the warning `mass_removal`. */
+    if (entry->command->kind != USERS_ADMIN)
         mass_removal_record(entry->view, old, now, entry->time_ms);
     if (old != NULL && old->table == TABLE_USERS)
         unsettled_follow_change(entry, old->user.id, now);

@@ -37,7 +37,8 @@ static struct map_range managed_by(const struct state_view *view, uint64_t direc
                       change_index_key(buffer, INDEX_MANAGERS, NUMBERS(directory, id)));
 }
 
-/* Each user who has this user as manager counts twice, because changing it adds an event. */
+/* A row that names the erased user as manager counts twice, because changing it may add an event
+ * that must be cleaned too. */
 uint64_t erasure_count(const struct state_view *view, uint64_t directory, uint64_t id)
 {
     struct map_range range = traces_of(view, directory, id),
@@ -89,7 +90,8 @@ static void erase_refusals(struct applying *entry, uint64_t id, struct bytes doc
     if (range.first == range.end)
         return;
     person_derive(&user, texts);
-    struct writer login = writer_of(copy, sizeof(copy)); /* Deleting rows invalidates `document`. */
+    /* The userName is copied, because deleting rows invalidates `document`. */
+    struct writer login = writer_of(copy, sizeof(copy));
     put_raw(&login, json_utf8_cut(document_text(document_member(document, "userName"), &scratch),
                                   sizeof(copy)));
     const struct bytes names[] = {writer_bytes(&login), user.name, user.email};
@@ -120,7 +122,8 @@ static bool was_own_address(const struct applying *entry, struct bytes document,
     return user_text_compare(user.email, address) == 0 && view_index_next(entry->view, key, 0) == 0;
 }
 
-/* The error of a source may name anybody, and its administrator may be the erased user. */
+/* Removes an erased user's data from the directory's source. The administrator's email is cleared
+ * if it was the user's. The last run's error text is replaced, because it may name any user. */
 static void erase_source(struct applying *entry, struct bytes document)
 {
     struct row row = ROW(TABLE_SOURCES, source, .directory = entry->directory.number);
@@ -138,7 +141,8 @@ static void erase_source(struct applying *entry, struct bytes document)
     view_put(entry->view, &row);
 }
 
-/* Returns the row that this rank of INDEX_TRACES or INDEX_MANAGERS leads to. */
+/* Returns the row to which the index entry at position `rank` refers. The entry belongs to
+ * INDEX_TRACES or INDEX_MANAGERS. */
 static struct row row_at(const struct state_view *view, uint64_t rank, uint64_t id)
 {
     uint64_t key[4]; /* directory, user, table and number */

@@ -1,4 +1,4 @@
-/* Adding events, and their invariants. */
+/* Adds events to a directory's history, and checks the invariants that events.h lists. */
 #include "raft/directory/history/events.h"
 
 #include "raft/directory/history/history_private.h"
@@ -48,7 +48,8 @@ static void lift_restored(struct state_view *view, struct directory_row director
                           uint64_t clock_ms)
 {
     (void)view_delete(view, &last);
-    last.event.actor = bytes_of_text(RESTORER); /* It borrowed from the deleted row. */
+    /* The actor is set again, because its text pointed into the deleted row. */
+    last.event.actor = bytes_of_text(RESTORER);
     last.event.sequence = directory.last_event =
         sequence_reached(view, sequence_lift(last.event.sequence - 1, clock_ms)) + 1;
     view_add(view, &last);
@@ -77,8 +78,9 @@ void events_date_restored(struct state_view *view, uint64_t time_ms, uint64_t cl
     view->counters.undated = 0;
 }
 
-/* The user of an erased event is gone, unless an import has reserved its id before the erasure and
- * created it afterwards. */
+/* For an event whose document was erased, returns true if its user no longer exists, or is newer
+ * than the erasure. A newer user is possible if an import reserved the id before the erasure, and
+ * created the user afterwards. */
 static bool has_no_older_user(const struct state_view *view, const struct event_row *event)
 {
     struct row user = ROW(TABLE_USERS, user, event->directory, .id = ref_id(event->ref));

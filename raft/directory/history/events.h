@@ -2,11 +2,11 @@
  * The history of a directory: its rows in TABLE_EVENTS, in the order of their sequence numbers.
  *
  *  1. change.c adds an event in the entry that makes its change. Sequence numbers have no gaps,
- *     except that a restore or a reclaim lifts them (sequence.h).
+ *     except that a restore or a reclaim raises them (sequence.h).
  *  2. The event of an update or a deletion stores the previous document. So the state of a resource
  *     after any event is found in its next update or deletion, or else in its current row.
  *  3. Events expire oldest first, so rule 2 always finds what it needs. The last one that expired
- *     stays as an EVENT_LOST, which readers meet in its place.
+ *     stays as an EVENT_LOST, which tells readers that they have missed events.
  *  4. An erased user has neither a row nor an event with a document.
  *  5. All events of an entry belong to one directory. So each EVENT_DIRECTORY_RESTORED takes an
  *     index of its own, among those that the restore has skipped.
@@ -21,8 +21,9 @@
 /* Asserts the invariants of all histories. It walks over every event, so it is for tests. */
 void events_check(const struct state_view *view);
 
-/* Derives `name`, `email` and `inactive` from the subject. They are valid until the next call.
- * `has_old_email` is what person_has_old_email says of its row. */
+/* Sets the event's `name`, `email` and `inactive` from the user's document in `event->subject`. The
+ * texts are valid until the next call. Pass the result of person_has_old_email for the user's row
+ * as `has_old_email`. */
 void events_describe_user(const struct state_view *view, struct event *event, bool has_old_email);
 
 /* Returns the sequence number that a directory had reached with entry `version`. */
@@ -40,11 +41,13 @@ uint64_t events_sequence_at(const struct state_view *view, const struct director
  * include events that the reader did receive.
  */
 struct events_reader {
-    const struct directory_row *directory; /* NULL: all directories, and no `user` or `group` */
+    /* The directory to read, or NULL for all. With NULL, `choice` must not select a user or
+     * group. */
+    const struct directory_row *directory;
     struct event_choice choice;
     struct feed_cursor cursor;
     uint64_t begin; /* the log index when the reader started from the oldest event, or 0 */
-    uint32_t limit; /* 0: EVENTS_PAGE_MAX */
+    uint32_t limit; /* the most events to return; 0 means EVENTS_PAGE_MAX */
 
     /* These fields are used only when reading for a webhook endpoint (webhooks/sync.h). */
     struct sync_scan scan;
@@ -57,9 +60,10 @@ struct events_reader {
 };
 
 /*
- * Packs the next events (put_event) and moves the cursor past them. `out` needs room for
- * EVENT_BYTES_MAX. It stops after EVENTS_WORK, so it may pack none although more follow. Returns
- * false if the cursor precedes the entry with which events began.
+ * events_next writes the next events to `out` (put_event), and moves the cursor past them. `out`
+ * needs room for EVENT_BYTES_MAX. The call stops after EVENTS_WORK of work, so it may write no
+ * event although more follow. It returns false if the cursor is from before the cluster began to
+ * record events.
  */
 #define EVENTS_WORK WORK_MS
 NODISCARD bool events_next(const struct state_view *view, struct events_reader *reader,

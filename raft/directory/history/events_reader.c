@@ -1,5 +1,5 @@
-/* Reading events. Each is found by one search from the one before, so a page costs the same in a
- * history of any length. */
+/* Reads pages of events. Each event is found by one lookup that starts from the previous event's
+ * key, so reading a page never scans the earlier history. */
 #include "raft/directory/history/events.h"
 
 #include "raft/directory/protocol/document.h"
@@ -33,7 +33,7 @@ static bool move(struct number_key *key, size_t given, size_t shared, bool backw
         uint64_t end = map_prefix(key->map, from).end;
         map_seek(&cursor, key->map, (struct map_range){end - 1, end});
     }
-    buffer[from.len++] = UINT8_MAX; /* No number begins with this byte. */
+    buffer[from.len++] = UINT8_MAX; /* This byte sorts after every encoded number. */
     if (!(backwards ? map_next(&cursor, &row) : map_find_from(key->map, from, 0, found, &row)))
         return false;
     struct bytes prefix = change_index_key(buffer, key->index, key->numbers, shared);
@@ -287,8 +287,8 @@ static bool is_wanted(const struct events_reader *reader, const struct event_row
            passes(&choice->filter, row);
 }
 
-/* Returns the first sequence number that an EVENT_LOST stands for, for a reader that was at `from`.
- */
+/* An EVENT_LOST reports a range of expired events. Returns the first sequence number of that range
+ * for a reader whose cursor was `from`. */
 static uint64_t first_lost(const struct state_view *view, const struct events_reader *reader,
                            struct feed_cursor from, uint64_t directory)
 {
@@ -310,7 +310,9 @@ static struct feed_cursor cursor_beyond(const struct state_view *view,
         return cursor;
     if (reader->choice.order == EVENTS_HEADS)
         return (struct feed_cursor){row->version, {FEED_EVENT, 0, 0}};
-    /* `step.second` names a whole entry, so it must not name one that the reader has finished. */
+    /* After the last event of a log entry, the cursor moves past that entry. Otherwise
+     * `step.second` (events.h) could later name the entry, and its events would be reported as
+     * lost. */
     struct number_key key = {&view->indexes, INDEX_ALL_EVENTS, 2, {row->version, row->sequence}};
     if (!move(&key, 2, 1, false))
         cursor = (struct feed_cursor){row->version, {FEED_EVENT, 0, 0}};
@@ -319,7 +321,7 @@ static struct feed_cursor cursor_beyond(const struct state_view *view,
     return cursor;
 }
 
-/* Returns false if the page has no room for the event. */
+/* Completes the event and writes it to `out`. Returns false if the page has no room for it. */
 static bool pack(const struct state_view *view, struct events_reader *reader,
                  struct feed_cursor from, const struct event_row *row, struct event event,
                  struct writer *out)

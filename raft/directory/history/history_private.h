@@ -5,8 +5,9 @@
 #include "raft/directory/history/mentions.h"
 
 /*
- * Replaces a row of TABLE_USERS, TABLE_GROUPS or TABLE_MEMBERS. `old` is NULL if the row is new,
- * and `now` if it is deleted. `now` gets its version and time. Both may borrow from the view.
+ * Replaces a row of TABLE_USERS, TABLE_GROUPS or TABLE_MEMBERS. `old` is NULL for a creation, and
+ * `now` is NULL for a deletion. The function sets the new row's version and modification time. Both
+ * rows may borrow from the view.
  */
 void change_apply(struct applying *entry, const struct row *old, struct row *now);
 /* Returns what a user adds to the `bytes` of its directory. */
@@ -29,9 +30,11 @@ struct refusal refusals_of_row(const struct refusal_row *row);
 
 /* Returns how many rows, other than the user's own row, may hold the user's attributes. */
 uint64_t erasure_count(const struct state_view *view, uint64_t directory, uint64_t id);
-/* Takes one step of erasing the user from those rows. Returns false after the last step. */
+/* Takes one step of erasing the user's attributes from the rows that erasure_count counts. Returns
+ * false after the last step. */
 bool erasure_next(struct applying *entry, uint64_t id, struct mentions *mentions);
-/* Removes the texts of a refusal that happened before an erasure, and is noted after it. */
+/* Call this if a request was refused before an erasure, but reported after it. It removes the
+ * refusal's texts, because they may name the erased user. */
 void erasure_redact(const struct state_view *view, struct refusal *refusal);
 /* Call this if the current entry carries personal data that was read at index `basis`. If the
  * directory has had an erasure since then, the log may hold erased data again, even if no row

@@ -1,11 +1,13 @@
 /*
+ * Detects that a directory has lost many users, by these rules:
+ *
  *  1. A directory's loss is how far its number of active users is below the peak in a sliding
  *     window. So users who come and go one at a time do not add up to a loss.
  *  2. The profile's `peaks` has the candidates for that peak: the time of a removal and the count
  *     before it. Counts fall along the list, and times rise by at least STEP_MS. A candidate stands
  *     for the removals of its step, so the window is one step longer than an hour.
- *  3. A large loss sets the mark, or extends the one that stands.
- *  4. Readers compare `mass_until_ms` with their clocks, so a mark ends without an entry.
+ *  3. A large loss begins the warning `mass_removal`, or extends it if it is already active.
+ *  4. Readers compare `mass_until_ms` with their clocks, so the warning ends without a log entry.
  */
 #include "raft/directory/history/mass_removal.h"
 
@@ -21,8 +23,8 @@
 /* A loss is large if it has at least LOSS_USERS users and exceeds LOSS_PERCENT of the peak. */
 #define LOSS_USERS   10u
 #define LOSS_PERCENT 20u
-/* The lower threshold for a live directory that has lost all users, or most of them to a second
- * provider. */
+/* If a live directory loses all its active users, or a second identity provider removes most of
+ * them, a loss of this many users is enough for the warning. */
 #define TOTAL_LOSS_USERS 3u
 
 struct peak {
@@ -80,8 +82,8 @@ static bool is_active_user(const struct row *row)
     return row != NULL && row->table == TABLE_USERS && (row->user.flags & PERSON_INACTIVE) == 0;
 }
 
-/* Returns when the newer of the two tokens that worked last was created, or UINT64_MAX if the
- * directory has only one. */
+/* Finds the directory's two tokens with the most recent successful requests, and returns the
+ * creation time of the newer token. Returns UINT64_MAX if there are fewer than two. */
 static uint64_t second_token_ms(const struct state_view *view, uint64_t directory)
 {
     uint8_t buffer[MAP_KEY_MAX];

@@ -20,8 +20,8 @@ void mass_removal_settle(const struct state_view *view, struct profile_row *prof
 
 /* Returns true if losing `loss` out of `users` users deserves a warning. */
 bool mass_removal_is_large(uint64_t loss, uint64_t users);
-/* Returns true if a loss has shrunk so far from its maximum, `deepest`, that the remaining users
- * may really have left. */
+/* Returns true if enough users have come back to end the warning. `loss` is the number of users
+ * that are still missing, and `deepest` is the most that were missing at one time. */
 bool mass_removal_is_undone(uint64_t loss, uint64_t deepest);
 
 #endif

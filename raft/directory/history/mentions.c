@@ -10,8 +10,9 @@
 #define WORDS_BYTES_MAX  (FOLD_GROWTH * NOTE_DETAIL_BYTES_MAX + 1)
 #define MATCHES_AT_ONCE  256u
 
-/* Returns the length of the space or punctuation that begins a folded text, or 0. Beyond ASCII that
- * is U+2000 to U+203F, which has the quotation marks. */
+/* If the folded text begins with a space or a punctuation mark, returns that character's length in
+ * bytes, and otherwise 0. Outside ASCII, only U+2000 to U+203F count, which include the typographic
+ * quotation marks. */
 static size_t separator_len(struct bytes text)
 {
     uint8_t byte = text.len > 0 ? text.at[0] : 0;
@@ -86,7 +87,8 @@ struct matches {
     } at[MATCHES_AT_ONCE];
 };
 
-/* Moves the phrases that begin with this name from the index to the matches. */
+/* Adds the refusals that mention `name` to `matches`, and removes the matching phrases from the
+ * index. */
 static void match_text(struct matches *matches, struct bytes name)
 {
     uint8_t folded[WORDS_BYTES_MAX], key[MAP_KEY_MAX];
@@ -125,7 +127,7 @@ bool mentions_erase(struct mentions *mentions, struct applying *entry, struct by
     match(&matches, document, "displayName", NULL);
     match(&matches, document, "nickName", NULL);
     if (document_member(document, "externalId").len >=
-        sizeof("\"1234567\"")) /* A shorter one could match an id in a path. */
+        sizeof("\"1234567\"")) /* A shorter externalId could match an unrelated id in a path. */
         match(&matches, document, "externalId", NULL);
     match(&matches, name, "formatted", NULL);
     match(&matches, name, "givenName", "familyName");

@@ -2,16 +2,17 @@
  * Finding the refusals that have a person's name, as whole words of their subject, path or detail.
  *
  * A user may have had any number of names, but a directory has few refusals. So an erasure first
- * indexes the refusals by the text from each of their words on. A name then costs one search.
+ * builds an index of the refusals' "phrases": the pieces of text that start at each word. Finding a
+ * name then takes one prefix search.
  */
 #ifndef ROLLCALL_DIRECTORY_MENTIONS_H
 #define ROLLCALL_DIRECTORY_MENTIONS_H
 
 #include "raft/directory/store/store_private.h"
 
-/* Initialize this to zeros. The owner must drop the map afterwards. */
+/* The temporary index of one erasure. Initialize it to zeros, and drop `phrases` afterwards. */
 struct mentions {
-    struct map phrases; /* phrase, 0, time and kind of a refusal */
+    struct map phrases; /* Each key is a phrase, a zero byte, and the refusal's time and kind. */
     uint64_t indexed;   /* the number of refusals indexed so far */
 };
 

@@ -1,7 +1,7 @@
 /*
- * A worker's note about a request arrives up to a second late, and something may have made it
- * obsolete by then. Some such acts leave no other trace, for example a write that changes nothing.
- * TABLE_RECENT remembers them for some minutes.
+ * A worker reports a refused request or a sign-in up to a second late, and a later action (an
+ * "act") may have made the report obsolete by then. Some acts leave no other trace, for example a
+ * write that changes nothing. So TABLE_RECENT remembers them for some minutes.
  */
 #ifndef ROLLCALL_DIRECTORY_RECENT_H
 #define ROLLCALL_DIRECTORY_RECENT_H

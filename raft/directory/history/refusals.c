@@ -40,7 +40,8 @@ static uint64_t find_subject(const struct state_view *view, const struct refusal
     return id != 0 ? ref_of(is_group ? ITEM_GROUP : ITEM_USER, id) : 0;
 }
 
-/* Returns the refusal's user or group if that was written or deleted since, or else 0. */
+/* If the user or group that a refused request concerned has been written or deleted since, returns
+ * its reference. Otherwise returns 0. */
 static uint64_t find_changed(const struct state_view *view, const struct refusal_row *r)
 {
     uint64_t ref = r->status != 404 ? r->ref : 0;

@@ -2,7 +2,7 @@
 
 #include "raft/directory/store/store_private.h"
 
-/* This is the year 2100. A later clock counts as this one, so that numbers stay below 2^53. */
+/* Clock times are clamped to the year 2100, so that sequence numbers stay below 2^53. */
 #define CLOCK_MS_MAX UINT64_C(4102444800000)
 /* If the clock is behind, sequence_lift skips this many numbers, to get past the events that
  * another copy of the directory may have added. */

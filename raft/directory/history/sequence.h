@@ -1,11 +1,13 @@
 /*
- * The order of sequence numbers across restores, loads and clusters.
+ * Keeps the sequence numbers of events increasing when a directory is restored or moves to another
+ * cluster.
  *
- * A receiver ignores what is not above its directory's last number, and clusters do not know each
- * other. So from FORMAT_ORDER on, a restore, a load and a reclaim lift the numbers to 2^52 plus the
- * leader's clock in microseconds. A directory has fewer than a million events a second, so the
- * clock stays ahead of them. Earlier releases loaded nothing above 2^52, and a restore added about
- * 2^46 at most.
+ * A receiver ignores an event unless its number exceeds the last one that it got for the directory,
+ * and a cluster does not know which numbers other clusters have used. So from FORMAT_ORDER on, a
+ * restore, a load and a reclaim raise ("lift") the numbers to 2^52 plus the leader's clock in
+ * microseconds. A directory has fewer than a million events a second, so the clock stays ahead of
+ * its numbers. Earlier releases loaded no number above 2^52, and their restores added about 2^46 at
+ * most.
  */
 #ifndef ROLLCALL_DIRECTORY_HISTORY_SEQUENCE_H
 #define ROLLCALL_DIRECTORY_HISTORY_SEQUENCE_H
@@ -18,7 +20,8 @@
 uint64_t sequence_of_clock(uint64_t clock_ms);
 /* Returns the clock's sequence number if it exceeds `known`, or else `known` plus a fixed skip. */
 uint64_t sequence_lift(uint64_t known, uint64_t clock_ms);
-/* Returns the number that the next event follows. A restore may have put it above `last_event`. */
+/* Returns the sequence number of the directory's next event, minus 1. That is `last_event`, unless
+ * a restore has raised the numbers since. */
 uint64_t sequence_reached(const struct state_view *view, uint64_t last_event);
 
 #endif

@@ -113,7 +113,8 @@ static bool is_named_in(struct bytes document, struct bytes key)
 void sign_ins_erase(struct applying *entry, uint64_t id, struct bytes document)
 {
     static uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX];
-    struct writer copy = writer_of(buffer, sizeof(buffer)); /* Deletions invalidate `document`. */
+    /* The document is copied, because deleting rows invalidates pointers into the view. */
+    struct writer copy = writer_of(buffer, sizeof(buffer));
     struct map_range range = misses_of(entry->view, entry->directory.number);
     struct map_cursor cursor;
     put_raw(&copy, document);

@@ -12,15 +12,16 @@
 
 #include "raft/directory/store/view.h"
 
-/* After a sign-in has found its user, earlier misses no longer count, nor do those that follow
- * within this time. */
+/* A successful sign-in shows that the keys (externalIds) are set up correctly. So failed lookups
+ * before it, or within this time after it, do not count towards a warning. */
 #define SIGN_INS_TRUST_MS (UINT64_C(24) * 3600 * 1000)
-/* The warning `sign_ins` begins when this many active users have been reported. */
+/* The warning `sign_ins` begins when the application has reported failed sign-ins of this many
+ * active users. */
 #define SIGN_INS_REPORTED_USERS 3u
 
 struct sign_ins_reports {
     uint64_t users;
-    uint64_t reason; /* of the latest report that counts, or 0 */
+    uint64_t reason; /* the enum miss_reason of the latest counted report, or 0 */
 };
 
 struct applying;
@@ -38,7 +39,8 @@ void sign_ins_dismiss_reports(struct state_view *view, uint64_t directory);
 /* Returns how many active users with an externalId a sign-in failed to find, and still would not
  * find. */
 uint64_t sign_ins_count_missed(const struct state_view *view, const struct profile_row *profile);
-/* Counts the active users that were reported since the last found sign-in or dismissal. */
+/* Counts the active users for whom the application has reported a failed sign-in since the last
+ * successful sign-in. Dismissed reports are not counted. */
 struct sign_ins_reports sign_ins_count_reports(const struct state_view *view,
                                                const struct profile_row *profile);
 /* Packs all misses (put_sign_in), newest first. */

@@ -131,7 +131,7 @@ void unsettled_follow_unmapping(struct applying *entry, uint64_t id)
 void unsettled_follow_write(struct applying *entry, uint64_t ref)
 {
     if (ref_type(ref) == ITEM_USER && entry->directory.changed == entry->view->index)
-        return; /* change_apply has seen this write, and the user's version shows it. */
+        return; /* The user has changed, so change_apply has already handled this write. */
     settle(entry, ref, false);
     if (is_at_stake(entry->view, entry->directory.number, ref, entry->view->index, 0))
         recent_add(entry, entry->directory.number, ref);

@@ -12,7 +12,8 @@
 
 #include "raft/directory/store/store_private.h"
 
-/* The most unsettled users, and groups, per directory. A dismissal deletes them all in one step. */
+/* A directory stores at most this many unsettled users, and as many groups. The limit bounds the
+ * work of dismissing the warning, which deletes them all in one step. */
 #define UNSETTLED_MAX 2000u
 
 /* Applies a worker's note of a refusal. Returns true if a user or group became unsettled. */

@@ -26,10 +26,10 @@ enum admin_verb {
     ADMIN_ROTATE,
     ADMIN_TEST,
     ADMIN_SEEK,
-    ADMIN_BEGIN_LOAD, /* Its answer is a SCIM_DONE whose `ref` identifies the load. */
+    ADMIN_BEGIN_LOAD, /* It begins to load a backup. The answer's `ref` identifies the load. */
     ADMIN_LOAD,
     ADMIN_SYNC,
-    ADMIN_PUT, /* It creates or replaces, and its answer is DONE. */
+    ADMIN_PUT, /* It creates or replaces an object, and is answered with USERS_DONE. */
     ADMIN_RECLAIM,
     ADMIN_BEGIN_RUN, /* source.h describes this verb and the next three. */
     ADMIN_END_RUN,
@@ -145,7 +145,8 @@ struct admin_field {
 #define ADMIN_OF_WARNING   AS_PLAIN, ON_LOAD, .format = FORMAT_WARNINGS
 
 /*
- * A directory. A load is the import of one directory from a backup.
+ * A directory. A load is the import of one directory from a backup. These fields need
+ * an explanation:
  *   given_*    in a load: the last user id, group id and sequence number that were assigned
  *   digest     in a load: the sum of map_row_hash over the rows of all LOAD_ROWS commands
  *   has_roles  stays 1 from the first mapping or default role on, but is 0 while `never_live` is 1
@@ -282,7 +283,7 @@ struct admin_field {
     F(X, 36, number, worked_ms,  NULL, .format = FORMAT_CAUSES)
 
 /*
- * A webhook endpoint. The worker fills in `new_secret` and `paused_by`.
+ * A webhook endpoint. The worker fills in `new_secret` and `paused_by`. Other fields hold:
  *   types        a bit mask of event types, as in struct event_choice
  *   paused       an enum webhook_pause
  *   version      the log entry that last changed the endpoint
@@ -376,8 +377,9 @@ struct admin_field {
     F(X, 4, text,   roles,     "roles",     AS_ROLES, 0, ROLE_LIST_BYTES_MAX)
 
 /*
- * A directory's source (source.h).
- *   life        the counters' `id_base` plus 1. With any other value, the source is paused
+ * A directory's source (source.h). These fields need an explanation:
+ *   life        the counters' `id_base` plus 1. A restore changes `id_base`, and the mismatch then
+ *               marks the source as paused
  *   full_ms     when the rate limit will again allow a whole burst of SOURCE_BURST runs
  *   renewed_ms  when the Google run was last known to be alive
  */
@@ -460,9 +462,11 @@ struct admin_field {
     F(X, 44, text,   group_name, "displayName", AS_ESCAPED, 0, SOURCE_NAME_BYTES_SHOWN)
 
 /*
- * The columns after the number are the values of struct admin_resource from `is_closed` on. Tokens
- * and endpoints must refuse unknown fields, because an ignored misspelling of `directory` would
- * give access to every customer. ADMIN_DUE and ADMIN_HELD are encoded with the number of
+ * The types of administrative objects. A row has the enum constant, the struct's name, the union
+ * member's name, the type's number, and `is_closed` and `format` of struct admin_resource.
+ *
+ * Tokens and endpoints must refuse unknown fields, because an ignored misspelling of `directory`
+ * would give access to every customer. ADMIN_DUE and ADMIN_HELD are encoded with the number of
  * ADMIN_SOURCE, and the decoder recognises them by their tags.
  */
 #define ADMIN_TYPES(M) \
@@ -481,7 +485,8 @@ struct admin_field {
 #define ADMIN_TYPE_text   struct bytes
 #define ADMIN_TYPE_hex    struct bytes
 #define ADMIN_MEMBER(X, tag, type, name, ...)   ADMIN_TYPE_##type name;
-/* The second enumerator makes a repeated tag an error. */
+/* Defines a constant for a field's tag. If two fields share a tag, the *_HAS_TAG_* enumerator is
+ * defined twice, so the compiler reports the mistake. */
 #define ADMIN_TAG(TYPE, tag, type, name, ...)   TYPE##_##name = (tag), TYPE##_HAS_TAG_##tag,
 #define ADMIN_COLUMN(V, tag, type, name, ...)   V(type, name)
 #define ADMIN_STRUCT(TYPE, tag, ...) \
@@ -544,7 +549,8 @@ uint64_t admin_tags_for(enum admin_type type, unsigned use);
 uint64_t admin_tags_in(enum admin_type type, uint64_t format);
 /* Returns the first format that knows all fields and values of the object. */
 uint32_t admin_format_of(const struct admin_object *object);
-/* Returns the OR_LINKS and OR_SUPPORT flags of the tokens that may also make this change. */
+/* Returns which tokens other than an administrator's may make the change `wanted`: OR_LINKS flags
+ * for set-up links, and OR_SUPPORT for support tokens. */
 unsigned admin_links_for(const struct admin_object *wanted);
 /* Gives a new object the `initial` value of each field that it lacks. */
 void admin_add_defaults(struct admin_object *object);
@@ -559,7 +565,8 @@ bool admin_field_valid(const struct admin_object *object, const struct admin_fie
 /* Validates the fields that the object has. Required fields among `needed` must be present. */
 bool admin_values_valid(const struct admin_object *object, uint64_t needed);
 bool admin_command_valid(unsigned verb, const struct admin_object *wanted);
-/* Returns NULL, or why a token's role and directory do not go together. */
+/* Returns an error message if one of the token's fields is not allowed with its role, and otherwise
+ * NULL. */
 const char *admin_token_fault(const struct admin_token *token);
 /* Returns true if Rollcall's own programs use this actor name. Case is ignored. */
 bool admin_is_own_actor(struct bytes name);

@@ -1,9 +1,10 @@
 /*
- * Cuts a SCIM command that exceeds one log entry into STAGEs and a FINISH. stages.c joins them.
+ * Splits a SCIM command that is too large for one log entry. STAGE entries carry its parts, and a
+ * FINISH entry makes stages.c join and apply them.
  *
- * The sender proposes the STAGEs, each under a new request id, and when all are answered with
- * SCIM_DONE, the FINISH under the command's own id. Only the FINISH has an effect, and it is the
- * same in every try. So a retry simply begins again, at any node, and the command happens once.
+ * The sender proposes each STAGE under a new request id. When all are answered with SCIM_DONE, it
+ * proposes the FINISH under the original command's id. Only the FINISH has an effect, and it is the
+ * same in every attempt. So a retry can start over at any node, and the command is applied once.
  */
 #ifndef ROLLCALL_DIRECTORY_CUT_H
 #define ROLLCALL_DIRECTORY_CUT_H
@@ -11,7 +12,8 @@
 #include "raft/directory/protocol/command.h"
 
 #define CUT_PART_BYTES (56u << 10)
-/* The largest command has 1 MiB of operations, and 250,000 members of at most 9 bytes. */
+/* This many parts suffice for the largest command, which has 1 MiB of operations and 250,000
+ * members of at most 9 bytes each. */
 #define CUT_PARTS_MAX 64u
 /* The largest command that cut_put writes. */
 #define CUT_ENTRY_BYTES_MAX (CUT_PART_BYTES + USERS_COMMAND_BYTES_MAX)

@@ -29,7 +29,8 @@ static bool is_usual_escape(const uint8_t *at)
     return memcmp(at + 2, "001", 3) == 0 && (at[5] <= '9' || at[5] >= 'a');
 }
 
-/* Returns the first quote from `at` on. Most strings are too short to repay a call of memchr. */
+/* Returns the first quote at or after `at`. With SSE2 the search is inlined, because a call of
+ * memchr costs more than scanning a typical short string. */
 static inline const uint8_t *next_quote(const uint8_t *at, const uint8_t *end)
 {
 #ifdef __SSE2__

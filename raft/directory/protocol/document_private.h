@@ -27,9 +27,10 @@ bool filter_selects(struct bytes filter, struct bytes element, uint64_t *work);
 
 /* --- elements.c ------------------------------------------------------------------------------- */
 
-/* How the `value`s of a multi-valued attribute's elements are compared. ELEMENTS_CUSTOM ignores
- * case, and `value` then identifies only elements with the sub-attributes of RFC 7643 §2.4, because
- * a custom list of `name` and `value` pairs may repeat a value. */
+/* How the elements of a multi-valued attribute are compared by their `value`. Only ELEMENTS_EXACT
+ * respects case. With ELEMENTS_CUSTOM, `value` identifies an element only if the element has just
+ * the standard sub-attributes (RFC 7643 §2.4), because a custom list of `name` and `value` pairs
+ * may repeat a value. */
 enum element_rule { ELEMENTS_CUSTOM, ELEMENTS_CASELESS, ELEMENTS_EXACT };
 enum element_rule element_rule_of(struct bytes extension, struct bytes name);
 
@@ -39,7 +40,7 @@ struct element_id {
     uint64_t value, type;
     uint64_t extras; /* the hash of the fields outside the schema, also XORed into `value` */
 };
-/* If the element is not an object, the whole element is used as its `value`. */
+/* Returns an element's identity. An element that is not an object counts as its own `value`. */
 struct element_id element_id_of(enum element_rule rule, enum patch_rules rules,
                                 struct bytes element, uint64_t *work);
 /* Returns true for a sub-attribute that is never part of an identity, such as `display`. */

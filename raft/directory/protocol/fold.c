@@ -7,11 +7,11 @@
 #include <utf8proc.h>
 
 /*
- * The code points beyond ASCII that are given to utf8proc. Each range is a run of code points that
- * Unicode 15.0 assigns, cut down to the first and the last that folding changes, reorders or
- * composes. U+11A7 is left out, because utf8proc 2.8 drops it after a Hangul syllable. The table
- * never changes. tests/unit/raft/directory/protocol/fold_test.c checks it with that version
- * (Unicode 15.0).
+ * Outside ASCII, only the code points in these ranges are passed to utf8proc. Each range contains
+ * only code points that Unicode 15.0 assigns, and begins and ends with a code point that folding
+ * changes, reorders or composes. U+11A7 is left out, because utf8proc 2.8 drops it after a Hangul
+ * syllable. The table must never change. tests/unit/raft/directory/protocol/fold_test.c checks it
+ * against Unicode 15.0.
  */
 /* clang-format off */
 static const struct { int32_t first, last; } ranges[] = {
@@ -83,8 +83,9 @@ static bool is_in_ranges(int32_t point)
     return low < ARRAY_LEN(ranges) && point >= ranges[low].first;
 }
 
-/* utf8proc decomposes a full-width or half-width form completely, past its usual form. The macron
- * and the Hangul letters get the same decomposition, or they would not match their width forms. */
+/* Returns true if the code point needs compatibility decomposition, as full-width and half-width
+ * forms do. For the macron and the Hangul letters, utf8proc decomposes those forms further than to
+ * the ordinary character. So the ordinary characters are decomposed too, to make both match. */
 static bool has_width_forms(int32_t point)
 {
     int type = utf8proc_get_property(point)->decomp_type;
@@ -139,8 +140,8 @@ static void compose(struct folding *f, int32_t point)
     f->hold[f->held++] = point;
 }
 
-/* In decomposed text, case folding yields only starters that do not decompose. So its result can
- * be composed at once. */
+/* Case-folds one decomposed code point, and passes the result to compose(). No second decomposition
+ * is needed, because case folding yields only base characters (starters) that do not decompose. */
 static void fold_case(struct folding *f, int32_t point)
 {
     int32_t pieces[PIECES_MAX];

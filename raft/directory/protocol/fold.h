@@ -13,17 +13,18 @@
 
 /* Folding makes a text at most this many times longer. */
 #define FOLD_GROWTH 3u
-/* A longer run of combining marks is put in order in groups of this many, which bounds the work. */
+/* At most this many consecutive combining marks are sorted together, which bounds the work. */
 #define FOLD_MARKS_MAX        32u
 #define FOLD_PREFIX_BYTES_MAX 960u
 
-/* Writes the folded text, or as many bytes of it as fit. It never makes the writer bad. */
+/* Writes the folded text, or as many bytes of it as fit. It never sets `out->bad`. */
 void fold_put(struct writer *out, struct bytes text);
 
 /* Returns true if the folded text begins with the folded prefix, cut at FOLD_PREFIX_BYTES_MAX. */
 bool fold_begins(struct bytes text, struct bytes prefix);
 
-/* Returns true if the library folds as this version expects. A node checks that when it starts. */
+/* Returns true if the installed utf8proc folds text as Rollcall expects. A node checks that when it
+ * starts. */
 bool fold_library_fits(void);
 
 #endif

@@ -49,7 +49,9 @@ void key_put_text_prefix(struct writer *out, struct bytes text)
     struct writer to = writer_of(folded, sizeof(folded));
     fold_put(&to, text);
     size_t len = writer_len(&to);
-    for (size_t i = 0; i < len; i++) /* UTF-8 has no byte 0xff, but a client may search for one. */
+    /* Each byte is incremented, so that 0 can end the text. A search may contain the invalid byte
+     * 0xff, which stays as it is so that it does not wrap to 0. */
+    for (size_t i = 0; i < len; i++)
         folded[i] = folded[i] == UINT8_MAX ? UINT8_MAX : (uint8_t)(folded[i] + 1);
     put_raw(out, bytes_of(folded, len));
 }

@@ -1,4 +1,5 @@
-/* The parts of keys. Each is encoded so that memcmp orders keys by their parts. */
+/* Encodes the numbers and texts that make up the keys of tables and indexes. Comparing two encoded
+ * keys with memcmp gives the same order as comparing their parts one by one. */
 #ifndef ROLLCALL_DIRECTORY_KEY_H
 #define ROLLCALL_DIRECTORY_KEY_H
 

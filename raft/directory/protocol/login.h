@@ -22,7 +22,8 @@ struct login_evidence {
 #define LOGIN_LINKS_MAX  100000u    /* memberships that are followed */
 #define LOGIN_BYTES_MAX  (1u << 20) /* bytes of group names and roles */
 
-/* An item with this `ref` may precede the groups. Its `name` has the rules that apply (rule.h). */
+/* In the answer to a lookup, an item with this `ref` may precede the user's groups. Its `name`
+ * holds the role rules (rule.h) that apply to the user. */
 #define LOGIN_RULES            UINT64_MAX
 
 #define GROUP_SEARCH_BYTES_MAX 256u
