@@ -96,8 +96,9 @@ void state_skip(struct state *state, uint64_t index, uint32_t format)
         view->counters.led = index;
 }
 
-/* --- restoring. No id exceeds the log index by more than `id_lead`. --------------------------- */
+/* --- restoring -------------------------------------------------------------------------------- */
 
+/* Ids can be up to `id_lead` above the log index, so the gap includes that amount. */
 bool state_begin_life(struct state *state, uint64_t seed)
 {
     struct state_view *view = &state->view;
@@ -130,8 +131,8 @@ void state_move_to_base(struct state *state, uint64_t seed)
     uint64_t gap = state_base(state, seed) - view->index;
     view->index += gap;
     if (view->counters.id_base == 0) {
-        /* An earlier release made this restore. Replaying its log must issue the same ids as it
-         * did. */
+        /* An earlier release, which had no `id_base`, restored this state. Advance `last_id` as
+         * that release did, so that replaying the log assigns the same ids. */
         struct directory_row directory = default_of(state);
         directory.last_id += gap;
         directory_put(view, &directory);

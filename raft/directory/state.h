@@ -17,13 +17,15 @@
 struct state;
 
 /*
- * Returns a state with the empty directory `default`. `answers_max` is STATE_ANSWERS_MAX. Tests use
- * less, which then also limits keys and tombstones; it must be a positive multiple of 64.
+ * Returns a new state that has only the empty directory `default`. `answers_max` is the size of the
+ * reply cache: a positive multiple of 64, and STATE_ANSWERS_MAX in production. A lower value, as in
+ * tests, also limits the number of Idempotency-Keys and tombstones.
  */
 struct state *state_new(uint64_t answers_max);
 void state_free(struct state *state); /* It accepts NULL. Pinned views stay valid. */
 
-/* Returns the current version. The pointer stays valid, and the next entry changes the view. */
+/* Returns the live view of the state. The pointer stays valid, but each entry changes its
+ * contents. */
 const struct state_view *state_view(const struct state *state);
 
 /*
@@ -53,19 +55,18 @@ bool state_answered(const struct state *state, const struct request_id *id,
                     const struct users_command *command, struct users_answer *ret_answer);
 
 /*
- * Loading fills a new state with rows in any order; see `load` and `loaded` in map/fsm.h.
- * state_load_end takes the place of `loaded` for the readers of earlier formats, which have
- * verified their own digest. It sets `bytes` and `keys_bytes` of each directory from the rows.
+ * To load a new state, call state_load for each row, in any order, and then `loaded` (map/fsm.h).
+ * Readers of older snapshot formats verify their own digest, so they call state_load_end instead of
+ * `loaded`. state_load_end computes each directory's `bytes` and `keys_bytes` from the rows.
  */
 NODISCARD int state_load(struct state *state, const struct row *row);
 /* Validates a new row without storing it. Unless the row is a remembered answer, it is added to the
  * totals that state_load_end checks. */
 NODISCARD int state_load_tally(struct state *state, const struct row *row);
 NODISCARD int state_load_end(struct state *state, uint64_t index);
-/* Takes the place of state_load for all rows of a state, which must be decodable and well formed.
- * It only stores them. state_load_end then validates and indexes them in the order of their keys,
- * which is much faster than a random order. That takes long, so it is not for a node that serves.
- */
+/* A faster alternative to state_load, to be used for all rows of a state or for none. The row must
+ * be decodable and well formed, and is only stored. state_load_end later validates and indexes all
+ * rows in key order. That call blocks for a long time, so a serving node must not load this way. */
 NODISCARD int state_load_unsorted(struct state *state, struct map_row stored);
 /* After the last state_load_unsorted, validates and indexes a bounded number of rows. Returns true
  * if more are left. */
@@ -77,7 +78,7 @@ bool state_load_slice(struct state *state);
  *
  *   1. state_begin_life skips at least STATE_LIFE, to a provisional index: a multiple of
  *      STATE_PROVISIONAL. Its seed comes from the backup, so all nodes of the new cluster agree on
- *      it before they have met. False: not enough ids are left, and nothing was changed.
+ *      it before they have met. If too few ids are left, it returns false and changes nothing.
  *   2. state_move_to_base goes on to the base, an odd index, where the cluster's log begins. Its
  *      seed comes from the new cluster's random id, so no two restores have the same base.
  *

@@ -41,8 +41,9 @@ static bool is_new_id(struct verifier *v, uint64_t owner, struct bytes id)
     return map_put(&v->ids, id, bytes_of_text(""));
 }
 
-/* Checks that remembered answers have consecutive numbers and unique request ids. They are not
- * stored, so the kept state counts each one as evicted. */
+/* Checks that the reply cache's answers have consecutive numbers and unique request ids. The
+ * verifier does not store them, so it advances the counters of `v->kept` as if each had been
+ * evicted. */
 static bool pass_answer(struct verifier *v, const struct answer_row *answer)
 {
     struct state *state = state_of(v->kept);

@@ -13,15 +13,18 @@
 #include "raft/directory/state.h"
 
 struct verifier {
-    struct fsm fsm; /* It has only `load` and `loaded`. It is first, because verify.c casts. */
+    /* Only `load` and `loaded` are implemented. This field must be first, because verify.c casts
+     * its address to struct verifier. */
+    struct fsm fsm;
     struct fsm *kept;
     uint64_t kept_max;
     bool compares;
 
     uint64_t digest; /* of all rows received */
-    /* The count by table, and the digest, of the rows that are not in `kept`. */
+    /* For the rows that were checked but not stored in `kept`: their count per table, and their
+     * digest. */
     uint64_t passed[FSM_TABLES_MAX], passed_digest;
-    uint64_t users; /* as directory_count_users counts them */
+    uint64_t users; /* the number of users, except in directories of TABLE_GARBAGE */
     struct map groups;
     /* Detects duplicates among request ids, or one directory's Idempotency-Keys. */
     struct map ids;

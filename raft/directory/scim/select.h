@@ -13,26 +13,27 @@
 bool select_get(const struct state_view *view, uint64_t directory, uint64_t ref,
                 struct writer *scratch, struct resource *ret_resource);
 
-/* A query and its progress. The fields down to `filters` are those of a CALL_QUERY. */
+/* A query and its progress. The fields from `directory` to `filters` come from a CALL_QUERY. */
 struct selection {
     uint64_t directory;
     uint8_t types, links;
     uint64_t ref, after, skip; /* `skip` and `limit` count down. */
     uint32_t limit;
     struct bytes filters[2]; /* by enum item_type; each is empty or valid */
-    uint64_t etag_base;      /* of the directory */
+    uint64_t etag_base;      /* added to a resource's version to form its ETag */
     bool is_of_provider;
 
-    /* These begin as 0. */
+    /* The remaining fields track the query's progress. The caller initializes them to 0. */
     uint64_t total;    /* the matches so far */
     uint8_t type;      /* the enum item_type that is being walked */
-    uint64_t examined; /* the last id of that type that is done */
+    uint64_t examined; /* the id of the last examined resource of `type` */
     bool is_counted;   /* This type has no filter, and `total` already includes all its rows. */
     /* A provider looks up a userName or email, so it finds only active users with an externalId
      * (rule 1 of matching.h). */
     bool hides;
     bool is_too_costly; /* One resource took more than FILTER_WORK_MAX: the query has failed. */
-    /* The resource whose members or groups are being packed, and the last one packed. */
+    /* `linking` is the resource whose members or groups are being packed, or 0. `linked` is the
+     * last of those members or groups that was packed. */
     uint64_t linking, linked;
 };
 
@@ -40,9 +41,10 @@ struct selection {
 bool select_scans(const struct state_view *view, const struct selection *selection);
 
 /*
- * Packs the next items (resource.h), and returns true if none is left; `total` is then complete,
- * unless `is_too_costly` is set. All calls must read one version, and `out` needs room for
- * SELECT_ITEM_BYTES_MAX. A call examines no further resource once it has done SELECT_WORK.
+ * Writes the query's next results to `out` (resource.h), which needs room for
+ * SELECT_ITEM_BYTES_MAX. Returns true when the query has ended; `total` is then final, unless
+ * `is_too_costly` is set. Each call stops after about SELECT_WORK. All calls for one query must
+ * read the same version of the state.
  */
 #define SELECT_ITEM_BYTES_MAX (RESOURCE_DOCUMENT_BYTES_MAX + 64u)
 #define SELECT_WORK           (256 * WORK_US)

@@ -3,8 +3,8 @@
  * command stores one part, and a FINISH joins and executes them.
  *
  *  1. A part changes nothing that a query sees. Storing it again replaces it.
- *  2. A FINISH removes its parts. It executes them only if all are there, they have its digest, and
- *     together they are a valid SCIM command.
+ *  2. A FINISH removes its parts. It executes them only if none is missing, their digest equals
+ *     the digest in the FINISH, and together they are a valid SCIM command.
  *  3. A part that arrives after its FINISH was answered is not stored.
  *  4. A part expires after STATE_STAGE_MS of the log's time. The next STAGE or FINISH in its
  *     directory removes it, and so does a SWEEP.
@@ -63,7 +63,8 @@ struct users_answer stages_store(struct applying *entry)
     struct answer_row finished;
     if (stage->part >= CUT_PARTS_MAX || stage->bytes.len > CUT_PART_BYTES)
         return ANSWER(USERS_REJECTED, rejected, 0);
-    if (replies_find(entry->state, id, &finished)) /* The FINISH came first (rule 3). */
+    /* A part that arrives after its FINISH was answered is not stored (rule 3). */
+    if (replies_find(entry->state, id, &finished))
         return ANSWER(USERS_SCIM_DONE, scim_done, 0);
     uint64_t count = expire_own(entry), most = state_limit(entry->state, STATE_STAGES_MAX);
     if (count >= most && !view_get(entry->view, &old)) /* too many parts (rule 5) */
@@ -110,7 +111,7 @@ struct users_answer stages_finish(struct applying *entry)
     if (!is_complete)
         answer = ANSWER(USERS_SCIM_REFUSED, scim_refused, .refusal = SCIM_PARTS_MISSING);
     else if (users_command_decode(writer_bytes(&joined), &whole) == 0 && whole.kind == USERS_SCIM)
-        answer = scim_write(entry, &whole.scim); /* It validates the command. */
+        answer = scim_write(entry, &whole.scim); /* scim_write validates the command. */
     free(joined.start);
     return answer;
 }

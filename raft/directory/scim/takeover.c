@@ -7,8 +7,8 @@
 #include "raft/directory/store/person.h"
 #include "raft/directory/store/values.h"
 
-/* A walk over the other groups with the same name, and optionally the same key. It ends after
- * MATCHING_CANDIDATES_MAX groups. */
+/* An iterator over the other groups that share a group's displayName, and optionally its
+ * externalId. It stops after MATCHING_CANDIDATES_MAX groups. */
 struct namesakes {
     uint8_t buffer[MAP_KEY_MAX];
     struct writer key;
@@ -99,8 +99,8 @@ uint64_t takeover_find(const struct state_view *view, const struct group_row *wa
     return are_alike && walk.count <= MATCHING_CANDIDATES_MAX ? first : 0;
 }
 
-/* Releasing the keys may leave several groups with the same name and no key. They must stay
- * writable, so a write that keeps the name does not conflict with them. */
+/* After takeover_release has removed their externalIds, several groups may have the same name. They
+ * must stay writable, so a write that keeps a group's name does not conflict with them. */
 uint64_t takeover_rival(const struct state_view *view, const struct group_row *wanted,
                         struct bytes old, bool ignores_marked)
 {

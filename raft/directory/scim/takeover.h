@@ -3,8 +3,8 @@
  * provider creates the groups again. These rules decide which stored group, with its role mapping,
  * a write takes over. They apply from FORMAT_EVIDENCE on, and use the terms of matching.h.
  *
- *  1. Releasing the keys marks every group, until a provider writes it or another write claims it.
- *     The `mark` is a hash of the group's last key.
+ *  1. Releasing the keys marks every group: its `mark` becomes a hash of its last key. The mark is
+ *     cleared when a provider writes the group, a creation takes it over, or it gets a key again.
  *  2. A creation takes over a marked group with the same name. Of several, it takes the one that
  *     had its key, or else the first if all have the same mapping. Otherwise it would have to guess
  *     which roles to give, so it creates a new group.
@@ -18,8 +18,8 @@
 
 #include "raft/directory/store/store_private.h"
 
-/* A group's `writer` is one of these, or WRITER_NONE plus a token's id if only that provider has
- * written the group. */
+/* A group's `writer` records which identity provider has written the group. If exactly one has, the
+ * value is WRITER_NONE plus the id of that provider's token. Otherwise it is one of these. */
 enum takeover_writer { WRITER_UNKNOWN, WRITER_NONE };
 
 /* Removes the group's externalId, and marks it for takeover by a new provider (rule 1). `group` may
@@ -28,7 +28,8 @@ void takeover_release(struct applying *entry, const struct group_row *group);
 /* Updates the group's `mark` and `writer` for a command that gives it this document. */
 void takeover_note_write(const struct applying *entry, const struct users_scim *command,
                          struct bytes document, struct group_row *group);
-/* Returns the id of the marked group that a creation takes over, or 0 (rule 2). */
+/* Returns the id of the previous provider's group that is reused instead of creating `wanted`, or 0
+ * if a new group is needed (rule 2). */
 uint64_t takeover_find(const struct state_view *view, const struct group_row *wanted);
 /* Returns the id of a group whose name conflicts with `wanted`, or 0, like values_rival. With
  * `ignores_marked`, groups that await a takeover do not conflict (rule 3). `old` is the stored

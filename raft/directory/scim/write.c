@@ -1,5 +1,6 @@
 /*
- * A SCIM command on a user or a group. The order of its checks is part of the replicated state:
+ * Applies a SCIM command to a user or a group. All nodes must give the same answer, so the order of
+ * the checks must not change. These are the refusals, in that order:
  *
  *   1. REJECTED: the command is invalid, or no id is left.
  *   2. NOT_FOUND, then CONDITION_FAILED. A CREATE has no conditions.
@@ -88,7 +89,7 @@ struct writing {
     struct applying *entry;
     const struct users_scim *command;
     uint64_t ref;
-    struct row row;        /* Its version is 0 if it is new. */
+    struct row row;        /* A new resource has version 0. */
     struct bytes old, now; /* the documents before and after the write */
     bool matches;          /* The rules of matching.h apply. */
     uint64_t leaver;       /* the user who must give up the userName, or 0 */
@@ -101,8 +102,8 @@ static bool refuse(struct writing *w, enum scim_refusal why, uint16_t position, 
     return false;
 }
 
-/* Checks the email of an imported user. If the user needs a userName, it gets its email if that is
- * free, or else user-ID, like a user of /users. */
+/* Checks the email of an imported user, and generates a userName if one is needed. As at /users,
+ * the userName is the email if no other user has that name, and otherwise "user-" and the id. */
 static bool adopt(struct writing *w)
 {
     static uint8_t named[RESOURCE_DOCUMENT_BYTES_MAX];
@@ -132,7 +133,8 @@ static bool has_bounds(const struct writing *w)
     return w->entry->view->counters.format >= FORMAT_BOUNDS;
 }
 
-/* A write that leaves out or removes `active` must not reactivate the user. */
+/* If a write omits or removes `active`, this restores the stored value, so that the user is not
+ * reactivated by accident. A new user is active by default. */
 static void keep_active(struct writing *w, struct writer *out)
 {
     struct bytes active = person_active(w->old);
@@ -142,8 +144,8 @@ static void keep_active(struct writing *w, struct writer *out)
         w->now = person_put_with(out, w->now, "active", active);
 }
 
-/* Removes a blank displayName, which would hide the user's other names. It stays if a PATCH finds
- * it already stored, or in an import, where the user's name at /users may be empty. */
+/* Removes a blank displayName, which would hide the user's other names. A PATCH keeps a blank name
+ * that was already stored. An import keeps it too, because /users allows an empty name. */
 static void drop_blank_name(struct writing *w)
 {
     static uint8_t without[RESOURCE_DOCUMENT_BYTES_MAX];
@@ -236,8 +238,9 @@ static bool check_name(struct writing *w)
 /* --- storing ---------------------------------------------------------------------------------- */
 
 /*
- * Returns true if the write may exceed the quota: it changes `active` and adds nothing else, or it
- * deactivates the user and adds little, as Entra ID does when it puts digits before the userName.
+ * Returns true if the write is allowed to exceed the quota. Such a write either changes `active`
+ * without adding other data, or deactivates the user and adds at most STATE_DISABLE_BYTES_MAX. For
+ * example, Entra ID puts digits before the userName when it deactivates a user.
  */
 static bool is_spared(const struct writing *w, const struct user_row *old)
 {
@@ -367,7 +370,8 @@ struct users_command scim_resolve(const struct state_view *view,
     return resolved;
 }
 
-/* Finds the row of the command, or begins a new one. */
+/* Sets `w->row` to the user or group that the command addresses, or to a new row for a creation. On
+ * failure it returns false, and `w->refusal` has the answer. */
 static bool find(struct writing *w)
 {
     struct applying *entry = w->entry;

@@ -2,9 +2,9 @@
  * The audit log, which begins with FORMAT_ADMIN.
  *
  * Each record counts against one budget, and a budget that is full loses its own oldest records.
- * Administrators, support and the vendor's other tokens have one each. Each directory has two: for
- * its set-up links, and for its other tokens. So nobody pushes out the records of a higher role or
- * of another customer.
+ * A budget is a limit in bytes. The vendor has three budgets: for administrators, for support, and
+ * for its other tokens. Each directory has two: for its set-up links, and for its other tokens. So
+ * no token can evict the records of a higher role or of another customer.
  */
 #ifndef ROLLCALL_DIRECTORY_AUDIT_H
 #define ROLLCALL_DIRECTORY_AUDIT_H
@@ -20,17 +20,17 @@ struct applying;
 
 /* An action to record. All fields may borrow from the view. */
 struct audit_act {
-    const char *noun, *verb; /* the two words of the action */
+    const char *noun, *verb; /* The action is recorded as "noun.verb". */
     struct bytes directory;
     const struct admin_object *before, *after; /* Either may be NULL. */
-    uint64_t more; /* the tags of further fields, which are shown if the object has them */
+    uint64_t more; /* a bit mask of extra fields to record, if the object has them */
     uint64_t user;
 };
 
 /* Adds a record, unless the entry's kind of command is not audited (users_command_traits). */
 void audit_add(const struct applying *entry, struct audit_act act);
-/* The state learns the time only from requests, and a restore is not a request. So
- * audit_date_restored sets the time of the restore's record when the next request is applied. */
+/* audit_add_restored records a restore. The current time is unknown then, because only requests
+ * carry it. So audit_date_restored corrects the record's time when the next request is applied. */
 void audit_add_restored(struct state_view *view);
 void audit_date_restored(struct state_view *view, uint64_t time_ms);
 
@@ -39,8 +39,8 @@ bool audit_is_due(const struct state_view *view, uint64_t now_ms);
 void audit_expire(struct state_view *view, unsigned rows);
 
 struct audit_reader {
-    struct bytes directory; /* empty for all */
-    uint64_t cursor;        /* between the record with this sequence number and the next */
+    struct bytes directory; /* the directory to read, or empty for all directories */
+    uint64_t cursor;        /* The reader's position is just after this sequence number. */
     uint32_t limit;
     bool descends;
 };

@@ -1,4 +1,4 @@
-/* What bounds the size of the state and its work. */
+/* Limits on the size of the replicated state, and on the work of applying an entry. */
 #ifndef ROLLCALL_DIRECTORY_BOUNDS_H
 #define ROLLCALL_DIRECTORY_BOUNDS_H
 
@@ -6,12 +6,13 @@
 
 /* How many answers are remembered: over a minute of writes at 30,000 a second. */
 #define STATE_ANSWERS_MAX (UINT64_C(1) << 21)
-/* The bytes that a directory may keep in each expiring table (LASTS in tables.h): its quota divided
- * by STATE_RETAINED_PART, but at least the minimum. Without a quota, the last constant applies. */
+/* In each table whose rows expire (LASTS in tables.h), a directory may keep its quota divided by
+ * STATE_RETAINED_PART, but at least STATE_RETAINED_BYTES_MIN. A directory without a quota may keep
+ * STATE_RETAINED_BYTES_UNLIMITED. */
 #define STATE_RETAINED_PART            4u
 #define STATE_RETAINED_BYTES_MIN       (UINT64_C(1) << 20)
 #define STATE_RETAINED_BYTES_UNLIMITED (UINT64_C(256) << 20)
-/* Rows that expire from each such table per applied entry, so that a backlog shrinks. */
+/* How many expired rows each applied entry removes from a table (see retention.c). */
 #define STATE_EXPIRE_AT_ONCE 16u
 /* An EXPIRE command removes up to this many times STATE_EXPIRE_AT_ONCE rows. */
 #define STATE_EXPIRE_ROUNDS 16u
@@ -19,11 +20,13 @@
 #define STATE_DISABLE_BYTES_MAX 1024u
 /* A write that removes a group member may exceed the quota by the quota divided by this number. */
 #define STATE_RESERVE_PART 8u
-/* How many parts of unfinished commands a directory keeps, and how long in the log's time. */
+/* A large command arrives in parts (scim/stages.c). A directory keeps at most this many parts, each
+ * for this long. */
 #define STATE_STAGES_MAX UINT64_C(512)
 #define STATE_STAGE_MS   UINT64_C(60000)
-/* How many secrets a token may get by retries, and how many rows one SWEEP removes at most. From
- * FORMAT_BOUNDS, a document counts as one more row for each STATE_SWEEP_ROW_BYTES. */
+/* A retried request to create a token adds a secret to it, up to STATE_SECRETS_MAX. One SWEEP
+ * command removes at most STATE_SWEEP_ROWS_MAX rows. From FORMAT_BOUNDS on, every
+ * STATE_SWEEP_ROW_BYTES of a document count as one more row towards that limit. */
 #define STATE_SECRETS_MAX     8u
 #define STATE_SWEEP_ROWS_MAX  1024u
 #define STATE_SWEEP_ROW_BYTES 128u

@@ -45,8 +45,9 @@ static uint64_t floor_of(const struct directory_row *directory)
     return floor > directory->departures_floor ? floor : directory->departures_floor;
 }
 
-/* Indexes the two markers of a directory's load. The first sorts before the loaded rows. The second
- * sorts after all changes of the entry `finished`, and is omitted while that is 0. */
+/* When a directory is loaded from a backup, the change feed gets a start marker and an end marker.
+ * The start marker sorts before the loaded rows. The end marker sorts after all changes of the log
+ * entry `finished`, and is omitted while `finished` is 0. */
 static void set_load(struct map *indexes, bool add, uint64_t directory, uint64_t version,
                      uint64_t finished)
 {

@@ -4,7 +4,7 @@
 
 #include "raft/directory/store/tables.h"
 
-/* Adds or removes the index rows of a row of any table. */
+/* Adds a row to the change feeds' indexes, or removes it. Rows of unrelated tables are ignored. */
 void change_index(struct map *indexes, bool add, const struct row *row);
 
 /* Writes a key that consists of the number of an index or a table, and `count` numbers. */

@@ -8,7 +8,7 @@
  * contains this number instead. */
 #define TRACE_BARE_EVENT 0u
 
-/* Adds or removes the index rows of a row of any table. */
+/* Adds a row to the event and erasure indexes, or removes it. Unrelated rows are ignored. */
 void events_index(struct map *indexes, bool add, const struct row *row);
 
 #endif

@@ -16,8 +16,8 @@ static void seek(struct map_cursor *cursor, const struct state_view *view, enum 
     map_seek(cursor, &view->indexes, range);
 }
 
-/* Reads the next key of INDEX_CHANGES or INDEX_DELETED_USERS. Both have a tombstone's key
- * fields. */
+/* Reads the next key of INDEX_CHANGES or INDEX_DELETED_USERS. The result is a struct tombstone_row,
+ * because the keys of both indexes have the same fields as a tombstone's key. */
 static bool next_key(struct map_cursor *cursor, struct tombstone_row *ret_key)
 {
     struct map_row next;

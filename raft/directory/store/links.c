@@ -98,7 +98,8 @@ bool links_has(const struct state_view *view, uint64_t directory, uint64_t resou
 /* The most rows of each table that links_may_have_left reads. */
 #define HISTORY_ROWS_MAX 64u
 
-/* A group's tombstone does not list its members, so any deleted group may have had this user. */
+/* Returns true if a group may have been deleted since the user last changed. Any group counts,
+ * because a tombstone does not list the group's members. */
 static bool may_have_deleted_group(const struct state_view *view, const struct user_row *user)
 {
     struct row row = ROW(TABLE_TOMBSTONES, tombstone, user->directory, .version = user->version);

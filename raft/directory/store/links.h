@@ -13,8 +13,8 @@ bool links_group_exists(const struct state_view *view, uint64_t directory, uint6
 uint64_t links_count_subgroups(const struct state_view *view, uint64_t directory, uint64_t id);
 uint64_t links_count_groups(const struct state_view *view, uint64_t directory);
 
-/* Return the next member of a group, and the next group of a member, above `after`; 0 at the end.
- */
+/* These iterate over a group's members and over a member's groups. Each returns the next reference
+ * above `after`, or 0 at the end. */
 uint64_t links_members_next(const struct state_view *view, uint64_t directory, uint64_t group,
                             uint64_t after);
 uint64_t links_groups_next(const struct state_view *view, uint64_t directory, uint64_t member,

@@ -11,8 +11,9 @@ bool events_find_lost(const struct state_view *view, uint64_t directory, struct 
     return true;
 }
 
-/* Records the first sequence number of an expiring entry. If the table is full, the oldest row is
- * dropped and the next takes its sequence number, so that a loss is never understated. */
+/* When the events of a log entry begin to expire, this records their first sequence number in
+ * TABLE_EXPIRED. If the table is full, its two oldest rows are merged and keep the lower sequence
+ * number, so that readers never underestimate what they missed. */
 static void note_expired_entry(struct state_view *view, const struct event_row *first)
 {
     struct row oldest =
@@ -30,7 +31,8 @@ static void note_expired_entry(struct state_view *view, const struct event_row *
     (void)view_delete(view, &oldest);
 }
 
-/* `before` is the directory's EVENT_LOST so far, or zeros. */
+/* Records the latest expired event of a type in TABLE_LOST_TYPES. `before` is the directory's
+ * previous EVENT_LOST row, or all zeros if it had none. */
 static void note_expired_type(struct state_view *view, const struct event_row *before,
                               struct lost_type_row expired)
 {

@@ -45,7 +45,7 @@ static void put_name(struct writer *out, struct bytes document)
     }
 }
 
-/* Returns the address of an element of `emails`. It is empty if it is too long for /users. */
+/* Returns the `value` of an element of `emails`, or empty bytes if it is too long for /users. */
 static struct bytes address_of(struct bytes element, uint8_t buffer[USER_EMAIL_BYTES_MAX])
 {
     struct writer out = writer_of(buffer, USER_EMAIL_BYTES_MAX);
@@ -204,7 +204,7 @@ uint64_t person_key_hash(struct bytes document)
     return siphash((struct siphash_key){0}, person_key(document)) | 1;
 }
 
-/* Returns true if the key is the name, or its part before an @. Both are JSON strings. */
+/* Returns true if `key` equals `name`, or the part of `name` before an @. Both are JSON strings. */
 static bool is_made_of(struct bytes key, struct bytes name)
 {
     size_t end = key.len - 1;
@@ -352,7 +352,7 @@ struct bytes person_put_edited(struct writer *out, const struct user_row *user,
     struct bytes document = user->document;
     if (!bytes_equal(texts.email, user->email)) {
         if (format >= FORMAT_WORK_EMAIL && !person_agrees(format, user))
-            format = FORMAT_WORK_EMAIL - 1; /* An older format chose the row's email. */
+            format = FORMAT_WORK_EMAIL - 1; /* Edit the email that the older rules chose. */
         if (texts.email.len > 0)
             put_emails(&steps, document_member(document, "emails"), texts.email, format);
         document = person_put_with(&steps, document, "emails", writer_bytes(&steps));

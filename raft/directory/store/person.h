@@ -18,7 +18,7 @@ enum person_flag {
 
 /* If a plain user's email cannot be its userName, the userName is this prefix and the user's id. */
 #define PERSON_NAME_PREFIX "user-"
-/* No document of a plain user is larger. */
+/* The maximum size of the document that person_put_plain generates. */
 #define PERSON_PLAIN_BYTES_MAX \
     (160u + JSON_STRING_BYTES_MAX(USER_TEXTS_BYTES_MAX + USER_EMAIL_BYTES_MAX))
 /* The largest user document without `active`. Room for that field is reserved, so that the size
@@ -34,12 +34,14 @@ struct user person_simple(const struct user_row *user);
 void person_derive_in(uint64_t format, struct user_row *user, uint8_t texts[USER_TEXTS_BYTES_MAX]);
 /* Like person_derive_in, but chooses the email by the rules before FORMAT_WORK_EMAIL. */
 void person_derive(struct user_row *user, uint8_t texts[USER_TEXTS_BYTES_MAX]);
-/* Like person_derive_in, for a write that replaces `old`, whose email may have been chosen by the
- * earlier rules. From FORMAT_PAST on, those rules still apply if the user is inactive after the
- * write, because an application may find the leaver's account by that email. */
+/* Like person_derive_in, for a write that replaces the row `old`. From FORMAT_PAST on there is one
+ * exception: if person_has_old_email(old) is true and the user is inactive after the write, the
+ * older rules still choose the email. The application may need that email to find the deactivated
+ * user's account. */
 void person_derive_after(uint64_t format, const struct user_row *old, struct user_row *user,
                          uint8_t texts[USER_TEXTS_BYTES_MAX]);
-/* Returns true if the row shows an email that FORMAT_WORK_EMAIL would not choose. */
+/* Returns true if the row's email was chosen from `emails` by the rules before FORMAT_WORK_EMAIL,
+ * and the current rules would choose differently. */
 bool person_has_old_email(const struct user_row *user);
 /* Returns true if the flags are valid, and the document, if any, is valid and matches the row. */
 bool person_valid(const struct user_row *user);
@@ -75,7 +77,8 @@ uint64_t person_reserved_for(struct bytes name);
 struct bytes person_active(struct bytes document);
 /* Returns the size of a document without `active`, to be compared with PERSON_BYTES_MAX. */
 size_t person_bytes(struct bytes document);
-/* Returns the id of the user who is the `manager`, if that has a `displayName`; otherwise 0. */
+/* Returns the user id of the document's `manager`, or 0 if that field lacks an id or a
+ * displayName. */
 uint64_t person_named_manager(struct bytes document);
 
 /* The functions from here on write a document and return it. If it does not fit, the writer is

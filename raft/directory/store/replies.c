@@ -12,7 +12,7 @@
 #include "raft/directory/protocol/key.h"
 #include "raft/directory/store/store_private.h"
 
-/* The average bytes of name and email per answer that a full cache allows. */
+/* The cache holds at most this many bytes of names and emails, times its capacity in answers. */
 #define TEXT_BYTES_EACH 256u
 
 static struct siphash_key hash_key;
@@ -37,7 +37,8 @@ uint64_t replies_text_bytes(struct bytes answer)
     return decoded.kind == USERS_PATCHED ? texts->name.len + texts->email.len : 0;
 }
 
-/* Returns true if a page must be evicted. Long texts alone never evict the last page. */
+/* Returns true if the oldest page of answers must be evicted, because the answers are too many or
+ * their names and emails too large. The size limit does not apply when only one page is left. */
 static bool is_over(uint64_t count, uint64_t text_bytes, uint64_t max)
 {
     return count > max || (count > REPLIES_PAGE && text_bytes > max * TEXT_BYTES_EACH);

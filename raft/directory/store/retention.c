@@ -24,7 +24,8 @@ static uint64_t bytes_max(const struct state_view *view, const struct directory_
                : larger(directory->quota_bytes / STATE_RETAINED_PART, STATE_RETAINED_BYTES_MIN);
 }
 
-/* `held` is the size of the directory's rows in the table of `oldest`. */
+/* Returns true if the row `oldest` must expire because its table exceeds the byte limit. `held` is
+ * the size of the directory's rows in that table. */
 static bool is_too_large(const struct state_view *view, const struct directory_row *directory,
                          const struct row *oldest, uint64_t held, struct undelivered *summary)
 {
@@ -74,7 +75,8 @@ static bool find_oldest(const struct state_view *view, enum table table, uint64_
     return view_get(view, row);
 }
 
-/* `held` includes at least ROW_BYTES for each row. If it is small, the rows need not be counted. */
+/* Returns true if the table of `oldest` exceeds its row limit. Each row adds at least ROW_BYTES to
+ * the size `held`, so the rows are counted only if `held` is large enough. */
 static bool has_too_many(const struct state *state, const struct row *oldest, uint64_t held)
 {
     uint64_t rows = table_retention(oldest->table).rows;
@@ -107,7 +109,7 @@ static bool is_too_old(const struct state_view *view, const struct directory_row
     uint64_t age_ms = table_retention(row->table).age_ms, time_ms = row_time_ms(row);
     if (age_ms == DIRECTORY_DAYS)
         age_ms = DAY_MS * directory_history_days(directory);
-    /* An event has the wall clock's time, which may be ahead of the log's. */
+    /* Check for underflow first: an event's wall-clock time may be later than `now_ms`. */
     return now_ms >= time_ms && now_ms - time_ms >= age_ms &&
            !(row->table == TABLE_REMOVALS && undelivered_keeps_removal(view, &row->removal));
 }

@@ -12,8 +12,8 @@ void role_masks_put(struct state_view *view, uint64_t directory, uint64_t ref,
                     struct role_mask mask);
 
 struct pending_change {
-    struct role_mask gained;  /* roles that reach the user or group by a new path */
-    struct role_mask doubted; /* roles that lost a path, and must be checked for another */
+    struct role_mask gained;  /* roles newly given, for example by joining a group */
+    struct role_mask doubted; /* roles that lost one source, but may still have another */
     uint64_t toggled;         /* 1 if `active` changed; a new user counts as previously inactive */
     uint64_t created;         /* 1 if the user is new, from FORMAT_PEOPLE on */
     uint64_t rematched;       /* 1 if the set of role rules that match the user has changed */
@@ -21,11 +21,12 @@ struct pending_change {
 
 struct pending_changes {
     struct map by_id;
-    struct pending_change of_groups; /* the sum over all groups */
+    struct pending_change of_groups; /* the pending changes of all groups, combined */
     bool has_new_rules;
     uint64_t returned; /* the group that took over a deleted group's mapping, or 0 */
     bool deletes_role; /* The entry deletes a custom role. */
-    /* The entry deletes a group. If the command came in stages, its FINISH does not show that. */
+    /* The entry deletes a group. This is recorded here because the entry's command may be just a
+     * FINISH (scim/stages.c), which does not say what it executes. */
     bool deletes_group;
     struct role_mask
         taken; /* the roles that a user has lost, or that a deleted user or group had */

@@ -62,7 +62,7 @@ struct rule_search {
     const struct map *indexes;
     struct writer key;
     unsigned attribute;
-    uint64_t found[RULES_MAX / 64]; /* a bit for each position at which `rules` is set */
+    uint64_t found[RULES_MAX / 64]; /* Bit N is set if rule N matched, and is in `rules[N]`. */
     struct bytes *rules;
 };
 

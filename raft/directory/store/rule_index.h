@@ -1,5 +1,6 @@
 /*
- * The rules of a directory, which are one row of TABLE_RULES. INDEX_RULES has two kinds of keys:
+ * An index that finds the role rules that match a user. All rules of a directory are stored in one
+ * row of TABLE_RULES, from which INDEX_RULES derives two kinds of keys and values:
  *
  *   directory                                       → the attributes that the rules read
  *   directory, number of an attribute, folded value → the rule's position, and the rule

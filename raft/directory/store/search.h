@@ -20,8 +20,8 @@ bool directory_find(const struct state_view *view, struct bytes name,
 bool directory_name_of(const struct state_view *view, uint64_t number, struct bytes *ret_name);
 /* Returns the directory's row in TABLE_PROFILES, or an empty row if it has none. */
 struct profile_row directory_profile(const struct state_view *view, uint64_t directory);
-/* Returns what warnings need of a directory: its stored fields, and the number of active users
- * without an externalId. */
+/* Returns the data from which a directory's warnings are computed: its stored fields, and the
+ * number of active users without an externalId. */
 struct admin_object directory_fields(const struct state_view *view,
                                      const struct directory_row *directory);
 /* Returns true if the directory has rows that are too old at this time, or too large together. The
@@ -39,11 +39,12 @@ static inline uint64_t directory_history_days(const struct directory_row *direct
 
 bool search_get(const struct state_view *view, uint64_t directory, uint64_t id,
                 struct user *ret_user);
-/* Returns false if the directory warns of a restore, and the user was not written since. */
+/* Returns false if the user's data may be outdated: the directory still has the warning that it was
+ * restored from a backup, and the user has not been written since that restore. */
 bool search_is_confirmed(const struct state_view *view, uint64_t directory, uint64_t id);
-/* Like search_is_confirmed, for answers that carry a sequence number. Clients infer from that
- * number whether the warning was active, so a dismissal counts only once its event exists. No write
- * may depend on this function. */
+/* Like search_is_confirmed, for answers that include an event sequence number. Clients infer from
+ * that number whether the restore warning was active. So a dismissed warning counts as active here
+ * until the event for its dismissal exists. No write may depend on this function. */
 bool search_shows_confirmed(const struct state_view *view, uint64_t directory, uint64_t id);
 /* These return the number of users in O(log n). To count confirmed users, use search_next. */
 uint64_t search_count(const struct state_view *view, uint64_t directory);
@@ -92,16 +93,18 @@ uint32_t search_next(const struct state_view *view, struct search *search, uint3
  */
 struct feed_position {
     uint64_t after, begin;
-    /* All users of a load share one log index, so a page may end among them. The client then also
-     * has the users with index `after` + 1, up to this id. */
+    /* All users loaded from a backup share one log index, so a page may end among them. In that
+     * case the client also has the users with index `after` + 1, up to this id. Otherwise `id` is
+     * 0. */
     uint64_t id;
 };
 
 /*
- * Packs the users and tombstones (tombstone_put) after this position, as many as fit and at most
- * `limit` (0: no limit), and moves the position past them; at the end, to the view's last entry.
- * Returns false, and moves nothing, if a tombstone after the position may be missing. Tombstones up
- * to `begin` are not needed, so a first copy may take longer than they are kept.
+ * Packs the users and tombstones (tombstone_put) after `position`, as many as fit and at most
+ * `limit` (0: no limit). Advances `position` past them, or to the view's log index if none is left.
+ * Returns false, and leaves `position` unchanged, if a tombstone that the client needs may have
+ * expired. A client needs no tombstones up to `begin`, so their expiry does not interrupt its first
+ * full read.
  */
 NODISCARD bool feed_next(const struct state_view *view, const struct directory_row *directory,
                          struct feed_position *position, uint32_t limit, struct writer *out,

@@ -5,18 +5,18 @@
 #include "raft/directory/protocol/event.h"
 #include "raft/directory/store/view.h"
 
-/* Returns the bit 1 << type for each type that the endpoint gets. EVENT_LOST is always among them.
- */
+/* Returns a bit mask (1 << type) of the event types that the endpoint receives. It always includes
+ * EVENT_LOST. */
 uint64_t undelivered_types(const struct state_view *view, const struct webhook_row *endpoint);
 
 /* Returns the log index after which the endpoint receives directory.deleted events. */
 uint64_t undelivered_deletions_since(const struct state_view *view,
                                      const struct webhook_row *endpoint);
 
-/* A cached summary of a directory's lanes, so that an entry reads them only once, however many
- * events it expires. Initialize it with zeros. For each event type, `position` is the lowest
- * position of any lane, and `since` the lowest `since` of the endpoints that have no position
- * yet. */
+/* Caches how far the webhook endpoints have received a directory's events, so that a log entry
+ * computes this only once. Initialize it with zeros. For each event type, `position` is the lowest
+ * stored position of any subscribed endpoint. `since` is the lowest starting log index of the
+ * subscribed endpoints that have no stored position yet. */
 struct undelivered {
     uint64_t index, directory;
     uint64_t position[EVENT_TYPES_END], since[EVENT_TYPES_END];
@@ -31,8 +31,8 @@ bool undelivered_has(struct undelivered *summary, const struct state_view *view,
 /* Returns true if an endpoint with `sync` has not yet received this deletion of a directory. A sync
  * could not replace that event, so it must not expire by age. */
 bool undelivered_keeps_removal(const struct state_view *view, const struct removal_row *removal);
-/* Deletes a directory's tombstone. Each lane that has not yet delivered the deletion loses that
- * event. The lane is marked for a sync, in case a new directory gets the same name. */
+/* Deletes a directory's tombstone. An endpoint that has not yet received the deletion loses that
+ * event. Its queue for the directory is marked for a sync, in case the name is reused. */
 void undelivered_expire_removal(struct state_view *view, struct removal_row removal);
 
 #endif

@@ -8,14 +8,14 @@
 #include "raft/directory/protocol/fold.h"
 #include "raft/directory/store/view.h"
 
-/* External ids are exact. Values of the other kinds are folded (fold.h). */
+/* The indexed attributes. External ids are case-sensitive, and the others are folded (fold.h). */
 enum value_kind {
     VALUE_USER_NAME,
     VALUE_EMAIL,
     VALUE_USER_EXTERNAL_ID,
     VALUE_GROUP_NAME,
     VALUE_GROUP_EXTERNAL_ID,
-    VALUE_GROUP_PAIR, /* a group's name and externalId together, since many may share one */
+    VALUE_GROUP_PAIR, /* a group's displayName and externalId, combined in one key */
 };
 
 #define VALUE_FOLDED_BYTES_MAX (FOLD_GROWTH * RESOURCE_DOCUMENT_BYTES_MAX)

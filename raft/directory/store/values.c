@@ -5,7 +5,8 @@
 
 /* --- finding ---------------------------------------------------------------------------------- */
 
-/* Returns the lowest id above `after` that follows this key in the indexes, or VALUES_NONE. */
+/* Returns the lowest id above `after` among the index keys with the prefix `key`, or
+ * VALUES_NONE. */
 static uint64_t next_id(const struct state_view *view, struct writer key, uint64_t after)
 {
     uint64_t id = view_index_next(view, key, after);
@@ -127,9 +128,10 @@ struct bytes values_document(const struct state_view *view, const struct user_ro
                                 plain_owner(view, user->directory, user->email) == user->id);
 }
 
-/* Old plain users may share a folded email, which is the userName of only the first. This flags the
- * others as PERSON_NAMED_BY_ID, so that their userName does not silently change when the first
- * gives it up. Returns true if it wrote any row. */
+/* In old data, several users without a document may have the same email apart from case. Only the
+ * user with the lowest id has that email as its userName. This flags the others as
+ * PERSON_NAMED_BY_ID, so that none inherits the userName when that user changes. Returns true if it
+ * wrote any row. */
 static bool settle_name(struct state_view *view, const struct user_row *user)
 {
     uint8_t buffer[MAP_KEY_MAX];

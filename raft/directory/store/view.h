@@ -36,7 +36,8 @@ uint64_t view_count(const struct state_view *view, enum table table);
 bool view_next(struct map_cursor *cursor, struct row *ret_row);
 /* Returns the next id to assign after `last`, or 0 if the ids are exhausted. */
 uint64_t view_next_id(const struct state_view *view, uint64_t last);
-/* Gives the row of the first rank in this range, which borrows from `cursor`. */
+/* Reads the first row of a range, or returns false if it is empty. The row borrows from
+ * `cursor`. */
 bool view_first_row(const struct state_view *view, struct map_range range,
                     struct map_cursor *cursor, struct row *ret_row);
 /* Replaces `row` with the first row at or after its key that has the same table and the same first
@@ -44,8 +45,8 @@ bool view_first_row(const struct state_view *view, struct map_range range,
  * call. */
 bool view_find_from(const struct state_view *view, struct row *row, unsigned fields);
 
-/* Both keep the indexes up to date. `row` may borrow from the view. view_delete needs the key only,
- * and returns false if there is no such row. */
+/* view_put inserts or replaces a row. view_delete removes the row with this key, or returns false
+ * if there is none. Both update the indexes, and `row` may borrow from the view. */
 void view_put(struct state_view *view, const struct row *row);
 bool view_delete(struct state_view *view, const struct row *row);
 /* Like view_put, but the row's key must be new, which saves one lookup. */
@@ -58,7 +59,7 @@ bool view_fits(const struct row *row);
 struct view_buffer {
     uint8_t key[MAP_KEY_MAX], value[MAP_VALUE_MAX];
 };
-/* Gives a row as the map stores it, or returns false if it does not fit. */
+/* Encodes a row as a key and a value of the map. Returns false if the row is too large. */
 bool view_encode(const struct row *row, struct view_buffer *buffer, struct map_row *ret_stored);
 /* Adds the index rows of a valid row that a load has put into `rows`. */
 void view_index(struct state_view *view, const struct row *row);
@@ -91,7 +92,7 @@ enum view_index {
     INDEX_LOSSES,     /* as INDEX_ALL_EVENTS: of each EVENT_LOST */
     INDEX_TYPES,      /* directory, type, sequence: of events */
     INDEX_REMOVALS, /* length of the name, the name, sequence, version: of directories' deletions */
-    INDEX_REFUSALS, /* directory, kind, time */
+    INDEX_REFUSALS, /* directory, kind, time: of refused requests */
     INDEX_CUSTOMERS, /* length of the customer_id, the customer_id → directory */
     INDEX_ROLE_USES, /* length of a role's name, the name, directory + 1 → number of uses */
     INDEX_ACCESS,    /* token, expiry, the 32 bytes of the hash: of access tokens */
@@ -99,10 +100,12 @@ enum view_index {
     INDEX_EXPIRIES,  /* expiry, id: of tokens that were used, except set-up links */
     INDEX_INACTIVE,  /* directory, id: of inactive users */
     INDEX_WARNINGS,  /* kind, start time (or end time if warning_may_expire), directory + 1 */
-    INDEX_TRACES,    /* directory, reference, table, second number of the row's key: of a resource's
-                        events, and of the other rows that have attributes of a user */
-    INDEX_MANAGERS,  /* directory, id, table, id or sequence: of users and events whose document has
-                        that user's name as their manager's */
+    /* directory, reference of a user or group, table, the row's sequence number or version: of the
+     * events about that user or group, and of other rows that hold the user's personal data */
+    INDEX_TRACES,
+    /* directory, manager's id, table, user id or event sequence number: of users and events whose
+     * document includes the name of a manager */
+    INDEX_MANAGERS,
     /* length of a directory's name, the name, sequence. Every audit record is also indexed under
      * the empty name. */
     INDEX_AUDIT,
@@ -111,9 +114,11 @@ enum view_index {
     /* directory, item type, id: of inactive users without an externalId, and of groups with a
      * `mark` (scim/takeover.h) */
     INDEX_UNLISTED,
-    INDEX_WAITING_KEYS,  /* directory, hash of the key, group: of waiting mappings */
-    INDEX_WAITING_TIMES, /* directory, time, group: of waiting mappings */
-    INDEX_WARNED, /* 0, the name of a directory → from when and until when it has no warning */
+    INDEX_WAITING_KEYS,  /* directory, hash of the externalId, group: of TABLE_WAITING */
+    INDEX_WAITING_TIMES, /* directory, time, group: of TABLE_WAITING */
+    /* 0, the name of a directory → the start and the end of the period in which the directory has
+     * no active warning */
+    INDEX_WARNED,
     /* length of the directory's name, the name, UINT64_MAX - used_ms, UINT64_MAX - id: of bound
      * `write` tokens that were used */
     INDEX_USED_TOKENS,
@@ -122,8 +127,10 @@ enum view_index {
     INDEX_OWN_BYTES,  /* directory → the total length of its custom roles' names */
     INDEX_LOST_ROLES, /* directory, lost_ms, id: of active users that have lost roles */
     INDEX_LINKS,      /* length of the directory's name, the name, expiry, id: of set-up links */
-    INDEX_WOKEN,      /* endpoint, the later of `sought` and `woken`, name: of lanes with either */
-    INDEX_RECENT,     /* directory, act, version */
+    /* endpoint, the later of `sought` and `woken`, directory name: of the rows of TABLE_POSITIONS
+     * in which either field is set */
+    INDEX_WOKEN,
+    INDEX_RECENT,     /* directory, act, version: of the rows of TABLE_RECENT */
     INDEX_NAMED_KEYS, /* directory → the number of active users with person_key_is_name */
     INDEX_WORKSPACES, /* length of a Google Workspace's id, the id, directory + 1 */
     INDEX_RUNS,       /* as INDEX_WORKSPACES, but by the hash of a source run's token */
@@ -131,9 +138,10 @@ enum view_index {
     INDEX_DUE,        /* due time (0 if requested, 1 if running), directory: of Google sources */
 
     INDEX_WORKING_TOKENS, /* as INDEX_USED_TOKENS, by `worked_ms` → id */
-    INDEX_KEPT_ROLES,     /* directory, kept_mark, id: of active users with such a mark */
-    /* directory, slot, lost_ms → the number of active users who lack that role. A loaded user's
-     * lost roles are unknown, and have the slot ROLE_SLOTS. */
+    INDEX_KEPT_ROLES,     /* directory, kept_mark, id: of marked active users (roles/kept.h) */
+    /* directory, slot of a role, lost_ms → the number of active users who lost that role and still
+     * lack it. For a user loaded from a backup the lost roles are unknown, so ROLE_SLOTS is used as
+     * the slot. */
     INDEX_LACKED_ROLES,
 };
 
@@ -145,7 +153,8 @@ void view_index_loss(struct map *indexes, bool add, const struct user_row *user)
 /* Begins the key of an index with its first number. `buffer` backs the writer. */
 struct writer view_index_key(uint8_t buffer[MAP_KEY_MAX], enum view_index index, uint64_t first);
 
-/* Among the index keys with the prefix `key`, returns the lowest next part above `after`, or 0. */
+/* Among the index keys that begin with `key`, looks at the number that follows this prefix. Returns
+ * the lowest such number above `after`, or 0 if there is none. */
 uint64_t view_index_next(const struct state_view *view, struct writer key, uint64_t after);
 
 /* Reads the first `count` numbers of the index key at this rank. */

@@ -97,7 +97,7 @@ void backlog_check(const struct state_view *view)
     struct row row = {.table = TABLE_WEBHOOKS};
     struct map_cursor cursor;
     assert(view_count(view, TABLE_WEBHOOKS) <= WEBHOOKS_MAX);
-    /* The sender learns of each change and each seek by `webhooks_changed`. */
+    /* The sender watches `webhooks_changed`, so no endpoint change or seek may be newer than it. */
     assert(counters->webhooks_changed <= view->index);
     for (map_seek(&cursor, &view->rows, view_range(view, &row, 0)); view_next(&cursor, &row);) {
         assert(row.webhook.id <= counters->webhooks && row.webhook.since <= row.webhook.version);
@@ -127,7 +127,8 @@ bool backlog_heal(const struct state_view *view, const struct webhook_row *endpo
     assert(lane->webhook == endpoint->id);
     if (lane->sequence <= last)
         return false;
-    /* In format 5, a seek to the first event after a restore stored `id_base` as the position. */
+    /* In format 5, a seek to the first event after a restore stored `id_base` as the position. Such
+     * a lane is moved to its last event, so that no older event is sent again. */
     bool is_at_end = lane->sequence == base && lane->sought > base;
     *lane = (struct position_row){lane->webhook, lane->name, .sought = lane->sought};
     if (is_at_end)
@@ -304,9 +305,10 @@ static void describe_failure(const struct state_view *view, struct bytes name, b
     }
 }
 
-/* Describes a lane, and returns true if it is to be listed. A lane with only unwanted events is
- * listed, so that the sender moves past them. So is a lane after a seek to its end, so that the
- * sender ends its backoff. */
+/* Describes a lane (an endpoint's delivery queue), and returns true if it is to be listed. Two
+ * kinds of lane are listed although they have nothing to send. One has only unsubscribed events,
+ * which the sender must move past. The other had a recent seek, which must end the sender's
+ * backoff. */
 static bool describe_lane(const struct state_view *view, const struct webhook_row *endpoint,
                           struct bytes name, const struct backlog_walk *walk,
                           struct webhook_lane *ret_lane)
@@ -319,8 +321,8 @@ static bool describe_lane(const struct state_view *view, const struct webhook_ro
     (void)backlog_heal(view, endpoint, &row);
     lane.sought = view->counters.format >= FORMAT_RETRY ? row.sought : 0;
     lane.is_syncing = sync_is_due(view, endpoint, &row);
-    /* A backoff that has ended by the log's time has also ended for a host whose clock is
-     * behind. */
+    /* If the retry is due by the log's time but this host's clock is behind, report it as due
+     * now. */
     if (row.next_ms <= view->counters.time_ms && row.next_ms > wall_ms)
         row.next_ms = wall_ms;
     if ((row.failed > row.sequence && (row.type == 0 || lane.is_syncing)) || is_test(name))
@@ -370,7 +372,8 @@ bool backlog_is_held_up(const struct state_view *view, struct bytes name)
     return false;
 }
 
-/* Returns true if a batch or a page has failed, and the sender tries half of it without a pause. */
+/* Returns true if the endpoint refused a batch of events or a page of a sync, and the sender is
+ * retrying at once with half as many items. */
 static bool is_halving(const struct position_row *lane)
 {
     return (lane->through > lane->failed || lane->type != 0) && lane->kind >= WEBHOOK_REFUSED &&
@@ -395,9 +398,9 @@ bool backlog_is_refused(const struct state_view *view, struct bytes name)
     return false;
 }
 
-/* Returns true if an entry after `since` may concern all lanes (rule 5 of backlog.h). For example,
- * all may have waited for the directory names, or another leader's sender may have moved any
- * lane. */
+/* Returns true if all of the endpoint's lanes must be listed, because a log entry after `since` may
+ * have affected any of them (rule 5 of backlog.h). Examples are a change of leader, and the end of
+ * the sync of directory names, for which all lanes wait. */
 static bool needs_all_lanes(const struct state_view *view, const struct webhook_row *endpoint,
                             uint64_t since)
 {
