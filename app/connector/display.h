@@ -1,4 +1,4 @@
-/* Prints a run's progress and changes. error_set replaces the control characters in users' text. */
+/* Prints a run's progress and changes. Control characters in names and values are shown as '?'. */
 #ifndef ROLLCALL_APP_CONNECTOR_DISPLAY_H
 #define ROLLCALL_APP_CONNECTOR_DISPLAY_H
 
@@ -11,11 +11,11 @@ struct display_label {
 /* Returns a label such as `user "ann"`. A record without a name is shown by its key. */
 struct display_label display_label(const struct record_item *record);
 
-/* Shows "what: count" in place if stderr is a terminal, until display_clear. */
+/* If stderr is a terminal, shows "what: count" on one line, which display_clear erases. */
 void display_progress(const char *what, uint64_t count);
 void display_clear(void);
 
-/* These print a line for each change to stdout. */
+/* These print a line to stdout for each change in a step, or each removal that awaits approval. */
 void display_step(const struct plan_step *step);
 void display_held(const struct source_plan *plan);
 

@@ -14,8 +14,8 @@ struct resolver {
     struct doubt *doubt;
     struct source_plan *plan;
     const struct source_reader *source;
-    uint8_t *flags; /* for each item */
-    /* These count only the items that the stored hold does not list. */
+    uint8_t *flags; /* FLAG_* bits for each user, group and membership of the directory */
+    /* Item counts by kind. They exclude the items that an earlier run held (FLAG_LISTED). */
     uint32_t total[DOUBT_KINDS], missing[DOUBT_KINDS], unknown[DOUBT_KINDS];
     bool holds_all, any_gone, aborted;
 };
@@ -82,8 +82,8 @@ static void keep_listed(struct resolver *r, uint32_t item)
     uint32_t records = plan->directory->count, group = missing_group_of(plan, item);
     if (!is_absent(plan, item)) {
         /*
-         * If the source still lacks a held membership, it stays held, even while its group is
-         * unreadable or its member is missing.
+         * An earlier run held this item for approval. If it is a membership that the source still
+         * lacks, keep it held, even while its group is unreadable or its member is missing.
          */
         if (item < records || !plan_lacks_edge(plan, item - records))
             return;
@@ -91,7 +91,7 @@ static void keep_listed(struct resolver *r, uint32_t item)
         r->flags[item] |= FLAG_UNKNOWN;
     }
     r->flags[item] |= FLAG_LISTED;
-    if (group != RECORD_NONE) /* Deleting the group would end the held membership. */
+    if (group != RECORD_NONE) /* Hold the group too, since deleting it ends the membership. */
         r->flags[group] |= FLAG_LISTED;
 }
 
@@ -114,7 +114,8 @@ static void mark_stored_hold(struct resolver *r)
 
 /*
  * Returns true if the record counts towards the total from which the percentage of missing items is
- * computed. Inactive users and records without a key would only lower that percentage.
+ * computed. Inactive users and records without a key are left out, because they would make that
+ * percentage too low.
  */
 static bool is_counted(const struct record_item *record)
 {
@@ -155,8 +156,8 @@ static bool needs_approval(const struct resolver *r)
 
 /*
  * Returns true if this run's additions would raise the totals so far that the next run could remove
- * the missing items without approval. Storing a hold is not enough to prevent that, because this
- * run may fail or be killed before its report.
+ * the missing items without approval. The caller then postpones the additions. It cannot rely on
+ * the hold, because the run may fail before its final report stores the hold.
  */
 static bool would_dilute(const struct resolver *r)
 {
@@ -181,8 +182,8 @@ static bool would_dilute(const struct resolver *r)
 /* --- confirmations ---------------------------------------------------------------------------- */
 
 /*
- * Describes a missing item for the source. For a membership, `key` is NULL if the member is a group
- * that no source wrote.
+ * Builds the argument for the source's `confirm` callback. For a membership, `key` is NULL if the
+ * member is a group that was not copied from a source.
  */
 static struct absence absence_of(const struct source_plan *plan, uint32_t item)
 {
@@ -325,7 +326,8 @@ static bool is_held(const struct resolver *r, uint32_t item)
 }
 
 /*
- * Computes the id of the held set, and returns its size. The id omits a held group's memberships.
+ * Sets doubt->id, the hash by which an approval identifies the held items, and returns their
+ * number. If a group is held, its memberships are counted but not hashed.
  */
 static uint32_t name_set(struct resolver *r)
 {
@@ -345,7 +347,7 @@ static uint32_t name_set(struct resolver *r)
         hash.high = siphash(hash, writer_bytes(&item));
     }
     struct writer out = writer_of(r->doubt->id, DOUBT_ID_DIGITS);
-    /* The set-up page recognises a hold for another scope by this prefix. */
+    /* The prefix tells the set-up page that removals are held because the scope changed. */
     put_text(&out, r->doubt->other_scope ? "scope-" : "");
     put_hex(&out, hash.low, r->doubt->other_scope ? 10 : 16);
     put_hex(&out, hash.high, 16);
@@ -391,8 +393,9 @@ bool doubt_reconcile(struct doubt *doubt, struct source_plan *plan,
     doubt->other_scope = source->memo && memo_has_other_scope(source->memo);
     r.holds_all = doubt->other_scope;
     /*
-     * Linking an existing user to a source entry (a claim) cannot be undone. It needs a complete
-     * read of the accepted scope, because an unread entry might have the same name or email.
+     * Linking an existing user to a source entry (a claim) cannot be undone. So it is allowed only
+     * if the read was complete and the scope is unchanged. Otherwise an unread entry might have the
+     * same name or email.
      */
     plan_suspend(plan, !doubt->incomplete && !doubt->other_scope);
     mark_stored_hold(&r);

@@ -3,7 +3,8 @@
  *
  * An item is a user, group or membership of the directory. It is missing if the source did not list
  * it. A held item is removed only after an administrator approves. The stored hold is the set of
- * items that an earlier run held. memo.h defines the pinned scope.
+ * items that an earlier run held. The scope is the set of settings that select the source's
+ * entries, and the pinned scope is the last accepted one (memo.h). These are the rules:
  *
  *  1. A disabled person is always deactivated. After an incomplete read, nothing else happens.
  *  2. The source must confirm each absence. An unconfirmed item stays, and delays no other item.
@@ -11,11 +12,11 @@
  *  4. All missing items are held if too many of them are outside the stored hold, if the hold is
  *     too large to be listed, or if the scope is not the pinned one. In the last case nothing else
  *     is written.
- *  5. An approval releases exactly the set that it names, and pins the scope.
+ *  5. An approval allows exactly the removals that its id covers, and pins the current scope.
  *
- * For example, ten of twenty users vanish and are held (4). One returns, and nine stay held (3).
- * Then another user is deleted. That is only one of the eleven users outside the hold, so it is
- * deactivated.
+ * For example, ten of twenty users vanish and are held (rule 4). One returns, and nine stay held
+ * (rule 3). Then another user is deleted. That is only one of the eleven users outside the hold, so
+ * that user is deactivated without approval.
  */
 #ifndef ROLLCALL_APP_CONNECTOR_DOUBT_H
 #define ROLLCALL_APP_CONNECTOR_DOUBT_H
@@ -34,28 +35,31 @@
 #define DOUBT_ID_DIGITS  32u
 
 enum doubt_kind { DOUBT_USERS, DOUBT_GROUPS, DOUBT_MEMBERSHIPS, DOUBT_KINDS };
-/* The JSON fields of the API that count or list each kind. */
+/* For each kind, the name of the API's JSON field that counts or lists its held items. */
 extern const char *const doubt_kind_names[DOUBT_KINDS];
 
 struct doubt {
     /* The caller sets these fields. */
     bool incomplete; /* The source or the directory was not read to its end. */
     char approved[DOUBT_ID_DIGITS + 1];
-    /* The stored hold's counts, minus the items that were passed to doubt_list. */
+    /* For each kind, how many items an earlier run held, minus those passed to doubt_list. */
     uint32_t unlisted[DOUBT_KINDS];
     uint32_t listed[DOUBT_LISTED_MAX], listed_count;
 
-    /* The results. They begin as zeros. */
+    /* doubt_reconcile stores its results in these fields, which start as zeros. */
     bool held; /* Removals are held. The held items have the state PLAN_ITEM_MISSING. */
     char id[DOUBT_ID_DIGITS + 1];
-    uint32_t missing[DOUBT_KINDS]; /* the counts of the held set */
+    uint32_t missing[DOUBT_KINDS]; /* the number of held items of each kind */
     bool other_scope, used_approval;
     uint32_t failed; /* the number of confirmations that failed */
-    /* The reasons of the first PRESENCE_DOUBTFUL, and of the first failed confirmation. */
+    /* The messages of the first PRESENCE_DOUBTFUL answer and of the first failed confirmation. */
     struct error_text suspicion, failure;
 };
 
-/* Records an item of the stored hold. `item` is RECORD_NONE if the directory no longer has it. */
+/*
+ * Records an item that an earlier run held for approval. `item` is RECORD_NONE if the directory no
+ * longer has it.
+ */
 void doubt_list(struct doubt *doubt, enum doubt_kind kind, uint32_t item);
 
 /*
@@ -65,10 +69,16 @@ void doubt_list(struct doubt *doubt, enum doubt_kind kind, uint32_t item);
 NODISCARD bool doubt_reconcile(struct doubt *doubt, struct source_plan *plan,
                                const struct source_reader *source);
 
-/* Writes the memo that a completed run stores, or nothing if the stored one stays. */
+/*
+ * Writes the state to store for the next run (memo.h). If removals are held and the scope differs
+ * from the stored scope, it writes nothing, so that the stored memo is kept.
+ */
 void doubt_put_memo(struct writer *out, const struct doubt *doubt, const struct source_memo *memo);
 
-/* Writes a user as 7, a group as g3, or a membership as g3:7, in under 48 bytes. */
+/*
+ * Writes an item's id in under 48 bytes: "7" for user 7, "g3" for group 3, and "g3:7" for that
+ * user's membership in that group.
+ */
 void doubt_put_item(struct writer *out, const struct records *directory, uint32_t item);
 
 #endif

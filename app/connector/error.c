@@ -7,7 +7,10 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Returns the length of the first character, or 0 if it could move a cursor or reorder a line. */
+/*
+ * Returns the length in bytes of the first UTF-8 character. Returns 0 if it is invalid, a control
+ * character, a line separator or a change of text direction.
+ */
 static size_t printable_len(const uint8_t *at, size_t left)
 {
     size_t len = at[0] < 0x80 ? 1 : at[0] < 0xe0 ? 2 : at[0] < 0xf0 ? 3 : 4;

@@ -1,4 +1,4 @@
-/* Why something failed, as one line in the customer's words. */
+/* A one-line error message that is worded for the customer's administrator. */
 #ifndef ROLLCALL_APP_CONNECTOR_ERROR_H
 #define ROLLCALL_APP_CONNECTOR_ERROR_H
 
@@ -11,7 +11,7 @@ struct error_text {
 };
 
 /*
- * Sets the text, and returns -EIO. An argument may hold any bytes, and may be the old text. Control
+ * Formats the message like printf, and returns -EIO. An argument may be error->text itself. Control
  * characters and bytes that are not UTF-8 become '?', so the result is safe on a terminal.
  */
 int error_set(struct error_text *error, const char *format, ...) PRINTF_LIKE(2, 3);

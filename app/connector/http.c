@@ -11,7 +11,10 @@
 #define CONNECT_TIMEOUT_S  10L
 #define SET(option, value) (curl_easy_setopt(client->curl, CURLOPT_##option, value) == CURLE_OK)
 
-/* libcurl normalises IP addresses and resolves localhost itself, so checking the text is enough. */
+/*
+ * Returns true if the host is loopback. No DNS lookup is needed, because libcurl has normalised IP
+ * addresses, and always resolves localhost to loopback.
+ */
 static bool is_loopback(const char *host)
 {
     struct in_addr address;

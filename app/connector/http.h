@@ -1,6 +1,6 @@
 /*
- * A blocking HTTP client that keeps its connections. It verifies TLS, follows no redirect, and
- * speaks plain HTTP only to loopback or through a unix socket. It repeats no request.
+ * A blocking HTTP client that reuses its connections. It verifies TLS, follows no redirect, and
+ * speaks plain HTTP only to loopback or through a unix socket. It never retries a request.
  */
 #ifndef ROLLCALL_APP_CONNECTOR_HTTP_H
 #define ROLLCALL_APP_CONNECTOR_HTTP_H
@@ -33,19 +33,20 @@ struct http_call {
 
 struct http_answer {
     uint32_t status;
-    uint32_t retry_after_s; /* 0 if there is none */
+    uint32_t retry_after_s; /* the Retry-After header, or 0 if it is absent */
     struct bytes body;      /* valid until the client's next call */
 };
 
 /*
- * Returns 0 for a whole answer of any status. Otherwise it sets the error, and returns -EAGAIN if
- * the connection failed or timed out, -EFBIG if the answer is too large, or else -EIO.
+ * Returns 0 if a complete response arrived, whatever its HTTP status. Otherwise it sets
+ * `ret_error`, and returns -EAGAIN if the connection failed or timed out, -EFBIG if the answer is
+ * too large, or else -EIO.
  */
 NODISCARD int http_send(struct http_client *client, const struct http_call *call,
                         struct http_answer *ret_answer, struct error_text *ret_error);
 void http_close(struct http_client *client);
 
-/* Returns why http_send would refuse this URL, or NULL. It resolves no name. */
+/* Returns why http_send would refuse this URL, or NULL. It makes no DNS lookup. */
 const char *http_url_fault(const char *url, bool through_socket);
 /* Writes a text with percent escapes, for a path segment, a query or a form. */
 void http_put_escaped(struct writer *out, struct bytes text);

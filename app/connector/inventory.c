@@ -32,7 +32,7 @@ uint32_t inventory_find(const struct records *records, uint64_t ref)
     return RECORD_NONE;
 }
 
-/* Outside SCIM, a user's id may be a number. */
+/* Finds the record with the object's `id`, which may be a JSON string or, for a user, a number. */
 static uint32_t find_object(const struct records *records, struct bytes object)
 {
     struct bytes id = pick_member(object, "id");

@@ -1,6 +1,7 @@
 /*
- * Reads a directory into a record set: its users, then its groups, then their members. Cursors
- * follow ascending ids, so a concurrent write can neither repeat nor hide another resource.
+ * Reads a Rollcall directory over SCIM: its users, then its groups, then their members. Pages are
+ * fetched in ascending id order, so a concurrent write causes no other resource to be skipped or
+ * read twice.
  */
 #ifndef ROLLCALL_APP_CONNECTOR_INVENTORY_H
 #define ROLLCALL_APP_CONNECTOR_INVENTORY_H
@@ -15,7 +16,7 @@ NODISCARD int inventory_read(struct scim_target *target, struct records *records
 NODISCARD bool inventory_add(struct records *records, struct bytes resource);
 /* Returns the number of the record with this reference (resource.h), or RECORD_NONE. */
 uint32_t inventory_find(const struct records *records, uint64_t ref);
-/* Returns the reference in a JSON string such as "g7", or 0. */
+/* Parses a JSON string such as "g7" into a reference (resource.h). Returns 0 if it is invalid. */
 uint64_t inventory_ref(struct bytes value);
 /* Calls doubt_list for each item in a response of /source/held, which must be valid JSON. */
 void inventory_list_held(const struct records *records, struct bytes answer, struct doubt *doubt);

@@ -23,7 +23,7 @@ struct memo_group {
 };
 
 struct memo_hashes {
-    uint64_t scope; /* 0 if there is none */
+    uint64_t scope; /* the hash of the scope's settings, or 0 if none were recorded */
     uint64_t hidden[MEMO_HIDDEN_MAX];
     uint32_t count;
     struct memo_group group[MEMO_GROUPS_MAX];
@@ -39,12 +39,15 @@ struct source_memo {
     bool saw_all_hidden;
 };
 
-/* Adds a setting that selects entries, in its normal form. The order of the calls is ignored. */
+/*
+ * Adds a setting, such as a base DN, to the hash of this run's scope. The caller normalises
+ * `value`. The order of the calls does not affect the hash.
+ */
 void memo_add_scope(struct source_memo *memo, const char *setting, const char *value);
 /* Records that a container's entries are hidden. Returns true if an earlier approval covers it. */
 bool memo_note_hidden(struct source_memo *memo, const char *name);
 
-/* Notes the key of the group that has this name now. */
+/* Records a group's name and key, so that a later run can find the group after a rename. */
 void memo_note_group(struct source_memo *memo, const char *name, const char *key);
 /*
  * Carries a group's stored key over to the next memo, unless this run has already recorded a key
@@ -57,7 +60,10 @@ bool memo_is_group(const struct source_memo *memo, const char *name, const char 
 /* Parses the stored memo at the start of a run. A malformed memo counts as a different scope. */
 void memo_init(struct source_memo *memo, struct bytes text);
 bool memo_has_other_scope(const struct source_memo *memo);
-/* Returns a hash of what an approval would add to the memo, or 0 if it would add nothing. */
+/*
+ * Returns a hash of the changed scope and the newly hidden containers, which an administrator has
+ * yet to approve. Returns 0 if there are no such changes.
+ */
 uint64_t memo_hash_unapproved(const struct source_memo *memo);
 /*
  * Writes a memo that stores this run's scope as the accepted one. Newly hidden containers are

@@ -13,12 +13,12 @@ enum name_space { SPACE_USER, SPACE_GROUP, SPACE_EMAIL };
 struct name_slot {
     uint64_t hash[2];
     uint32_t holder;  /* the directory record with this name */
-    uint32_t holders; /* how many unclaimed records have it; not counted for userNames */
+    uint32_t holders; /* the number of unclaimed groups with this name, or users with this email */
     uint32_t missing; /* a directory record with this name, whose key the source lacks */
     uint32_t entries; /* the number of the source's records with this name */
     uint32_t winner;  /* the source user who gets this name */
     uint8_t sharers;
-    bool has_rival; /* An enabled entry with this email has no user yet. */
+    bool has_rival; /* An enabled source user with this email is not paired yet. */
 };
 
 struct pairer {
@@ -28,7 +28,7 @@ struct pairer {
     size_t slots;
 };
 
-/* Returns the name's slot, which it adds if need be. */
+/* Returns the hash table slot for this name, and creates the slot if the name is new. */
 static struct name_slot *slot_of(struct pairer *p, enum name_space space, const char *name)
 {
     uint8_t buffer[1 + FOLD_GROWTH * RECORD_FIELD_BYTES_MAX];
@@ -90,8 +90,8 @@ static uint32_t find_by_name(struct pairer *p, const struct record_item *record)
     struct bytes name = bytes_of_text(record->field[RECORD_NAME]);
     struct bytes held = bytes_of_text(user->field[RECORD_NAME]);
     /*
-     * The placeholder name user-ID matches nobody. Two emails that are equal only after Unicode
-     * folding belong to different people.
+     * Reject the match in two cases: the stored userName is the placeholder user-ID, or the names
+     * are emails that are equal only after Unicode folding, and so belong to different people.
      */
     uint8_t buffer[32];
     struct writer reserved = writer_of(buffer, sizeof buffer);
@@ -193,7 +193,7 @@ static bool index_names(struct pairer *p)
         if (!record->field[RECORD_NAME][0])
             continue;
         struct name_slot *slot = name_of(p, record);
-        /* Groups that have keys may share a name, so they do not reserve it. */
+        /* A group with a key is never the `holder`, because such groups may share a name. */
         if (record->kind == RECORD_USER || !record->key[0])
             slot->holder = i;
         slot->holders += record->kind == RECORD_GROUP && !record->key[0];
@@ -224,7 +224,8 @@ static void claim_all(struct pairer *p)
         const struct record_item *record = &p->directory->at[i];
         struct name_slot *slot = is_claimable(record) ? email_of(p, record) : NULL;
         /*
-         * Index the email even if the user was claimed by name, because that write may not happen.
+         * Index the email even if the user is already paired by name. The write that stores the
+         * user's key may fail, and the server could then still match the user by email.
          */
         if (slot && slot->holders == 0)
             slot->holder = i;
@@ -343,8 +344,8 @@ bool pairing_init(struct pairing *pairing, const struct records *source,
         return false;
     struct pairer p = {.pairing = pairing, .source = source, .directory = directory};
     /*
-     * A record needs at most two slots, for its name and email. A pair with equal names needs only
-     * two in all. A third of the table stays free.
+     * Size the hash table. A record needs at most two slots, for its name and its email. Two paired
+     * records with equal names need only two slots together. A third of the table stays free.
      */
     size_t names = 2 * ((size_t)source->count + directory->count) - 2 * pair_by_key(&p);
     names += source->keyless ? 2 * (size_t)source->keyless->count : 0;

@@ -3,8 +3,8 @@
  *
  * Records with equal keys are a pair. A directory record without a key is called unclaimed. A
  * source record with a new key may claim it: the two are matched by name or email, by the rules of
- * docs/reference/people.md. The connector applies these rules itself, because a claim by POST would
- * replace the attributes and members that the connector does not copy.
+ * docs/reference/people.md. The connector applies these rules itself, because letting the server
+ * match a POST would replace the attributes and members that the connector does not copy.
  *
  * If several source records share a name or email, none of them is matched by it. So the result
  * does not depend on the source's order.
@@ -16,11 +16,11 @@
 
 /* The directory records that concern one source record. RECORD_NONE means that there is none. */
 struct pair {
-    uint32_t stored; /* the record that it is paired with */
-    uint32_t holder; /* the user who currently has its userName */
-    /* These two are set only if `stored` is not. */
-    uint32_t contested; /* an unclaimed record with its name or email, which it may not claim */
-    uint32_t namesake;  /* a record with its name, whose key the source no longer has */
+    uint32_t stored; /* the directory record that is paired with the source record */
+    uint32_t holder; /* the directory user who now has the source record's userName */
+    /* `contested` and `namesake` are set only if `stored` is RECORD_NONE. */
+    uint32_t contested; /* a keyless record whose name or email matches, but not uniquely */
+    uint32_t namesake;  /* a record with the same name and a key that the source lacks */
     bool outranked;     /* Another user of the source wants the same userName, and gets it. */
 };
 

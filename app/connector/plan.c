@@ -4,11 +4,11 @@
 #include <string.h>
 
 enum {
-    MARK_RENAMED = 1, /* The user no longer has the name with which it was read. */
+    MARK_RENAMED = 1, /* This run has changed the user's userName. */
     MARK_REFUSED = 2, /* The user's update was refused, so the user is not reactivated. */
-    /* A removal is pending for the record, or for a group or membership above it. */
+    /* A removal is pending for the record, or on a path from it up through its groups. */
     MARK_REMOVAL_ABOVE = 4,
-    /* A removal is pending for the record, or for a member or membership below it. */
+    /* A removal is pending for the record, or on a path from it down through its members. */
     MARK_REMOVAL_BELOW = 8,
 };
 
@@ -32,7 +32,7 @@ void plan_done(struct source_plan *plan)
     free(plan->scratch);
 }
 
-/* Returns the subject's id if the step was written, and otherwise 0. */
+/* Passes a step to the sink. Returns the id of its user or group if it was written, or else 0. */
 static uint64_t emit(struct source_plan *plan, struct plan_step step)
 {
     uint64_t id = step.subject.id;
@@ -127,8 +127,8 @@ bool plan_lacks_edge(const struct source_plan *plan, uint32_t edge)
     if (!edge_exists(plan, edge))
         return false;
     /*
-     * A member without a key does not come from the source. Such a user may stay in a group of the
-     * source, but such a nested group loses its membership.
+     * A member without a key was not copied from the source. In a group that was copied, such a
+     * member is kept if it is a user, and is removed if it is a nested group.
      */
     if (!plan_manages_edge(plan, edge))
         return group != RECORD_NONE && stored->kind == RECORD_GROUP && !stored->key[0];
@@ -283,7 +283,8 @@ static uint32_t changed_fields(const struct record_item *stored, const struct re
     uint32_t fields = 0, count = stored->kind == RECORD_USER ? RECORD_FIELDS : 1;
     for (uint32_t i = 0; i < count; i++) {
         /*
-         * For a user without a key, inventory.c read the main email, so the work email is unknown.
+         * Always write the email of a user without a key. For such a user, inventory.c read the
+         * main email, so the stored work email is unknown.
          */
         bool is_unknown = stored->flaw || (i == RECORD_EMAIL && !stored->key[0]);
         if (is_unknown || strcmp(stored->field[i], wanted->field[i]) != 0)

@@ -15,16 +15,16 @@
 #define NOT_YOU  " Your settings are not the cause; please tell this application's support."
 
 enum {
-    FIRST_PAUSE_MS = 250, /* It doubles with each attempt. */
+    FIRST_PAUSE_MS = 250, /* the pause before the first retry; each later pause doubles */
     FAILURE_ATTEMPTS = 6,
-    THROTTLE_ATTEMPTS = 9, /* With this many, the backoff outlasts Google's per-minute quota. */
+    THROTTLE_ATTEMPTS = 9, /* enough attempts to wait out Google's per-minute quota */
     PAUSES_MAX_MS = 120 * 1000,
     REPEATED_FAILURES_MAX = 3,
     FAILED_MAX_MS = 300 * 1000,
     TIMEOUT_S = 30,
     TOKEN_LIFE_MAX_S = 3600,
     PAGES_MAX = 5000,
-    /* The limit on consecutive pages without a new id. It also ends a cycle of page tokens. */
+    /* A listing fails after this many pages in a row without a new id, as when pages repeat. */
     IDLE_PAGES_MAX = 100,
     PAGE_TOKEN_BYTES = 4096,
     URL_BYTES = 4 * PAGE_TOKEN_BYTES,
@@ -58,7 +58,7 @@ int google_malformed(struct google_api *api, const char *what)
     return error_set(&api->error, "Google sent %s." NEXT_RUN, what);
 }
 
-/* Returns the reason of an error of the Directory API, or the code of an OAuth error. */
+/* Returns the `reason` field of a Directory API error, or the `error` field of an OAuth error. */
 static struct google_word reason_of(struct bytes body)
 {
     struct bytes error = pick_member(body, "error"), first;
@@ -78,8 +78,8 @@ static bool is_throttled(const struct http_answer *answer)
 }
 
 /*
- * Returns 0 for a final response, whose body is JSON or empty. Returns -EBUSY for throttling, and
- * -EAGAIN for another temporary failure.
+ * Sends one request. Returns 0 if the response needs no retry; its body is then JSON or empty.
+ * Returns -EBUSY for throttling, and -EAGAIN for another temporary failure.
  */
 static int send_once(struct google_api *api, const struct http_call *call,
                      struct http_answer *answer)
@@ -90,7 +90,7 @@ static int send_once(struct google_api *api, const struct http_call *call,
     if (r == -EFBIG)
         return google_malformed(api, "an answer of more than 16 MiB");
     if (r < 0) {
-        /* The cause can name the operator's proxy or files, so the customer does not see it. */
+        /* libcurl's message may name our proxy or files, so log it and return a general error. */
         log_event("google_no_answer", "text=\"%s\"", api->error.text);
         error_set(&api->error, "Google could not be reached." NEXT_RUN);
         return r;
@@ -168,7 +168,10 @@ static int renew_token(struct google_api *api, struct http_answer *answer)
 
 static int explain_refusal(struct google_api *api, const struct http_answer *answer)
 {
-    /* A response without Google's error object may come from a proxy, so its 404 proves nothing. */
+    /*
+     * A response without Google's error object may come from a proxy. Return a general error, so
+     * that a proxy's 404 is not mistaken for a deletion.
+     */
     if (!bytes_begin(pick_member(answer->body, "error"), "{"))
         return -EIO;
     if (strcmp(reason_of(answer->body).text, "accessNotConfigured") == 0)
@@ -272,7 +275,10 @@ int google_get(struct google_api *api, struct google_list list, const char *key,
     http_put_escaped(&url, bytes_of_text(key));
 
     int r = get(api, &url, &row);
-    /* Google is reported to answer 412 for a user during the 20 days after the deletion. */
+    /*
+     * Google reportedly answers 412 (-ESTALE) for a user who was deleted within the last 20 days,
+     * so treat that user as not found.
+     */
     if (r == -ESTALE)
         return !list.group && list.kind == RECORD_USER ? -ENOENT : -EIO;
     if (r < 0)

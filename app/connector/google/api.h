@@ -1,13 +1,14 @@
 /*
  * A client of Google's Directory API that acts as one administrator. It obtains and renews its
- * token, repeats requests that fail for a while, and follows pages.
+ * token, retries after temporary failures, and follows pagination.
  *
- * A call that fails sets the error. It returns -ENOENT if Google says that the thing does not
+ * A call that fails sets api->error. It returns -ENOENT if Google says that the resource does not
  * exist, -EACCES if the administrator may not read it, -EINVAL if Google rejects its name, -EPERM
  * if Google grants no token for the administrator, and otherwise -EIO.
  *
- * A run goes on after a failed request, but must reach its writes in time. So the client stops
- * repeating after a few failures, and stops asking once failures have taken minutes.
+ * A run continues after a failed request, and needs time left to write its changes. So after a few
+ * failed requests the client retries only when it is throttled. Once failed requests have taken
+ * five minutes in total, it sends no more requests.
  */
 #ifndef ROLLCALL_APP_CONNECTOR_GOOGLE_API_H
 #define ROLLCALL_APP_CONNECTOR_GOOGLE_API_H
@@ -31,22 +32,22 @@ struct google_api {
     struct http_client http;
     char token[4096];
     uint64_t renew_ms;
-    uint32_t failures;  /* requests that were given up */
-    uint64_t failed_ms; /* the time that they took */
+    uint32_t failures;  /* the number of requests that failed on their last attempt */
+    uint64_t failed_ms; /* the total time spent on failed requests */
     struct error_text error;
 };
 
-/* Names users, groups, or the members of one group. */
+/* Identifies a collection of the API: all users, all groups, or the members of one group. */
 struct google_list {
     enum record_class kind; /* ignored if `group` is set */
     const char *customer;   /* needed to list users or groups */
     const char *group;
 };
 
-/* Returns the text of a JSON string, or "" for a long string or any other value. */
+/* Returns the text of a JSON string, or "" for a string that does not fit or a non-string. */
 struct google_word google_word_of(struct bytes value);
 struct google_word google_word_at(struct bytes object, const char *name);
-/* Returns a cursor for json_next_element. It has no elements unless the value is an array. */
+/* Returns a cursor over a JSON array for json_next_element. Any other value is read as []. */
 struct reader google_elements(struct bytes value);
 
 /* Gets one user, group or member by id or email. The JSON row is valid until the next call. */
@@ -59,7 +60,7 @@ typedef int google_visitor(void *context, struct bytes row);
 NODISCARD int google_each(struct google_api *api, struct google_list list, google_visitor *visit,
                           void *context);
 
-/* Sets the error for an answer that breaks the API's description, and returns -EIO. */
+/* Reports a malformed response: sets api->error to "Google sent <what>", and returns -EIO. */
 int google_malformed(struct google_api *api, const char *what);
 
 #endif

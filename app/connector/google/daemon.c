@@ -1,12 +1,13 @@
 /*
- * `rollcall-connector google` runs beside each node. The schedule is replicated state. At each
- * tick the leader's daemon compares it with its children:
+ * `rollcall-connector google` runs beside each node. It forks a child process for each run, which
+ * is one synchronisation of a directory. At each tick, the leader's daemon compares the replicated
+ * schedule with its children, and acts as this table shows:
  *
  *   the source                  the child of that run    action
  *   is requested or due         none                     begin a run
  *   is running                  none                     begin again: another daemon left it
  *   is running                  has ended                report a failure
- *   is running and requested    lives                    begin again once the run must yield
+ *   is running and requested    is alive                 begin again after the grace period
  *   is not running that run     any                      end the child
  *
  * The leader's daemon may be down while its node still leads. So the followers' daemons begin any
@@ -31,9 +32,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* A requested run must begin within 5 s. The current run gets this long to finish first. */
+/*
+ * When a new run is requested, the current run gets at least this long to finish before it is
+ * killed. The time is short because a requested run should begin within 5 s.
+ */
 #define GRACE_MS     3000u
-#define OFF_MS       10000u /* --off tries for this long. */
+#define OFF_MS       10000u /* how long --off retries its write to the node */
 #define RENEW_MS     (SOURCE_LATE_MS / 4)
 #define FOLLOW_MS    1000u /* A follower reads the schedule this often. */
 #define SECRET_BYTES 32u
@@ -47,10 +51,10 @@ struct daemon_slot {
     bool is_listed;    /* The latest list of due and running sources includes this directory. */
     bool is_timed_out; /* The child was killed at the time limit. */
     pid_t pid;         /* 0 once the child is reaped */
-    uint64_t run;      /* The run's number. In a reserved slot, it is that of the previous run. */
+    uint64_t run;      /* the run's number; in SLOT_RESERVED, the previous run's number */
     uint64_t began_ms, renewed_ms;
     uint64_t requested_ms; /* when a request for the next run was first seen, or 0 */
-    uint64_t protected_ms; /* A request for a new run cannot end this run before it has this age. */
+    uint64_t protected_ms; /* the age that this run must reach before a new request may kill it */
 };
 
 static struct {
@@ -58,7 +62,7 @@ static struct {
     struct google_key key;
     struct daemon_slot slots[DAEMON_RUNS_MAX];
     uint64_t term;     /* the term in which the node leads, or 0 if it is not the leader */
-    bool is_announced; /* The cluster had our client id at some time since `term` changed. */
+    bool is_announced; /* Our client id was found or published since `term` last changed. */
     bool shares_runs;  /* The cluster's data format lets followers begin runs. */
     uint64_t listed_ms;
 } self;
@@ -167,7 +171,10 @@ static void report_failure(struct daemon_slot *slot)
     release(slot);
 }
 
-/* Returns the directory's slot, or else a free one if there is room for this kind of run. */
+/*
+ * Returns the directory's slot, or else a free slot, or NULL. Scheduled runs may fill only half of
+ * the slots, which leaves room for requested runs.
+ */
 static struct daemon_slot *find_slot(struct bytes directory, bool is_scheduled)
 {
     struct daemon_slot *unused = NULL;
@@ -224,8 +231,9 @@ static void on_source(const struct admin_object *object)
 }
 
 /*
- * Compares the schedule with the children. The schedule is read after the children were reaped, so
- * if it shows an exited child's run as running, that child did not report.
+ * Starts, renews and ends runs so that the child processes match the node's schedule. Children are
+ * reaped before this call. So if the schedule shows a reaped child's run as running, the child
+ * exited without reporting, and the run is reported as failed.
  */
 static void follow_schedule(void)
 {
@@ -349,7 +357,7 @@ static bool check_options(void)
 
 int connector_google_main(int argc, char **argv)
 {
-    /* A core dump would contain the private key. */
+    /* Disable core dumps, because they would contain the private key. */
     (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0});
     self.options.api = GOOGLE_API;
     enum settings_result result =
@@ -364,7 +372,7 @@ int connector_google_main(int argc, char **argv)
     }
     if (self.options.off)
         return switch_off();
-    /* If SIGCHLD were inherited as ignored, waitpid would find no child. */
+    /* Reset SIGCHLD, because waitpid finds no child if the signal was inherited as ignored. */
     signal(SIGCHLD, SIG_DFL);
     struct sigaction action = {.sa_handler = on_signal, .sa_flags = SA_RESTART};
     for (int number = 1; number < SIGNALS_MAX; number++)

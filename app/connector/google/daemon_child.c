@@ -12,7 +12,10 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-/* The limit is added to what is mapped already, which is terabytes under a sanitizer. */
+/*
+ * Lets the process map at most `mb` MiB of data beyond what it has now. The limit is relative
+ * because a sanitizer maps terabytes at startup.
+ */
 static bool limit_memory(uint32_t mb)
 {
     char status[4096] = "";
@@ -26,7 +29,7 @@ static bool limit_memory(uint32_t mb)
            (now.rlim_cur <= bytes || setrlimit(RLIMIT_DATA, &(struct rlimit){bytes, bytes}) == 0);
 }
 
-/* If the host runs out of memory, the kernel then kills a run and not the node. */
+/* Makes the kernel kill this child, rather than the node, if the host runs out of memory. */
 static void raise_oom_score(void)
 {
     int file = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);

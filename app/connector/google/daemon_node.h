@@ -10,7 +10,7 @@ typedef void daemon_node_visit(const struct admin_object *object);
 
 /* Sets up the client. It connects, and reconnects, while the other functions run the event loop. */
 NODISCARD bool daemon_node_open(const char *path);
-/* Returns at the next tick. */
+/* Runs the event loop until the next timer tick, which comes every DAEMON_TICK_MS. */
 void daemon_node_pause(void);
 /* Makes the current call and all later ones fail. A signal handler may call it. */
 void daemon_node_stop(void);
@@ -18,7 +18,7 @@ bool daemon_node_is_stopped(void);
 
 /* Gets the node's status. `role` is 0 if the node is down. Only the numeric fields are valid. */
 NODISCARD bool daemon_node_status(struct call_status_response *ret_status);
-/* Lists objects of the type of `like`. */
+/* Asks the node for the admin objects of the same type as `like`, and calls `visit` for each. */
 NODISCARD bool daemon_node_list(struct admin_object like, daemon_node_visit *visit);
 /* Sends an admin command. Returns false also if the node refuses it. `ret_run` may be NULL. */
 NODISCARD bool daemon_node_write(const char *directory, enum admin_verb verb,

@@ -1,4 +1,7 @@
-/* One key reads every customer's Workspace, so each run first checks whose Workspace it reads. */
+/*
+ * Carries out one Google run. The same service account can read every customer's Workspace, so the
+ * run first checks that the Workspace belongs to this directory's customer.
+ */
 #include "app/connector/google/google.h"
 
 #include "app/connector/google/recheck.h"
@@ -49,8 +52,9 @@ static int read_settings(struct google *google)
 }
 
 /*
- * Returns true if the user has the alias PROOF@domain, which proves ownership of the Workspace.
- * Only an administrator can add to `aliases`, whereas `emails` accepts any email.
+ * Returns true if the user has the alias PROOF@domain, which proves ownership of the Workspace. It
+ * checks `aliases`, which only an administrator can extend, and not `emails`, which accepts any
+ * email.
  */
 static bool has_proof(struct bytes user, const char *proof)
 {
@@ -124,8 +128,8 @@ static int check_owner(struct google *google)
 
 /*
  * After a failed ownership check, the exact error could tell a customer who else uses this
- * installation, so it is only logged. The duration would reveal the number of requests, so it is
- * rounded up to a multiple of CONCEAL_MS.
+ * installation, so it is only logged. The check's duration would reveal which request failed, so
+ * this function sleeps until the duration is a multiple of CONCEAL_MS.
  */
 static void conceal_cause(struct google *google, int error, uint64_t began_ms)
 {

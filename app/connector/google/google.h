@@ -1,4 +1,4 @@
-/* One run of one directory whose source is Google Workspace. */
+/* Synchronises one Rollcall directory from its Google Workspace once. */
 #ifndef ROLLCALL_APP_CONNECTOR_GOOGLE_GOOGLE_H
 #define ROLLCALL_APP_CONNECTOR_GOOGLE_GOOGLE_H
 

@@ -16,7 +16,7 @@ enum {
     FILE_MAX_BYTES = 32 * 1024,
     SIGNATURE_MAX_BYTES = 1024,
     ASSERTION_MAX_BYTES = 8192,
-    ASSERTION_LIFE_S = 3600, /* Google allows no more. */
+    ASSERTION_LIFE_S = 3600, /* the longest lifetime that Google accepts */
 };
 
 /*
@@ -63,7 +63,7 @@ static EVP_PKEY *decode_secret(struct bytes value)
     return NULL;
 }
 
-/* Returns what is wrong, or NULL. */
+/* Parses the JSON key file into `key`. Returns an error message, or NULL on success. */
 static const char *decode(struct bytes file, struct google_key *key)
 {
     char type[32];

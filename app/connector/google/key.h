@@ -14,8 +14,10 @@ struct google_key {
     struct evp_pkey_st *secret;
 };
 
-/* Reads the JSON file that Google issues. `ret_fault` continues a sentence that begins with the
- * file's name, such as "has no client_id…", and never quotes the file. */
+/*
+ * Reads a service account's JSON key file. On failure, `ret_fault` is a message to print after the
+ * file's name, such as "has no client_id…". It never quotes the file's contents.
+ */
 NODISCARD int google_key_open(const char *path, struct google_key *ret_key,
                               char ret_fault[GOOGLE_KEY_FAULT_BYTES]);
 void google_key_close(struct google_key *key);

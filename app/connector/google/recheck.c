@@ -6,9 +6,9 @@
 #include <string.h>
 
 /*
- * A missing user may have moved to a group whose list omits the new member. Asking every group
- * about every missing user would exhaust the quota. So after this many guesses, a run checks only
- * the memberships that the directory has.
+ * A missing user may have moved to another group, whose listing does not show the user yet. A
+ * "guess" asks Google about such a membership, which the Rollcall directory does not have. To stay
+ * within Google's quota, a run makes at most this many guesses.
  */
 enum { GUESSES_MAX = 2000 };
 
@@ -24,7 +24,7 @@ static int has_member(struct recheck *recheck, const char *group, const struct r
 {
     int r = get_member(recheck, group, member->key);
 
-    /* Google is reported to reject some ids here with 400, and to accept the email instead. */
+    /* Google reportedly rejects some member ids with 400, so retry with the member's email. */
     if (r == -EINVAL && member->field[RECORD_EMAIL][0])
         r = get_member(recheck, group, member->field[RECORD_EMAIL]);
     return r;
@@ -56,8 +56,8 @@ static bool had_member(const struct recheck *recheck, const struct record_item *
 }
 
 /*
- * Checks whether a group in scope, from index `first` on, has this member. The member's groups in
- * the directory are asked first.
+ * Asks Google whether any group in recheck->scope, from index `first` on, has this member. The
+ * groups that contain the member in the Rollcall directory are checked first.
  */
 static int scope_has_member(struct recheck *recheck, uint32_t first,
                             const struct record_item *member)
@@ -71,7 +71,7 @@ static int scope_has_member(struct recheck *recheck, uint32_t first,
         for (uint32_t i = first; i < scope->count; i++) {
             const struct record_item *group = &scope->at[i];
 
-            /* Anybody may have joined an unreadable group, or an unknown group inside it. */
+            /* The member may be in this unreadable group, so fail unless another group has it. */
             if (group->doubt) {
                 error_set(&cause, "%s", group->doubt);
                 continue;
@@ -93,8 +93,8 @@ static int scope_has_member(struct recheck *recheck, uint32_t first,
 }
 
 /*
- * A key from an earlier identity provider may be an email or a path. In a request's URL it would
- * name a different resource, so it is not looked up.
+ * Returns true if the key could be a Google id. A key from an earlier identity provider may be an
+ * email or a path. It must not be looked up, because the URL would name a different resource.
  */
 static bool may_be_id(const char *key)
 {
@@ -223,8 +223,8 @@ static int report_doubt(struct recheck *recheck, enum presence *ret_presence)
 
 /*
  * Reports a missing item as gone. But if the item vanished along with a group (`follows_group`),
- * and a group that the customer selected does not exist, the removal needs approval. They may be
- * the same group: the directory stores no group emails to compare.
+ * and a group that the customer selected does not exist, the removal needs approval. The vanished
+ * group may be the selected one, and the directory stores no group emails to rule that out.
  */
 static int report_gone(struct recheck *recheck, bool follows_group, enum presence *ret_presence)
 {

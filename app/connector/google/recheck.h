@@ -1,5 +1,6 @@
 /*
- * Confirms absences. Google's lists sometimes omit rows, so only a GET of one row proves anything.
+ * Checks whether a user, group or membership that Google did not list is really gone. Google's
+ * lists sometimes omit rows, so each missing row is fetched with its own GET.
  *
  * If the customer has selected groups, the scope is those groups and the groups nested in them. An
  * existing user or group is then gone if no group in scope has it as a member. The scope itself is
@@ -22,11 +23,14 @@ struct recheck {
     const struct records *directory;
     bool has_scope; /* `scope` and `outside` have been filled, which happens on first use. */
     struct records scope;
-    struct records outside; /* the directory's other groups */
+    struct records outside; /* the Rollcall directory's groups that are not in `scope` */
     bool scope_has_everybody;
     bool scope_is_uncertain; /* Google refused to show a group that the directory has. */
     uint32_t guesses;        /* requests for memberships that the directory does not have */
-    /* The last group that was checked for a CUSTOMER member, which stands for all users. */
+    /*
+     * Caches has_everybody's last result: the group's id, and whether the group has a member of
+     * type CUSTOMER, which stands for all users of the Workspace.
+     */
     struct google_word group;
     bool group_has_everybody;
 };

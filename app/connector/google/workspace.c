@@ -156,7 +156,7 @@ static uint32_t copy(struct workspace *workspace, enum record_class kind, const 
     return number;
 }
 
-/* Copies all users, as members of the group unless that is RECORD_NONE. */
+/* Adds all listed users to `copied`. Unless `group` is RECORD_NONE, they become its members. */
 static void copy_everybody(struct workspace *workspace, uint32_t group)
 {
     for (uint32_t i = 0; i < workspace->listed.count; i++)
@@ -164,7 +164,10 @@ static void copy_everybody(struct workspace *workspace, uint32_t group)
                      copy(workspace, RECORD_USER, workspace->listed.at[i].key));
 }
 
-/* A row without its status could activate a suspended user, so a partial row is fetched again. */
+/*
+ * Adds a user from Google's listing. An incomplete row is fetched again, because a suspended user
+ * would look active if the `suspended` field were missing.
+ */
 static int visit_user(void *context, struct bytes row)
 {
     struct workspace *workspace = context;
@@ -239,8 +242,8 @@ static int fetch_selected(struct workspace *workspace, const char *address)
 }
 
 /*
- * Members are looked up by id in the customer's own lists, because people outside the Workspace can
- * have the type USER too.
+ * Adds a member to the current group if the member's id is among this Workspace's users or groups.
+ * The row's type is not enough, because people outside the Workspace can have the type USER too.
  */
 static int visit_member(void *context, struct bytes row)
 {
@@ -274,7 +277,7 @@ static int read_members(struct workspace_walk *walk, bool selected)
     if (r != -ENOENT || selected)
         return r;
 
-    /* A group that was deleted since it was listed is empty, and the next run removes it. */
+    /* If the group was deleted after it was listed, treat it as empty. The next run removes it. */
     r = google_get(api, (struct google_list){.kind = RECORD_GROUP}, id, &row);
     if (r == 0)
         return google_malformed(api, "no list of members for an existing group");
@@ -300,13 +303,16 @@ int workspace_read(struct workspace *workspace)
     }
     records_done(&walk.found);
     /*
-     * A failed run still deactivates disabled users. Copy all users, because the directory's users
-     * without an externalId are matched by email.
+     * After a failure, the run still deactivates disabled users. Copy all listed users, whatever
+     * their groups, so that Rollcall users without an externalId can be matched to them by email.
      */
     if (r < 0)
         copy_everybody(workspace, RECORD_NONE);
 
-    /* A nested group is appended to `copied` once, so the loop reaches it, and cycles end. */
+    /*
+     * read_members appends nested groups to `copied`, so this loop reads them too. Each group is
+     * appended only once, so a cycle of groups cannot make the loop endless.
+     */
     uint32_t roots = workspace->selected.count ? workspace->copied->count : 0;
     for (; r == 0 && walk.group < workspace->copied->count; walk.group++) {
         if (workspace->copied->at[walk.group].kind == RECORD_GROUP &&

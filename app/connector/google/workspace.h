@@ -1,4 +1,4 @@
-/* Reads the users, groups and members of one Workspace. A failure sets the API's error. */
+/* Reads the users, groups and members of one Workspace. A failure sets workspace->api.error. */
 #ifndef ROLLCALL_APP_CONNECTOR_GOOGLE_WORKSPACE_H
 #define ROLLCALL_APP_CONNECTOR_GOOGLE_WORKSPACE_H
 
@@ -6,11 +6,15 @@
 
 struct workspace {
     struct google_api api;
-    struct google_word id;   /* the customerId that the directory is bound to */
-    struct records selected; /* groups by lower-case email; if empty, everything is copied */
+    struct google_word id; /* the customerId that the directory is bound to */
+    /*
+     * The lower-case emails of the groups that the customer selected; if there are none, everything
+     * is copied.
+     */
+    struct records selected;
 
     struct records listed;     /* the customer's users and groups, selected or not */
-    struct records unlisted;   /* member groups that are in another Workspace, or were omitted */
+    struct records unlisted;   /* nested groups that Google's list of groups did not include */
     struct records *copied;    /* the run's record set, which receives the result */
     struct error_text missing; /* the error about a selected group that does not exist, or "" */
 };
@@ -19,7 +23,10 @@ void workspace_init(struct workspace *workspace, struct records *copied);
 void workspace_done(struct workspace *workspace);
 
 void workspace_select(struct workspace *workspace, struct google_word address);
-/* Fills `copied`. It fails only if it cannot tell which users and groups there are. */
+/*
+ * Reads the Workspace into `copied`. A group whose members cannot be read does not fail the call,
+ * but is marked with records_doubt.
+ */
 NODISCARD int workspace_read(struct workspace *workspace);
 /* Finds a user or group in `listed`, or else asks Google and adds it. The record is valid until the
  * next call. It returns -ENOENT also for a user of another Workspace. */

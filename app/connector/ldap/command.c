@@ -94,7 +94,10 @@ static void add_lines(struct dn_index *bases, const char *text)
     }
 }
 
-/* settings_read has validated the options, but keeps only the last value of a repeated one. */
+/*
+ * Collects every --base, or every --group-base. It parses argv again, because settings_read keeps
+ * only the last value of a repeated option.
+ */
 static void collect_bases(struct command *command, enum record_class kind, int argc, char **argv)
 {
     struct option options[ARRAY_LEN(rows) + 1] = {{0}};
@@ -109,7 +112,10 @@ static void collect_bases(struct command *command, enum record_class kind, int a
         add_lines(bases, command->base[kind]);
 }
 
-/* libcurl takes only PEM, so it gets a copy in memory, which lasts as long as the process. */
+/*
+ * Converts the --to-ca file to PEM, which libcurl requires. The result is an in-memory file that
+ * stays open until the process exits.
+ */
 static int copy_to_ca(struct command *command, struct error_text *ret_error)
 {
     int fd = memfd_create("to-ca", MFD_CLOEXEC);

@@ -11,10 +11,10 @@ struct confirmation {
     struct session *session;
     const struct absence *absence;
     const char *group_dn;
-    uint32_t excluded; /* the result of dialect_excluded for the group */
+    uint32_t excluded; /* attributes that the group's object classes do not provide */
     char primary[24];  /* the number of the member's primary group */
     enum presence presence;
-    struct error_text reason; /* for PRESENCE_DOUBTFUL */
+    struct error_text reason; /* the explanation if `presence` is PRESENCE_DOUBTFUL */
 };
 
 static bool is_active_directory(const struct confirmation *check)
@@ -32,7 +32,7 @@ static bool is_disabled(struct session *session, const struct dialect_entry *ent
             ldap_listing_verify_lock(session, entry->dn));
 }
 
-/* Visits the entry with this key, also outside the scope. */
+/* Calls search.visit for the entry with this key, even if the bases or filters exclude it. */
 static enum session_outcome find_key(struct session *session, enum record_class kind,
                                      const char *key, struct session_search search)
 {
@@ -151,8 +151,9 @@ static void check_selecting_groups(struct confirmation *check, const char *dn)
 }
 
 /*
- * The entry still exists. It has left the scope only if it is outside the bases, or if the negated
- * filter matches it. A filter on a hidden attribute may match in neither form.
+ * Handles an entry that was not listed but still exists. It counts as removed only if it is outside
+ * the base DNs, or matches the negated filter. Failing the filter is not enough, because an entry
+ * with a hidden attribute may match neither the filter nor its negation.
  */
 static void visit_existing(void *context, const struct dialect_entry *entry)
 {
@@ -260,8 +261,9 @@ static void visit_member(void *context, const struct dialect_entry *entry)
     if (strcmp(key, check->absence->key) != 0)
         return;
     /*
-     * If memberOf still names the group, the group's members are hidden. OpenLDAP skips this test:
-     * its memberOf may be stale, and it reports denied access in the comparisons below.
+     * If the member's memberOf still names the group, the group's member list must be hidden from
+     * us, so fail. The test is made only on Active Directory. OpenLDAP's memberOf may be stale, and
+     * OpenLDAP reports denied access in the comparisons below.
      */
     if (is_active_directory(check))
         for (BerVarray dn = entry->values[DIALECT_MEMBER_OF]; dn && dn->bv_val; dn++)
@@ -276,7 +278,10 @@ static void visit_member(void *context, const struct dialect_entry *entry)
     check->presence = PRESENCE_GONE;
 }
 
-/* Active Directory drops a user from `member` when the group becomes the primary one. */
+/*
+ * Keeps the membership if the group is now the user's primary group. Active Directory does not list
+ * such a user in the group's `member` attribute.
+ */
 static void visit_former_group(void *context, const struct dialect_entry *entry)
 {
     struct confirmation *check = context;
@@ -286,7 +291,10 @@ static void visit_former_group(void *context, const struct dialect_entry *entry)
         check->presence = PRESENCE_THERE;
 }
 
-/* A member has left a dynamic group only if the filter of each memberURL is really false. */
+/*
+ * Confirms that `dn` has left a dynamic group. For each memberURL whose base covers the entry, the
+ * entry must match the negated filter. Otherwise an attribute may be hidden, and the session fails.
+ */
 static void check_urls(struct confirmation *check, uint32_t group, const char *dn)
 {
     struct session *session = check->session;

@@ -9,7 +9,7 @@
 
 #include "app/connector/source.h"
 
-/* The `confirm` and `is_disabled` of a source_reader whose context is an ldap_reader. */
+/* These implement the source_reader callbacks for LDAP. `context` is a struct ldap_reader. */
 int confirmation_ask(void *context, const struct absence *absence, enum presence *ret_presence,
                      struct error_text *ret_error);
 bool confirmation_is_disabled(void *context, const char *key);

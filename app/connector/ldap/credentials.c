@@ -118,7 +118,7 @@ int credentials_token(const char *path, struct credentials_secret *ret_token,
     return 0;
 }
 
-/* Returns the number of certificates that it has written. */
+/* Converts a DER certificate or PKCS #7 chain to PEM. Returns the number of certificates. */
 static int put_der(const uint8_t *der, long len, BIO *out)
 {
     const uint8_t *at = der;

@@ -1,7 +1,7 @@
 /*
- * Reads the files that an administrator has saved with any editor: in UTF-8 or UTF-16, with or
- * without a byte order mark, and with any line ends. An error names the file by its option, since
- * the path may be a secret that was typed in its place.
+ * Reads password, token and certificate files. They may be in UTF-8 or UTF-16, with or without a
+ * byte order mark, and with any line endings. An error message names the option and not the path,
+ * because an administrator may have typed the secret itself instead of a path.
  */
 #ifndef ROLLCALL_APP_CONNECTOR_LDAP_CREDENTIALS_H
 #define ROLLCALL_APP_CONNECTOR_LDAP_CREDENTIALS_H

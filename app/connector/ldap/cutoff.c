@@ -8,8 +8,13 @@
 /* The direct and nested members of one group at a time. */
 struct closure {
     const struct records *records;
-    uint32_t *first_edge; /* each group's first edge; this allocation holds all three arrays */
-    uint32_t *mark;       /* for each record, 1 + the number of the last group that reached it */
+    /*
+     * The index of each group's first membership in records->edge. `mark` and `reached` point into
+     * the same allocation.
+     */
+    uint32_t *first_edge;
+    /* For each record, 1 + the number of the last group found to contain it. */
+    uint32_t *mark;
     uint32_t *reached;
     uint32_t count;
 };

@@ -4,7 +4,10 @@
 
 #include "app/connector/ldap/listing.h"
 
-/* Reads the server again without the scope, and prints a line for each group that lacks people. */
+/*
+ * Reads the LDAP server again without the configured bases and filters. Prints a line for each
+ * copied group that has enabled members whom those settings leave out.
+ */
 void cutoff_print(struct ldap_listing *listing);
 
 #endif

@@ -42,7 +42,8 @@ const struct dialect dialect_active_directory = {
              [DIALECT_CATEGORY] = "objectCategory", [DIALECT_SCHEMA] = "schemaNamingContext",
              [DIALECT_VENDOR] = "vendorName"},
     /*
-     * Both terms are needed: computers also have the class user, and contacts the category person.
+     * The user filter tests both category and class, because computers also have the class "user",
+     * and contacts also have the category "person".
      */
     .classes = {"(&(objectCategory=person)(objectClass=user))", "(objectClass=group)"},
     .standard = {"(!(isCriticalSystemObject=TRUE))", ""},
@@ -73,8 +74,8 @@ const struct dialect dialect_389 = {
     .standard = {"(|(objectClass=inetOrgPerson)(objectClass=posixAccount))", ""},
     .disabled = "(|(nsAccountLock=true)(shadowExpire=*)(krbPrincipalExpiration=*))",
     /*
-     * The server's default access rules cover only the attributes of the classes that its installer
-     * uses, so these attributes are expected only on entries of their class.
+     * By default, 389 Directory Server may deny access to these attributes. To avoid reporting them
+     * as hidden on every entry, each is checked only on entries of the object class given here.
      */
     .class_of = {[DIALECT_EXPIRY] = "shadowAccount",
                  [DIALECT_END_TIME] = "krbPrincipalAux",
@@ -133,7 +134,7 @@ uint32_t dialect_excluded(const struct dialect *dialect, const struct dialect_en
 
 bool dialect_has_unclear_lock(const struct dialect *dialect, const struct dialect_entry *entry)
 {
-    /* Only an administrator sets a lock time in the year 0, so that lock's cause is known. */
+    /* A lock time in the year 0000 is always set by an administrator, so return false for it. */
     const char *lock = dialect_text(entry, DIALECT_STATUS);
     return dialect->server == DIALECT_OPENLDAP && *lock != '\0' && strncmp(lock, "0000", 4) != 0 &&
            entry->values[DIALECT_FAILURES] == NULL &&
@@ -160,7 +161,7 @@ static bool is_disabled(const struct dialect *dialect, const struct dialect_entr
            strcasecmp(dialect_text(entry, DIALECT_LOCK), "true") == 0;
 }
 
-/* Windows prints the first three fields of a GUID as little-endian numbers. */
+/* Formats a binary GUID as Windows does, with its first three fields read as little-endian. */
 static void put_guid(struct writer *out, struct bytes guid)
 {
     static const uint8_t order[] = {3, 2, 1, 0, 5, 4, 7, 6, 8, 9, 10, 11, 12, 13, 14, 15};
@@ -203,7 +204,8 @@ void dialect_number(const struct dialect *dialect, const struct dialect_entry *e
                     char *ret_text, size_t size)
 {
     /*
-     * The SID of a domain's group ends with its RID. Built-in groups have shorter SIDs, and get "".
+     * In Active Directory, a group's number is the relative id (RID) in the last 4 bytes of its
+     * 28-byte objectSid. Built-in groups have a shorter objectSid, so their result is "".
      */
     struct reader sid = reader_of(first(entry, DIALECT_NUMBER));
     (void)get_raw(&sid, 24);

@@ -46,7 +46,7 @@ enum dialect_attribute {
     DIALECT_ATTRIBUTES
 };
 
-/* Sets of attributes. */
+/* A set of attributes is a bit mask, with one bit for each dialect_attribute. */
 #define DIALECT_BIT(name) (1u << DIALECT_##name)
 #define DIALECT_OF_USER   (DIALECT_BIT(NUMBER) - 1)
 #define DIALECT_OF_GROUP \
@@ -58,12 +58,12 @@ struct dialect {
     enum dialect_server server;
     const char *name[DIALECT_ATTRIBUTES]; /* NULL where the server has no such attribute */
     /*
-     * For users and for groups: the filter that every entry must match, and the default of
-     * --user-filter or --group-filter.
+     * LDAP filters, indexed by RECORD_USER and RECORD_GROUP. Every entry must match `classes`.
+     * `standard` is the default of --user-filter or --group-filter.
      */
     const char *classes[2], *standard[2];
     const char *disabled; /* a filter that matches at least all disabled users */
-    /* If this is set, only entries of that class are expected to show the attribute. */
+    /* For each attribute, the object class whose entries may have it, or NULL for any class. */
     const char *class_of[DIALECT_ATTRIBUTES];
     /* Every entry has these attributes, so one that is missing must be hidden. */
     uint32_t required;
@@ -81,7 +81,7 @@ struct dialect_entry {
     const char *dn;
     BerVarray values[DIALECT_ATTRIBUTES]; /* NULL if absent */
     uint32_t missing;                     /* the attributes that were requested but not returned */
-    /* The index at which the next range of members starts, or 0. */
+    /* If the server sent only part of a group's members, the index of the next one; else 0. */
     unsigned long next_member;
 };
 
@@ -95,8 +95,8 @@ uint32_t dialect_excluded(const struct dialect *dialect, const struct dialect_en
  */
 bool dialect_has_unclear_lock(const struct dialect *dialect, const struct dialect_entry *entry);
 /*
- * Converts an entry to a record, which borrows the entry and `key`. An unclear lock (see above)
- * does not count as disabled.
+ * Converts an entry to a record, which borrows the entry and `key`. A lock for which
+ * dialect_has_unclear_lock is true does not make the record disabled.
  */
 struct record_input dialect_record(const struct dialect *dialect, const struct dialect_entry *entry,
                                    enum record_class kind, char key[DIALECT_KEY_BYTES]);

@@ -6,8 +6,8 @@
 #include <utf8proc.h>
 
 /*
- * Writes a value in lower case. Full Unicode case folding would make Weiß equal to Weiss, but LDAP
- * servers treat them as different names.
+ * Writes a value in lower case. It avoids full Unicode case folding, which would make Weiß equal to
+ * Weiss, but LDAP servers treat them as different names.
  */
 static void put_folded(struct writer *out, struct bytes value)
 {

@@ -15,7 +15,7 @@ struct dn_folded {
     char text[DN_BYTES_MAX];
 };
 
-/* Folds a whole name, or one value. The text is empty if the input is not valid or too long. */
+/* These normalise a whole DN, or one value. They return "" if the input is invalid or too long. */
 const char *dn_fold(const char *dn, struct dn_folded *ret_folded);
 const char *dn_fold_value(struct bytes value, struct dn_folded *ret_folded);
 /* Returns true if the name is the base or lies below it. */
@@ -40,13 +40,13 @@ struct dn_index {
     bool sorted, full; /* `full` stays set once an addition has failed for lack of memory. */
 };
 
-/* Returns the index's copy of the name. An empty name is not added. */
+/* Adds a copy of the name, and returns it. Returns "" if the name is empty or memory is short. */
 const char *dn_index_add(struct dn_index *index, const char *name, uint32_t record);
 /* Returns the number of items with that name. They are consecutive, starting at *ret_first. */
 size_t dn_index_find(struct dn_index *index, const char *name, const struct dn_item **ret_first);
 /* Returns true if the name is one of these bases, or lies below one. */
 bool dn_index_covers(const struct dn_index *bases, const char *dn);
-/* Adds a base, so that no base of the index lies within another. */
+/* Adds a base DN unless an existing base contains it, and removes the bases that lie below it. */
 void dn_index_add_base(struct dn_index *bases, const char *dn);
 void dn_index_done(struct dn_index *index);
 

@@ -8,7 +8,7 @@
 struct group_lookup {
     struct session *session;
     struct source_memo *memo;
-    const char *name;          /* the folded name that the filter has */
+    const char *name;          /* the group's DN as given in the filter, normalised */
     char new_dn[DN_BYTES_MAX]; /* empty unless the group was found by its key */
     struct error_text error;   /* empty unless the search by key failed */
 };

@@ -1,8 +1,9 @@
 /*
- * Follows a group that the user filter excludes when that group is moved or renamed.
+ * If --user-filter excludes a group's members, keeps them excluded after the group is moved or
+ * renamed.
  *
  * Some customers deprovision a person by adding the person to such a group. That must go on working
- * while the filter has the group's old name, so the memo remembers the group's key.
+ * while the filter has the group's old name, so the group's key is stored between runs (memo.h).
  */
 #ifndef ROLLCALL_APP_CONNECTOR_LDAP_EXCLUSION_H
 #define ROLLCALL_APP_CONNECTOR_LDAP_EXCLUSION_H

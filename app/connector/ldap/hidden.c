@@ -57,12 +57,13 @@ static void note_container(struct hidden_scan *scan, const char *dn, const struc
 }
 
 /*
- * Checks whether a reference from entry `from` to `dn` shows that a missing entry is only hidden. A
- * cn or uid that fits no missing record is ignored, because old dangling members are common and
- * must not hold every removal.
+ * Entry `from` refers to `dn` in a member or memberOf value. If `dn` cannot be read, this records
+ * evidence that the entry is hidden rather than deleted. A DN whose cn or uid matches no missing
+ * record is ignored, because stale references are common.
  *
- * If the server does not clean up references (`maintained` is false), a real deletion leaves one
- * behind too. It then counts only if access is denied, or if the parent of `dn` is invisible too.
+ * If the server does not clean up references (`maintained` is false), a real deletion also leaves a
+ * reference behind. The reference is then evidence only if the server does not report `dn` as
+ * absent, or if the parent of `dn` cannot be read either.
  */
 static void examine(struct hidden_scan *scan, const char *from, const char *dn, bool maintained)
 {

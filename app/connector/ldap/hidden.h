@@ -12,11 +12,15 @@
 /* The evidence that hidden_search found. Initialise it with zeros. */
 struct hidden_signs {
     /*
-     * For users and for groups: a message about a hidden container that is not approved, or "". Any
-     * missing entry may be in that container.
+     * If an LDAP container's entries are hidden and no administrator has approved that, the message
+     * that reports it; otherwise "". Indexed by RECORD_USER and RECORD_GROUP.
      */
     struct error_text container[2];
-    struct dn_index keys;    /* missing entries that others refer to, with positions in `reasons` */
+    /*
+     * The keys of missing entries that other entries still refer to. Each item's `record` is the
+     * index of its message in `reasons`.
+     */
+    struct dn_index keys;
     struct dn_index reasons; /* messages; never sorted, so that their positions stay valid */
 };
 

@@ -19,8 +19,9 @@ static void visit_user(void *context, const struct dialect_entry *entry)
 }
 
 /*
- * Counts the users' keys in this attribute. It ignores the scope, because a run with a mistyped
- * scope must still find the disabled users.
+ * Counts the readable and the already stored keys if `attribute` is used as the key. It searches
+ * beyond the configured bases and filter, because a run in which those are mistyped still needs the
+ * right attribute to deactivate disabled users.
  */
 static struct key_count count_keys(struct session *session, const struct records *directory,
                                    const char *attribute)
@@ -47,7 +48,10 @@ static const char *key_for(struct session *session, const struct records *direct
         uuids += dialect_is_key(&dialect_openldap, directory->at[i].key);
         unique_ids += dialect_is_key(&dialect_389, directory->at[i].key);
     }
-    /* Release 0.6.0 read entryUUID, which has the same form as ipaUniqueID. */
+    /*
+     * Stored keys that are UUIDs may come from entryUUID, which release 0.6.0 read, or from
+     * ipaUniqueID. The counts below decide between the two.
+     */
     bool has_uuids = uuids > unique_ids;
     const char *usual = (has_uuids ? &dialect_openldap : &dialect_389)->name[DIALECT_KEY];
     if ((!has_uuids && unique_ids > 0) || !session_knows(session, DIALECT_FREEIPA_KEY))

@@ -1,9 +1,10 @@
 /*
  * Chooses the key attribute on 389 Directory Server: nsUniqueId, entryUUID or ipaUniqueID.
  *
- * A directory that has keys stays with their attribute. One without keys gets nsUniqueId, or
- * FreeIPA's ipaUniqueID if only that is readable. If ipaUniqueID were preferred, an existing
- * customer would get different keys after release-keys, and its sign-ins would no longer match.
+ * If the Rollcall directory already stores keys, the attribute that they came from is kept.
+ * Otherwise nsUniqueId is used, or FreeIPA's ipaUniqueID if only that is readable. nsUniqueId comes
+ * first so that an existing customer gets the same keys again after `rollcallctl directory
+ * release-keys`. With different keys, the customer's sign-ins would no longer match their users.
  */
 #ifndef ROLLCALL_APP_CONNECTOR_LDAP_KEY_H
 #define ROLLCALL_APP_CONNECTOR_LDAP_KEY_H

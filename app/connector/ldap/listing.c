@@ -13,7 +13,7 @@
  */
 #define DOUBTS_CHECKED_MAX 1000u
 
-/* Returns the only record with that name, or RECORD_NONE. */
+/* Returns the record with this name, or RECORD_NONE if there is none or more than one. */
 static uint32_t only(struct dn_index *index, const char *name)
 {
     const struct dn_item *item;
@@ -371,9 +371,10 @@ static void read_kind(struct ldap_listing *listing, enum record_class kind)
 }
 
 /*
- * Fails if no user has a value for an attribute that an option names. Checking the schema is not
- * enough: it also has "email", and choosing that for "mail" would erase every email. An alias of an
- * attribute yields no values either.
+ * Fails the session if an option such as --mail-attribute names an attribute that no user has a
+ * value for. Checking the schema is not enough. For example, "email" is in the schema, but typing
+ * it instead of "mail" would erase every user's email. An alias of an attribute returns no values
+ * either.
  */
 static void check_chosen_attributes(struct ldap_listing *listing)
 {
@@ -407,7 +408,7 @@ int ldap_listing_read(struct ldap_listing *listing, struct records *records,
     struct session *session = &listing->session;
     listing->records = records;
     listing->entries =
-        calloc(RECORDS_MAX, sizeof *listing->entries); /* Unused pages take no memory. */
+        calloc(RECORDS_MAX, sizeof *listing->entries); /* Untouched memory costs no RAM. */
     if (listing->entries == NULL)
         return ldap_listing_result(listing, ret_error);
     for (uint32_t i = 0; i < DIALECT_ATTRIBUTES; i++)
@@ -420,7 +421,10 @@ int ldap_listing_read(struct ldap_listing *listing, struct records *records,
         session_fail(session, "%s", records->first_skip);
     check_chosen_attributes(listing);
     read_kind(listing, RECORD_GROUP);
-    /* Verify locks even after an incomplete listing, because the run still deactivates users. */
+    /*
+     * Check absent attributes even if the listing failed. The check finds locked users, whom a
+     * failed run still deactivates.
+     */
     int result = ldap_listing_result(listing, ret_error);
     verify_absent_attributes(listing);
     if (result != 0)

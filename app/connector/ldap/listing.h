@@ -6,10 +6,10 @@
 
 struct ldap_listing_entry {
     const char *dn;
-    uint32_t unverified; /* guarded attributes (dialect.h) whose absence is not yet confirmed */
+    uint32_t unverified; /* attributes that were not returned, and may be absent or hidden */
     uint32_t hidden;     /* attributes that the --bind-dn account may not read */
-    uint32_t excluded;   /* the result of dialect_excluded */
-    /* The server sent the group's members, so it is taken to expand memberURL itself. */
+    uint32_t excluded;   /* attributes that the entry's object classes do not provide */
+    /* The server sent this group's members, so the connector does not evaluate its memberURL. */
     bool expanded;
 };
 
@@ -17,13 +17,13 @@ struct ldap_listing_entry {
 struct ldap_listing {
     struct session session;
     struct records *records;
-    struct ldap_listing_entry *entries; /* by the record's number */
+    struct ldap_listing_entry *entries; /* parallel to records->at */
     uint32_t present;                   /* the attributes of which some user has a value */
-    /* The dialect's guarded attributes that the server's schema has. */
+    /* The attributes of dialect.guarded (see dialect.h) that exist in this server's schema. */
     uint32_t guarded;
     /* The DNs of users and of groups, as the server spells them. */
     struct dn_index dn[2];
-    /* The same DNs, folded; built when an exact lookup first fails. */
+    /* All user and group DNs, normalised by dn_fold. Built when an exact lookup first fails. */
     struct dn_index folded;
     struct dn_index uid, primary; /* users by uid, and by the number of their primary group */
     struct dn_index strays;       /* member DNs that equal no user's DN, each with its group */
@@ -35,22 +35,25 @@ struct ldap_listing {
      */
     struct dn_index keyless[2];
     bool has_nameless[2]; /* An entry has neither a readable key nor a name. */
-    uint32_t doubts;      /* the entries that were found to hide a guarded attribute */
+    uint32_t doubts;      /* the number of entries in which verify_one found a hidden attribute */
     /*
-     * For each attribute that role rules can read, the number of enabled users with several values,
-     * and one such user.
+     * For title and department, which role rules can read: `users` counts the enabled users with
+     * several values, and `example` is the record number of one of them.
      */
     struct {
         uint32_t users, example;
     } several[DIALECT_ATTRIBUTES];
 };
 
-/* The caller has opened the session, and ldap_listing_done closes it. */
+/*
+ * Reads the users, groups and memberships into `records`. The caller must open listing->session
+ * first, and ldap_listing_done closes it.
+ */
 int ldap_listing_read(struct ldap_listing *listing, struct records *records,
                       struct error_text *ret_error);
 void ldap_listing_done(struct ldap_listing *listing);
 
-/* Returns the number of the record that has this name in any spelling, or RECORD_NONE. */
+/* Returns the number of the record that has this DN after normalisation, or RECORD_NONE. */
 uint32_t ldap_listing_resolve(struct ldap_listing *listing, const char *dn);
 /* Returns true if the server confirms that no wrong password caused this user's lock. */
 bool ldap_listing_verify_lock(struct session *session, const char *dn);

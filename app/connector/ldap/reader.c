@@ -72,8 +72,9 @@ int ldap_reader_read(void *context, struct records *records, struct error_text *
         records_admit_none(records, advice.text);
     }
     /*
-     * The search for hidden containers visits every entry. An ordinary run needs it only to drop
-     * the approval of a container that is visible again.
+     * The search for hidden containers visits every entry, so it is usually skipped. It is made in
+     * a dry run, when the scope is new, and when the memo has approved containers, which may have
+     * become visible again.
      */
     if (reader->dry_run || memo->stored.scope != memo->seen.scope || memo->stored.count > 0)
         report_hidden(reader);

@@ -14,9 +14,12 @@ struct ldap_reader {
 
     struct ldap_listing listing;
     struct source_memo memo;
-    struct selectors selectors[2]; /* of the user filter and the group filter */
+    struct selectors selectors[2]; /* the memberOf terms of the user and the group filter */
 
-    /* confirmation.c makes each of these searches once, when it first needs the result. */
+    /*
+     * confirmation.c searches once for hidden entries and once for disabled users, when it first
+     * needs them. These fields cache the results.
+     */
     bool searched_hidden, searched_disabled, has_all_disabled;
     struct hidden_signs signs;
     struct error_text hidden_error; /* empty unless hidden_search failed */

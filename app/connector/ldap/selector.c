@@ -9,7 +9,7 @@
 
 /* --- the filter, which the session has validated ---------------------------------------------- */
 
-/* Copies a term's value without the escapes of RFC 4515, and returns its closing parenthesis. */
+/* Copies a filter term's value and decodes its RFC 4515 escapes. Returns a pointer to the ')'. */
 static const char *put_value(struct writer *out, const char *at)
 {
     for (; *at != '\0' && *at != ')'; at++) {
@@ -117,7 +117,8 @@ static const struct selector *find_by_key(const struct selectors *selectors,
 
 /*
  * If an excluded group is missing, a listed group with the same name may be that group after a
- * move. Put its users in doubt, so that even those who are already active gain no access.
+ * move. Mark its users with records_doubt, so that they gain no further access even if they are
+ * already active.
  */
 static void doubt_excluded(const struct selectors *selectors, const struct selector *missing,
                            struct records *source, const char *why)
@@ -175,8 +176,9 @@ void selectors_read(struct selectors *selectors, struct ldap_listing *listing,
 }
 
 /*
- * Returns the DN of a group that the filter selects but the server does not show, or NULL. It must
- * have the name of `group`. If `group` is NULL, any group whose absence is not approved matches.
+ * Returns the DN of a group that the filter selects but the server does not show, or NULL. If
+ * `group` is given, only a DN with that group's name is returned. Otherwise any DN whose absence no
+ * administrator has approved is returned.
  */
 static const char *find_missing(const struct selectors *selectors, const struct record_item *group)
 {
@@ -210,8 +212,8 @@ const char *selectors_find_missing(const struct selectors *selectors, struct lda
             suspect = NULL;
     }
     /*
-     * The missing group may be nested or not copied. So if the entry is still in any group, it may
-     * be a direct or indirect member of the missing one.
+     * The Rollcall directory may not know the missing group's members, because the group may be
+     * nested or not copied. So report the missing group if the entry is still in any LDAP group.
      */
     if (suspect != NULL && session_test(&listing->session, dn, "(memberOf=*)") == SESSION_FOUND)
         return suspect;

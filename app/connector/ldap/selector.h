@@ -15,7 +15,7 @@
 struct selector {
     struct bytes term; /* such as (memberOf=cn=App,dc=corp); it borrows the session's filter */
     const char *dn;
-    uint32_t group; /* the listing's record, or RECORD_NONE */
+    uint32_t group; /* the group's record number, or RECORD_NONE if it was not listed */
     bool negated;
     bool missing;  /* The server has shown neither this group nor a member of it. */
     bool approved; /* An administrator approved removals while this group was missing. */
@@ -28,22 +28,27 @@ struct selectors {
     struct dn_index names; /* owns each `dn` */
 };
 
-/* Adds the groups of a valid filter in their order, without looking them up. */
+/* Adds a selector for each memberOf term of a valid filter. It sends no request to the server. */
 void selectors_parse(struct selectors *selectors, const char *filter);
 /*
- * Looks the groups up after a complete listing, and prints the missing ones. If the user filter
- * excludes a missing group, anybody may be its member, so the run adds and reactivates no user.
+ * After a complete listing, looks up each group that the filter names, and prints the missing ones.
+ * If the user filter excludes a missing group, anybody may be its member, so the run adds and
+ * reactivates no user.
  */
 void selectors_read(struct selectors *selectors, struct ldap_listing *listing,
                     enum record_class kind, struct source_memo *memo);
 /*
- * Returns true if an entry within this kind's bases matches the term. An error fails the session.
+ * Returns true if any entry under the base DNs for `kind` matches the selector's memberOf term. An
+ * error fails the session.
  */
 bool selector_has_members(struct session *session, enum record_class kind,
                           const struct selector *selector);
 /* Returns true if the filter names a group with this record's name, in any container. */
 bool selectors_have_name(const struct selectors *selectors, const struct record_item *group);
-/* Returns the name of a missing group that may have selected this absent entry, or NULL. */
+/*
+ * The entry at `dn` no longer matches the filter. If the cause may be that a group in the filter is
+ * missing, returns that group's DN. Otherwise returns NULL.
+ */
 const char *selectors_find_missing(const struct selectors *selectors, struct ldap_listing *listing,
                                    const struct absence *absence, const char *dn);
 void selectors_done(struct selectors *selectors);

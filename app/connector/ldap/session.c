@@ -63,8 +63,9 @@ const char *session_filter_option(enum record_class kind)
 /* --- searches --------------------------------------------------------------------------------- */
 
 /*
- * Stores the values in each requested attribute with this name that has none yet. Returns false if
- * there is no such attribute. Variants such as cn;lang-de are ignored.
+ * Stores a returned attribute's values in `entry`. Several dialect attributes may share one LDAP
+ * name, so it fills each that was requested and is still empty. Returns false if it filled none.
+ * Variants such as cn;lang-de are ignored.
  */
 static bool take_values(const struct dialect *dialect, struct dialect_entry *entry,
                         const char *name, BerVarray values)
@@ -164,7 +165,7 @@ static int end_page(LDAP *ldap, LDAPMessage *message, struct berval *cookie)
     LDAPControl **controls = NULL;
     if (ldap_parse_result(ldap, message, &code, NULL, &detail, NULL, &controls, 1) != LDAP_SUCCESS)
         code = LDAP_DECODING_ERROR;
-    /* Samba returns the same code for hidden and deleted entries. Only this message differs. */
+    /* Samba answers "no such object" for a hidden entry too, so detect it by the message text. */
     if (code == LDAP_NO_SUCH_OBJECT && detail != NULL && strstr(detail, "Access check failed"))
         code = LDAP_INSUFFICIENT_ACCESS;
     LDAPControl *control = ldap_control_find(LDAP_CONTROL_PAGEDRESULTS, controls, NULL);
@@ -218,7 +219,7 @@ enum session_outcome session_search(struct session *session, const struct sessio
     if (search->scope != LDAP_SCOPE_SUBTREE) {
         if (code == LDAP_NO_SUCH_OBJECT || code == LDAP_INVALID_DN_SYNTAX || code == LDAP_REFERRAL)
             return SESSION_ABSENT;
-        /* 389 Directory Server answers with an empty success for an entry that it lacks. */
+        /* For an absent entry, 389 Directory Server returns success with no results. */
         if (code == LDAP_SUCCESS && !paging.found && search->filter == NULL &&
             session->dialect.server == DIALECT_389)
             return SESSION_ABSENT;
@@ -263,8 +264,9 @@ bool session_has_base(struct session *session, const char *dn)
     if (session_test(session, dn, NULL) != SESSION_ABSENT)
         return true;
     /*
-     * 389 Directory Server may hide a base and still show entries below it. Search there, unless it
-     * reports "no such object", which it does for a DN outside its suffixes.
+     * 389 Directory Server may hide a base entry and still show the entries below it, so search the
+     * subtree. Skip that search after "no such object", which means that the DN is outside the
+     * trees that the server holds.
      */
     if (session->dialect.server != DIALECT_389 ||
         session_test(session, dn, "(objectClass=*)") == SESSION_ABSENT)
@@ -464,7 +466,10 @@ static void set_filter(struct session *session, enum record_class kind, const ch
     int depth = 0;
     for (const char *at = filter; *at != '\0' && depth >= 0; at++)
         depth += (*at == '(') - (*at == ')');
-    /* This is libldap's only public call that parses a filter without sending it. */
+    /*
+     * Check the filter's syntax by encoding it as an assertion control. libldap has no other public
+     * call that parses a filter without sending it.
+     */
     struct berval encoded = {0};
     if (depth != 0 || ldap_create_assertion_control_value(
                           session->tunnel.ldap, session->filter[kind], &encoded) != LDAP_SUCCESS)
@@ -510,8 +515,8 @@ void session_close(struct session *session)
 
 /*
  * Records the settings that select entries, so that a later run notices a change. The URL is
- * omitted, so that a customer can switch to a replica. So are the default filters, which releases
- * change.
+ * omitted, so that a customer can switch to a replica. The default filters are omitted too, because
+ * they may differ between releases.
  */
 void session_add_scope(const struct session *session, struct source_memo *memo)
 {

@@ -14,14 +14,14 @@
 #include "app/connector/memo.h"
 
 #define SESSION_FILTER_BYTES_MAX 8000u
-/* A filter plus the clauses that the connector adds to it. */
+/* The buffer size for a configured filter plus the clauses that the connector adds to it. */
 #define SESSION_QUERY_BYTES (SESSION_FILTER_BYTES_MAX + 1000)
 
 struct session_settings {
     const char *url, *bind_dn, *password_file, *ca;
     struct dn_index bases[2]; /* for users and for groups; groups default to the users' bases */
     const char *name[DIALECT_ATTRIBUTES]; /* overrides the dialect's attribute names unless NULL */
-    /* For users and for groups; NULL or empty for the default. */
+    /* The values of --user-filter and --group-filter. NULL or "" selects the default filter. */
     const char *filter[2];
     uint32_t timeout_s;
 };
@@ -32,8 +32,8 @@ struct session {
     struct dialect dialect;
     bool is_samba;
     /*
-     * The bases for users and for groups, as the server spells them. Those of a kind do not
-     * overlap.
+     * The bases for users and for groups, as the server spells them. Within each list, no base lies
+     * below another.
      */
     struct dn_index bases[2];
     struct dn_index roots; /* empty until session_roots is called */
@@ -50,7 +50,7 @@ struct session_search {
     /* LDAP_SCOPE_*. A subtree is read in pages. A one-level search stops at the first entry. */
     int scope;
     uint32_t attributes;
-    bool partial; /* An entry that hides a required attribute is visited, and is no error. */
+    bool partial; /* If set, an entry with a hidden required attribute is visited without error. */
     unsigned long first_member;
     /* Called for each entry, unless NULL. It may make further requests, except subtree searches. */
     void (*visit)(void *context, const struct dialect_entry *entry);
@@ -60,11 +60,14 @@ struct session_search {
 enum session_outcome {
     SESSION_FOUND,
     SESSION_EMPTY,  /* the base exists, and nothing matches */
-    SESSION_ABSENT, /* the base does not exist, or the server pretends so */
+    SESSION_ABSENT, /* the server says that the base does not exist; it may be hidden */
     SESSION_DENIED, /* the server reports insufficient access to the base */
 };
 
-/* Connects, binds, recognises the dialect and checks the scope. The session begins as zeros. */
+/*
+ * Connects, binds, detects the type of server, and validates the base DNs and filters. The caller
+ * zeroes the session first, and checks `failed` afterwards.
+ */
 void session_open(struct session *session, const struct session_settings *settings);
 void session_close(struct session *session);
 /* Returns `failed`, and clears it unless the session is broken. The text in `error` is kept. */
@@ -82,14 +85,14 @@ bool session_search_all(struct session *session, const struct dn_index *bases,
                         struct session_search search);
 /* Returns false if neither this entry nor any below it seems to exist. */
 bool session_has_base(struct session *session, const char *dn);
-/* Tests one entry against a filter, or with NULL for its existence. */
+/* Tests whether the entry at `dn` matches the filter. A NULL filter tests whether it exists. */
 enum session_outcome session_test(struct session *session, const char *dn, const char *filter);
-/* Returns true if the entry has the value. A denial fails the session. */
+/* Returns true if the entry has the value. If access is denied, the session fails. */
 bool session_compare(struct session *session, const char *dn, enum dialect_attribute attribute,
                      const char *value);
 /* Returns true if the server's schema has this attribute. */
 bool session_knows(struct session *session, const char *name);
-/* Returns the option that holds this kind's filter. */
+/* Returns "--user-filter" or "--group-filter", for use in messages. */
 const char *session_filter_option(enum record_class kind);
 
 #endif

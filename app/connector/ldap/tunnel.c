@@ -14,7 +14,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#define MESSAGE_BYTES_MAX (128u << 20) /* OpenLDAP sends a group with all its members at once. */
+/* The limit is large because OpenLDAP sends a group and all its members in one message. */
+#define MESSAGE_BYTES_MAX (128u << 20)
 
 LDAP *tunnel_begin(struct tunnel *tunnel)
 {

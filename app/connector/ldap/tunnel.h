@@ -1,8 +1,9 @@
 /*
- * The verified TLS connection under libldap.
+ * The TLS connection to the LDAP server, with certificate verification.
  *
- * TLS is OpenSSL's, as a layer of libldap's socket buffer. libldap's own TLS takes settings from
- * ldap.conf and the environment, and in Debian it does not say why it refuses a certificate.
+ * OpenSSL is plugged into libldap as an I/O layer. libldap's own TLS is not used, because it takes
+ * settings from ldap.conf and the environment, and on Debian does not say why it refuses a
+ * certificate.
  */
 #ifndef ROLLCALL_APP_CONNECTOR_LDAP_TUNNEL_H
 #define ROLLCALL_APP_CONNECTOR_LDAP_TUNNEL_H
@@ -14,7 +15,7 @@
 
 /* The caller sets `timeout_s` and zeroes the rest. The struct must not move while it is open. */
 struct tunnel {
-    uint32_t timeout_s; /* for one request with its whole answer */
+    uint32_t timeout_s; /* the time limit for one request and its complete response */
     LDAP *ldap;
     SSL *tls;
     uint64_t deadline_ms;
@@ -22,7 +23,10 @@ struct tunnel {
 
 /* Returns why the URL cannot be used, or NULL. */
 const char *tunnel_url_fault(const char *url);
-/* Connects, by StartTLS for ldap://. `ca` may be NULL. Close the tunnel also after a failure. */
+/*
+ * Connects over TLS, using StartTLS for an ldap:// URL. If `ca` is NULL, the system's CA
+ * certificates are trusted. Call tunnel_close even after a failure.
+ */
 NODISCARD int tunnel_open(struct tunnel *tunnel, const char *url, const char *ca,
                           struct error_text *ret_error);
 void tunnel_close(struct tunnel *tunnel);
