@@ -9,15 +9,16 @@
 extern const struct fsm_legacy_ops legacy_ops;
 
 /*
- * A reader of the log of release f6ed74a. Zero it, give it the file of the hard state, then each
- * segment in ascending order, and ask legacy_log_is_whole. It repairs nothing: it passes over a
- * write that is certainly torn, and any other damage is -EBADMSG.
+ * A reader for the log of release f6ed74a. Zero the struct, pass the hard-state file to
+ * legacy_log_begin() and each segment in ascending order to legacy_log_segment(), then call
+ * legacy_log_is_whole(). The reader repairs nothing. It ignores a write that is certainly torn, and
+ * returns -EBADMSG for any other damage.
  */
 struct legacy_log {
     uint64_t node;
     struct raft_hard_state hard;
     char cluster[64];
-    raft_index last; /* the last entry so far, and its term */
+    raft_index last; /* the index of the last entry read so far */
     raft_term last_term;
     /* The other fields are private. */
     uint64_t segment,
@@ -27,7 +28,10 @@ struct legacy_log {
     uint8_t payload[RAFT_ENTRY_BYTES_MAX];
 };
 
-/* Takes a record of type ENTRY, TRUNCATE or RESET. The first is the RESET to the log's start. */
+/*
+ * The callback for each ENTRY, TRUNCATE or RESET record. The first call always passes a RESET,
+ * which gives the index at which the log starts.
+ */
 typedef int legacy_log_each(void *context, const struct record *record);
 
 NODISCARD int legacy_log_begin(struct legacy_log *log, struct bytes hard_state);

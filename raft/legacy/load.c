@@ -1,14 +1,19 @@
 /*
- * Turns the packed items and replies of earlier releases into the rows of the directory `default`.
- * The rows are those that a replay of the same log leaves, so both ways give one digest.
+ * Converts the packed state of an earlier release to the rows of the directory `default`. Replaying
+ * the same log produces the same rows, and so the same digest.
  *
- *   user        id, index, name, email
- *   tombstone   id | LEGACY_TOMBSTONE, index, time. That of id 0 comes first and holds the floor
- *   reply       what it is of, sequence number, request id or key; for a key its fingerprint and
- *               time, for LEGACY_OF_REQUEST the digest of the command; the answer with its length
+ * The packed state has three kinds of record, with these fields:
  *
- * The old digest is the sum of the SipHashes of all items and of all replies that are not
- * forgotten.
+ *   user        id, log index, name, email
+ *   tombstone   id | LEGACY_TOMBSTONE, log index, time
+ *   reply       a LEGACY_OF_* tag, sequence number, identification, answer with its length
+ *
+ * The tombstone with id 0 comes first, and its index is the directory's `floor`. A reply is
+ * identified either by an idempotency key with its fingerprint and time, or by a request id. With
+ * LEGACY_OF_REQUEST, the command's digest follows the request id.
+ *
+ * The old digest is the sum of the SipHashes of all records, except for the replies that are tagged
+ * LEGACY_OF_FORGOTTEN_KEY.
  */
 #include "raft/legacy/load.h"
 
@@ -44,7 +49,10 @@ void legacy_load_close(struct fsm_legacy_load *load)
     free(load);
 }
 
-/* Loads a row and adds it to the sums, unless it is there already: a scan may repeat a field. */
+/*
+ * Loads a row, and updates the digest and the user count. A row that is already loaded is skipped,
+ * because a Redis scan may return a field twice.
+ */
 static bool add(struct fsm_legacy_load *load, struct row row, uint64_t hash)
 {
     struct row known = row;

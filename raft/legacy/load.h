@@ -4,11 +4,11 @@
 
 #include "raft/directory/fsm.h"
 
-/* The format of release f6ed74a. Its replies lack the digest of their command. */
+/* The format of release f6ed74a. It stores a command's reply without the command's digest. */
 #define LEGACY_FORMAT_FIRST 2u
 /* The packed id of a tombstone has these bits set. */
 #define LEGACY_TOMBSTONE (UINT64_C(0xff) << 56)
-/* The first byte of a packed reply. */
+/* The first byte of a packed reply says whether a request id or an idempotency key names it. */
 enum { LEGACY_OF_REQUEST_FIRST, LEGACY_OF_KEY, LEGACY_OF_FORGOTTEN_KEY, LEGACY_OF_REQUEST };
 
 /* The counters stored with a state. `*_first` and `*_next` bound the replies' sequence numbers. */
@@ -24,8 +24,8 @@ struct fsm_legacy_load {
     uint32_t format;
     uint64_t index;
     struct legacy_meta meta;
-    uint64_t users, floor, digest; /* of what has been loaded */
-    struct map versions;           /* of a snapshot: a user's id → the index of its last change */
+    uint64_t users, floor, digest; /* user count, feed floor and digest loaded so far */
+    struct map versions;           /* for snapshots: user id → log index of its last change */
 };
 
 /* These implement struct fsm_legacy_ops, except for `text`, which is in text.c. */

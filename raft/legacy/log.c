@@ -1,6 +1,7 @@
 /*
- * The log and the hard state of format 2. Records are laid out as in wire/record.h, except that a
- * SEGMENT record has no cluster id. A hard state has 128 bytes, in four blocks as today.
+ * Reads the log and the hard state of format 2. Records are laid out as in wire/record.h, except
+ * that a SEGMENT record has no cluster id. The hard-state file has four blocks, each of which
+ * begins with a 128-byte record.
  */
 #include "raft/legacy/legacy.h"
 
@@ -63,7 +64,10 @@ static struct record header_of(struct bytes bytes)
     return record;
 }
 
-/* The oldest segment says which cluster the log belongs to, and where it begins. */
+/*
+ * Initializes the reader from the log's first SEGMENT record. Returns false if that record belongs
+ * to another node or has no valid cluster name.
+ */
 static bool begin_with(struct legacy_log *log, const struct record *record)
 {
     struct reader in = reader_of(record->payload);
@@ -112,7 +116,7 @@ static bool may_end(const struct legacy_log *log, uint64_t number, struct bytes 
             return false;
         unused |= at < end && record_is_unused(from(segment, at), log->generation, number, at);
     }
-    /* A log without records does not know the generation that marks its unused sectors. */
+    /* A new log has no record yet, so its unused sectors cannot be verified and are accepted. */
     return unused || log->segment_due == 0;
 }
 

@@ -1,5 +1,6 @@
 /*
- * Reads the three hashes of a snapshot of format 2, 4 or 5, by packing them as load.c expects.
+ * Converts a Redis snapshot of format 2, 4 or 5 to the packed records that load.c reads. The
+ * snapshot has three hashes, shown here as name, field → value:
  *
  *   indexes   id / 64 → "7:12 8:-13@TIME": the last change of user 7, and the tombstone of user 8
  *   users     id → {"id":7,"name":"Alice","email":"alice@example.org"}
@@ -60,7 +61,7 @@ static int load_indexes(struct fsm_legacy_load *load, struct reader *in, struct 
     return result;
 }
 
-/* Packs the JSON of a user as id, `version` and texts, and returns the id. */
+/* Parses a user's JSON, and writes its id, `version`, name and email. Returns the id. */
 static uint64_t pack_user(struct reader *in, struct bytes version, struct writer *out)
 {
     uint8_t bytes[USER_TEXTS_BYTES_MAX];

@@ -1,4 +1,4 @@
-/* Walks by rank: a cursor over one version, and the difference of two. */
+/* Iterates over the rows of a map, and over the differences between two maps. */
 #include <string.h>
 
 #include "raft/base/work.h"

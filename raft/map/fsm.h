@@ -1,5 +1,6 @@
 /*
- * The replicated state machine, as the driver sees it: functions over bytes.
+ * The interface through which the Raft driver (raft/replica) uses the replicated state machine.
+ * Commands, answers and rows are opaque bytes to the driver.
  *
  * A machine does no I/O and reads no clock. The same entries give the same state, answers and
  * digest on every node. A version of the state is a map of rows, and these rows are all that
@@ -16,7 +17,7 @@
 #include "raft/map/map.h"
 
 #define FSM_ANSWER_BYTES_MAX 4096u
-/* Tables have the numbers 1 to FSM_TABLES_MAX - 1. A set of them fits into 63 bits. */
+/* Tables have the numbers 1 to FSM_TABLES_MAX - 1. A set of tables fits in a 63-bit mask. */
 #define FSM_TABLES_MAX 63u
 /* The most bytes of a row as text, field and value together. An escaped byte takes six. */
 #define FSM_TEXT_BYTES_MAX (6u * (2u * MAP_KEY_MAX + MAP_VALUE_MAX) + 1024u)
@@ -35,7 +36,10 @@ struct fsm_request {
 #define FSM_REQUEST_HEAD_BYTES 24u
 #define FSM_REQUEST_LAG_BYTES  8u
 
-/* If the top byte of the time has this value, a nonzero lag follows. It needs cluster format 4. */
+/*
+ * If the top byte of an encoded `time_ms` has this value, a nonzero `lag_ms` follows. This encoding
+ * needs cluster format 4.
+ */
 #define FSM_TIME_LAGS UINT64_C(0xf7)
 
 static inline void fsm_time_put(struct writer *out, uint64_t time_ms, uint64_t lag_ms)
@@ -62,7 +66,10 @@ struct fsm {
     const struct fsm_ops *ops;
 };
 
-/* A pinned version. Later entries do not change it. It may outlive its state; map_drop ends it. */
+/*
+ * An immutable (pinned) version of the state, which later entries do not change. It may outlive the
+ * state. Release it by calling map_drop() on `rows`.
+ */
 struct fsm_version {
     uint64_t index; /* the last log entry that this version includes */
     struct map rows;
@@ -75,7 +82,7 @@ SCHEMA_STRUCT(fsm_summary, FSM_SUMMARY_FIELDS)
 struct fsm_status {
     uint64_t index;   /* the last applied log entry; 0 at first */
     uint64_t time_ms; /* the latest time of any applied request */
-    uint64_t digest;  /* of the rows that a version pinned now would have */
+    uint64_t digest;  /* the digest of the state's current rows */
     /* The last entry that erased data, or 0. Files with older rows or entries must be replaced. */
     uint64_t erased;
 };
@@ -85,45 +92,45 @@ struct fsm_status {
 /* The estimated work of a command (base/work.h), by which replica/admission.h schedules it. */
 struct fsm_cost {
     char account[FSM_ACCOUNT_BYTES_MAX + 1]; /* the account that is charged */
-    uint64_t subject;                        /* a hash of what it changes, or 0 */
+    uint64_t subject;                        /* a hash of what the command changes, or 0 */
     uint64_t work;
-    uint64_t work_max; /* used if a pending entry may enlarge the subject */
+    uint64_t work_max; /* replaces `work` if an unapplied entry has the same `subject` */
 };
 
 enum fsm_answered { FSM_UNANSWERED, FSM_ANSWERED, FSM_ID_REUSED /* by another command */ };
 
 /*
  * Reads a state from before FORMAT_ROWS: nine numbers that summarize it, and then either three
- * hashes of Redis or packed items and answers. The functions fill an empty state. After -EBADMSG it
- * can only be destroyed, and `why` has a phrase that says what is wrong.
+ * hashes of Redis or packed items and answers. The functions fill an empty state. After -EBADMSG
+ * the state can only be destroyed, and `why` has a phrase that says what is wrong.
  */
 enum { FSM_LEGACY_NUMBERS = 9, FSM_LEGACY_TABLES = 3 };
 enum fsm_legacy_part { FSM_LEGACY_ITEMS, FSM_LEGACY_ANSWERS };
 struct fsm_legacy_load;
 
 struct fsm_legacy_ops {
-    const char *number_name[FSM_LEGACY_NUMBERS]; /* their fields in Redis' meta record */
-    const char *table_name[FSM_LEGACY_TABLES];   /* in the order in which they must be read */
+    const char *number_name[FSM_LEGACY_NUMBERS]; /* the numbers' names in the meta record */
+    const char *table_name[FSM_LEGACY_TABLES];   /* the Redis hashes, in reading order */
 
     /*
-     * `format` is that of the snapshot or backup, or 5 for a transfer. Returns NULL if that format
-     * is not supported.
+     * Starts a load. `format` is the format of the snapshot or backup, or 5 for a transfer. Returns
+     * NULL if that format is not supported.
      */
     struct fsm_legacy_load *(*begin)(struct fsm *fsm, uint32_t format, uint64_t index,
                                      const uint64_t numbers[FSM_LEGACY_NUMBERS]);
-    /* The fields of a hash may come in any order, and more than once. */
+    /* Loads one field of a Redis hash. Fields may come in any order, and more than once. */
     int (*text)(struct fsm_legacy_load *load, unsigned table, struct bytes field,
                 struct bytes value, struct writer *why);
     int (*packed)(struct fsm_legacy_load *load, enum fsm_legacy_part part, struct bytes packed,
                   struct writer *why);
-    /* Compares what was loaded with the numbers. On success the state is ready. */
+    /* Verifies the loaded rows against the `numbers` of `begin`. On success the state is ready. */
     int (*end)(struct fsm_legacy_load *load, struct writer *why);
     /* Frees the load, whether it has ended or not. It accepts NULL. */
     void (*close)(struct fsm_legacy_load *load);
 };
 
 struct fsm_ops {
-    /* Returns an empty state with the limits and the legacy readers of this one. */
+    /* Returns an empty state with the limits and the legacy readers of `like`. */
     struct fsm *(*create)(const struct fsm *like);
     void (*destroy)(struct fsm *fsm);
     struct fsm_status (*status)(const struct fsm *fsm); /* O(1) */
@@ -141,22 +148,27 @@ struct fsm_ops {
     /*
      * Applies entry `index`, and writes and remembers its answer. A request whose id is remembered
      * has no effect. Returns 0; or -EBADMSG, with nothing changed, if it cannot decode the command.
-     * It counts its work on the meter (base/work.h), by which the driver ends its turns.
-     *
-     * It may stop after about `budget` of work and return -EAGAIN. It is then called with the same
-     * entry until it finishes, or the state is destroyed. Meanwhile `status`, `answered` and `pin`
-     * give the version before the entry. The result never depends on `budget`.
+     * It adds its work to `work_meter` (base/work.h), which tells the driver when to yield to the
+     * event loop. It may stop after about `budget` of work and return -EAGAIN. It is then called
+     * with the same entry until it finishes, or the state is destroyed. Meanwhile `status`,
+     * `answered` and `pin` give the version before the entry. The result never depends on `budget`.
      */
     int (*apply)(struct fsm *fsm, uint64_t index, const struct fsm_request *request,
                  uint64_t budget, struct writer *answer);
-    /* Applies an entry without a command. `format` is the one that the entry sets, or 0. */
+    /* Applies an entry without a command. `format` is the cluster format that it sets, or 0. */
     void (*skip)(struct fsm *fsm, uint64_t index, uint32_t format);
-    /* Writes the answer to a checked request, if its id is remembered. */
+    /*
+     * If the request's id is remembered, writes the stored answer. The request must have passed
+     * `check`.
+     */
     enum fsm_answered (*answered)(const struct fsm *fsm, const struct fsm_request *request,
                                   struct writer *answer);
 
-    /* Returns the index after which the log of a restored state begins in the cluster that `seed`
-     * identifies; for any other state, its own index. `move_to_base` advances the state to it. */
+    /*
+     * For a state restored from a backup, `base` returns the index after which the new cluster's
+     * log begins; `seed` identifies that cluster. For any other state it returns the state's own
+     * index. `move_to_base` advances the state to the index that `base` returns.
+     */
     uint64_t (*base)(const struct fsm *fsm, uint64_t seed);
     void (*move_to_base)(struct fsm *fsm, uint64_t seed);
 
@@ -173,23 +185,30 @@ struct fsm_ops {
     int (*loaded)(struct fsm *fsm, const struct fsm_summary *summary);
 
     /*
-     * Rows as text for Redis, where a table is a hash. Tables are numbered without gaps, and
-     * `table_name` returns NULL after the last. A table's name must differ from the fields in
-     * redis/meta.c. `field_put` needs only the key, so that it also names a row that was removed.
+     * These functions write rows as text for Redis, where each table is a hash. Tables are numbered
+     * without gaps, and `table_name` returns NULL after the last. A table's name must differ from
+     * the fields in redis/meta.c. `field_put` needs only the key, so that it also names a row that
+     * was removed.
      */
     const char *(*table_name)(unsigned table);
     void (*field_put)(struct writer *out, struct bytes key);
     void (*value_put)(struct writer *out, struct map_row row);
-    /* Like `load`, for what the two functions above wrote. A call may take a second, because the
-     * node does not serve yet. */
+    /*
+     * Like `load`, for text that `field_put` and `value_put` wrote. A call is allowed to block for
+     * a second, because the node serves no requests yet.
+     */
     int (*load_text)(struct fsm *fsm, unsigned table, struct bytes field, struct bytes value);
-    /* Returns true for a table that Redis holds in blocks and not as text, at a cluster format from
-     * FORMAT_BLOCKS on. The answer is part of the snapshot's format. `load_packed` is `load_text`
-     * for its rows. Both may be NULL. */
+    /*
+     * `is_packed` returns true if Redis stores the table in binary blocks (redis/blocks.h) in
+     * cluster format `format`, which is FORMAT_BLOCKS or later. Changing the result changes the
+     * snapshot format. `load_packed` loads one row of such a table. Both pointers may be NULL.
+     */
     bool (*is_packed)(unsigned table, uint64_t format);
     int (*load_packed)(struct fsm *fsm, struct map_row row);
-    /* After the last row: does a bounded part of the work that `loaded` would do at once, and
-     * returns true if more is left. It may be NULL. */
+    /*
+     * Called after the last row is loaded, to do the work of `loaded` in bounded steps. Returns
+     * true if work remains. The pointer may be NULL.
+     */
     bool (*load_slice)(struct fsm *fsm);
 
     const struct fsm_legacy_ops *legacy; /* NULL: the machine has no earlier formats */
@@ -201,7 +220,7 @@ struct fsm_summary fsm_summary_of(const struct fsm_version *version);
 
 /* A packed row is its key and its value, each with its length. */
 #define FSM_PACKED_BYTES_MAX (8u + MAP_KEY_MAX + MAP_VALUE_MAX)
-/* Packs rows from this rank on, as many as fit. Returns the rank of the first that is left. */
+/* Packs rows from this rank on, as many as fit. Returns the rank of the first row not packed. */
 uint64_t fsm_pack(const struct map *rows, uint64_t rank, struct writer *out);
 /* Loads packed rows, and returns their number or the error of `load`. */
 NODISCARD int fsm_unpack(struct fsm *fsm, struct bytes packed);

@@ -46,7 +46,10 @@ static bool is_unreachable(const struct doctor_facts *facts, uint64_t id)
     return false;
 }
 
-/* In a rolling restart some node is always down, so a problem needs the same node down twice. */
+/*
+ * Reports unreachable nodes. In a rolling restart some node is always down, so the fault becomes a
+ * problem only if two examinations in a row find the same node down.
+ */
 static void check_member(struct exam *exam)
 {
     uint8_t ids[CALL_MEMBERS_MAX * sizeof("18446744073709551615, ")];
@@ -124,7 +127,7 @@ static void check_redis(struct exam *exam)
 
 /* --- backups ---------------------------------------------------------------------------------- */
 
-/* In a cluster, other hosts may take the backups. */
+/* Reports disabled backups only on a single host. In a cluster, another host may take them. */
 static void check_backups_off(struct exam *exam)
 {
     if (exam->now->members == 1 && exam->now->host.backup_interval_s == 0)
@@ -167,7 +170,10 @@ static void check_sender(struct exam *exam)
         report(exam, "The sender hangs or is down, so this host cannot deliver webhooks.");
 }
 
-/* Only a ready node checks this, because a node that is cut off does not learn of deliveries. */
+/*
+ * Reports late webhooks only if this node is ready, because a node that is cut off does not learn
+ * of deliveries.
+ */
 static void check_webhooks_late(struct exam *exam)
 {
     uint64_t oldest_s = exam->now->oldest_event_s, now_s = exam->now->host.now_s;

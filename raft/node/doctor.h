@@ -1,17 +1,18 @@
 /*
- * The doctor: the one table of a host's problems, behind /doctor, /cluster and `rollcallctl
- * doctor`.
+ * The doctor runs a host's health checks. /doctor, /cluster and `rollcallctl doctor` all show its
+ * findings.
  *
- * The node gathers facts at an interval, and the table turns them into one finding for each check.
- * A fault is pending when it is first seen, and a problem when the next examination sees it again.
- * It ends with the first examination or review that does not see it. Callers only read findings.
+ * The node gathers facts at an interval, and doctor_examine() turns them into one finding for each
+ * check. A fault is pending when it is first seen, and a problem when the next examination sees it
+ * again. It ends with the first examination or review that does not see it. Callers only read
+ * findings.
  */
 #ifndef ROLLCALL_NODE_DOCTOR_H
 #define ROLLCALL_NODE_DOCTOR_H
 
 #include "raft/wire/call.h"
 
-/* A test compares these with deploy/monitoring/alerts.yml. */
+/* A test compares these thresholds with deploy/monitoring/alerts.yml. */
 #define DOCTOR_DISK_FREE_PERCENT 10u
 #define DOCTOR_CERTIFICATE_DAYS  21u
 #define DOCTOR_BACKUP_GRACE_S    600u
@@ -33,7 +34,7 @@ enum doctor_kind {
     DOCTOR_SENDER,
     DOCTOR_WEBHOOKS_LATE,
     DOCTOR_WEBHOOKS_PAUSED,
-    /* rollcallctl runs the rest, because the node cannot read their files. */
+    /* rollcallctl runs the checks below, because the node cannot read their files. */
     DOCTOR_SETTINGS,
     DOCTOR_TOKENS,
     DOCTOR_HTTPS_CERTIFICATE,
@@ -62,9 +63,9 @@ struct doctor_facts {
     uint64_t endpoints, paused_by_restore, oldest_event_s;
 };
 
-/* A doctor that is zeroed has found nothing. */
+/* The latest result of each check. A zeroed struct has no faults. */
 struct doctor {
-    uint32_t ignored; /* a bit for each kind */
+    uint32_t ignored; /* the checks to skip: one bit for each enum doctor_kind */
     struct doctor_facts before;
     struct doctor_finding {
         enum call_finding_state state;
@@ -75,7 +76,10 @@ struct doctor {
 const char *doctor_kind_name(enum doctor_kind kind);
 /* Returns DOCTOR_KINDS for an unknown name. */
 enum doctor_kind doctor_kind_of(struct bytes name);
-/* Reads names, separated by commas or blanks, as bits. Returns false if one is unknown. */
+/*
+ * Parses check names, separated by commas or blanks, into a bit mask of enum doctor_kind. Returns
+ * false if a name is unknown.
+ */
 NODISCARD bool doctor_read_kinds(const char *names, uint32_t *ret_kinds);
 
 void doctor_examine(struct doctor *doctor, const struct doctor_facts *facts);

@@ -4,7 +4,10 @@
 
 #include <string.h>
 
-/* Copies the key of this rank, if there is one and it is of the table. */
+/*
+ * Copies the key at position `rank` of `firsts` into `buffer`. Returns false if there is no such
+ * key, or if it belongs to another table.
+ */
 static bool copy_key(const struct map *firsts, uint64_t rank, uint8_t table, uint8_t *buffer,
                      struct bytes *ret_key)
 {

@@ -1,13 +1,13 @@
 /*
- * Blocks: consecutive rows of one table, packed into one field of its hash. The field has the name
- * that the block's first row would have alone. Its value has for each row
+ * A block packs consecutive rows of one table into one field of the table's Redis hash. The field
+ * is named after the block's first row. Its value stores each row as:
  *
  *     shared  suffix_length  value_length  suffix  value
  *
  * The key is `shared` bytes of the key before it, and then the suffix. The numbers are LEB128. The
  * CRC-32C of all rows follows them, so that damage is not taken for a field of a later version.
  *
- * A map of `firsts` has the key of each block's first row. The rules:
+ * The map `firsts` holds the key of each block's first row. The rules:
  *  1. A block holds all rows of its table from its first key up to the next first key. So each row
  *     is in exactly one block, and no block keeps the old value of a changed or erased row.
  *  2. A block has 1 to 2 * BLOCK_ROWS rows, and ends with the row that reaches BLOCK_BYTES. So a
@@ -47,7 +47,10 @@ struct block_reader {
 
 /* Returns false if the block has no rows or a wrong checksum. */
 bool block_open(struct block_reader *reader, struct bytes block);
-/* Gives the next row, which fits a map. Returns false at the end, or if it has set `in.bad`. */
+/*
+ * Reads the block's next row, which is within MAP_KEY_MAX and MAP_VALUE_MAX. Returns false at the
+ * end of the block, and for an invalid row, which also sets `reader->in.bad`.
+ */
 bool block_next(struct block_reader *reader, struct map_row *ret_row);
 
 #endif

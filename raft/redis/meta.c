@@ -1,12 +1,13 @@
 /*
- * The meta record. Numbers are decimal, except for the digest and the checksum.
+ * Reads and writes the meta record, the Redis hash that describes a snapshot. Its numbers are
+ * decimal, except for the digest and the checksum. It has these fields:
  *
  *     format cluster cluster_id node index term digest checksum
  *     members      as wire/members.h prints them
  *     rows         the number of all rows, and under the name of each table the number of its rows
  *     TABLE:blocks the number of blocks, for each table that has its rows in blocks (from format 7)
  *     layout       the digest of the blocks' first keys. Two snapshots of the same rows can have
- *                  other blocks, and a difference fits only one of them (from format 7)
+ *                  different blocks, and an incremental save fits only one layout (from format 7)
  *
  * The checksum is the sum of the CRC-32C of "NAME\0VALUE\0" for all other fields, so it can be
  * verified without knowing them. A later version may add tables. While such a table is empty, this
@@ -236,7 +237,7 @@ int snapshots_meta_read(const struct snapshots *snapshots, const struct store_re
     (void)number_field(hash, "format", 0, &meta->format);
     bool first = meta->format == FORMAT_FIRST;
     bool old = legacy != NULL && (first || meta->format == 4 || meta->format == 5);
-    /* If a number was edited or corrupted, the replay of the log could skip needed entries. */
+    /* Verify the checksum, because with a wrong index the log's replay could skip entries. */
     bool whole = number_field(hash, "checksum", 8, &meta->checksum) &&
                  (old ? is_whole_legacy(legacy, hash, first, meta->checksum)
                       : is_whole(hash, meta->checksum));

@@ -2,10 +2,11 @@
  * Makes Redis rewrite its files after an erasure, because they still hold older snapshots' rows.
  *
  * Each poll reads INFO. When Redis has no child process, the result of the last command is checked
- * and the next is sent: BGREWRITEAOF if Redis has an append-only file, then BGSAVE. Nothing tells
- * whether an earlier process has left a dump, so one is always made. Last, SCAN looks for snapshots
- * that belong to no node of this cluster. Another cluster may be using them, so they are only
- * reported. No command is sent during a save, whose transaction it would join.
+ * and the next is sent: BGREWRITEAOF if Redis has an append-only file, then BGSAVE. BGSAVE is
+ * always sent, because an earlier Redis process may have left a dump file. Last, SCAN looks for
+ * snapshots that belong to no node of this cluster. Another cluster may be using them, so they are
+ * only reported. No command is sent while a snapshot is being saved, because it would become part
+ * of that transaction.
  */
 #include "raft/redis/state.h"
 
@@ -58,7 +59,7 @@ static void remove_new(struct snapshots *snapshots)
     snapshots->store->command(snapshots->store, 1 + snapshots->hashes, words, on_reply, snapshots);
 }
 
-/* Returns true if INFO has the field, with another value than this one. */
+/* Returns true if the INFO text has the field `name`, and its value is not `value`. */
 static bool differs(struct bytes info, const char *name, const char *value)
 {
     char found[SNAPSHOTS_RUN_ID_BYTES];
@@ -156,7 +157,7 @@ static void go_on(struct snapshots *snapshots, struct bytes info)
         fail(rewrite, "BGSAVE failed: see the log of Redis");
     } else if (rewrite->step == REWRITE_DUMP &&
                !differs(info, "rdb_last_save_time:", rewrite->dumped)) {
-        /* The save time has not changed, so the dump is unproven (confirm.c). Repeat BGSAVE. */
+        /* The save time has not changed, so there may be no new dump (confirm.c). Repeat BGSAVE. */
         rewrite->step = REWRITE_APPEND_FILE;
     } else {
         scan(snapshots);

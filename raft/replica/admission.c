@@ -4,8 +4,8 @@
 
 struct log_account {
     struct fair_account fair;
-    uint64_t expected;  /* the work of its admitted entries */
-    uint64_t waited_ms; /* the last tick at which it waited for a large entry */
+    uint64_t expected;  /* the estimated work of the account's unapplied entries */
+    uint64_t waited_ms; /* the last tick at which the account waited for a large entry */
 };
 
 /* An admitted log entry that is not yet applied. It holds a reference to its account. */

@@ -2,13 +2,15 @@
  * Admission control: decides which writes the leader proposes now, and which wait. Entries are
  * applied in order, so whatever one account (struct fsm_cost) has in the log holds up all others.
  *
- *  1. An applied entry is one step of its account (base/fair.h). A held account admits nothing.
- *  2. An account admits a write while its entries that are not applied yet are expected to take
- *     less than ADMISSION_WORK.
+ *  1. The work of an applied entry is charged to its account, which may put the account on hold
+ *     (base/fair.h). No write of an account on hold is admitted.
+ *  2. A write is admitted while its account's unapplied entries are expected to take less than
+ *     ADMISSION_WORK.
  *  3. A write that is expected to take more is large. Until a large entry is applied, no write is
- *     admitted: in the log it would wait as long, would hold up the reads that it concerns, and
- *     could not be refused any more. Large writes wait in the fair queue, and each takes a whole
- *     turn, however little work it turns out to be. All admitted small writes go before it.
+ *     admitted: a write behind it in the log would wait just as long, would hold up the reads that
+ *     it concerns, and could not be refused any more. Large writes wait in the fair queue, and each
+ *     takes a whole turn, however little work it turns out to be. All admitted small writes go
+ *     before it.
  *  4. The requests of an account are its admitted writes and its reads at all nodes. An account
  *     whose writes wait for a large entry cannot send more requests, so each tick of waiting counts
  *     as one request.
@@ -33,8 +35,8 @@ TAILQ_HEAD(admitted_list, admitted);
 struct admission {
     struct fair fair;
     struct admitted_list entries;          /* admitted but not applied, in log order */
-    bool has_large;                        /* One of them is large. */
-    uint32_t subjects[ADMISSION_SUBJECTS]; /* how many of them have a subject with this hash */
+    bool has_large;                        /* One of `entries` is large (rule 3 above). */
+    uint32_t subjects[ADMISSION_SUBJECTS]; /* the number of `entries` for each subject hash */
 };
 
 void admission_init(struct admission *admission);
@@ -44,8 +46,11 @@ bool admission_is_large(const struct admission *admission, const struct fsm_cost
 /* Returns the earliest time to admit the write, or UINT64_MAX if an entry must be applied first. */
 uint64_t admission_due_ms(const struct admission *admission, const struct fsm_cost *cost);
 
-/* Keeps a write's item in the queue of its account while the write is large, and returns true if it
- * is. The caller removes the item when the write is sent or ends. */
+/*
+ * If the write is large (rule 3 above), keeps `item` in its account's queue and returns true.
+ * Otherwise takes `item` out of the queue and returns false. The caller removes the item when the
+ * write is sent or ends.
+ */
 bool admission_queue(struct admission *admission, const struct fsm_cost *cost,
                      struct fair_item *item, uint64_t now_ms);
 /* Returns the large write that is admitted now, or NULL. */

@@ -4,7 +4,7 @@
  *  1. A disk is full while the log cannot make its next segment. It is stalled from a flush that
  *     exceeds its limit (flush.h) until FITNESS_MS after that flush. In both cases it is sick.
  *  2. A node with a sick disk is stuck once it has lacked a committed entry, or the first entry of
- *     its leader, for FITNESS_MS. It stays so until it lacks none, or its disk is well.
+ *     its leader, for FITNESS_MS. It stays stuck until it has those entries, or its disk recovers.
  *  3. Each node reports whether it is sick or stuck to the peers that support FORMAT_FITNESS: at a
  *     change, and every second.
  *
@@ -18,7 +18,10 @@
 
 #define FITNESS_MS 5000u
 
-/* Initialize it with zeros. The resulting reports are kept in struct membership. */
+/*
+ * Tracks how long this node has lacked committed entries. Initialize it with zeros. The resulting
+ * reports are kept in struct membership.
+ */
 struct fitness {
     raft_term term;     /* the latest term in which a commit index was seen */
     raft_index commit;  /* the highest commit index seen in that term */
@@ -35,9 +38,9 @@ void fitness_received(const struct driver *driver, raft_node_id from,
 /* Returns the last report of a peer or of this node, or zeros if there is none. */
 struct peer_fitness fitness_of(const struct driver *driver, raft_node_id id);
 bool fitness_is_sick(struct peer_fitness report);
-/* Returns the reason for refusing a read whose round did not end in time. */
+/* Returns the reason to give a client whose linearizable read has timed out. */
 enum call_reason fitness_refusal(const struct fitness *fitness, const struct driver *driver);
-/* Sends a message to the peers that read FORMAT_FITNESS. */
+/* Sends a message to the peers that support FORMAT_FITNESS. */
 void fitness_broadcast(const struct driver *driver, const struct peer_control *control);
 
 #endif

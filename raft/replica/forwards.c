@@ -8,7 +8,7 @@ struct forward_sender {
     struct forward_sender *next;
     raft_node_id node;
     uint64_t process, highest;
-    uint64_t taken; /* Bit i stands for the serial number `highest` - i. */
+    uint64_t taken; /* Bit i is set if serial number `highest` - i has been accepted. */
 };
 
 void forwards_done(struct forwards *forwards)
@@ -22,13 +22,13 @@ void forwards_done(struct forwards *forwards)
 
 void forwards_lead(struct forwards *forwards, raft_term term)
 {
-    /* Forgetting the tickets within a term could let a duplicate write through. */
+    /* The term must be new: forgetting tickets within a term could let a duplicate through. */
     assert(term.n > forwards->term.n);
     forwards_done(forwards);
     forwards->term = term;
 }
 
-/* Finds or adds a sender. Returns NULL without memory. */
+/* Finds or adds the record of a process that forwards writes. Returns NULL if malloc fails. */
 static struct forward_sender *sender_of(struct forwards *forwards, raft_node_id node,
                                         uint64_t process)
 {

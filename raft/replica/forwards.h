@@ -1,9 +1,9 @@
 /*
- * Which forwarded writes a leader has received. A write that was refused must never be executed,
- * although frames may be repeated, late or out of order, and either node may restart:
+ * Records which forwarded writes a leader has received. A write that was refused must never be
+ * executed, although frames may be repeated, late or out of order, and either node may restart:
  *
- *  1. Each FORWARD has a ticket: a random number of the sending process, and a serial number. A
- *     write that is sent again gets a new ticket.
+ *  1. Each FORWARD has a ticket: a random number that identifies the sending process, and a serial
+ *     number. A write that is sent again gets a new ticket.
  *  2. A FORWARD names a term. Only the process that leads or led in that term takes it, and takes
  *     each ticket at most once. Any other FORWARD is dropped without an answer, as if it were lost.
  *  3. A write that the leader has taken is proposed or refused, never both. A refusal repeats the
@@ -11,19 +11,20 @@
  *  4. The sender counts one refusal for a ticket. It refuses its client only if all tickets of the
  *     write were refused; otherwise the outcome is unknown.
  *  5. A write is proposed only in the term for which it was sent. Terms never decrease along the
- *     log. So once the sender has applied an entry of a later term, and not the write, that ticket
- *     counts as refused. A leader older than FORMAT_FITNESS does not promise this, and the entries
- *     within an installed snapshot were not seen: in these two cases the outcome stays unknown.
+ *     log. So once the sender has applied an entry of a later term, without having applied the
+ *     write, that ticket counts as refused. A leader older than FORMAT_FITNESS does not promise
+ *     this, and the entries within an installed snapshot were not seen: in these two cases the
+ *     outcome stays unknown.
  *
- * This file has rule 2, and writes.c the others. Before FORMAT_TICKETS, tickets are zeros, and
- * the promise relies on TCP, which repeats no frame.
+ * This module implements rule 2, and writes.c implements the other rules. Before FORMAT_TICKETS,
+ * tickets are zeros, and the promise relies on TCP, which repeats no frame.
  */
 #ifndef ROLLCALL_REPLICA_FORWARDS_H
 #define ROLLCALL_REPLICA_FORWARDS_H
 
 #include "raft/wire/peer.h"
 
-/* Initialize it with zeros. */
+/* The forwarded writes that this process has accepted as leader. Initialize it with zeros. */
 struct forwards {
     raft_term term;                 /* the last term in which this process led */
     struct forward_sender *senders; /* each process that forwarded in that term, newest first */

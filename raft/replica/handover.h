@@ -1,26 +1,29 @@
 /*
- * Decides when a leader transfers leadership unasked and to which successor (the heir), and records
- * why the leader changed.
+ * Decides when a leader transfers leadership automatically and to which successor (the heir), and
+ * records why the leader changed.
  *
  * A leader with a sick disk (fitness.h) hands over only if the healthy voters are a majority
  * without it. Otherwise the successor could not commit its first entry, and reads would fail too. A
- * sick node is never chosen, so leadership does not circle when all disks are sick.
+ * sick node is never chosen, so leadership is not passed around endlessly when all disks are sick.
  */
 #ifndef ROLLCALL_REPLICA_HANDOVER_H
 #define ROLLCALL_REPLICA_HANDOVER_H
 
 #include "raft/replica/driver.h"
 
-/* Initialize it with zeros. */
+/* What this node knows of recent leadership transfers. Initialize it with zeros. */
 struct handover {
-    uint64_t asked_ms;              /* when this node last began a handover unasked */
+    uint64_t asked_ms;              /* when this node last began an automatic handover */
     struct peer_handover announced; /* the last handover that any leader announced */
     uint64_t announced_ms;          /* when this node learned of that handover */
 };
 
 /* Returns the healthy voting peer with the most entries, or 0 if no majority is healthy. */
 raft_node_id handover_heir(const struct driver *driver);
-/* Gives TRANSFER_ASKED if this leader stops, is drained, or has a sick disk. */
+/*
+ * Returns true and a RAFT_TRANSFER_ASKED event if this leader should hand over now, because it is
+ * stopping, is drained, or has a full or stalled disk.
+ */
 bool handover_next(struct handover *handover, const struct driver *driver, uint64_t now_ms,
                    struct raft_event *ret_event);
 /* Tells the peers why this leader is about to hand over. */

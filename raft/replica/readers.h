@@ -1,5 +1,8 @@
-/* Counts a node's reads by account, and tells the other nodes at each tick. A read waits for
- * the log (admission.h, rule 4) and for a quorum, so costly work at any node can delay it. */
+/*
+ * Counts this node's reads for each account (base/fair.h), and sends the counts to the other nodes
+ * at each tick. They need the counts to schedule fairly (admission.h, rule 4): a read waits for the
+ * log and for a quorum, so costly work at any node can delay it.
+ */
 #ifndef ROLLCALL_REPLICA_READERS_H
 #define ROLLCALL_REPLICA_READERS_H
 
@@ -9,7 +12,7 @@
 /* Accounts counted by name in one tick. Any further ones share a count under the empty name. */
 #define READERS_NAMED 16u
 
-/* Initialize it with zeros. */
+/* The number of reads for each account since the last tick. Initialize it with zeros. */
 struct readers {
     struct {
         char account[FSM_ACCOUNT_BYTES_MAX + 1];

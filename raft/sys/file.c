@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-/* Takes the result of an open(), which may be -1. */
+/* Reads up to `size` bytes and closes `file`. If `file` is -1, returns the -errno of open(). */
 static ssize_t read_and_close(int file, uint8_t *at, size_t size)
 {
     if (file < 0)

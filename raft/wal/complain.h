@@ -1,4 +1,4 @@
-/* The text for operators in struct wal_recovered. For raft/wal only. */
+/* Builds the message that tells operators what log recovery found. Only raft/wal includes this. */
 #ifndef ROLLCALL_WAL_COMPLAIN_H
 #define ROLLCALL_WAL_COMPLAIN_H
 

@@ -35,7 +35,10 @@ static inline uint64_t wal_page_of(uint64_t offset)
 /* The offset of the first copy in a segment of this size; `size` if it is too small for copies. */
 uint64_t wal_tail_copies_offset(uint64_t size);
 
-/* Completes a copy. `page` holds the log's last page up to `end`. */
+/*
+ * Turns `page`, which holds the log's last page up to `end`, into a tail copy: it adds the zero
+ * padding, `end` and the checksum.
+ */
 void wal_tail_copy_seal(uint8_t page[DISK_PAGE_BYTES], uint64_t generation, uint64_t segment,
                         uint64_t end);
 /* Returns false if `page` is not an undamaged tail copy of this segment. */
@@ -45,10 +48,10 @@ bool wal_tail_copy_decode(const uint8_t page[DISK_PAGE_BYTES], uint64_t generati
 /* What recovery learns from the two tail copies of a segment. */
 struct wal_tail_copies {
     uint32_t valid;
-    bool complete;       /* none is damaged: no block after newest_end was acknowledged */
-    uint64_t oldest_end; /* at most one block after it was acknowledged */
+    bool complete;       /* No copy is damaged, so nothing after newest_end was acknowledged. */
+    uint64_t oldest_end; /* At most one block after this offset was acknowledged. */
     uint64_t newest_end;
-    uint32_t restored; /* pages that differed from their copy */
+    uint32_t restored; /* the number of pages that differed from their copy */
     uint64_t restored_page[WAL_TAIL_COPIES];
 };
 

@@ -27,7 +27,7 @@
 #define CALL_ENUM_VALUE(name, number, text) name = number,
 enum call_reason { CALL_REASONS(CALL_ENUM_VALUE) };
 
-/* Returns NULL for a number that is no reason. */
+/* Returns the message for an enum call_reason, or NULL for an unknown number. */
 const char *call_reason_text(uint8_t reason);
 
 #endif

@@ -4,15 +4,15 @@
  * A lane is the ordered stream of one directory's events to one endpoint. Its position is the
  * sequence number up to which delivery is done, and a seek sets that position. There is no queue:
  * the backlog is the directory's history after the position. A lane without a row in
- * TABLE_POSITIONS starts where its directory was when the endpoint began. A lane belongs to the
- * directory's name, so it survives a deletion and a re-creation.
+ * TABLE_POSITIONS starts after the log index that the endpoint stores in `since`. A lane belongs to
+ * the directory's name, so it survives a deletion and a re-creation.
  *
  *  1. An endpoint that is bound to a directory has only that directory's lane, the lane of test
  *     events, and the lane of directory names (sync.h).
- *  2. No position is beyond its lane's last event. Release 0.4.0 saved some that are, and their
- *     true positions are unknown. Such a lane is read from the oldest kept event that the endpoint
- *     may lack. Its row is corrected (healed) when the format rises, or earlier by a seek from the
- *     leader.
+ *  2. No position is beyond its lane's last event. Release 0.4.0 saved some positions beyond it, so
+ *     the true progress of those lanes is unknown. Such a lane is read from the oldest kept event
+ *     that the endpoint may lack. Its row is corrected (healed) when the cluster reaches
+ *     FORMAT_LANES, or earlier by a seek from the leader.
  *  3. An EVENT_LOST is skipped if it is certain that the endpoint wanted none of the lost events.
  *  4. When another customer gets the name of its directory, a bound endpoint is paused with
  *     WEBHOOK_BY_SUCCESSOR. The sender then delivers only the earlier deletions of that name.
@@ -27,8 +27,10 @@
 #include "raft/directory/protocol/command.h"
 #include "raft/directory/protocol/webhook.h"
 
-/* Returns why the endpoint is paused, or WEBHOOK_RUNS. A restore raises `id_base`, and so pauses
- * every endpoint. */
+/*
+ * Returns why the endpoint is paused, or WEBHOOK_RUNS. A restore pauses every endpoint, because the
+ * cluster's `id_base` then differs from the endpoint's.
+ */
 static inline enum webhook_pause backlog_pause(const struct state_view *view,
                                                const struct webhook_row *endpoint)
 {
@@ -51,10 +53,16 @@ static inline bool backlog_is_current(const struct state_view *view,
 struct position_row backlog_position(const struct state_view *view,
                                      const struct webhook_row *endpoint, struct bytes name);
 
-/* Returns true if the endpoint has this lane, and the position is within it: rules 1 and 2. */
+/*
+ * Returns true if the endpoint has the lane `name`, and `position` is not beyond that lane's last
+ * event (rules 1 and 2 above).
+ */
 bool backlog_admits(const struct state_view *view, const struct webhook_row *endpoint,
                     struct bytes name, uint64_t position);
-/* Corrects `lane` if its position is beyond its last event (rule 2). Returns true if it was. */
+/*
+ * Corrects `lane` if its position is beyond its last event (rule 2). Returns true if the lane was
+ * changed.
+ */
 bool backlog_heal(const struct state_view *view, const struct webhook_row *endpoint,
                   struct position_row *lane);
 /* If the row of TABLE_POSITIONS with this rank is beyond its lane's last event (rule 2), returns
@@ -64,8 +72,9 @@ bool backlog_find_seek(const struct state_view *view, uint64_t rank, struct map_
 
 /*
  * Packs a lane's next events, as events_next does. `reader->choice.webhook` is the endpoint's id.
- * If the reader's cursor has a step, that is the sender's own position, as read at index `begin`.
- * Returns false if the endpoint does not exist, or does not have this lane.
+ * The sender may pass its own position in the `step` of the reader's cursor; `begin` is then the
+ * log index at which it read that position. Returns false if the endpoint does not exist, or does
+ * not have this lane.
  */
 NODISCARD bool backlog_read(const struct state_view *view, struct bytes name,
                             struct events_reader *reader, struct writer *out);
@@ -76,14 +85,17 @@ struct admin_object backlog_describe(const struct state_view *view, const struct
 /* A walk over the endpoints from `id` on, and over their lanes. `rank` begins at 0. */
 struct backlog_walk {
     uint64_t id;
-    uint64_t rank;          /* of the next item of that endpoint; 0 is the endpoint itself */
-    bool one;               /* Only that endpoint is wanted. */
+    uint64_t rank;          /* the next item of endpoint `id`; 0 is the endpoint itself */
+    bool one;               /* If true, only endpoint `id` is listed. */
     uint64_t wall_ms;       /* this host's time, which only a failure's `next_ms` depends on */
     uint64_t since;         /* the log index of the reader's previous listing, or 0 (rule 5) */
-    struct bytes directory; /* Unless it is empty, other directories are left out. */
+    struct bytes directory; /* the only directory to list, or empty for all */
 };
 
-/* Packs the next items (webhook_item_put), for about EVENTS_WORK. Returns true at the end. */
+/*
+ * Writes the next endpoints and lanes with webhook_item_put(), and stops after about EVENTS_WORK of
+ * work. Returns true if the walk is complete.
+ */
 bool backlog_list(const struct state_view *view, struct backlog_walk *walk, struct writer *out);
 
 /* Returns true if delivery of the directory's events is failing, or if they wait at a paused

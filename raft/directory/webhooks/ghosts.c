@@ -9,8 +9,11 @@ bool ghosts_are_swept(const struct state_view *view, const struct webhook_row *e
            endpoint->sync_due > view->counters.rise_7;
 }
 
-/* Returns true if the deletion must not be repeated (rule 3 of ghosts.h). A restored directory that
- * was deleted unchanged has at most two events since: EVENT_DIRECTORY_RESTORED and the deletion. */
+/*
+ * Returns true if a directory's deletion event must not be sent again (rule 3 of ghosts.h).
+ * Deletions before FORMAT_ORDER have no `withheld` flag. They are withheld if at most two events
+ * followed the last restore: EVENT_DIRECTORY_RESTORED and the deletion itself.
+ */
 static bool is_withheld(const struct counters_row *counters, const struct removed_row *removed)
 {
     return removed->withheld != 0 ||
@@ -44,7 +47,7 @@ bool ghosts_find(const struct state_view *view, const struct webhook_row *endpoi
         !ghosts_is_repeated(view, endpoint, &row.removed))
         return false;
     *ret_row = ghosts_removal(view, &row.removed);
-    /* The original record has expired, but the event needs a time and a unique id. */
+    /* If the deletion's record has expired, the event gets a substitute time and unique id. */
     if (ret_row->wall_ms == 0) {
         ret_row->wall_ms = endpoint->created_ms;
         ret_row->nonce =

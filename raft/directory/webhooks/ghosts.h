@@ -10,8 +10,8 @@
  *  3. A restore may bring back a stale copy of a directory that has moved elsewhere. Its deletion
  *     has a higher sequence number than the live copy's events, so a receiver would delete the live
  *     data. If a seek skips that deletion before the endpoint is resumed, it is never repeated.
- *     Earlier formats did not record that, so their deletions are repeated only if an event
- *     followed the last restore.
+ *     Earlier formats did not record such seeks, so their deletions are repeated only if the
+ *     directory changed after the last restore.
  */
 #ifndef ROLLCALL_DIRECTORY_WEBHOOKS_GHOSTS_H
 #define ROLLCALL_DIRECTORY_WEBHOOKS_GHOSTS_H
@@ -31,11 +31,16 @@ void ghosts_rewind(struct state_view *view, const struct webhook_row *endpoint);
 /* Finds the deletion that a rewound lane has yet to send again (rule 1), if there is one. */
 bool ghosts_find(const struct state_view *view, const struct webhook_row *endpoint,
                  const struct position_row *lane, struct removal_row *ret_row);
-/* Records whether a seek has skipped a deletion while a restore pauses the endpoint (rule 3). */
+/*
+ * If the endpoint is paused by a restore, records whether a seek skipped the deletion of the lane's
+ * directory. A skipped deletion is never sent again (rule 3 above).
+ */
 void ghosts_record_seek(struct state_view *view, const struct webhook_row *endpoint,
                         const struct position_row *lane);
-/* Returns the record of a directory's deletion. If that expired before FORMAT_ORDER, only the name,
- * version and sequence number are known. */
+/*
+ * Returns the record of a directory's deletion. If the record expired before FORMAT_ORDER, only the
+ * name, version and sequence number are known.
+ */
 struct removal_row ghosts_removal(const struct state_view *view, const struct removed_row *removed);
 
 #endif

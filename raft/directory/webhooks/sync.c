@@ -9,8 +9,10 @@
 #include "raft/directory/store/values.h"
 #include "raft/directory/webhooks/ghosts.h"
 
-/* Estimated JSON sizes: the overhead of a user or group, and a whole membership or name. The sender
- * enforces the exact size of a page. */
+/*
+ * Estimated JSON sizes, used to fill a sync page. RESOURCE_BYTES is added to the document of a user
+ * or group. ITEM_BYTES is one membership or directory name. The sender enforces the exact limit.
+ */
 #define RESOURCE_BYTES 320u
 #define ITEM_BYTES     64u
 
@@ -37,17 +39,19 @@ void sync_merge(const struct state_view *view, struct position_row *lane, struct
         sync_store(lane, claimed);
 }
 
-/* Returns the entry that last asked for the names of the directories, or 0. */
+/* Returns the log index at which a list of all directory names was last requested, or 0. */
 static uint64_t names_due(const struct state_view *view, const struct webhook_row *endpoint)
 {
     return view->counters.id_base != 0 && ghosts_are_swept(view, endpoint) ? endpoint->sync_due
                                                                            : endpoint->restored;
 }
 
-/* Returns the log index at or after which the lane's scan must have begun, or 0 if it needs no
- * sync. A directory that was created after the sync was requested needs one only if it was loaded,
- * or if the receiver may have old rows under its name: a restore or a seek may have hidden a
- * deletion. */
+/*
+ * Returns the log index at or after which the lane's scan must have begun, or 0 if it needs no
+ * sync. A directory that was created after the sync was requested needs a sync only if ADMIN_LOAD
+ * created it, or if the receiver may have old rows under its name, because a restore or a seek may
+ * have hidden a deletion.
+ */
 static uint64_t due_index(const struct state_view *view, const struct webhook_row *endpoint,
                           const struct position_row *lane)
 {
@@ -86,12 +90,15 @@ bool sync_awaits_names(const struct state_view *view, const struct webhook_row *
 
 struct sync_packer {
     struct writer *out;
-    struct event head; /* what all items share */
+    struct event head; /* the fields that all items of the message share */
     size_t bytes;
     uint64_t until_work;
 };
 
-/* Returns false if the message takes no further item, or had no room for this one. */
+/*
+ * Adds an item to the message. Returns false if the item did not fit, or if the message has now
+ * reached its limit of size or work.
+ */
 static bool pack(struct sync_packer *packer, struct event item)
 {
     struct writer trial = *packer->out;
@@ -151,7 +158,7 @@ static bool pack_page(const struct state_view *view, const struct directory_row 
         while (view_next(&cursor, &row)) {
             if (at.stage == SYNC_MEMBERS &&
                 !links_group_exists(view, directory->number, row.member.group)) {
-                /* Skip the unswept memberships of a deleted group. */
+                /* The group is deleted, so skip its memberships, which await removal. */
                 row.member.member = UINT64_MAX;
                 map_seek(&cursor, &view->rows, view_range_after(view, &row, 1));
             } else if (!pack_row(view, directory, &row, packer)) {

@@ -5,9 +5,10 @@
  *
  *  1. A page is read from the current version, together with the directory's last event. A row that
  *     changes after the scan has passed it therefore reaches the receiver as an event.
- *  2. A scan begins again when its lane misses an event: at a loss, a seek, a load or a restore.
- *  3. A receiver answers 2xx to a page that it ignores, because another sender has delivered a
- *     later event. So a page counts only if no new leader has begun since it was read, and
+ *  2. A scan begins again when its lane misses an event: when events are lost before delivery, when
+ *     a seek skips events, and when the directory is loaded or restored.
+ *  3. If another sender has delivered a later event, the receiver ignores a page but still answers
+ *     2xx. So a page counts as delivered only if no new leader has begun since it was read, and
  *     sync.finished needs a linearizable read. A node serves only one sender
  *     (node/calls/workers_feed.c).
  *  4. A frozen directory may have moved to another cluster, whose events also make the receiver
@@ -17,8 +18,9 @@
  *     that.
  *
  * A message is packed as events (put_event) whose type is an enum sync_type: one for each user,
- * group, membership or name. `step` is the cursor of the scan after it, and `first` is `from`. For
- * a name, `other` is the last name of the previous message, and an empty `name` ends the list.
+ * group, membership or name. In each event, `step` is the scan's cursor after that item, and
+ * `first` is the sequence number at which the scan began. For a name, `other` is the last name of
+ * the previous message, and an empty `name` ends the list.
  */
 #ifndef ROLLCALL_DIRECTORY_WEBHOOKS_SYNC_H
 #define ROLLCALL_DIRECTORY_WEBHOOKS_SYNC_H
@@ -35,8 +37,10 @@ void sync_merge(const struct state_view *view, struct position_row *lane, struct
 /* Returns true if the lane has a sync to begin or to finish. */
 bool sync_is_due(const struct state_view *view, const struct webhook_row *endpoint,
                  const struct position_row *lane);
-/* Returns true if the lanes must wait until the directory names are sent after a restore (rule
- * 5). */
+/*
+ * Returns true if the endpoint's lanes must wait because the directory names have not been sent
+ * since a restore (rule 5 above).
+ */
 bool sync_awaits_names(const struct state_view *view, const struct webhook_row *endpoint);
 
 /* Packs the lane's next sync message, if there is one. Call it after `reader` has packed its

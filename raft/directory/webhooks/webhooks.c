@@ -1,4 +1,4 @@
-/* The commands on endpoints of webhooks, and on the positions of their lanes. */
+/* Applies the commands that change webhook endpoints and their delivery positions (backlog.h). */
 #include "raft/directory/webhooks/backlog.h"
 
 #include <string.h>
@@ -56,7 +56,10 @@ static struct users_answer create(struct applying *entry, const struct admin_obj
     return ADMIN_ACCEPTED;
 }
 
-/* A deleted directory has a lane too, because the receiver may refuse the event of its deletion. */
+/*
+ * Makes delivery of a directory's events continue at `wanted->sequence`. This also works for a
+ * deleted directory, so that a deletion event that the receiver refuses can be skipped.
+ */
 static struct users_answer seek(struct applying *entry, const struct webhook_endpoint *wanted,
                                 const struct webhook_row *endpoint)
 {
@@ -84,8 +87,10 @@ static struct users_answer seek(struct applying *entry, const struct webhook_end
     return ADMIN_ACCEPTED;
 }
 
-/* Makes the lane appear in the sender's next listing (rule 5 of backlog.h). The caller stores
- * it. */
+/*
+ * Makes the lane appear in the sender's next listing (rule 5 of backlog.h). The caller must store
+ * the lane's row.
+ */
 static void mark_woken(struct state_view *view, struct position_row *lane)
 {
     view->counters.webhooks_changed = view->index;
@@ -213,8 +218,10 @@ struct users_answer webhooks_prepare(struct applying *entry, struct admin_change
     return ANSWER(USERS_WEBHOOK_DONE, webhook_done, endpoint->id, wanted->webhook.secret);
 }
 
-/* Writes the audit record of an automatic pause, before the caller stores the pause. That write
- * invalidates the bytes that `row` borrows, so the row is read again. */
+/*
+ * Writes the audit record of an automatic pause, before the caller stores the pause. Writing the
+ * record invalidates the bytes that `row` borrows, so the row is read again.
+ */
 static void record_pause(const struct applying *entry, struct row *row, const char *cause)
 {
     struct admin_object before = backlog_describe(entry->view, row), after = before;
@@ -230,9 +237,12 @@ static uint64_t owner_id_of(struct bytes customer_id)
     return customer_id.len > 0 ? siphash((struct siphash_key){0}, customer_id) : 0;
 }
 
-/* Returns true if a new directory belongs to the same customer as the deleted one that the endpoint
+/*
+ * Returns true if a new directory belongs to the same customer as the deleted one that the endpoint
  * was bound to: it has the same customer_id, or is loaded with the same creation time. A deletion
- * before format 6 recorded no owner in the endpoint, so the customer_id of its event is used. */
+ * before format 6 recorded no owner in the endpoint, so the customer_id of the deletion event is
+ * used.
+ */
 static bool is_owner(const struct state_view *view, const struct webhook_row *e,
                      enum admin_verb verb, const struct directory_row *directory, uint64_t id)
 {
@@ -294,8 +304,10 @@ static uint64_t last_erasure(const struct state_view *view, struct bytes lane)
     return view_get(view, &removed) ? removed.removed.version : 0;
 }
 
-/* Stores a sender's report on one lane. A report never moves a position back, so a late one from a
- * replaced sender does no harm. */
+/*
+ * Stores the delivery progress that a sender reports for one lane. A position never moves back, so
+ * a late report from a replaced sender does no harm.
+ */
 static void save(const struct applying *entry, const struct webhook_report *report)
 {
     struct state_view *view = entry->view;
@@ -363,8 +375,10 @@ void webhooks_heal(struct state_view *view)
 {
     struct row lane = {.table = TABLE_POSITIONS};
     struct map_cursor cursor;
-    /* From this format on, directory deletions are sent even if an endpoint's `types` omits them,
-     * so the sender must list the lanes again. */
+    /*
+     * From FORMAT_LANES on, directory deletions are sent even if an endpoint's `types` omits them,
+     * so the sender must list the lanes again.
+     */
     if (view_count(view, TABLE_WEBHOOKS) > 0)
         view->counters.webhooks_changed = view->index;
     for (struct map_range range = view_range(view, &lane, 0);

@@ -6,9 +6,9 @@
  *     deny first waits for a linearizable read. After a grant, any later version can deny it.
  *  2. An earlier try of a WRITE may still be applied. So on a connection of CALL_VERSION, a WRITE
  *     is denied here only for a permanent reason: not for a missing directory, and not for a token
- *     that has expired by this node's clock. With CALL_VERSION_WORKER no AUTHORIZE call has checked
- *     these two, so they deny the WRITE too; the worker knows whether an earlier try is still in
- *     doubt.
+ *     that has expired by this node's clock. On a connection of CALL_VERSION_WORKER no AUTHORIZE
+ *     call precedes the WRITE, so it is denied for these two reasons too; the worker knows whether
+ *     an earlier try is still in doubt.
  *  3. After WORKERS_LEADERLESS_MS without a leader, the applied state no longer suffices to accept
  *     a replicated token.
  *  4. If the cluster has reached FORMAT_BOUNDS but this node has not applied that yet, a WRITE with
@@ -137,7 +137,10 @@ static void deny(struct open_call *open, uint64_t index, enum denial denial,
     workers_close_call(open);
 }
 
-/* Counts a call that is granted for the first time. Returns false if a limit is reached. */
+/*
+ * Counts a newly authorized call against its directory's limits. Returns false if a limit is
+ * reached.
+ */
 static bool admit(struct open_call *open)
 {
     if (open->kind == OPEN_AUTHORIZE)
@@ -146,7 +149,7 @@ static bool admit(struct open_call *open)
     struct bytes name = workers_account(open->scope.directory);
     if (open->token_directory[0] != '\0')
         name = bytes_of_text(open->token_directory);
-    else if (is_sender && open->lasts) /* Entries wake calls by directory. */
+    else if (is_sender && open->lasts) /* It must wait where its directory's writes wake it. */
         return workers_change_share(open, name);
     else if (is_sender || open->kind == OPEN_BACKUP ||
              (open->need.global && open->kind != OPEN_FOLLOW))
@@ -154,7 +157,7 @@ static bool admit(struct open_call *open)
     enum share_load load = open->kind == OPEN_LOGIN ? LOAD_LOGINS : LOAD_REQUESTS;
     if (!workers_change_share(open, name) || (!open->lasts && !workers_load(open, load)))
         return false;
-    /* Every node counts a write when it is applied. */
+    /* Only reads are counted here. Every node counts a write when it applies the write. */
     if (!open->lasts && open->kind != OPEN_WRITE) {
         fair_ask(&open->connection->workers->fair, &open->share->account, clock_ms());
         replica_count_read(open->connection->workers->options.replica, open->share->account.name);
@@ -186,7 +189,10 @@ static void note_grant(struct open_call *open, const struct grant *grant)
     open->token = grant->token.id;
 }
 
-/* Logs when rollcallctl begins to read a whole directory. The access log has what workers read. */
+/*
+ * Logs when rollcallctl begins to read a whole directory. Reads by workers are not logged here,
+ * because the access log records them.
+ */
 static void log_export(const struct open_call *open, uint64_t index)
 {
     if (open->connection->version >= CALL_VERSION_WORKER || open->pinned)
@@ -289,7 +295,7 @@ void workers_advance(struct open_call *open)
         denial = DENIAL_DIRECTORY; /* The directory was deleted and recreated during the listing. */
     bool foreign = denial == DENIAL_NONE && workers_is_foreign(open, &grant.directory);
     bool doubted = denial != DENIAL_NONE || (foreign && grant.directory.number != 0);
-    /* Without a leader, a write's token is doubted too: a retry is answered from local state. */
+    /* Without a leader, a write waits too: a retry would be answered from stale local state. */
     doubted = doubted || (writes && is_leaderless(open));
     bool frozen = denial == DENIAL_NONE && is_frozen(view, open, &grant);
     doubted = doubted || frozen || awaits_format(replica, open);

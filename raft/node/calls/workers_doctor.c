@@ -64,8 +64,8 @@ static bool is_due(const struct workers *workers, uint64_t now_ms)
 }
 
 /*
- * Starts to sum up the webhook backlog when an examination is due. That may take several turns, so
- * the reviews in between do not start it.
+ * Starts summing the webhook backlog when doctor_examine() is due. The sum may take several turns
+ * of the event loop, so it is not computed for the more frequent doctor_review().
  */
 void workers_prepare_doctor(struct workers *workers, uint64_t now_ms)
 {

@@ -1,5 +1,4 @@
-/* The chunks of a lookup at login, an access review, the missed sign-ins, and a search for groups.
- */
+/* Answers login lookups, access reviews, lists of missed sign-ins, and searches for groups. */
 #include "raft/node/calls/workers_state.h"
 
 #include "raft/directory/history/sign_ins.h"
@@ -38,7 +37,10 @@ void workers_send_login(struct open_call *open, const struct directory_row *dire
                        false);
 }
 
-/* A page of a review takes bounded work, so it does not count towards WORKERS_SCANS_MAX. */
+/*
+ * Sends the next chunk of an access review. A page takes bounded work, so the call does not count
+ * towards WORKERS_SCANS_MAX.
+ */
 void workers_send_review(struct open_call *open, const struct directory_row *directory)
 {
     const struct state_view *view = workers_view(open);

@@ -1,4 +1,7 @@
-/* The open calls of all connections, and each directory's share: its limits and its queues. */
+/*
+ * Tracks the workers' unfinished (open) calls, and each directory's limits and queues of calls
+ * (struct share).
+ */
 #include "raft/node/calls/workers_state.h"
 
 #include <stdlib.h>

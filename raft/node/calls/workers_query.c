@@ -1,5 +1,7 @@
-/* The chunks of a QUERY. The first is read from the current version, which is pinned only if more
- * chunks follow. */
+/*
+ * Answers a QUERY call in chunks. The first chunk is read from the current version of the state,
+ * which is pinned only if more chunks follow.
+ */
 #include "raft/node/calls/workers_state.h"
 
 #include "raft/directory/store/links.h"
@@ -52,8 +54,8 @@ void workers_send_resources(struct open_call *open, const struct directory_row *
 /*
  * Answers a write, and sends the resource that it wrote. The replica calls this between two
  * entries, so the current version is the write's result. The resource is read at once, because a
- * pin would make the next entry copy pages. Only if this turn has already sent WORKERS_TURN_BYTES
- * is the version pinned and the call queued.
+ * pin would make the next entry copy pages. But if this turn of the event loop has already sent
+ * WORKERS_TURN_BYTES, the version is pinned and the call is queued.
  */
 void workers_show_written(struct open_call *open, struct call_written written)
 {

@@ -29,7 +29,7 @@ struct worker_stream {
     LIST_ENTRY(worker_stream) link;
     struct worker_connection *calls;
     bool closing;
-    bool broken; /* An answer found no memory, so the next flush closes the connection. */
+    bool broken; /* Allocating an answer failed, so the next flush closes the connection. */
     struct channel channel;
     uint8_t in[WORKERS_IN_BYTES];
 };
@@ -41,7 +41,7 @@ static struct worker_stream *connection_of(struct channel *channel)
     return CONTAINER_OF(channel, struct worker_stream, channel);
 }
 
-/* `why` is NULL when the worker left by itself. */
+/* Closes a worker's connection, and logs `why`. For a normal close, `why` is NULL. */
 static void end_connection(struct worker_stream *connection, const char *why)
 {
     if (connection->closing)
@@ -229,7 +229,10 @@ void workers_socket_flush(struct workers_socket *server)
     uint64_t pause_ms = workers_turn(server->workers);
     if (uv_is_closing((uv_handle_t *)&server->busy))
         return;
-    /* A timer of 0 ms would fire before the loop polls, and the poll would then block. */
+    /*
+     * If work is due now, an idle handle keeps the loop running. A timer of 0 ms cannot do that: it
+     * would fire before the loop polls, and the poll would then block.
+     */
     (void)(pause_ms == 0 ? uv_idle_start(&server->busy, on_busy) : uv_idle_stop(&server->busy));
     if (pause_ms != 0 && pause_ms != UINT64_MAX)
         (void)uv_timer_start(&server->wake, on_wake, pause_ms, 0);

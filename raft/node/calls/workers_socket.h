@@ -1,7 +1,7 @@
 /*
- * The unix socket where workers call. It carries frames to workers.h, and sends the answers once a
- * turn. A worker that does not read its answers is not read from, and one that breaks the protocol
- * loses its connection.
+ * The Unix socket on which the node accepts the workers' calls. It passes frames to workers.h, and
+ * sends the answers once per turn of the event loop. Reading pauses while a worker does not read
+ * its answers. A worker that breaks the protocol is disconnected.
  */
 #ifndef ROLLCALL_NODE_WORKERS_SOCKET_H
 #define ROLLCALL_NODE_WORKERS_SOCKET_H
@@ -21,15 +21,15 @@ struct workers_socket {
 };
 
 void workers_socket_open(struct workers_socket *server, uv_loop_t *loop, struct workers *workers);
-/* Binds and listens; a stale socket file of a dead process is replaced. −errno. */
+/* Listens on `path`, replacing a socket file that a dead process left. Returns 0 or -errno. */
 NODISCARD int workers_socket_listen(struct workers_socket *server, const char *path);
-/* Runs workers_turn, and sends what was gathered. */
+/* Runs workers_turn, and sends the buffered answers. */
 void workers_socket_flush(struct workers_socket *server);
 /* Returns true if workers_idle() is true, and nothing waits to be sent. */
 bool workers_socket_idle(const struct workers_socket *server);
 /* Takes no more connections, and removes the socket's file. */
 void workers_socket_stop(struct workers_socket *server);
-/* Ends all connections. The struct must stay until the loop has ended. */
+/* Ends all connections. The struct must stay allocated until the event loop has ended. */
 void workers_socket_close(struct workers_socket *server);
 
 #endif

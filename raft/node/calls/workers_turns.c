@@ -1,13 +1,13 @@
 /*
- * How directories share the node. At the end of a turn, the fair queue gives calls their steps
- * until the budget is spent. A FOLLOW that waits is queued when an entry concerns its directory or
- * its token, so other writes cost it nothing.
+ * Divides the node's time among directories. At the end of each turn of the event loop, queued
+ * calls run one step at a time, in fair order (base/fair.h), until the work budget is spent. A
+ * waiting FOLLOW call is woken only by log entries that concern its directory or its token.
  */
 #include "raft/node/calls/workers_state.h"
 
 /* How often waiting FOLLOWs are checked for their deadline. */
 #define SCAN_MS 100u
-/* The work of one step of a call, beside what it reads. */
+/* The fixed work (base/work.h) charged for each step of a call, in addition to its reads. */
 #define STEP_WORK 300u
 
 /* --- FOLLOWs that wait ------------------------------------------------------------------------ */
@@ -57,8 +57,9 @@ void workers_applied(struct workers *workers, const struct fsm_request *request)
 /* --- the turn --------------------------------------------------------------------------------- */
 
 /*
- * Runs one step of a call and charges its account. Two kinds of step cause no hold: the feed over
- * all directories, which must keep up with them, and a token check, which any directory may need.
+ * Runs one step of a call, and charges the work to the call's account (base/fair.h). Two kinds of
+ * step never get their account throttled: the feed over all directories, which must keep up with
+ * their writes, and a token check, which any directory may need.
  */
 static void serve(struct fair *fair, struct open_call *open, uint64_t now_ms)
 {

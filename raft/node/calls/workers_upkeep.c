@@ -1,19 +1,26 @@
 /*
- * The entries that the leader proposes by itself, one at a time and with a pause between them.
+ * The leader proposes these maintenance entries by itself, one at a time and with a pause between
+ * them.
  *
  * SWEEP removes what deleted directories and groups have left. EXPIRE removes a directory's old
- * rows, which otherwise only a write would do. The leader looks for those in rounds over all
- * directories. ANNOUNCE adds the events of warnings. Its rounds go first, so that no long sweep
- * delays them.
+ * rows, which otherwise only a write would do. The leader finds such rows in periodic passes
+ * (rounds) over all directories. ANNOUNCE emits events for a directory's warnings. It has priority,
+ * so that a long sweep does not delay those events.
  */
 #include "raft/node/calls/workers_state.h"
 
 #include "raft/directory/admin/warnings.h"
 
 #define SWEEP_ROWS 512u
-/* While there are staged parts or loads, a SWEEP at this interval advances the log's time. */
+/*
+ * While TABLE_STAGES or TABLE_LOADS has rows, a SWEEP is proposed at this interval. It advances the
+ * log's time, so that abandoned rows expire.
+ */
 #define STAGES_PAUSE_MS 10000u
-/* The pause between two rounds, and the rows that one turn looks at. */
+/*
+ * The pause between two passes over all directories, and how many directories or webhook lanes one
+ * turn of the event loop checks. The NEWS_ values apply to the pass that announces warnings.
+ */
 #define ROUND_PAUSE_MS   30000u
 #define TURN_DIRECTORIES 16u
 #define TURN_LANES       256u
@@ -43,7 +50,7 @@ void workers_upkeep_applied(struct workers *workers, const struct users_command 
     if (command->kind == USERS_SWEEP || command->kind == USERS_EXPIRE ||
         command->kind == USERS_WEBHOOK)
         workers->upkeep.next_ms = now_ms + WORKERS_UPKEEP_PAUSE_MS;
-    /* No pause: after a restore, every directory has warnings to announce. */
+    /* No pause follows an ANNOUNCE, because after a restore every directory needs one. */
     if (command->kind == USERS_ANNOUNCE)
         workers->upkeep.next_ms = now_ms;
 }
@@ -73,9 +80,9 @@ static void continue_news(struct workers *workers, const struct state_view *view
 }
 
 /*
- * Rows expire by the log's time, which stands still without entries and may lag after a long stop.
- * So the wall clock decides about a directory's first EXPIRE, and the log's time about further
- * ones.
+ * Proposes EXPIRE for the next directory that has expired rows. Rows expire by the log's time,
+ * which advances only with entries and may lag after a long stop. So a directory is first checked
+ * against the wall clock, and after one EXPIRE against the log's time.
  */
 static void continue_round(struct workers *workers, const struct state_view *view, uint64_t now_ms)
 {

@@ -1,10 +1,12 @@
-/* The chunks of a LIST. The first is read from the current version, which is pinned only if more
- * chunks follow. */
+/*
+ * Answers a LIST call in chunks. The first chunk is read from the current version of the state,
+ * which is pinned only if more chunks follow.
+ */
 #include "raft/directory/admin/warnings.h"
 #include "raft/directory/history/refusals.h"
 #include "raft/node/calls/workers_state.h"
 
-/* A scan without matches sends only one in SILENT_CHUNKS empty chunks, until SILENT_MS pass. */
+/* During its first SILENT_MS, a QUERY sends only one of every SILENT_CHUNKS empty chunks. */
 #define SILENT_CHUNKS 8u
 #define SILENT_MS     1000u
 
@@ -44,7 +46,7 @@ static bool lists_objects(const struct open_call *open)
     return admin_resource(open->list.walk.like.type) != NULL;
 }
 
-/* A set-up link sees only its own directory, and the tokens that write there. */
+/* A set-up link sees only its own directory, and that directory's write tokens. */
 static void narrow_to_link(struct admin_object *like, struct bytes own)
 {
     if (like->type == ADMIN_TOKEN) {
@@ -221,8 +223,8 @@ void workers_send_audit(struct open_call *open)
 }
 
 /*
- * The directory has too many scans. A QUERY waits, without a pinned version, until one ends, and
- * then starts again. Other calls are refused.
+ * Handles a call whose directory already runs WORKERS_SCANS_MAX scans. A QUERY waits, without a
+ * pinned version, until a scan ends, and then starts again. Other calls are refused.
  */
 static void wait_or_refuse(struct open_call *open)
 {
@@ -242,7 +244,10 @@ void workers_send_chunk(struct open_call *open, struct call_users chunk, bool sc
         wait_or_refuse(open);
         return;
     }
-    /* A scan without matches continues unasked, and sends some empty chunks as a keep-alive. */
+    /*
+     * If a QUERY's chunk has no matches, it is usually not sent, and the scan continues without
+     * waiting for the worker. Some empty chunks are sent as a keep-alive.
+     */
     bool is_silent = open->kind == OPEN_QUERY && !last && chunk.users.len == 0 &&
                      ++open->query.empty_chunks % SILENT_CHUNKS != 0 &&
                      clock_ms() < open->opened_ms + SILENT_MS;

@@ -1,5 +1,4 @@
-/* The endpoints of webhooks with their backlogs: as the chunks of a LIST, and summed up for
- * metrics and the doctor. */
+/* Lists webhook endpoints with their backlogs, and sums the backlogs for metrics and doctor.h. */
 #include "raft/node/calls/workers_state.h"
 
 #include <stdlib.h>

@@ -2,8 +2,9 @@
  * Keeps a node that has lost its data from founding a second cluster.
  *
  * A node with an empty folder cannot find its cluster if its options name no node that has a log.
- * But those nodes keep connecting to it. Their HELLO carries the cluster's name and id and this
- * node's id, and so claims this node for that cluster. While claims arrive, it founds no cluster.
+ * But the cluster's nodes keep connecting to it. Their HELLO carries the cluster's name and id and
+ * this node's id, and so claims this node for that cluster. While claims arrive, this node founds
+ * no cluster.
  */
 #include "raft/node/peers/peers_state.h"
 #include "raft/sys/log.h"

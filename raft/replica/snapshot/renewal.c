@@ -1,9 +1,9 @@
-/* Numbers in brackets are the rules of renewal.h. */
+/* Replaces the files that still hold erased data. renewal.h states the rules. */
 #include "raft/replica/snapshot/renewal.h"
 
 #include <inttypes.h>
 
-/* (1), (2) Notes new erasures, and begins a renewal when one is due. */
+/* Records new erasures, and begins a renewal when one is due (rules 1 and 2 of renewal.h). */
 static void schedule(const struct renewal *renewal, struct renewal_schedule *files, uint64_t erased,
                      uint64_t period_ms, uint64_t now_ms)
 {
@@ -23,7 +23,10 @@ static void schedule(const struct renewal *renewal, struct renewal_schedule *fil
     files->due_ms = now_ms + period_ms / 4 * 3;
 }
 
-/* Renews the log after an erasure (3). Returns the index up to which entries must go, or 0. */
+/*
+ * Continues the removal of log segments that hold erased data (rule 3 of renewal.h). Returns the
+ * index up to which the log must be compacted, or 0.
+ */
 static uint64_t renew_log(struct renewal *renewal, const struct driver *driver)
 {
     raft_index erased = {renewal->log.under_way.index}, last = raft_status(driver->raft).last;
@@ -33,7 +36,7 @@ static uint64_t renew_log(struct renewal *renewal, const struct driver *driver)
         renewal->segment = wal_end_segment(driver->wal);
         renewal->last = last;
         if (renewal->segment == 0)
-            return erased.n; /* If the disk is full, a cut makes room for a new segment. */
+            return erased.n; /* If the disk is full, compaction makes room for a new segment. */
     }
     if (!wal_is_removed(driver->wal, renewal->segment))
         return index_min(renewal->last, last).n; /* The log may have been truncated since. */
@@ -44,7 +47,10 @@ static uint64_t renew_log(struct renewal *renewal, const struct driver *driver)
     return 0;
 }
 
-/* Rids the log of damaged entries (5). Returns the index up to which entries must go, or 0. */
+/*
+ * Continues the removal of log segments that hold damaged entries (rule 5 of renewal.h). Returns
+ * the index up to which the log must be compacted, or 0.
+ */
 static uint64_t drop_damage(struct renewal *renewal, const struct driver *driver, bool damaged)
 {
     raft_index last = raft_status(driver->raft).last;
@@ -70,7 +76,7 @@ void renewal_tick(struct renewal *renewal, const struct driver *driver, struct s
     schedule(renewal, &renewal->store, erased, driver->options.erase_ms, now_ms);
     renewal->was_ready = ready;
     uint64_t cut = renew_log(renewal, driver);
-    if (cut != 0) /* An erasure has a deadline, so it goes first. */
+    if (cut != 0) /* An erasure has a deadline, so it takes priority over damage. */
         saves->cut_wanted = cut;
     saves->last_wanted = renewal->store.under_way.index;
 }
@@ -78,7 +84,7 @@ void renewal_tick(struct renewal *renewal, const struct driver *driver, struct s
 uint64_t renewal_store_wanted(const struct renewal *renewal, const struct saves *saves)
 {
     uint64_t erased = renewal->store.under_way.index;
-    /* Redis rewrites its files only once a saved snapshot includes the erasure (4). */
+    /* Redis rewrites its files only once a saved snapshot includes the erasure. */
     return saves->last >= erased ? erased : 0;
 }
 

@@ -5,11 +5,12 @@
  *
  *   (1) A renewal covers all erasures that are applied when it begins. It begins half a period
  *       (options.erase_ms) after the first of them, and at least three quarters of a period after
- *       the last renewal began. The rest of the period is for doing it.
- *   (2) What was renewed is not stored. So after a restart a node renews as soon as it is ready, if
- *       its state has any erasure. It also renews a store that may have been replaced.
- *   (3) The log is renewed by ending its segment, and by asking for snapshots until that segment
- *       can go. Nothing is removed here: saves_spare alone decides which entries the log may drop.
+ *       the last renewal began. The rest of the period is left for the renewal itself.
+ *   (2) Finished renewals are not recorded on disk. So after a restart a node renews as soon as it
+ *       is ready, if its state has any erasure. It also renews a store that may have been replaced.
+ *   (3) The log is renewed by ending its current segment, and by requesting snapshots until that
+ *       segment can be deleted. Nothing is removed here: saves_spare alone decides which entries
+ *       the log may drop.
  *   (4) The store rewrites its files only after a durable snapshot has the erasure.
  *   (5) If applied entries are damaged and cannot be repaired, the log is renewed as in (3), at
  *       once and whatever the period is. The store is not renewed, and no erasure is pending.
@@ -19,7 +20,10 @@
 
 #include "raft/replica/snapshot/saves.h"
 
-/* Erasures up to the entry `index`, of which the first was noticed at `since_ms`. 0: none. */
+/*
+ * A group of erasures. `index` is the log index of the last one, or 0 if the group is empty.
+ * `since_ms` is when the first one was noticed.
+ */
 struct erasures {
     uint64_t index, since_ms;
 };
@@ -32,10 +36,10 @@ struct renewal_schedule {
 
 struct renewal {
     struct renewal_schedule log, store;
-    bool was_ready;   /* at the last tick */
+    bool was_ready;   /* The node was ready at the last tick. */
     uint64_t segment; /* the segment that was ended to renew the log, or 0 */
     raft_index last;  /* the log's last entry at that time */
-    /* (5) The segment that was ended because of damage, or 0, and the last entry at that time. */
+    /* The segment that was ended because of damage, or 0, and the last entry at that time. */
     uint64_t damaged_segment;
     raft_index damaged_last;
 };
@@ -44,7 +48,7 @@ struct renewal {
 void renewal_tick(struct renewal *renewal, const struct driver *driver, struct saves *saves,
                   bool ready, bool damaged, uint64_t now_ms);
 
-/* See replica_store_to_renew, replica_store_renewed and replica_store_lost. */
+/* These implement replica_store_to_renew, replica_store_renewed and replica_store_lost. */
 uint64_t renewal_store_wanted(const struct renewal *renewal, const struct saves *saves);
 void renewal_store_done(struct renewal *renewal, const struct driver *driver,
                         const struct saves *saves);
