@@ -18,12 +18,14 @@
 #define FOR_ADMINS .reads.role = TOKEN_ADMIN, .writes.role = TOKEN_ADMIN
 #define CONTENTS   .has_prefix = true, .in_directory = true
 
-/* A token that is bound to a directory is accepted only in that directory, and never in an area
- * with `is_global`. */
+/* An area holds the access rules that several paths share. A token that is bound to a directory is
+ * accepted only in that directory, and never in an area with `is_global`. */
 static const struct routes_area routes_plain = {BY_METHOD};
 static const struct routes_area
     everybody = {.reads.role = TOKEN_NONE, .writes.role = TOKEN_NONE},
-    oauth     = {.oauth = true, .has_prefix = true}, /* A proxy chooses a cluster by the prefix. */
+    /* /oauth/token also accepts the prefix /directories/{name}, so that a reverse proxy can route
+     * the request to the directory's cluster. */
+    oauth     = {.oauth = true, .has_prefix = true},
     directory = {BY_METHOD,  CONTENTS},
     scim      = {BY_METHOD,  CONTENTS, .scim = true},
     source    = {BY_METHOD,  CONTENTS, .guarded = true, .reads.link = ANY_LINK},
@@ -49,7 +51,9 @@ static const struct routes_area
 #define TOKENS      PAGING "; directory offset search"
 #define AUDIT       READING " since limit order directory"
 
-/* Defines one method of a path. As a macro, it makes a forgotten column a compile error. */
+/* Defines one method of a path in the table below. `role` is the token role that it requires,
+ * `support` says whether a support token may call it, and `link` says which set-up links may.
+ * `parameters` lists its query parameters. The macro makes a forgotten column a compile error. */
 #define ON(method, role, support, link, handler, parameters, traits) \
     [METHOD_##method] = {handler, TOKEN_##role, support, link, parameters, traits},
 
@@ -60,9 +64,10 @@ static const struct routes_path paths[] = {
         ON(PUT,    WRITE, false, NO_LINK,   api_users_put,         "", 0)
         ON(PATCH,  WRITE, false, NO_LINK,   api_users_patch,       "", 0)
         ON(DELETE, WRITE, false, NO_LINK,   api_users_delete,      "erase", 0)}},
-    {"/users", &directory, { /* A link with `may_map` lists the unclaimed and unconfirmed users. */
+    /* A set-up link with `may_map` may list only the unclaimed and unconfirmed users. */
+    {"/users", &directory, {
         ON(GET,    READ,  true,  SOME_LINK, api_users_list,        USERS, 0)
-        /* Support may create users only in a directory that was never live. */
+        /* A support token may create users only in a directory that was never live. */
         ON(POST,   WRITE, true,  NO_LINK,   api_users_post,        "", 0)}},
     {"/changes", &directory, {
         ON(GET,    READ,  true,  NO_LINK,   feed_get,              FEED " view", 0)}},
@@ -85,15 +90,18 @@ static const struct routes_path paths[] = {
     {"/directories", &cluster, {
         ON(GET,    READ,  true,  NO_LINK,   directories_get_all,   DIRECTORIES, 0)
         ON(POST,   ADMIN, true,  NO_LINK,   directories_post,      "", 0)}},
-    {"/directories/{directory}", &cluster, { /* Links and support may PATCH only some fields. */
+    /* Set-up links and support tokens may PATCH only some fields of a directory. */
+    {"/directories/{directory}", &cluster, {
         ON(GET,    READ,  true,  ANY_LINK,  directories_get,       READING, 0)
         ON(PATCH,  ADMIN, true,  SOME_LINK, directories_patch,     "", 0)
         ON(DELETE, ADMIN, false, NO_LINK,   directories_delete,    "", 0)}},
-    {"/warnings/{kind}", &named, { /* A link with `may_map` may dismiss some kinds. */
+    /* A set-up link with `may_map` may dismiss some kinds of warnings. */
+    {"/warnings/{kind}", &named, {
         ON(DELETE, ADMIN, true,  SOME_LINK, warnings_delete,       "", 0)}},
-    {"/release-keys", &named, { /* Support and links: only if the directory was never live. */
+    /* Support tokens and set-up links may release keys only if the directory was never live. */
+    {"/release-keys", &named, {
         ON(POST,   ADMIN, true,  MAP_LINK,  directories_release,   "", 0)}},
-    {"/tokens", &cluster, { /* Support creates and revokes only links. */
+    {"/tokens", &cluster, { /* A support token may create and revoke only set-up links. */
         ON(GET,    ADMIN, true,  OWN_LINK,  tokens_get_all,        TOKENS, 0)
         ON(POST,   ADMIN, true,  OWN_LINK,  tokens_post,           "", 0)}},
     {"/tokens/{id}", &cluster, {

@@ -141,7 +141,7 @@ void fair_hold(struct fair *fair, struct fair_account *account, uint64_t work, u
     uint64_t hold_ns = (work - FAIR_TURN_WORK) * least(rate, times * FAIR_RATE) / FAIR_RATE;
     uint64_t from_ns = account->due_ns > now_ms * WORK_MS ? account->due_ns : now_ms * WORK_MS;
     account->kept_ms = now_ms + FAIR_HOLD_MS;
-    /* The hold ends at most FAIR_HOLD_MS after this step (fair.h, rule 4). */
+    /* The account is delayed for at most FAIR_HOLD_MS from now (fair.h, rule 4). */
     account->due_ns = least(from_ns + hold_ns, account->kept_ms * WORK_MS);
 }
 

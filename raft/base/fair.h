@@ -35,7 +35,7 @@
 #define FAIR_WAIT_MS   2000u /* Callers refuse a request that has not begun after this time. */
 #define FAIR_BUCKETS   1024u
 
-/* No directory can have these names. */
+/* The names of two special accounts. The slash keeps them distinct from directory names. */
 #define FAIR_ADMIN     "/admin"
 #define FAIR_UNCHECKED "/unchecked" /* for requests that are not authenticated yet */
 
@@ -44,10 +44,13 @@ struct fair_item {
     TAILQ_ENTRY(fair_item) link;
     struct fair_account *account; /* the account that queues it, or NULL */
     uint64_t until_ms;
-    uint64_t since_ms; /* the sort key, which may be set before fair_push; ties stay in order */
+    /* An account's items are served in the order of this time, which the caller may set before
+     * fair_push. Items with equal times are served in the order in which they were pushed. */
+    uint64_t since_ms;
 };
 
-/* The request counts of the period with this number, and of the one before it. */
+/* Requests are counted in fixed periods of time. `current` is the count in the period with the
+ * number `period`, and `previous` is the count in the period before. */
 struct fair_rate {
     uint64_t period, current, previous;
 };
@@ -58,17 +61,18 @@ struct fair_account {
     TAILQ_ENTRY(fair_account) link; /* in `turns` if it has items, in `idle` if `opened` is 0 */
     TAILQ_HEAD(fair_items, fair_item) items;
     struct bytes name;
-    uint32_t opened, queued; /* references and items; each item is also a reference */
-    uint64_t due_ns;         /* Its items are not served before this time. */
+    uint32_t opened, queued; /* the reference count (which includes items), and the item count */
+    uint64_t due_ns;         /* The account's items are not served before this time. */
     uint64_t turn_work;      /* the work done in the account's current turn */
-    uint64_t kept_ms;        /* when its hold and its request count have expired */
+    uint64_t kept_ms;        /* An unused account may be freed from this time on. */
     struct fair_rate rate;
     /*
      * The caller may set this to a number that grows with each turn. When an account with an empty
      * queue gets an item, it then goes ahead of the accounts that were served more recently.
      */
     uint64_t last_turn;
-    bool is_blocked; /* While the caller sets it, its items wait as if it were held. */
+    /* The caller sets this to suspend the account's items until they are overdue. */
+    bool is_blocked;
 };
 
 struct fair {
@@ -80,7 +84,7 @@ struct fair {
 
 /* Accounts are allocated zeroed, with the size `account_bytes`. `fair` must not move afterwards. */
 void fair_init(struct fair *fair, size_t account_bytes);
-/* All accounts must be closed, and all items removed. */
+/* Frees the accounts. The caller must first close all accounts and remove all items. */
 void fair_done(struct fair *fair);
 
 /* Returns the account with this name, or NULL. Unless it is open, the next fair_open may free it.
@@ -93,11 +97,12 @@ void fair_close(struct fair *fair, struct fair_account *account);
 /* Counts one authenticated request. If `account` is NULL, it counts only in the total. */
 void fair_ask(struct fair *fair, struct fair_account *account, uint64_t now_ms);
 void fair_ask_as(struct fair *fair, struct bytes name, uint64_t now_ms);
-/* Charges a step that ended at `now_ms` to the account's turn and hold (rules 2 and 3 above). */
+/* Charges the account for `work` that ended at `now_ms`. This may end the account's turn, and may
+ * delay its next items (rules 2 and 3 above). */
 void fair_charge(struct fair *fair, struct fair_account *account, uint64_t work, uint64_t now_ms);
-/* Counts a step only towards the account's turn, for work that must never be held. */
+/* Like fair_charge, but only uses up the account's turn, and never adds a delay. */
 void fair_spend(struct fair *fair, struct fair_account *account, uint64_t work);
-/* Counts a step only towards the account's hold, for work that did not wait for a turn. */
+/* Like fair_charge, but only adds the delay. It is for work that did not wait for a turn. */
 void fair_hold(struct fair *fair, struct fair_account *account, uint64_t work, uint64_t now_ms);
 /* Returns for how long the account is still held, or 0. */
 uint64_t fair_held_ms(const struct fair_account *account, uint64_t now_ms);

@@ -1,9 +1,10 @@
 /*
- * The cluster's formats, and what begins with each. Code compares a format only with these names.
+ * The cluster's format versions. Each constant is the first format with the feature that its
+ * comment describes. Code compares a format only with these constants, never with a number.
  *
  * The format is part of the cluster's configuration (wire/members.h). An entry raises it once all
- * nodes can read a newer one. Every entry keeps the result that its own format gives it, so a rule
- * of a released format never changes.
+ * nodes can read a newer one. Replaying an old log entry must give its original result, so the
+ * behaviour of a released format never changes.
  */
 #ifndef ROLLCALL_BASE_FORMATS_H
 #define ROLLCALL_BASE_FORMATS_H
@@ -21,36 +22,36 @@
 #define FORMAT_BOUNDS   5u /* events, set-up links, kept ids; a directory's remains are bounded */
 #define FORMAT_DETAILS  5u /* An answer about a directory has its details. */
 #define FORMAT_ELEMENTS 5u /* Array elements have an identity (directory/scim/elements.c). */
-#define FORMAT_WEBHOOKS 5u /* endpoints and their positions */
+#define FORMAT_WEBHOOKS 5u /* webhook endpoints and their delivery positions */
 
 /* Release 0.5.0 */
 #define FORMAT_ADMIN       6u /* USERS_ADMIN, roles, the audit log and mass removals */
-#define FORMAT_LANES       6u /* checked positions, details of failures, headers and syncs */
+#define FORMAT_LANES       6u /* webhooks: position checks, failure details, headers, syncs */
 #define FORMAT_MENTIONS    6u /* Erasing a user also removes mentions in other rows. */
 #define FORMAT_NOTICES     6u /* events of restores and erasures; more room for undelivered ones */
-#define FORMAT_PLAIN_QUOTA 6u /* A plain user gains SCIM attributes only within the quota. */
+#define FORMAT_PLAIN_QUOTA 6u /* Adding SCIM attributes to a non-SCIM user respects the quota. */
 #define FORMAT_READS       6u /* Followers tell the leader which directories are read. */
 #define FORMAT_TICKETS     6u /* A forwarded write has a ticket (replica/forwards.h). */
-#define FORMAT_URNS        6u /* In a PATCH, the document tells where a URN ends. */
-#define FORMAT_WORK_EMAIL  6u /* A write prefers the work email, and shows no guest's name. */
+#define FORMAT_URNS        6u /* A PATCH path's schema URN is resolved from the stored resource. */
+#define FORMAT_WORK_EMAIL  6u /* The work email is preferred; a guest's userName is no email. */
 
 /* Release 0.6.0 */
-#define FORMAT_ORDER    7u /* sequences from the clock, reclaims, deletions in a whole sync */
-#define FORMAT_PAST     7u /* The rules of format 6 spare earlier deletions and emails. */
+#define FORMAT_ORDER    7u /* clock-based sequence numbers; reclaims; syncs resend deletions */
+#define FORMAT_PAST     7u /* Deletions and leavers' emails from before format 6 keep old rules. */
 #define FORMAT_EMPTY    7u /* A node tells peers that read this format that it started empty. */
 #define FORMAT_NAMES    7u /* An empty displayName is no name; imported leavers share emails. */
 #define FORMAT_PEOPLE   7u /* matching by key, rehearsals, a roles event for each new user */
-#define FORMAT_WOKEN    7u /* A lane records the entry that gave it work without an event. */
+#define FORMAT_WOKEN    7u /* A webhook queue records the last entry that woke it without events. */
 #define FORMAT_BLOCKS   7u /* Snapshots in Redis have blocks (redis/blocks.h). */
 #define FORMAT_RETRY    7u /* typed failures of webhooks; only a PATCH ends all backoffs */
 
 #define FORMAT_WARNINGS 7u /* warnings; a reserve beyond the quota for removing a member */
-#define FORMAT_SUPPORT  7u /* the role support, the rules for links, and plainer audit records */
+#define FORMAT_SUPPORT  7u /* support tokens, rules for set-up links, simpler audit records */
 #define FORMAT_SOURCES  7u /* sources, their runs, and the fence of their writes */
 
 /* Release 0.7.0 */
 #define FORMAT_EVIDENCE 8u /* sign-ins, warning events, released keys, custom roles, rules */
-#define FORMAT_FITNESS  8u /* disks, handovers and floors are reported; forwards.h, rule 5 */
+#define FORMAT_FITNESS  8u /* Nodes report disk health and more (replica/fitness.h, forwards.h). */
 
 /* Release 0.8.0 */
 #define FORMAT_REPORTS 9u /* sign-ins that an application reports, and the warning `sign_ins` */

@@ -14,7 +14,7 @@
 /* This byte is invalid in UTF-8, and a length field filled with it exceeds every limit. */
 #define LOAN_PATTERN 0xfd
 
-/* `at` may be NULL if `len` is 0. */
+/* Overwrites bytes that a borrower may no longer read. `at` may be NULL if `len` is 0. */
 static inline void loan_end(void *at, size_t len)
 {
     if (len > 0)
@@ -26,7 +26,7 @@ static inline void loan_end_writer(const struct writer *out)
     loan_end(out->start, writer_len(out));
 }
 
-/* Marks a local writer whose bytes are lent until the end of its block. */
+/* Marks a local writer whose bytes are overwritten with LOAN_PATTERN when it goes out of scope. */
 #define LENT CLEANUP(loan_end_writer)
 
 #endif

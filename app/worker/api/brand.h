@@ -5,7 +5,8 @@
 
 #include "app/worker/http/exchange.h"
 
-/* `name` is NULL or was accepted by options_read(), and must stay valid. */
+/* Sets the vendor's name, which is NULL or was validated by options_read(). The string is not
+ * copied, so it must stay valid. */
 void brand_set(const char *name);
 
 void brand_get(struct exchange *x);

@@ -1,4 +1,5 @@
-/* The answer is gathered in x->page, so that a client never gets half of it. */
+/* The whole response is buffered in x->page before it is sent, so that a node's failure cannot
+ * leave the client with half of it. */
 #include "app/worker/api/login.h"
 
 #include "app/shared/event_json.h"
@@ -11,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A body of up to this size is written together with its head. */
+/* A response body of up to this size is sent together with the HTTP headers. */
 #define SMALL_BYTES_MAX 4096u
 
 static const char *const key_names[] = {[LOGIN_USER_NAME] = "userName",
@@ -41,8 +42,8 @@ static void add_user(struct writer *out, struct reader *in, const struct call_us
     json_begin(out, "groups", '[');
 }
 
-/* The node sends the matching rules right after the user. add_user has already opened `groups` by
- * then, so this takes that text back, and opens `groups` again after the rules. */
+/* Writes the `rules` field. add_user has already started the `groups` array when the rules arrive,
+ * so this function removes that text, writes the rules, and starts the array again. */
 static void add_rules(struct writer *out, struct bytes list)
 {
     out->at -= strlen(",\"groups\":[");
@@ -50,7 +51,8 @@ static void add_rules(struct writer *out, struct bytes list)
     json_begin(out, "groups", '[');
 }
 
-/* Returns false if the item is the marker of a truncated list of groups. */
+/* Writes one item from the node: a group, or the rules that match the user. Returns false if the
+ * item only signals that the node has truncated the list of groups. */
 static bool add_group(struct writer *out, struct login_group group)
 {
     if (group.ref == 0)
@@ -202,7 +204,7 @@ static const char *read_question(struct exchange *x)
     return NULL;
 }
 
-/* Returns the reason that `missed` names, or MISS_OF_KEY if it names none. */
+/* Parses the query parameter `missed`. Returns MISS_OF_KEY if its value is invalid. */
 static enum miss_reason read_reason(const struct request *request)
 {
     int choice = reading_choice(request, "missed", miss_reason_text(MISS_OTHER_ISSUER),
@@ -212,9 +214,9 @@ static enum miss_reason read_reason(const struct request *request)
     return choice == 0 ? MISS_OTHER_ISSUER : MISS_NO_CLAIM;
 }
 
-/* With `missed`, the application reports a sign-in that it could not look up. The node only has to
- * resolve the hint, so this asks for the id 0, which no user has. Returns NULL, or what is wrong
- * with the query. */
+/* Reads a request with the `missed` parameter, by which the application reports a failed sign-in.
+ * The node only has to find the user with the email in `hint`, so the lookup asks for the id 0,
+ * which no user has. Returns NULL, or what is wrong with the query. */
 static const char *read_report(struct exchange *x)
 {
     static const uint8_t question[] = {LOGIN_ID, '0'};

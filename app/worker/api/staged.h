@@ -16,8 +16,9 @@
 
 struct exchange;
 
-/* Copies and sends the command. `last` is the call for the last entry, without its command.
- * `on_answer` gets the answer to that, or the failure. */
+/* Copies the command and sends it in parts. `last` has the request id and options for the final log
+ * entry; its `command` is ignored. `on_answer` gets the node's answer to that entry, or any earlier
+ * failure. */
 void staged_submit(struct exchange *x, const struct users_command *command, struct call_write last,
                    void (*on_answer)(struct node_call *, const struct node_answer *));
 

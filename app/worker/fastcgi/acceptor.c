@@ -7,7 +7,8 @@
 #include <string.h>
 #include <sys/socket.h>
 
-/* Connections accepted per turn of the loop. The limit leaves the rest to idle workers. */
+/* A worker accepts at most this many connections per iteration of its event loop, so that idle
+ * workers get the others. */
 #define ACCEPTS_PER_TURN 4
 /* If the process runs out of file descriptors, it accepts no connections for this long. */
 #define ACCEPT_PAUSE_MS 100u
@@ -23,7 +24,7 @@ static void on_accept_pause(uv_timer_t *timer)
     acceptor_resume(CONTAINER_OF(timer, struct acceptor, pause));
 }
 
-/* The errors of accept(2) that say nothing about the listening socket itself. */
+/* Returns true if this error of accept(2) is transient, so that the call can be retried at once. */
 static bool is_passing(int error)
 {
     return error == ECONNABORTED || error == EINTR || error == EPROTO;

@@ -7,10 +7,10 @@
 #include <uv.h>
 
 struct acceptor {
-    /* The owner sets these three. `on_accept` takes the descriptor. */
+    /* The caller sets the next three fields. `on_accept` takes ownership of the new socket. */
     int fd;
     void (*on_accept)(struct acceptor *acceptor, int fd);
-    unsigned count; /* of open connections */
+    unsigned count; /* the number of open connections */
 
     uv_poll_t poll;
     uv_timer_t pause;

@@ -14,7 +14,8 @@ static bool equals(struct bytes json, const char *text)
     return json.len == strlen(text) && strncasecmp((const char *)json.at, text, json.len) == 0;
 }
 
-/* `name` is any JSON value. */
+/* Returns true if the JSON value `name` is a string that names the attribute `active`, with or
+ * without the schema's URN. */
 static bool names_active(struct bytes name)
 {
     if (!bytes_begin(name, "\""))
@@ -36,7 +37,8 @@ static struct bytes member_of(struct bytes object, const char *key)
     return bytes_of_text("null");
 }
 
-/* Entra ID sends "True", also as [{"value":"True"}]. */
+/* Returns true if the JSON value means true. This includes "True" and [{"value":"True"}], which
+ * Entra ID sends. */
 static bool is_true(struct bytes value)
 {
     value = quirk_single(value);
@@ -74,7 +76,7 @@ static bool operation_deactivates(struct bytes operation)
 bool deactivation_is_in(struct bytes body)
 {
     struct json_error error;
-    if (body.len == 0 || /* Most bodies need no parsing. */
+    if (body.len == 0 || /* A body that lacks the word "active" is not parsed. */
         (memmem(body.at, body.len, "ctiv", 4) == NULL &&
          memmem(body.at, body.len, "CTIV", 4) == NULL))
         return false;

@@ -5,9 +5,9 @@
 
 #include "raft/base/bytes.h"
 
-/* Returns true if these untrusted bytes are a SCIM user or PATCH that sets `active` to anything
- * but true: a request that is refused for its form may spell false in any way. It takes linear
- * time, and no other fault of the body matters as long as it is JSON. */
+/* Returns true if the untrusted body is a SCIM user or PATCH that sets `active` to anything but
+ * true. Invalid values count as false, because a misspelled false may be why the request was
+ * refused. The body must be JSON, but need not be valid SCIM. The check takes linear time. */
 bool deactivation_is_in(struct bytes body);
 
 #endif

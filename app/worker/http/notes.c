@@ -23,7 +23,9 @@ struct waiting_note {
     uint64_t time_us, count, index;
     bool is_sign_in;
     bool is_listed; /* The note will appear in /refusals or /sign-ins. */
-    uint32_t turn;  /* Lower turns are sent first. It grows with the directory's waiting notes. */
+    /* Notes with a lower turn are sent first. The more notes a directory already has in the queue,
+     * the higher the turn of its next listed note. */
+    uint32_t turn;
     size_t len;
     uint8_t packed[];
 };
@@ -58,7 +60,8 @@ static void on_written(struct node_call *call, const struct node_answer *answer)
 {
     struct notes *notes = CONTAINER_OF(call, struct notes, call);
     loan_end(notes->command, call->ask.write.command.len);
-    /* The notes may be lost, so the next use of each token must be noted again. */
+    /* If the write failed, its notes may be lost. Clearing `uses` makes the worker report the next
+     * use of each token again. */
     if (answer == NULL || answer->kind != NODE_WRITTEN)
         memset(notes->uses, 0, sizeof(notes->uses));
     schedule(notes);
@@ -91,8 +94,9 @@ static void put_waiting(struct writer *out, const struct waiting_note *waiting)
     }
 }
 
-/* Sends one batch of notes. USERS_EVIDENCE is safe during an upgrade, because the node reports the
- * outcome of a sign-in only if the cluster supports that command. */
+/* Sends one batch of notes. A batch with sign-ins needs the newer command USERS_EVIDENCE. That is
+ * safe during an upgrade: the node gives workers the outcome of a sign-in only once the whole
+ * cluster supports the command. */
 static void on_timer(uv_timer_t *timer)
 {
     static uint8_t packed[2][NOTES_ENTRY_BYTES];
@@ -134,9 +138,9 @@ struct notes *notes_open(uv_loop_t *loop, struct node_client *node)
 
 /* --- gathering -------------------------------------------------------------------------------- */
 
-/* Returns the slot of the waiting note of this kind, and adds the note if it is new. Returns NULL
- * without memory. If the directory has too many notes, its oldest is dropped. If the whole queue is
- * full, the note with the highest turn is dropped, which belongs to a busy directory. */
+/* Finds the queued note that equals `like`, or adds it. Returns its slot in `waiting`, or NULL if
+ * memory runs out. If the directory has too many notes, its oldest note is dropped. If the whole
+ * queue is full, the note that would be sent last is dropped, which belongs to a busy directory. */
 static struct waiting_note **place(struct notes *notes, const struct waiting_note *like,
                                    struct bytes packed)
 {
@@ -199,8 +203,8 @@ static void add(struct notes *notes, struct note note, struct note_facts facts)
 void notes_take_sign_in(struct notes *notes, const struct exchange *x,
                         const struct call_users *chunk, enum miss_reason reason)
 {
-    /* Lookups by staff are not sign-ins. An application may use a support token too, and is then
-     * recognised by its `hint` or `missed` parameter. */
+    /* A lookup from the console, or with a set-up or support token, is not recorded as a sign-in.
+     * The exception is a support token with `hint` or `missed`, which an application sends. */
     bool is_report = reason != MISS_OF_KEY;
     bool is_of_application = is_report || x->call.ask.list.after_text.len > 0;
     if (x->scope.role == TOKEN_SETUP || (x->scope.role == TOKEN_SUPPORT && !is_of_application) ||
@@ -214,7 +218,7 @@ void notes_take_sign_in(struct notes *notes, const struct exchange *x,
     uint64_t home = siphash((struct siphash_key){0}, note.directory), kind = home + note.missed;
     if (is_report) {
         kind = siphash((struct siphash_key){kind, note.user}, bytes_of_text(""));
-    } else if (note.user != 0) { /* The value is kept only if it concerns a known user. */
+    } else if (note.user != 0) { /* The looked-up value is stored only for a known user. */
         note.by = question.at[0];
         note.key = json_utf8_cut(bytes_from(question, 1), NOTE_KEY_BYTES_MAX);
         kind = siphash((struct siphash_key){home, note.user}, note.key);
@@ -320,7 +324,9 @@ static struct bytes directory_of(const struct exchange *x)
         return (struct bytes){0};
     if (x->noted.directory[0] != '\0')
         return bytes_of_text(x->noted.directory);
-    bool is_of_file = x->target.token.len == 0; /* The state knows the role of any other token. */
+    /* The worker looks up a token from the tokens file itself, and sends no hash to the node. For
+     * any other token, the state machine knows the role and can check it. */
+    bool is_of_file = x->target.token.len == 0;
     bool is_vendor_side = x->scope.role == TOKEN_ADMIN || x->scope.role == TOKEN_SUPPORT ||
                           (x->scope.role == TOKEN_READ && is_of_file);
     if ((is_vendor_side && x->request.route.role == TOKEN_READ) ||
@@ -331,13 +337,15 @@ static struct bytes directory_of(const struct exchange *x)
     return x->target.directory.len > 0 ? x->target.directory : bytes_of_text(DIRECTORY_DEFAULT);
 }
 
-/* Returns true for SCIM's Users and for its Groups. Other routes have both types, or none. */
+/* Returns true if the route is under /scim/v2/Users or /scim/v2/Groups. Only those routes have
+ * exactly one resource type. */
 static bool reaches_resources(const struct request *request)
 {
     return request->route.types == 1u << ITEM_USER || request->route.types == 1u << ITEM_GROUP;
 }
 
-/* `is_own` says that the path names the directory of the note. */
+/* Returns the facts about a refused request that may cause a warning. `is_own` is true if the
+ * request was addressed to the directory in which the refusal is recorded. */
 static struct note_facts facts_of_refusal(const struct exchange *x, unsigned status, bool is_own)
 {
     const struct request *request = &x->request;
@@ -352,8 +360,9 @@ static struct note_facts facts_of_refusal(const struct exchange *x, unsigned sta
     return facts;
 }
 
-/* Notes a use, unless the same one was noted within NOTES_USE_MS. That interval is measured by the
- * wall clock, because the state machine judges the age of a success by that clock too. */
+/* Queues a note that a token or directory was used, unless an equal note was queued within
+ * NOTES_USE_MS. The interval is measured by the wall clock, because the state machine also uses
+ * that clock to decide whether a token has succeeded recently. */
 static void add_use(struct notes *notes, const struct exchange *x, struct note note,
                     unsigned status)
 {

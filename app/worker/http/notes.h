@@ -20,7 +20,7 @@ struct notes;
 
 /* What a request collects for its note, as x->noted. */
 struct noted {
-    uint64_t token;   /* the id of its replicated token, once that is granted */
+    uint64_t token;   /* the token's id, if the cluster stores the token and has accepted it */
     unsigned status;  /* the HTTP status of the error that `detail` explains, or 0 */
     bool is_routine;  /* The failure is normal, like an expired access token, and is not noted. */
     bool deactivates; /* The body deactivates a user (deactivation.h). */
@@ -39,10 +39,10 @@ void notes_set_subject(struct noted *noted, struct bytes name);
 /* Records whether the body deactivates a user, because the body is gone when the note is made. */
 void notes_read_body(struct exchange *x);
 
-/* Notes a request that has ended with this status. */
+/* Queues the notes about a finished request: the use of its token, and any failure. */
 void notes_take(struct notes *notes, const struct exchange *x, unsigned status);
-/* Notes the outcome of a lookup at /access, from chunk->evidence. `reason` is MISS_OF_KEY unless
- * the application itself reported a miss, with `missed`. */
+/* Queues a note with the outcome of a lookup at /access, from chunk->evidence. `reason` is
+ * MISS_OF_KEY unless the application reported a failed sign-in with the `missed` parameter. */
 void notes_take_sign_in(struct notes *notes, const struct exchange *x,
                         const struct call_users *chunk, enum miss_reason reason);
 

@@ -53,7 +53,7 @@ static void run(struct pacing *pacing, struct fair_account *account, struct pace
                 bool is_late)
 {
     if (paced->is_large && !is_late) {
-        /* An account has one large body at a time (pacing.h, rule 3). */
+        /* The account's other large bodies must wait until this request ends (pacing.h, rule 3). */
         paced->blocked = account;
         account->is_blocked = true;
         paced->step(paced, false);
@@ -126,7 +126,7 @@ static void render(struct paced *paced, bool is_late)
         node_client_cancel(paced->refuser, paced->call);
         paced->answer = (struct node_answer){NODE_REFUSED, .refused = node_refusal_of(CALL_LIMIT)};
     }
-    struct paced copy = *paced; /* on_answer may free `paced`. */
+    struct paced copy = *paced; /* A copy is used, because on_answer may free `paced`. */
     if (copy.answer.kind == NODE_USERS)
         copy.answer.users = &copy.users;
     else if (copy.answer.kind == NODE_CHANGES)

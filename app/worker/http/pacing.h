@@ -6,8 +6,9 @@
  *  1. A step is long if its input exceeds PACING_LONG_BYTES. Only long steps are measured or wait.
  *  2. A long step waits while its account is held. After a step of over FAIR_TURN_WORK, all long
  *     steps wait for the next turn of the loop.
- *  3. Large bodies are compiled on a thread, so they have a queue of their own. An account has one
- *     of them under way until its request ends. The others stay in their sockets.
+ *  3. Large bodies are compiled on a thread, so they have a queue of their own. Each account
+ * handles one request with a large body at a time. Its other large bodies wait unread in their
+ * sockets.
  */
 #ifndef ROLLCALL_APP_PACING_H
 #define ROLLCALL_APP_PACING_H
@@ -24,7 +25,7 @@
 struct pacing {
     struct fair steps, bodies;
     bool yields;    /* Long steps wait for the next turn of the loop (rule 2). */
-    uv_idle_t idle; /* It is active while a step is due. */
+    uv_idle_t idle; /* This handle is active while a queued step is ready to run. */
     uv_timer_t timer;
 };
 
@@ -40,7 +41,9 @@ struct paced {
 
     /* An answer of the node that is to be rendered. */
     struct node_call *call;
-    struct node_client *refuser; /* cancels a late call; if NULL, a late answer is rendered */
+    /* If the answer misses its deadline, the call is cancelled through this client, and the request
+     * is refused. If this is NULL, a late answer is still rendered. */
+    struct node_client *refuser;
     struct node_answer answer;
     union {
         struct call_users users;
@@ -52,7 +55,8 @@ NODISCARD int pacing_init(struct pacing *pacing, uv_loop_t *loop);
 
 /* Counts a served request towards the request rate of the account `name`. */
 void pacing_ask(struct pacing *pacing, struct bytes name);
-/* Returns true if a long step of this account would wait. */
+/* Returns true if the account `name` would now have to wait before it parses or renders an input of
+ * more than PACING_LONG_BYTES. */
 bool pacing_would_wait(const struct pacing *pacing, struct bytes name);
 /* Copies `input`, to keep it until the next step has run. Returns false if there is no memory. */
 NODISCARD bool pacing_keep(struct paced *paced, struct bytes *input);

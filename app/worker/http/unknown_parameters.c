@@ -10,7 +10,8 @@
 #define PAGING               "limit after since"
 #define FILTERING            "name email prefix"
 
-/* What other APIs call paging, filtering and sorting, and our parameters for that. */
+/* `word` is a parameter that other APIs use for paging, filtering or sorting. `instead` lists the
+ * Rollcall parameters to suggest in its place. */
 static const struct {
     const char *word, *instead;
 } usual[] = {
@@ -18,7 +19,8 @@ static const struct {
     {"search", FILTERING}, {"q", FILTERING}, {"sort", "prefix"},
 };
 
-/* Takes the next name off a list of names separated by blanks. It is empty at the end. */
+/* Returns the next name in `*list`, and advances past it. Names are separated by spaces or
+ * semicolons. At the end of the list, the result is empty. */
 static struct bytes next_word(const char **list)
 {
     struct bytes word = bytes_of(*list, strcspn(*list, "; "));
@@ -35,11 +37,11 @@ static bool is_among(struct bytes name, const char *list)
     return false;
 }
 
-/* Writes one byte for each letter: in lower case, and '?' for anything but printable ASCII. */
+/* Writes `name` in lower case, with one '?' for each character that is not printable ASCII. */
 static void put_letters(struct writer *out, struct bytes name)
 {
     for (size_t i = 0; i < name.len; i++)
-        if ((name.at[i] & 0xc0) != 0x80) /* UTF-8 continuation bytes are no letters */
+        if ((name.at[i] & 0xc0) != 0x80) /* Skip UTF-8 continuation bytes. */
             put_u8(out, isgraph(name.at[i]) ? (uint8_t)tolower(name.at[i]) : '?');
 }
 
@@ -72,8 +74,8 @@ static struct bytes nearest(struct bytes letters, const char *known)
 {
     unsigned edits_max = letters.len >= MISSPELT_LETTERS_MIN ? EDITS_MAX : 0;
     for (unsigned edits = 0; edits <= edits_max; edits++) {
-        /* Names after a semicolon came with a later release than their route. Similar names
-         * stay ignored, because programs may have sent them before. */
+        /* Only the names before the semicolon are compared. The others were added in a later
+         * release, and existing programs that send a similar name must not start to get errors. */
         for (const char *list = known; list < known + strcspn(known, ";");) {
             struct bytes word = next_word(&list);
             if (is_near(letters, word, edits))
@@ -100,7 +102,8 @@ static struct bytes meant_by(struct bytes letters, const char *known)
     return nearest(letters, known);
 }
 
-/* Writes those of the `meant` names that this endpoint has, or else all that it has. */
+/* Suggests the names in `meant` that the endpoint accepts. If it accepts none of them, lists all of
+ * its parameters (`known`). */
 static void put_advice(struct writer *out, struct bytes meant, const char *known)
 {
     unsigned count = 0;

@@ -1,9 +1,10 @@
 /*
  * Query parameters that an endpoint does not know. They are ignored (`?x=1`, `?_=1700000000`),
- * unless the client would then take the response for something that it is not. That is so for:
+ * unless that would mislead the client, which might take a full list for a filtered one. So a
+ * request is refused if it has:
  *
- *   1. a usual word for paging, filtering or sorting, in any case;
- *   2. a known name in another case;
+ *   1. a usual word for paging, filtering or sorting, in upper or lower case;
+ *   2. a known name with different capitalization;
  *   3. a name of four letters or more that is one or two edits away from a known one. An edit
  *      inserts, deletes or replaces a letter, or swaps two neighbours.
  */
@@ -20,7 +21,7 @@
  */
 bool unknown_parameters_mislead(const struct request *request, const char *known,
                                 char ret_detail[static UNKNOWN_PARAMETERS_DETAIL_BYTES]);
-/* Returns true if `name` is `known` in another case, or a misspelling of it (rules 2 and 3). */
+/* Returns true if `name` matches a name in `known`, apart from capitalization or a small typo. */
 bool unknown_parameters_misspell(struct bytes name, const char *known);
 
 #endif

@@ -1,5 +1,5 @@
-/* The commands on directories and tokens, whose answers may borrow from the view. It is for
- * raft/directory only. */
+/* Applies administrative commands, such as those on directories, tokens and roles. Their answers
+ * may point into the state's rows. This header is private to raft/directory. */
 #ifndef ROLLCALL_DIRECTORY_ADMIN_PRIVATE_H
 #define ROLLCALL_DIRECTORY_ADMIN_PRIVATE_H
 
@@ -46,8 +46,8 @@ struct admin_object mappings_describe(const struct state_view *view, const struc
 struct users_answer mappings_prepare(struct applying *entry, struct admin_change *change);
 
 struct users_answer directory_load(struct applying *entry, struct admin_change *change);
-/* Cancels a move to another cluster. Unfreezes the directory and, as a load does, raises its
- * sequence numbers and adds an EVENT_DIRECTORY_LOADED. */
+/* Cancels the move of a directory to another cluster. Unfreezes the directory, raises its event
+ * sequence numbers, and adds an EVENT_DIRECTORY_LOADED, as loading it from a backup would. */
 struct users_answer directory_reclaim(struct applying *entry, struct admin_change *change);
 struct users_answer directory_load_rows(struct applying *entry);
 

@@ -1,16 +1,18 @@
 /*
- * The events of warnings. No write emits them, because warnings also begin and end by the clock,
- * and a provider could make one flicker. The leader proposes an ANNOUNCE where one is due.
+ * Emits the events that announce the beginning and the end of a warning. The leader proposes an
+ * ANNOUNCE command when such an event is due. Ordinary writes do not emit them, because warnings
+ * also change as time passes, and a provider's writes could turn a warning on and off rapidly.
+ * Each kind of warning has a struct warning_state, which follows these rules:
  *
  *  1. A kind's `announced` is the `since` of its last directory.warning event, or 0 once its end
  *     was announced. For `source`, `announced_cause` is the `state` in that event.
  *  2. The beginning of a kind is announced at most once in BEGIN_PAUSE_MS. A warning that begins
- *     again sooner is announced after the pause, if it still stands.
+ *     again sooner is announced after the pause, if it is still active.
  *
  * From FORMAT_CAUSES on:
  *
  *  3. An application can also learn of a warning by a read or a sync, and then needs an event for
- *     its end. So a warning that stood without an event gets `announced` too. Its bit in
+ *     its end. So `announced` is also set for a warning that was active without an event. A bit in
  *     `unannounced` records that its beginning had no event.
  *  4. A leaver may lose its groups just before it is deactivated, so the event for `roles_lost`
  *     waits for LOSS_PAUSE_MS. When the loss becomes large, that is announced despite rule 2, and

@@ -1,5 +1,6 @@
-/* The vendor's roles, and the mappings of groups to them. The catalogue has every role that a
- * directory or a load names; only the unswept rows of a deleted directory may name others. */
+/* The catalogue of roles, and the mappings of groups to roles. Every role that a directory uses
+ * must exist, even while the directory is being loaded from a backup. Only the leftover rows of a
+ * deleted directory may refer to a missing role. */
 #include "raft/directory/admin/admin_private.h"
 #include "raft/directory/history/unsettled.h"
 #include "raft/directory/protocol/mapping.h"

@@ -8,7 +8,7 @@
 
 /* A token's `worked_ms` is updated once in this interval, so most writes do not change its row. */
 #define WORKED_STEP_MS UINT64_C(10000)
-/* The search for a valid token reads at most this many, starting with the latest to succeed. */
+/* working_token examines at most this many tokens, starting with the one that succeeded last. */
 #define TOKENS_SEARCHED 16u
 
 static bool applies(const struct state_view *view)
@@ -51,9 +51,10 @@ bool cut_off_ignores(const struct applying *entry, const struct directory_row *d
     if (secret.len == 0 || view_get(entry->view, &ROW(TABLE_SECRETS, secret, .hash = secret)) ||
         !tokens_find_revoked(entry->view, secret, &revoked))
         return false;
-    /* A revocation from an earlier format has no token id to compare. Such a token counts as
-     * superseded only if another token has succeeded since the revocation. An earlier success may
-     * have been a mere test. */
+    /* A token that was revoked under an older format has no recorded id, so it cannot be compared
+     * with `writer`. Requests with it are ignored if another token has succeeded since the
+     * revocation. A success before the revocation does not count, because it may have been a
+     * test. */
     if (revoked.token == 0 &&
         working_token(entry, directory->name).worked_ms >= larger(revoked.time_ms, 1))
         return true;
@@ -64,7 +65,7 @@ bool cut_off_ignores(const struct applying *entry, const struct directory_row *d
 /* --- the cause -------------------------------------------------------------------------------- */
 
 struct cause {
-    uint64_t from_ms; /* 0 if there is no cause */
+    uint64_t from_ms; /* when the warning `cut_off` begins, or 0 if it has no cause */
     uint64_t kind;    /* an enum warning_cut_cause */
 };
 
@@ -79,7 +80,8 @@ static bool is_in_service(const struct directory_row *directory, const struct pr
     return directory->frozen == 0 && profile->never_live == 0;
 }
 
-/* Stores the cause. The warning stays hidden while the directory is out of service (rule 5). */
+/* Stores the cause of the warning `cut_off`. The warning stays hidden while the directory is frozen
+ * or has never been live (rule 5 of cut_off.h). */
 static void set_cause(const struct applying *entry, const struct directory_row *directory,
                       struct cause cause)
 {
@@ -91,8 +93,9 @@ static void set_cause(const struct applying *entry, const struct directory_row *
     warnings_store(entry->view, directory, WARNING_CUT_OFF, state, entry->clock_ms);
 }
 
-/* If the warning already has a cause, a second cause never postpones its start. If that second
- * cause is one with a delay (rule 3), it is ignored. */
+/* Records a cause of `cut_off`, if the provider has worked before. A second cause never postpones
+ * the warning. It is ignored if it would take effect only after CUT_OFF_WAIT_MS (rule 3 of
+ * cut_off.h). */
 static void add_cause(const struct applying *entry, const struct directory_row *directory,
                       enum warning_cut_cause kind)
 {
@@ -130,8 +133,8 @@ void cut_off_dismiss(const struct applying *entry, const struct directory_row *d
 
 /* --- successes -------------------------------------------------------------------------------- */
 
-/* Records a success of the provider (rule 1 of cut_off.h). For a Google run, `token` is all
- * zeros. */
+/* Records a successful request of the identity provider, which clears the warning (rule 1 of
+ * cut_off.h). A sync from Google Workspace has no stored token, so `token` is then all zeros. */
 static void follow_success(const struct applying *entry, const struct directory_row *directory,
                            struct token_row token, uint64_t time_ms)
 {
@@ -144,7 +147,8 @@ static void follow_success(const struct applying *entry, const struct directory_
     }
     struct profile_row profile = directory_profile(view, directory->number);
     struct cause cause = cause_of(&profile);
-    /* A worker may report a connector's last read only after the source was disconnected. */
+    /* A success from before the source was disconnected does not clear the warning. Workers report
+     * reads with a delay, so such a success can arrive after the disconnection. */
     if (cause.kind == CUT_NO_SOURCE && time_ms + CUT_OFF_WAIT_MS < cause.from_ms &&
         time_ms < entry->clock_ms)
         return;
@@ -223,8 +227,9 @@ void cut_off_follow_revocation(const struct applying *entry, const struct token_
         add_cause(entry, &directory, CUT_NO_TOKEN);
 }
 
-/* If the source never had a successful run, a SCIM provider may still be at work. Then the
- * disconnection is a cause only if the directory has no working token. */
+/* Disconnecting a source that has synced successfully causes `cut_off`. If the source never synced,
+ * a SCIM provider may be supplying the users instead, so the warning is raised only if the
+ * directory has no working token. */
 void cut_off_follow_disconnection(const struct applying *entry, const struct source_row *source)
 {
     if (!applies(entry->view))

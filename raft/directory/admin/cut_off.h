@@ -5,9 +5,10 @@
  *     cause and any dismissal. A token that is bound to the directory records it in `worked_ms`.
  *  2. The profile's `writer` is the newest token that has written. Older revoked tokens count as
  *     superseded, and requests with them are ignored.
- *  3. Revoking the last working token, or disconnecting the source, is a cause after an hour.
- *  4. A request with a revoked token or to a wrong URL is a cause at once, unless a valid token has
- *     just succeeded.
+ *  3. Revoking the last working token, or disconnecting the source, raises the warning an hour
+ *     later.
+ *  4. A request with a revoked token or to a wrong URL raises the warning at once, unless a valid
+ *     token has just succeeded.
  *  5. The warning's values are the time and the kind of the cause. It has a `since_ms` only while
  *     the directory is unfrozen, and is or was live. Connecting a source clears the cause.
  *
@@ -40,7 +41,8 @@ void cut_off_settle(const struct applying *entry, const struct directory_row *di
  * an upgrade or a load, this counts those uses as successes. */
 void cut_off_adopt(struct state_view *view, const struct directory_row *directory);
 
-/* Returns true if the secret is revoked, and its token is superseded or could only read. */
+/* Returns true if a request with this secret must not cause a warning: its token is revoked, and
+ * either was read-only or has been replaced by a newer token. */
 bool cut_off_ignores(const struct applying *entry, const struct directory_row *directory,
                      struct bytes secret);
 

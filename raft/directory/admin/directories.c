@@ -196,7 +196,8 @@ struct users_answer directory_prepare(struct applying *entry, struct admin_chang
         mass_removal_dismiss(view, directory->number, entry->time_ms);
     if (change->before != NULL && change->before->directory.frozen > directory->frozen &&
         view->counters.format >= FORMAT_LANES)
-        webhooks_wake_syncs(view, directory->name); /* No sync can finish while frozen. */
+        /* The directory is being unfrozen, so its webhook syncs can now finish. */
+        webhooks_wake_syncs(view, directory->name);
     struct row profile = {TABLE_PROFILES, .profile = directory_profile(view, directory->number)};
     bool has_new_profile = row_set_fields(&profile, change->wanted);
     profile.profile.never_live |= change->verb == ADMIN_CREATE;
@@ -277,7 +278,8 @@ static uint32_t sweep(struct state_view *view, struct garbage_row garbage, uint3
     return count < most ? count : most;
 }
 
-/* Ends the loads (directory_load.c) that have got no rows for STATE_STAGE_MS. */
+/* Abandons each load from a backup (directory_load.c) that has received no rows for
+ * STATE_STAGE_MS. */
 static void expire_loads(struct state_view *view)
 {
     struct map_range range = all_of(view, TABLE_LOADS);

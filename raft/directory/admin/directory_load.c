@@ -7,8 +7,8 @@
  *     membership must come after its group and its member, and a mapping after its group. Tokens
  *     wait in TABLE_GUESTS.
  *  3. If the rows match the digest in LOAD, the directory and its tokens become visible.
- *  4. The directory may have lived on after the backup, in any cluster. So ids skip a large random
- *     amount, ETags get a random base, and sequence numbers are lifted (history/sequence.h).
+ *  4. The directory may have been used after the backup, in any cluster. So ids skip a large random
+ *     amount, ETags get a random base, and sequence numbers are raised (history/sequence.h).
  */
 #include "raft/directory/admin/admin_private.h"
 #include "raft/directory/admin/rules.h"
@@ -25,8 +25,8 @@
 #include "raft/directory/store/valid.h"
 #include "raft/directory/webhooks/webhooks_private.h"
 
-/* Ids issued after the backup must not be reused, so a load skips at least this many, and fewer
- * than twice as many (rule 4). */
+/* Ids that were issued after the backup must not be reused, so loading a directory advances its id
+ * counters by a random amount between SKIP and 2 * SKIP (rule 4 above). */
 #define SKIP (UINT64_C(1) << 36)
 
 static struct users_answer give_up(struct state_view *view, uint64_t load, struct users_answer why)
@@ -79,8 +79,8 @@ static bool adopt(const struct state_view *view, struct load_row *load, struct r
         if (view->counters.format < FORMAT_ACTIVE && row->user.document.len == 0 &&
             (row->user.flags & PERSON_INACTIVE) != 0)
             return false;
-        /* Role slots differ between clusters, so the mask of lost roles is dropped. Any role that
-         * the user gains then ends the loss. */
+        /* A role's bit differs between clusters, so the mask of the user's lost roles is cleared.
+         * The user then stops counting for the warning `roles_lost` on gaining any role. */
         MASK_SET(row->user.lost_mask, ROLE_MASK_NONE);
         if (!valid_user(&row->user) ||
             (view->counters.format < FORMAT_WORK_EMAIL && row->user.document.len > 0 &&
@@ -94,7 +94,7 @@ static bool adopt(const struct state_view *view, struct load_row *load, struct r
         row->group.version = load->version;
         if (view->counters.format < FORMAT_EVIDENCE && (row->group.mark | row->group.writer) != 0)
             return false;
-        if (row->group.writer != WRITER_NONE) /* The tokens get other ids. */
+        if (row->group.writer != WRITER_NONE) /* Forget the writer: loaded tokens get new ids. */
             row->group.writer = WRITER_UNKNOWN;
         load->bytes += row->group.document.len;
         return row->group.id >= 1 && row->group.id <= USER_ID_MAX &&
@@ -176,8 +176,9 @@ static uint64_t highest_id(const struct state_view *view, enum table table, uint
     return larger(last, table == TABLE_USERS ? row.user.id : row.group.id);
 }
 
-/* Raises the ids, sequence numbers and ETags (rule 4). If this cluster has already used higher
- * sequence numbers under the directory's name, the sequence continues from those. */
+/* Advances the ids, sequence numbers and ETags past any that were issued after the backup (rule 4
+ * above). If this cluster has already used higher sequence numbers under the directory's name, the
+ * sequence continues from those. */
 static void skip_numbers(const struct applying *entry, struct directory_row *directory)
 {
     const struct admin_directory *file = &entry->command->admin.wanted.directory;
@@ -204,7 +205,7 @@ static void admit_tokens(const struct applying *entry, const struct directory_ro
     struct map_cursor cursor;
     for (uint64_t last = 0; view_first_row(view, view_range(view, &row, 1), &cursor, &row);
          (void)view_delete(view, &row)) {
-        struct guest_row guest = row.guest; /* Its hash borrows from the cursor. */
+        struct guest_row guest = row.guest; /* guest.hash points into the cursor. */
         if (view_get(view, &ROW(TABLE_SECRETS, secret, .hash = guest.hash)))
             continue;
         if (guest.id != last) {
@@ -214,7 +215,8 @@ static void admit_tokens(const struct applying *entry, const struct directory_ro
             token.token.directory = directory->name;
             token.token.client = guest.client != 0 ? guest.client : guest.id;
             view_put(view, &token);
-            (void)view_get(view, &token); /* The put may have moved what the row borrowed. */
+            /* The row is read again, because view_put may have moved the strings it points to. */
+            (void)view_get(view, &token);
             fields = tokens_describe(view, &token);
             audit_add(entry,
                       (struct audit_act){"token", "loaded", directory->name, .after = &fields});
@@ -243,8 +245,9 @@ static struct users_answer finish(struct applying *entry, struct admin_change *c
         highest = larger(highest, directory.last_event + 1);
     struct map_range guests =
         view_range(view, &ROW(TABLE_GUESTS, guest, .directory = file->load), 1);
-    /* A restore relies on two bounds: no token's id exceeds the log index, and no other id exceeds
-     * it by more than `id_lead`. */
+    /* The load is rejected if its digest is wrong or its ids are too high. Restoring a cluster
+     * relies on two bounds, which are kept here: no token's id exceeds the log index, and no other
+     * id exceeds that index by more than `id_lead`. */
     if (load.load.digest != file->digest || highest > USERS_KEPT_ID_MAX ||
         directory.last_event > SEQUENCE_LOADED_MAX ||
         larger(view->counters.tokens, view->counters.id_base) + guests.end - guests.first >

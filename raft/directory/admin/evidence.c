@@ -42,9 +42,10 @@ static void settle_refused(struct state_view *view, const struct directory_row *
     warnings_set(view, directory, WARNING_REFUSED, values, now_ms);
 }
 
-/* Once the warning `sign_ins` has begun, one user with a failed sign-in is enough to keep it,
- * because adding or removing users does not repair the sign-in. After a sign-in has found its user
- * (`was_found`), the full threshold applies again. */
+/* Updates the warning `sign_ins`. It begins when sign-ins have failed for SIGN_INS_REPORTED_USERS
+ * users, or for all active users. After that, one such user is enough to keep it, because adding or
+ * removing users repairs nothing. When a sign-in succeeds (`was_found`), the first threshold
+ * applies again. */
 static void settle_reports(struct state_view *view, const struct directory_row *directory,
                            bool was_found, uint64_t now_ms)
 {
@@ -85,7 +86,9 @@ void evidence_settle(struct state_view *view, const struct directory_row *direct
     bool has_keys = profile.match == MATCH_EXTERNAL_ID;
     bool warns_of_keys = warning_states_get(profile.warning_states, WARNING_KEYS).since_ms != 0;
     if (warning_states_get(profile.warning_states, WARNING_REFUSED).since_ms != 0)
-        settle_refused(view, directory, now_ms); /* Only a note can begin `refused`. */
+        /* This only updates or ends the warning `refused`. It begins in take_note, when a worker
+         * reports a refused request. */
+        settle_refused(view, directory, now_ms);
     uint64_t missed = has_keys ? count_missed(view, &profile) : 0;
     uint64_t names = has_keys ? count_names(view, directory->number) : 0;
     if (names == 0 && profile.names_dismissed != 0)
@@ -101,7 +104,8 @@ void evidence_settle(struct state_view *view, const struct directory_row *direct
     settle_reports(view, directory, false, now_ms);
 }
 
-/* Finds the directory that had this name at entry `index`. */
+/* Finds the directory with this name. Returns false if there is none, or if it was created after
+ * the log index `index`, and so is not the one that the worker saw. */
 static bool find_home(const struct state_view *view, struct bytes name, uint64_t index,
                       struct directory_row *home)
 {

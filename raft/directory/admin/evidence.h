@@ -12,8 +12,8 @@ struct users_answer evidence_take(struct applying *entry, struct bytes notes,
  * become invalid. */
 void evidence_settle(struct state_view *view, const struct directory_row *directory,
                      uint64_t now_ms);
-/* Dismisses both causes of `keys`. KEYS_ARE_NAMES can return only after a time in which at most
- * half of the keys were names. */
+/* Dismisses the warning `keys`, whatever its cause. The cause KEYS_ARE_NAMES (most externalIds are
+ * names rather than stable ids) stays suppressed until that condition has ended and begun again. */
 void evidence_dismiss_keys(struct state_view *view, uint64_t directory);
 
 #endif

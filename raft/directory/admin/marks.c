@@ -48,7 +48,8 @@ uint32_t marks_of(const struct state_view *view, const struct directory_row *dir
 {
     uint64_t number = directory->number;
     struct profile_row profile = directory_profile(view, number);
-    /* The directory `default` often has no provider, or one whose token is in the token file. */
+    /* The directory `default` is not marked for a missing provider or token, because it often has
+     * no provider, or one whose token is in the token file. */
     bool has_provider = !bytes_equal(directory->name, bytes_of_text(DIRECTORY_DEFAULT));
     bool has_users = search_count(view, number) > 0, has_asked = profile.request_ms != 0;
     uint32_t marks =

@@ -5,7 +5,8 @@
 
 #include "raft/directory/store/view.h"
 
-/* Returns the bit 1 << mark for each enum overview_mark that a reader with this role may see. */
+/* Returns the directory's marks as a mask, with one bit per enum overview_mark. Marks that a token
+ * with this role may not see are left out. */
 uint32_t marks_of(const struct state_view *view, const struct directory_row *directory,
                   unsigned role, uint64_t now_ms);
 

@@ -1,4 +1,4 @@
-/* What is the same for all administrative resources: finding, listing and changing an object. */
+/* The code that all administrative resources share to find, list and change an object. */
 #include "raft/directory/admin/admin_private.h"
 #include "raft/directory/admin/cut_off.h"
 #include "raft/directory/admin/rules.h"
@@ -35,7 +35,8 @@ static const struct {
 
 _Static_assert(ROLE_NAME_BYTES_MAX <= DIRECTORY_NAME_BYTES_MAX, "a walk holds either name");
 
-/* Gives the next row that may match, by its key or an index if `like` allows that. */
+/* Reads the next row that may match the filter walk->like, and returns false at the end. It uses a
+ * direct lookup or an index if the filter allows that, and otherwise scans the table. */
 static bool next_row(const struct state_view *view, struct admin_walk *walk, struct row *row)
 {
     const struct admin_object *like = &walk->like;
@@ -204,7 +205,8 @@ static void record(const struct applying *entry, const struct admin_change *chan
     } else if (wanted->type == ADMIN_DIRECTORY && admin_has(wanted, ADMIN_DIRECTORY_mass_removal) &&
                act.before != NULL && act.before->directory.mass_until_ms > entry->time_ms) {
         marked = *act.before;
-        marked.directory.mass_until_ms = UINT64_MAX; /* In the record, it never expires. */
+        /* The audit record must always show the dismissed warning, so this copy never expires. */
+        marked.directory.mass_until_ms = UINT64_MAX;
         after.directory.mass_until_ms = 0;
         act.before = &marked;
         act.more = ADMIN_BIT(ADMIN_DIRECTORY_mass_removal) | ADMIN_BIT(ADMIN_DIRECTORY_mass_users) |
@@ -248,7 +250,8 @@ static struct users_answer change_object(struct applying *entry, const struct st
         rules_strip(entry, wanted->own_role.name);
     record(entry, &change);
     if (change.verb == ADMIN_DELETE) {
-        if (!entry->state->pending.deletes_role) /* See roles/unmap.c. */
+        /* A custom role's row is not deleted here, but later by roles/unmap.c. */
+        if (!entry->state->pending.deletes_role)
             (void)view_delete(entry->view, &change.row);
         if (wanted->type == ADMIN_TOKEN) {
             warnings_follow_tokens(entry->view, change.row.token.directory, entry->clock_ms);
@@ -257,9 +260,11 @@ static struct users_answer change_object(struct applying *entry, const struct st
         return ANSWER(USERS_DONE, done, id);
     }
     view_put(entry->view, &change.row);
-    (void)view_get(entry->view, &change.row); /* The answer must not borrow from `old`. */
+    /* The row is read again, so that the answer does not point into `old`, which is released. */
+    (void)view_get(entry->view, &change.row);
     struct admin_object after = types[wanted->type].describe(entry->view, &change.row);
-    if (change.verb == ADMIN_PUT) /* A mapping is too large for the reply cache. */
+    /* The answer to a PUT omits the mapping, which is too large for the reply cache. */
+    if (change.verb == ADMIN_PUT)
         return ANSWER(USERS_DONE, done, id);
     return answer.kind == USERS_OBJECT ? ANSWER(USERS_OBJECT, object, after) : answer;
 }

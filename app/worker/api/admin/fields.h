@@ -9,14 +9,15 @@ struct exchange;
 
 /* An HTTP request, parsed into a USERS_ADMIN command. */
 struct fields_request {
-    struct users_command command;    /* It borrows from `texts` and from the path. */
+    struct users_command command;    /* Its strings point into `texts` and the request's path. */
     struct bytes values[ADMIN_TAGS]; /* the raw JSON of the body's fields, by tag */
     const char *fault;               /* NULL, or the error message for the first invalid field */
     struct body_fault detail;
     uint8_t texts[ADMIN_BYTES_MAX];
 };
 
-/* Returns an object that has only the key from the path, or is empty if the path has no key. */
+/* Returns an object in which only the key (the name or id in the request's path) is set. If the
+ * path has no key, the object is empty. */
 struct admin_object fields_of_path(const struct exchange *x, enum admin_type type);
 /* Reads the path, the headers and, if the verb takes fields, the body as a merge patch. Returns
  * false if it has already sent an error response. */
@@ -31,7 +32,7 @@ void fields_add(struct writer *out, const struct exchange *x, const struct admin
                 uint64_t tags);
 void fields_add_group(struct writer *out, const char *label, uint64_t id);
 
-/* Writes a field of the form AS_WARNINGS (warnings.c). */
+/* Writes the directory's warnings as the JSON field `label`. It is defined in warnings.c. */
 void warnings_add(struct writer *out, const char *label, const struct admin_directory *directory);
 
 /* Reads a JSON array of role names into the empty writer `list`, in the format of role.h. */

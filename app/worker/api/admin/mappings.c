@@ -14,7 +14,9 @@ static void put_waiting(struct writer *out, const struct exchange *x, struct rea
 {
     struct admin_object object = get_admin_object(in);
     json_begin(out, NULL, '{');
-    fields_add(out, x, &object, object.sets); /* A deleted group has no members to count. */
+    /* This mapping's group was deleted, so only the fields in `sets` are written, without the
+     * member counts. */
+    fields_add(out, x, &object, object.sets);
     json_end(out, '}');
 }
 

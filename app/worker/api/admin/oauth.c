@@ -28,7 +28,7 @@ static void refuse(struct exchange *x, unsigned status, const char *code, const 
         on_identified(&x->call, NULL);
 }
 
-/* A parameter without a value counts as omitted (§3.2). */
+/* Returns false if the parameter is missing or empty, which RFC 6749 §3.2 treats alike. */
 static bool has_value(const struct request *form, const char *name)
 {
     uint8_t first;
@@ -53,7 +53,8 @@ static bool on_written(struct exchange *x, const struct users_answer *answer)
                   : end_ms > now_ms ? end_ms - now_ms
                                     : 0) /
                      1000);
-    if (x->oauth.has_scope) /* The scope is the token's role, whatever was asked for (§3.3). */
+    /* If the client asked for any scope, the response names the token's role (RFC 6749 §3.3). */
+    if (x->oauth.has_scope)
         json_add_string(&out, "scope", bytes_of_text(token_role_text(x->scope.role)));
     json_end(&out, '}');
     writes_answer_json(x, answer, writer_bytes(&out), bytes_of_text(""));

@@ -1,4 +1,4 @@
-/* What the routes of all administrative resources share: lists, single objects and writes. */
+/* Helpers with which the routes of all administrative resources list, get and write objects. */
 #include "app/worker/api/admin/admin.h"
 
 #include "app/worker/api/reading.h"

@@ -1,4 +1,5 @@
-/* /directories and /tokens with `offset`, `search` or `filter`: see protocol/overview.h. */
+/* Serves GET /directories and GET /tokens when the query has `offset`, `search` or `filter`. See
+ * raft/directory/protocol/overview.h. */
 #include "app/worker/api/admin/admin.h"
 
 #include "app/worker/api/reading.h"

@@ -19,8 +19,8 @@ static bool is_name(const struct exchange *x, struct bytes name)
     return admin_resource(type_of(x))->fields->valid(name);
 }
 
-/* Decodes the name in the path, where clients may write its colons as %3A. Returns false if it has
- * answered the request. */
+/* Decodes the role name in the path, in which clients may write a colon as %3A. If the name is
+ * invalid, sends 404 and returns false. */
 static bool read_name(struct exchange *x)
 {
     struct writer name = writer_of(x->text, ROLE_NAME_BYTES_MAX + 1);

@@ -1,4 +1,5 @@
-/* /rules of a directory: the roles that attributes give. The list is read and replaced whole. */
+/* The /rules of a directory, which give roles to users by the values of their attributes. The list
+ * of rules is always read and replaced as a whole. */
 #include "app/worker/api/admin/admin.h"
 
 #include "app/worker/api/reading.h"
@@ -76,7 +77,8 @@ static bool pack_rule(struct bytes json, struct writer *list)
     return true;
 }
 
-/* Returns NULL, or an error message. Packing stops as soon as `list` exceeds RULES_BYTES_MAX. */
+/* Encodes a JSON array of rules into `list`, and stops early if `list` exceeds RULES_BYTES_MAX.
+ * Returns NULL, or an error message. */
 static const char *pack_rules(struct bytes json, struct writer *list, struct body_fault *detail)
 {
     struct reader in = reader_of(json);

@@ -1,5 +1,5 @@
-/* GET /sign-ins: recent failed sign-ins. These are reports from the application, and lookups whose
- * key matched nobody although their hint was the email of a user. */
+/* GET /sign-ins lists recent failed sign-ins. A failure is listed if the application reported it,
+ * or if a lookup at /access found nobody although its `hint` parameter was a user's email. */
 #include "app/worker/api/admin/admin.h"
 
 #include "app/shared/event_json.h"

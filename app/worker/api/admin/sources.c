@@ -1,5 +1,5 @@
-/* The /source of a directory: its settings and state, its runs, and the removals that are held back
- * until they are approved. */
+/* The routes under /source. A source is an external directory from which a connector copies users.
+ * The routes serve its settings and state, its sync runs, and the removals that await approval. */
 #include "app/worker/api/admin/admin.h"
 
 #include "app/shared/event_json.h"
@@ -52,7 +52,7 @@ static void answer_source(struct exchange *x, const struct call_users *chunk)
     struct writer out = writer_of(body, sizeof(body));
     struct reader in = reader_of(chunk->users);
     struct admin_object object = get_admin_object(&in);
-    enum token_role role = x->scope.role; /* It is TOKEN_NONE where no token is needed. */
+    enum token_role role = x->scope.role; /* TOKEN_NONE if the request needed no token */
     bool is_run = x->noted.token == SOURCE_TOKEN_ID;
     if (object.source.type == SOURCE_NONE) {
         answer_missing(x, chunk->index, &object);
@@ -97,7 +97,8 @@ static void add_named(struct writer *out, const char *label, uint64_t ref,
     json_end(out, '}');
 }
 
-/* Writes the held removals of one kind. `label` is "users", "groups" or "memberships". */
+/* Writes an array of the removals that await approval. `label` names the array and selects their
+ * kind: "users", "groups" or "memberships". */
 static void add_held(struct writer *out, const char *label, struct reader in)
 {
     json_begin(out, label, '[');

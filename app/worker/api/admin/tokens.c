@@ -31,7 +31,7 @@ static void add_secret(struct writer *out, const struct exchange *x, uint64_t ro
 
 /* --- reads ------------------------------------------------------------------------------------ */
 
-/* The link to the next page keeps the selected directory. */
+/* Writes the query parameters of the link to the next page, including any `directory` filter. */
 static void put_after(struct writer *out, const struct exchange *x, struct reader *in)
 {
     struct reader like = reader_of(x->call.ask.list.text);
@@ -132,7 +132,9 @@ void tokens_post(struct exchange *x)
         return;
     r.fault = fault_of(&r);
     struct users_command wanted = {.kind = USERS_ADMIN, .admin = r.command.admin};
-    released_downgrade(&wanted); /* The first try may have gone to a worker of 0.4.0. */
+    /* The fingerprint is computed from the command as release 0.4.0 encodes it, because the first
+     * try may have gone to a worker of that release. */
+    released_downgrade(&wanted);
     users_command_put(&encoded, &wanted);
     r.command.key.fingerprint = idempotency_digest(writer_bytes(&encoded));
     if (!r.command.keyed)

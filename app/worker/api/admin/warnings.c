@@ -1,4 +1,5 @@
-/* The `warnings` of a directory, and DELETE of its /warnings/{kind}. */
+/* Renders the `warnings` field of a directory, and serves DELETE /warnings/{kind}, which dismisses
+ * a warning. */
 #include "app/worker/api/admin/admin.h"
 
 #include "app/shared/warning_json.h"
@@ -9,8 +10,8 @@ void warnings_add(struct writer *out, const char *label, const struct admin_dire
 {
     uint8_t buffer[WARNINGS_BYTES_MAX];
     struct writer packed = writer_of(buffer, sizeof(buffer));
-    /* `warning` is set only for a dismissal. Its audit record shows that one warning, even after
-     * the warning would have expired. */
+    /* Normally all current warnings are written. In the audit record of a dismissal, `warning` is
+     * the dismissed kind plus 1, and only that warning is written, even if it has expired since. */
     if (directory->warning == 0)
         (void)warning_pack_all(&packed, directory, clock_wall_ms());
     else if (directory->warning <= WARNING_KINDS)

@@ -12,7 +12,8 @@
 
 static void refuse_for_sync(struct exchange *x, struct users_answer answer, uint8_t verb)
 {
-    /* USERS_CONDITION_FAILED would add an ETag to the response, but endpoints have no ETag. */
+    /* The answer's kind is replaced, because USERS_CONDITION_FAILED would add an ETag to the
+     * response, and webhook endpoints have none. */
     answer.kind = USERS_NOT_FOUND;
     if (verb == ADMIN_SYNC)
         writes_answer_problem(
@@ -141,7 +142,8 @@ void webhooks_seek(struct exchange *x)
 
 void webhooks_sync(struct exchange *x)
 {
-    /* An oversized body has been dropped, and an empty body would sync all directories. */
+    /* An oversized body was discarded, so the request is refused. Otherwise its body would count as
+     * empty, which asks for a sync of all directories. */
     if (x->request.too_big)
         respond_too_big(x);
     else

@@ -17,12 +17,13 @@ struct webhooks_request {
     struct users_answer written; /* the result of the write; its index is 0 in a GET */
     uint8_t secret[WEBHOOK_SECRET_BYTES];
     struct writer text; /* the response body, in a growing buffer that this struct owns */
-    /* Whether an endpoint's object is open in `text`, and that endpoint's totals so far. */
+    /* `is_open` is true once an endpoint's JSON object has been started in `text`. The numbers
+     * summarize the delivery queues of that endpoint that have been read so far. */
     bool is_open;
     uint64_t waiting, oldest_ms, failing, syncing;
 };
 
-void webhooks_get(struct exchange *x); /* of one endpoint, or of all */
+void webhooks_get(struct exchange *x); /* Returns one endpoint, or lists all endpoints. */
 void webhooks_post(struct exchange *x);
 void webhooks_patch(struct exchange *x);
 void webhooks_delete(struct exchange *x);

@@ -79,8 +79,9 @@ static void add_details(struct writer *out, const struct webhook_failure *failur
         event_json_add_ref(out, "group", failure->group);
 }
 
-/* Adds a lane to the open endpoint. The node sends the lane of test events first, so `last_test` is
- * written before the array `failing` is opened. */
+/* Adds a lane (one directory's delivery queue) to the endpoint that is being rendered. The node
+ * sends the lane of test events first, so `last_test` is written before the array `failing`
+ * begins. */
 static void add_lane(struct webhooks_request *r, const struct webhook_lane *lane)
 {
     struct writer *out = &r->text;
@@ -178,7 +179,8 @@ static void on_items(struct exchange *x, const struct call_users *chunk)
             break;
         if (item.kind == WEBHOOK_LANE) {
             if (item.lane.failure.status != 0 && x->scope.role == TOKEN_SUPPORT)
-                item.lane.failure.text.len = 0; /* The receiver may have quoted a secret. */
+                /* Support staff do not see the receiver's response, which may quote a secret. */
+                item.lane.failure.text.len = 0;
             add_lane(r, &item.lane);
         } else {
             close_endpoint(r);
@@ -198,7 +200,7 @@ static void on_items(struct exchange *x, const struct call_users *chunk)
     }
 }
 
-/* `id` is 0 for all endpoints. */
+/* Prepares the call that reads the endpoint `id` from the node, or all endpoints if `id` is 0. */
 static void begin(struct exchange *x, uint64_t id)
 {
     x->sender = &gatherer;

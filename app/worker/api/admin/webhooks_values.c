@@ -1,4 +1,4 @@
-/* Reading the URL and the headers of an endpoint. */
+/* Parses and validates the URL and the custom headers of a webhook endpoint. */
 #include "app/worker/api/admin/webhooks.h"
 
 #include <arpa/inet.h>

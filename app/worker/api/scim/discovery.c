@@ -7,8 +7,9 @@
 
 #define URN_CORE "urn:ietf:params:scim:schemas:core:2.0:"
 
-/* authentik splits a PATCH by `bulk.maxOperations`, although there is no /Bulk. Other directories
- * wait while a PATCH is applied, so this number is smaller than what a PATCH may have. */
+/* The value of `bulk.maxOperations`. Rollcall has no /Bulk, but the identity provider authentik
+ * uses this value to split its PATCH requests. It is below the real limit of a PATCH, because other
+ * directories wait while a large PATCH is applied. */
 #define OPERATIONS_ANNOUNCED 1000u
 _Static_assert(OPERATIONS_ANNOUNCED <= RESOURCE_OPERATIONS_MAX, "what is announced is accepted");
 
@@ -29,7 +30,8 @@ static void add_words(struct writer *out, const char *name, const char *words)
     json_end(out, ']');
 }
 
-/* Adds `meta` and ends the resource, which is at `base`, `path` and `id`. */
+/* Adds `meta` and closes the resource's JSON object. `meta.location` is the concatenation of
+ * `base`, `path` and `id`. */
 static void end_resource(struct writer *out, const char *type, struct bytes base, const char *path,
                          const char *id)
 {
@@ -56,7 +58,7 @@ static void put_config(struct writer *out, struct bytes base)
     put_text(out, "},\"bulk\":{\"supported\":false,\"maxPayloadSize\":0");
     json_add_u64(out, "maxOperations", OPERATIONS_ANNOUNCED);
     json_end(out, '}');
-    /* `pagination` of RFC 9865 §4 is left out, because python-scim's clients stop at it. */
+    /* The field `pagination` (RFC 9865 §4) is omitted, because python-scim's clients reject it. */
     end_resource(out, "ServiceProviderConfig", base, "/ServiceProviderConfig", "");
 }
 

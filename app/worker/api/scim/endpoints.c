@@ -40,7 +40,8 @@ static uint64_t ref_of_path(struct exchange *x)
     return 0;
 }
 
-/* Returns false if the request has been answered, because its body cannot be read. */
+/* Checks the body's media type, encoding and size. If the body is not acceptable, sends an error
+ * response and returns false. */
 static bool takes_body(struct exchange *x)
 {
     struct response refusal = {.status = 415, .accept = SCIM_MEDIA_TYPE ", application/json"};
@@ -279,7 +280,8 @@ struct compiling {
     bool is_valid;
     struct compiled compiled;
     struct scim_fault fault;
-    /* A large body would block the event loop, so a thread compiles it, with these fields. */
+    /* Compiling a large body would block the event loop, so another thread does it. The remaining
+     * fields are used only in that case. */
     uv_work_t work;
     struct service *service;
     struct fastcgi *lender;
@@ -301,7 +303,8 @@ static void compile_on_thread(uv_work_t *work)
     c->spent_ns = clock_thread_ns() - began_ns;
 }
 
-/* Gives the reply what it needs to note skipped members and ignored groups. */
+/* Copies to the reply the parts of the body that the write ignores: a user's `groups`, and the
+ * number of skipped ids. They are reported in /refusals after the write. */
 static void keep_ignored(struct scim_reply *r, enum item_type type, const struct compiled *compiled)
 {
     _Static_assert(9 * COMPILE_GROUPS_MAX < 2 * FILTER_BYTES_MAX, "they fit in place of filters");
@@ -323,7 +326,8 @@ static bool drops_key(struct bytes body)
     return false;
 }
 
-/* `x` is NULL if the request has ended meanwhile. */
+/* Sends the compiled command to the node, or the compilation error to the client. If the request
+ * ended during the compilation, `x` is NULL, and the command is only freed. */
 static void submit(struct exchange *x, struct compiling *c)
 {
     struct json_error error;
@@ -347,7 +351,7 @@ static void submit(struct exchange *x, struct compiling *c)
 static void on_compiled(uv_work_t *work, int status)
 {
     struct compiling *c = CONTAINER_OF(work, struct compiling, work);
-    assert(status == 0); /* It is never cancelled. */
+    assert(status == 0); /* Nothing cancels this work, so libuv reports no error. */
     pacing_charge_body(&c->service->pacing, writer_bytes(&c->name), c->spent_ns);
     submit(c->service->compiling, c);
     c->service->compiling = NULL;
@@ -356,7 +360,8 @@ static void on_compiled(uv_work_t *work, int status)
 
 static void compile_aside(struct exchange *x, const struct compiling *write)
 {
-    static struct compiling aside; /* A worker has one large body at a time. */
+    /* One static instance is enough, because a worker handles one large body at a time. */
+    static struct compiling aside;
     aside = *write;
     aside.service = x->service;
     aside.name = writer_of(aside.account, sizeof(aside.account));

@@ -66,8 +66,8 @@ bool parameters_read_projection(struct exchange *x, struct bytes search,
     return true;
 }
 
-/* Reads an integer; a negative one counts as 0, and a huge one as USER_ID_MAX. `*value` stays if
- * the parameter is missing. */
+/* Reads an integer parameter, clamped to the range from 0 to USER_ID_MAX. If the parameter is
+ * missing, `*value` is unchanged. Returns false if the parameter is malformed. */
 static bool read_integer(const struct request *request, struct bytes search, const char *name,
                          uint64_t *value)
 {
@@ -146,7 +146,8 @@ bool parameters_read_list(struct exchange *x, struct bytes search, struct scim_f
     }
     if (start > 1)
         return scim_refuse(ret_fault, "invalidValue", "give `cursor` or `startIndex`, not both");
-    query->limit += count > 0; /* One more shows whether there is a next page. */
+    /* One extra resource is requested, to learn whether there is a next page. */
+    query->limit += count > 0;
     query->after = reply_read_cursor(r, writer_bytes(&cursor));
     if (by_cursor < 0 || (writer_len(&cursor) > 0 && query->after == 0))
         return scim_refuse(ret_fault, "invalidCursor",

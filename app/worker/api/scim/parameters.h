@@ -7,11 +7,12 @@
 
 #include "app/worker/api/scim/reply.h"
 
-/* `search` is the validated JSON body of a POST to .search, or empty. Both functions fill in
- * x->scim. This one reads `attributes` and `excludedAttributes`. */
+/* Reads `attributes` and `excludedAttributes` into x->scim. Here and below, `search` is the
+ * validated JSON body of a POST to .search, and is empty for other requests. */
 NODISCARD bool parameters_read_projection(struct exchange *x, struct bytes search,
                                           struct scim_fault *ret_fault);
-/* Adds the filter and the page to x->call.ask.query, whose `types` must be set already. */
+/* Reads the filter and the pagination parameters into x->scim and x->call.ask.query. The query's
+ * `types` must be set already. */
 NODISCARD bool parameters_read_list(struct exchange *x, struct bytes search,
                                     struct scim_fault *ret_fault);
 

@@ -18,7 +18,8 @@
 
 static void go_on(struct exchange *x);
 
-/* Replies are reused, because malloc would return their pages to the kernel and fault them in. */
+/* A pool of unused reply structs. They are so large that free() would return their memory to the
+ * kernel, and each new request would then cause page faults. */
 static struct scim_reply *spares[64];
 static size_t spare_count;
 
@@ -54,14 +55,16 @@ struct scim_reply *reply_open(struct exchange *x)
         respond_refused(x, "the worker has no memory");
         return NULL;
     }
-    memset(r, 0, offsetof(struct scim_reply, store_bytes)); /* Most replies touch few pages. */
+    /* The large buffers at the end are not zeroed, because most replies use little of them. */
+    memset(r, 0, offsetof(struct scim_reply, store_bytes));
     r->status = 200;
     r->count = 1;
     r->store = writer_of(r->store_bytes, sizeof(r->store_bytes));
     r->text = writer_of(r->text_bytes, sizeof(r->text_bytes));
     reply_put_base(&r->store, x);
     r->rendering.base = writer_bytes(&r->store);
-    /* Older versions of authentik add no members to a group that is shown without `members`. */
+    /* An empty group is rendered with `"members":[]`, because older versions of authentik add no
+     * members to a group that lacks the field. */
     r->rendering.shows_no_members = true;
     x->sender = &sender;
     return x->scim = r;
@@ -123,8 +126,9 @@ static bool is_inside_resource(const struct scim_reply *r)
     return r->seen > 0 && r->seen <= r->count;
 }
 
-/* Compares the ignored `groups` of the body with `link`, the user's next real group, and counts
- * those that the user is not in. Both lists are in ascending order. */
+/* A write ignores `groups` in a user's body, but reports those that the user is not really in. This
+ * function consumes the body's groups up to `link`, the user's next real group, and counts the
+ * mismatches in `unjoined`. Both lists are in ascending order. */
 static void pass_groups(struct scim_reply *r, uint64_t link)
 {
     uint64_t previous = r->last_group;
@@ -206,7 +210,9 @@ static uint64_t digest_for_tag(const struct scim_reply *r)
     if (r->of_write || ref_type(r->ref) != ITEM_USER ||
         !projection_shows_links(&r->rendering.projection, ITEM_USER))
         return 0;
-    if (!r->ended) /* The rest of a long body is unknown, but the index determines it. */
+    /* A long body is not fully rendered yet, so the log index is used instead of a digest. The same
+     * index always gives the same body. */
+    if (!r->ended)
         return r->index;
     if (!r->rendering.has_links && !r->may_have_left)
         return 0;
@@ -215,7 +221,8 @@ static uint64_t digest_for_tag(const struct scim_reply *r)
     return get_u64(&in) | 1;
 }
 
-/* `location` must live as long as the response. */
+/* Returns the status and headers of the reply. The Location header points into `location`, which
+ * must live as long as the response. */
 static struct response response_of(const struct exchange *x, struct writer *location)
 {
     const struct scim_reply *r = x->scim;
@@ -249,7 +256,8 @@ static void respond_done(struct exchange *x)
     respond(x, &response);
 }
 
-/* Writes the head. Returns false if that has ended the request. */
+/* Sends the HTTP status and headers. Returns false if the request has ended, for example because
+ * the response has no body. */
 static bool begin(struct exchange *x)
 {
     struct scim_reply *r = x->scim;
@@ -263,7 +271,7 @@ static bool begin(struct exchange *x)
     response_put(&out, &response);
     assert(!out.bad);
     r->begun = true;
-    /* If this write fails, the next one fails too, and ends the request. */
+    /* A failure is ignored here, because the next write then fails too, and ends the request. */
     (void)!fastcgi_write(x->connection, writer_bytes(&out));
     if (!response.omit_body)
         return true;
@@ -289,7 +297,8 @@ static void give_up(struct exchange *x, const char *why)
         exchange_abort(x);
 }
 
-/* Renders the chunk until there is a piece to send. Returns false if the request has ended. */
+/* Renders items until REPLY_PIECE_BYTES are buffered or the node's chunk is used up. Returns false
+ * if the request has ended. */
 static bool fill(struct exchange *x)
 {
     struct scim_reply *r = x->scim;
@@ -309,7 +318,7 @@ static bool fill(struct exchange *x)
         } else if (x->request.method == METHOD_PATCH && r->rendering.projection.count == 0) {
             respond_done(x);
             return false;
-        } else { /* This is a replay, and the resource has been deleted since. */
+        } else { /* The write is a retry, and its resource was deleted after the first try. */
             struct resource gone = {.ref = r->ref, .version = r->version};
             gone.document = bytes_of_text("{}");
             r->rendering.shows_no_members = false;
@@ -320,9 +329,9 @@ static bool fill(struct exchange *x)
     return true;
 }
 
-/* Returns true if the head of a read's reply would come after nginx has given up, provided that the
- * next chunk takes as long as the last. That happens when the fair queue delays a busy directory.
- */
+/* Returns true if waiting for another chunk would delay a read's HTTP headers until nginx times
+ * out. The next chunk is assumed to take as long as the previous one. Chunks are that slow when the
+ * fair queue delays a busy directory. */
 static bool is_too_late(struct exchange *x)
 {
     struct scim_reply *r = x->scim;

@@ -19,7 +19,8 @@
 /* Rendered text is sent as soon as this much is buffered. */
 #define REPLY_PIECE_BYTES (32u << 10)
 
-/* The request owns it, as x->scim, from reply_open until it ends. */
+/* The state of a SCIM response. The request owns it, as x->scim, from reply_open until the request
+ * ends. */
 struct scim_reply {
     /* The code that parses the request sets these fields. */
     struct rendering rendering;
@@ -28,13 +29,13 @@ struct scim_reply {
     uint64_t start_index; /* 0 if the list is paged by cursor */
     uint64_t cursor_salt; /* binds a cursor to its query */
     uint32_t skipped;     /* members that a write skips, because their ids are not Rollcall's */
-    /* `groups` in a user's body is ignored. These are the ones that have not yet been compared with
-     * the user's real groups. */
+    /* A write ignores `groups` in a user's body. This reader holds the groups from the body that
+     * have not yet been compared with the user's real groups. */
     struct reader groups;
     uint64_t last_group; /* the last group that was compared */
-    uint32_t unjoined;   /* ignored groups that the user is not in */
+    uint32_t unjoined;   /* the number of groups in the body that the user is not in */
     bool drops_key;      /* The body of this PUT of a user has an externalId without a value. */
-    bool keeps_key;      /* The stored user has kept its externalId nevertheless. */
+    bool keeps_key;      /* The user still has an externalId, although the PUT sent an empty one. */
 
     unsigned status;
     bool of_write, replayed;
@@ -43,9 +44,9 @@ struct scim_reply {
     uint64_t index;          /* the log index of the write, or of the state that is read */
     uint64_t total;          /* the number of matches, as of the latest chunk */
     uint64_t chunk_ms;       /* when the latest chunk came, counted from the request's start */
-    uint64_t seen;           /* resources so far */
-    uint64_t ref, version;   /* of the resource that was rendered last, or was written */
-    size_t chunk_len;        /* of what is in chunk_bytes */
+    uint64_t seen;           /* the number of resources read from the node so far */
+    uint64_t ref, version;   /* These identify the resource that was written or last rendered. */
+    size_t chunk_len;        /* the number of bytes used in `chunk_bytes` */
     struct reader chunk;
     struct writer text;
     struct bytes unsent; /* the part of `text` that has not been sent yet */
@@ -58,24 +59,23 @@ struct scim_reply {
 /* Writes the URL that ends in /scim/v2, for the request's directory. */
 void reply_put_base(struct writer *out, const struct exchange *x);
 
-/* Returns NULL if it has answered the request, for lack of memory. */
+/* Creates x->scim and returns it. If memory runs out, sends an error and returns NULL. */
 struct scim_reply *reply_open(struct exchange *x);
 
 /* Sends x->call.ask, a QUERY, and answers with what it finds. */
 void reply_to_query(struct exchange *x);
 
-/* Returns a WRITE call with only `shows` and `links` set. They tell the node whether to send the
- * written resource back, and whether with its links. */
+/* Returns a WRITE call with only two fields set. `shows` asks the node to send the written resource
+ * back, and `links` asks it to include the resource's `members` or `groups`. */
 struct call_write reply_wants(const struct exchange *x, enum item_type type);
 
-/*
- * Answers an applied write with the resource that the node sends in the same call. If the node
- * fails before all of it has come, the reply is cut after its head. A replay whose resource is gone
- * shows only `id` and `meta`, or is 204 for a PATCH without a projection.
- */
+/* Answers an applied write with the resource that the node sends in the same call. If the node
+ * fails midway, the client gets the success status and a truncated body. If the write is a retry
+ * and its resource has since been deleted, the body has only `id` and `meta`. In that case, a PATCH
+ * without `attributes` or `excludedAttributes` gets 204. */
 void reply_after_write(struct exchange *x, const struct users_answer *answer);
 
-/* Both answer with a SCIM error, which has the reply's `index` unless that is 0. */
+/* These functions send a SCIM error. The response includes the log index x->scim->index, if set. */
 void reply_fault(struct exchange *x, const struct scim_fault *fault);
 void reply_not_found(struct exchange *x);
 
