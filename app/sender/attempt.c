@@ -28,13 +28,13 @@ struct attempt {
     struct attempt_outcome outcome;
     uint32_t limit;
     bool is_batch, is_full;
-    struct event first; /* Only its numeric fields are valid. */
+    struct event first; /* the first event in the body; only its numeric fields are valid */
     uint8_t *body;
     size_t len;
     struct {
         uint32_t count;    /* the items in the sync message; 0 if there is no message */
         size_t offset;     /* where the message starts in `body`, after the events */
-        struct event last; /* Only its numeric fields are valid. */
+        struct event last; /* the message's last item; only its numeric fields are valid */
     } sync;
     size_t headers_len;
     uint8_t headers[WEBHOOK_HEADERS_BYTES_MAX]; /* a copy of the custom headers that were sent */
@@ -71,8 +71,9 @@ static void finish(struct attempt *a, enum attempt_result result, bool is_outdat
 
 /* --- posting ---------------------------------------------------------------------------------- */
 
-/* A gateway may quote the credentials that it rejects, perhaps escaped. This copies its response,
- * and replaces with asterisks every MASK_BYTES consecutive bytes that occur in a header's value. */
+/* Copies a response's text to `buffer` with credentials masked, because a gateway may quote the
+ * headers that it rejects, perhaps escaped. Any MASK_BYTES consecutive bytes that also occur in a
+ * header's value become asterisks. */
 static struct bytes mask(struct bytes text, struct bytes headers, uint8_t *buffer)
 {
     struct writer copy = writer_of(buffer, WEBHOOK_ANSWER_BYTES_MAX);
@@ -86,7 +87,8 @@ static struct bytes mask(struct bytes text, struct bytes headers, uint8_t *buffe
 
 static void post_next(struct attempt *a, bool is_sync);
 
-/* The log has neither the URL nor the answer, which may hold secrets or a user's attributes. */
+/* Handles the result of a POST. A failure is logged without the URL and the response, because they
+ * may hold secrets or a user's attributes. */
 static void on_posted(struct post *post)
 {
     struct attempt *a = CONTAINER_OF(post, struct attempt, post);
@@ -105,8 +107,9 @@ static void on_posted(struct post *post)
     outcome->status = post->status;
     outcome->text = mask(post->text, bytes_of(a->headers, a->headers_len), masked);
     outcome->retry_after_ms = post->retry_after_ms;
-    /* An attempt is outdated, and is retried, if a PATCH or seek came after its events were read.
-     * For 410 Gone, any change of the endpoint counts, because the node then ignores the 410. */
+    /* If the endpoint was patched, or its position was moved (a seek), after these events were
+     * read, a failure is retried without backoff. For 410 Gone, any change of the endpoint has that
+     * effect, because the node then ignores the 410. */
     outcome->is_outdated = outcome->basis < (post->status == 410 ? a->receiver->settings.version
                                                                  : a->lane->retry_epoch);
     outcome->linger_ms = a->is_batch ? ATTEMPT_LINGER_MS : 0;
@@ -256,8 +259,8 @@ static bool is_sync_next(struct reader in)
     return sync_type_name(get_event(&in).type) != NULL;
 }
 
-/* Adds the events of a chunk to the body, as many as fit. Returns false if one cannot be read, or
- * is not this lane's. */
+/* Adds as many events from the node's answer to the body as fit. Returns false if an event is
+ * malformed, or belongs to another directory. */
 static bool add_events(struct attempt *a, const struct call_changes *changes)
 {
     static uint8_t text[1 + EVENT_JSON_BYTES_MAX];
@@ -324,8 +327,9 @@ static void on_events(struct node_call *call, const struct node_answer *answer)
     }
 }
 
-/* Asks the node for the next chunk of events. All calls of an attempt carry the same revision, so
- * the node refuses them after a seek or a change of the endpoint. */
+/* Asks the node for the next chunk of events. The call carries the log index at which the
+ * endpoint's settings were read, so the node refuses it if the settings or the position changed
+ * since. */
 static bool ask(struct attempt *a)
 {
     const struct attempt_outcome *at = &a->outcome;

@@ -1,4 +1,6 @@
 /*
+ * One delivery attempt for a lane, which is the queue of one directory's events for one endpoint.
+ *
  * An attempt reads a lane's next events from the node, signs them, and posts them. No event is
  * cached between attempts, so the sender's memory does not grow with the backlog, and a retry never
  * sends the data of a user who has since been erased.
@@ -16,18 +18,19 @@
 #include "app/sender/schedule.h"
 
 #define ATTEMPT_BODY_BYTES_MAX (1u << 20)
-/* While all request bodies together exceed this size, a batch reads only one chunk from the
- * node. */
+/* To bound memory, a batch is sent after a single read from the node while the bodies of all
+ * running requests together exceed this size. */
 #define ATTEMPTS_BYTES_MAX (64u << 20)
 /* After a batch that was not full, a lane waits this long for more events to accumulate. */
 #define ATTEMPT_LINGER_MS 20u
 
 struct attempt;
 
-/* What the attempts of one sender share. */
+/* The state that all delivery attempts of a sender share. */
 struct attempts {
     const struct sender_host *host;
-    /* Called after schedule_finish. If `is_outdated`, the endpoints must be listed again. */
+    /* Called when an attempt has ended. If `is_outdated` is true, the sender must read the list of
+     * endpoints from the node again. */
     void (*on_done)(struct attempts *all, bool is_outdated);
     size_t bytes; /* the total size of their request bodies */
 };
@@ -36,10 +39,12 @@ struct attempts {
 struct receiver {
     LIST_ENTRY(receiver) link;
     LIST_HEAD(, attempt) attempts;
-    struct webhook_endpoint settings; /* It borrows from `packed`. */
+    struct webhook_endpoint settings; /* Its strings point into `packed`. */
     uint8_t packed[WEBHOOK_ITEM_BYTES_MAX];
-    uint64_t revision; /* the log index of the last list that included this endpoint */
-    bool is_changed;   /* The settings changed; the schedule is updated when the list ends. */
+    uint64_t revision; /* the log index at which the node last listed this endpoint */
+    /* True if the settings have changed. on_list updates the schedule after the list's last
+     * chunk. */
+    bool is_changed;
     struct schedule schedule;
 };
 

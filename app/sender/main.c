@@ -82,8 +82,10 @@ int main(int argc, char **argv)
     static struct sender_options options;
     struct rlimit files;
     streams_open();
-    (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0}); /* A core dump would expose secrets. */
-    if (getrlimit(RLIMIT_NOFILE, &files) == 0)         /* Each attempt has a connection. */
+    /* Core dumps are disabled, because they would expose secrets. */
+    (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0});
+    /* Each running delivery needs a socket, so the limit of open files is raised. */
+    if (getrlimit(RLIMIT_NOFILE, &files) == 0)
         (void)setrlimit(RLIMIT_NOFILE, &(struct rlimit){files.rlim_max, files.rlim_max});
     enum settings_result result = sender_options_read(argc, argv, &options);
     if (result != SETTINGS_RUN)

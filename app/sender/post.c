@@ -64,7 +64,7 @@ static void finish(CURL *easy, CURLcode code)
     (void)curl_easy_getinfo(easy, CURLINFO_HTTP_CONNECTCODE, &tunnel);
     struct post *post = (struct post *)(void *)owner;
     if (post->is_connecting || tunnel >= 300)
-        sent = 0; /* libcurl has counted only the CONNECT to the proxy. */
+        sent = 0; /* Only the proxy's CONNECT was sent, so the receiver got nothing. */
     post->status = post->has_head ? (uint32_t)status : 0;
     post->is_unreached = post->status == 0 && sent == 0;
     if (post->status == 0 && sent > 0 && !post->has_socket)
@@ -74,7 +74,7 @@ static void finish(CURL *easy, CURLcode code)
                  "%s is not a public address; to allow it, list it in ROLLCALL_WEBHOOK_NETWORKS",
                  post->refused);
     else if (client.options->proxy != NULL && !post->has_socket && sent == 0)
-        /* libcurl's own message may quote the proxy's URL with its password. */
+        /* A generic message is used, because the detailed one may quote the proxy's password. */
         snprintf(post->error, sizeof(post->error), "no connection to ROLLCALL_WEBHOOK_PROXY: %s",
                  curl_easy_strerror(code));
     else if (post->received > POST_ANSWER_BYTES_MAX)
@@ -171,7 +171,8 @@ bool post_open(uv_loop_t *loop, const struct sender_options *options)
 
 /* --- a request -------------------------------------------------------------------------------- */
 
-/* libcurl calls this for each address that it is about to connect to, after any lookup. */
+/* Opens a socket unless the address is forbidden (networks.h). libcurl calls this after the DNS
+ * lookup, for each address that it tries. */
 static curl_socket_t open_socket(void *context, curlsocktype purpose, struct curl_sockaddr *to)
 {
     struct post *post = context;
@@ -191,8 +192,8 @@ static void keep(struct post *post, const char *text, size_t len)
     put_raw(&post->kept, bytes_of(text, len < room ? len : room));
 }
 
-/* Parses Retry-After, in seconds or as a date. Newer versions of libcurl cap their own result at
- * six hours, so it is not used. */
+/* Parses Retry-After, given in seconds or as a date. libcurl's own parser is not used, because
+ * newer versions cap its result at six hours. */
 static uint64_t read_retry_after_ms(const char *value)
 {
     char *end;
@@ -228,7 +229,7 @@ static size_t on_header(const char *line, size_t size, size_t len, void *context
     struct post *post = context;
     long status = 0;
     (void)size;
-    /* The headers of a 1xx response may precede the final ones, and trailers may follow. */
+    /* Only the final response's headers are read. 1xx responses and trailers are skipped. */
     (void)curl_easy_getinfo(post->easy, CURLINFO_RESPONSE_CODE, &status);
     post->has_head |= status >= 200 && len <= 2 && (line[0] == '\r' || line[0] == '\n');
     if (status >= 200 && !post->has_head)
@@ -270,7 +271,8 @@ static CURLcode on_tls(CURL *easy, void *tls, void *context)
     return authorities_apply(&client.authorities, tls) ? CURLE_OK : CURLE_OUT_OF_MEMORY;
 }
 
-/* If libcurl is built with GnuTLS, it does not support on_tls, and must load the CA file itself. */
+/* Sets the trusted certificate authorities. A libcurl built with GnuTLS rejects the on_tls
+ * callback, so it gets the path of the CA file instead. */
 static bool set_authorities(struct post *post)
 {
     const char *file = SET(SSL_CTX_FUNCTION, on_tls) ? NULL : client.options->ca;
@@ -306,7 +308,7 @@ bool post_begin(struct post *post, const char *url, const char *const *headers, 
 #if LIBCURL_VERSION_NUM >= 0x075700
     good = good && SET(QUICK_EXIT, 1L); /* On a timeout, do not wait for the DNS thread. */
 #endif
-    /* With both proxy options set, libcurl ignores the variables of the environment. */
+    /* PROXY and NOPROXY are always set, so that libcurl ignores variables such as https_proxy. */
     good = good && SET(URL, url) && SET(PRIVATE, post) && SET(ERRORBUFFER, post->error) &&
            SET(FRESH_CONNECT, (long)post->is_fresh) && SET(MAXAGE_CONN, idle_max_s()) &&
            SET(NOSIGNAL, 1L) && SET(TIMEOUT_MS, (long)POST_TIMEOUT_MS) &&

@@ -9,7 +9,8 @@
 #include <uv.h>
 
 #define POST_TIMEOUT_MS 15000u
-/* A longer response is truncated. Its status still counts if all its headers had arrived. */
+/* The most bytes read from a response. A longer response is cut off, but its status is still used
+ * if all its headers have arrived. */
 #define POST_ANSWER_BYTES_MAX 65536u
 
 struct post {
@@ -18,10 +19,12 @@ struct post {
     bool is_fresh; /* Open a new connection instead of reusing an idle one. */
 
     /* These are set when on_done is called. */
-    uint32_t status;   /* 0: no answer came */
-    bool is_unreached; /* Not even a connection was made. */
+    uint32_t status;   /* the HTTP status, or 0 if no response arrived */
+    bool is_unreached; /* No byte of the request was sent, as when connecting fails. */
     uint64_t retry_after_ms;
-    struct bytes text; /* the error, or a redirect's Location and the body's beginning, as UTF-8 */
+    /* UTF-8 text for the failure report. Without a response it is the error message. Otherwise it
+     * is the start of the body, preceded by the Location header for a redirect. */
+    struct bytes text;
 
     /* These are private to post.c. */
     void *easy;
@@ -33,7 +36,7 @@ struct post {
     char error[WEBHOOK_ANSWER_BYTES_MAX], refused[INET6_ADDRSTRLEN];
 };
 
-/* Call this once. `options` must stay valid for the life of the process. */
+/* Initializes libcurl. Call it once, with `options` that last as long as the process. */
 NODISCARD bool post_open(uv_loop_t *loop, const struct sender_options *options);
 
 /* Starts a POST of JSON. `headers` is a NULL-terminated array of extra "Name: value" lines, whose

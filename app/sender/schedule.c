@@ -5,9 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The limits of each queue: how many eighths of the endpoint's concurrent requests it may use, the
- * interval between its retries, and how far a burst may run ahead of that rate (rule 4 in
- * schedule.h). `saved` is the kind of failure that is reported to the node. */
+/* The limits of each queue. `eighths` is its share of the endpoint's concurrent requests. `cost_ms`
+ * is the average interval between its retries, and a retry may start up to `ahead_ms` early, which
+ * allows bursts (rule 4 in schedule.h). `saved` is the kind of failure that is reported to the
+ * node. */
 static const struct {
     uint32_t eighths, cost_ms, ahead_ms;
     uint8_t saved;
@@ -56,7 +57,7 @@ void schedule_done(struct schedule *s)
 
 /* --- flows and lanes -------------------------------------------------------------------------- */
 
-/* Every change of a flow's state goes through here, so that lists and counts follow it. */
+/* Sets a flow's state, and updates the lists and counters to match. No other code sets it. */
 static void move(struct schedule *s, struct flow *flow, enum flow_state to)
 {
     struct schedule_queue *queue = &s->queues[flow->kind][flow->queue];
@@ -165,8 +166,9 @@ static void resume(struct schedule *s, struct lane *lane, struct webhook_failure
                  least(saved.retry_after_until_ms - now.wall_ms, SCHEDULE_RETRY_AFTER_MS));
 }
 
-/* After a PATCH of the endpoint or a seek, the lane retries at once (rule 9 in schedule.h). `epoch`
- * is the log index of that change, so that each change takes effect only once. */
+/* Ends a lane's backoffs after its endpoint was patched or its position was moved (rule 9 in
+ * schedule.h). `epoch` is the log index of that change, so that each change takes effect only
+ * once. */
 static void retry(struct schedule *s, struct lane *lane, uint64_t epoch, bool is_failing)
 {
     struct flow *flows[] = {&lane->events, &lane->sync};
@@ -337,7 +339,7 @@ static void excuse(struct schedule *s, struct flows *from)
     }
 }
 
-/* Records what a request says about the endpoint as a whole. */
+/* Uses a request's result to decide whether the whole endpoint is up, down or paused. */
 static void update_endpoint(struct schedule *s, const struct lane *lane,
                             const struct attempt_outcome *outcome, uint64_t now_ms, uint32_t random)
 {
@@ -371,8 +373,9 @@ static void record_failure(struct lane *lane, const struct attempt_outcome *outc
                            .type = outcome->sync_type, .kind = QUEUES[queue].saved});
 }
 
-/* Frees the flow's slot after an attempt. `earned` is the queue that the result calls for. If that
- * is better than the current queue, the attempt does not count against the retry rate limit. */
+/* Frees the flow's request slot after an attempt. `earned` is the queue for the attempt's result,
+ * such as QUEUE_HEALTHY after a success. If that queue is better than the flow's current one, the
+ * attempt does not count against the retry rate limit. */
 static void free_slot(struct schedule *s, struct flow *flow, enum flow_queue earned)
 {
     struct schedule_queue *queue = &s->queues[flow->kind][flow->queue];
@@ -411,9 +414,10 @@ static void fail(struct schedule *s, struct flow *flow, const struct attempt_out
         now.wall_ms + most(now.ms + ms, s->probes > 0 ? s->probe_ms : 0) - now.ms;
 }
 
-/* Moves the lane past the events of an attempt. An earlier failure of a sync page stays recorded,
- * unless it was a 410 or had Retry-After: saving those again would renew the pause. Its response
- * text is dropped, because it may quote a user who has since been erased. */
+/* Advances the lane's position past the delivered events, and clears its recorded failure. The
+ * failure of a sync page is kept, but without the response text, which may quote a user who has
+ * since been erased. A 410 or a Retry-After is never kept, because saving it again would renew the
+ * pause. */
 static void advance(struct schedule *s, struct lane *lane, const struct attempt_outcome *outcome,
                     uint64_t now_ms)
 {
@@ -524,7 +528,7 @@ void schedule_saved(struct schedule *s, bool succeeded)
 
 /* --- invariants ------------------------------------------------------------------------------- */
 
-/* Asserts that a flow's list links and backoff agree with its state, so it cannot be forgotten. */
+/* Asserts that a waiting flow is linked into a list, and that its backoff will end on time. */
 static void check_flow(struct schedule *rest, const struct flow *flow)
 {
     assert(flow->limit >= 1 && flow->limit <= WEBHOOK_BATCH_MAX);
@@ -552,7 +556,8 @@ static void check_lane(const void *node, VISIT visit, void *context)
 
 void schedule_check(const struct schedule *s)
 {
-    struct schedule rest = *s; /* Each busy flow is subtracted from its counts. */
+    /* check_lane subtracts each busy flow from this copy's counters, which must end at zero. */
+    struct schedule rest = *s;
     twalk_r(s->by_name, check_lane, &rest);
     assert(rest.busy == 0 && s->busy <= s->slots);
     for (size_t i = 0; i < FLOW_QUEUES; i++)

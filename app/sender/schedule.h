@@ -5,6 +5,9 @@
  * A lane is the ordered queue of one directory's messages for this endpoint. An attempt (attempt.h)
  * sends a lane's next messages. A sync sends the directory's current state in pages. A failure is
  * "refused" if an error status came quickly, and "silent" if the response was slow or missing.
+ * A slot is the right to run one request. A seek moves a lane's position to replay or skip events.
+ *
+ * The schedule follows these rules:
  *
  *  1. A lane runs one attempt at a time, and an endpoint at most `slots`. Lanes take turns. Just
  *     after a failure, every second turn goes to the most recently queued lane, so that it need not
@@ -52,8 +55,8 @@
 enum flow_kind { FLOW_EVENTS, FLOW_SYNC };
 #define FLOW_KINDS (FLOW_SYNC + 1)
 
-/* The queues, from best to worst. A flow's last request that reached the receiver decides which
- * queue it waits in. */
+/* The queues in which flows wait for their turn, from best to worst. The result of a flow's last
+ * request that reached the receiver selects its queue. */
 enum flow_queue { QUEUE_HEALTHY, QUEUE_EXCUSED, QUEUE_REFUSED, QUEUE_SILENT };
 #define FLOW_QUEUES (QUEUE_SILENT + 1)
 
@@ -62,10 +65,10 @@ struct flow {
     enum flow_kind kind;
     TAILQ_ENTRY(flow) link;
     enum flow_state {
-        FLOW_IDLE,    /* It has nothing to send. */
-        FLOW_READY,   /* It is in its queue. */
-        FLOW_BUSY,    /* An attempt is running. A sync flow is busy only if it got a slot. */
-        FLOW_BACKOFF, /* It is in `backoffs`. */
+        FLOW_IDLE,    /* The flow has nothing to send. */
+        FLOW_READY,   /* The flow waits in its queue for a turn. */
+        FLOW_BUSY,    /* The flow holds a request slot for a running attempt. */
+        FLOW_BACKOFF, /* The flow waits in `backoffs` until `backoff_until_ms`. */
         FLOW_BLOCKED, /* The sync is due, but waits for the lane's events. */
     } state;
     union {
@@ -77,8 +80,9 @@ struct flow {
         uint64_t backoff_until_ms;
     };
     enum flow_queue queue;
-    /* Whether the endpoint's next response ends this flow's backoff, or has done so (rule 5
-     * above). */
+    /* EXCUSE_AWAITED: the flow may have failed only because the whole endpoint was down, so the
+     * endpoint's next response ends its backoff. EXCUSE_USED: that has happened once since the
+     * flow's last success, and is not repeated. */
     enum { EXCUSE_NONE, EXCUSE_AWAITED, EXCUSE_USED } excuse;
     uint32_t failures; /* failed requests with a single item, since the last success */
     uint32_t limit;    /* the most items in its next request */
@@ -92,9 +96,11 @@ struct lane {
     /* A lane is in `unsaved` until it is saved. If it changes during a save, it is saved again. */
     enum { SAVE_DONE, SAVE_DUE, SAVE_RUNNING } save;
     TAILQ_ENTRY(lane) unsaved;
-    uint64_t listed;          /* the log index of the last list that included this lane */
-    uint64_t retry_epoch;     /* the log index of the last PATCH or seek (rule 9) */
-    uint64_t position, basis; /* see struct webhook_report; `basis` is 0 until the first attempt */
+    uint64_t listed;      /* the log index at which the node last listed this lane */
+    uint64_t retry_epoch; /* the log index of the last PATCH or seek, which ends backoffs */
+    /* `position` is the sequence number up to which events are delivered. `basis` is the log index
+     * at which the position was last read, or 0 before the first attempt. */
+    uint64_t position, basis;
     struct sync_scan scan;
     struct webhook_failure failure; /* the latest failure; its text points into `text` */
     uint8_t text[WEBHOOK_ANSWER_BYTES_MAX];
@@ -106,20 +112,23 @@ struct schedule {
     uint64_t id; /* the endpoint's id */
     uint32_t slots, busy;
     bool is_paused;
-    void *by_name; /* a tree of tsearch(3) */
+    void *by_name; /* the lanes, in a tsearch(3) tree */
     struct schedule_queue {
         struct flows ready;
         uint32_t busy;
-        uint64_t spent_ms; /* Each retry advances this time, which limits their rate (rule 4). */
+        /* The rate limiter's clock. Each retry advances it, and retries wait while it is too far
+         * ahead of the current time. */
+        uint64_t spent_ms;
     } queues[FLOW_KINDS][FLOW_QUEUES];
     struct flows backoffs;
     TAILQ_HEAD(, lane) unsaved;
-    uint64_t changed;     /* the index of the last list in which the endpoint had changed */
-    uint64_t backoff_ms;  /* No backoff ends earlier. */
-    uint64_t troubled_ms; /* Until this time, the newest lane gets every second turn (rule 1). */
-    bool took_last;       /* The previous turn went to the newest lane. */
-    bool has_doubts;      /* The next response may end some flow's backoff (rule 5 above). */
-    uint64_t answered_ms; /* when the last answer came */
+    uint64_t changed;    /* the log index given to the last call of schedule_changed */
+    uint64_t backoff_ms; /* No flow in `backoffs` is due before this time. */
+    /* After a failure and until this time, the most recently queued lane gets every second turn. */
+    uint64_t troubled_ms;
+    bool took_last;       /* The previous turn went to the most recently queued lane. */
+    bool has_doubts;      /* Some flow may be in the state EXCUSE_AWAITED. */
+    uint64_t answered_ms; /* when the endpoint last responded */
     uint32_t probes;      /* failed probes since the endpoint went down; 0: it is up */
     uint64_t probe_ms;    /* the time of the next probe, while the endpoint is down */
 };
@@ -137,16 +146,17 @@ struct attempt_outcome {
     uint64_t basis;         /* the log index at which the events were read */
     uint64_t before, after; /* the lane's positions before the events, and after them */
     bool more;              /* Further events may follow. */
-    bool has_page;      /* A message of a sync follows the events, whether it was sent or not. */
-    uint32_t count;     /* the number of events */
-    uint64_t linger_ms; /* after a success, how long the lane waits for more events to gather */
+    bool has_page;          /* The node returned a sync message after the events. */
+    uint32_t count;         /* the number of events */
+    uint64_t linger_ms;     /* after a success, how long the lane waits for more events to gather */
     uint64_t sequence, through; /* the sequence numbers of the first and last event */
-    uint32_t status;            /* 0: there was no answer */
-    struct bytes text;          /* UTF-8 of at most WEBHOOK_ANSWER_BYTES_MAX */
+    uint32_t status;            /* the HTTP status, or 0 if no response arrived */
+    /* The response or error message, as UTF-8 of at most WEBHOOK_ANSWER_BYTES_MAX bytes. */
+    struct bytes text;
     uint64_t retry_after_ms;
     struct sync_scan scan; /* the sync's cursor after the last accepted page */
     uint8_t sync_type;     /* the enum sync_type of the last request; 0 if it sent events */
-    bool is_outdated;      /* The attempt began before a PATCH or seek (rule 9). */
+    bool is_outdated;      /* The endpoint or the position changed during the attempt. */
 };
 
 /* One instant on the monotonic clock, for backoffs, and on the wall clock, for reports. */
@@ -159,8 +169,8 @@ void schedule_done(struct schedule *schedule);
 
 /* Marks a lane as possibly having new events. Aborts the process if memory runs out. */
 void schedule_wake(struct schedule *schedule, struct bytes name);
-/* Wakes a lane that the node has listed at log index `index`. A lane that is not in memory yet
- * resumes from its saved failure. `retry_epoch` is that of the endpoint. */
+/* Queues a lane that the node has listed at log index `index`. A lane that is not in memory yet
+ * resumes from its saved failure. `retry_epoch` is the log index of the endpoint's last PATCH. */
 void schedule_list(struct schedule *schedule, const struct webhook_lane *listed, uint64_t index,
                    uint64_t retry_epoch, struct schedule_time now);
 /* Lets the next attempt begin at once, even if the endpoint is down. */
@@ -181,8 +191,8 @@ void schedule_finish(struct schedule *schedule, struct lane *lane,
 /* Writes a progress report (put_webhook_report) for each unsaved lane. Returns false if not all
  * fit. `format` is the cluster's data format version. */
 bool schedule_save(struct schedule *schedule, uint64_t format, struct writer *out);
-/* Reports the result of the write that schedule_save packed. If it failed, the lanes stay
- * unsaved. */
+/* Call this when the node has answered the write of schedule_save's reports. If the write failed,
+ * the lanes stay unsaved. */
 void schedule_saved(struct schedule *schedule, bool succeeded);
 
 /* Asserts every invariant by walking over all lanes. It is for tests. */

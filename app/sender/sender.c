@@ -23,13 +23,15 @@ struct sender {
     LIST_HEAD(, receiver) receivers;
     struct receiver *listed; /* the endpoint whose lanes are currently being listed */
     bool leads;
-    uint64_t format;   /* the cluster's data format version */
-    uint64_t revision; /* the log index of the last complete list; 0: a list is needed */
-    uint64_t since;    /* The next list has the lanes changed since this index; 0: all. */
-    uint64_t followed; /* The events up to this index have woken their lanes. */
+    uint64_t format; /* the cluster's data format version */
+    /* The log index at which the endpoints were last listed, or 0 if they must be listed again. */
+    uint64_t revision;
+    /* The next listing asks only for lanes that changed after this log index. 0 asks for all. */
+    uint64_t since;
+    uint64_t followed; /* the log index up to which the sender has checked for new events */
     bool has_resumed;  /* An endpoint was unpaused, so all lanes must be listed again. */
     uint8_t packed_since[8];
-    uint64_t empty_at; /* the index of the last list, if that had no endpoint */
+    uint64_t empty_at; /* the log index of the last listing if it found no endpoint, else 0 */
     uint64_t tick_ms;  /* when the next tick is due */
     uint64_t save_ms;  /* when the next save may begin */
     uint64_t stop_ms;  /* when sender_stop was called, or 0 */
@@ -134,7 +136,8 @@ static void on_status(struct node_call *call, const struct node_answer *answer);
 static void on_heads(struct node_call *call, const struct node_answer *answer)
 {
     struct sender *s = CONTAINER_OF(call, struct sender, heads);
-    /* If the connection has broken, the node may have another sender by now. */
+    /* If the connection has broken, sending stops, because the node may have accepted another
+     * sender by now. */
     if (answer->kind != NODE_CHANGES && !node_client_connected(s->host.node)) {
         on_status(&s->status, NULL);
         return;
@@ -266,7 +269,7 @@ static void on_list(struct node_call *call, const struct node_answer *answer)
     uint64_t after = s->since != 0 ? s->followed : chunk->index;
     s->since = s->empty_at == 0 && s->format >= FORMAT_WOKEN ? chunk->index : 0;
     if (s->empty_at != 0)
-        return; /* Without endpoints, writes need not wake the sender. */
+        return; /* There are no endpoints, so the sender does not poll for events. */
     s->revision = chunk->index;
     serve(s);
     follow(s, after);
@@ -278,8 +281,9 @@ static void stop_following(struct sender *s)
     node_client_cancel(s->host.node, &s->heads);
 }
 
-/* Handles the node's role, and lists the endpoints if needed. The role is checked before each list,
- * because a node that has lost leadership also answers CALL_FEED_OUTDATED. */
+/* Starts or stops sending according to whether the node is the leader, and lists the endpoints if
+ * needed. Every listing begins with this check, because CALL_FEED_OUTDATED can mean either changed
+ * endpoints or lost leadership. */
 static void on_status(struct node_call *call, const struct node_answer *answer)
 {
     struct sender *s = CONTAINER_OF(call, struct sender, status);
@@ -345,7 +349,7 @@ void sender_free(struct sender *s)
     free(s);
 }
 
-/* Saves all lanes. Returns true if there is nothing more to wait for. */
+/* During shutdown, saves the delivery progress. Returns true once the sender may exit. */
 static bool wind_down(struct sender *s, uint64_t now_ms)
 {
     bool is_busy = false;

@@ -25,7 +25,7 @@ struct sender_host {
     void *context;
     /* Schedules the next call of sender_run, replacing any earlier schedule. */
     void (*wake)(void *context, uint64_t in_ms);
-    /* Request ids are made of these numbers, so no two senders may get the same ones. */
+    /* Returns a random number. It is used for request ids, so senders must not share a sequence. */
     uint64_t (*random)(void *context);
     uint32_t requests; /* the limit of concurrent requests per endpoint; at least 4 */
 };
@@ -34,10 +34,11 @@ struct sender;
 
 /* Creates a sender and sets its timer. The sender aborts the process if memory runs out. */
 struct sender *sender_new(struct sender_host host);
-/* Cancels all calls and posts. The host stops the timer. */
+/* Cancels all node calls and HTTP requests, and frees the sender. The caller stops the timer. */
 void sender_free(struct sender *sender);
 
-/* Does what is due, and sets the timer again. Returns false instead once the sender has stopped. */
+/* Runs the polls, saves and deliveries that are due, and sets the timer again. Returns false once
+ * the shutdown that sender_stop began is complete. */
 bool sender_run(struct sender *sender);
 /* Starts a graceful shutdown: no new attempt begins, and the sender stops once its progress is
  * saved, or after two seconds. */

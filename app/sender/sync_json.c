@@ -6,7 +6,8 @@
 
 #define END_BYTES_MAX 256u /* room for the JSON after the last item */
 
-/* A page has the arrays users, groups and members. Closes and opens them up to stage `to`. */
+/* A sync page has three JSON arrays, one per stage: users, groups and members. This closes the
+ * array of stage `from` and opens that of stage `to`. An array between them stays empty. */
 static void change_stage(struct writer *out, unsigned from, unsigned to)
 {
     for (; from < to; from++)

@@ -1,4 +1,5 @@
-/* The messages of a sync as JSON. raft/directory/webhooks/sync.h says how the node packs them. */
+/* Renders the messages of a sync, which sends a directory's whole state to an endpoint, as JSON.
+ * raft/directory/webhooks/sync.h describes how the node encodes them. */
 #ifndef ROLLCALL_APP_SENDER_SYNC_JSON_H
 #define ROLLCALL_APP_SENDER_SYNC_JSON_H
 

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Returns what is wrong with the file, or NULL. */
+/* Loads a PEM file into the store. Returns an error message, or NULL on success. */
 static const char *load(X509_STORE *store, const char *path)
 {
     if (access(path, R_OK) != 0)

@@ -1,7 +1,6 @@
-/*
- * The certificate authorities that the sender trusts. All connections share one store, because
- * parsing a bundle for each would hold up the loop. libcurl's own cache takes only a single file.
- */
+/* The certificate authorities that the webhook sender trusts. All connections share one OpenSSL
+ * store, because parsing the CA bundle per connection would block the event loop. libcurl's CA
+ * cache is not used, because it supports only a single file. */
 #ifndef ROLLCALL_SHARED_AUTHORITIES_H
 #define ROLLCALL_SHARED_AUTHORITIES_H
 
@@ -22,7 +21,7 @@ struct authorities {
  * the files has changed. An unusable file is logged. Returns false if there is no memory. */
 bool authorities_apply(struct authorities *authorities, void *tls);
 
-/* Returns why this file cannot be used, or NULL. */
+/* Returns an error message if `path` is not a readable PEM file of certificates, or else NULL. */
 const char *authorities_fault(const char *path);
 
 #endif

@@ -1,4 +1,4 @@
-/* The settings of `rollcall-connector google`. `rollcallctl setup --check` knows them too. */
+/* The settings of `rollcall-connector google`, shared with `rollcallctl setup --check`. */
 #ifndef ROLLCALL_SHARED_DAEMON_OPTIONS_H
 #define ROLLCALL_SHARED_DAEMON_OPTIONS_H
 
@@ -8,7 +8,8 @@
 
 struct daemon_options {
     const char *node, *edge;
-    const char *key_file, *api; /* If these options are not given, the caller's values stay. */
+    /* These have no default, so settings_read leaves them unchanged if they are not given. */
+    const char *key_file, *api;
     uint32_t runs, run_s, run_mb;
     bool off;
 };

@@ -88,7 +88,8 @@ void event_json_add_user(struct writer *out, const struct event *event)
 
 /* --- `previous` ------------------------------------------------------------------------------- */
 
-/* The top-level fields of a document. Each takes at least five bytes of JSON. */
+/* The top-level fields of a document. The array cannot overflow, because each field takes at least
+ * five bytes of JSON. */
 struct attributes {
     size_t count;
     struct json_member at[RESOURCE_DOCUMENT_BYTES_MAX / 5];
@@ -102,7 +103,8 @@ static int compare_keys(const void *first, const void *second)
     return order != 0 ? order : (a.len > b.len) - (a.len < b.len);
 }
 
-/* A document may have thousands of attributes, so they are sorted, and not compared in pairs. */
+/* Collects a document's fields, sorted by key. There may be thousands, and sorting lets
+ * add_previous compare two documents in a single pass. */
 static void sort_attributes(struct bytes document, struct attributes *all)
 {
     struct reader in = reader_of(document);

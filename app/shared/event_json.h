@@ -5,12 +5,12 @@
 #include "app/shared/scim/render.h"
 #include "raft/directory/protocol/event.h"
 
-/* The maximum size of an event's JSON: the resource, a summary that repeats its names, and
- * `previous` with the old values and the names of added attributes. */
+/* The maximum size of an event's JSON. It allows for the rendered resource, and for one document's
+ * size each for the `user` or `group` summary and for the old values in `previous`. */
 #define EVENT_JSON_BYTES_MAX (RENDER_BYTES_MAX + 2u * RESOURCE_DOCUMENT_BYTES_MAX + (32u << 10))
 
-/* Writes the next of the packed events (events_next), and returns it. No comma is written before
- * it. The reader becomes bad if there is no valid event. */
+/* Reads one event from `packed` (see events_next), writes it as JSON without a leading comma, and
+ * returns it. Sets `packed->bad` if the event is invalid. */
 struct event event_json_put(struct writer *out, struct reader *packed);
 
 /* Adds the fields of `data` to an open object. The event's documents must be valid. */
@@ -26,7 +26,7 @@ void event_json_put_resource(struct writer *out, const struct resource *resource
 void event_json_add_user(struct writer *out, const struct event *event);
 /* Adds the id of a user or a group to an object. */
 void event_json_add_ref(struct writer *out, const char *name, uint64_t ref);
-/* Adds a list of roles as an array, or null unless the directory `has_roles`. */
+/* Adds the roles as a JSON array. If `has_roles` is false, adds null instead. */
 void event_json_add_roles(struct writer *out, const char *name, struct bytes roles, bool has_roles);
 
 #endif

@@ -59,7 +59,7 @@ bool networks_read(const char *text, struct networks *ret_networks)
     return true;
 }
 
-/* Returns true within the well-known prefix of RFC 6052, 64:ff9b::/96. */
+/* Returns true if the address has the NAT64 prefix 64:ff9b::/96 (RFC 6052). */
 static bool is_nat64(const struct in6_addr *address)
 {
     static const uint8_t prefix[MAPPED_BITS / 8] = {0, 0x64, 0xff, 0x9b};

@@ -20,7 +20,8 @@ static const struct setting rows[] = {
      4000, "addresses and networks that are not public, but may receive webhooks"},
     {"ca", "FILE", "ROLLCALL_WEBHOOK_CA", NULL, SETTING_TEXT, AT(ca), 1, 4000,
      "certificates in PEM of authorities to trust beside the system's"},
-    /* The length is checked below, because the generic error would print the password. */
+    /* sender_options_proxy_fault checks the proxy's length. A limit in this row would produce an
+     * error that quotes the URL with its password. */
     {"proxy", "URL", "ROLLCALL_WEBHOOK_PROXY", NULL, SETTING_TEXT, AT(proxy), 1, INT32_MAX,
      "an HTTP proxy for all webhooks, which then must guard the addresses itself"},
     {"requests", "N", "ROLLCALL_WEBHOOK_REQUESTS", "16", SETTING_U32, AT(requests), 4, 256,

@@ -9,7 +9,8 @@
 
 #define YEAR_10000_S INT64_C(253402300800)
 
-/* strptime alone accepts more than RFC 3339 §5.6 does: blanks, short numbers, other offsets. */
+/* Checks the syntax of RFC 3339 §5.6. strptime alone would also accept spaces, numbers with too few
+ * digits, and other forms of the UTC offset. */
 static bool is_well_formed(const char *text)
 {
     static const char pattern[] = "^[0-9]{4}(-[0-9]{2}){2}T([0-9]{2}:){2}([0-5][0-9]|60)"

@@ -4,10 +4,10 @@
 
 #include "raft/directory/protocol/warning.h"
 
-/* Adds one warning. If it has ended, it has no details. */
+/* Adds a warning as a JSON object. An ended warning has only `kind`, `since` and `message`. */
 void warning_json_add(struct writer *out, const char *label, struct warning warning,
                       bool has_ended);
-/* Adds packed warnings as an array. The writer becomes bad if they are invalid. */
+/* Adds a list of encoded warnings as a JSON array. Sets `out->bad` if the list is invalid. */
 void warning_json_add_all(struct writer *out, const char *label, struct bytes packed);
 
 #endif

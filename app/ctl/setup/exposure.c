@@ -29,7 +29,8 @@ static void set_unchecked(struct setup_finding *finding, const char *why)
     snprintf(finding->cause, sizeof(finding->cause), "%s", why);
 }
 
-/* Returns true if there is a file at `path`, and the workers read another one or none. */
+/* Returns true if a token file exists at `path` but the workers do not read it. `used_path` is the
+ * file that they read, or NULL. */
 static bool is_unused(const char *path, const char *used_path)
 {
     struct stat file, used;
@@ -73,8 +74,9 @@ void exposure_check_tokens(const struct edge *edge, const struct options *app, c
                     "ROLLCALL_PUBLIC_URL is set, but there are no tokens, so everybody who "
                     "reaches it may read and write users%s",
                     unused);
-    /* A reverse proxy that adds no forwarding header looks like a local client, so even a host that
-     * listens only on loopback may be exposed. */
+    /* Missing tokens are reported even without a public URL. A reverse proxy that adds no
+     * forwarding header looks like a local client, so a host that listens only on loopback may
+     * still be exposed. */
     else if (app->tokens == NULL && (!app->open_access || has_unused))
         set_problem(finding, how_to_get_tokens(app),
                     "there are no tokens, so behind a proxy that hides its clients this host is "

@@ -7,7 +7,7 @@
 #include "app/ctl/setup/findings.h"
 #include "app/ctl/setup/setup.h"
 
-/* Both set the finding's state, cause and remedy. */
+/* Each of these two checks stores its result in `finding`. */
 void exposure_check_tokens(const struct edge *edge, const struct options *app, const char *conf,
                            struct setup_finding *finding);
 void exposure_check_https(const struct edge *edge, const char *conf, struct setup_finding *finding);

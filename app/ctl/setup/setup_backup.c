@@ -7,7 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#define AGE_KEY_BYTES       62u /* The keys of age's plugins are longer. */
+/* The length of a public key of the encryption tool age. Keys of its plugins are longer. */
+#define AGE_KEY_BYTES       62u
 #define BECH32_CHECK_DIGITS 6u
 
 struct backup_schedule {
@@ -46,7 +47,8 @@ static uint32_t bech32_add(uint32_t sum, uint32_t digit)
     return next;
 }
 
-/* A key is Bech32: the prefix "age" or "age1PLUGIN", a 1, and digits that end in a checksum. */
+/* Returns true for a valid public key of age. A key is encoded in Bech32: the prefix "age" or
+ * "age1PLUGIN", the separator "1", and base-32 digits that end in a checksum. */
 static bool is_age_key(const char *at, size_t len)
 {
     static const char digits[] = "qpzry9x8gf2tvdw0s3jn54khce6mua7l";
@@ -70,7 +72,8 @@ static bool is_age_key(const char *at, size_t len)
     return sum == 1 && (prefix > 3 || (len == AGE_KEY_BYTES && (last == 'q' || last == 's')));
 }
 
-/* An invalid recipient may be a private key, so the error message does not quote it. */
+/* Validates a space-separated list of public keys. The error message does not quote an invalid
+ * word, because it may be a private key. */
 static bool recipients_valid(const char *at)
 {
     for (unsigned number = 1; *(at += strspn(at, " ")) != '\0'; number++) {
@@ -88,13 +91,15 @@ static bool recipients_valid(const char *at)
     return true;
 }
 
-/* The message does not quote the remote, because it may hold credentials. */
+/* Validates ROLLCALL_BACKUP_REMOTE. The error message does not quote the value, because it may hold
+ * credentials. */
 static bool remote_valid(const struct backup_schedule *schedule)
 {
     const char *remote = schedule->remote, *why = NULL;
     if (remote[0] == '\0')
         return true;
-    /* In rclone's syntax, a comma and options may follow the name, and may contain slashes. */
+    /* A slash inside the remote's name means a local path. The name ends at a colon or a comma,
+     * because rclone allows options after a comma, and those may contain slashes. */
     if (strchr(remote, ':') == NULL || remote[strcspn(remote, ":,/")] == '/' || remote[0] == '-')
         why = "expected the name of an rclone remote, a colon and a path, such as vault:bucket; "
               "otherwise the copies would stay on this host";
@@ -124,8 +129,8 @@ bool setup_backup_valid(const char *folder)
            remote_valid(&schedule);
 }
 
-/* Returns true if the program is certainly absent. If access is denied, the user that takes backups
- * may still be able to run it. */
+/* Returns true if the program is not installed. An absolute path that this user may not access does
+ * not count as missing, because the user that takes backups may have access. */
 static bool is_missing(const char *program)
 {
     char path[2 * PATH_MAX];

@@ -1,4 +1,5 @@
-/* The settings of deploy/backup. The folder and the interval are in raft/node/config.c. */
+/* Validates the settings of the script deploy/backup. The settings for the backup folder and the
+ * interval are defined in raft/node/config.c. */
 #ifndef ROLLCALL_CTL_SETUP_BACKUP_H
 #define ROLLCALL_CTL_SETUP_BACKUP_H
 
@@ -8,7 +9,7 @@ extern const struct settings setup_backup_settings;
 
 /* Validates the folder's path and the settings in the environment, and prints what is wrong. */
 NODISCARD bool setup_backup_valid(const char *folder);
-/* Warns if this host lacks a folder or a program that those settings need. */
+/* Warns if the backup settings need a program that is missing, or a folder that is not set. */
 void setup_backup_warn(const char *folder);
 
 #endif

@@ -64,7 +64,8 @@ static void add_tokens(void)
     if (find_on_volume("tokens", path))
         (void)setenv("ROLLCALL_TOKENS", path, 1);
     else if (strcmp(variable("ROLLCALL_OPEN_ACCESS"), "yes") != 0)
-        (void)setenv("ROLLCALL_TOKENS", "/dev/null", 1); /* The first start creates the file. */
+        /* The container's first start creates the token file, so an empty file stands in for it. */
+        (void)setenv("ROLLCALL_TOKENS", "/dev/null", 1);
 }
 
 void setup_container_add_defaults(void)

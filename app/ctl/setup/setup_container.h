@@ -9,7 +9,8 @@
 /* Returns true if this process runs in Rollcall's image. */
 bool setup_in_container(void);
 
-/* Joins the lines of a variable's value. A value that was read from a file may have several. */
+/* Replaces the newlines in the environment variable `name` with spaces. A value that was read from
+ * a file may have several lines. */
 void setup_container_join_lines(const char *name);
 /* Sets the variables that deploy/container/entry would add. */
 void setup_container_add_defaults(void);

@@ -1,4 +1,4 @@
-/* The sender's part of setup --check. */
+/* Checks the webhook sender's settings for `rollcallctl setup --check`. */
 #ifndef ROLLCALL_CTL_SETUP_SENDER_H
 #define ROLLCALL_CTL_SETUP_SENDER_H
 
@@ -6,8 +6,9 @@
 
 extern const struct settings sender_options_settings;
 
-/* Validates the sender's settings in the environment, and prints what is wrong. `ret_ca` is NULL
- * or a path. It is not opened here, because perhaps only the sender's user may read it. */
+/* Validates the sender's settings in the environment, and prints what is wrong. Sets `*ret_ca` to
+ * the path of the CA file, or NULL. That file is not opened here, because it may be readable only
+ * by the sender's user. */
 NODISCARD bool setup_sender_read(const char **ret_ca);
 
 #endif

@@ -4,8 +4,9 @@
  *
  * Term, vote, and every entry with its index and term are kept, committed or not. So each node is
  * converted alone, and Raft settles the logs' tails as after any restart. The node reads the old
- * snapshot in Redis as it is. The log has no configuration, so the next leader appends the first
- * (core/raft.h, FOUNDING). The cluster's id is derived from its name, which all its nodes share.
+ * snapshot in Redis as it is. The old log has no list of nodes, so the next leader appends one
+ * (see FOUNDING in raft/core/raft.h). The cluster's id is a hash of its name, so that every node
+ * computes the same id.
  */
 #include "app/ctl/ctl.h"
 
@@ -97,7 +98,9 @@ static int copy_record(void *context, const struct record *record)
         wal_append(wal, record->index, record->term, record->kind, record->payload);
     } else if (record->type == RECORD_TRUNCATE && index_less(migration->start, record->index)) {
         wal_truncate(wal, record->index, record->term);
-    } else { /* A truncation may reach into a segment that is gone. */
+    } else {
+        /* The record is a reset, or a truncation to before the first copied entry, whose segment
+         * has been deleted. In both cases the new log restarts empty after `old->last`. */
         migration->start = old->last;
         wal_reset(wal, old->last, old->last_term);
     }

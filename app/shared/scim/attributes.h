@@ -37,10 +37,11 @@ struct attribute {
     const char *description;
 };
 
-/* The core schema of each enum item_type, and then the extension, which has no endpoint. */
+/* The User and Group schemas, indexed by enum item_type, followed by the enterprise extension,
+ * whose `endpoint` is NULL. */
 extern const struct scim_schema {
     const char *urn, *name, *description, *endpoint;
-    const char *links; /* "groups" or "members", which is stored outside the document */
+    const char *links; /* the attribute that holds memberships: "groups" or "members" */
     const struct attribute *attributes;
 } scim_schemas[3];
 
@@ -48,7 +49,7 @@ extern const struct scim_schema {
 bool attribute_name_is(struct bytes name, const char *text);
 /* Returns the attributes of a type's core schema, or of an extension; NULL for an unknown one. */
 const struct attribute *attributes_of(enum item_type type, struct bytes extension);
-/* Finds a name without regard to ASCII case. `list` may be NULL, and so may the result. */
+/* Returns the attribute with this name, ignoring ASCII case, or NULL. `list` may be NULL. */
 const struct attribute *attribute_find(const struct attribute *list, struct bytes name);
 
 #endif

@@ -57,7 +57,9 @@ bool scim_compile(struct bytes body, struct users_scim *write, struct compiled *
         c.scratch = memory + room + body.len;
         struct compiler fresh = c;
         read_body(&c, body, is_patch);
-        /* If `URN:name` and {"URN":{"name":…}} conflict, compile again and store both as sent. */
+        /* If the body gives different values in "URN:name" and in {"URN":{"name":…}}, the two
+         * cannot be merged. The body is then compiled again, keeping both keys as they were
+         * sent. */
         if (c.has_conflict) {
             free(c.members.at);
             c = fresh;

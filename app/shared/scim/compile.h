@@ -1,4 +1,4 @@
-/* Turns the body of a POST, PUT or PATCH into what a USERS_SCIM command carries. */
+/* Compiles the body of a SCIM POST, PUT or PATCH into the payload of a USERS_SCIM command. */
 #ifndef ROLLCALL_APP_SCIM_COMPILE_H
 #define ROLLCALL_APP_SCIM_COMPILE_H
 
@@ -11,16 +11,15 @@
 struct compiled {
     void *memory;     /* The caller frees it. */
     uint32_t skipped; /* the number of members to add whose ids were malformed */
-    /* The `groups` sent with a user, which are not applied, encoded like a change of members.
-     * Malformed ids among them count in `skipped`. */
+    /* The ids in a user's `groups` attribute, in the same encoding as `write->members`. The
+     * attribute is read-only, so they change no membership. Malformed ids are counted in
+     * `skipped`. */
     struct bytes groups;
 };
 
-/*
- * The caller sets the verb, type and id of `write`. On success, its `change` and `members` point
- * into `ret_compiled->memory`. The function does no I/O and has no static data, so any thread may
- * call it.
- */
+/* Compiles `body` into `write`, whose verb, type and id the caller has set. On success,
+ * `write->change` and `write->members` point into `ret_compiled->memory`. The function does no I/O
+ * and has no static data, so any thread may call it. */
 NODISCARD bool scim_compile(struct bytes body, struct users_scim *write,
                             struct compiled *ret_compiled, struct scim_fault *ret_fault);
 

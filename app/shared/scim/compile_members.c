@@ -1,4 +1,5 @@
-/* Folds all operations on a group's members into one change of members (resource.h). */
+/* Combines a request's operations on a group's members into one list of additions and removals, in
+ * the encoding of resource.h. */
 #include "app/shared/scim/compile_private.h"
 #include "app/shared/scim/quirks.h"
 
@@ -52,7 +53,8 @@ static bool list_id(struct compiler *c, struct bytes id, bool remove)
     return listed;
 }
 
-/* Only `value` is read: an id tells the type, and `$ref` and `display` follow from it. */
+/* Records one element of `members`. Only its `value` is read, because that id determines `type`,
+ * `$ref` and `display`. */
 static bool list_element(struct compiler *c, struct bytes element, bool remove)
 {
     static const char *const names[] = {"value"};
@@ -94,7 +96,7 @@ static void list_value(struct compiler *c, struct bytes value, bool remove)
             continue;
 }
 
-/* Lists the members that these filters name. */
+/* Records each id in a filter such as `value eq "7" or value eq "8"` as added or removed. */
 static void list_filters(struct compiler *c, struct bytes filters, bool remove)
 {
     for (struct reader in = reader_of(filters); !c->failed && reader_left(&in) > 0;) {
@@ -138,8 +140,8 @@ void compile_members(struct compiler *c, enum patch_verb verb, const struct scim
     count = list->count;
     list->has_bare = false;
     list_value(c, value, false);
-    /* If a replacement has bare strings but no valid id, as in "1,2", it is refused, because it
-     * would empty the group. */
+    /* A new member list that has plain strings but no valid id, such as ["1,2"], is refused,
+     * because applying it would empty the group. */
     if ((verb == PATCH_REPLACE || c->position == 0) && list->has_bare && list->count == count)
         compile_refuse(c, "invalidValue", "`members` has only strings that are no ids");
 }

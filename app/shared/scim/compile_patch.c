@@ -43,7 +43,8 @@ static bool put_equalities(struct writer *out, struct bytes filters, bool *creat
     return true;
 }
 
-/* Writes the element to create if the filter of a path matches none, or nothing. */
+/* Writes the template: the element to create if the path's filter matches none. For `emails[type eq
+ * "work"]` it is {"type":"work"}. Writes nothing if no element may be created. */
 static void put_template(const struct compiler *c, enum patch_verb verb,
                          const struct scim_path *path, struct writer *out)
 {
@@ -87,11 +88,9 @@ static void put_operation(struct compiler *c, enum patch_verb verb, const struct
         compile_exceed(c, "the patch, without members,", COMPILE_OPERATIONS_BYTES_MAX, "bytes");
 }
 
-/*
- * Release 0.3.0 may have stored the extension `A:B` as {"A":{"B":{…}}}. This removes an attribute
- * from there. The shape PATCH_COMPLEX keeps the state machine from joining `A` and `B` into the key
- * `A:B`.
- */
+/* Release 0.3.0 may have split an extension's URN `A:B` and stored it as {"A":{"B":{…}}}. This
+ * writes an operation that removes the attribute from that misplaced object. The operation has the
+ * flag PATCH_COMPLEX, so that the state machine does not rejoin `A` and `B` into one key. */
 static void remove_misplaced(struct compiler *c, const struct scim_path *path, struct bytes listed)
 {
     struct bytes shortened = urn_of(path->extension);
@@ -106,7 +105,8 @@ static void remove_misplaced(struct compiler *c, const struct scim_path *path, s
         put_operation(c, PATCH_REMOVE, &misplaced, listed, (struct bytes){0});
 }
 
-/* Removes the target, or the `listed` elements of it, wherever the document has it. */
+/* Writes the operations that remove the attribute at `path`, in every form in which it may be
+ * stored. If `listed` is not empty, only those elements are removed. */
 static void put_removal(struct compiler *c, const struct scim_path *path, struct bytes listed)
 {
     put_operation(c, PATCH_REMOVE, path, listed, (struct bytes){0});
@@ -127,9 +127,9 @@ static void remove_target(struct compiler *c, const struct scim_path *path)
         put_removal(c, path, (struct bytes){0});
 }
 
-/* When the manager's id is set to `id` (in JSON), this removes the other sub-attributes if they
- * describe a different manager. Those that this PATCH has set are kept, so the order of its
- * operations does not matter. */
+/* Called when a PATCH sets `manager.value` to the JSON value `id`. If the stored id differs, the
+ * old manager's `$ref` and `displayName` are removed. Sub-attributes that the same PATCH has set
+ * are kept, so the order of its operations does not matter. */
 static void forget_manager(struct compiler *c, const struct scim_path *manager, struct bytes id)
 {
     uint8_t memory[RESOURCE_DOCUMENT_BYTES_MAX + 256], both[sizeof(memory)];
@@ -185,20 +185,22 @@ static void put_assignment(struct compiler *c, enum patch_verb verb, struct scim
     struct writer template = writer_of(element, sizeof(element));
     if (path.spelled.len > 0)
         put_template(c, verb, &path, &template);
-    /* Remove any copy that release 0.3.0 misplaced. An `add` passes an empty list of elements to
-     * remove, so that a misplaced array keeps its elements. */
+    /* Release 0.3.0 may have stored this attribute under a wrongly split URN, so that copy is
+     * removed. An `add` must keep an array's elements, so it lists none to remove. */
     if (value.at[0] != '{' && (value.at[0] != '[' || verb == PATCH_REPLACE))
         remove_misplaced(c, &path, bytes_of_text(verb == PATCH_ADD ? "[]" : ""));
     if (quirk_is_reference(path.attribute))
         change_reference(c, &path, value);
-    if (path.sub_attribute != NULL && value.at[0] == '{') { /* a role in JSON text */
+    if (path.sub_attribute != NULL && value.at[0] == '{') {
+        /* The string was a JSON-encoded role, whose decoded fields are merged into the element. */
         path.sub = (struct bytes){0};
         verb = PATCH_ADD;
     }
     put_operation(c, verb, &path, value, writer_bytes(&template));
 }
 
-/* Returns true if a value names sub-attributes to replace. If it names none, nothing changes. */
+/* Returns true if a `replace` merges this value into the stored object field by field. An empty
+ * object then changes nothing, instead of removing the attribute. */
 static bool merges(const struct scim_path *path, struct bytes value)
 {
     const struct attribute *attribute = path->attribute;
@@ -261,7 +263,8 @@ static void change_member(struct compiler *c, struct bytes name, struct bytes va
 static void remove_extension(struct compiler *c, struct bytes urn)
 {
     struct scim_path path = {.extension = urn_of(urn), .name = urn};
-    if (path.extension.len + 1 < urn.len) /* This also removes a copy that 0.3.0 misplaced. */
+    /* The URN is split as release 0.3.0 split it, so that a copy stored that way is removed too. */
+    if (path.extension.len + 1 < urn.len)
         path.name = bytes_from(urn, path.extension.len + 1);
     else
         path.extension.len = 0;
@@ -281,7 +284,8 @@ static void change_schema(struct compiler *c, enum patch_verb verb, struct bytes
         remove_extension(c, extension);
 }
 
-/* `is_member` is true if the path is a key in the operation's `value`, and not its `path`. */
+/* Compiles an operation on one parsed path. `is_member` is true if the path came from a key in the
+ * operation's `value`, and false if it came from its `path`. */
 static void change_target(struct compiler *c, enum patch_verb verb, const struct scim_path *path,
                           struct bytes text, struct bytes value, bool is_member)
 {
@@ -307,7 +311,8 @@ static void change_target(struct compiler *c, enum patch_verb verb, const struct
     }
 }
 
-/* Returns true if a key that fails to parse as a path should be taken literally, as a URL is. */
+/* For a JSON key that is not a valid path, returns true if it is accepted as a literal attribute
+ * name. A URL is such a key. */
 static bool is_odd_name(const char *name)
 {
     return strchr(name, '[') == NULL && (strchr(name, '.') == NULL || strchr(name, '/') != NULL);

@@ -1,9 +1,10 @@
 /*
- * The parts of scim_compile. Every `value` here is text that json_check has passed, without white
- * space around it.
+ * Declarations that the source files of scim_compile share. Every `value` parameter is valid JSON
+ * without surrounding white space.
  *
- * A group's body may have 16 MiB. So its operations and members are walked as text, and only the
- * other attributes become trees, each no larger than a document.
+ * A group's body may be 16 MiB long. To save memory, operations and members are read directly from
+ * the text. Only the other attributes are parsed into trees, each at most the size of a stored
+ * resource.
  */
 #ifndef ROLLCALL_APP_SCIM_COMPILE_PRIVATE_H
 #define ROLLCALL_APP_SCIM_COMPILE_PRIVATE_H
@@ -14,18 +15,20 @@
 
 #define COMPILE_OPERATIONS_BYTES_MAX (1u << 20)
 /*
- * The budget for everything but the ids of members, which RESOURCE_MEMBERS_MAX bounds. It bounds
- * time and memory, and no body of 64 KiB reaches it.
+ * COMPILE_COST_MAX limits the time and memory spent on one request. A body of up to 64 KiB never
+ * reaches it. Member ids are not counted, because RESOURCE_MEMBERS_MAX limits them. Each other part
+ * of the body adds this cost:
  *
- *   a value            its length and COMPILE_VALUE_COST, at each depth
+ *   a value            its length plus COMPILE_VALUE_COST, again for each nested value
  *   an empty member    COMPILE_VALUE_COST
- *   a path             half its length, and COMPILE_SLOW_COST for each `(` and byte beyond ASCII
- *   its filter         its compiled length, unless it selects members
+ *   a path             half its length, plus COMPILE_SLOW_COST per `(` and per non-ASCII byte
+ *   a path's filter    its compiled length, unless it selects members
  */
 #define COMPILE_COST_MAX   (4u << 20)
 #define COMPILE_VALUE_COST 64u
 #define COMPILE_SLOW_COST  32u
-/* The longest accepted number. The smallest double takes 343 bytes without an exponent. */
+/* The maximum length of a JSON number. It leaves room for the smallest double, which takes 343
+ * bytes when written without an exponent. */
 #define COMPILE_NUMBER_BYTES_MAX 400u
 
 /* The arguments of a "%.*s" that quotes a name in an error message. */
@@ -36,25 +39,27 @@ struct member_list {
     uint32_t count, capacity;
     uint32_t seen, skipped;
     bool replaces;
-    bool has_bare; /* The value that is being read has a string or an integer as an element. */
+    bool has_bare; /* The current list has a plain id, such as "7" instead of {"value":"7"}. */
 };
 
 struct compiler {
     enum item_type type;
     uint64_t ref;
-    struct writer change; /* the document, or the operations */
+    struct writer change; /* the output: a resource's document, or a PATCH's operations */
     struct member_list members;
-    struct writer texts;       /* decoded strings; as large as the body */
-    char *scratch;             /* room for a text of a document's size and its NUL */
-    size_t cost;               /* see COMPILE_COST_MAX */
-    size_t tree_bytes;         /* The tree that is being built has at least this size as text. */
-    uint16_t position;         /* the number of the current PATCH operation from 1, or 0 */
-    struct bytes attribute;    /* the attribute that is being read, for error messages */
-    struct writer *role_texts; /* if not NULL, collects ,{"value":TEXT} per JSON-encoded role */
-    unsigned manager_parts;    /* Bit i: this PATCH has set sub-attribute i of `manager`. */
-    bool keeps_flat;           /* An unknown `URN:name` is stored as a top-level key. */
-    bool has_conflict;         /* Two fields of the body gave one attribute different values. */
-    bool failed;               /* Once set it stays set, and `fault` keeps the first error. */
+    struct writer texts;    /* decoded strings; as large as the body */
+    char *scratch;          /* a buffer of RESOURCE_DOCUMENT_BYTES_MAX + 1 bytes */
+    size_t cost;            /* the work so far, which COMPILE_COST_MAX limits */
+    size_t tree_bytes;      /* a lower bound on the current tree's size as JSON text */
+    uint16_t position;      /* the current PATCH operation, counted from 1; 0 if none */
+    struct bytes attribute; /* the attribute that is being read, for error messages */
+    /* If this is not NULL, read_role appends `,{"value":TEXT}` to it for each role that was sent as
+     * JSON inside the string TEXT. */
+    struct writer *role_texts;
+    unsigned manager_parts; /* Bit i: this PATCH has set sub-attribute i of `manager`. */
+    bool keeps_flat;        /* An unknown `URN:name` is stored as a top-level key. */
+    bool has_conflict;      /* Two fields of the body gave one attribute different values. */
+    bool failed;            /* Once set it stays set, and `fault` keeps the first error. */
     struct scim_fault fault;
 };
 
@@ -68,14 +73,15 @@ static inline bool compile_has(const struct attribute *attribute, enum attribute
 
 bool compile_refuse(struct compiler *c, const char *type, const char *format, ...)
     PRINTF_LIKE(3, 4);
-/* Fails with 413: "`what` exceeds `limit` `unit`", and the attribute at which it does. */
+/* Fails the request with status 413 and the message "`what` exceeds `limit` `unit`". If an
+ * attribute is being read, the message names it. */
 bool compile_exceed(struct compiler *c, const char *what, unsigned limit, const char *unit);
 bool compile_lack_memory(struct compiler *c);
 /* Charges work against COMPILE_COST_MAX. Returns false if the request has failed for any reason. */
 bool compile_charge(struct compiler *c, size_t cost);
 /* Returns true for null, [] and {}. */
 bool compile_is_empty(struct bytes value);
-/* Returns the text of a JSON string, which lies in `c->texts` with a NUL after it. */
+/* Decodes a JSON string into `c->texts`, and returns the text, which is NUL-terminated. */
 struct bytes compile_text(struct compiler *c, struct bytes string);
 /* Like compile_text, for an id or a keyword. A value that is not a string is returned unchanged,
  * and a string of more than 256 bytes yields the empty text. */
@@ -92,14 +98,14 @@ typedef void compile_visitor(struct compiler *c, struct bytes name, struct bytes
 /* Calls `visit` for each field except passwords. A duplicate key, or a NUL in a key, is an
  * error. */
 void compile_each(struct compiler *c, struct bytes object, compile_visitor *visit, void *context);
-/* Returns true if a name or a path leads to or through `password`. */
+/* Returns true if the attribute or a sub-attribute in this path is named `password`. */
 bool compile_is_password(struct bytes path);
 /* Returns true if the value given for a schema's URN is an object. Any other value except null and
  * [] fails the request. */
 bool compile_has_attributes(struct compiler *c, struct bytes value);
-/* Writes the value for a path as compact JSON, or nothing if it is absent. For `replace`, null
- * fields are kept. For `remove`, numbers need not fit a double, because an earlier release may have
- * stored such numbers. */
+/* Validates the value for `path` and writes it as compact JSON. Writes nothing for null, [] or {}.
+ * For `replace`, null fields are kept. For `remove`, numbers need not fit a double, because an
+ * earlier release may have stored such numbers. */
 void compile_value(struct compiler *c, enum patch_verb verb, const struct scim_path *path,
                    struct bytes value, struct writer *out);
 void compile_resource(struct compiler *c, struct bytes body);

@@ -16,15 +16,15 @@
 #include <string.h>
 #include <strings.h>
 
-/* Where in a document a value stands. */
+/* The position of a value within the resource's JSON document. */
 struct tree_position {
     const struct attribute *attribute; /* NULL if unknown */
     const struct attribute *parent;    /* for error messages; NULL at the top level */
     unsigned depth;                    /* the number of objects and arrays around it */
-    enum patch_verb verb;              /* PATCH_ADD in a whole resource */
+    enum patch_verb verb;              /* PATCH_ADD for the body of a POST or PUT */
 };
 
-/* An object that is being filled; `position` is that of its fields. */
+/* A JSON object under construction. `position` applies to the fields that are added to it. */
 struct tree_object {
     struct json_object *object;
     const struct attribute *attributes;
@@ -34,9 +34,9 @@ struct tree_object {
 /* The keys seen in an object, to detect duplicates in any ASCII case. The first 16 are kept in an
  * array, so that most objects need no hash table. */
 struct tree_names {
-    struct bytes first[16]; /* in the compiler's `texts` */
+    struct bytes first[16]; /* These point into the compiler's `texts`. */
     size_t count;
-    struct json_object *others; /* in lower case; NULL until there is one */
+    struct json_object *others; /* a hash table of any further keys, in lower case, or NULL */
 };
 
 static bool charge(struct compiler *c, struct bytes name, struct bytes value)
@@ -76,7 +76,7 @@ bool compile_is_password(struct bytes path)
         uint8_t byte = i < path.len ? path.at[i] : '.';
         if (byte != '.' && byte != ':' && byte != '[' && byte != ']')
             continue;
-        if (!in_filter) /* What precedes a colon is part of a URN. */
+        if (!in_filter) /* A "password" before a colon is part of a URN, so it does not count. */
             found = byte != ':' &&
                     (found || attribute_name_is(bytes_of(path.at + start, i - start), "password"));
         in_filter = byte == '[' || (in_filter && byte != ']');
@@ -85,7 +85,7 @@ bool compile_is_password(struct bytes path)
     return found;
 }
 
-/* Returns false if the set has the name already, or memory is lacking. */
+/* Adds a name to the set. Returns false if it is a duplicate, or if memory runs out. */
 static bool add_name(struct compiler *c, struct tree_names *names, struct bytes name)
 {
     for (size_t i = 0; i < names->count; i++)
@@ -125,7 +125,8 @@ static void visit_members(struct compiler *c, struct tree_names *names, struct b
         struct bytes name = compile_text(c, member.key);
         struct bytes outer = c->attribute;
         c->attribute = outer.len > 0 ? outer : name;
-        /* A top-level value may be a huge list of members, so its own length is not charged. */
+        /* A top-level value may be a huge list of members, so its length does not count against
+         * COMPILE_COST_MAX. */
         if (charge(c, name, outer.len > 0 ? member.value : (struct bytes){0}) &&
             !compile_is_password(name) && is_new_name(c, names, name))
             visit(c, name, member.value, context);
@@ -275,7 +276,7 @@ static struct json_object *object_of(struct compiler *c, struct tree_position po
     return unless_empty(c, into.object);
 }
 
-/* Returns true if a double holds the number, if need be rounded (RFC 8259 §6). */
+/* Returns true if the number is within a double's range. Rounding is allowed (RFC 8259 §6). */
 static bool fits_double(const char *number, size_t len)
 {
     if (len > COMPILE_NUMBER_BYTES_MAX)
@@ -308,7 +309,7 @@ static struct json_object *scalar_of(struct compiler *c, const struct tree_posit
         return made(c, json_object_new_boolean(flag));
     if (is_string || attribute != NULL)
         return string_of(c, text);
-    /* json-c prints a number as the text that it is given. */
+    /* The number is passed to json-c as text, so that it is stored exactly as it was sent. */
     memcpy(c->scratch, text.at, text.len);
     c->scratch[text.len] = '\0';
     if (position->verb == PATCH_REMOVE || fits_double(c->scratch, text.len))
@@ -384,9 +385,9 @@ static struct json_object *value_of(struct compiler *c, struct tree_position pos
     return unless_empty(c, array);
 }
 
-/* Takes ownership of a string for a path such as `roles.value`, and decodes it if it is a role
- * encoded as JSON. If the path has a filter and the role has more than a `value`, returns an object
- * to merge into the selected elements. Otherwise returns only the `value`. */
+/* Handles a string that is assigned to a path such as `roles.value`, and takes ownership of it. An
+ * ordinary string is returned as it is, and a JSON-encoded role yields its inner `value`. If the
+ * path has a filter and the role has further fields, all its fields are returned as an object. */
 static struct json_object *role_or_string(struct compiler *c, const struct scim_path *path,
                                           struct json_object *string)
 {
@@ -402,7 +403,7 @@ static struct json_object *role_or_string(struct compiler *c, const struct scim_
     return string;
 }
 
-/* Reads the value that a path leads to. */
+/* Validates the value that is assigned to `path`, and returns its tree. */
 static struct json_object *target_of(struct compiler *c, const struct scim_path *path,
                                      struct bytes value, enum patch_verb verb)
 {
@@ -413,7 +414,7 @@ static struct json_object *target_of(struct compiler *c, const struct scim_path 
     position.depth = 1u + (path->extension.len > 0) + has_filter + has_sub;
     if (position.attribute != NULL && position.attribute == quirk_compared(position.parent))
         return role_or_string(c, path, value_of(c, position, value));
-    /* A filter selects elements, but the value for them may come in an array. */
+    /* After a filter the value is normally one element, but an array is accepted too. */
     return has_filter && !has_sub && value.at[0] != '[' ? single_of(c, position, value)
                                                         : value_of(c, position, value);
 }
@@ -450,7 +451,7 @@ struct tree_resource {
     struct tree_names names;
 };
 
-/* Returns a name with a NUL after it, which lasts until `c->scratch` is used again. */
+/* Copies a name to `c->scratch`, and returns the copy as a NUL-terminated string. */
 static const char *terminated(struct compiler *c, struct bytes name)
 {
     memcpy(c->scratch, name.at, name.len);
@@ -458,7 +459,8 @@ static const char *terminated(struct compiler *c, struct bytes name)
     return c->scratch;
 }
 
-/* json_object_equal would take all numbers for equal, because only their texts are set. */
+/* Compares two values by their JSON text. json_object_equal cannot be used, because scalar_of
+ * stores every number as 0 with its original text attached. */
 static bool is_same(struct json_object *a, struct json_object *b)
 {
     const char *first = json_object_to_json_string(a), *second = json_object_to_json_string(b);

@@ -1,4 +1,4 @@
-/* What all parts of scim_compile share: refusing a body, and reading its text. */
+/* Helpers for all parts of scim_compile: they record errors and decode JSON strings. */
 #include "app/shared/scim/compile_private.h"
 
 #include <stdarg.h>

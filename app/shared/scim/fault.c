@@ -12,7 +12,8 @@ bool scim_refuse(struct scim_fault *ret_fault, const char *type, const char *for
     va_start(arguments, format);
     vsnprintf(fault.detail, sizeof(fault.detail), format, arguments);
     va_end(arguments);
-    /* A quoted name may have been cut inside a character, or not be UTF-8 at all. */
+    /* Bytes that are not valid UTF-8 become `?`. They occur if quoted input was malformed, or was
+     * truncated inside a character. */
     for (char *at = fault.detail; *at != '\0';) {
         size_t len = 1;
         while (len < 4 && at[len] != '\0' && !json_utf8_valid(bytes_of(at, len)))

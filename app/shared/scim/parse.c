@@ -1,4 +1,6 @@
 /*
+ * Parses SCIM filters and attribute paths with this grammar:
+ *
  *     filter  = and *("or" and)
  *     and     = factor *("and" factor)
  *     factor  = ["not"] "(" filter ")" / name test / name "[" filter "]" ["." sub test]
@@ -136,7 +138,8 @@ static bool is_core(const struct scim_parser *p, struct bytes urn)
     return attribute_name_is(urn, p->type == ITEM_USER ? URN_USER : URN_GROUP);
 }
 
-/* `path` begins zeroed. Its name stays empty if there is only a URN. */
+/* Parses `[URN:]attribute[.sub]` into `path`, which must be zeroed. If the input is only a URN,
+ * `path->name` stays empty. */
 static bool parse_name(struct scim_parser *p, struct scim_path *path)
 {
     struct bytes word = peek_word(p), urn = urn_of(word);
@@ -176,7 +179,8 @@ static bool is_link(const struct scim_parser *p, const struct scim_path *path)
            (is_named(path->attribute, "members") || is_named(path->attribute, "groups"));
 }
 
-/* Returns true if a filter's attribute has sub-attributes that are not in the document. */
+/* Returns true for `members`, `groups` and `meta` in a filter. Their sub-attributes are not part of
+ * the stored JSON document. */
 static bool is_derived(const struct scim_parser *p, const struct scim_path *path)
 {
     return is_link(p, path) || (!p->is_path && is_named(path->attribute, "meta"));
@@ -184,7 +188,7 @@ static bool is_derived(const struct scim_parser *p, const struct scim_path *path
 
 /* --- tests of one attribute ------------------------------------------------------------------- */
 
-/* Inserts a node before what was written since `start`, which becomes its operand. */
+/* Inserts a filter node at `start`. The output from `start` on becomes the node's operand. */
 static bool wrap(struct scim_parser *p, uint8_t *start, struct filter_node node)
 {
     size_t len = writer_since(p->out, start).len;
@@ -208,7 +212,7 @@ static bool put_presence(struct scim_parser *p, struct filter_node node, bool pr
            (present || wrap(p, start, (struct filter_node){.kind = FILTER_NOT}));
 }
 
-/* Writes a filter that every resource matches, or none. */
+/* Writes a filter that matches every resource if `value` is true, and none if it is false. */
 static bool put_constant(struct scim_parser *p, bool value)
 {
     return put_presence(p, (struct filter_node){.source = FILTER_ID}, value);
@@ -305,14 +309,15 @@ static bool put_operand(struct scim_parser *p, struct filter_node node, struct s
         if (timestamp_is_cut(value.text)) /* The time is between two whole milliseconds. */
             put_text(p->out, ".5");
     } else if (node.type == FILTER_CASELESS && !p->keeps_case) {
-        fold_put(p->out, value.text); /* If that fills the writer, the node does not fit. */
+        fold_put(p->out, value.text); /* If this overflows `p->out`, wrap reports it. */
     } else {
         put_raw(p->out, value.text);
     }
     return true;
 }
 
-/* Returns what is expected instead of the node's operator, or NULL if the attribute takes it. */
+/* Returns NULL if the node's operator is valid for the attribute. Otherwise returns a description
+ * of the valid operators, for the error message. */
 static const char *operator_misfit(struct filter_node node, const struct attribute *attribute)
 {
     bool is_row = node.source == FILTER_MEMBERS || node.source == FILTER_GROUPS;
@@ -331,7 +336,8 @@ static const char *operator_misfit(struct filter_node node, const struct attribu
                : NULL;
 }
 
-/* Returns a filter node for the path. The table lists what is stored outside the document. */
+/* Returns a filter node for the path. `sources` lists the attributes that are stored outside the
+ * JSON document, and so have their own enum filter_source. */
 static struct filter_node node_of(const struct scim_parser *p, const struct scim_path *path)
 {
     static const struct {
@@ -450,7 +456,8 @@ static bool parse_comparison(struct scim_parser *p, struct scim_path path, enum 
     const char *misfit = operator_misfit(node, compared);
     if (misfit != NULL)
         return expected_at(p, operator_at, misfit);
-    /* A resource lists its core schema, and each extension that it has. */
+    /* `schemas` is not stored. The core URN matches every resource, and an extension's URN is
+     * compiled as a test of whether the resource has that extension. */
     if (is_named(compared, "schemas"))
         return is_core(p, value.text) || urn_of(value.text).len == 0
                    ? put_constant(p, is_core(p, value.text) == (kind == FILTER_EQ))
@@ -510,8 +517,8 @@ static bool parse_brackets(struct scim_parser *p, const struct scim_path *path)
     return good;
 }
 
-/* Parses a name inside brackets. If the outer attribute is derived (see is_derived), the document
- * has no elements to search, so the result is the full path, such as `meta.created`. */
+/* Parses a name inside brackets. `meta`, `members` and `groups` are not in the stored document, so
+ * for them the result is the full path: `meta[created …]` yields `meta.created`. */
 static bool parse_inner_name(struct scim_parser *p, struct scim_path *path)
 {
     const struct attribute *list = p->outer->attribute != NULL

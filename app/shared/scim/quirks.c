@@ -58,7 +58,7 @@ bool quirk_sub_follows(struct bytes rest)
     return bytes_begin(rest, ".");
 }
 
-/* Returns the text of a string or the digits of an integer, and else nothing. */
+/* Returns a JSON string's decoded text or an integer's digits. Other values yield empty text. */
 static struct bytes text_of(struct bytes value, struct writer *texts)
 {
     const uint8_t *start = texts->at;
@@ -215,10 +215,9 @@ bool quirk_clears(const struct attribute *attribute, struct bytes value)
     return bytes_equal(value, bytes_of_text("\"\""));
 }
 
-/*
- * Entra ID [compatibility] and authentik (goauthentik/authentik#23798) list the members to remove
- * in `value`. RFC 7644 §3.5.2.2 gives `remove` no value, and would empty the group.
- */
+/* Entra ID [compatibility] and authentik (goauthentik/authentik#23798) list the members to remove
+ * in `value`, so only those are removed. Under RFC 7644 §3.5.2.2, `remove` has no value, and the
+ * request would empty the group. */
 bool quirk_removes_listed(const struct attribute *attribute, struct bytes value)
 {
     if (attribute == NULL)
@@ -227,11 +226,10 @@ bool quirk_removes_listed(const struct attribute *attribute, struct bytes value)
     return (attribute->flags & ATTRIBUTE_PLURAL) && value.len > 0 && !bytes_begin(value, "null");
 }
 
-/*
- * Entra ID sets `emails[type eq "work"].value` when there is no such email, by `add`
- * (Captain-P-Goldfish/SCIM-SDK#416) and by `replace` (Captain-P-Goldfish/scim-for-keycloak#73).
- * RFC 7644 §3.5.2.3 answers the latter with noTarget, so only its usual filters create an element.
- */
+/* Entra ID sets `emails[type eq "work"].value` when there is no such email, by `add`
+ * (Captain-P-Goldfish/SCIM-SDK#416) and by `replace` (Captain-P-Goldfish/scim-for-keycloak#73). RFC
+ * 7644 §3.5.2.3 requires the error noTarget for such a `replace`. So the element is created only
+ * for Entra ID's usual filters, `type eq …` and `primary eq true`. */
 bool quirk_creates(const struct filter_node *equality)
 {
     return attribute_name_is(equality->name, "type") ||
@@ -239,18 +237,16 @@ bool quirk_creates(const struct filter_node *equality)
             attribute_name_is(equality->operand, "true"));
 }
 
-/* A user without `active` counts as active, so removing it could reactivate the user. RFC 7643
- * §4.1.1 leaves the attribute's meaning to the server. */
+/* A request to remove `active` is ignored, because a user without it counts as active and would be
+ * reactivated. RFC 7643 §4.1.1 leaves the attribute's meaning to the server. */
 bool quirk_stays(const struct attribute *attribute)
 {
     return attribute != NULL && strcmp(attribute->name, "active") == 0;
 }
 
-/*
- * Okta repeats a group's `id` (https://developer.okta.com/docs/reference/scim/scim-20/), and
- * authentik also its `schemas` (goauthentik/authentik#23950). `meta` and an empty `groups` are what
- * Okta repeats in a PUT.
- */
+/* Some providers send read-only attributes back, which must not fail the request. Okta sends a
+ * group's `id` (https://developer.okta.com/docs/reference/scim/scim-20/), and in a PUT also `meta`
+ * and an empty `groups`. authentik sends `id` and `schemas` (goauthentik/authentik#23950). */
 bool quirk_echoes(enum patch_verb verb, const struct attribute *attribute, struct bytes value,
                   bool is_member, uint64_t ref)
 {

@@ -1,4 +1,5 @@
-/* What identity providers send although the RFCs do not allow it. quirks.c names the sources. */
+/* Accepts input that identity providers send although the SCIM RFCs do not allow it. quirks.c says
+ * which provider needs each exception. */
 #ifndef ROLLCALL_APP_SCIM_QUIRKS_H
 #define ROLLCALL_APP_SCIM_QUIRKS_H
 
@@ -12,7 +13,8 @@
 const char *quirk_extension_of(enum item_type type, struct bytes name);
 /* Returns true if the text is "true" or "false" in any case. */
 bool quirk_boolean(struct bytes text, bool *ret_value);
-/* Returns the `value` sub-attribute, which a filter on the complex attribute compares, or NULL. */
+/* Returns the `value` sub-attribute of a complex attribute, or NULL. A filter such as `manager eq
+ * "7"` compares this sub-attribute. */
 const struct attribute *quirk_compared(const struct attribute *complex);
 /* Returns the length of the unquoted value that begins the rest of a filter. */
 size_t quirk_unquoted(struct bytes rest);
@@ -24,7 +26,7 @@ struct quirk_role {
     struct bytes value, display;
     size_t count;
     struct quirk_extra {
-        struct bytes name, text; /* A NUL follows each. */
+        struct bytes name, text; /* Both are NUL-terminated. */
         enum filter_type type;
     } extras[16];
 };
@@ -52,11 +54,12 @@ struct bytes quirk_unwrapped(const struct attribute *attribute, struct bytes val
 const struct attribute *quirk_bare_value(const struct attribute *attribute, struct bytes value);
 /* Returns true for a single-valued attribute that refers to a resource, such as `manager`. */
 bool quirk_is_reference(const struct attribute *attribute);
-/* Returns true if the value, though it is not null, asks to remove the attribute. */
+/* Returns true if the value sets `manager` to the empty id "", which removes the manager. */
 bool quirk_clears(const struct attribute *attribute, struct bytes value);
 /* Returns true if a `remove` with this value removes only the elements that the value lists. */
 bool quirk_removes_listed(const struct attribute *attribute, struct bytes value);
-/* Returns true if a `replace` through a filter with this equality creates a missing element. */
+/* If the filter of a `replace` matches no element, returns true if this `eq` comparison in it
+ * allows the element to be created. */
 bool quirk_creates(const struct filter_node *equality);
 /* Returns true if requests to remove this attribute are ignored. */
 bool quirk_stays(const struct attribute *attribute);
@@ -65,7 +68,7 @@ bool quirk_stays(const struct attribute *attribute);
  * operation's value, and not in its path. */
 bool quirk_echoes(enum patch_verb verb, const struct attribute *attribute, struct bytes value,
                   bool is_member, uint64_t ref);
-/* Returns true if this value of a sub-attribute is dropped, and not refused. */
+/* Returns true if the value has the wrong type for `sub`, but is ignored without an error. */
 bool quirk_is_ignored(const struct attribute *parent, const struct attribute *sub,
                       struct bytes value);
 

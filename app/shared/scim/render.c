@@ -69,7 +69,7 @@ bool projection_add(struct projection *projection, struct bytes names, bool excl
     return true;
 }
 
-/* Returns the names that are the key or a path below it, with the key taken off. */
+/* Returns the names that equal `key` or are paths below it, with `offset` moved past the key. */
 static struct name_range range_below(struct name_range range, struct bytes key)
 {
     size_t first = count_before(range, key, 0);
@@ -83,7 +83,8 @@ static bool is_whole(struct name_range range)
     return range.count > 0 && range.at[0].len <= range.offset;
 }
 
-/* Returns true if names select parts of the value. Otherwise all or none of it is shown. */
+/* Returns true if the projection names fields inside the current value. Otherwise the value is
+ * shown or omitted as a whole. */
 static bool has_names(const struct projected *selection)
 {
     size_t first = selection->selective ? 0 : 1;
@@ -107,7 +108,7 @@ static bool narrow(const struct projected *outer, struct bytes key, struct proje
     return !ret_inner->selective || has_names(ret_inner);
 }
 
-/* Returns the selection of a resource's extensions. */
+/* Returns the top-level selection with all the projection's names. It is used for extensions. */
 static struct projected select_all(const struct projection *all)
 {
     return (struct projected){
@@ -211,7 +212,7 @@ void render_location(struct writer *out, struct bytes base, uint64_t ref)
     ref_put(out, ref);
 }
 
-/* Neither an id nor a base has a character that needs escaping. */
+/* Adds a field with a resource's URL, unless `base` is empty. The URL needs no JSON escaping. */
 static void put_url_member(struct writer *out, const char *name, struct bytes base, uint64_t ref)
 {
     if (base.len == 0)
@@ -266,7 +267,9 @@ void render_open(struct writer *out, struct rendering *r, const struct resource 
     json_add_string(out, NULL, bytes_of_text(scim_schemas[r->type].urn));
     const uint8_t *end = members.at; /* the end of the document's last field */
     for (struct reader in = members; !out->bad && json_next_member(&in, &member); end = in.at) {
-        struct writer trial = *out; /* An extension is listed if something of it is shown. */
+        /* `schemas` lists an extension only if the projection shows part of it. A trial write to a
+         * copy of the writer finds that out. */
+        struct writer trial = *out;
         if (is_extension(member) && put_shown_member(&trial, true, member, &all)) {
             put_u8(out, ',');
             put_raw(out, member.key);

@@ -30,15 +30,18 @@ void render_location(struct writer *out, struct bytes base, uint64_t ref);
 #define PROJECTION_NAMES_MAX 128u
 struct projection {
     size_t count, wanted;
-    struct bytes names[PROJECTION_NAMES_MAX]; /* the wanted ones, then the excluded; each sorted */
+    /* The first `wanted` names come from `attributes`, and the rest from `excludedAttributes`. Each
+     * part is sorted. */
+    struct bytes names[PROJECTION_NAMES_MAX];
 };
 
-/* The names of a projection that apply inside one value. It borrows them. */
+/* A selection: the part of a projection that applies inside one JSON value. It points into the
+ * projection's `names`. */
 struct projected {
-    bool selective; /* Only the attributes in the wanted names are shown. */
-    /* Ranges 0 and 1 are the wanted and the excluded names. Where a URN is optional, 2 and 3 are
-     * the same for the other spelling. The first `offset` bytes of each name are already
-     * matched. */
+    bool selective; /* If true, a field is shown only if `attributes` names it. */
+    /* ranges[0] holds names from `attributes`, and ranges[1] from `excludedAttributes`. Where a
+     * name may be written with or without its URN, ranges[2] and ranges[3] hold the names in the
+     * second form. The first `offset` bytes of each name have matched the enclosing keys. */
     struct name_range {
         const struct bytes *at;
         size_t count, offset;
@@ -55,7 +58,8 @@ struct rendering {
     /* The caller sets these. */
     struct bytes base;
     struct projection projection;
-    bool shows_no_members; /* A group without members gets `"members":[]`, if they are asked for. */
+    /* If true, an empty group gets `"members":[]`, unless the projection hides `members`. */
+    bool shows_no_members;
 
     struct projected of_links;
     enum item_type type;

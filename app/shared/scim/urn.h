@@ -6,8 +6,9 @@
 
 #include "raft/base/bytes.h"
 
-/* Returns the URN that begins a name, by its text alone; empty if there is none. It ends at the
- * last colon, unless the name is a known URN, or ends with a version or a resource type. */
+/* Returns the schema URN at the start of `name`, or empty text if there is none. The URN normally
+ * ends at the last colon. The part after that colon is included if it is a version or a resource
+ * type, or completes a known URN. */
 struct bytes urn_of(struct bytes name);
 /* For a name whose value is an object, returns true if the entire name is a schema URN, and not
  * URN:attribute. `is_path` is true for the `path` of an operation, and false for a JSON key. */

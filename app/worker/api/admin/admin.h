@@ -11,7 +11,7 @@ void objects_put(struct writer *out, const struct exchange *x, struct reader *in
 void objects_put_after(struct writer *out, const struct exchange *x, struct reader *in);
 /* Restricts the request's LIST call to the objects that match `like`, which is copied. */
 void objects_select(struct exchange *x, struct admin_object like);
-/* GET and HEAD of the object that the path names. */
+/* Handles GET and HEAD for the single object that the URL's path names. */
 void objects_get(struct exchange *x, const struct listing_kind *kind, enum admin_type type);
 /* Sends the command to the node, or answers 422 if `request->fault` is set. */
 void objects_submit(struct exchange *x, struct fields_request *request,

@@ -101,7 +101,7 @@ static bool read_cursor(const struct request *request, uint64_t *place)
     return reader_done(&in) && *place <= USER_ID_MAX;
 }
 
-/* Returns NULL, or what is wrong with the query. */
+/* Parses the query into the call to the node. Returns an error message, or NULL on success. */
 static const char *read_query(struct exchange *x)
 {
     struct call_list *ask = &x->call.ask.list;

@@ -1,4 +1,4 @@
-/* /directories and /directories/{name}. */
+/* The handlers of /directories and /directories/{name}. */
 #include "app/worker/api/admin/admin.h"
 
 #include "app/worker/api/reading.h"
@@ -98,7 +98,8 @@ static void on_empty_patch(struct node_call *call, const struct node_answer *ans
 void directories_patch(struct exchange *x)
 {
     struct fields_request r;
-    /* Whether the support role may write depends on the patched fields. */
+    /* A support token may patch only some fields, so it has no permission until the body is
+     * read. */
     x->request.route.support = 0;
     if (!fields_read(x, ADMIN_DIRECTORY, ADMIN_CHANGE, &r))
         return;
@@ -106,7 +107,8 @@ void directories_patch(struct exchange *x)
     x->request.route.links = others & OR_LINKS;
     x->request.route.support = others & OR_SUPPORT;
     if (x->scope.role == TOKEN_SUPPORT && x->request.route.support == 0)
-        /* The node does not check tokens from the token file, so the worker must deny this one. */
+        /* The worker denies the request itself, because the token may come from the token file,
+         * which the node does not check. */
         respond_denial(x, 0, DENIAL_ROLE);
     else if (r.fault != NULL ||
              admin_tags(&r.command.admin.wanted) != ADMIN_BIT(ADMIN_DIRECTORY_name))

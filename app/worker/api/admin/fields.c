@@ -88,7 +88,7 @@ static bool read_number(const struct admin_field *field, struct bytes value, str
     return reader_done(&in) && (*number > 0 || form == AS_COUNT);
 }
 
-/* Returns NULL, or what is wrong with the value. */
+/* Parses one field's JSON value into the command. Returns an error message, or NULL on success. */
 static const char *read_field(struct fields_request *r, const struct admin_field *field,
                               struct bytes value, struct writer *store)
 {
@@ -216,9 +216,13 @@ bool fields_read(struct exchange *x, enum admin_type type, enum admin_verb verb,
         r->values[tags[i]] = values[i];
         if (field->form == AS_CURSOR || field->form == AS_HOLD ||
             (values[i].len == 0 && !is_needed))
-            continue; /* The node validates a cursor, and sources.c parses the field `held`. */
+            /* Absent optional fields are skipped. So are a cursor, which the node validates, and
+             * `held`, which sources.c parses. */
+            continue;
         if (field->form == AS_MASS_REMOVAL && bytes_begin(values[i], "{") && r->values[0].len > 0)
-            continue; /* A program may send back the whole directory that it has read. */
+            /* This read-only value is ignored, because a client may send back the whole directory
+             * that it has read. */
+            continue;
         if ((field->use & IF_VALID) != 0 && !is_valid_text(type, field, values[i], store))
             continue;
         r->command.admin.wanted.sets |= ADMIN_BIT(tags[i]);
