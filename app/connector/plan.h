@@ -1,10 +1,10 @@
 /*
  * The plan: the writes that make a directory equal to its source. It does no I/O and reads no
- * clock. Each step goes to a sink, and the steps depend only on the two sets and on the sink's
- * answers.
+ * clock. Each write (step) is passed to the callbacks of struct plan_sink. The steps depend only on
+ * the two record sets and on the callbacks' results. A plan is carried out in three phases:
  *
- *   1. plan_suspend deactivates the people whom the source calls disabled.
- *   2. The caller has the missing items confirmed (doubt.h).
+ *   1. plan_suspend deactivates the people who are disabled in the source.
+ *   2. The caller asks the source to confirm that the items it did not list are gone (doubt.h).
  *   3. plan_write removes what is gone. Then it claims, updates and creates, and at last it
  *      reactivates users and adds members.
  *
@@ -12,10 +12,11 @@
  * come before all additions. So even an interrupted run grants only rights that the user had before
  * the run or would have after it.
  *
- * A removal that is held, unconfirmed or refused is pending. If Sales is to leave Admins
- * and Ann is to join Sales, she would be an administrator meanwhile. So an addition waits if stored
- * edges lead up from its group, or down from its member, to a pending removal. Stored edges
- * suffice, because on any new path they alone lie between that removal and the nearest addition.
+ * A removal that is held, unconfirmed or refused is pending. Suppose that the removal of the group
+ * Sales from Admins is pending. Adding Ann to Sales would then make her an administrator. So an
+ * addition waits if stored edges lead up from its group, or down from its member, to a pending
+ * removal. Planned edges need not be followed: on a path with several additions, the one nearest to
+ * the removal waits, and that breaks the path.
  */
 #ifndef ROLLCALL_APP_CONNECTOR_PLAN_H
 #define ROLLCALL_APP_CONNECTOR_PLAN_H
@@ -27,7 +28,7 @@ enum plan_outcome { PLAN_WRITTEN, PLAN_REFUSED, PLAN_STOP };
 
 struct plan_sink {
     void *context;
-    /* Carries out a step. For a CREATE that is written, it sets an id other than 0. */
+    /* Carries out a step. After a successful STEP_CREATE, `*ret_id` is the new, nonzero id. */
     enum plan_outcome (*write)(void *context, const struct plan_step *step, uint64_t *ret_id);
     /* Reports a record that the plan refuses to write. */
     void (*refuse)(void *context, const struct record_item *record, const char *why);
@@ -37,8 +38,9 @@ struct plan_sink {
 enum plan_item_state {
     PLAN_ITEM_KEPT,    /* The source has it, or the connector does not manage it. */
     PLAN_ITEM_MISSING, /* The source did not list it. It stays, but its removal is pending. */
-    PLAN_ITEM_OMITTED, /* It stays without being held, but it or its memberships are uncertain. */
-    PLAN_ITEM_GONE,    /* It is to be removed. */
+    /* The item stays and needs no approval, but its state or its memberships are uncertain. */
+    PLAN_ITEM_OMITTED,
+    PLAN_ITEM_GONE, /* It is to be removed. */
     PLAN_ITEM_REMOVED,
 };
 
@@ -54,10 +56,11 @@ struct source_plan {
     uint8_t *marks; /* MARK_* flags of plan.c, for each record of the directory */
     /* Each source record's id in the directory, or 0 until the directory has its key. */
     uint64_t *id;
-    uint32_t *scratch; /* for walks over the directory's memberships */
+    uint32_t *scratch; /* working memory for traversing the directory's memberships */
     uint32_t deferred; /* additions and reactivations that wait for a removal */
-    bool postponed;    /* A hold forbids other changes (doubt.h), so plan_write does nothing. */
-    bool stopped;      /* The sink answered PLAN_STOP, and is not called again. */
+    /* Changes must wait for an approval or a later run (doubt.h), so plan_write does nothing. */
+    bool postponed;
+    bool stopped; /* The sink answered PLAN_STOP, and is not called again. */
 };
 
 /* Returns false if there is no memory. Call plan_done even after a failure. */
@@ -65,13 +68,14 @@ NODISCARD bool plan_init(struct source_plan *plan);
 void plan_done(struct source_plan *plan);
 
 /*
- * Deactivates the users who are disabled in the source, and marks the missing items. Without
- * `may_claim`, unclaimed users (pairing.h) are left to plan_write.
+ * Deactivates the users who are disabled in the source, and marks the missing items. If `may_claim`
+ * is false, users without an externalId are skipped here, and plan_write handles them.
  */
 void plan_suspend(struct source_plan *plan, bool may_claim);
 /*
- * Deactivates the unclaimed users who match disabled people, without claiming them. Each gets
- * STEP_CLOSING_MARK, so that a later plan_write can undo a wrong match.
+ * Deactivates each user who has no externalId and whose name or email matches a disabled person in
+ * the source. The user gets no externalId, but gets STEP_CLOSING_MARK, so that a later plan_write
+ * can undo a wrong match.
  */
 void plan_close_unclaimed(struct source_plan *plan);
 /* Deactivates a user of the directory at once. */
@@ -84,14 +88,15 @@ void plan_write(struct source_plan *plan);
 void plan_reaffirm(struct source_plan *plan, uint32_t stored);
 
 /*
- * Returns true if the group and the member are each paired with a source record or marked missing.
+ * Returns true if the connector manages this stored membership. It does so if the group and the
+ * member are each either paired with a source record or marked missing.
  */
 bool plan_manages_edge(const struct source_plan *plan, uint32_t edge);
 /* Returns true if the source should have listed a stored membership, and did not. */
 bool plan_lacks_edge(const struct source_plan *plan, uint32_t edge);
 /*
- * Returns true if source record `wanted` has a new key, and the directory has a record in `state`
- * with the same name and a key that the source no longer lists.
+ * Returns true if source record `wanted` seems to have been recreated: its key is new, and a
+ * directory record in `state` has the same name and a key that the source no longer lists.
  */
 bool plan_has_namesake(const struct source_plan *plan, uint32_t wanted, enum plan_item_state state);
 

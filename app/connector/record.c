@@ -129,7 +129,7 @@ uint32_t records_add_stored(struct records *records, const struct record_input *
     struct record_item *record = &records->at[records->count];
     *record = (struct record_item){.id = id, .kind = input->kind, .disabled = input->disabled};
     record->lacks_login = input->lacks_login;
-    /* An invalid stored key becomes "?". An empty key would make the record look unclaimed. */
+    /* An invalid key becomes "?", because "" would mean that the record has no externalId. */
     record->key = usable(input->key, RECORD_FIELD_BYTES_MAX) ? copy(records, input->key) : "?";
     for (size_t i = 0; i < RECORD_FIELDS; i++) {
         record->field[i] = "";

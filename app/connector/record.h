@@ -32,7 +32,7 @@ enum record_field {
     RECORD_FIELDS
 };
 
-/* What a source says of a user or group. The fields may hold any bytes; empty means absent. */
+/* A user or group as read from a source. A field may hold any bytes, and is absent if empty. */
 struct record_input {
     enum record_class kind;
     struct bytes key;
@@ -46,10 +46,10 @@ struct record_item {
     const char *field[RECORD_FIELDS]; /* UTF-8; "" if absent or unusable */
     const char *flaw;                 /* NULL, or why the fields cannot be copied */
     const char *doubt;                /* NULL, or the reason given to records_doubt */
-    uint64_t id;                      /* the number in Rollcall's id; 0 in a source */
+    uint64_t id;                      /* the numeric part of the SCIM id; 0 in a source's record */
     enum record_class kind;
     bool disabled, lacks_login;
-    bool has_closing_mark; /* A directory's user has STEP_CLOSING_MARK. */
+    bool has_closing_mark; /* The stored user has the entitlement STEP_CLOSING_MARK (step.h). */
 };
 
 /* A membership, as the record numbers of the group and the member. */
@@ -57,12 +57,12 @@ struct record_edge {
     uint32_t group, member;
 };
 
-/* Initialise it with zeros. If the keys are untrusted, set a random `seed` for the hash table. */
+/* A zeroed record set is empty. If keys are untrusted, set a random `seed` for the hash table. */
 struct records {
     struct record_item *at;
     struct record_edge *edge;
     uint32_t count, users, groups, edges;
-    const char *fault; /* NULL, or a clause such as "it has over 1,000,000 users and groups" */
+    const char *fault; /* NULL, or the error, such as "it has over 256 MiB of text" */
     uint32_t skipped;
     const char *first_skip;  /* the first reason given to records_skip */
     const char *admits_none; /* NULL, or the first reason given to records_admit_none */
@@ -95,13 +95,17 @@ uint32_t records_find(const struct records *records, enum record_class kind, str
  */
 void records_doubt(struct records *records, uint32_t number, const char *why);
 /*
- * Records that the set may contain people whom the scope should exclude. The run then calls
- * records_doubt for each enabled user who is not yet active in the directory under the same key.
+ * Records that the set may contain people whom the configured filter should have excluded. The run
+ * then gives nobody new access: it calls records_doubt for each enabled user who is not yet active
+ * in the directory under the same key.
  */
 void records_admit_none(struct records *records, const char *why);
 /* Counts an entry that has no usable key, or was moved or deleted. `why` goes into the report. */
 void records_skip(struct records *records, const char *why);
-/* Stores a skipped entry's name and email, so that no other entry is matched to a user by them. */
+/*
+ * Stores the name and email of an entry that was skipped for lack of a key. If another entry has
+ * the same name or email, that value is ambiguous and is not used to match a user.
+ */
 void records_note_keyless(struct records *records, const struct record_input *input);
 
 /* Adds a membership. It does nothing if a number is RECORD_NONE, or the two are equal. */
@@ -111,7 +115,7 @@ void records_sort(struct records *records);
 /* Returns the position of a membership in a sorted set, or RECORD_NONE. */
 uint32_t records_find_edge(const struct records *records, uint32_t group, uint32_t member);
 
-/* Writes user-ID, the name that only this user can have. */
+/* Writes the userName that is reserved for the user with this id, such as `user-7`. */
 void record_put_reserved_name(struct writer *out, uint64_t id);
 
 #endif

@@ -26,8 +26,11 @@ struct connector_run {
     struct doubt doubt;
     uint32_t confirmed, written, refused;
     bool complete;   /* Everything was read, and all steps were tried. */
-    bool superseded; /* The directory has ended this run, and takes no report. */
-    /* At the start of the run: whether the server had a hold, and whether it stores a memo. */
+    bool superseded; /* The server has ended this run, so no report is sent. */
+    /*
+     * `has_hold` is true if removals were waiting for approval when the run began. `keeps_memo` is
+     * true if both the source and the server support a memo (memo.h).
+     */
     bool has_hold, keeps_memo;
     struct error_text error, hold_reason, refusals;
 };
@@ -131,8 +134,8 @@ static int read_directory(struct connector_run *run, struct error_text *ret_erro
 }
 
 /*
- * Puts in doubt each enabled user who is not yet active in the directory, so that the plan does not
- * create, claim or reactivate that user.
+ * Calls records_doubt for each enabled source user who is not yet active in the directory, so that
+ * the plan does not create, match or reactivate that user.
  */
 static void doubt_newcomers(struct connector_run *run)
 {
@@ -205,8 +208,8 @@ static enum plan_outcome on_write(void *context, const struct plan_step *step, u
         return PLAN_WRITTEN;
     }
     /*
-     * These statuses concern only one record, so the run continues. Even a full directory (507)
-     * accepts the writes that need no room.
+     * These statuses concern only one record, so the run continues. That includes 507, because a
+     * full directory still accepts writes that need no extra space.
      */
     if (status == 400 || status == 409 || status == 413 || status == 422 || status == 507 ||
         (status == 404 && step->verb != STEP_CREATE)) {
@@ -338,8 +341,9 @@ static void explain_new_keys(struct connector_run *run)
 }
 
 /*
- * A wrong LDAP filter finds no users and gives no error. If no user was copied before, nobody goes
- * missing and the mistake would stay unnoticed. So the run fails.
+ * Reports an LDAP source without users, because a wrong filter causes no LDAP error. If users were
+ * copied before, the message explains their held removal. Otherwise it fails the run, so that the
+ * mistake is noticed.
  */
 static void explain_emptiness(struct connector_run *run)
 {

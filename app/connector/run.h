@@ -1,4 +1,7 @@
-/* A run: begin, read the source, read the directory, confirm absences, plan, write, report. */
+/*
+ * A run is one synchronisation. It reads the source and the directory, confirms that missing
+ * entries are gone, writes the differences, and reports the result to the server.
+ */
 #ifndef ROLLCALL_APP_CONNECTOR_RUN_H
 #define ROLLCALL_APP_CONNECTOR_RUN_H
 
@@ -21,8 +24,8 @@ struct run_options {
 };
 
 /*
- * Carries out one run, prints its result and reports it to the directory. If `target->run` is not
- * 0, the caller has begun that run. It is 0 afterwards.
+ * Carries out one run, prints its result and reports it to the directory. If the caller has already
+ * begun a run on the server, `target->run` holds its number. That field is reset to 0 on return.
  */
 enum run_status run_once(struct scim_target *target, const struct source_reader *source,
                          const struct run_options *options);

@@ -23,16 +23,17 @@ enum presence {
     PRESENCE_THERE,    /* it still exists and the listing only omitted it, so it stays */
     PRESENCE_GONE,     /* it is deleted or out of scope, or its key is not one of this source */
     PRESENCE_DISABLED, /* the user exists and is disabled, inside or outside the scope */
-    PRESENCE_DOUBTFUL, /* it may only be hidden, so its removal is held; the error says why */
+    /* The item may only be hidden, so its removal needs approval. `ret_error` has the reason. */
+    PRESENCE_DOUBTFUL,
 };
 
 struct source_reader {
     const char *type; /* "ldap" or "google" */
     void *context;
     /*
-     * Reads everything into an empty set, which lives until the run ends. After an error the read
-     * is incomplete, and the run only deactivates the disabled people. An error that concerns one
-     * entry belongs in records_doubt or records_skip.
+     * Reads all users, groups and memberships into `records`, which starts empty and lives until
+     * the run ends. If this call fails, the run only deactivates the disabled people. So report an
+     * error that concerns only one entry with records_doubt or records_skip instead.
      */
     int (*read)(void *context, struct records *records, struct error_text *ret_error);
     /*
@@ -43,12 +44,16 @@ struct source_reader {
     int (*confirm)(void *context, const struct absence *absence, enum presence *ret_presence,
                    struct error_text *ret_error);
     /*
-     * Returns true if this user is known to be disabled. The run calls it for each missing user
-     * without an answer from `confirm`: after an error of `confirm` or `read`, and beyond
-     * DOUBT_SAMPLE in a large hold. So it must be cheap. It may be NULL.
+     * Returns true if this user is known to be disabled. The run calls it for each missing user for
+     * whom `confirm` gave no answer, because `confirm` or `read` failed or the limit DOUBT_SAMPLE
+     * was reached. There may be many such users, so the call must be cheap. The pointer may be
+     * NULL.
      */
     bool (*is_disabled)(void *context, const char *key);
-    /* The run initialises it before `read`, which adds the scope. It may be NULL. */
+    /*
+     * The state that is kept between runs (memo.h), or NULL. The run loads it before calling
+     * `read`, and `read` adds its settings with memo_add_scope.
+     */
     struct source_memo *memo;
 };
 

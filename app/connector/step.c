@@ -59,7 +59,7 @@ static void add_resource(struct writer *out, const struct record_item *record)
     json_add_bool(out, "active", !record->disabled);
     if (field[RECORD_EMAIL][0])
         add_emails(out, "emails", field[RECORD_EMAIL]);
-    /* The server treats an empty object as absent, so these two are always written. */
+    /* The next two objects are written even if empty, which the server treats as absent. */
     json_begin(out, "name", '{');
     add_text(out, "givenName", field[RECORD_GIVEN_NAME]);
     add_text(out, "familyName", field[RECORD_FAMILY_NAME]);

@@ -12,11 +12,11 @@ enum step_verb {
     STEP_DEACTIVATE,
     STEP_DELETE,
     STEP_LEAVE,
-    STEP_CLAIM,   /* sets the key, and deactivates a disabled person */
-    STEP_RELEASE, /* renames a user to user-ID, because another needs the name */
+    STEP_CLAIM,   /* sets the externalId, and deactivates the user if disabled in the source */
+    STEP_RELEASE, /* renames a user to user-ID, because another user needs the userName */
     STEP_UPDATE,
     STEP_CREATE,
-    STEP_CLOSE,  /* deactivates an unclaimed user, and adds STEP_CLOSING_MARK as an entitlement */
+    STEP_CLOSE,  /* deactivates a user without externalId; adds the entitlement STEP_CLOSING_MARK */
     STEP_REOPEN, /* undoes STEP_CLOSE */
     STEP_UNMARK, /* removes STEP_CLOSING_MARK without reactivating the user */
     STEP_ACTIVATE,
@@ -41,7 +41,7 @@ struct step_request {
     const char *method;
     char path[80];
     struct bytes body;
-    uint8_t memory[56 << 10]; /* All fields fit, even if each byte needs an escape. */
+    uint8_t memory[56 << 10]; /* holds `body`; large enough even if every byte is escaped */
 };
 
 void step_to_request(const struct plan_step *step, struct step_request *ret_request);

@@ -4,7 +4,7 @@
 
 #include "app/connector/http.h"
 
-/* The caller fills it in, and ends with http_close(&target->http). */
+/* The caller sets these fields, and calls http_close(&target->http) when it has finished. */
 struct scim_target {
     struct http_client http;
     const char *url; /* ends with /scim/v2 */

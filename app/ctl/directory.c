@@ -82,8 +82,10 @@ const char *ctl_fit_command(const char *socket, struct users_command *command)
     return needs_5 && format < FORMAT_BOUNDS ? NEEDS_FORMAT(5) : NULL;
 }
 
-/* Reads the directory before a rehearsal begins or ends. Returns NULL, or the reason why that
- * change is not possible now. */
+/*
+ * Reads the directory's settings for a command that begins or ends a rehearsal (the trial period
+ * before `go-live`). Returns NULL, or the reason why that command cannot run now.
+ */
 static const char *read_directory(const struct ctl_arguments *arguments,
                                   struct admin_directory *directory)
 {
@@ -180,7 +182,7 @@ static void put_base_url(struct writer *out, const struct ctl_arguments *argumen
             snprintf(base, sizeof(base), "127.0.0.1:8080");
         put_text(out, tls ? "https://" : "http://");
         if (strncmp(base, "0.0.0.0:", 8) == 0 || strncmp(base, "[::]:", 5) == 0) {
-            put_text(out, "localhost"); /* No client can open a wildcard address. */
+            put_text(out, "localhost"); /* It replaces the wildcard, which no client can open. */
             memmove(base, strrchr(base, ':'), strlen(strrchr(base, ':')) + 1);
         }
         log_event("no_public_url", "text=\"the URL has the address that this host listens on; set "
@@ -191,7 +193,7 @@ static void put_base_url(struct writer *out, const struct ctl_arguments *argumen
 
 /* --- the commands ----------------------------------------------------------------------------- */
 
-/* Creates a token or a link, and prints it. */
+/* Creates and prints a token, or a set-up link if `role` is TOKEN_SETUP. */
 static enum ctl_exit issue(const struct ctl_arguments *arguments, enum token_role role)
 {
     char secret[TOKEN_SECRET_BYTES], url[2 * CONF_VALUE_MAX];
@@ -248,7 +250,7 @@ enum ctl_exit ctl_directory_link(const struct ctl_arguments *arguments)
     return issue(arguments, TOKEN_SETUP);
 }
 
-/* Returns the directory that the arguments name, with the settings that they give. */
+/* Builds a directory object from the name and the settings on the command line. */
 static struct admin_object named(const struct ctl_arguments *arguments)
 {
     const char *shown = arguments->display_name, *customer = arguments->customer_id;
@@ -408,8 +410,10 @@ enum ctl_exit ctl_directory_revoke(const struct ctl_arguments *arguments)
     return ctl_report(CTL_USAGE, "ID is the number of a token; see `directory list`");
 }
 
-/* Prints key="text" with JSON escapes, or nothing for an empty text. Stored texts have no C0
- * control characters, so only those of C1 are escaped. */
+/*
+ * Prints key="text" with JSON escapes, or nothing for an empty text. Of the control characters,
+ * only U+0080 to U+009F are escaped, because stored texts cannot contain those below U+0020.
+ */
 static void print_text(const char *key, struct bytes text)
 {
     if (text.len == 0)

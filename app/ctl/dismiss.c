@@ -1,5 +1,7 @@
-/* dismiss-restored: one dismissal for each directory that has the warning `restored`. A run that
- * was interrupted is simply repeated. */
+/*
+ * The command dismiss-restored dismisses the warning `restored` in every directory that has it. If
+ * the command is interrupted, it can safely be run again.
+ */
 #include "app/ctl/ctl.h"
 
 #include "app/ctl/caller.h"
@@ -17,7 +19,7 @@
 #define WRITES_MAX 256u /* the most writes in flight */
 
 struct dismissal {
-    struct caller caller; /* Its `why` also explains a failed write. */
+    struct caller caller; /* `caller.why` also stores the error of a failed pipeline write. */
     struct pipeline *pipeline;
     unsigned open;
     uint64_t warned, dismissed;
@@ -40,15 +42,17 @@ static int await(struct dismissal *d, unsigned most)
     return d->caller.why == NULL ? 0 : -ECANCELED;
 }
 
-/* Reads the next directory, and returns true if it has the warning. */
+/* Reads the next directory, and returns true if it has the warning `restored`. */
 static bool read_warned(struct reader *in, struct admin_directory *directory)
 {
     *directory = get_admin_object(in).directory;
     return !in->bad && directory->restore_id != 0;
 }
 
-/* Prints a directory that has the warning, with the time of its backup. That time is older if the
- * warning remains from an earlier restore or load. */
+/*
+ * If the next directory has the warning `restored`, prints its name and the time of its backup. If
+ * the warning remains from an earlier restore or load, the time is that of the earlier backup.
+ */
 static int show(void *context, struct reader *in)
 {
     struct dismissal *d = context;

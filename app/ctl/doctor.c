@@ -1,4 +1,7 @@
-/* doctor: the findings of the node (node/doctor.h) and of `setup --check`, with remedies. */
+/*
+ * The command doctor prints the results of the node's health checks (raft/node/doctor.h) and of
+ * `setup --check`, with a remedy for each problem.
+ */
 #include "app/ctl/ctl.h"
 
 #include "raft/base/json.h"
@@ -31,7 +34,10 @@ struct doctor_report {
     unsigned problems;
 };
 
-/* A cause may quote a setting or a path in any encoding, but JSON must be UTF-8. */
+/*
+ * Returns the longest prefix of `text` that is valid UTF-8, as JSON requires. A finding may quote a
+ * setting or a path in another encoding.
+ */
 static struct bytes valid_prefix(struct bytes text)
 {
     while (!json_utf8_valid(text))
@@ -151,7 +157,8 @@ static void examine_settings(struct doctor_report *report, const char *path, enu
     const char *names = getenv("ROLLCALL_DOCTOR_IGNORE");
     uint32_t ignored;
     if (names == NULL || !doctor_read_kinds(names, &ignored))
-        ignored = 0; /* The check `settings` reports an invalid list. */
+        /* If the list is invalid, nothing is ignored; the check `settings` reports it. */
+        ignored = 0;
     for (unsigned i = 0; i < SETUP_TOPICS; i++) {
         const struct setup_finding *finding = &findings[i];
         struct doctor_line line = {bytes_of_text(finding->kind), verdicts[finding->state],
@@ -173,7 +180,8 @@ enum ctl_exit ctl_doctor(const struct ctl_arguments *arguments)
     examine_node(&report, arguments->socket);
     enum doctor_edge edge = doctor_ask_edge(arguments->socket);
     add_edge(&report, edge);
-    examine_settings(&report, arguments->config, edge); /* It changes the environment. */
+    /* This check comes last, because it changes the environment variables. */
+    examine_settings(&report, arguments->config, edge);
     json_end(&json, ']');
     json_add_bool(&json, "healthy", report.problems == 0);
     json_end(&json, '}');

@@ -4,7 +4,7 @@
 
 #include "raft/node/doctor.h"
 
-/* If a newer node reports a kind that this program does not know, pass DOCTOR_KINDS. */
+/* Returns the remedy for a problem. Pass DOCTOR_KINDS for a kind that only a newer node knows. */
 const char *doctor_remedy(enum doctor_kind kind, bool in_container);
 const char *doctor_remedy_for_silence(bool in_container);
 const char *doctor_remedy_for_edge(bool in_container);

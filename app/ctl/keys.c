@@ -16,7 +16,7 @@
 #define PATCHES_MAX 256u /* the most patches in flight */
 
 struct release {
-    struct caller caller; /* Its `why` also explains a failed write. */
+    struct caller caller; /* `caller.why` also stores the error of a failed pipeline write. */
     struct pipeline *pipeline;
     struct scope scope;
     unsigned open;
@@ -24,7 +24,10 @@ struct release {
     uint64_t released[2], kept; /* `released` is indexed by enum item_type. */
 };
 
-/* Waits until at most `most` patches are under way. report_kept() finds the refused ones. */
+/*
+ * Waits until at most `most` patches are in flight. A refused patch is not an error here, because
+ * report_kept() later lists the keys that remain.
+ */
 static int await(struct release *r, unsigned most)
 {
     for (struct users_answer answer; r->caller.why == NULL && r->open > most;) {
@@ -143,7 +146,8 @@ static int report_kept(void *context, struct reader *in)
     log_event("key_kept", "id=%s%" PRIu64 " name=%.*s", is_group ? "g" : "",
               ref_id(item.resource.ref), (int)name.len, (const char *)name.at);
     r->kept++;
-    if (r->is_one_write && r->released[is_group] > 0) /* count_key() counted it as released. */
+    /* count_key() counted this key as removed, so correct the count. */
+    if (r->is_one_write && r->released[is_group] > 0)
         r->released[is_group]--;
     return 0;
 }

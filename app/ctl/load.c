@@ -33,7 +33,8 @@ struct loader {
     struct directory_row directory;
     struct admin_directory load;
     const char *socket;
-    uint32_t format; /* This and `is_released` describe the cluster. */
+    uint32_t format; /* the data format of the target cluster */
+    /* `is_released` is true if the cluster needs the old commands of released_downgrade(). */
     bool is_released, finishes;
     uint64_t made_ms; /* when the backup was made */
     struct pipeline *pipeline;
@@ -133,7 +134,8 @@ static void step(struct loader *l, enum admin_verb verb)
         drop_causes(&command.admin.wanted, states);
     if (l->format < FORMAT_WARNINGS)
         admin_keep(&command.admin.wanted, ~WARNING_TAGS);
-    if (l->format < FORMAT_EVIDENCE) /* The newer fields hold no settings, so they can go. */
+    /* Drop the fields that an older cluster does not know. None of them is a setting. */
+    if (l->format < FORMAT_EVIDENCE)
         admin_keep(&command.admin.wanted, admin_tags_in(ADMIN_DIRECTORY, FORMAT_WARNINGS));
     if (l->why == NULL && verb == ADMIN_BEGIN_LOAD) {
         l->why = ctl_fit_command(l->socket, &command);
@@ -188,9 +190,11 @@ static void send_table(struct loader *l, enum table table)
     for (struct row row; l->why == NULL && view_next(&cursor, &row); l->sent++) {
         if (table == TABLE_USERS && l->format < FORMAT_WARNINGS)
             row.user.restore_id = row.user.lost_ms = 0;
-        if (table == TABLE_USERS) /* A load ignores this mask, and older nodes read only 64 bits. */
+        /* Clear the mask, because a load ignores it and older nodes can read only 64 bits. */
+        if (table == TABLE_USERS)
             MASK_SET(row.user.lost_mask, ROLE_MASK_NONE);
-        if (table == TABLE_USERS) /* A role's slot number differs between clusters. */
+        /* Clear the last gained role, because its slot number differs between clusters. */
+        if (table == TABLE_USERS)
             row.user.gained_ms = row.user.gained_slot = 0;
         if (table == TABLE_USERS && l->format < FORMAT_CAUSES)
             row.user.kept_mark = 0;
@@ -206,8 +210,11 @@ static void send_table(struct loader *l, enum table table)
     await(l, 0);
 }
 
-/* Sends the connector's source. It keeps syncing only if the directory was frozen for a move, and
- * is paused otherwise. Its list of held items is cut to fit one entry. */
+/*
+ * Sends the directory's LDAP or Google source. The source keeps syncing only if the directory was
+ * frozen for a move, and is paused otherwise. Its list of removals that await approval is truncated
+ * to fit one log entry.
+ */
 static void send_source(struct loader *l)
 {
     struct source_row source = sources_get(l->view, l->directory.number);
@@ -221,7 +228,10 @@ static void send_source(struct loader *l)
     flush(l);
 }
 
-/* A token's id may not exceed the log's index, so each secret is sent in an entry of its own. */
+/*
+ * Sends the directory's tokens. Each secret gets a log entry of its own, because a new token's id
+ * must not exceed the log index.
+ */
 static void send_tokens(struct loader *l)
 {
     struct map_cursor cursor;
@@ -254,12 +264,12 @@ static int note_role(void *context, struct reader *in)
     return 0;
 }
 
-/* Logs those of the roles that are not in `known`, and adds them to it. */
+/* Logs each role in `roles` that is not in `known`, and adds it so that it is logged only once. */
 static void log_unknown(struct writer *known, struct bytes roles)
 {
     for (struct bytes name; role_list_next(&roles, &name);) {
         size_t len = writer_len(known);
-        if (!role_name_is_own(name)) /* Custom roles are loaded with the directory. */
+        if (!role_name_is_own(name)) /* Skip custom roles, which the load itself creates. */
             role_list_add(known, name);
         if (writer_len(known) > len)
             log_event("load_lacks_role", "role=%.*s", (int)name.len, (const char *)name.at);

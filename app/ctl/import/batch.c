@@ -1,4 +1,4 @@
-/* The files of one import command. Each step is taken for all of them before the next one. */
+/* Runs an import command over its files. Each step finishes for all files before the next step. */
 #include "app/ctl/import/import.h"
 #include "app/ctl/import/linker.h"
 #include "raft/directory/state.h"
@@ -49,7 +49,10 @@ static bool check_file(struct import *import)
     return true;
 }
 
-/* Writes the rows of FILE.ids, and counts the ids of Rollcall's shape that were not kept. */
+/*
+ * Writes each row's old and new id to `out` (FILE.ids), unless `out` is NULL. Returns how many old
+ * ids had Rollcall's format, such as 7 or g7, and still could not be kept.
+ */
 static uint64_t put_ids(struct import *import, FILE *out)
 {
     static uint8_t store[2][2 * CSV_RECORD_BYTES_MAX];

@@ -45,7 +45,8 @@ static const struct {
      " active isactive enabled isenabled accountenabled status accountstatus userstatus"
      " signinstatus activated isactivated accountactive accountstate userstate useraccountcontrol"
      " uac aktiv actif statut "},
-    {COLUMN_ACTIVE, 1, " state "}, /* It may be a region: see status.c. */
+    /* `state` may also be part of a postal address; status.c decides by the values. */
+    {COLUMN_ACTIVE, 1, " state "},
     {COLUMN_BLOCKED, 0,
      " blocked isblocked blockcredential blocksignin signinblocked suspended issuspended disabled"
      " isdisabled accountdisabled inactive deactivated archived gesperrt isinactive isdeactivated"
@@ -55,7 +56,7 @@ static const struct {
     {COLUMN_NOTE, 0, " line reason "},
 };
 
-/* The columns that name the type of a row, and those that only groups have. */
+/* TYPES lists columns that hold a row's type. OF_GROUPS lists columns that only groups have. */
 #define TYPES                                                                              \
     " object type kind class objectclass objecttype objectcategory resourcetype"           \
     " metaresourcetype @odatatype typename entitytype recordtype principaltype membertype" \
@@ -123,7 +124,7 @@ bool columns_has_stem(struct bytes name, const char *stems)
 
 /* --- the option --columns FIELD=COLUMN,... ---------------------------------------------------- */
 
-/* Takes the next pair. Returns its field, or COLUMN_UNKNOWN. */
+/* Parses the next FIELD=COLUMN pair and advances `*chosen`. Returns FIELD, or COLUMN_UNKNOWN. */
 static enum column_field take_choice(const char **chosen, struct bytes *ret_name)
 {
     struct bytes pair = bytes_of(*chosen, strcspn(*chosen, ","));
@@ -314,7 +315,8 @@ static bool settle_email(struct columns *columns, char why[static WHY_BYTES])
         struct column usual = columns_describe(&columns_usual, bytes_of_text(column->name));
         if (usual.field == COLUMN_EMAIL ||
             (usual.field == COLUMN_PRINCIPAL && column->field == COLUMN_NAME)) {
-            column->also |= 1u << COLUMN_EMAIL; /* --columns chose it for another field. */
+            /* --columns mapped this column to another field, so it now fills both. */
+            column->also |= 1u << COLUMN_EMAIL;
             return true;
         }
         if (column->holds_addresses)
@@ -327,7 +329,10 @@ static bool settle_email(struct columns *columns, char why[static WHY_BYTES])
                names);
 }
 
-/* If the file also has a job title, as Outlook's files do, `Title` means Mr or Ms. */
+/*
+ * If the file has both `Job Title` and `Title`, as Outlook's files do, `Title` means Mr or Ms and
+ * is not imported.
+ */
 static void settle_title(struct columns *columns)
 {
     bool has_job = false;

@@ -11,7 +11,7 @@
 
 #define COLUMN_NAME_BYTES 96u
 
-/* The first fields are the texts of a user, in the order of enum user_text. */
+/* The user field that a column fills. The first values equal those of enum user_text. */
 enum column_field {
     COLUMN_NAME = USER_TEXT_name,
     COLUMN_EMAIL = USER_TEXT_email,
@@ -30,7 +30,7 @@ enum column_field {
     COLUMN_BLOCKED,
     COLUMN_ID,      /* the old id; a row that has one may have an empty name */
     COLUMN_IGNORED, /* --columns says to ignore the column. */
-    COLUMN_NOTE,    /* `line` or `reason` of a FILE.refused */
+    COLUMN_NOTE,    /* the column `line` or `reason`, which import adds to FILE.refused */
     COLUMN_UNKNOWN,
     COLUMN_FIELDS,
 };
@@ -46,23 +46,28 @@ static inline bool column_is_status(enum column_field field)
 }
 
 struct column {
-    char name[COLUMN_NAME_BYTES]; /* as in the file; it may be cut */
+    char name[COLUMN_NAME_BYTES]; /* as spelled in the file, truncated if too long */
     enum column_field field;
-    unsigned also;     /* a bit for each further field that it fills */
-    uint8_t rank;      /* among the columns of one field, the lowest rank with a value wins */
-    bool is_type;      /* Its value may say that the row is a group. */
-    bool is_of_groups; /* Only a group has a value in it. */
-    bool is_secondary; /* --columns sets the status columns, but does not name this one. */
-    bool is_unclear;   /* The column is secondary, and a possible status in it is ignored. */
+    unsigned also; /* a bit for each further enum column_field that the column fills */
+    /* If several columns fill one field, the nonempty one with the lowest rank is used. */
+    uint8_t rank;
+    bool is_type;      /* The column holds the row's type, such as `user` or `group`. */
+    bool is_of_groups; /* Only groups have a value in this column, as in `memberCount`. */
+    bool is_secondary; /* --columns has `active=` or `blocked=`, but does not name this column. */
+    bool is_unclear;   /* `is_secondary` is set, and a value that may be a status was ignored. */
     bool holds_addresses;
     bool holds_objects; /* A value is an array of objects. */
     bool holds_status;  /* Its values look like an account status (status_survey()). */
     /* Its values may be a status. This matters only if the file has no status column. */
     bool may_hold_status;
-    /* It has values such as `Full-time`, so another column may show who has left. */
+    /* This status column has values such as `Full-time`, so it may not show who has left. */
     bool holds_employment;
-    bool holds_lists;           /* It lists groups with a separator other than the comma. */
-    enum column_field likeness; /* the status that its name resembles; 0 until that is known */
+    bool holds_lists; /* It lists groups with a separator other than the comma. */
+    /*
+     * The kind of status column that the name suggests: COLUMN_ACTIVE, COLUMN_BLOCKED or
+     * COLUMN_UNKNOWN. It is 0 until status_needs_value() computes it.
+     */
+    enum column_field likeness;
 };
 
 static inline bool column_fills(const struct column *column, unsigned field)
@@ -71,19 +76,19 @@ static inline bool column_fills(const struct column *column, unsigned field)
 }
 
 struct columns {
-    const char *chosen; /* the value of --columns, or NULL */
+    const char *chosen; /* the value of --columns, or "" without that option */
     uint32_t count;
     struct column at[CSV_FIELDS_MAX];
 };
 
 extern const struct columns columns_usual; /* the mapping that applies without --columns */
 
-/* Checks the syntax of --columns, and begins without any column. `chosen` is borrowed. */
+/* Initialises an empty mapping, and validates `chosen` (--columns), which is not copied. */
 NODISCARD bool columns_init(struct columns *columns, const char *chosen,
                             char why[static WHY_BYTES]);
-/* Returns the column that this name describes, without adding it. */
+/* Maps a column name to a user field. The returned column is not added to `columns`. */
 struct column columns_describe(const struct columns *columns, struct bytes name);
-/* Writes the form in which names are compared, between two blanks. */
+/* Normalises a name for comparison, with a blank at each end: `E-Mail` becomes " email ". */
 void columns_put_key(struct bytes name, char ret_key[static COLUMN_NAME_BYTES]);
 /* Returns the last part of a nested field's name: `email` for `profile.email`. */
 struct bytes columns_last_part(const struct column *column);
@@ -101,7 +106,10 @@ const struct column *columns_find(const struct columns *columns, enum column_fie
 
 /* Completes the mapping after all rows were seen. Fails if it would lose the name or the email. */
 NODISCARD bool columns_settle(struct columns *columns, bool csv, char why[static WHY_BYTES]);
-/* Lists the used columns with their fields, or the other columns. The list may be cut. */
+/*
+ * Lists the imported columns with their fields if `used` is true, and otherwise the columns that
+ * are not imported. A long list is truncated.
+ */
 void columns_list(const struct columns *columns, bool used, char ret_list[static WHY_BYTES]);
 
 #endif

@@ -11,7 +11,8 @@
 static void add_profile(struct creation *creation, const struct import_row *row, struct line *line,
                         struct users_command *command)
 {
-    static uint8_t store[PERSON_BYTES_MAX - USER_TEXTS_BYTES_MAX]; /* The node may add a name. */
+    /* The buffer is smaller than a user's size limit, because the node may add a name. */
+    static uint8_t store[PERSON_BYTES_MAX - USER_TEXTS_BYTES_MAX];
     struct writer out = writer_of(store, sizeof(store));
     struct profile profile = profile_of(row, command->create.texts, &out);
     if (profile.document.len == 0)

@@ -1,4 +1,4 @@
-/* The command that creates the user or group of a line, and the reasons why it is refused. */
+/* Builds the command that creates a row's user or group, and explains why a node refused it. */
 #ifndef ROLLCALL_CTL_IMPORT_CREATION_H
 #define ROLLCALL_CTL_IMPORT_CREATION_H
 
@@ -11,11 +11,13 @@
 
 struct creation {
     bool old_format;   /* The cluster cannot store attributes yet. */
-    uint64_t stripped; /* rows that lost their attributes for that reason */
+    uint64_t stripped; /* the number of rows that lost attributes because of `old_format` */
 };
 
-/* Turns the USERS_CREATE of a line into a SCIM command if its row has attributes, or sets
- * `line->why`. The document is valid until the next call. */
+/*
+ * If the row has attributes beyond name and email, turns `command` from a USERS_CREATE into a SCIM
+ * command, whose document is valid until the next call. If the row is refused, sets `line->why`.
+ */
 void creation_complete(struct creation *creation, const struct relink *relink,
                        struct import_row *row, struct line *line, struct users_command *command);
 /* Wraps a create command so that it assigns this id. The result is valid until the next call. */

@@ -6,13 +6,13 @@
 static const struct {
     const char *pattern, *phrase;
 } damages[] = {
-    /* Without a point or a plus, as in 12345e67, the key may be hexadecimal. */
+    /* A decimal mark or a plus is required, because 12345e67 may be a valid hexadecimal key. */
     {"^[0-9]+([.,][0-9]+[Ee][-+]?|[Ee][+])[0-9]+$", "has an exponent"},
     {"^([1-9][0-9]{0,2}(,[0-9]{2,3})*,[0-9]{3}|"
      "[1-9][0-9]{0,2}(([. ']|\u00a0|\u202f|\u2019)[0-9]{3}){2,})([.,]0+)?$",
      "has separators of thousands"},
     {"^[0-9]+[.,]0+$", "has decimal places"},
-    /* With fewer than five trailing zeros, too many valid keys would match. */
+    /* Five trailing zeros are required, because with fewer, too many valid keys would match. */
     {"^[1-9][0-9]{14}0{5,}$", "is rounded to 15 digits"},
     {"^'[0-9]+'$", "stands between apostrophes"},
     {"^#(#+|N/A|NV|[A-Z/0]+[!?])$", "is an error value"},

@@ -13,7 +13,7 @@
 
 struct email_slot {
     uint64_t hash;
-    uint64_t owner; /* the id of a user, or a line with OWNER_IS_LINE; 0: the slot is free */
+    uint64_t owner; /* a user or group id, a line number plus OWNER_IS_LINE, or 0 if free */
 };
 
 void emails_done(struct emails *emails)
@@ -59,7 +59,7 @@ static enum holder holder_of(struct bytes document)
                                                           : HOLDER_LEAVER;
 }
 
-/* The hash of an empty text is 0. */
+/* Hashes an email, ignoring case, for one kind of holder. Returns 0 for an empty email. */
 static uint64_t hash_email(struct bytes email, enum holder holder)
 {
     uint8_t lower[USER_EMAIL_BYTES_MAX];
@@ -85,8 +85,9 @@ static const char *name_attribute(enum item_type type)
 }
 
 /*
- * The hashes that a resource occupies (`claims`), and those that must be free before it is created
- * (`needs`). A group has up to two, because groups may share a name if their externalIds differ.
+ * The hashes that detect a duplicate name. A resource can be created if none of its `needs` is in
+ * the set, and it then adds its `claims` to the set. A group has up to two of each, because groups
+ * may share a name if their externalIds differ.
  */
 struct naming {
     uint64_t claims[2], needs[2];

@@ -1,7 +1,7 @@
 /*
- * The emails and unique names that a dry run has seen, in the directory and in earlier rows. Only a
- * hash of 64 bits is kept of each: among a million emails, a false repeat has a chance of 1 in 30
- * million.
+ * The set with which a dry run detects duplicate emails and names, in the directory and in earlier
+ * rows. It stores only 64-bit hashes. Among a million emails, the chance of a false duplicate is 1
+ * in 30 million.
  */
 #ifndef ROLLCALL_CTL_IMPORT_EMAILS_H
 #define ROLLCALL_CTL_IMPORT_EMAILS_H
@@ -21,8 +21,10 @@ struct emails {
 void emails_done(struct emails *emails);
 /* Adds the emails and names of all users and groups of a directory. Returns 0 or -errno. */
 NODISCARD int emails_add_users(struct emails *emails, struct caller *caller, struct scope scope);
-/* Adds the email of a line and the name in its document, or writes into `why` who has one of them.
- * Returns 0 or -ENOMEM. */
+/*
+ * Adds a row's email, and the name in its SCIM document, to the set. If either is already taken, it
+ * names the owner in `why` instead. Returns 0 in both cases, or -ENOMEM.
+ */
 NODISCARD int emails_add_line(struct emails *emails, struct bytes email, enum item_type type,
                               struct bytes document, uint64_t line, char why[static WHY_BYTES]);
 

@@ -9,7 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Indentation and escapes make a resource longer in the file than it is when stored. */
+/*
+ * The limit for a resource in the file. It exceeds the stored limit, to allow for indentation and
+ * escapes.
+ */
 #define BODY_BYTES_MAX (8 * RESOURCE_DOCUMENT_BYTES_MAX)
 
 static bool is_string(struct bytes json, const char *text)
@@ -168,7 +171,10 @@ static bool put_body(struct import_row *row, struct writer *body)
            WHY(row->why, "the resource exceeds %u bytes", RESOURCE_DOCUMENT_BYTES_MAX);
 }
 
-/* Returns true if the userName is `user-ID` with the user's old id, which import may change. */
+/*
+ * Returns true if the userName is `user-ID`, where ID is the user's id in the file. Such a name
+ * must change if the user gets a new id.
+ */
 static bool is_named_by_id(struct bytes raw, struct bytes document)
 {
     struct bytes name = document_member(document, "userName");
@@ -179,8 +185,9 @@ static bool is_named_by_id(struct bytes raw, struct bytes document)
 }
 
 /*
- * Returns the status of a SCIM user from sources other than its `active`: the cells of the row that
- * wraps it, which may be newer, and, if it has no `active`, its own fields such as `enabled`.
+ * Returns the status of a SCIM user, apart from its attribute `active`. If the resource is embedded
+ * in a row, the row's cells are read, because they may be newer. If the resource has no `active`,
+ * its fields such as `enabled` are read too.
  */
 static enum import_status status_of(struct import_row *row, struct bytes document)
 {

@@ -12,12 +12,18 @@ struct bytes entity_member(struct bytes object, const char *name);
  * `schemas` is flat if it has columns such as `email`.
  */
 enum row_kind entity_kind(struct bytes value, const struct columns *columns);
-/* Returns the kind of the resource that a row holds under a name such as `raw`, or ROW_FLAT. */
+/*
+ * Some exports embed a SCIM resource in a field such as `raw`. Returns ROW_USER or ROW_GROUP if the
+ * field `name` holds such a resource, and otherwise ROW_FLAT.
+ */
 enum row_kind entity_kind_within(struct bytes name, struct bytes value,
                                  const struct columns *columns);
 /* Returns the text of a JSON string, which `store` then holds, or the digits of a number. */
 struct bytes entity_text(struct bytes json, struct writer *store);
-/* Returns the id, as JSON, in a link to a member, a group or a manager, or nothing. */
+/*
+ * Returns the id, still JSON-encoded, from a reference such as "7" or {"value":"7"} to a member,
+ * group or manager. The result is empty if there is no id.
+ */
 struct bytes entity_link(struct bytes element);
 /* Iterates over a JSON array. Null counts as an empty list, any other value as a list of one. */
 struct entity_list {
@@ -26,7 +32,10 @@ struct entity_list {
 };
 struct entity_list entity_list_of(struct bytes json);
 bool entity_next(struct entity_list *list, struct bytes *ret_element);
-/* Compiles the row without its members. `out` holds the document. A failure sets `row->why`. */
+/*
+ * Builds the command that creates the row's SCIM resource, without group members. The command's
+ * document is written to `out`. A failure sets `row->why`.
+ */
 NODISCARD bool entity_compile(struct import_row *row, struct writer *out,
                               struct users_scim *ret_create);
 

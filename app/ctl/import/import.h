@@ -1,5 +1,6 @@
 /*
- * import FILE...: users from files (lines.h), many at once (pipeline.h).
+ * The command `import FILE...` reads users from files (lines.h) and creates them, with many writes
+ * in flight (pipeline.h). It follows these rules:
  *
  *   1. Each line is written under an idempotency key of its own, made of the whole file's digest,
  *      the journal's salt and the line's key. A line that is sent twice is executed once, for as
@@ -11,8 +12,8 @@
  *   4. Refused rows go to FILE.refused in the form of the file, with line numbers and reasons.
  *      After correction, that file can be imported.
  *   5. Before the first line is sent, all ids in the files are reserved (directory/scim/ids.c). A
- *      line keeps its id if this was free until then; FILE.ids lists old and new ids.
- *   6. Members and managers follow when the lines of all files are settled (linker.h).
+ *      line keeps its id if that id was unused before. FILE.ids lists old and new ids.
+ *   6. Members and managers are sent once the lines of all files are settled (linker.h).
  */
 #ifndef ROLLCALL_CTL_IMPORT_IMPORT_H
 #define ROLLCALL_CTL_IMPORT_IMPORT_H
@@ -43,22 +44,24 @@ struct import {
     struct source source;
     struct lines lines;
     struct relink_file file;
-    uint64_t saved_rows; /* the number of rows whose new references are in the journal */
+    uint64_t saved_rows; /* the number of rows whose new ids are saved in the journal */
     struct creation creation;
     struct pipeline *pipeline;
     struct journal journal;
     int journal_fd;       /* -1 for standard input, which has no journal */
-    uint64_t sent_before; /* an earlier run may have sent lines before this one */
+    uint64_t sent_before; /* An earlier run may have sent the lines with a lower `rank`. */
     uint64_t index;       /* the last log entry known to belong to this import */
     FILE *refused;        /* FILE.refused, or NULL if no row was refused */
     uint64_t run;         /* random; makes this run's request ids unique */
     uint64_t first, next;
-    struct line line[PIPELINE_WRITES_MAX]; /* the lines that are not settled yet */
-    enum row_kind last_kind;               /* of the line that was taken last */
-    bool ended;                            /* all lines were taken */
-    uint64_t short_rows;              /* accepted in this run, with fewer fields than the header */
-    uint64_t begun_ms, shown_ms;      /* equal until progress is first shown */
-    size_t begun_at;                  /* lines before this offset were settled by an earlier run */
+    struct line line[PIPELINE_WRITES_MAX]; /* the lines whose outcome is not recorded yet */
+    enum row_kind last_kind;               /* the kind of the row that was read last */
+    bool ended;                            /* The end of the file was reached. */
+    /* rows accepted in this run with fewer fields than the header */
+    uint64_t short_rows;
+    /* When the import began, and when progress was last shown (initially `begun_ms`). */
+    uint64_t begun_ms, shown_ms;
+    size_t begun_at;                  /* An earlier run finished the lines before this offset. */
     char why[PATH_BYTES + WHY_BYTES]; /* the error that stopped the import */
 };
 
@@ -67,7 +70,7 @@ static inline bool batch_is_before(const struct import_batch *batch, uint64_t fo
     return batch->format != 0 && batch->format < format;
 }
 
-/* Returns true if the files have an id of Rollcall's shape. */
+/* Returns true if the files contain an id in Rollcall's format, such as 7 or g7. */
 static inline bool batch_has_own_ids(const struct import_batch *batch)
 {
     return batch->relink.highest[ITEM_USER] + batch->relink.highest[ITEM_GROUP] > 0;

@@ -63,7 +63,7 @@ static void send_patch(struct linker *linker, uint64_t ref, struct bytes change,
 
 /* --- rows ------------------------------------------------------------------------------------- */
 
-/* Writes the operation that gives the manager its new id, or that removes it if `ref` is 0. */
+/* Writes the PATCH operation that sets a user's manager to `ref`, or removes it if `ref` is 0. */
 static void put_manager(struct writer *out, struct bytes manager, uint64_t ref)
 {
     static uint8_t store[2 * (RESOURCE_DOCUMENT_BYTES_MAX + 128)];
@@ -146,7 +146,7 @@ static int find_named(void *memberships, struct reader *in)
     return 0;
 }
 
-/* Creates a group. If an identity provider has just created one of that name, it uses that. */
+/* Creates a group. If an identity provider has just created one of that name, that one is used. */
 static void create_named(struct linker *linker, struct named_group *group)
 {
     static uint8_t store[RESOURCE_DOCUMENT_BYTES_MAX];
@@ -172,7 +172,7 @@ static void create_named(struct linker *linker, struct named_group *group)
         linker->why = answer.kind == USERS_OVER_LIMIT ? FULL : "the directory refuses a group";
 }
 
-/* Finds or creates the groups that rows mention by name. A dry run works without a node too. */
+/* Finds or creates the groups that rows mention by name. A dry run ignores an unreachable node. */
 static void settle_named(struct linker *linker)
 {
     CLEANUP(caller_close) struct caller caller;
@@ -198,7 +198,10 @@ static void settle_named(struct linker *linker)
 
 /* --- members ---------------------------------------------------------------------------------- */
 
-/* Sends some members of one group, and returns the first membership that is left. */
+/*
+ * Sends up to MEMBERS_AT_ONCE memberships of one group, starting at index `first`. Returns the
+ * index at which the next call starts.
+ */
 static size_t send_members(struct linker *linker, size_t first)
 {
     static uint8_t store[PIPELINE_CHANGE_BYTES_MAX];

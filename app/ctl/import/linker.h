@@ -1,4 +1,4 @@
-/* Sends the memberships and managers of files whose rows are all settled (relink.h). */
+/* Sends the memberships and managers (links), after every row has been created or refused. */
 #ifndef ROLLCALL_CTL_IMPORT_LINKER_H
 #define ROLLCALL_CTL_IMPORT_LINKER_H
 

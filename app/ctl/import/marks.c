@@ -73,8 +73,8 @@ static bool looks_like_value(struct bytes text)
 }
 
 /*
- * Returns true for a column of ids or phone numbers. There a leading apostrophe is always a
- * spreadsheet's mark, whereas in a name such as 't Hart it belongs to the text.
+ * Returns true for a column of ids or phone numbers. In such a column, a leading apostrophe only
+ * tells a spreadsheet that the cell is text. In a name such as 't Hart, it is part of the value.
  */
 static bool holds_codes(const struct column *column)
 {

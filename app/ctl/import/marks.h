@@ -1,5 +1,5 @@
 /*
- * The marks that make a spreadsheet take a cell as text.
+ * Handles marks, such as a leading apostrophe, that make a spreadsheet treat a cell as text.
  *
  * A spreadsheet that expects another separator ignores a file's quotes. So a formula can begin
  * after any separator or line end, also after further blanks and quotes. FILE.refused has an
@@ -22,7 +22,7 @@ struct bytes marks_unguard(struct bytes text, char separator, struct writer *sto
 
 /* Returns `00417` for `="00417"`, and any other text as it is. */
 struct bytes marks_unwrap(struct bytes text);
-/* Returns a cell without its mark, which has the form `'00417`, `="00417"` or `'=1`. */
+/* Removes a spreadsheet's text mark: `'007` and `="007"` become `007`, and `'=1` becomes `=1`. */
 struct bytes marks_remove(struct bytes text, const struct column *column);
 
 #endif

@@ -85,7 +85,10 @@ static struct named_group *add_group(struct memberships *all, struct bytes name,
     return all->last = group;
 }
 
-/* Adds the row's user to the group with this id in the files, or else to the one of this name. */
+/*
+ * Adds the row's user to the group that has `id` in the imported files. If there is no such group,
+ * the user is added to the group called `name`.
+ */
 static void join(struct memberships *all, struct row_links *links, struct bytes id,
                  struct bytes name, struct bytes external_id)
 {
@@ -109,7 +112,7 @@ static void join(struct memberships *all, struct row_links *links, struct bytes 
     add(all, &group->ref, *links->ref);
 }
 
-/* --- spellings -------------------------------------------------------------------------------- */
+/* --- the formats of group lists --------------------------------------------------------------- */
 
 static bool begins(struct bytes text, size_t at, const char *three)
 {
@@ -179,7 +182,10 @@ static bool drop_placeholder(struct row_links *links, struct bytes text)
     return found && !memberships_accept(links, (struct relink_target){.is_lost = true}, text);
 }
 
-/* Adds the user to the groups of a name, of LDAP names, or of a Keycloak path like `/Admins`. */
+/*
+ * Adds the user to the groups in `text`, which is a group name, a sequence of LDAP distinguished
+ * names, or a Keycloak path such as `/Admins`.
+ */
 static void join_text(struct memberships *all, struct row_links *links, struct bytes text)
 {
     text = csv_trim(text);
@@ -256,7 +262,7 @@ void memberships_add_row(struct memberships *all, struct row_links *links,
     }
 }
 
-/* --- all of them ------------------------------------------------------------------------------ */
+/* --- sorting and freeing ---------------------------------------------------------------------- */
 
 static int compare_memberships(const void *left, const void *right)
 {

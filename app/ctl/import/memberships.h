@@ -1,6 +1,6 @@
 /*
- * The memberships that rows state: the `members` of a group, the `groups` of a user, and columns
- * such as `memberOf`. The last two may name a group by its name, which need not be in any file.
+ * Collects memberships from a group's `members`, a user's `groups`, and columns such as `memberOf`.
+ * A user's row may refer to a group only by name, and that group need not be in any file.
  */
 #ifndef ROLLCALL_CTL_IMPORT_MEMBERSHIPS_H
 #define ROLLCALL_CTL_IMPORT_MEMBERSHIPS_H
@@ -8,13 +8,13 @@
 #include "app/ctl/import/relink.h"
 
 struct named_group {
-    struct named_group *next; /* in the order of their first mention */
-    uint64_t hash;            /* of the folded name */
-    uint64_t origin;          /* a hash of the id or LDAP name that came with it, or 0 */
-    uint64_t ref;             /* 0 until the group exists */
+    struct named_group *next; /* the next group, in the order of first mention */
+    uint64_t hash;            /* the hash of the case-folded name */
+    uint64_t origin;          /* the hash of the group's id or LDAP name in the file, or 0 */
+    uint64_t ref;             /* the group's id in the directory, or 0 until it is known */
     bool is_shared;           /* Different groups have this name, so nobody joins it. */
     uint64_t members;
-    uint64_t *lost; /* the lost-link counter of the first file that names the group */
+    uint64_t *lost; /* counts unresolved memberships, for the first file that names the group */
     struct bytes name, external_id;
 };
 
@@ -32,13 +32,13 @@ struct memberships {
     bool no_memory;
 };
 
-/* The links of one row. */
+/* The state for resolving one row's links, which are its members, groups and manager. */
 struct row_links {
     const struct relink *relink;
-    const uint64_t *ref; /* the row's new reference, in its file's `refs` */
+    const uint64_t *ref; /* points to the row's new id in relink_file.refs */
     /* An earlier run imported the file. Links between two such files are not sent again. */
     bool done;
-    uint64_t *lost; /* the lost-link counter of the row's file */
+    uint64_t *lost; /* counts the links in the row's file that could not be resolved */
     uint64_t dropped;
     bool has_placeholder; /* A cell has a text such as `System.Object[]` instead of a list. */
     char first_dropped[64];

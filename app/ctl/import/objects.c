@@ -25,7 +25,7 @@ static const char *const lists[] = {"users",   "value",   "Resources", "data",  
     " aftercursor cursor pagetoken paginationtoken continuationtoken skiptoken more hasmore" \
     " hasnext hasnextpage istruncated "
 
-/* Returns the offset of the next byte that is neither a blank nor one of `also`. */
+/* Returns the offset of the next byte that is neither a blank nor the character `also`. */
 static size_t skip_blanks(struct bytes text, size_t at, char also)
 {
     while (at < text.len) {
@@ -60,7 +60,7 @@ static struct column *column_of(struct columns *columns, struct bytes path, uint
             return column;
     }
     struct column column = columns_describe(columns, path);
-    /* If there are very many fields, the unknown ones share a column. */
+    /* If the column table is filling up, further fields share one column named "...". */
     if (columns->count >=
         (column.field == COLUMN_UNKNOWN ? CSV_FIELDS_MAX / 2 : CSV_FIELDS_MAX - 1))
         column = (struct column){.name = "...", .field = COLUMN_UNKNOWN};
@@ -117,8 +117,10 @@ static bool has_columns(const struct columns *columns, struct bytes path, struct
     return column.rank > 0 || (!column_is_status(column.field) && column.field != COLUMN_IGNORED);
 }
 
-/* Nested values are columns with names such as `profile.email` and `emails.0.value`. The depth is
- * at most JSON_DEPTH_MAX. */
+/*
+ * Adds a cell for each nested value, under a column name such as `profile.email` or
+ * `emails.0.value`. The recursion is at most JSON_DEPTH_MAX deep.
+ */
 static void take_nested(struct columns *columns, struct import_row *row, struct writer around,
                         struct bytes value, struct writer *store)
 {
@@ -155,8 +157,11 @@ static void take_members(struct columns *columns, struct import_row *row)
 
 /* --- lists ------------------------------------------------------------------------------------ */
 
-/* Returns the array of users in a valid value, or NULL if the value is a row itself. Within
- * another value, the array must have a known name, and nothing beside it may look like a user. */
+/*
+ * Returns the start of the array of users in a valid JSON value, or NULL if the value is itself a
+ * row. `within` means that the value is nested. The array must then have a name from `lists`, and
+ * its sibling fields must not look like those of a user.
+ */
 static const uint8_t *find_list(struct bytes value, const struct columns *columns, bool within,
                                 struct import_row *row)
 {
@@ -186,7 +191,7 @@ static const uint8_t *find_list(struct bytes value, const struct columns *column
         uint8_t first = member.value.at[0] == '[' ? next_byte(member.value, 1) : 0;
         if (first != '{' && (first != ']' || rank == ARRAY_LEN(lists)))
             continue;
-        if (rank <= best) /* of two arrays with unknown names, neither is taken */
+        if (rank <= best) /* If two arrays have the same rank, neither is used. */
             list = rank < best ? member.value.at : NULL;
         best = rank < best ? rank : best;
     }
@@ -267,7 +272,7 @@ static void refuse_malformed(struct objects *objects, const struct json_error *e
     objects->at += row->raw.len;
 }
 
-/* Returns false if the rest of the value's line begins with anything but another value. */
+/* Returns true if the JSON value is followed by the end of its line, an object or an array. */
 static bool ends_well(struct bytes value, struct bytes rest)
 {
     size_t at = value.len;

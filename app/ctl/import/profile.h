@@ -9,7 +9,10 @@ struct profile {
     bool inactive;
 };
 
-/* Reads a row that row_user() has accepted. `out` holds the document, and is bad if it is full. */
+/*
+ * Builds the SCIM document for a row that row_user() has accepted. The document is written to
+ * `out`, and `out->bad` is set if it does not fit.
+ */
 struct profile profile_of(const struct import_row *row, struct user_texts texts,
                           struct writer *out);
 

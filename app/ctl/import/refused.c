@@ -26,10 +26,10 @@ static struct bytes behind_reason(const struct lines *lines, struct bytes raw)
 
 enum guard {
     GUARD_BARE, /* A formula gets an apostrophe unless it has one. */
-    GUARD_ALL,  /* Each formula gets one, so that marks_unguard() restores the text. */
+    GUARD_ALL,  /* Every formula gets an apostrophe, so marks_unguard() can restore the text. */
 };
 
-/* `quote` is written in the place of each quote. */
+/* Writes `text` with an apostrophe before formulas, and replaces each `"` with `quote`. */
 static void put_guarded(FILE *out, const struct sheet *sheet, struct bytes text, enum guard guard,
                         const char *quote)
 {
@@ -168,8 +168,11 @@ static void put_members(struct writer *out, struct reader *in)
     }
 }
 
-/* The file's name does not show that it is JSON, so a spreadsheet may open it. Within a string,
- * the sign of a formula is written as an escape. Any other sign belongs to a number. */
+/*
+ * Writes JSON so that a spreadsheet that opens FILE.refused finds no formula in it. Within a
+ * string, a character that would begin a formula, such as `=`, is written as a Unicode escape.
+ * Outside strings, such a character is the sign of a number and is kept.
+ */
 static void put_escaped(FILE *file, struct bytes json)
 {
     bool in_string = false, is_escaped = false;
@@ -180,7 +183,7 @@ static void put_escaped(FILE *file, struct bytes json)
             fputc(byte, file);
         } else if (byte < 0x80) {
             fprintf(file, "\\u%04x", byte);
-        } else { /* A full-width sign has three bytes, and lies below U+FF40. */
+        } else { /* A full-width sign, such as U+FF1D, is three bytes; only the last varies. */
             at += 2;
             fprintf(file, "\\uff%02x", json.at[at] & 0x3fu);
         }

@@ -1,6 +1,6 @@
 /*
- * FILE.refused: the refused rows as CSV or NDJSON, like the file, with `line` and `reason` in
- * front. After the rows are corrected, it is a file to import.
+ * Writes FILE.refused, which holds the refused rows with the fields `line` and `reason` in front.
+ * It is CSV for a CSV input, and NDJSON otherwise. The operator can correct it and import it.
  */
 #ifndef ROLLCALL_CTL_IMPORT_REFUSED_H
 #define ROLLCALL_CTL_IMPORT_REFUSED_H

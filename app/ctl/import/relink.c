@@ -8,11 +8,11 @@
 #include <string.h>
 
 struct old_id {
-    uint64_t hash[2]; /* of the id and its type */
-    uint64_t content; /* a hash of the row, which tells a repeated row from another resource */
+    uint64_t hash[2]; /* a 128-bit hash of the id and the resource type */
+    uint64_t content; /* a hash of the row, to check whether rows with one id are identical */
     uint64_t order;
     uint64_t row;
-    const struct relink_file *file; /* NULL: different rows have this id */
+    const struct relink_file *file; /* the row's file, or NULL if different rows have this id */
 };
 
 static enum item_type type_of(const struct import_row *row)
@@ -63,8 +63,8 @@ static void note_id(struct relink *relink, struct bytes id)
 }
 
 /*
- * Ids in links are reserved too, because the identity provider knows them even if their resources
- * are in no file.
+ * Records the ids in a `members`, `groups` or `manager` value, so that they are reserved too. The
+ * identity provider knows these ids even if their resources are in no file.
  */
 static void note_links(struct relink *relink, struct bytes links)
 {
@@ -117,7 +117,10 @@ bool relink_add(struct relink *relink, struct relink_file *file)
     return true;
 }
 
-/* Rows that an earlier run refused are dropped, so that their corrected copies get their ids. */
+/*
+ * Sorts the old ids and merges duplicates. A row that an earlier run refused is dropped, so that
+ * its corrected copy in another file does not count as a duplicate.
+ */
 void relink_sort(struct relink *relink)
 {
     struct old_id *ids = relink->ids;

@@ -1,7 +1,7 @@
 /*
- * Maps the ids in the files of a run to the new ones. Resources are created without members and
- * manager. When all exist, linker.h adds these links with commands that may be repeated. An id
- * counts only if it belongs to exactly one user, or to exactly one group, in the files.
+ * Maps the ids in the imported files (old ids) to the ids in the directory. Resources are first
+ * created without members and manager. When all exist, linker.h adds these links with idempotent
+ * commands. An old id is resolved only if exactly one user, or exactly one group, has it.
  */
 #ifndef ROLLCALL_CTL_IMPORT_RELINK_H
 #define ROLLCALL_CTL_IMPORT_RELINK_H
@@ -9,14 +9,15 @@
 #include "app/ctl/import/lines.h"
 #include "raft/directory/protocol/command.h"
 
-/* Room for the text of an id. A longer one is compared as JSON. */
+/* The buffer size for a decoded id. A longer id is compared in its JSON-encoded form. */
 #define RELINK_ID_BYTES 1024u
 
 struct relink_file {
     struct lines *lines;
-    uint64_t *refs;   /* the new reference of each row, or 0; NULL: the file has no ids or groups */
-    uint64_t settled; /* The references of the rows before this one are final. */
-    bool done;        /* An earlier run has imported all of it. */
+    /* Each row's id in the directory, or 0. The array is NULL if the file has no ids or groups. */
+    uint64_t *refs;
+    uint64_t settled; /* This many entries at the start of `refs` are final. */
+    bool done;        /* An earlier run has imported the whole file. */
     bool has_ids;
 };
 
@@ -24,21 +25,26 @@ struct relink_file {
 struct relink {
     struct old_id *ids;
     size_t count;
-    uint64_t highest[2]; /* the highest keepable id, including refused rows and links */
+    uint64_t highest[2]; /* the highest id up to USERS_KEPT_ID_MAX in any row or link */
     uint64_t beyond[2];  /* the lowest id above USERS_KEPT_ID_MAX, or 0 */
     bool has_users;
 };
 
-/* Reads all rows for their ids, and rewinds them. The caller frees `file->refs`. Returns false if
- * there is no memory. */
+/*
+ * Collects the ids of all rows, and rewinds the file. The caller frees `file->refs`. Returns false
+ * if there is no memory.
+ */
 NODISCARD bool relink_add(struct relink *relink, struct relink_file *file);
-/* Prepares for lookups. First add all files, and load the `refs` of those that are done. */
+/* Prepares for lookups. First add all files, and load the `refs` of files imported earlier. */
 void relink_sort(struct relink *relink);
 void relink_done(struct relink *relink);
 
 /* Returns the id that a row has in its file, or nothing. */
 struct bytes relink_old_id(const struct import_row *row, struct writer *store);
-/* Returns the row's old id as a reference if it is unique and has Rollcall's shape, or else 0. */
+/*
+ * Returns the row's id if import can try to keep it, or else 0. Such an id is unique in the files
+ * and has Rollcall's format, such as 7 or g7.
+ */
 uint64_t relink_keepable(const struct relink *relink, const struct import_row *row);
 
 /* The row that an id names. `ref` is NULL if there is no such row, or more than one. */
@@ -53,7 +59,7 @@ struct relink_target relink_find(const struct relink *relink, enum item_type typ
  * user or a group. Without either, users are searched first.
  */
 struct relink_target relink_member(const struct relink *relink, struct bytes element);
-/* Returns true if the row is a group that has members, and all of them are lost. */
+/* Returns true if the row is a group with members, all of which are refused or not found. */
 bool relink_is_orphan(const struct relink *relink, const struct import_row *row);
 
 /*
@@ -61,7 +67,10 @@ bool relink_is_orphan(const struct relink *relink, const struct import_row *row)
  * the files or has the shape of a Rollcall id. Otherwise it returns nothing.
  */
 struct bytes relink_manager(const struct relink *relink, struct bytes document);
-/* Returns the document with an empty manager in the place of one that needs a new id. */
+/*
+ * Returns the document, with its manager emptied if relink_manager() says that the manager needs a
+ * new id. The linker sets the manager later.
+ */
 struct bytes relink_detach(const struct relink *relink, struct bytes document, struct writer *out);
 
 #endif

@@ -37,7 +37,7 @@ static bool choose(struct import_row *row, struct cell cell, unsigned field, str
     if (field <= COLUMN_LOGIN && column == best->column)
         return WHY(row->why, "\"%s\": it is repeated", column->name);
     if (!cell.string && field != COLUMN_ID && strchr("[{tf", cell.text.at[0]) != NULL)
-        return true; /* Only a string or a number is the text of an attribute. */
+        return true; /* An array, an object or a Boolean is ignored. */
     if (field != COLUMN_NAME || (column->rank != 1 && csv_trim(cell.text).len == 0))
         cell.text = csv_trim(cell.text);
     if (best->text.len == 0 || (cell.text.len > 0 && column->rank < best->column->rank)) {
@@ -54,8 +54,11 @@ static bool choose(struct import_row *row, struct cell cell, unsigned field, str
                best->column->name, column->name);
 }
 
-/* Takes the full name, else its parts, else the login or the email. Some directories fill an
- * unknown name with the email, so the parts replace such a name. */
+/*
+ * Chooses the user's name: the full name, else the given and family names, else the login or the
+ * email. Some exports put the email in place of an unknown full name, so the given and family names
+ * are preferred in that case too.
+ */
 static bool find_name(struct import_row *row, const struct row_fields *fields,
                       struct bytes *ret_name)
 {
@@ -71,7 +74,7 @@ static bool find_name(struct import_row *row, const struct row_fields *fields,
         *ret_name = writer_bytes(&out);
         return !out.bad || WHY(row->why, "name: longer than %u bytes", USER_NAME_BYTES_MAX);
     }
-    /* Rollcall's own export has `id` and `name`. There an empty name stays empty. */
+    /* If the row has `id` and `name`, as in Rollcall's own export, an empty name is kept. */
     const struct column *column = fields->at[COLUMN_NAME].column;
     bool has_id = fields->at[COLUMN_ID].text.len > 0;
     if (full.len == 0 && login.len > 0 && !row_holds_address(login, ""))
@@ -94,7 +97,10 @@ static bool check_texts(struct import_row *row, const struct user_texts *texts)
     return user_texts_valid(texts) || WHY(row->why, "email: " USER_EMAIL_DEMAND);
 }
 
-/* Microsoft's guests have a principal name that looks like an address and receives no mail. */
+/*
+ * Refuses an email that is the principal name of a Microsoft guest (with `#EXT#@`), because it
+ * receives no mail. A column that is called `email` is exempt.
+ */
 static bool check_guest(struct import_row *row, const struct cell *email)
 {
     return email->text.len == 0 || memmem(email->text.at, email->text.len, "#EXT#@", 6) == NULL ||

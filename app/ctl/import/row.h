@@ -1,4 +1,4 @@
-/* A row of a file, whatever its format: cells that belong to columns, and the user they make. */
+/* A row of a CSV or JSON file as a list of cells, and the conversion of those cells to a user. */
 #ifndef ROLLCALL_CTL_IMPORT_ROW_H
 #define ROLLCALL_CTL_IMPORT_ROW_H
 
@@ -7,23 +7,23 @@
 struct cell {
     struct column *column;
     struct bytes text;
-    bool string; /* false: `text` is a JSON value of another type */
+    bool string; /* If false, `text` is raw JSON, such as a number or an array. */
 };
 
-/* The best cell of each field. A field without a cell has no column and an empty text. */
+/* The cell that was chosen for each user field. If there is none, the entry is zeroed. */
 struct row_fields {
     struct cell at[COLUMN_FIELDS];
 };
 
-/* A flat row has only cells. The others are, or hold, SCIM resources (entity.h). */
+/* A ROW_FLAT has only cells. A ROW_USER or ROW_GROUP has a SCIM resource (entity.h). */
 enum row_kind { ROW_FLAT, ROW_USER, ROW_GROUP };
 
 struct import_row {
     enum row_kind kind;
     struct bytes raw;      /* as it stands in the file, without its line end */
     struct bytes resource; /* the SCIM resource: all of `raw`, or one of the row's cells */
-    char why[WHY_BYTES];   /* not empty: the row is refused */
-    bool fatal;            /* the whole file is refused for that reason */
+    char why[WHY_BYTES];   /* why the row is refused, or "" if it is accepted */
+    bool fatal;            /* The error in `why` refuses the whole file. */
     bool csv;
     bool torn;     /* CSV: the record is malformed, so each of its lines may be a row */
     bool is_short; /* CSV: it has fewer fields than the header */
@@ -36,7 +36,10 @@ struct import_row {
 
 /* Begins a row without cells. */
 void row_init(struct import_row *row, struct bytes raw, bool csv);
-/* Returns the texts of the row's user, borrowed from the row and the file, or sets `row->why`. */
+/*
+ * Returns the user's name and email, which point into the row or the file. If the row is refused,
+ * sets `row->why`.
+ */
 struct user_texts row_user(struct import_row *row);
 /* Returns true if one of the parts of `text` between any of `delimiters` is an email address. */
 bool row_holds_address(struct bytes text, const char *delimiters);

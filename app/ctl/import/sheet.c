@@ -67,8 +67,11 @@ static void read_header(struct sheet *sheet, const struct columns *columns, stru
         record->field[i] = marks_unwrap(record->field[i]);
 }
 
-/* A program that expects another separator reads each line as one cell, and saves it in quotes.
- * Returns the number of fields of a user that such a line names, or 0 for any other record. */
+/*
+ * Detects a wrapped header: a program that expects another separator reads each line as one cell,
+ * and saves it in quotes. Returns count_fields() for the contents of that cell, or 0 if the record
+ * is not a single quoted cell.
+ */
 static unsigned count_wrapped_fields(const struct csv_record *record, const struct columns *columns)
 {
     static uint8_t store[CSV_RECORD_BYTES_MAX];
@@ -118,9 +121,9 @@ static void try_header(struct sheet *sheet, const struct columns *columns, const
 }
 
 /*
- * The header is the first line that names two fields, or else the first that names one: a title
- * such as `Name,Staff list` may name one by chance. The search ends at a line with an email
- * address, so that no user is passed over as a title.
+ * Finds the header, which is the first line with column names for two user fields. A line with only
+ * one is the fallback, because a title such as `Name,Staff list` may contain one by chance. The
+ * search ends at a line with an email address, so that no user is skipped as a title.
  */
 static struct header_candidate find_header(struct sheet *sheet, const struct columns *columns)
 {
@@ -129,7 +132,10 @@ static struct header_candidate find_header(struct sheet *sheet, const struct col
     for (unsigned lines = 0;
          lines < TITLE_LINES_MAX && sheet->at < sheet->text.len && best.fields < 2;) {
         struct bytes line = source_first_line(bytes_from(sheet->text, sheet->at));
-        /* In FILE.refused, a header such as `'@odata.type` looks like an email address. */
+        /*
+         * The header of FILE.refused is exempt from the email check, because a column name such as
+         * `'@odata.type` looks like an email address.
+         */
         bool is_ours = bytes_begin(line, "line") && line.len > strlen("line,") &&
                        bytes_begin(bytes_from(line, strlen("line,")), "reason");
         if (!is_ours && row_holds_address(line, SEPARATORS "\""))
@@ -197,7 +203,7 @@ static bool is_blank(const struct csv_record *record)
     return true;
 }
 
-/* Returns true if the record repeats the header. A different header refuses the file. */
+/* Returns true if the record repeats the header. If it is another header, sets `row->fatal`. */
 static bool is_header(const struct sheet *sheet, const struct columns *columns,
                       struct import_row *row)
 {
@@ -233,7 +239,10 @@ bool sheet_has_guard_note(const struct sheet *sheet, const struct csv_record *re
                   strlen(SHEET_GUARD_NOTE)) != NULL;
 }
 
-/* Rollcall's export quotes a row's id to signal added apostrophes inside cells (user_csv.h). */
+/*
+ * Returns true if the row's `id` is in quotes. Rollcall's export quotes the id when it has added
+ * apostrophes before formulas inside the row's cells (user_csv.h).
+ */
 static bool has_quoted_id(const struct sheet *sheet, const struct columns *columns)
 {
     for (uint32_t i = 0; i < sheet->record.fields && i < columns->count; i++) {
@@ -255,7 +264,7 @@ static void take_cells(const struct sheet *sheet, struct columns *columns, struc
     }
     row->is_short = fields < columns->count;
     bool has_inner_guards = !sheet->exact && has_quoted_id(sheet, columns);
-    /* csv_read() uses the first half of the store. */
+    /* Write to the second half of `row->store`, because csv_read() uses the first half. */
     struct writer store = writer_of(row->store + CSV_RECORD_BYTES_MAX, CSV_RECORD_BYTES_MAX);
     for (; row->cells < fields; row->cells++) {
         struct bytes text = text_of(sheet, columns, row->cells);

@@ -1,11 +1,14 @@
-/* The rows of a CSV file: finds its header and separator, and passes over what is not a row. */
+/* Reads a CSV file: finds its header and separator, and skips titles and blank lines. */
 #ifndef ROLLCALL_CTL_IMPORT_SHEET_H
 #define ROLLCALL_CTL_IMPORT_SHEET_H
 
 #include "app/ctl/import/row.h"
 
-/* In FILE.refused, this ends the reason of a row in which each formula got an apostrophe (marks.h).
- * Unlike quotes, it survives when a spreadsheet saves the file. */
+/*
+ * If import adds an apostrophe before each formula of a row in FILE.refused (marks.h), it appends
+ * this note to the row's `reason`. The next import then removes the apostrophes. Quoting could not
+ * signal this, because a spreadsheet changes quotes when it saves the file.
+ */
 #define SHEET_GUARD_NOTE " (import removes the apostrophes added to this row)"
 
 struct sheet {
@@ -13,13 +16,14 @@ struct sheet {
     struct bytes head; /* the header, without its line end */
     size_t at;         /* where the next record begins */
     char separator;
-    bool exact;       /* apostrophes before formulas belong to the text */
-    bool verbatim;    /* Blanks around unquoted fields are kept, as Rollcall's exports need. */
-    bool prefixed;    /* every text has an apostrophe in front, as Auth0 writes them */
-    bool is_export;   /* It has the columns of Rollcall's export, which marks no numbers. */
-    bool has_reasons; /* It is a FILE.refused. */
+    bool exact;    /* --exact was given, so apostrophes before formulas are kept. */
+    bool verbatim; /* Blanks around unquoted fields are kept, as Rollcall's exports need. */
+    bool prefixed; /* every text has an apostrophe in front, as Auth0 writes them */
+    /* The header is that of Rollcall's export, so an apostrophe before a number is data. */
+    bool is_export;
+    bool has_reasons; /* The file is a FILE.refused: its first columns are `line` and `reason`. */
     struct csv_record record;
-    uint8_t unguarded[CSV_RECORD_BYTES_MAX]; /* for the fields of a FILE.refused */
+    uint8_t unguarded[CSV_RECORD_BYTES_MAX]; /* holds fields after marks_unguard() */
 };
 
 /* Finds the header, and adds its columns. */

@@ -30,7 +30,7 @@ uint64_t source_line_at(struct bytes text, size_t offset)
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
-/* LDIF begins with `dn:`, below its version and comments. */
+/* Returns true for LDIF, whose first line after the version and comments begins with `dn:`. */
 static bool is_ldif(struct bytes text)
 {
     struct bytes line = source_first_line(text = csv_trim(text));
@@ -78,7 +78,7 @@ bool source_read(struct source *source, int fd, char why[static WHY_BYTES])
         got = read(fd, source->memory + len, CHUNK_BYTES);
         if (got < 0)
             return WHY(why, "%s", strerror(errno));
-        /* A brace counts as a line end, because a JSON array may be a single line. */
+        /* For the line length limit, `}` ends a line too, because JSON may be one long line. */
         for (size_t end = len + (size_t)got; len < end; len++) {
             uint8_t byte = source->memory[len];
             line = byte == '\n' || byte == '\r' || byte == '}' ? len : line;
@@ -126,13 +126,13 @@ static bool is_ascii(struct bytes text)
 
 static bool convert(struct source *source, const char *encoding, char why[static WHY_BYTES])
 {
-    /* The suffixes //IGNORE and //TRANSLIT would drop characters silently. */
+    /* Refuse iconv's suffixes //IGNORE and //TRANSLIT, which would lose characters silently. */
     if (strchr(encoding, '/') != NULL)
         return WHY(why, "--encoding takes a name without `/`");
     iconv_t converter = iconv_open("UTF-8", encoding);
     if ((intptr_t)converter == -1)
         return WHY(why, "the encoding %s is unknown: `iconv -l` lists the names", encoding);
-    /* An input byte becomes at most four bytes of UTF-8. Untouched pages cost no memory. */
+    /* Allocate for the worst case, four UTF-8 bytes per input byte. Unused pages cost nothing. */
     size_t left = source->text.len, capacity = 4 * left + 1, room = capacity;
     uint8_t *memory = malloc(capacity);
     char *in = (char *)source->text.at, *out = (char *)memory;

@@ -25,7 +25,7 @@
     " signinblocked archived deleted terminated notactive deactive locked banned revoked"         \
     " offboarded ldapblocked accountdisable accountdisabled inaktiv deaktiviert gesperrt inactif" \
     " désactivé suspendu inactivo suspendido "
-/* A value with one of these stems shows that `state` is a status and not a region. */
+/* If a value contains one of these stems, the column `state` is a status and not a region. */
 #define UNCLEAR                                                                              \
     "activ pending initial expired closed left leave retired resigned former frozen paused " \
     "dormant cancel unspecified unknown "
@@ -46,7 +46,7 @@
     " employeeleavedatetime validuntil validto activeuntil expires expiresat expireson expiredat" \
     " expiry expirydate expirationdate accountexpires accountexpirationdate austrittsdatum "
 
-/* An unknown column looks like the opposite of `active` if its name holds one of these stems. */
+/* If an unknown column's name contains one of these stems, it may be a `blocked` column. */
 #define BLOCKED_STEMS                                                                      \
     "disabled suspend deactivat blocked locked banned deleted terminat inactive archived " \
     "offboard deprovision deletion removed revoked discarded leaver leaving lefton exitdate "
@@ -65,7 +65,7 @@ static const char *const active_words[] = {
 
 enum yes_or_no { ANSWER_NONE, ANSWER_YES, ANSWER_NO };
 
-/* A JSON string, or an array with one, counts as its text. */
+/* Removes surrounding quotes and brackets, so that `["active"]` becomes `active`. */
 static struct bytes unwrapped(struct bytes text)
 {
     while (text.len >= 2 && strchr("[\"", text.at[0]) != NULL &&
@@ -98,8 +98,9 @@ static enum yes_or_no answer_of(struct bytes text)
 }
 
 /*
- * A timestamp means yes, and a zero date such as 0001-01-01 means no. Numbers from 10000 on count
- * as timestamps, because spreadsheets write a date as a number of days.
+ * Reads a cell of a column such as `deleted_at`. A timestamp means yes, and a zero date such as
+ * 0001-01-01 means no. Numbers from 10000 on count as timestamps, because spreadsheets write a date
+ * as a number of days.
  */
 static enum yes_or_no answer_of_time(struct bytes text)
 {
@@ -125,7 +126,7 @@ static bool is_future(struct bytes text)
                          : n < 1e11 ? n
                          : n < 1e13 ? n / 1e3
                                     : n / 1e7 - 11644473600; /* Active Directory's ticks */
-        /* Numbers from 2e17 to 2.6e18 are Unix nanoseconds, and not ticks. */
+        /* Numbers from 2e17 to 2.6e18 are Unix nanoseconds, so they never count as future ticks. */
         return seconds > (double)now && (n < 2e17 || n > 2.6e18);
     }
     size_t len = strftime(today, sizeof(today), "%F", gmtime_r(&now, &(struct tm){0}));
@@ -165,7 +166,7 @@ static enum import_status read_as(enum column_field field, struct bytes text)
         return (answer == ANSWER_YES) == (field == COLUMN_ACTIVE) ? STATUS_ENABLED
                                                                   : STATUS_DISABLED;
     if (field == COLUMN_BLOCKED && columns_is_among(text, " " EMPLOYED))
-        return STATUS_UNKNOWN; /* A suspension can be `temporary` too. */
+        return STATUS_UNKNOWN; /* Here `temporary` may describe a suspension and not a job. */
     return field != COLUMN_UNKNOWN && columns_is_among(text, ENABLED) ? STATUS_ENABLED
                                                                       : STATUS_UNKNOWN;
 }
@@ -286,7 +287,11 @@ bool status_needs_value(struct column *column)
     return (column->field == COLUMN_UNKNOWN ? column->likeness : column->field) == COLUMN_ACTIVE;
 }
 
-/* An empty activation date need not mean disabled: many systems set it at the first sign-in. */
+/*
+ * Does the work of status_survey() for a start or end date. If --columns names other status
+ * columns, an empty start date does not set `holds_status`, because many systems fill in that date
+ * only at the first sign-in.
+ */
 static void survey_date(struct column *column, struct bytes text)
 {
     enum import_status status = read_cell(column, column->likeness, text);
@@ -313,7 +318,8 @@ void status_survey(struct column *column, struct bytes text)
         needs_value && columns_is_among(text, NOTHING) && strchr(column->name, '.') == NULL;
     if (text.len == 0 || text.len > 80 || columns_is_among(text, NOTHING))
         return;
-    if (may_be_region(column)) { /* `ON` and `NO` may be region codes, and so may most numbers. */
+    /* In `state`, values such as `ON`, `NO` or `12` may be region codes, and prove no status. */
+    if (may_be_region(column)) {
         column->holds_status = text.at[0] > '9'
                                    ? text.len > 2 && read_as(COLUMN_ACTIVE, text) != STATUS_UNKNOWN
                                    : text.len != 2 && answer_of(text) == ANSWER_NO;

@@ -1,12 +1,13 @@
-/* What a cell says about whether its user is disabled, and which columns look like a status. */
+/* Reads from a row's cells whether its user is disabled, and detects unmapped status columns. */
 #ifndef ROLLCALL_CTL_IMPORT_STATUS_H
 #define ROLLCALL_CTL_IMPORT_STATUS_H
 
 #include "app/ctl/import/row.h"
 
 /*
- * What a cell says about its user: SILENT is nothing, and MISSING an empty cell that needs a value.
- * A row has the highest status of its cells, and is refused if that is MISSING or UNKNOWN.
+ * The account status that a cell gives. STATUS_SILENT means no information, and STATUS_MISSING an
+ * empty cell that needs a value. A row takes the highest status of its cells, and is refused if
+ * that is STATUS_MISSING or STATUS_UNKNOWN.
  */
 enum import_status {
     STATUS_SILENT,
@@ -17,16 +18,16 @@ enum import_status {
 };
 
 /*
- * Reads a text or a JSON value. Returns STATUS_SILENT if the column is not a status column, and for
- * an unknown value in a secondary column (columns.h).
+ * Returns the status in a cell, which holds text or JSON. The result is STATUS_SILENT if the column
+ * is not a status column, or if the value is unknown and `column->is_secondary` is set.
  */
 enum import_status status_read(const struct column *column, struct bytes text);
-/* Adds a cell to the status of its row. `why` is empty unless that status is unknown. */
+/* Merges a cell's status into the row's `*status`. If the result is unknown, `why` says so. */
 void status_add(enum import_status *status, const struct column *column, struct bytes text,
                 char why[static WHY_BYTES]);
 /* Records in the column's flags whether this value looks like an account status. */
 void status_survey(struct column *column, struct bytes text);
-/* Surveys the cells of a row, unless a status column disables its user anyway. */
+/* Calls status_survey() for each cell, unless a status column already disables the row's user. */
 void status_survey_row(const struct import_row *row);
 /* Returns true if the column is or resembles `active`, so that even a null in it matters. */
 bool status_needs_value(struct column *column);
