@@ -4,7 +4,8 @@
 
 #include "raft/directory/protocol/document.h"
 
-/* Returns as many whole characters between the quotes of a JSON string as fit in `max` bytes. */
+/* Returns the text between the quotes of a JSON string, cut to at most `max` bytes. The cut never
+ * splits a UTF-8 character or an escape sequence. */
 static struct bytes shown(struct bytes json, size_t max)
 {
     if (!bytes_begin(json, "\""))

@@ -4,7 +4,8 @@
 
 #include "raft/directory/protocol/admin.h"
 
-/* Sets the name and the externalId, which borrow from the group's document. */
+/* Sets the mapping's `group_name` and `group_key` from the group's displayName and externalId. Both
+ * point into `document`. */
 void mapping_name_group(struct admin_mapping *mapping, struct bytes document, uint64_t format);
 /* Returns at most `max` bytes of a string field of the document, escaped but without quotes. */
 struct bytes mapping_show(struct bytes document, const char *member, size_t max);

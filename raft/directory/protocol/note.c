@@ -81,7 +81,8 @@ uint64_t refusal_target(const struct refusal *r)
         return 0;
     struct bytes path = r->path;
     uint64_t ref = ref_read(take_last_segment(&path));
-    /* Our group ids look like g7. /Groups/7 has another server's id, and does not mean user 7. */
+    /* If the id's type contradicts the path, there is no target. For example, our group ids look
+     * like g7, so /Groups/7 has another server's id and does not mean user 7. */
     const char *other = ref_type(ref) == ITEM_USER ? "Groups" : "Users";
     return user_text_compare(take_last_segment(&path), bytes_of_text(other)) != 0 ? ref : 0;
 }

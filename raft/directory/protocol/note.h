@@ -15,12 +15,13 @@
 #define NOTE_MISSES_MAX        50u /* missed sign-ins that a directory keeps */
 #define NOTE_KEY_BYTES_MAX     256u
 
-/* A note has this token id if a token of its directory was denied, because the token is no longer
- * valid or the URL was wrong. No real token has this id, so earlier formats treat it as 0. */
+/* The `token` of a note whose request was denied, because its token is no longer valid or the URL
+ * was wrong. No real token has this id, so older data formats treat it as "no token". */
 #define NOTE_DENIED_TOKEN (UINT64_MAX - 1)
 
-/* Why a sign-in missed. The numbers are stored. All but the first are reports: the application
- * could not look the person up, and says why. */
+/* Why a sign-in found no user. MISS_OF_KEY means that Rollcall's lookup missed. The other reasons
+ * are reported by an application that could not even make the lookup. The values are stored on
+ * disk, so they must not change. */
 enum miss_reason { MISS_OF_KEY, MISS_OTHER_ISSUER, MISS_NO_CLAIM, MISS_REASONS };
 
 /* clang-format off */
@@ -30,16 +31,18 @@ enum miss_reason { MISS_OF_KEY, MISS_OTHER_ISSUER, MISS_NO_CLAIM, MISS_REASONS }
     F(u64, time_us) F(u64, count) F(u16, status) F(u64, ref) F(bytes, method) F(bytes, path) \
     F(bytes, scim_type) F(bytes, detail) F(bytes, token) F(bytes, subject)
 /*
- * `token` is the id of the replicated token that was accepted, or 0. `directory` is set only for
- * SCIM requests, and `index` is the log index at which it was looked up. If the request succeeded,
- * `refusal` has the status 0 and only its time is set.
+ * A worker's note about one request. `token` is the id of the replicated token that was accepted,
+ * or 0. `directory` is set only for SCIM requests, and `index` is the log index at which the
+ * directory was looked up. If the request succeeded, `refusal` has the status 0 and only its time
+ * is set.
  */
 #define NOTE_FIELDS(F) F(u64, token) F(bytes, directory) F(u64, index) F(refusal, refusal)
 /*
  * A sign-in that was looked up at log index `index`. `missed` is 0, or 1 plus an enum miss_reason.
- * The later fields are set only for a miss whose email hint belongs to `user`: `key` is the value
- * that was looked up, `by` its enum login_key, and `holder` the user that it found, or 0. A miss
- * that the application reported sets at most `user`.
+ * If the lookup missed although a user has the email that came with the sign-in, `user` is that
+ * user's id. Only then are the last fields set: `key` is the value that was looked up, `by` is its
+ * enum login_key, and `holder` is the other user that the lookup found, or 0. A miss that the
+ * application reported sets at most `user`.
  */
 #define SIGN_IN_FIELDS(F) \
     F(bytes, directory) F(u64, index) F(u64, time_us) F(u64, count) F(u8, missed) F(u64, user) \
@@ -63,7 +66,8 @@ void put_sign_in(struct writer *out, struct sign_in sign_in);
 struct sign_in get_sign_in(struct reader *in);
 void print_sign_in(struct writer *out, const char *name, struct sign_in sign_in);
 
-/* The flags of struct note_facts. Their values are stored, so they must never change. */
+/* The flags of struct note_facts. Their values are stored, so they must never change. A bound token
+ * is one that is valid for a single directory. */
 enum note_flag {
     NOTE_SUCCEEDED = 1,   /* A bound `write` token got a 2xx for its own Users or Groups. */
     NOTE_WRONG_URL = 2,   /* A bound token asked for Users or Groups at a wrong URL. */
@@ -85,7 +89,7 @@ struct note note_get_with_facts(struct reader *in, struct note_facts *ret_facts)
 
 /* Returns why the sign-in missed, or MISS_OF_KEY if it did not miss or the reason is unknown. */
 enum miss_reason sign_in_reason(const struct sign_in *sign_in);
-/* Returns the name that a report's reason has in the API. */
+/* Returns the API's name for a reason that an application reports. MISS_OF_KEY has no name. */
 const char *miss_reason_text(enum miss_reason reason);
 
 /* If a PUT, PATCH or DELETE got a 4xx other than 412 and 429, returns the user or group whose id
@@ -95,7 +99,8 @@ uint64_t refusal_target(const struct refusal *refusal);
 bool note_path_names_resources(struct bytes path);
 /* Returns true if the refusal's strings are valid UTF-8 and within their length limits. */
 bool refusal_fits(const struct refusal *refusal);
-/* Returns a number that two refusals share if they differ only in time and count. It is stored. */
+/* Returns a hash of all fields except the time and the count, which identifies repeats of a
+ * refusal. The hash is stored on disk, so it must not change. */
 uint64_t refusal_kind(struct refusal refusal);
 
 #endif

@@ -36,12 +36,14 @@ enum overview_mark {
     OVERVIEW_MARKS
 };
 #define OVERVIEW_MARKS_BYTES_MAX 320u
-/* Writes the names of these marks, separated by blanks. */
+/* Writes the name of each enum overview_mark whose bit is set in `marks`, separated by spaces. */
 void overview_put_marks(struct writer *out, uint32_t marks);
 
 struct overview_query {
     uint8_t type; /* ADMIN_DIRECTORY or ADMIN_TOKEN */
-    uint8_t role; /* the reader's role; only admin and support see marks of tokens and endpoints */
+    /* The role of the caller's token. Only admin and support see the marks that concern tokens and
+     * webhook endpoints. */
+    uint8_t role;
     bool only_warned, only_marked;
     uint64_t offset;
     struct bytes search;

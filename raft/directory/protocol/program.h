@@ -1,7 +1,7 @@
 /*
  * Filters and PATCH operations in their compiled form. The worker has resolved every name against
  * its attribute table, so the state machine needs no schema, and a new attribute changes nothing
- * here. The encodings are part of log entries: numbers are never reused.
+ * here. These encodings are stored in log entries, so an enum value must never be reused.
  */
 #ifndef ROLLCALL_DIRECTORY_PROGRAM_H
 #define ROLLCALL_DIRECTORY_PROGRAM_H
@@ -18,7 +18,7 @@ enum filter_kind {
     FILTER_NOT,
     FILTER_ANY, /* Some element of the attribute matches the filter in `operand`. */
     FILTER_PR,
-    FILTER_EQ, /* From here on, `operand` is the value; see enum filter_type. */
+    FILTER_EQ, /* For EQ to LE, `operand` is the value to compare with (enum filter_type). */
     FILTER_NE,
     FILTER_CO,
     FILTER_SW,
@@ -31,8 +31,8 @@ enum filter_kind {
 
 /* How values are compared. A stored value of another JSON type does not match. */
 enum filter_type {
-    FILTER_CASELESS, /* `operand` is a text that the worker has folded (fold.h) */
-    FILTER_EXACT,    /* a text */
+    FILTER_CASELESS, /* `operand` is a string that the worker has case-folded (fold.h) */
+    FILTER_EXACT,    /* a string, compared byte for byte */
     FILTER_BOOLEAN,  /* "true" or "false" */
     FILTER_NUMBER,   /* a JSON number */
     FILTER_TIME,     /* milliseconds since 1970, in decimal; for the times in `meta` */
@@ -43,7 +43,7 @@ enum filter_source {
     FILTER_DOCUMENT,
     FILTER_ID,
     FILTER_RESOURCE_TYPE, /* "User" or "Group" */
-    FILTER_VERSION,       /* the index, in decimal */
+    FILTER_VERSION,       /* the resource's version number, in decimal */
     FILTER_CREATED,
     FILTER_MODIFIED,
     FILTER_MEMBERS, /* the ids of a group's members */
@@ -53,7 +53,7 @@ enum filter_source {
 enum patch_verb { PATCH_ADD = 1, PATCH_REPLACE, PATCH_REMOVE };
 
 /* The shape of an operation's attribute, from the worker's attribute table. An unknown attribute
- * has neither flag, and the JSON types of the stored and the new value then decide. */
+ * has neither flag, and the JSON types of the stored and the new value then determine its shape. */
 enum patch_shape { PATCH_PLURAL = 1, PATCH_COMPLEX = 2 };
 
 /* clang-format off */
@@ -69,10 +69,10 @@ enum patch_shape { PATCH_PLURAL = 1, PATCH_COMPLEX = 2 };
 
 /*
  * One operation of RFC 7644 §3.5.2. It always has a `name`: the worker splits an operation without
- * a path. `value` is JSON as in a document (resource.h), and for a PLURAL attribute without filter
- * and `sub` it is an array. If `filter` matches no element, ADD and REPLACE append `template`, an
- * object, and go on with that element; without a template they fail with PATCH_NO_TARGET.
- * `position` counts the request's operations from 1, for messages.
+ * a path into one operation per attribute. `value` is JSON as in a document (resource.h), and for a
+ * PLURAL attribute without filter and `sub` it is an array. If `filter` matches no element, ADD and
+ * REPLACE append `template`, an object, and go on with that element; without a template they fail
+ * with PATCH_NO_TARGET. `position` counts the request's operations from 1, for messages.
  */
 #define PATCH_OPERATION_FIELDS(F) \
     F(u8, verb) F(u8, shape) F(u16, position) F(bytes, extension) F(bytes, name) F(bytes, filter) \
@@ -82,7 +82,8 @@ enum patch_shape { PATCH_PLURAL = 1, PATCH_COMPLEX = 2 };
 SCHEMA_STRUCT(filter_node, FILTER_NODE_FIELDS)
 SCHEMA_STRUCT(patch_operation, PATCH_OPERATION_FIELDS)
 
-/* A filter is one node. A patch is any number of operations, one after the other. */
+/* A compiled filter is one filter_node, which contains its operands. A compiled PATCH is a sequence
+ * of patch_operations. */
 void put_filter_node(struct writer *out, struct filter_node value);
 struct filter_node get_filter_node(struct reader *in);
 void print_filter_node(struct writer *out, const char *name, struct filter_node value);

@@ -11,7 +11,7 @@
     F(u64, id) F(bytes, url) F(u64, types) F(u32, batch) F(u8, paused) F(u64, since) \
     F(bytes, secret)
 
-/* COPY initializes a member with the one of the same name in `from`. */
+/* COPY expands to an initializer that copies the field `name` from the struct `*from`. */
 #define NARROW_u8  (uint8_t)
 #define NARROW_u32 (uint32_t)
 #define NARROW_u64
@@ -20,8 +20,8 @@
 #define PUT(type, name)  put_##type(out, NARROW_##type from->name);
 /* clang-format on */
 
-/* The tag for each bit of `sets` in a USERS_WEBHOOK. USERS_CONFIGURE needs no such table, because
- * its bit numbers equal the tags. */
+/* Maps each bit of `sets` in a USERS_WEBHOOK command to the tag of that field in an admin_object.
+ * USERS_CONFIGURE needs no such table, because its bit numbers equal the tags. */
 static const unsigned webhook_tags[] = {ADMIN_WEBHOOK_url, ADMIN_WEBHOOK_types, ADMIN_WEBHOOK_batch,
                                         ADMIN_WEBHOOK_paused, ADMIN_WEBHOOK_since};
 
@@ -148,7 +148,8 @@ static struct token_info to_token_info(const struct admin_token *from, bool deta
     return (struct token_info){.used_ms = details ? from->used_ms : 0, TOKEN_INFO_FIELDS(COPY)};
 }
 
-/* If release 0.3.0 has a command for the request, that one is used, since it works in format 4. */
+/* Converts an administrative request on a directory to an old command. The commands of release
+ * 0.3.0 are preferred, because they also work in a cluster that is still at data format 4. */
 static void to_directory(struct users_command *c, uint8_t verb, const struct admin_object *wanted)
 {
     const struct admin_directory *from = &wanted->directory;

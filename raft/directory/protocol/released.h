@@ -9,7 +9,7 @@
 #include "raft/directory/protocol/admin.h"
 
 /* clang-format off */
-/* These are rows of USERS_COMMANDS. */
+/* The old commands, as rows of the table USERS_COMMANDS in command.h. */
 #define RELEASED_COMMANDS(M) \
     M(USERS_ADD_DIRECTORY, users_add_directory, add_directory, 6, \
         ADMIN, true, 4, ALL, 10, DIRECTORY, AS_ADMIN) \
@@ -46,7 +46,8 @@
     F(u8, finishes) F(u64, load) F(u64, digest) F(u64, last_id) F(u64, last_group) \
     F(u64, last_event) F(directory_info, info)
 
-/* The bits of `sets`, and the verbs, which have the numbers of enum admin_verb. */
+/* The first two enums are the bits of `sets`, which says which fields a USERS_CONFIGURE or
+ * USERS_WEBHOOK changes. The third has the webhook verbs, numbered as in enum admin_verb. */
 enum { CONFIGURE_CREATE = 1, CONFIGURE_QUOTA = 2, CONFIGURE_HISTORY = 4,
        CONFIGURE_DISPLAY_NAME = 8, CONFIGURE_CUSTOMER_ID = 16, CONFIGURE_FROZEN = 32 };
 enum { WEBHOOK_URL = 1, WEBHOOK_TYPES = 2, WEBHOOK_BATCH = 4, WEBHOOK_PAUSED = 8,
@@ -61,9 +62,9 @@ struct users_answer;
 /* Returns true if release 0.4.0 knows all fields and types of events that the object has. */
 bool released_knows(const struct admin_object *object);
 
-/* released_upgrade converts a released command to USERS_ADMIN. released_downgrade converts a
- * USERS_ADMIN to exactly the command that 0.4.0 sends for that request, if there is one. Both leave
- * other commands unchanged. */
+/* released_upgrade converts a command of release 0.4.0 or earlier to USERS_ADMIN.
+ * released_downgrade converts a USERS_ADMIN to exactly the command that 0.4.0 sends for that
+ * request, if there is one. Both leave other commands unchanged. */
 void released_upgrade(struct users_command *command);
 void released_downgrade(struct users_command *command);
 
@@ -74,7 +75,8 @@ void released_upgrade_answer(struct users_answer *answer);
 void released_downgrade_answer(struct users_answer *answer, const struct users_command *sent,
                                uint64_t format);
 
-/* Packs an item of a released list. Release 0.3.0 reads it only without `details`. */
+/* Encodes a directory, token or webhook endpoint as a list item of release 0.4.0. With `details`
+ * false, the fields that release 0.3.0 cannot decode are left out. */
 void released_item_put(struct writer *out, const struct admin_object *object, bool details);
 struct webhook_endpoint released_endpoint_get(struct reader *in);
 

@@ -17,7 +17,7 @@
 #define RESOURCE_MEMBERS_MAX        250000u /* group members in one request */
 #define RESOURCE_OPERATIONS_MAX     10000u
 #define RESOURCE_PAGE_MAX           1000u
-#define MEMBERSHIP_BYTES            64u /* what a membership adds to the bytes of its directory */
+#define MEMBERSHIP_BYTES            64u /* bytes that a membership counts against the quota */
 
 /* These values are stored in rows, so they must never change. */
 enum item_type { ITEM_USER, ITEM_GROUP };
@@ -58,9 +58,10 @@ struct member_change member_change_get(struct reader *in, uint64_t *previous);
 
 /* clang-format off */
 /*
- * The items of the answer to a query, each after its tag. A RESOURCE is followed by its LINKs, if
- * they were asked for: the members of a group, or the groups of a user with their names. They may
- * continue in later chunks. A time is 0 if it is not known.
+ * The answer to a query is a sequence of these items, each preceded by its tag byte. If the query
+ * asks for memberships, a RESOURCE_ITEM is followed by a RESOURCE_LINK for each member of the
+ * group, or for each group of the user. The links may continue in later chunks of the answer. An
+ * unknown time is 0.
  */
 #define RESOURCE_ITEMS(M) \
     M(RESOURCE_ITEM, resource,      resource, 1) \
@@ -92,13 +93,14 @@ enum feed_kind {
     FEED_DEPARTURE, /* the group's id, the reference of a former member */
     FEED_TOMBSTONE, /* enum item_type, id */
     FEED_REMOVAL,   /* 0, 0: a directory was deleted */
-    FEED_EVENT,     /* a cursor among the events: see history/events.h */
+    FEED_EVENT,     /* not a change, but a position in the event feed (history/events.h) */
     FEED_LOAD,      /* only in INDEX_ALL_CHANGES: the version of the loaded rows, 0 */
 };
 
 /*
- * A change. `text` is the document of a user or a group, or the externalId of a deleted one.
- * `ends_entry` is 1 if no other change with this index follows. Numbers are packed as in key.h.
+ * A feed_item is one change in the feed. `text` is the document of a user or a group, or the
+ * externalId of a deleted one. `ends_entry` is 1 if this is the last change of the log entry
+ * `index`. Numbers are packed as in key.h.
  */
 /* clang-format off */
 #define SCHEMA_TYPE_number    uint64_t
@@ -112,9 +114,9 @@ enum feed_kind {
 /* clang-format on */
 SCHEMA_STRUCT(feed_step, FEED_STEP_FIELDS)
 SCHEMA_STRUCT(feed_item, FEED_ITEM_ALL_FIELDS)
-#define FEED_ITEM_HEAD_BYTES_MAX 144u /* The largest encoded feed_item, not counting its `text`. \
-                                       */
-#define FEED_ITEM_BYTES_MAX (FEED_ITEM_HEAD_BYTES_MAX + RESOURCE_DOCUMENT_BYTES_MAX)
+/* The largest encoded feed_item, not counting its `text`. */
+#define FEED_ITEM_HEAD_BYTES_MAX 144u
+#define FEED_ITEM_BYTES_MAX      (FEED_ITEM_HEAD_BYTES_MAX + RESOURCE_DOCUMENT_BYTES_MAX)
 
 void put_feed_step(struct writer *out, struct feed_step step);
 struct feed_step get_feed_step(struct reader *in);
@@ -127,7 +129,8 @@ bool feed_step_is_member(struct feed_step step);
 uint64_t feed_step_ref(struct feed_step step);
 
 /* A client's position in the feed: it has all changes up to entry `after`, and those of the next
- * entry up to `step`. The step is all zeros between entries, and always in the feed of /users. */
+ * entry up to `step`. `step` is all zeros if the client has nothing of that next entry. The feed of
+ * /users does not use `step`. */
 struct feed_cursor {
     uint64_t after;
     struct feed_step step;

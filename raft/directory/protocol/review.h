@@ -2,10 +2,10 @@
  * A page of an access review, as a node sends it to a worker. It lists either users with their
  * roles and groups, or the values of an attribute.
  *
- * A chunk begins with an enum review_state, and its `total` is the last id that was examined. In a
- * list of users, an item is a byte of review_part flags, and then a part of one user's answer
- * (login.h), written by put_bytes. In a list of values, an item is the number of users as a u64,
- * and then the value, written by put_bytes.
+ * A page is sent in chunks. Each begins with an enum review_state, and its field `total` holds the
+ * id of the last user that was examined. In a list of users, an item is a byte of review_part
+ * flags, and then a part of one user's answer (login.h), written by put_bytes. In a list of values,
+ * an item is the number of users as a u64, and then the value, written by put_bytes.
  */
 #ifndef ROLLCALL_DIRECTORY_PROTOCOL_REVIEW_H
 #define ROLLCALL_DIRECTORY_PROTOCOL_REVIEW_H

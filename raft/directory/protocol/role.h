@@ -1,6 +1,7 @@
 /*
  * Role names and role lists. A role list is text: names in ascending order, separated by single
- * spaces. Common roles exist in all directories, and a custom ("own") role in one.
+ * spaces. Common roles exist in all directories, and a custom ("own") role exists in only one
+ * directory.
  */
 #ifndef ROLLCALL_DIRECTORY_PROTOCOL_ROLE_H
 #define ROLLCALL_DIRECTORY_PROTOCOL_ROLE_H
@@ -21,11 +22,13 @@
 #define MAPPING_NAME_BYTES_MAX     1024u /* A mapping shows this much of its group's name. */
 #define GROUP_KEY_BYTES_SHOWN      256u  /* Mappings and lists show this much of an externalId. */
 
-/* The reason in a USERS_ROLE_FAULT answer. The numbers are stored. */
+/* The reason in a USERS_ROLE_FAULT answer. The values are stored, so they must not change. */
 enum role_fault {
     ROLE_UNKNOWN = 1, /* The answer's `name` is the unknown role. */
     ROLE_EXISTS,      /* `name` is the existing role. */
-    ROLE_IN_USE, /* `name` is a directory that uses the role, or empty if that is being loaded. */
+    /* `name` is a directory that uses the role. It is empty if that directory is still being
+     * loaded. */
+    ROLE_IN_USE,
 };
 
 /* Returns true if the name matches [a-z0-9][a-z0-9_.:-]{0,62}. */
@@ -35,8 +38,8 @@ bool role_name_is_own(struct bytes name);
 bool role_name_valid(struct bytes name); /* Accepts common and custom roles. */
 /* Compares two role names, each a struct bytes, in the order of a role list. */
 int role_name_compare(const void *a, const void *b);
-/* role_list_valid allows ROLES_MAX names, and role_list_held_valid as many as a user can hold. An
- * empty list is valid. */
+/* role_list_valid allows ROLES_MAX names, and role_list_held_valid allows ROLE_SLOTS, the most
+ * roles that a user can hold. An empty list is valid. */
 bool role_list_valid(struct bytes list);
 bool role_list_held_valid(struct bytes list);
 bool role_list_has_own(struct bytes list);

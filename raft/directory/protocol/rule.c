@@ -16,7 +16,8 @@ static bool begins(struct bytes name, struct bytes prefix)
     return name.len >= prefix.len && document_same_name(bytes_of(name.at, prefix.len), prefix);
 }
 
-/* Returns the length of the attribute without its sub-attribute. A URN may have dots too. */
+/* Returns the length of an attribute path without its ".sub" part. Dots before the last colon
+ * belong to the URN, and are ignored. */
 static size_t name_length(struct bytes attribute)
 {
     size_t len = attribute.len;
@@ -126,7 +127,8 @@ static uint64_t condition_hash(unsigned attribute, struct bytes value)
     return siphash((struct siphash_key){attribute, 0}, writer_bytes(&folded));
 }
 
-/* Duplicate conditions are refused, so that each value of a user matches at most one rule. */
+/* Two rules with the same attribute and value are refused, so that each of a user's values matches
+ * at most one rule. */
 const char *rule_list_fault(struct bytes list, unsigned *position)
 {
     struct rule_attributes attributes = {.count = 0};

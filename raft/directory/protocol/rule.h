@@ -14,7 +14,8 @@
 #define RULE_VALUE_BYTES_MAX     255u
 
 /* clang-format off */
-/* `roles` is a non-empty role list (role.h). The encoding is stored. */
+/* A user whose `attribute` has this `value` gets `roles`, a non-empty role list (role.h). The
+ * encoding is stored on disk, so it must not change. */
 #define RULE_FIELDS(F) F(bytes, attribute) F(bytes, value) F(bytes, roles)
 /* clang-format on */
 SCHEMA_STRUCT(role_rule, RULE_FIELDS)
@@ -24,14 +25,16 @@ void print_role_rule(struct writer *out, const char *name, struct role_rule valu
 
 /* Takes the first rule from the list. Returns false if no whole rule is left. */
 bool rule_list_next(struct bytes *list, struct role_rule *ret_rule);
-/* Returns NULL, or what is wrong with the rule at `*position`, which counts from 0. */
+/* Validates a list of rules. Returns NULL if it is valid. Otherwise it returns an error message,
+ * and sets `*position` to the index of the bad rule, counted from 0. */
 const char *rule_list_fault(struct bytes list, unsigned *position);
 bool rule_list_valid(struct bytes list);
-/* The ETag is a hash of the rules, so it stays valid after a restore or a move. */
+/* The ETag is a hash of the rules, so it stays valid when the directory is restored from a backup
+ * or moved to another cluster. */
 uint64_t rule_list_etag(struct bytes list);
 void rule_list_json(struct writer *out, const char *member, struct bytes list);
 
-/* The distinct attributes of a list. */
+/* The distinct attributes that a list of rules reads. */
 struct rule_attributes {
     struct bytes names[RULES_ATTRIBUTES_MAX];
     unsigned count;
@@ -40,7 +43,7 @@ struct rule_attributes {
  * fit. */
 unsigned rule_attributes_add(struct rule_attributes *attributes, struct bytes name);
 
-/* Returns true if a rule can read this attribute. ASCII case does not count. */
+/* Returns true if a rule can read this attribute. The name is case-insensitive. */
 bool rule_attribute_valid(struct bytes attribute);
 /* Calls `visit` for each non-empty string that the attribute has in the document, as a filter would
  * find them, duplicates included. `attribute` must be valid. `text` is borrowed for that one call.

@@ -66,8 +66,9 @@ void print_scope(struct writer *out, const char *name, struct scope scope)
         put_text(out, " token=yes");
 }
 
-/* If a directory has details, its encoding begins with this byte and the details. Otherwise it
- * begins with the length of the name, whose first byte never has this value. */
+/* If a directory_info includes DIRECTORY_DETAILS_FIELDS, its encoding begins with this byte and
+ * those fields. Otherwise it begins with the length of the name, whose first byte never has this
+ * value. */
 #define MARK_DETAILS 0xfeu
 
 void put_directory_info(struct writer *out, struct directory_info info)

@@ -17,23 +17,28 @@
 #define DIRECTORY_HISTORY_DAYS_MAX 400u
 #define DIRECTORY_TOKENS_MAX       1000u /* tokens bound to one directory */
 #define DIRECTORY_TEXT_BYTES_MAX   255u  /* the longest display_name or customer_id */
-#define TOKEN_SETUP_MS             (UINT64_C(7) * 24 * 3600 * 1000) /* a link's default lifetime */
-#define TOKEN_ACCESS_MS            (UINT64_C(3600) * 1000) /* the lifetime of an access token */
-#define TOKEN_ACCESS_MAX           16u /* access tokens per token; one more evicts the oldest */
-#define TOKEN_DAYS_MAX             36500u
-#define TOKEN_URL_BYTES_MAX        512u              /* the longest return_url of a set-up link */
-#define TOKEN_OF_CONSOLE           "console-session" /* OWN_TOKEN in app/console/api.js */
-#define TOKEN_PREFIX               "rcd_" /* begins the secret of every replicated token */
+/* The default lifetime of a set-up link. */
+#define TOKEN_SETUP_MS  (UINT64_C(7) * 24 * 3600 * 1000)
+#define TOKEN_ACCESS_MS (UINT64_C(3600) * 1000) /* the lifetime of an access token */
+/* The most OAuth access tokens issued for one token. Issuing another evicts the oldest. */
+#define TOKEN_ACCESS_MAX    16u
+#define TOKEN_DAYS_MAX      36500u
+#define TOKEN_URL_BYTES_MAX 512u /* the longest return_url of a set-up link */
+/* The name of the console's session tokens. It must equal OWN_TOKEN in app/console/api.js. */
+#define TOKEN_OF_CONSOLE "console-session"
+#define TOKEN_PREFIX     "rcd_" /* begins the secret of every replicated token */
 
-/* If set-up links may also make a request, one of these flags is added to the enum token_role that
- * it needs. OR_ANY_LINK admits every link, and OR_MAPPING_LINK only those with `may_map`. */
+/* Each request requires an enum token_role. To allow the token of a set-up link as well, one of
+ * these flags is added to that role. OR_ANY_LINK allows every link, and OR_MAPPING_LINK allows only
+ * links with `may_map`. */
 #define OR_ANY_LINK     0x10u
 #define OR_MAPPING_LINK 0x20u
 #define OR_LINKS        (OR_ANY_LINK | OR_MAPPING_LINK)
 
 /* Returns true if the name matches [a-z0-9][a-z0-9-]{0,62}. */
 bool directory_name_valid(struct bytes name);
-/* Returns true if the text is UTF-8 without control characters, and short enough. */
+/* Returns true if the text is UTF-8 without control characters, and fits in
+ * DIRECTORY_TEXT_BYTES_MAX. */
 bool directory_text_valid(struct bytes text);
 /* Returns true if the text has no control characters. */
 bool directory_text_is_plain(struct bytes text);
@@ -56,13 +61,14 @@ void put_scope(struct writer *out, struct scope scope);
 struct scope get_scope(struct reader *in);
 void print_scope(struct writer *out, const char *name, struct scope scope);
 
-/* Why a request is denied, in the order of the checks. The numbers are stored. */
+/* Why a request is denied, in the order of the checks. The values are stored on disk. */
 enum denial {
     DENIAL_NONE,
     DENIAL_TOKEN,     /* 401: the token is unknown, revoked or expired */
     DENIAL_DIRECTORY, /* 404: there is no such directory, or the token is bound to another */
     DENIAL_ROLE,      /* 403: the token's role, or its binding to a directory, forbids this */
-    /* These are kinds of DENIAL_TOKEN that a node tells its workers. They are never stored. */
+    /* A node sends these two to its workers as more specific forms of DENIAL_TOKEN. They are never
+     * stored. */
     DENIAL_REVOKED,
     DENIAL_RENEW, /* An access token has expired, but the client can get a new one. */
 };
@@ -86,7 +92,7 @@ enum denial {
 SCHEMA_STRUCT(directory_info, DIRECTORY_ALL_FIELDS)
 SCHEMA_STRUCT(token_info, TOKEN_ALL_FIELDS)
 
-/* The largest encoded directory_info or token_info. Both are used in schemas and in lists. */
+/* The maximum size of an encoded directory_info or token_info. */
 #define SCOPE_INFO_BYTES_MAX       1024u
 #define SCHEMA_TYPE_directory_info struct directory_info
 #define SCHEMA_TYPE_token_info     struct token_info

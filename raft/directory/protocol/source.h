@@ -1,26 +1,29 @@
 /*
  * A source (ADMIN_SOURCE) is a Google Workspace or an LDAP server from which the connector fills a
- * directory. One pass of the connector is called a run.
- * admin/sources.c has the rules. A command belongs to the directory of its scope.
+ * directory. One pass of the connector is called a run. admin/sources.c has the rules. The table
+ * lists the commands on a source. Each applies to the directory that its scope names.
  *
  *   verb             fields                  effect
- *   ADMIN_PUT        type, admin, groups     connects Google. `proof` is used if one is needed
+ *   ADMIN_PUT        type, admin, groups     connects Google. `proof` becomes the code for proving
+ *                                            ownership, if a new code is needed
  *   ADMIN_DELETE                             disconnects
  *   ADMIN_SYNC       approved                asks for a run
  *   ADMIN_BEGIN_RUN  type, every or hash     answers an OBJECT with `run`, `approved` and
  *                                            `leavers_lose_groups`. For Google, `hash` is the
- *                                            SHA-256 of the run's token, and `follows` is 1
- *                                            above the number of the last run, or 0 for any
+ *                                            SHA-256 of the run's token, and `follows` is the
+ *                                            last run's number plus 1, or 0 to skip that check
  *   ADMIN_RENEW_RUN  run                     says that a Google run is still alive
  *   ADMIN_PIN        run, workspace          records the Workspace whose ownership was proved
  *   ADMIN_END_RUN    run, error, counts …    reports the result of the run
  *   ADMIN_ANNOUNCE   client_id               switches Google on in the cluster. It has no scope
  *
- * The other answers are DONE and SOURCE_FAULT. A list gives the scope's source, whose `type` may be
- * SOURCE_NONE. The schedule and the held removals are lists of ADMIN_DUE and ADMIN_HELD.
+ * All verbs but ADMIN_BEGIN_RUN answer DONE, and a refused command answers SOURCE_FAULT. Listing
+ * ADMIN_SOURCE returns the directory's source, whose `type` may be SOURCE_NONE. Listing ADMIN_DUE
+ * returns the schedule of runs, and ADMIN_HELD the removals that await approval.
  *
- * A list with `run_ms` describes the source at that time, and adds its `memo`. Nodes of format 7
- * ignore that field, and their workers and connectors, which cannot decode a memo, do not set it.
+ * If a list request sets `run_ms`, the answer describes the source at that time and includes its
+ * `memo`. Nodes of format 7 ignore `run_ms`. Workers and connectors of that format never set it, so
+ * they get no memo, which they could not decode.
  */
 #ifndef ROLLCALL_DIRECTORY_PROTOCOL_SOURCE_H
 #define ROLLCALL_DIRECTORY_PROTOCOL_SOURCE_H
@@ -29,7 +32,9 @@
 
 #define SOURCE_GROUPS_BYTES_MAX 3000u
 #define SOURCE_REPORT_BYTES_MAX 1000u /* the longest error message */
-#define SOURCE_CODE_BYTES_MAX   64u   /* the longest proof, or id of a hold, Workspace or key */
+/* The maximum length of a proof of ownership, and of the id of a Workspace, a key, or a set of
+ * removals that awaits approval. */
+#define SOURCE_CODE_BYTES_MAX   64u
 #define SOURCE_MEMO_BYTES_MAX   1024u
 #define SOURCE_NAME_BYTES_SHOWN 256u
 #define SOURCE_ITEMS_MAX        1000u
@@ -39,11 +44,12 @@
 #define SOURCE_PROOF_MS         (UINT64_C(7) * 24 * 3600 * 1000)
 #define SOURCE_BURST            20u
 #define SOURCE_PACE_MS          UINT64_C(2000)
-/* The token of a Google run has this id and name, and no row of its own. */
+/* The temporary token of a Google run has no row in the table of tokens. It is shown with this
+ * fixed id and name. */
 #define SOURCE_TOKEN_ID   USER_ID_MAX
 #define SOURCE_TOKEN_NAME "google"
 
-/* The numbers of these three enums are stored. */
+/* The values of these three enums are stored on disk, so they must not change. */
 enum source_type { SOURCE_NONE, SOURCE_GOOGLE, SOURCE_LDAP };
 enum source_state { SOURCE_IS_OK, SOURCE_IS_FAILING, SOURCE_IS_HELD, SOURCE_IS_UNPROVEN };
 enum source_refusal {
@@ -77,7 +83,7 @@ bool source_groups_valid(struct bytes list);
 bool source_items_valid(struct bytes list);
 
 struct admin_source;
-/* Returns NULL, or what a command with this verb lacks. */
+/* Returns an error message if `wanted` lacks a value that this verb requires, or else NULL. */
 const char *source_command_fault(unsigned verb, const struct admin_source *wanted);
 
 #endif

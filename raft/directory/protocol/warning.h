@@ -10,7 +10,8 @@
 
 #include "raft/directory/protocol/overview.h"
 
-/* The numbers are stored. The kinds from WARNING_KEYS on begin with FORMAT_EVIDENCE. */
+/* The values are stored on disk, so they must not change. WARNING_KEYS and the kinds after it
+ * require at least FORMAT_EVIDENCE. */
 enum warning_kind {
     WARNING_MASS_REMOVAL,
     WARNING_ROLES_LOST,
@@ -33,7 +34,7 @@ _Static_assert(WARNING_KINDS <= WARNING_STATES_MAX, "each kind has a state");
 /* The `cause` of WARNING_KEYS. */
 enum warning_keys_cause { KEYS_MISSED = 1, KEYS_ARE_NAMES };
 
-/* The `cause` of WARNING_SOURCE. Its failures have the numbers of enum source_state. */
+/* The `cause` of WARNING_SOURCE. All but SOURCE_OVERDUE are values of enum source_state. */
 enum warning_source_cause {
     SOURCE_OVERDUE,
     SOURCE_FAILING = SOURCE_IS_FAILING,
@@ -49,7 +50,8 @@ static inline bool warning_cut_cause_waits(uint64_t cause)
     return cause == CUT_NO_TOKEN || cause == CUT_NO_SOURCE;
 }
 
-/* From FORMAT_CAUSES on, WARNING_DELIVERY begins after a delay, and has this value as `waits`. */
+/* The value of `waits` in a WARNING_DELIVERY that takes effect only after a delay. It is used from
+ * FORMAT_CAUSES on. */
 #define DELIVERY_WAITS 1u
 
 /*
@@ -61,15 +63,17 @@ static inline bool warning_may_expire(unsigned kind)
     return kind == WARNING_MASS_REMOVAL || kind == WARNING_ROLES_LOST;
 }
 
-/* A row of the table in warning.c. If `name` is NULL, the mark is not a warning. */
+/* Describes one mark (a label in the overview of directories) and the warning that goes with it.
+ * `name` is NULL if the mark has no warning. */
 struct warning_traits {
     const char *mark, *name;
     enum warning_kind kind;
-    const char *amount_field, *detail_field; /* the names of its values in JSON, or NULL */
+    const char *amount_field, *detail_field; /* JSON names of `amount` and `detail`, or NULL */
     bool amount_is_time;
-    const char *remedy; /* what ends it, or NULL if it can be dismissed */
-    /* The messages. If a kind has several, `detail` selects one, and JSON shows its `word` instead
-     * of that number. In a message, # stands for `amount`, as a count of people or a date. */
+    const char *remedy; /* how to end the warning, or NULL if it can be dismissed */
+    /* The messages. If a kind has several, the warning's `detail` is the index into this array, and
+     * JSON shows `word` instead of the index. In a message, # stands for `amount`, as a count of
+     * people or a date. */
     struct {
         const char *word, *message;
     } cases[4];
@@ -94,11 +98,11 @@ struct warning_times warning_times(unsigned kind, const uint64_t since_ms[static
                                    uint64_t mass_until_ms, uint64_t lost_until_ms,
                                    uint64_t source_state, struct bytes states);
 bool warning_stands(struct warning_times times, uint64_t now_ms);
-/* Returns the enum warning_source_cause of a `source` warning that stands. If the source is overdue
- * and has another problem too, the result is SOURCE_OVERDUE. */
+/* Returns the enum warning_source_cause of an active `source` warning. If the source is overdue and
+ * has another problem too, the result is SOURCE_OVERDUE. */
 uint64_t warning_source_state(uint64_t source_state, struct bytes states, uint64_t now_ms);
 
-/* A warning as answers and events show it. Its encoding is stored. */
+/* A warning in the form that answers and events carry. Its encoding is stored on disk. */
 struct warning {
     uint8_t kind;
     uint64_t since_ms;
@@ -115,14 +119,14 @@ struct warning warning_of(const struct admin_directory *directory, unsigned kind
 /* Encodes the directory's active warnings into `out`, and returns the encoded bytes. */
 struct bytes warning_pack_all(struct writer *out, const struct admin_directory *directory,
                               uint64_t now_ms);
-/* Returns true if the bytes are any number of packed warnings. */
+/* Returns true if `packed` is a valid sequence of zero or more encoded warnings. */
 bool warning_list_valid(struct bytes packed);
 
 void put_warning(struct writer *out, struct warning warning);
 struct warning get_warning(struct reader *in);
 void print_warning(struct writer *out, const char *name, struct warning warning);
 
-/* The fields of a directory that store its warnings. */
+/* A bit mask of the admin_directory fields that store the directory's warnings. */
 #define WARNING_TAGS                                                                          \
     ((ADMIN_BIT(ADMIN_DIRECTORY_mass_users + 1) - ADMIN_BIT(ADMIN_DIRECTORY_mass_since_ms)) | \
      (ADMIN_BIT(ADMIN_DIRECTORY_quota_since_ms + 1) - ADMIN_BIT(ADMIN_DIRECTORY_mass_peak)) | \

@@ -11,8 +11,9 @@
 #include "raft/base/bytes.h"
 
 /*
- * Every warning stores two numbers. Code for one kind of warning uses the names that are listed
- * for that kind. Code for all kinds, such as the encoder, uses `amount` and `detail`.
+ * Every warning stores two numbers, whose meaning depends on its kind. Generic code, such as the
+ * encoder, calls them `amount` and `detail`. The other names are aliases, and the comment on each
+ * begins with the kinds of warning that use it.
  */
 struct warning_values {
     union {
@@ -23,9 +24,9 @@ struct warning_values {
         uint64_t expires_ms;      /* token: when the token expires */
         uint64_t is_refused;      /* delivery: 1 if a receiver refuses an event */
         uint64_t has_old_cause;   /* roles_kept: 1 if it began before FORMAT_CAUSES */
-        uint64_t from_ms;         /* cut_off: when the cause begins to count */
-        uint64_t announced_large; /* roles_lost, only in its state: see admin/announcement.c */
-        uint64_t announced_cause; /* source, only in its state: the `cause` in its last event */
+        uint64_t from_ms;         /* cut_off: when the cause takes effect */
+        uint64_t announced_large; /* roles_lost: 1 if its last event announced a large loss */
+        uint64_t announced_cause; /* source: the `cause` that its last event announced */
     };
     union {
         uint64_t detail;
@@ -42,8 +43,9 @@ _Static_assert(sizeof(struct warning_values) == 2 * sizeof(uint64_t), "the layou
 struct warning_state {
     uint64_t since_ms; /* when the warning begins, or 0 if it has no cause */
     struct warning_values values;
-    /* `announced` is the `since_ms` of a warning whose end still needs an event, or 0.
-     * `announced_ms` is when a beginning was last announced (admin/announcement.c). */
+    /* After an event has announced the warning, `announced` holds its `since_ms` until another
+     * event announces its end. Otherwise it is 0. `announced_ms` is the time of the last event that
+     * announced a beginning (admin/announcement.c). */
     uint64_t announced, announced_ms;
 };
 
@@ -52,7 +54,8 @@ struct warning_state {
 #define WARNING_STATES_BYTES_MAX (WARNING_STATES_MAX * WARNING_STATE_NUMBERS * 9)
 
 struct warning_state warning_states_get(struct bytes states, unsigned kind);
-/* Returns the states with that of one kind replaced. `states` may already be in `buffer`. */
+/* Copies `states` into `buffer` with the state of `kind` replaced, and returns the copy. `states`
+ * may point into `buffer`. */
 struct bytes warning_states_set(struct bytes states, unsigned kind, struct warning_state state,
                                 uint8_t buffer[static WARNING_STATES_BYTES_MAX]);
 bool warning_states_valid(struct bytes states);

@@ -6,9 +6,9 @@
 
 #define STATUS_HAS_DETAILS (UINT32_C(1) << 31)
 #define STATUS_IS_TYPED    (UINT32_C(1) << 30)
-#define ITEM_OBJECT        3u /* the tag of an endpoint that released.h cannot encode */
-#define ITEM_SYNCING       4u /* the tag of a lane that `is_syncing` */
-#define ITEM_SOUGHT        5u /* If a lane's `sought` is set, this tag and that value come first. */
+#define ITEM_OBJECT        3u /* tags an endpoint that release 0.4.0 cannot decode */
+#define ITEM_SYNCING       4u /* tags a lane whose `is_syncing` is true */
+#define ITEM_SOUGHT        5u /* tags a nonzero `sought`, which precedes its lane */
 #define ID_HAS_SCAN        (UINT64_C(1) << 63)
 
 /* Before FORMAT_RETRY, this prefix of the error text marks a WEBHOOK_BLAMELESS failure. */
@@ -87,7 +87,8 @@ struct webhook_failure webhook_failure_upgrade(struct webhook_failure failure)
         return failure;
     }
     failure.kind = WEBHOOK_REFUSED;
-    /* The backoff began at one second and doubled, so the elapsed time gives the attempts. */
+    /* Old formats did not store the number of attempts. It is estimated from the elapsed time,
+     * since the backoff began at one second and doubled with each attempt. */
     uint64_t ms = failure.next_ms > failure.since_ms ? failure.next_ms - failure.since_ms : 0;
     for (; ms >= 1000; ms /= 2)
         failure.attempts++;

@@ -19,12 +19,13 @@
 #define WEBHOOK_ANSWER_BYTES_MAX 256u
 #define WEBHOOK_TEST_LANE        "-" /* No directory has this name. */
 
-/* An endpoint's headers are lines "Name: value\n". The 4 KiB count names and values. */
+/* An endpoint's custom headers are stored as lines "Name: value\n". The limit of 4096 bytes applies
+ * to the names and values, without the separators. */
 #define WEBHOOK_HEADERS_MAX            8u
 #define WEBHOOK_HEADERS_TEXT_BYTES_MAX 4096u
 #define WEBHOOK_HEADERS_BYTES_MAX      (WEBHOOK_HEADERS_TEXT_BYTES_MAX + 3 * WEBHOOK_HEADERS_MAX)
 
-/* Whether an endpoint is paused, and why. The numbers are stored. */
+/* Whether an endpoint is paused, and why. The values are stored, so they must not change. */
 enum webhook_pause {
     WEBHOOK_RUNS,
     WEBHOOK_BY_REQUEST,
@@ -33,12 +34,12 @@ enum webhook_pause {
     WEBHOOK_BY_SUCCESSOR
 };
 
-/* How the deliveries of a lane have failed. The numbers are stored. */
+/* How a webhook delivery has failed. The values are stored, so they must not change. */
 enum webhook_failure_kind {
     WEBHOOK_UNTYPED,   /* unknown, because the failure was saved before FORMAT_RETRY */
-    WEBHOOK_BLAMELESS, /* No request that reached the receiver has failed. */
+    WEBHOOK_BLAMELESS, /* Only requests that never reached the receiver have failed. */
     WEBHOOK_REFUSED,   /* The last request that reached the receiver was refused quickly. */
-    WEBHOOK_SILENT,    /* The last such request was refused slowly, or got no answer. */
+    WEBHOOK_SILENT,    /* The last request that reached it was refused slowly, or not answered. */
 };
 
 /* clang-format off */
@@ -47,13 +48,13 @@ enum webhook_failure_kind {
  * the beginning of the response. If no response came, `status` is 0 and `text` is the error.
  * `since_ms` is when this event first failed.
  *
- * The detail fields are 0 before FORMAT_LANES. `through` is the last event of a failed batch. The
- * node fills in the event's `type`, `subject` and `group` when it lists the lanes. For a sync
+ * WEBHOOK_DETAIL_FIELDS are 0 before FORMAT_LANES. `through` is the last event of a failed batch.
+ * The node fills in the event's `type`, `subject` and `group` when it lists the lanes. For a sync
  * message, the sender sets `type`, and `sequence` is the number after the lane's position.
  *
- * The retry fields let the next sender continue the backoff. They are 0 before FORMAT_RETRY.
- * `attempts` counts the failures that doubled the backoff. `retry_after_until_ms` is 0 unless
- * Retry-After applies.
+ * WEBHOOK_RETRY_FIELDS let a sender that takes over continue the backoff. They are 0 before
+ * FORMAT_RETRY. `attempts` counts the failures that doubled the backoff. `retry_after_until_ms` is
+ * 0 unless Retry-After applies.
  */
 #define WEBHOOK_FAILURE_FIELDS(F) \
     F(u64, sequence) F(u32, status) F(bytes, text) F(u64, since_ms) F(u64, next_ms) \
@@ -66,7 +67,8 @@ enum webhook_failure_kind {
     F(bytes, directory) F(u64, waiting) F(u64, oldest_ms) F(webhook_failure, failure)
 
 /* The progress that the sender saves for a lane. `basis` is the log index at which the sender last
- * read the lane's position, so that the report cannot undo a later seek. */
+ * read the lane's position. It keeps an outdated report from undoing a later seek (a request that
+ * moves the position). */
 #define WEBHOOK_REPORT_FIELDS(F) \
     F(u64, webhook) F(bytes, directory) F(u64, basis) F(u64, position) F(webhook_failure, failure)
 /* clang-format on */
@@ -82,8 +84,8 @@ struct webhook_lane {
     uint64_t sought; /* the log index of the lane's last seek, from FORMAT_RETRY on */
 };
 
-/* The items of a list of endpoints, each after its tag. An ENDPOINT is followed by a LANE for each
- * of its lanes that has pending events, a sync, or the result of a test. */
+/* The items of a list of endpoints, each preceded by its tag byte. An ENDPOINT is followed by a
+ * LANE for each of its lanes that has pending events, a sync, or the result of a test. */
 enum webhook_item_kind { WEBHOOK_ENDPOINT = 1, WEBHOOK_LANE };
 struct webhook_item {
     enum webhook_item_kind kind;
@@ -96,7 +98,7 @@ struct webhook_item {
 /* The largest encoded item or report. */
 #define WEBHOOK_ITEM_BYTES_MAX (ADMIN_BYTES_MAX + 1u)
 
-/* Returns a hash of a lane's name. A page of events carries it in `second` of its step, so that
+/* Returns a hash of a lane's name. A page of events carries this hash in `step.second`, so that
  * even an empty page identifies its lane. A node of release 0.4.0 sends 0 there. */
 uint64_t webhook_lane_mark(struct bytes name);
 
@@ -107,10 +109,11 @@ struct webhook_failure get_webhook_failure(struct reader *in);
 void print_webhook_failure(struct writer *out, const char *name, struct webhook_failure failure);
 void put_webhook_report(struct writer *out, struct webhook_report report);
 struct webhook_report get_webhook_report(struct reader *in);
-/* Returns the format that these packed reports need. */
+/* Returns the lowest data format that can store these encoded reports. */
 uint32_t webhook_reports_format(struct bytes reports);
 
-/* Infers the retry fields of an untyped failure. Other failures are returned as they are. */
+/* A failure that was saved before FORMAT_RETRY lacks WEBHOOK_RETRY_FIELDS, so this infers them from
+ * its other fields. Newer failures are returned unchanged. */
 struct webhook_failure webhook_failure_upgrade(struct webhook_failure failure);
 /* Returns the failure as a cluster of this format saves it. Its text may borrow from `buffer`. */
 struct webhook_failure webhook_failure_downgrade(struct webhook_failure failure, uint64_t format,
@@ -121,7 +124,8 @@ struct webhook_header {
 };
 /* Takes the first line off `headers`. Returns false if they do not begin with a whole line. */
 bool webhook_header_next(struct bytes *headers, struct webhook_header *ret_header);
-/* Returns NULL, or why this header cannot follow the lines `before`. */
+/* Validates a header that is to be appended to the headers in `before`. Returns an error message,
+ * or NULL if the header is allowed. */
 const char *webhook_header_fault(struct bytes before, struct webhook_header header);
 bool webhook_headers_valid(struct bytes headers);
 

@@ -2,10 +2,10 @@
 #include "raft/directory/roles/roles_private.h"
 #include "raft/directory/store/links.h"
 
-/* The work for a user whose roles change, and for a membership that is only followed. */
+/* The estimated work of changing one user's roles, and of reading one membership. */
 #define USER_WORK (10 * WORK_US)
 #define LINK_WORK WORK_US
-/* The work for each byte of rules that are checked, indexed and audited. */
+/* The estimated work of validating, indexing and auditing one byte of role rules. */
 #define RULE_BYTE_WORK 300u
 /* The sample visits at most this many groups, and this many of their members. */
 #define SAMPLE_MAX 128u
@@ -15,7 +15,7 @@ struct roles_sample {
     uint64_t directory;
     uint64_t groups[SAMPLE_MAX];
     unsigned count, members;
-    bool is_whole; /* The whole directory may change, or the sample was too small to tell. */
+    bool is_whole; /* Assume that every user is affected, also when the sample overflows. */
     uint64_t work;
 };
 
@@ -69,9 +69,9 @@ static struct roles_estimate descend(struct roles_sample *sample)
                                                      sample->members > SAMPLE_MAX};
 }
 
-/* Samples a SCIM write to a group. A subgroup that it lists is counted even if the group has no
- * role, because an entry that is not applied yet may give it one. `scim->members` may be
- * malformed. */
+/* Samples a SCIM write to a group. Subgroups in the request are counted even if the group has no
+ * role now, because an earlier log entry that is not yet applied may give it a role.
+ * `scim->members` may be malformed. */
 static void add_scim(struct roles_sample *sample, const struct users_scim *scim)
 {
     bool gives = role_mask_any(
@@ -90,8 +90,8 @@ static void add_scim(struct roles_sample *sample, const struct users_scim *scim)
     }
 }
 
-/* Returns true if the command may change the roles of every user. `admin` changes a directory, its
- * rules, or a mapping in a directory that has no roles yet. */
+/* Returns true if the command may change the roles of every user. It is called for changes to a
+ * directory or its role rules, and for a mapping in a directory that has no roles yet. */
 static bool concerns_all(const struct users_admin *admin, struct profile_row profile)
 {
     if (admin->wanted.type == ADMIN_MAPPING || admin->wanted.type == ADMIN_RULE)
@@ -139,8 +139,9 @@ static struct roles_estimate estimate_unmap(const struct state_view *view,
         descend(&sample).work + LINK_WORK * count_rows(&sample, TABLE_WAITING), true};
 }
 
-/* Returns the work of replacing the rules, or of writing a user to whom rules may apply. If other
- * rules then match, the user's groups are searched for the roles that it had. */
+/* Estimates the work that role rules cause, when a command replaces them or updates a user. An
+ * update can change which rules match the user, and all its groups must then be searched to see
+ * which roles it keeps. */
 static uint64_t rules_work(const struct state_view *view, const struct users_command *command)
 {
     bool replaces = command->kind == USERS_ADMIN && command->admin.wanted.type == ADMIN_RULE;
@@ -159,7 +160,7 @@ static uint64_t rules_work(const struct state_view *view, const struct users_com
 }
 
 /* A write to a group may bring back the role mapping of a deleted group (waiting.h), which can
- * affect every user. */
+ * affect every user. So `may_exceed` is set if the directory has such mappings. */
 struct roles_estimate roles_estimate(const struct state_view *view,
                                      const struct users_command *command)
 {

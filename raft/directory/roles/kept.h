@@ -14,12 +14,15 @@
 
 /* What a valid PATCH does with the attribute `roles`. */
 struct roles_patch {
-    bool adds_text, adds_typed; /* Entra ID adds a role as JSON text, or with its own `type`. */
+    /* The PATCH adds a role in one of Entra ID's two forms: as a string that contains JSON, or with
+     * the `type` WindowsAzureActiveDirectoryRole. */
+    bool adds_text, adds_typed;
     bool replaces, removes;
 };
 struct roles_patch kept_read_patch(struct bytes operations);
 
-/* Sets or clears the mark of the user that the command has just written. */
+/* Call this after a SCIM write to user `id`. It sets the user's `kept_mark` if the write suggests
+ * that a stored role is stale, and clears it if the write cleans up the roles. */
 void kept_follow_write(struct applying *entry, const struct users_scim *command, uint64_t id);
 void kept_end_all(struct state_view *view, uint64_t directory);
 bool kept_has_active_user(const struct state_view *view, const struct profile_row *profile);

@@ -1,9 +1,10 @@
 /*
- * The warning `roles_lost`. Only an identity provider's writes cause it, but any write that gives
- * the roles back ends it.
+ * Maintains the warning `roles_lost`, which reports that users have lost roles. Only an identity
+ * provider's writes cause it, but any write that gives the roles back ends it.
  *
- *  1. An entry may take a role from a user, or delete a group that gave it. If no user then has the
- *     role from a group, it is listed in the profile's `lost_roles` until one does.
+ *  1. A log entry may take a role from a user, or delete a group that gave the role. If no user
+ *     then gets the role from a group, the profile's `lost_roles` lists it until a user gets it
+ *     again.
  *  2. An active user's row records which roles were taken, and when, until the user has them again.
  *     So each user counts once. Deactivated users and the default role do not count.
  *  3. If many users lose roles within an hour, the loss is large. `lost_peak` is then nonzero until
@@ -12,12 +13,12 @@
  *
  * From FORMAT_CAUSES on:
  *
- *  5. Rule 1 lists a role only while an active user has it recorded as lost, so a deactivation
- *     never causes the warning. Deleting a role clears its losses.
+ *  5. `lost_roles` lists a role only while an active user has it recorded as lost, so a
+ *     deactivation never causes the warning. Deleting a role clears its losses.
  *  6. Exchanging one role for another is no loss. That may take two requests in either order, so a
- *     user's row also records a role that was gained beside another. Deleting a group does not
- *     complete such an exchange, because its members did not move.
- *  7. Unless the loss is large, readers treat the warning as ended from `lost_until_ms` on.
+ *     user's row also records a role that the user gained while holding another. Deleting a group
+ *     does not complete such an exchange, because its members did not move.
+ *  7. If the loss is not large, the warning expires at `lost_until_ms`, without a log entry.
  */
 #include "raft/directory/history/mass_removal.h"
 #include "raft/directory/protocol/key.h"
@@ -94,8 +95,9 @@ static bool follow_exchange(const struct applying *entry, struct user_row *user,
     return true;
 }
 
-/* During a rehearsal, which can take days, a new provider may send a group before its members. So a
- * user that it has not matched yet does not count as losing roles. */
+/* Returns true if the directory is in a rehearsal (not live), and the identity provider has not
+ * matched this user yet. Such a user's lost roles are not counted, because a new provider may send
+ * a group days before its members. */
 static bool awaits_claim(const struct profile_row *profile, const struct user_row *user)
 {
     return profile->rehearses != 0 && profile->match == MATCH_EXTERNAL_ID &&
@@ -115,13 +117,14 @@ void losses_record(struct applying *entry, uint64_t id, struct roles_change chan
     struct role_mask lost = MASK_GET(user.lost_mask);
     if (has_causes(view) && awaits_claim(&profile, &user))
         taken = change.taken = ROLE_MASK_NONE;
-    /* A user of a loaded directory may have `lost_ms` with an empty mask. That loss is left as it
-     * is until a mapped role is gained or taken. */
+    /* If the user has no lost roles and gains or loses none now, the row is left alone. This
+     * preserves the `lost_ms` that a user of a loaded directory may have with an empty mask. */
     if (has_causes(view) && !role_mask_any(role_mask_or(lost, role_mask_or(taken, change.gained))))
         return;
     struct role_mask lacked =
         user.lost_ms < counted_from(&profile, entry->time_ms) ? ROLE_MASK_NONE : lost;
-    /* A large loss must not end because its users later join an unrelated group. */
+    /* During a large loss, a role gained more than WINDOW_MS later does not count as an exchange.
+     * Otherwise the warning would end when the users join an unrelated group. */
     bool is_overdue = profile.lost_peak != 0 && user.lost_ms + WINDOW_MS <= entry->time_ms;
     if (may_exchange && follow_exchange(entry, &user, change, lacked, is_overdue)) {
         if (!is_overdue && role_mask_any(role_mask_without(change.gained, lacked)))
@@ -141,7 +144,7 @@ void losses_forget_user(struct applying *entry, uint64_t id)
         store_user(entry->view, &row.user, row.user, ROLE_MASK_NONE);
 }
 
-/* Returns false if the walk has passed its last user. */
+/* Moves the walk to the next user who has lost roles. Returns false if there is none. */
 static bool advance(const struct state_view *view, struct losses_walk *walk)
 {
     uint8_t buffer[MAP_KEY_MAX], found[MAP_KEY_MAX];

@@ -1,9 +1,10 @@
 /*
- * Updating the role masks of nested groups. Groups may form cycles, in which a role would keep
- * itself alive, so each role mask that may change is computed again from scratch.
+ * Updates the role masks of nested groups. In a cycle of groups, each would keep inheriting a
+ * removed role from the others, so every mask that may change is recomputed from scratch. The
+ * phases are:
  *
- *  1. SEED and DESCEND list the pending groups and those in them, but stop at each group that can
- *     neither gain nor lose a role of the pending changes.
+ *  1. SEED lists the groups with pending changes, and DESCEND adds their subgroups. Both skip a
+ *     group whose roles the pending changes cannot affect.
  *  2. SOLVE searches upwards from each listed group for strongly connected components, as in
  *     Tarjan's algorithm. All groups of a component have the same role mask.
  *  3. STORE stores each role mask that differs, and adds pending changes for the users of its
@@ -20,11 +21,11 @@
 
 enum nesting_phase { PHASE_SEED, PHASE_DESCEND, PHASE_SOLVE, PHASE_STORE, PHASE_DONE };
 
-/* A group in the list. Groups refer to each other by their positions, which begin at 1. */
+/* An element of `nesting.groups`. Elements refer to each other by array position, from 1. */
 struct nested_group {
     uint64_t id;
     struct role_mask mask;
-    uint64_t parent; /* the id of the last containing group that the search has passed */
+    uint64_t parent; /* the id of the last parent group that the search has visited */
     /* Tarjan's index and lowlink. `lowest` becomes UINT32_MAX when the group leaves the stack. */
     uint32_t order, lowest;
     uint32_t caller, below; /* the previous group on the search path, and on Tarjan's stack */
@@ -39,7 +40,7 @@ struct nesting {
     struct map positions; /* maps a group's id to its position, or to 0 if it is unaffected */
 
     enum nesting_phase phase;
-    uint32_t at;                   /* the group that the phase has reached */
+    uint32_t at;                   /* the position in `groups` that the phase is working on */
     uint64_t after;                /* the last pending group, subgroup or member that was visited */
     uint32_t current, top, visits; /* the search's current group, top of stack and visit counter */
 };
@@ -74,7 +75,7 @@ static bool find(const struct nesting *n, uint64_t id, uint32_t *ret_position)
     return true;
 }
 
-/* Lists a group if its role mask may change. */
+/* Appends the group to `n->groups` if its role mask may change. */
 static void consider(struct nesting *n, uint64_t id)
 {
     uint32_t position = 0;
@@ -117,8 +118,9 @@ static void enter(struct nesting *n, uint32_t position)
     n->current = n->top = position;
 }
 
-/* Leaves a group whose parents have all been searched. The root of a component has gathered the
- * component's roles, so each call pops one group from the stack and gives it those roles. */
+/* Leaves a group whose parents have all been searched. If it is the root of a strongly connected
+ * component, its mask has all the component's roles. Each call then pops one group of the component
+ * from the stack, and gives it that mask. */
 static void leave(struct nesting *n, const struct nested_group *group)
 {
     if (group->lowest != group->order) {
@@ -147,7 +149,9 @@ static bool solve_next(struct nesting *n)
         group->mask = role_mask_or(group->mask, stored_mask(n, id));
         group->parent = id;
     } else if (n->groups[position].order == 0) {
-        enter(n, position); /* After its return, the search meets this parent again. */
+        /* `group->parent` is not advanced, so this parent's mask is merged once it has been
+         * searched. */
+        enter(n, position);
     } else {
         const struct nested_group *parent = &n->groups[position];
         group->mask = role_mask_or(group->mask, parent->mask);

@@ -60,7 +60,8 @@ struct bytes roles_put_names(struct writer *out, const struct state_view *view, 
                              struct role_mask mask)
 {
     uint8_t buffer[ROLE_LIST_BYTES_MAX];
-    struct writer copies = writer_of(buffer, sizeof(buffer)); /* Keys borrow from the cursor. */
+    /* The names of common roles are copied here, because moving the cursor overwrites them. */
+    struct writer copies = writer_of(buffer, sizeof(buffer));
     struct bytes names[ROLE_SLOTS];
     size_t count = 0;
     struct row row = {.table = TABLE_ROLES};

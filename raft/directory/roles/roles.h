@@ -1,17 +1,17 @@
 /*
- * The roles of users. A mapping gives roles to the members of a group. `directory` is the number of
- * a directory, and names are a list as in protocol/role.h.
+ * The roles of users. A mapping gives roles to the members of a group. In these functions,
+ * `directory` is a directory's number, and `names` is a role list (protocol/role.h).
  *
  *  1. The role mask (store/role_masks.h) of a user or a group has the roles of the mappings of all
  *     groups that contain it, at any depth, and of its own mapping. A user's mask also has those of
  *     the rules (protocol/rule.h) that apply to it.
  *  2. An active user has the roles of its role mask, or the directory's default role if the mask is
  *     empty. An inactive user has none.
- *  3. Rule 1 holds again at the end of each entry. Each user whose roles then differ gets one
- *     event, unless the entry has deleted the user or loaded the directory. A new user gets that
- *     event too.
- *  4. No command is refused for the work of rule 3. That work is linear in the memberships of the
- *     groups and users whose role masks may change.
+ *  3. The masks are brought up to date at the end of each log entry. Each user whose roles then
+ *     differ gets one event, unless the entry has deleted the user or loaded the directory. A new
+ *     user gets that event too.
+ *  4. No command is refused because updating the masks is too much work. That work is linear in the
+ *     memberships of the groups and users whose role masks may change.
  *  5. A directory has no role masks until it has been live, and has had a mapping, a rule or a
  *     default role.
  */
@@ -21,8 +21,7 @@
 #include "raft/directory/protocol/role.h"
 #include "raft/directory/store/view.h"
 
-/* Writes the names of the user's roles. Returns false if the directory has no roles yet (rule
- * 5). */
+/* Writes the names of the user's roles. Returns false if the directory does not use roles yet. */
 bool roles_of_user(const struct state_view *view, const struct user_row *user,
                    struct writer *names);
 /* Returns the roles of the group's own mapping, which borrow from the view. */

@@ -1,4 +1,4 @@
-/* Keeping the roles of users up to date. It is for raft/directory only. */
+/* Functions that keep the roles of users up to date. Only raft/directory may include this file. */
 #ifndef ROLLCALL_DIRECTORY_ROLES_PRIVATE_H
 #define ROLLCALL_DIRECTORY_ROLES_PRIVATE_H
 
@@ -12,7 +12,8 @@
 struct role_mask roles_mask(const struct state_view *view, uint64_t directory, struct bytes names);
 /* Returns the roles of the rules that apply to a user. */
 struct role_mask roles_mask_of_rules(const struct state_view *view, const struct user_row *user);
-/* Returns the mask of a default role. That is always a common role, so one word holds it. */
+/* Returns the mask of a default role. A default role is never a custom role, so its bit is in the
+ * first 64-bit word. */
 uint64_t roles_default_mask(const struct state_view *view, struct bytes name);
 /* Returns the name of the directory's custom role in this slot, or empty bytes. */
 struct bytes roles_own_name(const struct state_view *view, uint64_t directory, uint64_t slot);
@@ -56,7 +57,8 @@ void roles_end(struct state *state);
 
 /* --- losses.c --------------------------------------------------------------------------------- */
 
-/* How an entry has changed an active user's roles. Only `held` includes the default role. */
+/* How a log entry has changed an active user's roles. `mapped` has the roles that mappings and
+ * rules now give the user. `held` is the same, or the default role if `mapped` is empty. */
 struct roles_change {
     struct role_mask taken, gained, held, mapped;
     bool had_mapped_role;
@@ -64,7 +66,8 @@ struct roles_change {
 void losses_record(struct applying *entry, uint64_t id, struct roles_change change);
 /* Forgets the losses of a user who was deactivated or reactivated. */
 void losses_forget_user(struct applying *entry, uint64_t id);
-/* Updates the columns `lost_*` at the end of an entry. They may then borrow from `names`. */
+/* Updates the profile's `lost_*` fields at the end of a log entry. `lost_roles` may then point into
+ * `names`. */
 void losses_settle(const struct applying *entry, struct profile_row *profile, struct writer *names);
 /* Re-evaluates an existing `roles_lost` warning, in a directory that the entry does not write. */
 void losses_review(struct state_view *view, uint64_t directory, uint64_t now_ms);
@@ -73,7 +76,7 @@ void losses_dismiss(struct profile_row *profile, uint64_t now_ms);
 /* A walk over the users who have lost roles, after a role is deleted. It covers one directory for a
  * custom role, and all directories for a common role. */
 struct losses_walk {
-    uint64_t slot;                   /* of the deleted role */
+    uint64_t slot;                   /* the deleted role's bit in role masks */
     uint64_t directory, lost_ms, id; /* the last key of INDEX_LOST_ROLES that was passed */
 };
 /* Removes the deleted role from the next user's lost roles. Returns false if no user was left. */
@@ -86,7 +89,7 @@ uint64_t losses_count_all(const struct state_view *view);
 
 struct roles_estimate {
     uint64_t work;
-    bool may_exceed; /* The real work may be far greater, so the entry may need several slices. */
+    bool may_exceed; /* The real work may be far greater, and need several time slices. */
 };
 /* Estimates the work of updating the role masks after a command, from a bounded sample of rows. */
 struct roles_estimate roles_estimate(const struct state_view *view,

@@ -1,7 +1,8 @@
 /*
- * Deleting a custom role. Each step removes the role from one mapping, and later from one waiting
- * mapping. The role's row is deleted last, because the events of the users who lose it need its
- * name. When the entry ends, nothing refers to the name or the slot.
+ * Deletes a custom role in steps. Each step removes the role from one mapping: first from those of
+ * existing groups, then from those of deleted groups (waiting.h). The role's row is deleted last,
+ * because the events of the users who lose the role need its name. When the log entry ends, nothing
+ * refers to the role's name or its bit in role masks.
  */
 #include "raft/directory/roles/unmap.h"
 

@@ -1,11 +1,12 @@
 /*
- * Updates the role masks after a command (rule 3 of roles.h), in steps that do not depend on where
- * slices end.
+ * Updates the role masks after a command (rule 3 of roles.h). The work can pause after any step,
+ * and its result does not depend on where it pauses. It has three phases:
  *
  *  1. If the directory has just begun to use roles, all its mappings become pending changes.
  *  2. nesting.c updates the groups.
  *  3. Each user with a pending change has its old and new roles compared once, in the order of ids.
- *     Every user is compared if roles have just begun, or the default role or the rules are new.
+ *     Every user is compared if the directory has just begun to use roles, or if its default role
+ *     or role rules have changed.
  */
 #include "raft/directory/history/history_private.h"
 #include "raft/directory/roles/roles_private.h"
@@ -100,7 +101,8 @@ static void finish_user(struct applying *entry, const struct roles_work *work)
     struct role_mask after = roles_held(work->is_active, work->now, work->default_mask);
     if (!role_mask_equal(work->now, work->old))
         role_masks_put(entry->view, directory->number, event.ref, work->now);
-    /* From FORMAT_CAUSES on, losses_record decides which roles count as taken. */
+    /* Before FORMAT_CAUSES, every role that leaves the mask counts as taken. In later formats,
+     * losses_record decides that. */
     if (entry->view->counters.format < FORMAT_CAUSES)
         entry->state->pending.taken =
             role_mask_or(entry->state->pending.taken, role_mask_without(work->old, work->now));
@@ -108,7 +110,8 @@ static void finish_user(struct applying *entry, const struct roles_work *work)
         losses_forget_user(entry, work->user);
     bool is_unchanged = role_mask_equal(before, after) && event.had_roles != 0 && !work->is_new;
     /* A user may get from a mapping the role that it had by default. Its roles then look unchanged,
-     * but the gain may complete an exchange (losses.c, rule 6). */
+     * but losses_record must still run, because the gain may make up for a lost role (losses.c,
+     * rule 6). */
     bool may_end_loss = entry->view->counters.format >= FORMAT_CAUSES && work->has_loss &&
                         !role_mask_equal(work->now, work->old);
     if (work->is_load || (is_unchanged && !may_end_loss))
@@ -127,7 +130,7 @@ static void finish_user(struct applying *entry, const struct roles_work *work)
                            ROW_BYTES + entry->actor.len + writer_len(&names));
 }
 
-/* Returns false if no user was left. */
+/* Loads the next user whose roles may have changed into `work`. Returns false if none is left. */
 static bool begin_user(struct applying *entry, struct roles_work *work)
 {
     const struct pending_changes *pending = &entry->state->pending;
@@ -147,7 +150,7 @@ static bool begin_user(struct applying *entry, struct roles_work *work)
     work->is_new = change.created != 0;
     work->old = role_masks_get(entry->view, entry->directory.number, ref);
     bool rematches = work->has_new_rules || change.rematched != 0;
-    if (rematches) /* The mask does not tell which roles came from rules. */
+    if (rematches) /* Any old role may have come from a rule, so all are checked again. */
         change.doubted = role_mask_or(change.doubted, work->old);
     if (work->has_rules && (rematches || role_mask_any(change.doubted))) {
         struct role_mask ruled = roles_mask_of_rules(entry->view, &row.user);
@@ -171,7 +174,7 @@ static void search_next_group(const struct applying *entry, struct roles_work *w
 
 /* --- slices ----------------------------------------------------------------------------------- */
 
-/* Returns false if nothing was left. */
+/* Takes one step of updating the role masks. Returns false if no work was left. */
 static bool step(struct applying *entry, struct roles_work *work)
 {
     if (work->has_more_mappings) {

@@ -3,12 +3,13 @@
  * is undone. So a deleted group's role mapping is kept, and waits for the group to return. This
  * applies from FORMAT_EVIDENCE on, in directories that match users by key (externalId).
  *
- *  1. A deleted group's mapping waits under the group's key, unless that key is just its name.
+ *  1. A deleted group's mapping is saved under the group's key, unless the key equals the group's
+ *     name.
  *  2. The next group with that key gets the mapping, unless it already has one. If several groups
  *     or waiting mappings have the key, the name must be the same too.
  *  3. A waiting mapping has at least one role, and only roles that still exist.
- *  4. A waiting mapping is removed by the retention of TABLE_WAITING, by a DELETE, or when the
- *     directory's keys are released.
+ *  4. A waiting mapping is removed when it expires from TABLE_WAITING, by a DELETE request, or when
+ *     all keys of the directory are cleared (ADMIN_RELEASE).
  */
 #ifndef ROLLCALL_DIRECTORY_ROLES_WAITING_H
 #define ROLLCALL_DIRECTORY_ROLES_WAITING_H
@@ -21,8 +22,8 @@ void waiting_begin(struct applying *entry, const struct group_row *group);
 /* Call this after a group gets a new externalId. If a deleted group had the same one, this group
  * inherits its role mapping (rule 2). `group` must not borrow from the view. */
 void waiting_return(struct applying *entry, const struct group_row *group);
-/* Removes deleted roles from a waiting mapping, and deletes the mapping if none is left (rule
- * 3). */
+/* Removes roles that no longer exist from the saved mapping of a deleted group. If no role is left,
+ * the mapping is deleted (rule 3). */
 void waiting_strip(struct state_view *view, struct row row);
 /* Deletes the group's waiting mapping. Returns false if there is none. */
 bool waiting_delete(struct applying *entry, uint64_t group);

@@ -12,13 +12,16 @@
 
 #define NO_VERSION UINT64_MAX
 
-/* A cursor, and the change that it read last. */
+/* One ordered source of changes: a cursor in an index or table, and the change that it read
+ * last. */
 struct change_source {
     struct map_cursor cursor;
     bool over_all;
     uint64_t directory, version; /* `version` is NO_VERSION at the end. */
     struct feed_step step;
-    uint64_t finished; /* while a load's rows are read: the entry that finished the load; else 0 */
+    /* While the cursor reads the rows of a directory that was loaded in bulk, this is the log index
+     * at which the load finished. Otherwise it is 0. See follow_loads(). */
+    uint64_t finished;
 };
 
 static void advance(struct change_source *source)
@@ -39,8 +42,8 @@ static void advance(struct change_source *source)
         source->directory = key_get_number(&in);
 }
 
-/* Positions the source after the keys that begin with all `count` numbers. Its range ends with the
- * last key that begins with the first `shared` of them. */
+/* Moves the cursor to just after the keys whose prefix is the `count` values in `numbers`. The
+ * cursor will only visit keys whose prefix is the first `shared` of those values. */
 static void seek(struct change_source *source, const struct map *map, uint8_t index,
                  const uint64_t *numbers, size_t count, size_t shared)
 {
@@ -52,9 +55,10 @@ static void seek(struct change_source *source, const struct map *map, uint8_t in
     advance(source);
 }
 
-/* Loading a directory takes several entries, and a reader of all directories may pass the version
- * of its rows before the load is finished. So those rows are reported at the entry that finished
- * the load. This moves the source from a load's marker to its rows, and back afterwards. */
+/* Loading a directory in bulk takes several log entries. Meanwhile a client of the feed of all
+ * directories may move past the version of the loaded rows, and would miss them. So the rows are
+ * reported at the load's last entry, which has a FEED_LOAD marker in the index. This function moves
+ * the source from such a marker to the rows, and back afterwards. */
 static void follow_loads(const struct state_view *view, struct feed_cursor cursor,
                          struct change_source *source)
 {
@@ -121,7 +125,8 @@ static struct change_source *earliest(struct change_source *sources, size_t coun
     return best;
 }
 
-/* Returns the index up to which tombstones may be missing. Removed directories do not count. */
+/* Returns the log index up to which tombstones may have expired. If `directory` is NULL, the result
+ * is for the feed of all directories. */
 static uint64_t floor_of(const struct state_view *view, const struct directory_row *directory)
 {
     if (directory != NULL)
@@ -132,7 +137,7 @@ static uint64_t floor_of(const struct state_view *view, const struct directory_r
     return larger(highest, view->counters.removals_floor);
 }
 
-/* Fills in an item that has its index and its step. Returns false if the feed leaves it out. */
+/* Completes an item whose `index` and `step` are set. Returns false if the feed omits the item. */
 static bool describe(const struct state_view *view, uint64_t directory, struct writer *scratch,
                      struct feed_item *item)
 {

@@ -1,7 +1,8 @@
 /*
- * The change feed in the SCIM view, of one directory or of all. The rules of the simple feed
- * (admin/query.h) hold. Every row is a change at its version, and an entry concerns one directory,
- * so the version and the step (resource.h) order all changes of the state.
+ * The change feed of SCIM users, groups and memberships, for one directory or for all. It follows
+ * the rules of the /users feed (store/search.h). Each row appears at its version, which is the
+ * index of the log entry that last changed it. An entry changes only one directory, so the version
+ * and the feed_step (resource.h) give all changes a total order.
  *
  * The rows of a removed directory, and the memberships of a deleted group, are left out: the
  * tombstone of the directory or group stands for them. If a directory's name is reused, the
@@ -17,8 +18,8 @@
 
 struct scim_changes {
     const struct directory_row *directory; /* NULL: all directories */
-    struct feed_cursor cursor;             /* Zeros are the beginning. */
-    uint64_t begin;                        /* as in struct feed_position */
+    struct feed_cursor cursor;             /* all zeros to start from the beginning */
+    uint64_t begin;                        /* the log index at which the client began reading */
     uint32_t limit;                        /* 0: no limit */
 
     /* The output of scim_changes_next. */

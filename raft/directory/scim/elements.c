@@ -1,8 +1,8 @@
 /*
  * The identity of the elements of a multi-valued attribute (RFC 7643 §2.4). Two elements are the
- * same if they have the same `value` and the same `type`. A missing `type` matches any. From format
- * 6 their fields outside the schema, called extras, must be equal too. Elements are compared by
- * hashes of 64 bits, in a table that serves one array or list at a time.
+ * same if they have the same `value` and the same `type`. A missing `type` matches any. From data
+ * format 6 on, their fields outside the schema, called extras, must be equal too. Elements are
+ * compared by 64-bit hashes, in a static hash table that is reset for each array.
  */
 #include "raft/base/siphash.h"
 #include "raft/directory/protocol/document_private.h"
@@ -12,8 +12,9 @@
 
 #define SLOTS_MAX (4 * ELEMENTS_MAX)
 
-/* These replace the hash of a type in a key. ANY_TYPE matches every type, and SOME_TYPE records
- * that the value was listed with a type. */
+/* A key of the hash table combines the hashes of an element's `value` and `type`. These constants
+ * can take the place of the type's hash: ANY_TYPE matches every type, and SOME_TYPE records that
+ * the value occurred with some type. */
 enum { ANY_TYPE = 1, SOME_TYPE };
 
 static struct {
@@ -112,8 +113,9 @@ void elements_begin(size_t bytes, uint64_t *work)
     *work += table.size / 4;
 }
 
-/* Returns the number that is stored under a value and a type. If there is none, it stores and
- * returns `number`, unless that is ELEMENTS_MAX. */
+/* Looks up the hashes of a value and a type, and returns the element number stored for them. If
+ * they are absent, it inserts and returns `number`. Pass ELEMENTS_MAX to look up without
+ * inserting. */
 static size_t find(uint64_t value, uint64_t type, size_t number, uint64_t *work)
 {
     uint64_t key = (value ^ type * UINT64_C(0x9e3779b97f4a7c15)) | UINT64_C(1) << 63;

@@ -4,8 +4,8 @@
 
 #include <string.h>
 
-/* Each nesting level of a filter compiles to an OR, an AND, and a NOT or ANY. The factor 5 leaves a
- * margin. */
+/* The maximum depth of a compiled filter. One nesting level of its text compiles to at most three
+ * levels of nodes (OR, AND, and NOT or ANY), so the factor 5 leaves a margin. */
 #define NODE_DEPTH_MAX (5 * FILTER_DEPTH_MAX)
 #define EXPONENT_MAX   1000000000
 
@@ -96,7 +96,7 @@ static int next_digit(struct decimal *number)
     return number->digits < number->end ? *number->digits++ : '0';
 }
 
-/* Compares exactly, without floating point. */
+/* Compares two JSON numbers digit by digit, which avoids floating-point rounding. */
 static int order_numbers(struct bytes left, struct bytes right)
 {
     struct decimal a = decimal_of(left), b = decimal_of(right);
@@ -126,7 +126,7 @@ static bool text_fits(struct matching *m, uint8_t kind, struct bytes text, struc
     if (operand.len == 0 || operand.len > text.len)
         return operand.len == 0;
     size_t slack = text.len - operand.len, last = kind == FILTER_SW ? 0 : slack;
-    uint64_t work = 0; /* A local counter stays in a register. */
+    uint64_t work = 0; /* The loop counts here, not in `m->work`, so that a register can be used. */
     bool found = false;
     for (size_t i = kind == FILTER_EW ? slack : 0; i <= last && !found; i++) {
         work += text.at[i] == operand.at[0] ? 5 + operand.len / 32 : 1;
@@ -149,7 +149,9 @@ static struct bytes folded_text_of(struct matching *m, struct bytes string)
 {
     size_t offset = (size_t)(string.at - m->root.at);
     uint8_t *place = folded + FOLD_GROWTH * offset, bit = (uint8_t)(1u << offset % 8);
-    uint32_t len; /* The length fits into the cache space of the string's two quotes. */
+    /* The cache stores this length before the text, in the space that the two quotes leave
+     * unused. */
+    uint32_t len;
     if ((is_folded[offset / 8] & bit) == 0) {
         struct bytes text = text_of(m, string);
         struct writer out = writer_of(place + sizeof(len), FOLD_GROWTH * text.len);
@@ -339,7 +341,8 @@ bool filter_matches(struct bytes filter, const struct filter_subject *subject)
 {
     uint64_t before = work_meter, work = 0;
     bool matches = evaluate(filter, subject, subject->resource.document, &work);
-    work_meter = before + work; /* `work` includes what the callees have added to the meter. */
+    /* The meter is overwritten, because `work` already includes what the callees added to it. */
+    work_meter = before + work;
     return matches;
 }
 

@@ -1,7 +1,7 @@
 /*
- * Deleting a group. Its departures (ended memberships), and before FORMAT_BOUNDS its memberships
- * too, are not deleted at once. Readers (store/links.h) ignore them, and a row in TABLE_DEAD_GROUPS
- * tells a later sweep to delete them.
+ * Deletes groups. A deleted group leaves the rows of its departures (ended memberships) behind.
+ * Before FORMAT_BOUNDS it also leaves its memberships. Readers (store/links.h) ignore these rows,
+ * and a row in TABLE_DEAD_GROUPS tells a later sweep to delete them.
  */
 #include "raft/directory/roles/waiting.h"
 #include "raft/directory/scim/matching.h"

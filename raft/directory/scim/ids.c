@@ -2,11 +2,11 @@
  * An import can keep the ids in its file. That takes two steps, so that the order of a file does
  * not matter:
  *
- *  1. RESERVE raises the directory's last id, and answers with the previous value. No ordinary
- *     creation gets an id between the two, and none of them was ever given under the directory's
- *     name.
+ *  1. RESERVE raises the directory's last id, and answers with the previous value. The ids in
+ *     between are now reserved: no ordinary creation will get one, and no directory of this name
+ *     has ever used one.
  *  2. KEEP creates a user or a group under one of these ids. The state does not remember which ids
- *     are reserved for whom, so only an administrator may send it.
+ *     are reserved for whom, so only an administrator may send KEEP.
  */
 #include "raft/directory/scim/scim_private.h"
 #include "raft/directory/store/values.h"

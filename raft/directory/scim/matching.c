@@ -33,7 +33,7 @@ bool matching_shows(const struct user_row *user)
 
 /* --- lookups ---------------------------------------------------------------------------------- */
 
-/* Returns a row whose id is 0 if there is no such user. */
+/* Reads a user's row. If there is no such user, the result has the id 0. */
 static struct user_row user_of(const struct state_view *view, uint64_t directory, uint64_t id)
 {
     struct row row = ROW(TABLE_USERS, user, directory, .id = id);
@@ -48,7 +48,7 @@ static struct bytes text_of(uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX], struct 
     return document_text(document_member(document, name), &texts);
 }
 
-/* Returns the lowest id above `after` that has the document's key, or 0. */
+/* Returns the lowest id above `after` of a user or group with the document's externalId, or 0. */
 static uint64_t next_with_key(const struct state_view *view, uint64_t directory,
                               enum item_type type, struct bytes document, uint64_t after)
 {
@@ -156,7 +156,8 @@ uint64_t matching_find(const struct state_view *view, uint64_t directory, enum i
     uint64_t holder = next_with_key(view, directory, type, document, 0);
     if (holder == 0)
         return find_unclaimed(view, directory, document);
-    /* Users may share a key from the time when the directory matched by userName. */
+    /* An inactive user is matched only if no other user has the same key. Duplicate keys can remain
+     * from a time when the directory matched by userName. */
     struct user_row user = user_of(view, directory, holder);
     return is_leaver(&user) && next_with_key(view, directory, type, document, holder) == 0 ? holder
                                                                                            : 0;
@@ -257,7 +258,8 @@ bool matching_deactivates(const struct users_scim *command)
     return false;
 }
 
-/* Checks that the write may set, change or omit the key (rules 2 and 6 of matching.h). */
+/* Checks that the write may set, change or omit the user's externalId (rules 2 and 6 of
+ * matching.h). */
 static struct matching_verdict check_key(const struct applying *entry,
                                          const struct users_scim *command, struct bytes old,
                                          struct bytes now)

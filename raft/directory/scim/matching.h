@@ -5,17 +5,17 @@
  * user by giving it a key. A leaver is an inactive user. A provider (identity provider) is a
  * `write` token that is bound to the directory.
  *
- *  1. A provider that looks up a userName or an email finds only active users with a key. So it
- *     creates everybody else, and sends the key with that request. From FORMAT_EVIDENCE on, its
- *     lists omit users without a key, and its unfiltered lists omit marked groups (takeover.h).
+ *  1. A provider that looks up a userName or an email finds only active users with a key. For any
+ *     other user it therefore sends a creation, which includes the key. From FORMAT_EVIDENCE on,
+ *     its lists omit users without a key, and its unfiltered lists omit marked groups (takeover.h).
  *  2. A provider cannot create a user without a key.
- *  3. A creation with a leaver's key brings that leaver back.
+ *  3. A creation with a leaver's key restores that leaver instead of adding a user.
  *  4. A creation with a new key claims the unclaimed user with its userName, or else the only one
  *     with its main email. For a group it claims the group that has its name and no key.
  *  5. If a write with a key wants a leaver's userName, the leaver is renamed to user-ID.
- *  6. No write gives a user the key of another, and no provider replaces or removes a key. A
- *     replacement without a key keeps the stored one, also in a group. In a live directory, no
- *     provider gives a key to a leaver.
+ *  6. No write may give a user another user's key, and no provider may replace or remove a key. A
+ *     PUT of a user or group without a key keeps the stored key. In a live directory, no provider
+ *     may give a key to a leaver.
  *  7. These rules never refuse a deactivation. If its key or userName is not allowed, the user
  *     keeps the stored one.
  *  8. If several users share an email, a sign-in finds the only active one, provided that this user
@@ -37,7 +37,7 @@
 
 /* If more users than this share an email, the email matches none of them. This bounds the work. */
 #define MATCHING_CANDIDATES_MAX 256u
-/* The room that a writer needs for one edited document, and for those of matching_check. */
+/* Buffer sizes: for one edited document, and for all documents that matching_check writes. */
 #define MATCHING_EDIT_BYTES  (2 * RESOURCE_DOCUMENT_BYTES_MAX)
 #define MATCHING_CHECK_BYTES (4 * MATCHING_EDIT_BYTES)
 
@@ -62,8 +62,10 @@ bool matching_deactivates(const struct users_scim *command);
 
 struct matching_verdict {
     enum scim_refusal refusal; /* 0 if the write is allowed */
-    uint64_t other;            /* the user who has the key, or the leaver who must be renamed */
-    struct bytes document;     /* to be stored; it may borrow from `out` */
+    /* With SCIM_KEY_TAKEN, the user who has the key. If the write is allowed, the inactive user who
+     * must first be renamed, or 0. */
+    uint64_t other;
+    struct bytes document; /* the document to store; it may borrow from `out` */
 };
 /* Checks a write that changes the document of `id` from `old` to `now` (rules 2 and 5 to 7). */
 struct matching_verdict matching_check(const struct applying *entry,
@@ -76,8 +78,8 @@ void matching_rename(struct applying *entry, uint64_t leaver);
 /* Returns the id of the user that a sign-in with a shared email finds, or 0 (rule 8). */
 uint64_t matching_login(const struct state_view *view, uint64_t directory, struct bytes email);
 
-/* Returns the document of `now`, with a new userName if that must follow a changed email (rule 9).
- * The result may borrow from `out`. */
+/* If a user without an externalId has its email as userName, a change of the email also changes the
+ * userName (rule 9). Returns the document to store for `now`, which may borrow from `out`. */
 struct bytes matching_follow_email(const struct state_view *view, const struct user_row *old,
                                    const struct user_row *now, struct writer *out);
 

@@ -1,18 +1,19 @@
 /*
- * Changing memberships. A command only begins such a change, and apply.c continues it in as many
- * slices as it needs. The change is a sequence of steps that does not depend on where slices end.
+ * Changes memberships, and runs other commands that touch many rows. A command only begins the
+ * work, and apply.c continues it in time slices. The result does not depend on where a slice ends.
+ * The table lists the steps of each operation. Words in capitals are values of enum members_step.
  *
  *   Storing a group:    COMPARE the request with the rows, and list the differences. This changes
  *                       nothing, so the quota can still refuse the whole command. Then WRITE them.
- *   Deleting a member:  LEAVE its groups, one a step, and then delete its row. From
+ *   Deleting a member:  LEAVE its groups, one per step, and then delete its row. From
  *                       FORMAT_BOUNDS a group is first made EMPTY, so that no rows outside
  *                       the quota wait for a sweep.
- *   Erasing a user:     the same, and then ERASE its attributes from one row a step.
- *   Deactivating a user: QUIT its groups, one a step, if the directory's leavers lose them.
- *   Going live:         deactivate one UNCLAIMED user a step, and then QUIT its groups likewise.
- *   Releasing keys:     RELEASE one user, group or waiting mapping a step.
- *   Deleting a role:    remove it from one user's LOSSES a step. If it is a common role, then
- *                       STRIP it from one waiting mapping a step, in all directories.
+ *   Erasing a user:     the same, and then ERASE its attributes from one row per step.
+ *   Deactivating a user: QUIT its groups, one per step, if `leavers_lose_groups` is set.
+ *   Going live:         deactivate one UNCLAIMED user (matching.h) per step, and QUIT as above.
+ *   Releasing keys:     RELEASE one user, group or waiting mapping per step.
+ *   Deleting a role:    remove it from one user's LOSSES per step. If it is a common role, then
+ *                       STRIP it from one waiting mapping per step, in all directories.
  */
 #include "raft/directory/history/history_private.h"
 #include "raft/directory/roles/roles_private.h"
@@ -25,7 +26,8 @@
 #include "raft/directory/store/person.h"
 #include "raft/directory/store/values.h"
 
-/* The most work for one member of a change, and for one group that a deleted member leaves. */
+/* Upper bounds for the work of adding or removing one member of a group, and of taking a deleted
+ * member out of one of its groups. */
 #define MEMBER_WORK (12 * WORK_US)
 #define LEAVE_WORK  (MEMBER_WORK + UINT64_C(2) * RESOURCE_DOCUMENT_BYTES_MAX)
 
@@ -51,28 +53,28 @@ struct members_work {
     struct users_answer answer;
     enum members_step after_quit;
     struct mentions mentions;  /* for STEP_ERASE */
-    struct row next;           /* for STEP_RELEASE and STEP_STRIP, which go on from its key */
+    struct row next;           /* the key at which STEP_RELEASE or STEP_STRIP continues */
     struct losses_walk losses; /* for STEP_LOSSES */
     /* The user or group that is deleted or deactivated. The fields after it serve only STEP_COMPARE
      * and STEP_WRITE. */
     uint64_t leaver;
 
-    struct group_row group; /* with its new document, and with version 0 if it is new */
+    struct group_row group; /* the group with its new document; its version is 0 if it is new */
     uint64_t old_bytes;
     bool is_changed, replaces, has_new_key;
     bool has_new_writer; /* The group's `mark` or `writer` has changed (takeover.h). */
     struct reader change;
     uint64_t previous;
     struct member_change wanted; /* the next member in the request, read from `change` */
-    struct map pin;              /* the rows before the change, if it replaces the members */
-    struct map_cursor cursor;    /* over the members in `pin` */
+    struct map pin;              /* a snapshot of the old rows, taken only if `replaces` is set */
+    struct map_cursor cursor;    /* iterates over the group's members in `pin` */
     uint64_t present;            /* the next stored member, read from `cursor` */
 
     /* Each element is 2 * the member's reference, plus 1 if the member is to be removed. */
     uint64_t *differences;
     uint64_t added, removed, written;
     uint32_t skipped;
-    uint8_t copies[]; /* of the document and the change */
+    uint8_t copies[]; /* holds the new document, and then the encoded member changes */
 };
 
 void members_work_free(struct members_work *work)
@@ -152,7 +154,8 @@ static enum members_step decide(struct applying *entry, struct members_work *wor
     uint64_t quota = directory->quota_bytes;
     bool has_reserve = work->removed > 0 && entry->view->counters.format >= FORMAT_WARNINGS;
     uint64_t most = quota + (has_reserve ? quota / STATE_RESERVE_PART : 0);
-    map_drop(&work->pin); /* While the old version is pinned, writes would have to copy pages. */
+    /* The snapshot is dropped before writing, because it would force the writes to copy pages. */
+    map_drop(&work->pin);
     if (quota > 0 && grows > shrinks && directory->bytes + (grows - shrinks) > most) {
         work->answer = ANSWER(USERS_OVER_LIMIT, over_limit, directory->bytes, quota);
         return STEP_DONE;
@@ -172,15 +175,16 @@ static enum members_step decide(struct applying *entry, struct members_work *wor
     return STEP_WRITE;
 }
 
-/* Returns true if the command replaces all members. A creation does, because it may match a stored
- * group (matching.h). */
+/* Returns true if the command replaces all members. A creation counts as replacing them, because it
+ * may match a stored group that has members (matching.h). */
 static bool is_replace(const struct users_scim *command)
 {
     return command->verb == SCIM_CREATE ||
            (command->members.len > 0 && command->members.at[0] == MEMBERS_REPLACE);
 }
 
-/* Returns the most members that a change can touch. An item takes two bytes or more. */
+/* Returns an upper bound for the number of members that the command adds or removes. Each member
+ * takes at least two bytes of `command->members`. */
 static uint64_t touched_max(const struct state_view *view, uint64_t directory, uint64_t id,
                             const struct users_scim *command)
 {
@@ -214,7 +218,7 @@ struct users_answer groups_store(struct applying *entry, struct group_row group,
     work->differences = allocate((most + 1) * sizeof(*work->differences));
     struct row like = ROW(TABLE_MEMBERS, member, entry->directory.number, .group = group.id);
     if (work->replaces) {
-        /* The pin keeps the cursor valid if the directory's row is written between slices. */
+        /* The cursor reads a snapshot, so it stays valid if rows are written between slices. */
         work->pin = map_pin(&view->rows);
         map_seek(&work->cursor, &work->pin, view_range(view, &like, 2));
     }
@@ -266,7 +270,7 @@ static bool leave_group(struct applying *entry, uint64_t member)
     if (id == 0)
         return false;
     if (view_get(view, &ROW(TABLE_DEAD_GROUPS, dead_group, directory, id))) {
-        /* The group is deleted, and this row only awaited the sweep. */
+        /* The group is already deleted, so this leftover row is removed without an event. */
         (void)view_delete(view, &link);
         return true;
     }

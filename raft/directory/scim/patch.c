@@ -5,24 +5,24 @@
  * of the enclosing values stay valid.
  *
  * A missing value is first created as null, then edited, and removed again if it is still null or
- * empty. Given values are copied in by the same steps, which leaves no null, empty array, empty
- * object or repeated name in them.
+ * empty. Values from the request are copied in field by field in the same way, which drops their
+ * nulls, empty arrays, empty objects and repeated names.
  */
 #include "raft/directory/protocol/document_private.h"
 
 #include <string.h>
 
 struct patching {
-    struct patch_operation op; /* with its names escaped as in the text */
+    struct patch_operation op; /* the current operation, with its names JSON-escaped */
     enum patch_result result;  /* After a failure the text no longer changes. */
     enum patch_rules rules;
     bool merges; /* Elements with the same identity (elements.c) are merged. */
     bool defers; /* Merging can wait for the next operation, which adds to the same attribute. */
     uint64_t work;
     unsigned depth; /* the number of objects and arrays around the slot that is being edited */
-    uint8_t *end;   /* of the text */
-    /* The size is doubled, because a new element is copied in before it is compared with the
-     * others. */
+    uint8_t *end;   /* the end of the document in `text` */
+    /* The document being edited. The buffer is twice the maximum size, because a new element is
+     * copied in before it is checked for being a duplicate. */
     uint8_t text[2 * RESOURCE_DOCUMENT_BYTES_MAX];
     uint8_t names[RESOURCE_DOCUMENT_BYTES_MAX];
 };
@@ -110,7 +110,8 @@ static uint8_t *prune(struct patching *p, uint8_t *item, uint8_t *slot)
     return item;
 }
 
-/* Prunes an element that was edited, and returns the next one or the closing bracket. */
+/* Removes an edited array element if it is now null or empty. Returns the next element, or the
+ * closing bracket. */
 static uint8_t *leave(struct patching *p, uint8_t *element)
 {
     uint8_t *next = prune(p, element, element);
@@ -169,7 +170,7 @@ static size_t sum_of(struct patching *p, struct bytes json)
     return sum;
 }
 
-/* Returns true if the value of a REMOVE describes this element. */
+/* Returns true if the element matches one of the values that the current REMOVE lists. */
 static bool is_listed(struct patching *p, struct bytes element)
 {
     struct json_member item = {.value = p->op.value};
@@ -194,7 +195,7 @@ struct patch_step {
     void (*edit)(struct patching *p, uint8_t *slot, const struct patch_step *step);
     struct bytes value;
     uint8_t verb;
-    bool is_attribute; /* The slot is an attribute, so `primary` has a meaning in its elements. */
+    bool is_attribute; /* The value is a whole attribute, so only one element may be `primary`. */
 };
 
 /* Applies the step to a field or an element one level deeper, and enforces RESOURCE_DEPTH_MAX. */
@@ -245,7 +246,8 @@ static void end_other_primaries(struct patching *p, uint8_t *array, const uint8_
         if (at == chosen || !is_primary(p, at))
             continue;
         edit_member(p, at, NAME_OF("primary"), &step);
-        chosen += at < chosen; /* "false" is one byte longer than "true". */
+        /* An earlier "true" became "false", which moved `chosen` by one byte. */
+        chosen += at < chosen;
     }
 }
 
@@ -312,9 +314,10 @@ static void assign(struct patching *p, uint8_t *slot, const struct patch_step *s
     }
 }
 
-/* Puts the elements that a REMOVE lists into the table of elements.c. Returns true if that table
- * alone can find all matches: each element has an identity, and none has extras (fields outside the
- * schema). Listed extras may be a subset of the stored ones, which a hash cannot match. */
+/* Puts the elements that a REMOVE lists into the hash table of elements.c. Returns true if hash
+ * lookups are enough to find all matches. They are not if a listed element has no identity, or has
+ * extras (fields outside the schema), which need only match a subset of a stored element's
+ * extras. */
 static bool list_ids(struct patching *p, struct bytes list, bool without_extras)
 {
     enum element_rule rule = element_rule_of(p->op.extension, p->op.name);
@@ -505,8 +508,8 @@ static void edit_attribute(struct patching *p, uint8_t *slot, const struct patch
     bool has_filter = op->filter.len > 0;
     if (p->rules >= PATCH_RULES_6 && op->verb == PATCH_REMOVE && op->shape == PATCH_COMPLEX &&
         *slot != '{')
-        /* This REMOVE is meant for an extension that was stored in the wrong place. That would be
-         * an object, so this value is an unrelated attribute. */
+        /* A REMOVE with PATCH_COMPLEX cleans up an extension that was stored in the wrong place.
+         * This value is not an object, so it is an unrelated attribute, and is kept. */
         return;
     if (*slot == 'n' && ((op->shape & PATCH_PLURAL) != 0 || (has_filter && op->shape == 0)))
         set(p, slot, NAME_OF("[]"));
@@ -569,7 +572,8 @@ static struct bytes outermost(struct patching *p, struct bytes name)
     return document_lookup(text_from(p, p->text), name, &p->work);
 }
 
-/* Returns the attribute B of the extension A, for the name `A:B`. */
+/* Splits `name` at its last colon into an extension's URN and an attribute, and returns the value
+ * of that attribute in the document. */
 static struct bytes attribute_at(struct patching *p, struct bytes name)
 {
     struct bytes urn = before_colon(name);
@@ -577,8 +581,8 @@ static struct bytes attribute_at(struct patching *p, struct bytes name)
                        : urn;
 }
 
-/* Release 0.4.0 stored an element of the list `A:B` as if `A:B` were an extension. This moves the
- * element into the list. */
+/* For a multi-valued attribute B of extension A, release 0.4.0 stored an element as {"A:B":{…}}.
+ * This moves such an element to its proper place, {"A":{"B":[{…}]}}. */
 static void restore_element(struct patching *p, struct patch_operation op, struct bytes whole)
 {
     static uint8_t copy[sizeof(p->text)];
@@ -592,8 +596,9 @@ static void restore_element(struct patching *p, struct patch_operation op, struc
                                               .value = writer_bytes(&element)});
 }
 
-/* Edits `A:B:c` where the document has it: as {"A:B:c":…}, {"A:B":{"c":…}} or {"A":{"B":{"c":…}}}.
- * In `p->names`, a colon and the name follow the extension. */
+/* Edits an extension attribute whose schema is unknown. The path `A:B:c` may be stored as
+ * {"A:B:c":…}, {"A:B":{"c":…}} or {"A":{"B":{"c":…}}}, and the form that the document has is
+ * edited. `op.extension`, a colon and `op.name` must be adjacent in `p->names`. */
 static void edit_unknown(struct patching *p, struct patch_operation op)
 {
     struct bytes whole = bytes_of(op.extension.at, op.extension.len + 1 + op.name.len);
@@ -621,8 +626,9 @@ static void edit_unknown(struct patching *p, struct patch_operation op)
 }
 
 /*
- * Assigns an object to the name `A:B`, which is an attribute if the document has the extension A,
- * and otherwise an extension. With PATCH_COMPLEX, A must also have that attribute already.
+ * Assigns an object to an ambiguous path `A:B`. If the document has the extension A, the path means
+ * its attribute B. Otherwise all of `A:B` is an extension's URN. With PATCH_COMPLEX, the first
+ * meaning applies only if A already has the attribute B.
  */
 static void edit_undivided(struct patching *p, struct patch_operation op)
 {
@@ -697,7 +703,7 @@ static void apply_operation(struct patching *p)
         fail(p, PATCH_TOO_LARGE);
 }
 
-/* Returns true if the operation adds a list to the attribute of `other`. */
+/* Returns true if `op` is an ADD of an array, and names the same attribute as `other`. */
 static bool adds_list(struct patch_operation op, struct patch_operation other)
 {
     return op.verb == PATCH_ADD && op.filter.len + op.sub.len == 0 && op.value.at[0] == '[' &&
@@ -753,6 +759,7 @@ enum patch_result patch_apply(struct bytes document, struct bytes operations,
         put_raw(out, is_equal(&p, patched, document) ? document : patched);
     else
         *ret_position = p.op.position;
-    work_meter = before + p.work; /* `work` includes what the callees have added to the meter. */
+    /* The meter is overwritten, because `p.work` already includes what the callees added to it. */
+    work_meter = before + p.work;
     return result;
 }

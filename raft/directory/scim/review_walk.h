@@ -10,11 +10,13 @@
 
 struct review_walk {
     bool counts_values;
-    struct bytes text; /* with `counts_values` the attribute; otherwise an optional role filter */
-    uint64_t after;    /* the id of the last user that was examined */
+    /* If `counts_values` is set, the attribute to count. Otherwise the role whose holders are
+     * listed, or empty to list all active users. */
+    struct bytes text;
+    uint64_t after; /* the id of the last user that was examined */
     uint32_t limit;
 
-    /* These begin as zeros. */
+    /* The remaining fields are the walk's own state. The caller sets them to zero. */
     enum review_state state; /* The counted values are packed once this is no longer REVIEW_RUNS. */
     uint32_t items, chunks;
     size_t bytes;
@@ -24,8 +26,9 @@ struct review_walk {
 };
 
 bool review_walk_valid(const struct review_walk *walk);
-/* Packs the next chunk in about SELECT_WORK, and returns true if it is the page's last. All calls
- * must read one version, and each needs an empty writer of 64 KiB. */
+/* Encodes the next chunk with a work budget of about SELECT_WORK, and returns true if the page is
+ * complete. All calls must read the same version of the state, and each needs an empty writer of 64
+ * KiB. */
 bool review_walk_next(const struct state_view *view, uint64_t directory, struct review_walk *walk,
                       struct writer *out);
 void review_walk_done(struct review_walk *walk);

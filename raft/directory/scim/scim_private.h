@@ -1,4 +1,4 @@
-/* The commands on users and groups. It is for raft/directory only. */
+/* Functions that apply commands to users and groups. Only raft/directory may include this file. */
 #ifndef ROLLCALL_DIRECTORY_SCIM_PRIVATE_H
 #define ROLLCALL_DIRECTORY_SCIM_PRIVATE_H
 
@@ -8,7 +8,7 @@
 
 struct users_answer users_create(struct applying *entry);
 struct users_answer users_change(struct applying *entry, struct users_patch patch);
-/* Returns the answer to a PATCH of this user that has succeeded. */
+/* Builds the answer to a successful PATCH of user `id`. */
 struct users_answer users_answer_patch(const struct applying *entry, uint64_t id);
 struct users_answer users_delete(struct applying *entry);
 struct users_answer users_erase(struct applying *entry);
@@ -61,9 +61,9 @@ void members_follow_deactivation(struct applying *entry, uint64_t ref);
 void members_deactivate_unclaimed(struct applying *entry);
 void members_release_keys(struct applying *entry);
 void members_forget_role(struct applying *entry, uint64_t slot);
-/* Continues the change of memberships, if there is one, for about `budget` of work. The first call
- * takes the command's answer. Returns true when nothing is left, and `answer` is then the final
- * one. */
+/* Continues the change of memberships, if there is one, for about `budget` of work. On the first
+ * call, `*answer` must hold the command's provisional answer. Returns true when nothing is left,
+ * and then sets `*answer` to the final answer. */
 bool members_continue(struct applying *entry, uint64_t budget, struct users_answer *answer);
 void members_work_free(struct members_work *work); /* It accepts NULL. */
 /* Returns a rough upper bound for the work of the command's membership changes. */
@@ -71,8 +71,8 @@ uint64_t members_cost(const struct state_view *view, const struct users_command 
 
 /* Deletes at most `most` rows that deleted groups have left. */
 void groups_sweep(struct state_view *view, uint32_t most);
-/* Counts the rows of TABLE_MEMBERS that deleted groups have left in a directory. Returns false if
- * one of these groups also exists. */
+/* Counts the rows of TABLE_MEMBERS that deleted groups have left in a directory. Returns false if a
+ * group that is recorded as deleted still exists. */
 bool groups_count_dead(const struct state_view *view, uint64_t directory, uint64_t *ret_members);
 /* Asserts that a membership or departure agrees with the other rows. It ignores other tables. */
 void groups_check(const struct state_view *view, const struct row *row);
@@ -81,9 +81,10 @@ void groups_check(const struct state_view *view, const struct row *row);
 
 struct users_answer stages_store(struct applying *entry);
 struct users_answer stages_finish(struct applying *entry);
-/* Deletes the stored parts of the large command that the entry's FINISH completes. */
+/* A large command is sent in parts, followed by a FINISH. This deletes the stored parts that belong
+ * to the entry's FINISH. */
 void stages_drop(struct applying *entry);
-/* Deletes at most `most` expired parts, and returns how many. */
+/* Deletes up to `most` expired parts of large commands, and returns the number deleted. */
 uint32_t stages_sweep(struct state_view *view, uint32_t most);
 
 #endif
