@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
-"""Writes the reference of routes, settings, commands and alerts, below the mark in each page."""
+"""Writes the reference of routes, settings, commands and alerts, below the mark in each page.
+
+The page of routes gets only an index. render.py puts `route_details` in its place in the site.
+"""
 import argparse
 import json
 import os
 import re
 import subprocess
 import sys
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -19,6 +22,7 @@ OPTION = re.compile(r"^  (--\S+(?: \S+)?) *(.*)\n"
                     r'(?: +\((\w+), (?:a number from (.+), )?default "(.*)"\)\n)?', re.M)
 COMMON_PARAMETERS = ["consistency", "min_index", "If-Match", "If-None-Match", "Idempotency-Key"]
 COMMON_ERRORS = ["400", "429", "503", "504"]
+IN_DIRECTORY = "/directories/{directory}"
 Json = dict[str, Any]
 
 
@@ -61,12 +65,12 @@ def type_of(schema: Json) -> str:
     return text + (f", default `{json.dumps(schema['default'])}`" if "default" in schema else "")
 
 
-def members(schema: Json, prefix: str = "") -> Iterator[list[str]]:
-    for name, member in schema.get("properties", {}).items():
+def fields(schema: Json, prefix: str = "") -> Iterator[list[str]]:
+    for name, field in schema.get("properties", {}).items():
         required = "yes" if name in schema.get("required", []) else ""
-        yield [code(prefix + name), type_of(member), required, member.get("description", "")]
-        yield from members(member, f"{prefix}{name}.")
-        yield from members(member.get("items", {}), f"{prefix}{name}[].")
+        yield [code(prefix + name), type_of(field), required, field.get("description", "")]
+        yield from fields(field, f"{prefix}{name}.")
+        yield from fields(field.get("items", {}), f"{prefix}{name}[].")
 
 
 def body_of(message: Json) -> str:
@@ -95,6 +99,42 @@ def by_first_route(parameters: Iterable[Json], title: str,
     return groups
 
 
+def has_twin(api: Json, path: str, method: str) -> bool:
+    """Returns true if the same route exists below a directory, with nothing of its own to say."""
+    operation = api["paths"].get(path, {}).get(method)
+    twin = api["paths"].get(IN_DIRECTORY + path, {}).get(method)
+    if not operation or not twin or not twin["summary"].startswith("Like "):
+        return False
+    if "description" in twin and twin["description"] != operation.get("description"):
+        return False
+    return all(twin.get(key) == operation.get(key)
+               for key in ("security", "parameters", "requestBody"))
+
+
+def tagged_routes(api: Json, tag: str) -> Iterator[tuple[str, str]]:
+    """Yields paths and methods. A route and its twin appear once, with the short path."""
+    for path, item in api["paths"].items():
+        at_root = path.removeprefix(IN_DIRECTORY)
+        for method in ("get", "post", "put", "patch", "delete"):
+            is_twin = at_root != path and has_twin(api, at_root, method)
+            if method in item and tag in item[method]["tags"] and not is_twin:
+                yield path, method
+
+
+def roles_of(operation: Json) -> str:
+    return " or ".join(code(s["bearer"][0]) for s in operation["security"] if s) or "none"
+
+
+def route_table(api: Json, tag: str, label: Callable[[str], str]) -> str:
+    rows = []
+    for path, method in tagged_routes(api, tag):
+        operation = api["paths"][path][method]
+        prefix = "…" if has_twin(api, path, method) else ""
+        title = f"{method.upper()} {prefix}{path}"
+        rows.append([label(title), operation["summary"], roles_of(operation)])
+    return table("route purpose role", rows)
+
+
 def route(api: Json, path: str, method: str, first_routes: dict[str, str]) -> Iterator[str]:
     def follow(item: Json) -> Any:
         kind, _, name = item.get("$ref", "").removeprefix("#/components/").partition("/")
@@ -104,7 +144,6 @@ def route(api: Json, path: str, method: str, first_routes: dict[str, str]) -> It
     title = f"{method.upper()} {path}"
     yield f"### `{title}`"
     yield f"{operation['summary']}. {operation.get('description', '')}"
-    twin = "/directories/{directory}" + path
     answers = {status: body_of(follow(answer)) if status < "300" else ""
                for status, answer in operation["responses"].items()
                if status not in ["default", *COMMON_ERRORS]}
@@ -119,8 +158,8 @@ def route(api: Json, path: str, method: str, first_routes: dict[str, str]) -> It
         for first, group in groups.items()
     }
     facts = {
-        "Also at": code(twin) if method in api["paths"].get(twin, {}) else "",
-        "Role": " or ".join(code(s["bearer"][0]) for s in operation["security"] if s) or "none",
+        "Also at": code(IN_DIRECTORY + path) if has_twin(api, path, method) else "",
+        "Role": roles_of(operation),
         "[Common parameters](#common-parameters)": ", ".join(common),
         **references,
         "Body": body_of(operation.get("requestBody", {})),
@@ -130,7 +169,14 @@ def route(api: Json, path: str, method: str, first_routes: dict[str, str]) -> It
     yield parameter_table(described_here)
 
 
-def routes() -> Iterator[str]:
+def route_index() -> Iterator[str]:
+    api = json.loads(read("app/openapi.json"))
+    for tag in api["tags"]:
+        yield f"## {tag['name'].capitalize()}"
+        yield route_table(api, tag["name"], code)
+
+
+def route_details() -> Iterator[str]:
     api = json.loads(read("app/openapi.json"))
     yield "## Authorization"
     yield api["components"]["securitySchemes"]["bearer"]["description"]
@@ -141,20 +187,17 @@ def routes() -> Iterator[str]:
     first_routes: dict[str, str] = {}
     for tag in api["tags"]:
         yield f"## {tag['name'].capitalize()}"
-        for path, item in api["paths"].items():
-            at_root = path.removeprefix("/directories/{directory}")
-            for method in ("get", "post", "put", "patch", "delete"):
-                is_twin = at_root != path and method in api["paths"].get(at_root, {})
-                if method in item and tag["name"] in item[method]["tags"] and not is_twin:
-                    yield from route(api, path, method, first_routes)
+        yield route_table(api, tag["name"], route_link)
+        for path, method in tagged_routes(api, tag["name"]):
+            yield from route(api, path, method, first_routes)
     yield "## Objects"
     for name, schema in sorted(api["components"]["schemas"].items()):
         yield f"### The {name} object"
         for part in [schema, *schema.get("allOf", [])]:
             yield part.get("description", "")
             if "$ref" in part or "oneOf" in part:
-                yield f"It has the members of {type_of(part)}."
-            yield table("member type required meaning", members(part))
+                yield f"It has the fields of {type_of(part)}."
+            yield table("field type required meaning", fields(part))
 
 
 def settings(helps: dict[str, str]) -> Iterator[str]:
@@ -202,7 +245,7 @@ def alert(rule: str) -> Iterator[str]:
     name = rule.split()[0]
 
     def field(key: str) -> str:
-        found = re.search(rf"^( +){key}: (?:\|\n)?(.*(?:\n\1 .*)*)", rule, re.M)
+        found = re.search(rf"^( +){key}: (?:[|>][-+]?\n)?(.*(?:\n\1 .*)*)", rule, re.M)
         if not found:
             sys.exit(f"deploy/monitoring/alerts.yml: {name} needs `{key}`")
         return re.sub(r"^ +", "", found[2], flags=re.M)
@@ -233,6 +276,12 @@ def help_of(programs: Path, command: str) -> str:
                                    env=env, encoding="utf-8")
 
 
+def page_text(page: str, blocks: Iterable[str]) -> str:
+    """Returns the written head of a page, followed by the blocks."""
+    head = read(page).split(MARK)[0] + MARK
+    return head + "".join(f"\n{block.strip()}\n" for block in blocks if block.strip())
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("programs", type=Path, help="the folder of the built programs")
@@ -240,11 +289,10 @@ def main() -> None:
     arguments = parser.parse_args()
     helps = {command: help_of(arguments.programs, command) for command in COMMANDS}
     ctl_help = help_of(arguments.programs, "rollcallctl all")
-    for name, blocks in [("routes", routes()), ("settings", settings(helps)),
+    for name, blocks in [("routes", route_index()), ("settings", settings(helps)),
                          ("commands", commands(ctl_help, helps)), ("alerts", alerts())]:
         page = f"docs/reference/{name}.md"
-        text = read(page).split(MARK)[0] + MARK
-        text += "".join(f"\n{block.strip()}\n" for block in blocks if block.strip())
+        text = page_text(page, blocks)
         if not arguments.check:
             (ROOT / page).write_text(text, "utf-8")
         elif text != read(page):

@@ -2,12 +2,14 @@
 
 MkDocs' own parser needs another indentation in lists than CommonMark. It therefore gets only the
 headings, for the table of contents, and markdown-it renders the page. Files outside docs/ that a
-page links to are copied into the site, under source/.
+page links to are copied into the site, under source/. The index of routes gains the details of
+each route and object from openapi.json.
 """
 import html
 import logging
 import os
 import re
+import runpy
 import warnings
 from collections import Counter
 from functools import cache
@@ -22,6 +24,7 @@ from mkdocs.structure.files import File
 ROOT = Path(__file__).resolve().parents[2]
 DOCS = ROOT / "docs"
 INDEX = DOCS / "README.md"
+ROUTES = "docs/reference/routes.md"
 OTHER_PAGES = [ROOT / "README.md", ROOT / "CHANGELOG.md", ROOT / "tests/README.md"]
 NOT_SOURCE = {"node_modules", "dist", "__pycache__"}
 PARSER = MarkdownIt("commonmark").enable(["table", "strikethrough"])
@@ -31,10 +34,18 @@ link_targets: set[Path] = set()
 warnings.filterwarnings("ignore", "invalid escape sequence")
 
 
+def markdown_of(page: Path) -> str:
+    if page != ROOT / ROUTES:
+        return page.read_text("utf-8")
+    # MkDocs before 1.6 does not let a hook import the files beside it.
+    generator = runpy.run_path(str(ROOT / "deploy/docs/generate.py"))
+    return str(generator["page_text"](ROUTES, generator["route_details"]()))
+
+
 @cache
 def parse(page: Path) -> tuple[list[Token], dict[str, str]]:
     """Returns the tokens of a page, and its headings as Markdown by GitHub's anchors."""
-    tokens = PARSER.parse(page.read_text("utf-8"))
+    tokens = PARSER.parse(markdown_of(page))
     headings = {}
     seen: Counter[str] = Counter()
     for token, inline in zip(tokens, tokens[1:]):
