@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks the length of the README and the guides, and the pages that other files name.
+"""Checks the length of the README and the manual, and the pages that other files name.
 
 A heading is checked if the product names it as `"HEADING" in PAGE` or `PAGE, "HEADING"`.
 """
@@ -10,19 +10,26 @@ import sys
 from pathlib import Path
 
 README_LINES = 109
-GUIDE_WORDS = 17500
+WRITTEN_WORDS = 64000
+GENERATED = "<!-- `make reference` writes the rest of this page."
 POINTER = re.compile(r'(?:"([^"\n]+)" in )?\b(docs/[\w/-]+\.md)(?:, "([^"\n]+)")?')
+
+
+def written_words(page: Path) -> int:
+    written, _, _ = page.read_text("utf-8").partition(GENERATED)
+    return len(written.split())
 
 
 def lengths():
     lines = len(Path("README.md").read_bytes().splitlines())
     if lines > README_LINES:
         yield f"README.md has {lines} lines, and may have {README_LINES}"
-    words = sum(len(page.read_bytes().split()) for part in ("start", "guides", "operate")
-                for page in Path("docs", part).rglob("*.md"))
-    if words > GUIDE_WORDS:
-        yield (f"start, guides and operate have {words} words, and may have {GUIDE_WORDS}: "
-               "move exceptions to the reference")
+    pages = [Path("README.md"), Path("CHANGELOG.md"), *Path("docs").rglob("*.md")]
+    words = sum(map(written_words, pages))
+    if words > WRITTEN_WORDS:
+        yield (f"README, changelog and docs have {words} written words, and may have "
+               f"{WRITTEN_WORDS}: delete what changes nothing that a reader does, or move exact "
+               "rules into the code that enforces them")
 
 
 def pointers():
