@@ -175,10 +175,10 @@ groups:
         expr: increase(rollcall_peer_refused_frames_total[15m]) > 0
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }}: a member sends invalid messages"
-          description: "The node refused the message. Another program uses that member's name, or the member's program or memory is broken."
-          action: "`peer_refused` names the member. Check with `ss -tnp` at both ends that the connection comes from it. If another program
-            uses its name, block that. If it is the member, stop it, check its memory and version, and start it again. If its term is far
+          summary: "{{ $labels.instance }}: a peer sends invalid messages"
+          description: "The node refused the message. Another program uses that peer's name, or the peer's program or memory is broken."
+          action: "`peer_refused` names the peer. Check with `ss -tnp` at both ends that the connection comes from it. If another program
+            uses its name, block that. If it is the peer, stop it, check its memory and version, and start it again. If its term is far
             below all others, its disk is an old copy: replace the node."
       - alert: RollcallPeerLags
         expr: min_over_time(rollcall_peer_lag_entries[5m]) > 1000
@@ -336,7 +336,7 @@ groups:
         expr: rollcall_snapshot_state{state="gone-everywhere"} == 1
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }}: no member holds the users any more"
+          summary: "{{ $labels.instance }}: no node holds the users any more"
           description: "The Redis data of all nodes was lost. Bring one back from a copy, or restore a backup."
           action: "Follow [Redis data is lost](docs/reference/recovery.md#redis-data-is-lost)."
 

@@ -107,12 +107,12 @@ tests:
         exp_alerts:
           - exp_labels: {job: rollcall, instance: a, severity: page}
             exp_annotations:
-              summary: "a: a member sends invalid messages"
-              description: "The node refused the message. Another program uses that member's name, or the member's program or memory is broken."
-              action: "`peer_refused` names the member. Check with `ss -tnp` at both ends that the connection comes from it. If another program uses its name, block that. If it is the member, stop it, check its memory and version, and start it again. If its term is far below all others, its disk is an old copy: replace the node."
+              summary: "a: a peer sends invalid messages"
+              description: "The node refused the message. Another program uses that peer's name, or the peer's program or memory is broken."
+              action: "`peer_refused` names the peer. Check with `ss -tnp` at both ends that the connection comes from it. If another program uses its name, block that. If it is the peer, stop it, check its memory and version, and start it again. If its term is far below all others, its disk is an old copy: replace the node."
       - {eval_time: 20m, alertname: RollcallPeerBreaksRules, exp_alerts: []}
 
-  - name: users whom no member holds any more are an alert at once
+  - name: users whom no node holds any more are an alert at once
     interval: 30s
     input_series:
       - {series: 'rollcall_snapshot_state{job="rollcall",instance="a",state="gone-everywhere"}', values: '0 1 0'}
@@ -123,7 +123,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: rollcall, instance: a, state: gone-everywhere, severity: page}
             exp_annotations:
-              summary: "a: no member holds the users any more"
+              summary: "a: no node holds the users any more"
               description: "The Redis data of all nodes was lost. Bring one back from a copy, or restore a backup."
               action: "Follow [Redis data is lost](docs/reference/recovery.md#redis-data-is-lost)."
       - {eval_time: 1m, alertname: RollcallStateGone, exp_alerts: []}
