@@ -22,7 +22,7 @@ def _run(name: str, source: str) -> None:
 
 def the_manuals_example_runs() -> None:
     language, name = ("python", "example.py") if IS_PYTHON else ("js", "example.mjs")
-    page = (ROOT / "docs/reference/fake.md").read_text()
+    page = (ROOT / "docs/guides/example.md").read_text()
     [example] = re.findall(f"```{language}\n(.*?)```", page, re.DOTALL)
     _run(name, example)
 

@@ -1,4 +1,4 @@
-// `prisma(client)` and the adapters of docs/reference/databases.md, which `setup` has compiled from that page.
+// `prisma(client)` and the adapters of docs/reference/libraries.md, which `setup` has compiled from that page.
 
 import assert from 'node:assert/strict';
 import {once} from 'node:events';
