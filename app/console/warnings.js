@@ -1,4 +1,9 @@
-// The kinds of a directory's warnings: what happened, and what to do. docs/reference/console.md has the sources of the providers' steps.
+// The kinds of a directory's warnings: what happened, and what to do.
+// The providers' steps were not tried with live accounts. They follow these pages:
+// https://support.okta.com/help/s/article/How-To-Use-The-Force-Sync-Option
+// https://help.okta.com/en-us/Content/Topics/users-groups-profiles/usgp-enable-group-push.htm
+// https://github.com/MicrosoftDocs/entra-docs/blob/0596ed57/docs/identity/app-provisioning/how-provisioning-works.md
+// https://github.com/goauthentik/authentik/blob/01eafcbc/website/docs/add-secure-apps/providers/scim/index.md
 
 import {counted, size, when} from './page.js';
 import {ENTRA_ROLES} from './providers.js';

@@ -9,6 +9,18 @@
  * Two departures need no function. `schemas` in a body is never read, because OneLogin sends a URN
  * of its own (goauthentik/authentik#11249) and Entra ID leaves extensions out [attributes]. In an
  * operation without a path, each name is read as a path, as Entra ID means it [compatibility].
+ *
+ * A role in JSON text gives its `value` and `displayName` as `value` and `display`. It stays text
+ * if it has over 16 further fields, or a fraction, list or object among them. It also matches an
+ * element whose `value` is that text. An element without the further fields matches it in a filter,
+ * and in a `remove` that finds no element with them.
+ *
+ * If the members of a PUT or `replace` are bare strings, and none is an id, the request gets 400
+ * and does not empty the group. A member is returned with its true `type`, whatever the request
+ * said. An empty group has "members":[], which authentik needs.
+ *
+ * Other modules accept a byte order mark, a trailing slash, a doubled slash after /scim/v2, and any
+ * case in the names of endpoints and authorization schemes.
  */
 #include "app/shared/scim/quirks.h"
 

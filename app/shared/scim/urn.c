@@ -1,3 +1,26 @@
+/*
+ * A name such as urn:acme:hr:badge does not show where its URN ends. Resources, paths, values and
+ * filters all take the first of these rules that fits:
+ *
+ *  1. A name that goes on after a known URN, or after `:User`, `:Group` or `:user:custom` in that
+ *     case, is that URN and an attribute (urn:acme:2.0:User:Group).
+ *  2. A name that ends with a version, or with a version and `:User` or `:Group`, is a URN.
+ *  3. A `path` that ends like `:Type:name` or `:name.sub` is split at its last colon.
+ *  4. A `path` that continues an extension which the resource has is that URN and an attribute.
+ *  5. A name whose value is an object is a URN.
+ *  6. Any other name is split at its last colon.
+ *
+ * In the value of an operation without a path, a name continues an extension that has this
+ * attribute, or whose URN ends with `:user` or `:group`. In a resource, a name with only one colon,
+ * such as custom:team, is not split. If a resource gives an unknown attribute one value as URN:name
+ * and another within its extension, no such name is split.
+ *
+ * Filters, `attributes` and `remove` find A:B:c as {"A:B":{"c":…}}, {"A:B:c":…} or
+ * {"A":{"B":{"c":…}}}. A PATCH changes a value where it is stored, with two exceptions. If the path
+ * A:B:c replaces a simple value or a list in the third form, the result has the first form. An
+ * object in the second form becomes an element of the list c of A:B, if that list exists or the
+ * operation gives a list.
+ */
 #include "app/shared/scim/urn.h"
 
 #include "app/shared/scim/quirks.h"

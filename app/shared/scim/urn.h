@@ -1,6 +1,5 @@
 /* Splits a qualified attribute name into its schema URN and the attribute. RFC 7644 §3.10 joins the
- * two with a colon, which URNs contain too, so the split needs heuristics. docs/reference/scim.md
- * describes them for users. */
+ * two with a colon, which URNs contain too, so the split needs heuristics. urn.c lists them. */
 #ifndef ROLLCALL_APP_SCIM_URN_H
 #define ROLLCALL_APP_SCIM_URN_H
 

@@ -1,3 +1,21 @@
+/*
+ * The rules of the warnings that follow from workers' notes:
+ *
+ *  1. `keys` needs a directory that matches by externalId. It has the cause `sign_ins` while a
+ *     listed miss names an active user with another key, and no sign-in was found since that miss
+ *     or in the day before it. A miss without a hint, or of somebody who was not provisioned,
+ *     raises nothing, and neither does a report. After a dismissal, the next miss raises the
+ *     warning again.
+ *  2. Otherwise `keys` has the cause `names` while over half of the active users' keys equal their
+ *     userName, an email, or the part of either before the @.
+ *  3. `sign_ins` needs a live directory, but reports from the rehearsal count. Its reason is that
+ *     of the latest report. After a found sign-in or a dismissal, users are counted anew. It also
+ *     ends when no listed report is of an active user.
+ *  4. `refused` counts a provider's PUT, PATCH or DELETE that got a 4xx other than 412 and 429.
+ *     That includes a wrong base URL that ends in the id, and an expired or revoked token that is
+ *     not superseded. A write counts as a removal (history/unsettled.h) if it is a DELETE, or has
+ *     any `active` but true in valid JSON of up to 64 KiB.
+ */
 #include "raft/directory/admin/evidence.h"
 
 #include "raft/directory/admin/cut_off.h"

@@ -18,6 +18,10 @@
  *  7. A Google run names the run that it follows, so if two hosts try to begin one, the first wins.
  *     A follower's host may begin a run only if it is SOURCE_LATE_MS late, or if the current run
  *     has not been renewed for that long.
+ *
+ * In the warning `source`, the state `overdue` prevails over `failing` and `held`. A source is
+ * overdue when no run has ended for three intervals and a minute, or for 48 hours if it has no
+ * interval.
  */
 #include "raft/directory/admin/sources.h"
 

@@ -1,3 +1,10 @@
+/*
+ * In the warning `restored`, `backup` is when the backup was made. For a cluster that is restored
+ * from a file of `recover`, or from a backup of 0.5.0 or earlier, it is the time of the last write.
+ * A further restore keeps the earlier time until the warning is dismissed.
+ *
+ * A load raises `restored` unless the directory was frozen, and keeps its other warnings.
+ */
 #include "raft/directory/admin/warnings.h"
 
 #include <string.h>

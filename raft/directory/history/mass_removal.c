@@ -8,6 +8,10 @@
  *     for the removals of its step, so the window is one step longer than an hour.
  *  3. A large loss begins the warning `mass_removal`, or extends it if it is already active.
  *  4. Readers compare `mass_until_ms` with their clocks, so the warning ends without a log entry.
+ *
+ * The warning's `since` is when the fall began, and its `users` is the greatest loss. It ends a
+ * week after the last removal, or when the users are back. They count as back when fewer than ten,
+ * and less than a tenth of `users`, are still missing.
  */
 #include "raft/directory/history/mass_removal.h"
 

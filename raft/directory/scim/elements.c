@@ -3,6 +3,11 @@
  * same if they have the same `value` and the same `type`. A missing `type` matches any. From data
  * format 6 on, their fields outside the schema, called extras, must be equal too. Elements are
  * compared by 64-bit hashes, in a static hash table that is reset for each array.
+ *
+ * Values are compared without regard to case, except in `photos` and `x509Certificates`. In an
+ * attribute outside the schemas, `value` identifies an element only if its other fields are among
+ * `type`, `display`, `primary` and `$ref`. Adding an element that is there keeps the stored
+ * spelling of `value` and `type`.
  */
 #include "raft/base/siphash.h"
 #include "raft/directory/protocol/document_private.h"

@@ -1,5 +1,5 @@
 /*
- * Models of the warnings whose causes are a history, after docs/reference/warnings.md. Each file of
+ * Models of the warnings whose causes are a history, as listed in admin/warnings.h. Each file of
  * this folder states its rules. They hold at the end of each entry, and go on after a restore.
  */
 #ifndef ROLLCALL_TESTS_SIM_CAUSES_H
