@@ -1,3 +1,6 @@
+/* For receivers and its proxy, the sender trusts the system's bundle, the hashed links in
+ * /etc/ssl/certs, and ROLLCALL_WEBHOOK_CA. A change of these files needs no restart. A file that
+ * cannot be loaded is logged as `authorities_unusable`, and the others stay in use. */
 #include "app/shared/authorities.h"
 
 #include "raft/sys/log.h"

@@ -1,9 +1,9 @@
-# The recipes of docs/reference/platforms.md, for `make test-container`. Three addresses of the test's own network
+# The recipes of docs/operate/container.md, for `make test-container`. Three addresses of the test's own network
 # namespace stand for three machines.
 # shellcheck shell=bash disable=SC2154,SC2034,SC2317
 
 # Prints the page's block of commands that contains this text.
-recipe() { awk -v RS= -v text="$1" '/^    / && index($0, text)' "$root/docs/reference/platforms.md" | sed s/IMAGE/rollcall/; }
+recipe() { awk -v RS= -v text="$1" '/^    / && index($0, text)' "$root/docs/operate/container.md" | sed s/IMAGE/rollcall/; }
 
 start_on_paas() {
     install -d -m 755 disk && recipe HTTP=PORT | sed "s/^ *//; s/…/$token/" >paas.env &&

@@ -1,6 +1,11 @@
 /*
  * setup --check: the file of a host's settings, validated by what reads them: the tables and rules
  * of node, workers and sender themselves, with the file as their environment.
+ *
+ * Each start runs this as --check-start. If that fails, node and nginx stay stopped, while systemd
+ * keeps restarting the workers. An invalid backup setting or an expired peer certificate fails
+ * --check, but not --check-start. These are only warnings: missing or unused tokens, a missing
+ * program for backups, and an HTTPS certificate with under 14 days left.
  */
 #include "raft/node/peers/address.h"
 #include "app/ctl/setup/certificate.h"

@@ -1,3 +1,35 @@
+/*
+ * A record is written by the log entry that makes its change. So there is none for a refused
+ * request, for a retry with the same Idempotency-Key, or for a write that changes no setting.
+ * `before` and `after` are equal if only a secret changed. These are the actions:
+ *
+ * directory.created, .updated, .deleted, .loaded, .reclaimed, .keys_released
+ *     One record of a deletion stands for the tokens, mappings and source too, and one of a load
+ *     for the mappings and source. When keys are released, each revoked token and a disconnected
+ *     source get records of their own.
+ * warning.dismissed
+ *     `before` is the directory, with that warning in `warnings`.
+ * token.created, .deleted, .loaded
+ *     OAuth's access tokens and the further secret of a retry are not recorded.
+ * webhook.created, .updated, .deleted, .rotated, .tested, .synced, .seeked, .paused
+ *     After a seek, `after` has the `sequence`. After a pause, `paused_by` is 410 or name_reused.
+ * role.created, .updated, .deleted
+ *     If a custom role is deleted with `unmap`, `before` says so. Each rule that loses the role
+ *     gets a record first, but mappings get none.
+ * mapping.created, .updated, .deleted
+ *     The record has the group's displayName and externalId. Deleting a group deletes its mapping,
+ *     and provisioning the group again creates the mapping.
+ * rule.created, .updated, .deleted
+ *     Each rule that differs in a new list gets a record.
+ * source.created, .updated, .deleted, .resumed, .approved, .proved
+ *     Runs are not recorded, but the first run of an LDAP connector creates its source. For an
+ *     approval, `held` has the id and the counts of the removals. For a proof, the actor is
+ *     `google`, and `id` is the Workspace's customerId.
+ * user.erased
+ *     `before` has only the id.
+ * cluster.restored
+ *     The records after the backup are lost, together with their changes.
+ */
 #include "raft/directory/store/audit.h"
 
 #include "raft/directory/protocol/key.h"

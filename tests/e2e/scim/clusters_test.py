@@ -2,7 +2,7 @@
 # test: scim/is_spread_over_two_clusters_by_the_example_of_an_nginx_map nodes=3 clusters=2
 """deploy/examples/clusters.conf in a real nginx.
 
-The first cluster has three nodes. The same nginx has the example of docs/reference/proxies.md.
+The first cluster has three nodes. The same nginx has the example of docs/operate/proxies.md.
 """
 import os
 import re
@@ -13,7 +13,7 @@ from clusters import PROXY, proxy
 from scim import FRONT, patch_body, refs, request, same, wait_until
 
 PORTS = {"alder-mills": FRONT, "brightwater": int(os.environ["SECOND_PORT"])}
-manual = Path(os.environ["ROOT"], "docs/reference/proxies.md").read_text()
+manual = Path(os.environ["ROOT"], "docs/operate/proxies.md").read_text()
 sub_path = re.findall(r"location /directory/ {.*?}", manual, re.S)[0].replace("8080", str(FRONT))
 with proxy(PORTS["brightwater"], sub_path):
     bearers = {}
