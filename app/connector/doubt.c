@@ -1,3 +1,13 @@
+/*
+ * In rule 4 of doubt.h, too many items are missing in either of these cases:
+ *
+ *  - More than DOUBT_PERCENT_MAX percent of the active users with a key, of the groups or of the
+ *    memberships are missing, and at least DOUBT_COUNT_MIN of that kind. A missing group's
+ *    memberships count as missing.
+ *  - All of those users, or all groups, are missing.
+ *
+ * If a run with another scope misses nothing, its scope is pinned without an approval.
+ */
 #include "app/connector/doubt.h"
 
 #include <errno.h>

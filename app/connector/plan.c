@@ -1,3 +1,25 @@
+/*
+ * These cases complete the rules of plan.h:
+ *
+ *  - An unchanged source causes no write of users or groups.
+ *  - A disabled person is never created, but may claim and deactivate an unclaimed user.
+ *  - Leavers keep their memberships, unless the directory has `leavers_lose_groups`. A returning
+ *    user stays inactive until its outdated memberships have ended.
+ *  - Unclaimed users and their memberships are left alone. So are groups without a key, except that
+ *    they do not stay members of the source's groups.
+ *  - If a newcomer takes a leaver's userName, the leaver becomes user-ID and stays so. If two
+ *    people swap names, one of them is called user-ID during the run.
+ *  - A refused person is not missing, and is neither created nor reactivated. An existing one
+ *    follows the source's memberships, but joins no group while its entry is unreadable.
+ *  - If a group's members are unreadable, its memberships stay, and so does whoever may be in scope
+ *    only through it. The run does the rest, and fails. It also fails if no active person is
+ *    readable.
+ *
+ * Suppose that a run reads only a part of the source, and finds a disabled entry with the email of
+ * Ann's unclaimed user. Ann's own entry may be in the unread part. So the run deactivates the user
+ * without giving it a key, and marks it with the entitlement STEP_CLOSING_MARK. It does not do so
+ * if it has also read an enabled entry with that name or email.
+ */
 #include "app/connector/plan.h"
 
 #include <stdlib.h>

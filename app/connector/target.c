@@ -1,3 +1,7 @@
+/*
+ * After 429, 502, 503, 504 or a lost connection, a request is repeated with the same
+ * Idempotency-Key, so that a write happens once.
+ */
 #include "app/connector/target.h"
 
 #include "app/connector/pick.h"

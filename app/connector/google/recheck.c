@@ -1,4 +1,14 @@
-/* The predicates in this file that return int give 1 for yes, 0 for no, or a negative API error. */
+/*
+ * The predicates in this file that return int give 1 for yes, 0 for no, or a negative API error.
+ *
+ * A user or group is deleted if Google answers 404 for its id, answers 412 `conditionNotMet` for a
+ * user, or names another Workspace.
+ *
+ * Suppose that Noor moves to the group Bakers within the selection, and no list shows her there.
+ * She stays active if Bakers confirms her, and also if Bakers cannot be read. She is deactivated
+ * until a later run finds her if the run has used up its guesses, or if Bakers is newly nested and
+ * Google omits it too.
+ */
 #include "app/connector/google/recheck.h"
 
 #include <errno.h>

@@ -1,3 +1,19 @@
+/*
+ * Google's fields are copied as follows:
+ *
+ *  - `id` is the key. `primaryEmail` is the userName and the work email.
+ *  - `name.fullName` is the displayName. `name.givenName` and `name.familyName` keep their names.
+ *  - A `suspended` or `archived` user is inactive. A user whose status is unreadable is skipped.
+ *  - `title` and `department` come from the primary organization, or else from the first.
+ *  - A group's displayName is its `name`, or else its email. It is selected by its email or an
+ *    alias, in any case.
+ *  - A group's owners and managers count as members. A member of type CUSTOMER stands for all
+ *    users. People and groups from outside the Workspace are left out.
+ *
+ * Requests are sent one after another. An unchanged Workspace costs one for every 500 users, one
+ * for every 200 groups, and at least one for each copied group. Google's default quota is 2,400 a
+ * minute for each user and project.
+ */
 #include "app/connector/google/workspace.h"
 
 #include "app/connector/pick.h"

@@ -1,3 +1,34 @@
+/*
+ * A server answers a reader that lacks a right with success and less data. These are the signs.
+ *
+ * An entry is skipped, and stays as it was, in these cases:
+ *
+ *  - Its key is missing. The entry is then recognised by its name.
+ *  - In Active Directory, it lacks the status, expiry or primary group, which every user has.
+ *  - OpenLDAP does not confirm the absence of its status, expiry, `uid` or `mail`, or of
+ *    `pwdFailureTime` if its lock has a date.
+ *
+ * Items are in doubt, so that they stay and the run fails, in these cases:
+ *
+ *  - The server does not confirm that a group's members are absent, a comparison is denied or true,
+ *    or `memberOf` names the group. If the filter names the group, those members are in doubt as
+ *    users too.
+ *  - In OpenLDAP, an entry matches neither the filter nor its negation.
+ *
+ * Removals are held for approval in these cases:
+ *
+ *  - Samba denies the lookup by `objectGUID`. That entry is held.
+ *  - An entry shows no children, but `hasSubordinates` is true. All deletions are held.
+ *  - `member` names a missing entry whose parent is missing too. All deletions are held.
+ *  - `memberOf` names a missing group. That group is held.
+ *  - A group that a filter names is missing. Its members are held. If it is nested or not copied,
+ *    everybody who may be a member is held.
+ *
+ * The dry run and the first run name a hidden container. After an approval it holds no further
+ * deletions, and it is remembered until it is visible again.
+ *
+ * A disabled user is deactivated also outside the scope, if the reader may search there.
+ */
 #include "app/connector/ldap/confirmation.h"
 
 #include "app/connector/ldap/reader.h"

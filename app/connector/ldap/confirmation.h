@@ -2,7 +2,7 @@
  * Decides whether something that an LDAP server did not list is gone, or only hidden from the
  * reader (the account of --bind-dn). If the reader certainly lacks a permission, the result is an
  * error. If the evidence fits both a hidden entry and a real removal, the removal is held for
- * approval. docs/reference/ldap.md lists the cases.
+ * approval. confirmation.c lists the cases.
  */
 #ifndef ROLLCALL_APP_CONNECTOR_LDAP_CONFIRMATION_H
 #define ROLLCALL_APP_CONNECTOR_LDAP_CONFIRMATION_H

@@ -1,3 +1,13 @@
+/*
+ * docs/reference/ldap.md has the table of attributes. These rules complete it:
+ *
+ *  - A user without a value for --name-attribute gets the usual userName. The run fails if no user
+ *    has a value for a chosen attribute.
+ *  - In OpenLDAP, a lock in the same second as a `pwdFailureTime` is a lockout after wrong
+ *    passwords, and disables nobody.
+ *  - If the server lists no members for a dynamic group, its `memberURL` is searched, unless that
+ *    URL names a host or attributes.
+ */
 #include "app/connector/ldap/dialect.h"
 
 #include "raft/sys/clock.h"

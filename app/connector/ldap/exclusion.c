@@ -1,3 +1,9 @@
+/*
+ * An excluded group that was moved or renamed is found by its key, in a search of all groups. So a
+ * user who joins it is still deactivated. Until the filter is corrected, each run exits with 3 and
+ * reports the new name, or why the search failed. If OpenLDAP leaves the old name in `memberOf`,
+ * the run says to exclude both names. A new group with the old name replaces the remembered one.
+ */
 #include "app/connector/ldap/exclusion.h"
 
 #include "app/connector/ldap/selector.h"

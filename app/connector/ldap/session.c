@@ -1,3 +1,11 @@
+/*
+ * The password is sent only over TLS 1.2 or later, after the certificate and its name are verified.
+ * libldap's ldap.conf, .ldaprc and variables cannot switch that off. An empty password is refused,
+ * because a server may take it as an anonymous bind. Blanks and quotes belong to a password. Each
+ * run reads the password, the token and --ca again.
+ *
+ * --timeout also limits the wait for a connection, but not the lookup of the host name.
+ */
 #include "app/connector/ldap/session.h"
 
 #include "app/connector/ldap/credentials.h"

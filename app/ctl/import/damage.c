@@ -1,3 +1,7 @@
+/*
+ * A row is refused if its key looks like 1.16E+20, 263801284.0, 263,801,284 or #N/A, or has 20
+ * digits or more with only zeros after the 15th. The key of a SCIM resource is taken as it is.
+ */
 #include "app/ctl/import/damage.h"
 
 #include <regex.h>

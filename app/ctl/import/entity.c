@@ -1,3 +1,12 @@
+/*
+ * A resource is recognized by `schemas`, and is checked like a POST. Without `schemas`, it is
+ * recognized by `userName`, or by `displayName` with `members`, unless the object has columns such
+ * as `email` or --columns is given.
+ *
+ * A row that holds a resource as `raw` or `raw_attributes` is imported as that resource, unless
+ * --columns mentions `raw`. The row's status and groups count too. The `idp_id` of a WorkOS group
+ * becomes its externalId.
+ */
 #include "app/ctl/import/entity.h"
 
 #include "app/shared/scim/attributes.h"

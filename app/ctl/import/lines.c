@@ -1,3 +1,35 @@
+/*
+ * Import accepts these variants of CSV and JSON:
+ *
+ *  - The encoding is UTF-8, UTF-16 or UTF-32. With --encoding, it is any of `iconv -l`.
+ *  - Lines end with LF, CR LF, CR or CR CR LF. Blank rows are skipped, also if they hold
+ *    separators, quotes or Ctrl-Z.
+ *  - The separator is a comma, semicolon, tab or bar, or the one that a line `sep=X` names.
+ *  - The header is in the first 100 lines, has up to 512 columns, and may be repeated.
+ *  - Quotes follow RFC 4180. Inside an unquoted field they are text.
+ *  - Blanks around emails and unquoted fields are removed, except in Rollcall's export.
+ *  - Short rows are imported, and counted in import_short_rows.
+ *  - JSON holds objects, arrays, or pages with an array such as `users` or `value`, also within
+ *    `_embedded` or `data`. The fields of `profile`, `user`, `human`, `traits` and `name` are
+ *    columns.
+ *
+ * A whole file is refused in these cases:
+ *
+ *  - It has no header above the first email, or a second header that differs.
+ *  - Two columns for one field differ, or names or emails are only in unknown columns.
+ *  - Each line is one quoted cell, or a line has over 16 MiB.
+ *  - Its JSON begins with a comment or a Markdown fence.
+ *
+ * A row is refused in these cases:
+ *
+ *  - It has another separator than the header, more values, or lies within an unclosed quote.
+ *  - It has over 65,536 bytes and is no SCIM resource. FILE.refused then omits its fields.
+ *  - It has no name, or its email would be a guest's #EXT# name.
+ *  - It is short, and has an email as its name or ends before its `active` column.
+ *  - It looks like a comment or footer, or a used column has a terminal's escape codes. --exact
+ *    accepts these rows.
+ *  - Its `kind`, `objectClass` or `members` shows a group that is neither SCIM's nor WorkOS's.
+ */
 #include "app/ctl/import/lines.h"
 
 #include "app/ctl/import/entity.h"

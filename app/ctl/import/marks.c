@@ -1,3 +1,12 @@
+/*
+ * Export puts an apostrophe before a cell that begins with =, +, -, @, a tab or CR, also after
+ * blanks and apostrophes. Import removes it. Import also removes the apostrophes if every name and
+ * email has one, as in Auth0's export.
+ *
+ * Export guards a formula after a semicolon, tab or line end within a text too, and then quotes the
+ * row's `id`. Import removes an export's inner apostrophes only from rows with a quoted `id`. A
+ * program that saves the file again may change those quotes.
+ */
 #include "app/ctl/import/marks.h"
 
 #include <ctype.h>

@@ -1,3 +1,14 @@
+/*
+ * A row with an attribute, or with only an email, becomes a SCIM user in one write. Any other row
+ * becomes a plain user.
+ *
+ * Without a user name, or with the reserved user-N, the userName is the email if that is free, and
+ * otherwise user-ID.
+ *
+ * A missing name is taken from the given and family name, or else the user name, or else the email.
+ * Such a name is not stored as displayName, so it follows later changes. An empty name counts as
+ * missing, except in a column `name` beside an `id`, as in Rollcall's export.
+ */
 #include "app/ctl/import/profile.h"
 
 #include "app/shared/scim/attributes.h"

@@ -1,3 +1,21 @@
+/*
+ * A row keeps an id of Rollcall's shape if it is below 2^52, belongs to no other row, and is above
+ * all ids that a directory of this name has given or reserved. A user called user-ID is renamed if
+ * its id changes. Standard input gets no FILE.ids.
+ *
+ * Links are resolved as follows, in any order of lines and files:
+ *
+ *  - If a user and a group share a member's id, `type` or `$ref` decides. Without them, the member
+ *    is the user.
+ *  - A column of groups is split at bars, semicolons or line ends, or at commas if it has none of
+ *    these. It may also hold a JSON array, paths such as /Admins, or LDAP names.
+ *  - A link is dropped if its target is missing, refused or ambiguous, or is a placeholder such as
+ *    System.Object[]. The exit code is then 3.
+ *  - A group is refused if all its members are missing or were refused before it. The exit code is
+ *    1 if the files have no user at all.
+ *  - A manager's `$ref` becomes ../Users/ID. A manager who is in no file is kept as text, unless
+ *    the id has Rollcall's shape.
+ */
 #include "app/ctl/import/relink.h"
 
 #include "app/shared/scim/attributes.h"

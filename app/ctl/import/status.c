@@ -1,3 +1,33 @@
+/*
+ * No option makes a disabled user active unless it names the column that disables the user.
+ * `active=` and `blocked=` add columns to the usual ones, and `--columns 'ignore=status'` takes one
+ * away. A SCIM resource always keeps its own status.
+ *
+ *  - A status is yes or no (`true`, `1`, `0.0`), or a word such as `Active`, `Suspended`, `STAGED`
+ *    or `USER_STATE_INACTIVE`. In `userAccountControl`, the flag with the value 2 disables. One
+ *    column that disables the user is enough; an empty cell does not.
+ *  - A kind of employment, such as `Full-time` or `Contractor`, means active, except in a column
+ *    such as `suspended`.
+ *  - In a `blocked` column and in `activated`, a date means yes, also as a spreadsheet's number.
+ *  - An empty `activated_at` or a past `end_date` stops the import. With `--columns
+ *    'active=activated_at,blocked=end_date'` they disable. An end in this year counts as past
+ *    unless it is written as `YYYY-MM-DD`.
+ *  - Any other status refuses its row, as do `NULL` in an `active` column and an empty `activated`
+ *    alone.
+ *  - `state` is a status if it holds a status word, and otherwise a region, which is passed over.
+ *  - A column that would be passed over stops the import if it holds a word such as `inactive`, or
+ *    if its name and a value together seem to disable a user, as `login_enabled` with `0` does.
+ *    Then name each such column, as in `--columns 'active=Phase,blocked=Left on,ignore=Badge'`. A
+ *    row that a status column disables anyway stops nothing.
+ *  - Beside a usual status column, a feature such as `2FA` with `Disabled` is passed over. Without
+ *    one, it stops the import, and so does an unknown value in a column such as `Employment
+ *    status`.
+ *
+ * With `active=` or `blocked=`, even an empty one, a column that you did not name counts only where
+ * it clearly disables somebody: `Suspended` in `status` disables, and a past `end_date` stops the
+ * import. An unknown or missing value there, such as `Gold` or an empty `activated_at`, is passed
+ * over, and the notice `import_unclear_status` names the column.
+ */
 #include "app/ctl/import/status.h"
 
 #include <stdlib.h>
