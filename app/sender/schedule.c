@@ -1,3 +1,15 @@
+/*
+ * schedule.h has the rules. Because of its rule 4, a healthy directory is tried within 5 s of the
+ * receiver's first answer, however many others fail or sync. It waits longer only while all slots
+ * are taken, because further requests would flood a receiver that is merely slow. Refused and
+ * silent retries may each use a quarter of the slots. Retries of pages are counted apart.
+ *
+ * A request that got no response is repeated on a new connection. A redirect is not followed, and
+ * its `answer` begins with the Location. A test, a rotation or a sync ends no backoff.
+ *
+ * Positions are saved about once a second, so a crash repeats the last events. After a restart or a
+ * change of leader, the only waits that remain are those of Retry-After, by this host's clock.
+ */
 #include "app/sender/schedule.h"
 
 #include <search.h>

@@ -4,7 +4,10 @@
     ROLLCALL_TOKEN=… holders.py DIRECTORY-URL TIME [ROLE]
 
 TIME is in RFC 3339, or a date for the end of that day in UTC. The exit code is 1 if the events do
-not cover it, and 3 if the roles of a deleted person are "unknown".
+not cover it, and 3 if the roles of a deleted person are "unknown". That happens if the person was
+deleted while active, and their last change of roles has expired. They are listed under every role.
+
+Names may be newer or older than TIME, and an erased person has only an `id`.
 """
 import json
 import os

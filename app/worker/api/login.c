@@ -1,5 +1,10 @@
-/* The whole response is buffered in x->page before it is sent, so that a node's failure cannot
- * leave the client with half of it. */
+/*
+ * The whole response is buffered in x->page before it is sent, so that a node's failure cannot
+ * leave the client with half of it.
+ *
+ * A lookup by email also finds a userName that stands in for a missing email. It gets 409 if over
+ * 16 users have Unicode variants of that email.
+ */
 #include "app/worker/api/login.h"
 
 #include "app/shared/event_json.h"

@@ -1,5 +1,11 @@
-/* The whole page is buffered in x->page, so that the node need not keep an old version of its state
- * for a slow client. */
+/*
+ * The whole page is buffered in x->page, so that the node need not keep an old version of its state
+ * for a slow client.
+ *
+ * Each page shows one moment, no user appears twice, and no sign-in is noted. `role` also finds the
+ * holders of the default role, but nobody while roles are null. Values that a rule takes as equal
+ * count as one, in the spelling of the page's first such user.
+ */
 #include "app/worker/api/review.h"
 
 #include "app/worker/api/login.h"

@@ -1,3 +1,21 @@
+/*
+ * These rules decide what /refusals lists. A request with a bound token is listed in that token's
+ * directory, even if its URL names another.
+ *
+ * The list includes requests with an expired token, or with a `read` or `write` token that was
+ * revoked within 30 days (a directory's last 1,000 secrets). It includes failed requests for an
+ * access token with such a secret or a valid one; these do not set `last_used`. It also includes
+ * successful writes that skipped unknown group members, or ignored a user's `groups` or
+ * "externalId":null.
+ *
+ * Providers look for users with GET or HEAD, so such a 404 is listed only if a bound token has a
+ * wrong URL. An access token whose hour is over is not listed, because the client then gets a new
+ * one. Nor are tokens that are unknown or could not be checked, requests of `console-session`, and
+ * reads with an `admin` or `support` token or a `read` token of the file.
+ *
+ * Notes are lost if their worker dies or the cluster has no leader. A flood loses its oldest
+ * failures.
+ */
 #include "app/worker/http/notes.h"
 
 #include "app/worker/http/deactivation.h"

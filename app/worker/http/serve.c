@@ -1,3 +1,6 @@
+/*
+ * If a request has several faults, they are reported in the order 404, 405, 415, 413, 400, 422.
+ */
 #include "app/worker/http/serve.h"
 
 #include "app/worker/http/idempotency.h"

@@ -1,6 +1,12 @@
-/* The catalogue of roles, and the mappings of groups to roles. Every role that a directory uses
+/*
+ * The catalogue of roles, and the mappings of groups to roles. Every role that a directory uses
  * must exist, even while the directory is being loaded from a backup. Only the leftover rows of a
- * deleted directory may refer to a missing role. */
+ * deleted directory may refer to a missing role.
+ *
+ * A mapping with an unknown role is refused with 422. At MAPPINGS_MAX, only a further mapping is
+ * refused, with 409. Deleting a custom role with `unmap` also deletes the mappings and rules that
+ * have no role left.
+ */
 #include "raft/directory/admin/admin_private.h"
 #include "raft/directory/history/unsettled.h"
 #include "raft/directory/protocol/mapping.h"

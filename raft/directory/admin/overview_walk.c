@@ -1,3 +1,7 @@
+/*
+ * An overview with `search` or `filter` scans all items. With only `offset`, it reads its page and
+ * the directories with warnings before that page.
+ */
 #include "raft/directory/admin/overview_walk.h"
 
 #include <string.h>

@@ -1,5 +1,13 @@
-/* Replicated tokens. A token is found by the hash of one of its secrets. For a revocation, indexes
- * list the secrets of each token. */
+/*
+ * Replicated tokens. A token is found by the hash of one of its secrets. For a revocation, indexes
+ * list the secrets of each token.
+ *
+ * A token expires by the later of the log's time and the node's own clock. Only a majority can tell
+ * that a token is unknown, so without one the answer is 503 instead of 401.
+ *
+ * At DIRECTORY_TOKENS_MAX, a new token replaces the set-up link that expired first. That removal
+ * has no audit record.
+ */
 #include "raft/directory/admin/admin_private.h"
 #include "raft/directory/admin/cut_off.h"
 #include "raft/directory/admin/sources.h"

@@ -1,5 +1,15 @@
-/* Reads pages of events. Each event is found by one lookup that starts from the previous event's
- * key, so reading a page never scans the earlier history. */
+/*
+ * Reads pages of events. Each event is found by one lookup that starts from the previous event's
+ * key, so reading a page never scans the earlier history.
+ *
+ * A page ends at 1,000 events, at 66 KiB as stored, or after EVENTS_WORK. Among the events of one
+ * write, directory.live comes first.
+ *
+ * The `sequence` of events.lost is its `last`. Over all directories, or with a cursor from the
+ * change feed, its range can include events that the reader already has. That happens only if the
+ * reader is over 4,096 writes behind the oldest event, if it loses events of several directories at
+ * once, or if its cursor lies between two events of one write.
+ */
 #include "raft/directory/history/events.h"
 
 #include "raft/directory/protocol/document.h"

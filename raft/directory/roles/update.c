@@ -7,6 +7,11 @@
  *  3. Each user with a pending change has its old and new roles compared once, in the order of ids.
  *     Every user is compared if the directory has just begun to use roles, or if its default role
  *     or role rules have changed.
+ *
+ * The event user.roles_changed follows its cause in the same write. A new user gets it even without
+ * a role, and a deleted user gets none. The work is linear in the memberships concerned, and counts
+ * against the directory's share. No write is refused for it, whatever the depth or size of its
+ * groups.
  */
 #include "raft/directory/history/history_private.h"
 #include "raft/directory/roles/roles_private.h"

@@ -1,3 +1,6 @@
+/*
+ * Backups and moves keep waiting mappings, without the roles that the new cluster lacks.
+ */
 #include "raft/directory/roles/waiting.h"
 
 #include "raft/directory/protocol/key.h"

@@ -10,6 +10,10 @@
  * Texts and `active` are stored as one change, after all checks.
  *
  * A command that changes nothing leaves the user's version as it was.
+ *
+ * Repeated deactivating writes can let a user grow by more than STATE_DISABLE_BYTES_MAX beyond the
+ * quota. That user can be reactivated only when it has shrunk, or the directory is within its
+ * quota.
  */
 #include "raft/directory/history/history_private.h"
 #include "raft/directory/history/unsettled.h"

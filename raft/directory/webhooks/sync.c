@@ -1,3 +1,11 @@
+/*
+ * A page has at most 64 KiB, or one resource. An empty directory has only sync.finished. For an
+ * endpoint with a `directory`, the range of sync.directories holds only that name.
+ *
+ * An unsent directory.deleted does not expire by age. Every sync of a whole endpoint, also its
+ * first, repeats the last directory.deleted of each name that no directory has now. That event
+ * keeps its sequence, so a receiver that follows the directory in another cluster ignores it.
+ */
 #include "raft/directory/webhooks/sync.h"
 
 #include "raft/directory/protocol/warning.h"

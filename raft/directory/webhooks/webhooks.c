@@ -1,4 +1,13 @@
-/* Applies the commands that change webhook endpoints and their delivery positions (backlog.h). */
+/*
+ * Applies the commands that change webhook endpoints and their delivery positions (backlog.h).
+ *
+ * A change of an endpoint holds for every event that is written after its answer. It cancels no
+ * request that is under way.
+ *
+ * An endpoint for one directory is paused with `name_reused` when another customer gets that name.
+ * It still gets the old directory.deleted. A load of the same directory, or a new directory with
+ * the same customer_id, causes no pause.
+ */
 #include "raft/directory/webhooks/backlog.h"
 
 #include <string.h>

@@ -30,7 +30,7 @@ Test(readme, the_tour_of_the_api_has_the_answers_that_it_says, .timeout = 60)
 
 Test(readme, the_example_of_directories_has_the_answers_that_it_says, .timeout = 60)
 {
-    type(1, "no such directory", "follow docs/reference/directories.md 'An example'");
+    type(1, "no such directory", "follow docs/reference/api.md 'Directories'");
 }
 
 Test(readme, the_example_of_events_has_the_answers_that_it_says, .timeout = 60)

@@ -1,5 +1,10 @@
-/* /tokens and /tokens/{id}. Only the request that creates a token sees its secret. The cluster
- * stores a hash. */
+/*
+ * /tokens and /tokens/{id}. Only the request that creates a token sees its secret. The cluster
+ * stores a hash.
+ *
+ * An unknown field of a new token gets 422, because a misspelt `directory` would give a token for
+ * all directories. A set-up link may not name a token `rollcallctl` or `console-session`.
+ */
 #include "app/worker/api/admin/admin.h"
 
 #include "app/shared/digest.h"

@@ -1,3 +1,13 @@
+/*
+ * A stream ends within 2 s of its token's expiry. A request with `wait` gets 401 when its token is
+ * revoked or expires. If its directory is deleted it gets 404, or 401 with a token that was bound
+ * to it. After 10 s without a leader it gets 503 with a replicated token, and otherwise an empty
+ * page. A node that is behind a cursor waits until it has caught up.
+ *
+ * In the SCIM view, each membership of a deleted user or group in other groups is sent as deleted.
+ * A resource has meta.location only with ROLLCALL_PUBLIC_URL, so that a change is the same at every
+ * node. The feed over all directories answers 410 if any deletion after the cursor is forgotten.
+ */
 #include "app/worker/api/feeds/feed.h"
 
 #include "app/worker/api/state.h"
