@@ -3,18 +3,6 @@
 
     ROLLCALL_TOKEN=… follower.py DATABASE follow URL
     follower.py DATABASE ask DIRECTORY USER-NAME
-
-Copy this file into your application; the package has it in /usr/share/doc/rollcall/examples. On a
-real cluster, it needs a `read` token that is bound to no directory.
-
-`follow` stores each page and its cursor in one transaction, so it may be killed at any time. It
-retries after no answer, 429 or 5xx, starts again after 410, and exits with 1 at any other refusal.
-
-`ask` prints whether a user is active, and its direct groups. An unknown or deleted user is not
-active. Until a copy is complete, also after 410, `ask` exits with 1.
-
-The copy is as old as the feed's last answer. If you must not trust an old copy, store the time with
-the cursor, and check it in `ask`.
 """
 import http.client
 import json
