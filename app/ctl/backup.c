@@ -1,4 +1,10 @@
-/* backup FILE: as a worker would, over the node's socket; and check FILE. */
+/*
+ * backup FILE: as a worker would, over the node's socket; and check FILE.
+ *
+ * A backup's FILE must not be a link, device or pipe. A killed backup may leave a file named
+ * `.FILE.` and 16 digits, which can be deleted. `check` counts `users` over all directories, but
+ * `next_id`, `changed` and the keys are those of `default`.
+ */
 #include "app/ctl/ctl.h"
 
 #include "app/ctl/caller.h"

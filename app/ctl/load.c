@@ -1,4 +1,13 @@
-/* directory load NAME FILE: sends one directory of a backup to a running cluster. */
+/*
+ * directory load NAME FILE: sends one directory of a backup to a running cluster.
+ *
+ * FILE is a backup of one directory, or of a whole cluster of 0.3.0 or later. The catalogue's
+ * roles, webhooks and tokens for all directories belong to the cluster, and are not loaded. Nor are
+ * the feed's deletions, or `frozen`. A load continues when the leader changes. It is refused if:
+ * - the file is damaged, or its time or sequences are more than 2 s ahead of the clock;
+ * - another directory has its name, its customer_id or its Google Workspace;
+ * - the catalogue lacks a role that the directory uses.
+ */
 #include "app/ctl/ctl.h"
 
 #include "app/ctl/caller.h"

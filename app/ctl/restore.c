@@ -2,6 +2,11 @@
  * restore FILE: makes the directory of a node's log, with nothing in it but the backup under the
  * name that a node looks for at its first start. The new cluster has a name of its own, so that no
  * node of the old one, with all that it remembers, can ever take part in it.
+ *
+ * A restore overwrites nothing, and reads the backups of every earlier release. Existing users keep
+ * their ids and ETags, and a repeated request gets its first answer. New ids, ETags and indexes
+ * begin at a random number above 2^40, so that they differ from those of the old cluster and of any
+ * other restore.
  */
 #include "app/ctl/ctl.h"
 

@@ -1,5 +1,12 @@
 # What the entry does with an empty volume: it founds a cluster only if ROLLCALL_BACKUP_REMOTE has no backups, and
-# restores one only if ROLLCALL_RESTORE names it. It never writes to the remote. docs/reference/backup.md has the rules.
+# restores one only if ROLLCALL_RESTORE names it. It never writes to the remote.
+#
+# - A node with ROLLCALL_MEMBERS or ROLLCALL_JOIN skips all this. Any other exits without a listing within 30 s.
+# - ROLLCALL_CLUSTER must be a name without backups, so that settings left from an earlier restore bring back nothing
+#   old.
+# - If the newest file is damaged, or several clusters have used the name, the start ends and lists files to choose
+#   from.
+# - An interrupted restore begins again at the next start.
 # shellcheck shell=bash disable=SC2154,SC2013,SC2015 # the entry sets the variables, and names have no blanks
 
 # Reads a listing. Backups lie at its top if the setting names a cluster's folder, or if a copy command wrote them.

@@ -1,3 +1,22 @@
+/*
+ * The checks of the node, and what each reports:
+ * - node: the node is down or hangs.
+ * - leader: no leader is known, or the node has not caught up.
+ * - member: another node is down. The leader also sees one that hangs.
+ * - disk: the log's disk hangs, or less than 10 % is free.
+ * - log: damaged entries are not repaired.
+ * - redis: Redis is down, or does not keep snapshots.
+ * - peer_certificate: the certificate for other nodes is invalid, or expires within 21 days.
+ * - backups_off: a single host takes no scheduled backups.
+ * - backup_late: a backup is 10 minutes overdue. The first is due at the node's start.
+ * - backup_uncopied: backups have waited 30 minutes for their copy.
+ * - sender: there are endpoints, and the sender is down or hangs.
+ * - webhooks_late: an event has waited 15 minutes, also at a paused endpoint.
+ * - webhooks_paused: a restore has paused an endpoint.
+ *
+ * `rollcallctl doctor` adds http, settings, tokens and https_certificate. ROLLCALL_DOCTOR_IGNORE
+ * can name any check but node and http. The alerts have the same thresholds.
+ */
 #include "raft/node/doctor.h"
 
 #include <inttypes.h>

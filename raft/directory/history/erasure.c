@@ -5,6 +5,18 @@
  *
  * Logs and snapshots still hold older copies of these rows. The counter `erased` is the index of
  * the last erasure, and tells each node to replace its older files.
+ *
+ * Besides the attributes in events, the tombstone and remembered answers, an erasure removes:
+ * - Refusals whose path has the user's id, or whose subject, path or detail has one of its names or
+ *   emails as whole words, in any case, width or normal form. Names are userName, displayName,
+ *   nickName, the full name, and an externalId of 8 bytes or more. Former names count while events
+ *   have them. A refusal that is being recorded meanwhile loses its subject, path and detail.
+ * - manager.displayName in users and events, wherever `manager.value` is its id. Each such user
+ *   gets a user.updated.
+ * - Missed sign-ins that have the user's id, key, userName or email.
+ * - Receivers' answers to the directory's webhooks, also those that are still under way.
+ * - The text of the source's error, and its admin if that was the user's main email and is nobody
+ *   else's.
  */
 #include "raft/directory/history/events.h"
 

@@ -1,3 +1,10 @@
+/*
+ * Some old copies of a disk escape the rules of lives.h even while other nodes keep running:
+ * - a copy that lacks only a leader's last writes, if the leader died before another node heard
+ *   that they were committed;
+ * - a copy from the time when the node was the only voter;
+ * - an earlier disk of the same term that no running node has seen.
+ */
 #include "raft/replica/recovery/lives.h"
 
 #include "raft/replica/flush.h"

@@ -1,6 +1,6 @@
 /*
  * What Prometheus is told by a real stack: promtool judges it, the counters move, and whatever
- * deploy/ says of metrics (alerts, dashboard, runbook) speaks of ones that are there.
+ * deploy/ says of metrics (alerts, dashboard) speaks of ones that are there.
  */
 #include "tests/e2e/http.h"
 #include "tests/e2e/operator.h"
@@ -143,11 +143,10 @@ Test(metrics, that_deploy_speaks_of_are_there, .timeout = 60)
     cr_expect_str_empty(output, "alerts.yml knows what is not there:\n%s", output);
     output = operator_does(&stack, 0, NULL, NAMES("grafana.json"));
     cr_expect_str_empty(output, "grafana.json knows what is not there:\n%s", output);
-    output = operator_does(
-        &stack, 0, NULL,
-        "for NAME in $(sed 's/^rollcall_//' $D/families); do "
-        "grep -q \"[\\`_]$NAME\\`\" $ROOT/docs/reference/monitoring.md || echo $NAME; done");
-    cr_expect_str_empty(output, "docs/reference/monitoring.md does not name\n%s", output);
+    output = operator_does(&stack, 0, NULL,
+                           "for NAME in $(cat $D/families); do "
+                           "grep -q \"^# HELP $NAME [^ ]\" $D/page || echo $NAME; done");
+    cr_expect_str_empty(output, "these metrics have no # HELP:\n%s", output);
     output =
         operator_does(&stack, 0, NULL,
                       "for NAME in $(cat $D/families); do "

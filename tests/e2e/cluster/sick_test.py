@@ -52,7 +52,7 @@ def pids(host, part):
 
 
 def start_haproxy():
-    page = Path(ROOT, "docs/operate/repair.md").read_text()
+    page = Path(ROOT, "docs/operate/monitoring.md").read_text()
     text = textwrap.dedent(re.search(r"^    listen rollcall\n(    .*\n)+", page, re.M)[0])
     text = re.sub(r"bind .*", f"bind 127.0.0.1:{BALANCER}", text)
     text = re.sub(r"10\.0\.0\.(\d):8080", lambda found: address(found[1]), text)

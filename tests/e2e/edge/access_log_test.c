@@ -94,7 +94,7 @@ static bool recipe_finds_each_write(void *stack)
 {
     static const char command[] =
         "recipe=$(sed -n 's|^    \\(jq .*\"4711\".*\\) /var/log/rollcall/access.log$|\\1|p' "
-        "\"$ROOT\"/docs/reference/monitoring.md); "
+        "\"$ROOT\"/docs/operate/monitoring.md); "
         "while read -r _ index; do "
         "found=$(eval \"$(echo \"$recipe\" | sed s/4711/$index/) $D/log/access.log\" | cut -d, "
         "-f2-4); "

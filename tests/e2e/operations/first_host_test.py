@@ -57,13 +57,13 @@ def the_guide_switches_tokens_on():
 
 
 def gets_a_standby_that_lacks_the_copy_script():
-    typed(1, block("standby", "member address"))
+    typed(1, block("repair", "member address"))
     with (STACK / "etc-1/rollcall.conf").open("a") as conf:
         conf.write(f"ROLLCALL_BACKUP_DIR={STACK}\nROLLCALL_BACKUP_COPY={STACK}/copy\n")
-    typed(1, block("standby", "setup host"))
+    typed(1, block("backup", "setup host"))
     with ThreadPoolExecutor() as pool:
-        joining = pool.submit(typed, 4, "exec 2>&1;" + block("standby", "setup --join"))
-        typed(1, block("standby", "member add 4"))
+        joining = pool.submit(typed, 4, "exec 2>&1;" + block("backup", "--join rollcall-host-4"))
+        typed(1, block("backup", "member add 4"))
     assert "backup-copy.env" in joining.result()
     assert f"needs {STACK}/copy" in typed(4, "rollcallctl setup --check 2>&1")
 

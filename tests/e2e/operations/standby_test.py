@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -B
 # test: standby/takes_over_by_its_guide_when_all_voters_are_lost nodes=0 ROLLCALL_WORKERS=1
-"""Types docs/operate/standby.md."""
+"""Types the steps for a standby in docs/operate/backup.md."""
 import os
 import re
 from concurrent.futures import ThreadPoolExecutor
@@ -12,8 +12,9 @@ from hosts import HOSTS, HTTP, RAFT, STOP, typed
 from scim import same, wait_until
 from web import connections, send
 
-PAGE = Path(os.environ["ROOT"], "docs/operate/standby.md").read_text()
-PREPARE, JOIN, ADD, *TAKE_OVER = re.findall(r"(?:^ {7}.*\n)+", PAGE, re.M)
+PAGE = Path(os.environ["ROOT"], "docs/operate/backup.md").read_text()
+SECTION = PAGE.split("## Keep a standby in another site\n")[1].split("\n## ")[0]
+PREPARE, JOIN, ADD, *TAKE_OVER = re.findall(r"(?:^ {7}.*\n)+", SECTION, re.M)
 acknowledged, headers = [], {}
 
 
