@@ -1,3 +1,10 @@
+/*
+ * The sender lists all lanes of an endpoint only when its node starts to lead, and after a
+ * creation, a PATCH or a sync of the whole endpoint. A request about one directory lists one lane.
+ *
+ * Each event is checked against the lane that asked for it. After another directory's event, the
+ * sender posts and saves nothing, and connects to the node again.
+ */
 #include "app/sender/sender.h"
 
 #include "app/sender/attempt.h"

@@ -1,3 +1,8 @@
+/*
+ * A leader whose disk is full hands over as soon as it cannot make its next segment, so that it can
+ * serve from the rest of its last segment meanwhile. A sick node campaigns late, but it still
+ * campaigns, because it may have the only log that can win.
+ */
 #include "raft/replica/handover.h"
 
 #include "raft/replica/fitness.h"

@@ -1,3 +1,7 @@
+/*
+ * Large sectors get a copy instead of padding, because the log has no record that could pad a
+ * block. A new kind of record would keep a node from going back to an earlier release.
+ */
 #include "raft/wal/tail_copy.h"
 
 #include "raft/base/crc32c.h"

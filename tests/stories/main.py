@@ -7,7 +7,18 @@
 #   nodes=0 needs=npm --unsafe --runs 10
 # test: clients/python_admits_the_right_people_in_life_stories
 #   nodes=0 --library python --seed ${SEED:-1} --runs 1 --provider entra pocket-id --next okta
-"""Tells life stories to the example application, in one directory for each seed and provider."""
+"""Tells life stories to the example application, in one directory for each seed and provider.
+
+A story without mistakes raises no warning, and the application's warnings end when the server's
+do. Two intended losses may warn, because they look like mistakes: the last holder of a role is
+demoted, or everybody leaves.
+
+If a mistake makes access differ from what a SCIM provider tried to send, a warning or the set-up
+page must say so, and following that advice must repair it.
+
+With Google or LDAP, a person is disabled during each mistake. That person must be out after one
+run, and everybody else must keep their account and roles, also after the repair.
+"""
 import argparse
 import signal
 import sys

@@ -1,7 +1,18 @@
 #!/usr/bin/python3 -B
 # test: clients/typescript_survives_a_careless_application nodes=0 needs=npm --seed ${SEED:-1}
 # test: clients/python_survives_a_careless_application nodes=0 --seed ${SEED:-1} --library python
-"""Stories of an application that invites, removes, reuses ids, fails and is restored."""
+"""Stories of an application that invites, removes, reuses ids, fails and is restored.
+
+After each round of steps, accounts, teams and profiles must equal what Rollcall has, and no leaver
+may have a session.
+
+Two cases are undecidable, and must stay rare. An unused invitation may reach another holder of its
+email after a rename, a restore or a late webhook. A person who was forgotten at going live may use
+a second account until the next single sign-on.
+
+In members/, a new step belongs in customer.py, a new check in oracle.py, and a new kind of sign-in
+in identity.py.
+"""
 import argparse
 import signal
 import sys

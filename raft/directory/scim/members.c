@@ -14,6 +14,10 @@
  *   Releasing keys:     RELEASE one user, group or waiting mapping per step.
  *   Deleting a role:    remove it from one user's LOSSES per step. If it is a common role, then
  *                       STRIP it from one waiting mapping per step, in all directories.
+ *
+ * Each membership is a row, so it costs the same in a group of any size. A member that does not
+ * exist is skipped: a provider may still list a deleted user, and a refusal would block all other
+ * members. Readers ignore the rows that a deleted group has left until they are swept.
  */
 #include "raft/directory/history/history_private.h"
 #include "raft/directory/roles/roles_private.h"

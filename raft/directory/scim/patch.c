@@ -7,6 +7,9 @@
  * A missing value is first created as null, then edited, and removed again if it is still null or
  * empty. Values from the request are copied in field by field in the same way, which drops their
  * nulls, empty arrays, empty objects and repeated names.
+ *
+ * A PATCH is one command, because concurrent changes would be lost if the worker read, changed and
+ * wrote back the resource. Its work is counted, not timed, so every node refuses the same PATCH.
  */
 #include "raft/directory/protocol/document_private.h"
 

@@ -8,6 +8,11 @@
  * From FORMAT_BOUNDS on, the texts are in TABLE_TEXTS, and retention.c expires texts and keys.
  * Before that format, keys are evicted like answers. Changing these rules needs a new cluster
  * format.
+ *
+ * Idempotency keys have their own table, so that an answer without a key stays small, and each
+ * directory has its own limit. The answer to a PATCH stores the user's texts, because a retry must
+ * get the first answer. After the texts have expired, a retry is still not executed, and shows the
+ * current user.
  */
 #include "raft/directory/protocol/key.h"
 #include "raft/directory/store/store_private.h"

@@ -1,3 +1,7 @@
+/*
+ * Each user's role mask is stored as a row, although it follows from the mappings and rules,
+ * because the event of a change needs the old roles.
+ */
 #include "raft/directory/store/role_masks.h"
 
 #include <string.h>
