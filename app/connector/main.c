@@ -1,4 +1,4 @@
-/* rollcall-connector copies the people of a source into a directory. See docs/reference/sources.md.
+/* rollcall-connector copies the people of a source into a directory. See docs/guides/sources.md.
  */
 #include "app/connector/commands.h"
 #include "app/connector/run.h"

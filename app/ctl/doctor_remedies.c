@@ -7,7 +7,7 @@ static const struct remedy {
     [DOCTOR_LEADER] =
         {"Run `systemctl start rollcall.target` on the hosts that are down, and check the network "
          "between them. A node catches up by itself. If most hosts have lost their data, follow "
-         "docs/reference/recovery.md.",
+         "docs/operate/repair.md.",
          "Start the containers that are down, and check the network between them. A node catches "
          "up by itself. If most volumes are lost, follow docs/operate/container.md."},
     [DOCTOR_MEMBER] = {"Run `systemctl start rollcall.target` and `rollcallctl doctor` on that "
@@ -23,11 +23,11 @@ static const struct remedy {
     [DOCTOR_LOG] =
         {"Start the other nodes, from which this one fetches the entries. If the problem stays, "
          "run `rollcallctl backup FILE` before any restart, because the log may not open again. "
-         "Then restart the node, and follow \"The log is damaged\" in docs/reference/recovery.md.",
+         "Then restart the node, and follow \"The log is damaged\" in docs/operate/repair.md.",
          NULL},
     [DOCTOR_REDIS] =
         {"Correct what `journalctl -u rollcall-redis -u rollcall-node` names, and run `systemctl "
-         "restart rollcall-redis`. For lost data, follow docs/reference/recovery.md.",
+         "restart rollcall-redis`. For lost data, follow docs/operate/repair.md.",
          "Correct what the container's log says of Redis. If Redis hangs, restart the container. "
          "For lost data, follow docs/operate/container.md."},
     [DOCTOR_PEER_CERTIFICATE] =
@@ -35,7 +35,7 @@ static const struct remedy {
          "file here, and run `rollcallctl setup --join FILE && systemctl reload rollcall-node`.",
          "Run `docker compose run --rm -T prepare`, or mount a new certificate from `rollcallctl "
          "tls issue ID`. The node loads it by itself. For the chart, follow "
-         "docs/reference/kubernetes.md."},
+         "docs/operate/kubernetes.md."},
     [DOCTOR_BACKUPS_OFF] =
         {"Add ROLLCALL_BACKUP_DIR=/var/backups/rollcall to /etc/rollcall/rollcall.conf, and run "
          "`systemctl restart rollcall-node rollcall-backup.timer`.",

@@ -1,5 +1,5 @@
-# See docs/reference/kubernetes.md. `nodes` cannot change after the installation; for `storage` and `backup.size`, see
-# "Volumes" in docs/reference/kubernetes.md.
+# See docs/operate/kubernetes.md. `nodes` cannot change after the installation; for `storage` and `backup.size`, see
+# "Volumes" in docs/operate/kubernetes.md.
 
 # 1 or 3.
 nodes: 3

@@ -15,7 +15,7 @@ groups:
           summary: "{{ $labels.job }}: no node knows a leader"
           description: "There is no connected majority of nodes. Writes and linearizable reads wait, then fail."
           action: "Nothing is lost. Start the nodes that are down, check the network, or
-            [recover](docs/reference/recovery.md#a-majority-is-lost-for-good)."
+            [recover](docs/operate/repair.md#a-majority-is-lost-for-good)."
       # Service discovery drops a pod without an address, so `up` is then missing, and not 0. The first
       # half names a cluster for a day, also beside healthy ones; the second lasts.
       - alert: RollcallGone
@@ -28,7 +28,7 @@ groups:
         annotations:
           summary: '{{ or $labels.job "rollcall" }}: Prometheus finds no host'
           description: "All pods are gone or pending, or the scrape configuration no longer selects them."
-          action: "Run `kubectl describe pods`, and check the [scrape configuration](docs/reference/kubernetes.md#monitoring). After
+          action: "Run `kubectl describe pods`, and check the [scrape configuration](docs/operate/kubernetes.md#monitoring). After
             removing a cluster, silence this alert for a day."
       - alert: RollcallMajorityEmpty
         expr: max by (namespace, job) (rollcall_raft_majority_empty) == 1
@@ -37,7 +37,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: a majority of the voters came back empty"
           description: "Acknowledged writes may be lost, so nothing is executed. Bring the disks back, or recover from a node that has its data."
-          action: "Follow [A majority came back empty](docs/reference/recovery.md#a-majority-came-back-empty)."
+          action: "Follow [A majority came back empty](docs/operate/repair.md#a-majority-came-back-empty)."
       - alert: RollcallClusterIdChanged
         expr: count by (namespace, job) (group by (namespace, job, cluster_id) (last_over_time(rollcall_cluster_info[1d]))) > 1
         labels: {severity: page}
@@ -83,7 +83,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the workers run, but their node does not"
           description: "Requests at this host are refused, and the cluster has one node less."
-          action: "Read the node's last log lines and its [exit code](docs/reference/configuration.md#exit-codes). The other hosts keep
+          action: "Read the node's last log lines and its [exit code](docs/operate/install.md#exit-codes). The other hosts keep
             serving."
       - alert: RollcallNotReady
         expr: rollcall_ready == 0
@@ -120,7 +120,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: an event has waited {{ $value | humanizeDuration }} for delivery"
           description: "A receiver fails, an endpoint is paused, or the leader's sender is down. GET /webhooks tells which."
-          action: "Read `paused` and `failing` of the [endpoints](docs/reference/webhooks.md). If neither is set, run
+          action: "Read `paused` and `failing` of the [endpoints](docs/guides/webhooks.md). If neither is set, run
             `systemctl status rollcall-sender` at the leader."
       - alert: RollcallSenderDown
         expr: rollcall_sender_up == 0 and rollcall_webhooks > 0
@@ -145,7 +145,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: a sync keeps failing"
           description: "The receiver's copy is incomplete. GET /webhooks shows its answer in `failing`."
-          action: "Repair the receiver of the [endpoint](docs/reference/webhooks.md)."
+          action: "Repair the receiver of the [endpoint](docs/guides/webhooks.md)."
       - alert: RollcallWorkersDie
         expr: delta((rollcall_worker_starts_total - rollcall_workers)[15m:30s]) > 3
         labels: {severity: ticket}
@@ -198,7 +198,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the standby is more than a minute behind"
           description: "If the voters are lost now, so are the writes that it lacks."
-          action: "Check the disk of the [standby](docs/operate/standby.md), and the link between the sites. It catches up by itself."
+          action: "Check the disk of the [standby](docs/operate/backup.md#keep-a-standby-in-another-site), and the link between the sites. It catches up by itself."
       - alert: RollcallLeaderChangesOften
         expr: increase(rollcall_raft_leader_changes_total[15m]) > 4
         labels: {severity: ticket}
@@ -213,7 +213,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: two nodes have different data"
           description: "Their logs or states differ. Acknowledged writes may exist on only one of them."
-          action: "Restart neither node, and follow [Nodes that differ](docs/reference/recovery.md#nodes-that-differ)."
+          action: "Restart neither node, and follow [Nodes that differ](docs/operate/repair.md#nodes-that-differ)."
 
       # --- disk and snapshots -------------------------------------------------------------------
       - alert: RollcallWriteRefusedDiskFull
@@ -271,7 +271,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: saw a node whose disk was restored from an earlier copy"
           description: "It lost entries that it had acknowledged. It gets them again if the other nodes still have them."
-          action: "Find out who [put the copy back](docs/reference/recovery.md#never-bring-a-node-back-from-a-copy). The node catches up by
+          action: "Find out who [put the copy back](docs/operate/repair.md#never-bring-a-node-back-from-a-copy). The node catches up by
             itself."
       - alert: RollcallLogGrows
         expr: rollcall_wal_size_bytes > 2e9
@@ -296,7 +296,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: Redis does not keep snapshots"
           description: "So the log cannot be shortened and grows; service goes on."
-          action: "Correct the [setting of Redis](docs/reference/redis.md) that `snapshot_failed` names."
+          action: "Correct the [setting of Redis](docs/operate/install.md#use-another-redis) that `snapshot_failed` names."
       - alert: RollcallErasureOverdue
         expr: rollcall_erasure_overdue_seconds > 0
         for: 5m
@@ -304,7 +304,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: files still hold what was erased"
           description: "The log or the files of Redis were not renewed within ROLLCALL_ERASE_S."
-          action: "Find the [cause](docs/reference/erasure.md#how-the-files-are-renewed)."
+          action: "Find the [cause](docs/operate/erasure.md#check-that-the-files-are-renewed)."
       - alert: RollcallBackupsOff
         expr: |
           max by (namespace, job) (rollcall_backup_interval_seconds) == 0
@@ -323,7 +323,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: no scheduled backup has succeeded within its interval"
           description: "A restore would lose more writes than planned. Read journalctl -u rollcall-backup."
-          action: "Correct what the journal names, and start that unit. Check its [timer](docs/reference/backup.md#scheduled-backups) and
+          action: "Correct what the journal names, and start that unit. Check its [timer](docs/operate/backup.md#schedule-backups) and
             the clock."
       - alert: RollcallBackupNotCopied
         expr: abs(time() - (rollcall_backup_uncopied_timestamp_seconds > 0)) > 1800 and rollcall_backup_interval_seconds > 0
@@ -331,14 +331,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: backups have waited half an hour for their copy"
           description: "They would be lost with this site. Read journalctl -u rollcall-backup-copy, or the container's log."
-          action: "Correct the [copy command](docs/reference/backup.md#copies) or its destination. The next run tries again."
+          action: "Correct the [copy command](docs/operate/backup.md#copy-backups-to-another-site) or its destination. The next run tries again."
       - alert: RollcallStateGone
         expr: rollcall_snapshot_state{state="gone-everywhere"} == 1
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }}: no node holds the users any more"
           description: "The Redis data of all nodes was lost. Bring one back from a copy, or restore a backup."
-          action: "Follow [Redis data is lost](docs/reference/recovery.md#redis-data-is-lost)."
+          action: "Follow [Redis data is lost](docs/operate/repair.md#redis-data-is-lost)."
 
       # --- access -------------------------------------------------------------------------------
       - alert: RollcallTokensRefused
@@ -356,7 +356,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: {{ $value }} tokens in use expire within 14 days"
           description: "Their providers and applications will get 401. Rotate them, and revoke the old ones."
-          action: "Find them in `GET /tokens`, and [rotate them](docs/reference/directories.md#tokens)."
+          action: "Find them in `GET /tokens`, and [rotate them](docs/reference/api.md#tokens)."
       - alert: RollcallMassRemoval
         expr: quantile by (namespace, job) (0.5, rollcall_mass_removals) > 0
         labels: {severity: ticket}

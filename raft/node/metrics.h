@@ -1,7 +1,7 @@
 /*
  * What this node tells Prometheus: its part in consensus, its log, its snapshots, what waits, and
  * the process. Everything is counted where it happens (replica_measures, wal_measures) and only
- * written here, when somebody asks. docs/reference/monitoring.md says what to watch.
+ * written here, when somebody asks. docs/operate/monitoring.md says what to watch.
  */
 #ifndef ROLLCALL_NODE_METRICS_H
 #define ROLLCALL_NODE_METRICS_H

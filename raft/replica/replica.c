@@ -52,7 +52,7 @@ static void log_diverged(struct replica *replica, const struct raft_result *resu
     driver_log(&replica->driver, "log_diverged",
                "entry %" PRIu64 " is committed at node %" PRIu64 " (term %" PRIu64
                "), but node %" PRIu64 " has another entry there (term %" PRIu64
-               "): the two have different histories; see docs/reference/recovery.md",
+               "): the two have different histories; see docs/operate/repair.md",
                result->diverged.index.n, result->diverged.node.n, result->diverged.term.n,
                result->diverged.other.n, result->diverged.other_term.n);
 }

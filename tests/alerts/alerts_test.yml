@@ -17,7 +17,7 @@ tests:
             exp_annotations:
               summary: "rollcall: no node knows a leader"
               description: "There is no connected majority of nodes. Writes and linearizable reads wait, then fail."
-              action: "Nothing is lost. Start the nodes that are down, check the network, or [recover](docs/reference/recovery.md#a-majority-is-lost-for-good)."
+              action: "Nothing is lost. Start the nodes that are down, check the network, or [recover](docs/operate/repair.md#a-majority-is-lost-for-good)."
       - {eval_time: 3m, alertname: RollcallNoLeader, exp_alerts: []}
 
   - name: an empty majority is one alert for the cluster, even if only one node reports it
@@ -34,7 +34,7 @@ tests:
             exp_annotations:
               summary: "rollcall: a majority of the voters came back empty"
               description: "Acknowledged writes may be lost, so nothing is executed. Bring the disks back, or recover from a node that has its data."
-              action: "Follow [A majority came back empty](docs/reference/recovery.md#a-majority-came-back-empty)."
+              action: "Follow [A majority came back empty](docs/operate/repair.md#a-majority-came-back-empty)."
       - {eval_time: 90s, alertname: RollcallMajorityEmpty, exp_alerts: []}
 
   - name: a full disk is an alert at once
@@ -68,7 +68,7 @@ tests:
             exp_annotations:
               summary: "a: saw a node whose disk was restored from an earlier copy"
               description: "It lost entries that it had acknowledged. It gets them again if the other nodes still have them."
-              action: "Find out who [put the copy back](docs/reference/recovery.md#never-bring-a-node-back-from-a-copy). The node catches up by itself."
+              action: "Find out who [put the copy back](docs/operate/repair.md#never-bring-a-node-back-from-a-copy). The node catches up by itself."
       - {eval_time: 2h, alertname: RollcallDiskRolledBack, exp_alerts: []}
       - eval_time: 2h
         alertname: RollcallNodesDiffer
@@ -77,7 +77,7 @@ tests:
             exp_annotations:
               summary: "b: two nodes have different data"
               description: "Their logs or states differ. Acknowledged writes may exist on only one of them."
-              action: "Restart neither node, and follow [Nodes that differ](docs/reference/recovery.md#nodes-that-differ)."
+              action: "Restart neither node, and follow [Nodes that differ](docs/operate/repair.md#nodes-that-differ)."
 
   - name: a disk that fills is an alert while there is still time
     interval: 1m
@@ -125,7 +125,7 @@ tests:
             exp_annotations:
               summary: "a: no node holds the users any more"
               description: "The Redis data of all nodes was lost. Bring one back from a copy, or restore a backup."
-              action: "Follow [Redis data is lost](docs/reference/recovery.md#redis-data-is-lost)."
+              action: "Follow [Redis data is lost](docs/operate/repair.md#redis-data-is-lost)."
       - {eval_time: 1m, alertname: RollcallStateGone, exp_alerts: []}
 
   - name: readiness that says no is no error, and clients' mistakes are none
@@ -236,7 +236,7 @@ tests:
             exp_annotations:
               summary: "rollcall: 2 tokens in use expire within 14 days"
               description: "Their providers and applications will get 401. Rotate them, and revoke the old ones."
-              action: "Find them in `GET /tokens`, and [rotate them](docs/reference/directories.md#tokens)."
+              action: "Find them in `GET /tokens`, and [rotate them](docs/reference/api.md#tokens)."
       - {eval_time: 8m, alertname: RollcallTokensExpire, exp_alerts: []}
 
   - name: a mass removal is one ticket, and a node that is cut off neither hides nor prolongs it
@@ -334,7 +334,7 @@ tests:
             exp_annotations:
               summary: "a: files still hold what was erased"
               description: "The log or the files of Redis were not renewed within ROLLCALL_ERASE_S."
-              action: "Find the [cause](docs/reference/erasure.md#how-the-files-are-renewed)."
+              action: "Find the [cause](docs/operate/erasure.md#check-that-the-files-are-renewed)."
       - {eval_time: 8m, alertname: RollcallErasureOverdue, exp_alerts: []}
 
   - name: one loss is a ticket for an hour
@@ -368,7 +368,7 @@ tests:
             exp_annotations:
               summary: "rollcall: a sync keeps failing"
               description: "The receiver's copy is incomplete. GET /webhooks shows its answer in `failing`."
-              action: "Repair the receiver of the [endpoint](docs/reference/webhooks.md)."
+              action: "Repair the receiver of the [endpoint](docs/guides/webhooks.md)."
       - {eval_time: 18m, alertname: RollcallSyncFailing, exp_alerts: []}
 
   - name: a late webhook is one ticket for the cluster, and a node that is cut off does not prolong it
@@ -385,5 +385,5 @@ tests:
             exp_annotations:
               summary: "rollcall: an event has waited 22m 0s for delivery"
               description: "A receiver fails, an endpoint is paused, or the leader's sender is down. GET /webhooks tells which."
-              action: "Read `paused` and `failing` of the [endpoints](docs/reference/webhooks.md). If neither is set, run `systemctl status rollcall-sender` at the leader."
+              action: "Read `paused` and `failing` of the [endpoints](docs/guides/webhooks.md). If neither is set, run `systemctl status rollcall-sender` at the leader."
       - {eval_time: 24m, alertname: RollcallWebhooksLate, exp_alerts: []}

@@ -16,7 +16,7 @@ tests:
             exp_annotations:
               summary: "a: no scheduled backup has succeeded within its interval"
               description: "A restore would lose more writes than planned. Read journalctl -u rollcall-backup."
-              action: "Correct what the journal names, and start that unit. Check its [timer](docs/reference/backup.md#scheduled-backups) and the clock."
+              action: "Correct what the journal names, and start that unit. Check its [timer](docs/operate/backup.md#schedule-backups) and the clock."
       - {eval_time: 13h, alertname: RollcallBackupOverdue, exp_alerts: []}
       - {eval_time: 14h, alertname: RollcallBackupOverdue, exp_alerts: *overdue}
       - {eval_time: 20h, alertname: RollcallBackupOverdue, exp_alerts: []}
@@ -37,5 +37,5 @@ tests:
             exp_annotations:
               summary: "a: backups have waited half an hour for their copy"
               description: "They would be lost with this site. Read journalctl -u rollcall-backup-copy, or the container's log."
-              action: "Correct the [copy command](docs/reference/backup.md#copies) or its destination. The next run tries again."
+              action: "Correct the [copy command](docs/operate/backup.md#copy-backups-to-another-site) or its destination. The next run tries again."
       - {eval_time: 3h, alertname: RollcallBackupNotCopied, exp_alerts: []}

@@ -16,7 +16,7 @@ tests:
             exp_annotations: &gone
               summary: "rollcall: Prometheus finds no host"
               description: "All pods are gone or pending, or the scrape configuration no longer selects them."
-              action: "Run `kubectl describe pods`, and check the [scrape configuration](docs/reference/kubernetes.md#monitoring). After removing a cluster, silence this alert for a day."
+              action: "Run `kubectl describe pods`, and check the [scrape configuration](docs/operate/kubernetes.md#monitoring). After removing a cluster, silence this alert for a day."
       - eval_time: 30h
         alertname: RollcallGone
         exp_alerts: [{exp_labels: {severity: page}, exp_annotations: *gone}]
@@ -41,7 +41,7 @@ tests:
             exp_annotations:
               summary: "rollcall: an event has waited 1h 0m 0s for delivery"
               description: "A receiver fails, an endpoint is paused, or the leader's sender is down. GET /webhooks tells which."
-              action: "Read `paused` and `failing` of the [endpoints](docs/reference/webhooks.md). If neither is set, run `systemctl status rollcall-sender` at the leader."
+              action: "Read `paused` and `failing` of the [endpoints](docs/guides/webhooks.md). If neither is set, run `systemctl status rollcall-sender` at the leader."
 
   - name: backups that were switched off are reported, but not those that never were on
     interval: 1h

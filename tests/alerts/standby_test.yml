@@ -21,5 +21,5 @@ tests:
             exp_annotations:
               summary: "4: the standby is more than a minute behind"
               description: "If the voters are lost now, so are the writes that it lacks."
-              action: "Check the disk of the [standby](docs/operate/standby.md), and the link between the sites. It catches up by itself."
+              action: "Check the disk of the [standby](docs/operate/backup.md#keep-a-standby-in-another-site), and the link between the sites. It catches up by itself."
       - {eval_time: 11m, alertname: RollcallStandbyLags, exp_alerts: []}

@@ -1,4 +1,4 @@
-// A receiver that keeps directories in memory, by the three rules of docs/reference/webhooks.md.
+// A receiver that keeps directories in memory, by the three rules of docs/guides/webhooks.md.
 // Its only cast gives the verified body its generated type.
 import {once} from 'node:events';
 import {createServer} from 'node:http';

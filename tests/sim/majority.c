@@ -26,7 +26,7 @@ static void wipe_majority(struct world *world, const struct machine *survivor)
 bool majority_lose(struct world *world)
 {
     /* Empty nodes whose options name no survivor found another cluster
-     * (docs/reference/recovery.md). */
+     * (docs/operate/repair.md). */
     if (world->nodes < 3 || world->lies || world->hostile.lied || world->counts.waived > 0)
         return true;
     struct machine *survivor = restores_source(world);

@@ -250,7 +250,7 @@ static bool served(struct world *world, uint32_t core, enum op_kind kind, uint64
 }
 
 /* An emptied node takes the cluster id of the first node that answers, also of one with a foreign
- * folder. The members then refuse it, and docs/reference/troubleshooting.md says to empty it again.
+ * folder. The members then refuse it, and docs/operate/monitoring.md says to empty it again.
  */
 static void empty_captured(struct world *world)
 {

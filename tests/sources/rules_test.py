@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -B
 # test: source_rules/hold_against_a_real_server
-"""The rules of docs/reference/sources.md, with a real OpenLDAP and a real cluster."""
+"""The rules of docs/guides/sources.md, with a real OpenLDAP and a real cluster."""
 import os
 
 from ldap_customer import FAILED, HELD, Customer, World, run_cases

@@ -168,7 +168,7 @@ static bool link_files(struct import_batch *batch)
     if (is_new && has_groups && linker.memberships.count == 0)
         log_event("import_incomplete",
                   "text=\"all groups are empty: some servers, such as Polis, leave out members "
-                  "and cut their lists short; see docs/reference/import-export.md\"");
+                  "and cut their lists short; see docs/guides/migrate.md\"");
     return linker_finish(&linker) || import_fail(first, "members and managers", linker.why);
 }
 

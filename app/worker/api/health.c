@@ -67,7 +67,7 @@ static struct checks run_checks(const struct call_status_response *status, const
     checks.fault[CHECK_NODE] = checks.fault[CHECK_LEADER] = NULL;
     if (majority_is_empty(status))
         checks.fault[CHECK_LEADER] = "a majority of the voters came back empty; bring their disks "
-                                     "back, or recover as docs/reference/recovery.md says";
+                                     "back, or recover as docs/operate/repair.md says";
     else if (status->leader == 0)
         checks.fault[CHECK_LEADER] = can_be_called(status)
                                          ? call_reason_text(CALL_NO_LEADER)

@@ -428,7 +428,7 @@ static const char *why_no_leader(const struct driver *driver, bool majority_empt
 {
     if (majority_empty)
         return "a majority of the voters came back empty; bring their disks back, or recover as "
-               "docs/reference/recovery.md says";
+               "docs/operate/repair.md says";
     const struct membership *membership = driver->membership;
     uint32_t heard = 0;
     for (uint32_t i = 0; i < RAFT_PEERS_MAX; i++)

@@ -133,7 +133,7 @@ static void log_put_back(const struct lives *lives, const struct driver *driver)
     const struct peer_life *life = &lives->testimony;
     const char *alone = driver->membership->voters == 0
                             ? "; no other node votes, so nobody can tell which these are: see \"A "
-                              "majority is lost for good\" in docs/reference/recovery.md"
+                              "majority is lost for good\" in docs/operate/repair.md"
                             : "";
     driver_log(
         driver, "log_rolled_back",

@@ -347,7 +347,7 @@ static void report_empty_majority(struct rejoin *rejoin, const struct driver *dr
         driver_log(driver, "majority_empty",
                    "a majority of the voters came back empty, so acknowledged writes may be lost "
                    "and nothing is executed. This node %s. Bring the lost disks back, or recover "
-                   "as docs/reference/recovery.md says",
+                   "as docs/operate/repair.md says",
                    self_is_empty(driver) ? "is one of them" : "still has its log: keep its data");
     rejoin->majority_empty = lost;
 }

@@ -285,7 +285,7 @@ bool repair_scrubbed(struct repair *repair, const struct driver *driver,
                scrubbed->lost_payloads,
                scrubbed->unknown > 0
                    ? "; it is unknown what else was there: this process continues from memory, but "
-                     "the next start would end the log there (see docs/reference/recovery.md)"
+                     "the next start would end the log there (see docs/operate/repair.md)"
                    : "");
     return scrubbed->unknown > 0 || (scrubbed->lost_payloads > 0 && driver_alone(driver));
 }

@@ -39,11 +39,11 @@ static void compare(struct digests *digests, const struct driver *driver, uint32
         return;
     theirs->differs = true; /* for good: once is enough */
     driver->measures->state_diverged++;
-    driver_log(
-        driver, "state_diverged",
-        "after entry %" PRIu64 " the states of node %" PRIu64 " (digest %016" PRIx64
-        ") and node %" PRIu64 " (digest %016" PRIx64 ") differ; see docs/reference/recovery.md",
-        index, driver->options.node, ours, driver->membership->peer[who].id.n, theirs->digest);
+    driver_log(driver, "state_diverged",
+               "after entry %" PRIu64 " the states of node %" PRIu64 " (digest %016" PRIx64
+               ") and node %" PRIu64 " (digest %016" PRIx64 ") differ; see docs/operate/repair.md",
+               index, driver->options.node, ours, driver->membership->peer[who].id.n,
+               theirs->digest);
 }
 
 void digests_received(struct digests *digests, const struct driver *driver, raft_node_id from,

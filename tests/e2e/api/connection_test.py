@@ -70,7 +70,7 @@ def _may_at_source(role: str, method: str, path: str) -> bool:
 
 
 def _may(role: str, home: str | None, method: str, path: str, body: Any) -> bool:
-    """The rules of docs/reference/security.md and docs/reference/directories.md.
+    """The rules of docs/operate/secure.md and docs/reference/api.md.
 
     `home` is the token's directory.
     """

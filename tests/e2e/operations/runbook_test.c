@@ -1,5 +1,5 @@
 /*
- * The procedures of docs/reference/recovery.md, carried out with the development scripts.
+ * The procedures of docs/operate/repair.md, carried out with the development scripts.
  */
 #include "tests/e2e/http.h"
 #include "tests/e2e/load.h"

@@ -1,6 +1,6 @@
 /*
  * Hosts that get this version one by one, while the others run a release, or go back to it, as
- * docs/reference/releases.md describes. The releases are in build/upgrade (tests/upgrade/build).
+ * docs/operate/upgrade.md describes. The releases are in build/upgrade (tests/upgrade/build).
  */
 #include "tests/e2e/http.h"
 #include "tests/e2e/load.h"

@@ -1,6 +1,6 @@
 /*
  * The rows that receivers keep. Every receiver follows the three rules of
- * docs/reference/webhooks.md, so one whose endpoint gets `sync` later begins with stale rows. These
+ * docs/guides/webhooks.md, so one whose endpoint gets `sync` later begins with stale rows. These
  * rules hold against truth.h:
  *
  *  1. A page is the truth as of its sequence number, and has 64 KiB or one resource. So is `live`

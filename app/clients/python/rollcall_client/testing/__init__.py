@@ -1,4 +1,4 @@
-"""A fake of Rollcall's server for an application's unit tests. See docs/reference/fake.md."""
+"""A fake of Rollcall's server for an application's unit tests. See docs/guides/example.md."""
 
 from .customer import FakeCustomer, FakeGroup, FakePerson
 from .server import FakeServer

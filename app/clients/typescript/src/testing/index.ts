@@ -1,3 +1,3 @@
-// A fake of Rollcall's server for an application's unit tests. See docs/reference/fake.md.
+// A fake of Rollcall's server for an application's unit tests. See docs/guides/example.md.
 export type { FakeCustomer, FakeGroup, FakePerson, PersonDetails } from './customer.js';
 export { FakeServer, type Receiver } from './server.js';
