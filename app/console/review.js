@@ -80,7 +80,10 @@ export function rowsOf(access, titles, {match, default_role}) {
   return rows.map(row => [id, name, userName, email, externalId, ...row]);
 }
 
-/** Saves the review, but never a part of it. @param {import('./mappings.js').Host} host @param {string} separator */
+/**
+ * Saves the review, but never a part of it. It is read page by page, so it can include changes that arrive meanwhile.
+ * @param {import('./mappings.js').Host} host @param {string} separator
+ */
 async function downloadReview({directory, explain}, separator) {
   const bar = make('progress', {'aria-label': 'People read'}), note = make('p', {role: 'status'}, 'Reading …');
   const notice = make('div', {class: 'notice', role: 'alert'});

@@ -238,7 +238,8 @@ void serve_request(struct exchange *x)
     const struct route *route = &x->request.route;
     x->request.astray = (route->astray && may_be_provider(&x->request)) ||
                         (route->mistakable && access_has_scim_form(&x->request));
-    /* A SCIM request counts in its endpoint's metrics even if its token is wrong. */
+    /* A SCIM request counts in its endpoint's metrics even if its token is wrong. A probe from
+     * nginx counts under "elsewhere", because the request itself follows. */
     if (route->scim && !x->request.probe)
         x->counted_as = route->index;
     if (fault != NULL) {

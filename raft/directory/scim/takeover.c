@@ -61,6 +61,8 @@ static bool gives_first_key(const struct group_row *group, struct bytes document
     return person_key(group->document).len == 0 && person_key(document).len > 0;
 }
 
+/* The writer is unknown if the group is from before format 8, or if a provider wrote it before a
+ * load. Such a group counts as another provider's. */
 static bool has_no_other_writer(const struct applying *entry, const struct group_row *group)
 {
     return group->writer == WRITER_NONE ||
