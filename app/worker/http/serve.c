@@ -246,6 +246,7 @@ void serve_request(struct exchange *x)
         respond_problem(x, PROBLEM_BAD_REQUEST, fault);
         return;
     }
+    /* A burst of these requests waits instead of getting 503. The node limits each directory. */
     x->call.patient = route->scim || route->directory.len > 0;
     x->target = (struct scope){.directory = route->directory};
     if (!is_granted(x))
