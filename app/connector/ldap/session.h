@@ -90,7 +90,7 @@ enum session_outcome session_test(struct session *session, const char *dn, const
 /* Returns true if the entry has the value. If access is denied, the session fails. */
 bool session_compare(struct session *session, const char *dn, enum dialect_attribute attribute,
                      const char *value);
-/* Returns true if the server's schema has this attribute. */
+/* Returns false only if the server's schema is known to lack this attribute. */
 bool session_knows(struct session *session, const char *name);
 /* Returns "--user-filter" or "--group-filter", for use in messages. */
 const char *session_filter_option(enum record_class kind);

@@ -51,7 +51,7 @@ struct import {
     int journal_fd;       /* -1 for standard input, which has no journal */
     uint64_t sent_before; /* An earlier run may have sent the lines with a lower `rank`. */
     uint64_t index;       /* the last log entry known to belong to this import */
-    FILE *refused;        /* FILE.refused, or NULL if no row was refused */
+    FILE *refused;        /* where refused rows go, or NULL until a row is refused */
     uint64_t run;         /* random; makes this run's request ids unique */
     uint64_t first, next;
     struct line line[PIPELINE_WRITES_MAX]; /* the lines whose outcome is not recorded yet */

@@ -186,7 +186,8 @@ static void put_assignment(struct compiler *c, enum patch_verb verb, struct scim
     if (path.spelled.len > 0)
         put_template(c, verb, &path, &template);
     /* Release 0.3.0 may have stored this attribute under a wrongly split URN, so that copy is
-     * removed. An `add` must keep an array's elements, so it lists none to remove. */
+     * removed. For an `add`, the removal gets the value `[]`, so that it deletes a single value
+     * but keeps an array's elements. */
     if (value.at[0] != '{' && (value.at[0] != '[' || verb == PATCH_REPLACE))
         remove_misplaced(c, &path, bytes_of_text(verb == PATCH_ADD ? "[]" : ""));
     if (quirk_is_reference(path.attribute))

@@ -9,7 +9,7 @@ struct staged {
     struct cut cut;
     struct call_write last;
     uint32_t number; /* the number of the part that is being sent */
-    bool in_doubt;   /* the last entry may have been executed */
+    bool in_doubt;   /* the final entry, which executes the command, has an unknown outcome */
     void (*on_answer)(struct node_call *, const struct node_answer *);
     uint8_t entry[CUT_ENTRY_BYTES_MAX];
     uint8_t command[];

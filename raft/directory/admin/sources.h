@@ -15,7 +15,8 @@ enum source_refusal sources_release(struct applying *entry);
 /* Refuses a connector's write of users or groups if its run is no longer current, or its Workspace
  * is not verified. Returns SOURCE_ACCEPTED for every other write. */
 enum source_refusal sources_fence(const struct applying *entry);
-/* Sets the warnings `source` and `skipped`. The profile may then borrow from `states`. */
+/* Sets the warnings `source` and `skipped`. The profile may then point into the buffer `states`,
+ * so keep that until the profile is stored. */
 void sources_warn(const struct state_view *view, struct profile_row *profile, uint64_t now_ms,
                   uint8_t states[static WARNING_STATES_BYTES_MAX]);
 /* When a directory is loaded from a backup, prepares its source's row for the new directory number

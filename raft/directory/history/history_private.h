@@ -38,7 +38,7 @@ bool erasure_next(struct applying *entry, uint64_t id, struct mentions *mentions
 void erasure_redact(const struct state_view *view, struct refusal *refusal);
 /* Call this if the current entry carries personal data that was read at index `basis`. If the
  * directory has had an erasure since then, the log may hold erased data again, even if no row
- * stores it. In that case, this makes the nodes replace their files once more. */
+ * stores it. In that case, the entry counts as an erasure, so that the nodes purge it from disk. */
 void erasure_cover_entry(struct state_view *view, struct bytes name, uint64_t basis);
 
 #endif
