@@ -85,6 +85,13 @@ static struct bytes mask(struct bytes text, struct bytes headers, uint8_t *buffe
     return writer_bytes(&copy);
 }
 
+static uint32_t linger_ms(uint32_t events)
+{
+    assert(events > 0);
+    uint32_t ms = (events - 1) * ATTEMPT_LINGER_STEP_MS;
+    return ms < ATTEMPT_LINGER_MAX_MS ? ms : ATTEMPT_LINGER_MAX_MS;
+}
+
 static void post_next(struct attempt *a, bool is_sync);
 
 /* Handles the result of a POST. A failure is logged without the URL and the response, because they
@@ -112,7 +119,7 @@ static void on_posted(struct post *post)
      * effect, because the node then ignores the 410. */
     outcome->is_outdated = outcome->basis < (post->status == 410 ? a->receiver->settings.version
                                                                  : a->lane->retry_epoch);
-    outcome->linger_ms = a->is_batch ? ATTEMPT_LINGER_MS : 0;
+    outcome->linger_ms = a->is_batch ? linger_ms(outcome->count) : 0;
     if (!is_delivered)
         log_event("webhook_failed",
                   "webhook=%" PRIu64 " directory=%s sequence=%" PRIu64 " status=%" PRIu32

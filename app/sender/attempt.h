@@ -21,8 +21,11 @@
 /* To bound memory, a batch is sent after a single read from the node while the bodies of all
  * running requests together exceed this size. */
 #define ATTEMPTS_BYTES_MAX (64u << 20)
-/* After a batch that was not full, a lane waits this long for more events to accumulate. */
-#define ATTEMPT_LINGER_MS 20u
+/* After a batch that was not full, a lane waits for more events to accumulate. It waits one step
+ * for each event of that batch but the first. So a single event does not delay the next, while a
+ * burst of more than one event per step soon reaches the longest wait. */
+#define ATTEMPT_LINGER_STEP_MS 2u
+#define ATTEMPT_LINGER_MAX_MS  20u
 
 struct attempt;
 

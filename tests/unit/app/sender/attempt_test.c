@@ -191,6 +191,27 @@ Test(attempt, a_rotated_secret_signs_only_until_its_end)
     }
 }
 
+/* Delivers a batch, and returns how long its lane then holds back a new event. */
+static uint64_t wait_after_batch_ms(uint64_t events)
+{
+    struct lane *lane = begin("north");
+    for (uint64_t sequence = 1; sequence <= events; sequence++)
+        give("north", sequence, sequence == events);
+    reply(200);
+    schedule_wake(&endpoint.schedule, bytes_of_text("north"));
+    if (lane->events.state == FLOW_READY)
+        return 0;
+    return lane->events.backoff_until_ms - endpoint.schedule.answered_ms;
+}
+
+Test(attempt, a_lane_waits_in_proportion_to_its_last_batch)
+{
+    cr_assert(eq(u64, wait_after_batch_ms(2), 2));
+    cr_assert(eq(u64, wait_after_batch_ms(6), 10));
+    cr_assert(eq(u64, wait_after_batch_ms(99), 20));
+    cr_assert(eq(u64, wait_after_batch_ms(1), 0));
+}
+
 Test(attempt, beyond_64_mib_of_bodies_a_batch_is_one_page)
 {
     for (unsigned i = 0; i < 100; i++) {
