@@ -23,6 +23,7 @@ from .roles import declare_roles
 from .rules import Account, steps
 from .rules.identity import Claims, text
 from .rules.messages import Json
+from .storage.batch import store_of
 from .storage.drivers import open_sql
 from .storage.locks import expect_writes
 from .storage.migration import migrate
@@ -476,7 +477,7 @@ class Rollcall:
         return open_sql(db, self._lock_timeout)
 
     def _store(self, db: Any, customer: str) -> Store:
-        return Store(self._sql(db), customer)
+        return store_of(self._sql(db), customer)
 
     def _engine(self, db: Any, customer: str) -> Engine:
         return Engine(self._options, self._api, self._store(db, customer))

@@ -3,10 +3,9 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 from functools import partial
-from typing import Any
+from typing import Any, TypeVar
 
 from .api import Api
-from .callbacks import Origin
 from .errors import Refused, Unavailable
 from .lookups import is_local, look_up
 from .options import Options
@@ -15,7 +14,9 @@ from .rules.steps import Accepted, Answers, Outcome, Question, Refusal, Step
 from .storage.locks import expect_writes
 from .storage.scope import load_scope
 from .storage.store import Store
-from .writer import Writer, writing
+from .writer import Writer, write_batch, writing
+
+_T = TypeVar("_T")
 
 LOOKUPS_MAX = 10
 
@@ -33,9 +34,13 @@ class Engine:
         self.store = store
         self.customer = store.name
 
-    def write(self, origin: Origin = "call") -> AbstractContextManager[Writer]:
+    def write(self) -> AbstractContextManager[Writer]:
         """Locks the customer until the transaction ends."""
-        return writing(self.options, self.store, origin)
+        return writing(self.options, self.store)
+
+    def write_batch(self, work: Callable[[Writer], _T]) -> _T:
+        """Locks the customer, and runs a portion of `catch_up`, perhaps twice."""
+        return write_batch(self.options, self.store, "catch_up", work)
 
     def take(self, step: Step) -> Outcome:
         """Takes a step that needs no answer of Rollcall."""

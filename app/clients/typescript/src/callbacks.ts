@@ -2,22 +2,32 @@
 import type { Group, Options } from './options.js';
 import type { Account } from './records.js';
 import type { Sql } from './storage/sql.js';
+import type { Store } from './storage/store.js';
 
 /** What has caused a write. Only a `call` has a caller who can handle a callback's error. */
 export type Origin = 'call' | 'webhook' | 'catch_up';
 
+/** Returns true if a callback's error goes to `failed`, instead of failing the transaction. */
+export function survivesFailures<C>(app: Options<C>, origin: Origin): boolean {
+  return origin !== 'call' && Boolean(app.failed);
+}
+
 export class Callbacks<C> {
   readonly connection: C;
-  /** True if errors go to `failed`, instead of failing the transaction. */
+  readonly sql: Sql<C>;
+  /** A batch has no savepoints, and reports no error. Its repetition does both. */
+  readonly #isBatch: boolean;
   readonly #isolates: boolean;
 
   constructor(
     readonly app: Options<C>,
-    readonly sql: Sql<C>,
+    { sql, isBatch }: Store<C>,
     origin: Origin,
   ) {
     this.connection = sql.connection;
-    this.#isolates = origin !== 'call' && Boolean(app.failed);
+    this.sql = sql;
+    this.#isBatch = isBatch;
+    this.#isolates = !isBatch && survivesFailures(app, origin);
   }
 
   /** Runs work that calls the application. Returns false if it has failed and was rolled back. */
@@ -31,7 +41,8 @@ export class Callbacks<C> {
     }
   }
 
-  savepoint<T>(work: () => T | Promise<T>): Promise<T> {
+  async savepoint<T>(work: () => T | Promise<T>): Promise<T> {
+    if (this.#isBatch) return work();
     return this.sql.savepoint(async () => {
       const result = await work();
       if (this.#isolates) await this.sql.checkConstraints();

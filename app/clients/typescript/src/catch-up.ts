@@ -3,7 +3,7 @@ import type { Engine } from './engine.js';
 import { keepsCopy } from './options.js';
 import type { CopiedUser } from './provisioning/copy.js';
 import { isOwed, type CopiedGroup } from './provisioning/groups.js';
-import { reconcile, withoutAccount } from './provisioning/reconcile.js';
+import { reconcile, refreshAll, withoutAccount } from './provisioning/reconcile.js';
 import { Items } from './storage/items.js';
 import { chunks } from './storage/sql.js';
 import type { Store } from './storage/store.js';
@@ -30,7 +30,7 @@ export async function catchUp<C>(engine: Engine<C>, customer: string): Promise<v
   for (const ids of chunks(arrears.accounts, REPEATED_PER_TRANSACTION)) {
     await write(async (writer) => {
       const accounts = await writer.store.accounts(ids.map((id) => ['id', id]));
-      for (const account of accounts) await writer.refresh(account);
+      await refreshAll(writer, accounts);
     });
   }
 
@@ -38,9 +38,10 @@ export async function catchUp<C>(engine: Engine<C>, customer: string): Promise<v
   while (!isFinished) {
     isFinished = await write(async (writer) => {
       if (!writer.copy) return true;
-      await writer.copy.unprovided.append(arrears.users.splice(0));
+      await writer.copy.unprovided.append(arrears.users);
       return reconcile(writer, writer.copy);
     });
+    arrears.users = [];
   }
 }
 

@@ -19,6 +19,7 @@ export async function create<C>(
   try {
     return await callbacks.savepoint(() => callCreate(callbacks, store, account));
   } catch (error) {
+    if (store.isBatch) throw error;
     if (!(error instanceof Declined)) await callbacks.report(error, account);
     return null;
   }
@@ -35,7 +36,7 @@ async function callCreate<C>(
   if (!id) throw new TypeError('`create` must return the id of the new account, or null.');
 
   // A `create` that finds accounts by email would give a leaver's account to a new person.
-  const occupant = await store.account(id);
+  const occupant = await store.occupant(id);
   if (app.provision && occupant && !occupant.removed) {
     throw new Error(
       `\`create\` returned the id ${id}, which ${store.name} already uses. ` +

@@ -1,16 +1,17 @@
 // Runs steps: opens transactions, and fetches the answers that the rules ask for.
 import { isDeepStrictEqual } from 'node:util';
 import { Api, DEFAULT_TIMEOUT_MS } from './api.js';
-import type { Origin } from './callbacks.js';
+import { survivesFailures, type Origin } from './callbacks.js';
 import { Refused, Unavailable } from './errors.js';
 import { isLocal, lookUp } from './lookups.js';
 import { keepsCopy, type Callback, type Options } from './options.js';
 import type { Account, Customer, Outcome, Step } from './records.js';
 import { decide } from './rules/decide.js';
 import type { Answers } from './rules/steps.js';
+import { Batch, batchOn, storeOf } from './storage/batch.js';
 import { loadScope } from './storage/scope.js';
 import { Sql } from './storage/sql.js';
-import { Store } from './storage/store.js';
+import type { Store } from './storage/store.js';
 import { Turns } from './storage/turns.js';
 import { Writer } from './writer.js';
 
@@ -52,22 +53,28 @@ export class Engine<C> {
     const { database } = this.options;
     const run = (connection: C): Promise<T> => {
       const sql = this.#sql(connection);
-      return sql.supervise(() => work(new Store(sql, customer)));
+      return sql.supervise(() => work(storeOf(sql, customer)));
     };
     if (this.open) return run(this.open.connection);
     if (!database.borrow) return database.transaction(run);
     // Without a transaction, nothing must be rolled back, so a timeout ends the call at once.
-    return database.borrow((connection) => work(new Store(this.#sql(connection), customer)));
+    return database.borrow((connection) => work(storeOf(this.#sql(connection), customer)));
   }
 
-  /** Runs work in a transaction that holds the customer's lock. */
+  /**
+   * Runs work in a transaction that holds the customer's lock. Unless the origin is a call, the work
+   * may be rolled back and run again, so it must change nothing outside its writer.
+   */
   write<T>(
     customer: string,
     work: (writer: Writer<C>) => Promise<T>,
     origin: Origin = 'call',
   ): Promise<T> {
+    const apply = (store: Store<C>): Promise<T> => Writer.run(this.options, store, origin, work);
+    const isInsideBatch = this.open && batchOn(this.open.connection);
+    const isBatch = survivesFailures(this.options, origin) && !isInsideBatch;
     const run = (): Promise<T> =>
-      this.transaction((sql) => Writer.run(this.options, new Store(sql, customer), origin, work));
+      isBatch ? this.#writeBatch(customer, apply) : this.#writeSingly(customer, apply);
     return this.open ? run() : this.#turns.take(customer, run, origin === 'webhook');
   }
 
@@ -123,6 +130,24 @@ export class Engine<C> {
     return keepsCopy(this.options) ? { groups: [], profile: null, ...account } : account;
   }
 
+  /** Tries the work as a batch. After an error, repeats it one account at a time. */
+  async #writeBatch<T>(customer: string, work: (store: Store<C>) => Promise<T>): Promise<T> {
+    let batch: Batch<C> | undefined;
+    try {
+      return await this.transaction((sql) => {
+        batch = new Batch(sql, customer);
+        return this.open ? runInSavepoint(batch, work) : batch.run(work);
+      });
+    } catch (error) {
+      if (!batch?.isRepeatable) throw error;
+    }
+    return this.#writeSingly(customer, work);
+  }
+
+  #writeSingly<T>(customer: string, work: (store: Store<C>) => Promise<T>): Promise<T> {
+    return this.transaction((sql) => work(storeOf(sql, customer)));
+  }
+
   #mustWrite(before: Account[], outcome: Outcome): boolean {
     if (!changesOnlyStamps(before, outcome)) return true;
     if (outcome.kind !== 'accepted') return false;
@@ -156,6 +181,15 @@ export class Engine<C> {
     const { database, lockTimeoutMs, timeoutMs = DEFAULT_TIMEOUT_MS } = this.options;
     return new Sql(database, connection, lockTimeoutMs ?? timeoutMs / 2);
   }
+}
+
+/** The application's own transaction must outlast a batch that fails. */
+function runInSavepoint<C, T>(batch: Batch<C>, work: (store: Store<C>) => Promise<T>): Promise<T> {
+  return batch.sql.savepoint(async () => {
+    const result = await batch.run(work);
+    await batch.sql.checkConstraints();
+    return result;
+  });
 }
 
 /** Any event in the directory raises an answer's sequence number, which is not worth a write. */

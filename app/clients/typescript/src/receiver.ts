@@ -6,6 +6,7 @@ import { reconcile, refreshTeams, withoutAccount } from './provisioning/reconcil
 import type { Message } from './records.js';
 import { isOutdated } from './rules/events.js';
 import type { User } from './rules/messages.js';
+import { matchesOf } from './storage/scope.js';
 import { customerNames } from './storage/store.js';
 import type { Writer } from './writer.js';
 
@@ -51,7 +52,7 @@ function isMissing({ names, after, through }: Listing, name: string): boolean {
 
 async function apply<C>(writer: Writer<C>, messages: Message[]): Promise<void> {
   const { copy } = writer;
-  await copy?.users.load(messages.flatMap(usersOf).map((user) => user.id));
+  await preload(writer, messages);
   for (const message of messages) {
     if (isOutdated(writer.customer, message)) continue;
     await copy?.apply(message);
@@ -59,6 +60,14 @@ async function apply<C>(writer: Writer<C>, messages: Message[]): Promise<void> {
     if (copy) await followUp(writer, copy, message);
   }
   if (copy) await reconcile(writer, copy);
+}
+
+/** Reads together what the steps would read one by one. */
+async function preload<C>({ store, copy }: Writer<C>, messages: Message[]): Promise<void> {
+  const users = messages.filter(({ type }) => !type.startsWith('group.')).flatMap(usersOf);
+  await store.preload(users.flatMap(matchesOf));
+  await copy?.users.load(users.map((user) => user.id));
+  await copy?.load(users.filter((user) => user.active).map((user) => user.id));
 }
 
 async function followUp<C>(writer: Writer<C>, copy: Copy<C>, { type }: Message): Promise<void> {

@@ -25,7 +25,7 @@ export class Writer<C> {
     public customer: Customer,
     origin: Origin,
   ) {
-    this.#callbacks = new Callbacks(app, store.sql, origin);
+    this.#callbacks = new Callbacks(app, store, origin);
     if (keepsCopy(app)) this.copy = new Copy(store, this.#callbacks, () => this.customer.connected);
     this.#stored = customer;
   }
@@ -37,10 +37,11 @@ export class Writer<C> {
     origin: Origin,
     work: (writer: Writer<C>) => Promise<T>,
   ): Promise<T> {
-    const writer = new Writer(app, store, await store.lockCustomer(), origin);
+    const willSave = origin === 'webhook'; // Nearly every webhook advances the sequence number.
+    const writer = new Writer(app, store, await store.lockCustomer(willSave), origin);
     const result = await work(writer);
     await writer.copy?.flush();
-    await writer.#saveCustomer();
+    await writer.#saveCustomer(willSave);
     return result;
   }
 
@@ -197,8 +198,8 @@ export class Writer<C> {
     this.#stored = this.customer;
   }
 
-  async #saveCustomer(): Promise<void> {
-    if (isDeepStrictEqual(this.#stored, this.customer)) return;
+  async #saveCustomer(evenIfUnchanged = false): Promise<void> {
+    if (!evenIfUnchanged && isDeepStrictEqual(this.#stored, this.customer)) return;
     await this.store.saveCustomer(this.customer);
     this.#stored = this.customer;
   }

@@ -83,9 +83,19 @@ class Backlog:
     def __init__(self, store: Store, kind: str, allowance: int) -> None:
         self._sql = store.sql
         self._key = (store.name, kind)
+        self._kind = kind
         self._allowance = allowance
         self._added: dict[str, None] = {}  # A set that keeps its order.
         self._has_stored = True
+
+    @staticmethod
+    def probe(store: Store, backlogs: list["Backlog"]) -> None:
+        """Most backlogs are empty. One statement finds that out, and `take` then needs none."""
+        query = f"SELECT kind FROM (SELECT kind {_OF_KIND} ORDER BY id LIMIT 1) head"
+        keys = [list(backlog._key) for backlog in backlogs]
+        filled = [kind for (kind,) in store.sql.rows_of_each(query, keys)]
+        for backlog in backlogs:
+            backlog._has_stored = backlog._kind in filled
 
     @property
     def is_empty(self) -> bool:

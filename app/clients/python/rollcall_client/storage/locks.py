@@ -27,15 +27,18 @@ class LockTimeout(Exception):
     pass
 
 
-def lock_customer(sql: Sql, name: str) -> str:
-    """Locks the customer until the transaction ends, and returns its `data`."""
+def lock_customer(sql: Sql, name: str, will_save: bool) -> str:
+    """Locks the customer until the transaction ends, and returns its `data`.
+
+    With `will_save`, the caller writes the row in any case, which saves a statement here.
+    """
     if sql.is_sqlite:
         sql.run(_INSERT, name)  # Any write locks the whole database.
         sql.require_transaction()
         return sql.column("SELECT data FROM rollcall_customers WHERE name = ?", name)[0]
 
     try:
-        return _lock_in_postgres(sql, name)
+        return _lock_in_postgres(sql, name, will_save)
     except LockTimeout as error:
         message = f"Another transaction keeps the customer {name} locked. Try again."
         raise Unavailable(message) from error
@@ -45,7 +48,7 @@ def lock_customer(sql: Sql, name: str) -> str:
         raise
 
 
-def _lock_in_postgres(sql: Sql, name: str) -> str:
+def _lock_in_postgres(sql: Sql, name: str, will_save: bool) -> str:
     rows = sql.rows(f"{_LOCK} SKIP LOCKED", name)
     sql.require_transaction()
     if not rows:
@@ -57,7 +60,7 @@ def _lock_in_postgres(sql: Sql, name: str) -> str:
     # Writing the row makes that holder fail instead. It is written once a transaction, because
     # every further version of the row would slow down the transaction's later calls.
     data, written = rows[0]
-    if written != name:
+    if not will_save and written != name:
         sql.run(_WRITE, name)
     return data
 

@@ -20,17 +20,21 @@ class Memberships:
         self._sql = store.sql
         self._customer = store.name
         self._unsaved: dict[Membership, int] = {}
-        self._parents: dict[str, list[str]] = {}  # The direct groups of the members that were read.
+        self._parents: dict[str, set[str]] = {}  # The direct groups of the members that were read.
 
     def add(self, membership: Membership, sequence: int) -> None:
         self._unsaved[membership] = sequence
-        self._parents.pop(membership.member, None)
+        if membership.member in self._parents:
+            self._parents[membership.member].add(membership.group)
 
     def remove(self, membership: Membership) -> None:
+        if membership.member in self._parents:
+            self._parents[membership.member].discard(membership.group)
         row = f"{_OF_CUSTOMER} AND group_id = ? AND member_id = ?"
         self._delete(row, membership.group, membership.member)
 
     def remove_member(self, member: str) -> None:
+        self._parents.pop(member, None)
         self._delete(f"{_OF_CUSTOMER} AND member_id = ?", member)
 
     def remove_older(self, sequence: int) -> list[str]:
@@ -38,10 +42,12 @@ class Memberships:
         self.flush()
         older = f"{_ALL} AND stamp < {_STAMP}"
         members = self._sql.column(f"SELECT member_id {older}", self._customer, str(sequence))
+        self._parents.clear()
         self._delete(older, str(sequence))
         return members
 
     def clear(self) -> None:
+        self._parents.clear()
         self._delete(_ALL)
 
     def filter_new(self, memberships: list[Membership]) -> list[Membership]:
@@ -75,11 +81,13 @@ class Memberships:
 
     def _load_parents(self, members: set[str]) -> None:
         unknown = [member for member in members if member not in self._parents]
+        if not unknown:
+            return
         found = self._select("member_id", unknown)
         for member in unknown:
-            self._parents[member] = []
+            self._parents[member] = set()
         for one in found:
-            self._parents[one.member].append(one.group)
+            self._parents[one.member].add(one.group)
 
     def _select(self, column: str, ids: Iterable[str]) -> list[Membership]:
         self.flush()
@@ -93,7 +101,6 @@ class Memberships:
 
     def _delete(self, rows: str, *values: str) -> None:
         self.flush()
-        self._parents.clear()
         self._sql.run(f"DELETE {rows}", self._customer, *values)
 
 

@@ -1,6 +1,6 @@
 """Statements on the connection that the application has passed."""
 from abc import ABC, abstractmethod
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager, nullcontext, suppress
 from functools import cached_property
 from itertools import chain
@@ -79,9 +79,9 @@ class Sql(ABC):
             rows += self.rows(" UNION ALL ".join([query] * len(chunk)), *chain(*chunk))
         return rows
 
-    def insert_each(self, statement: str, row: str, lists: list[list[str]]) -> None:
+    def insert_each(self, statement: str, row: str, lists: Sequence[Sequence[str | None]]) -> None:
         """Runs an INSERT for many rows. `statement` has `{rows}`, where `row` is repeated."""
-        for chunk in chunks(lists, _ROWS_MAX):
+        for chunk in chunks(list(lists), _ROWS_MAX):
             self.run(statement.format(rows=", ".join([row] * len(chunk))), *chain(*chunk))
 
     def in_transaction(self) -> bool:

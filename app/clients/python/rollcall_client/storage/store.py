@@ -21,6 +21,8 @@ _Record = TypeVar("_Record", Account, Customer)
 _INDEXED_BYTES_MAX = 2600
 
 _IDS_PER_STATEMENT = 100
+#: PostgreSQL plans each lookup of a UNION. Beyond this number, a statement a column is faster.
+_UNITED_LOOKUPS_MAX = 24
 
 # The subquery hides the name from PostgreSQL's planner. It would expect one row for a new
 # customer, and might then scan all of that customer's rows by the primary key.
@@ -28,9 +30,9 @@ _SELECT_ACCOUNTS = "SELECT data FROM rollcall_accounts WHERE customer = (SELECT 
 _SELECT_BY_PART = f"""
     SELECT data FROM rollcall_accounts
     WHERE {REMEMBERS_USERS} AND {RECORD} @> CAST(CAST(? AS TEXT) AS jsonb)"""
-_SAVE_ACCOUNT = f"""
+_SAVE_ACCOUNTS = f"""
     INSERT INTO rollcall_accounts (customer, id, {", ".join(INDEXED)}, data)
-    VALUES (?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT (customer, id) DO UPDATE
+    VALUES {{rows}} ON CONFLICT (customer, id) DO UPDATE
     SET {", ".join(f"{column} = excluded.{column}" for column in (*INDEXED, "data"))}"""
 
 
@@ -62,6 +64,8 @@ def rows_by_ids(
 
 
 class Store:
+    is_batch = False
+
     def __init__(self, sql: Sql, name: str) -> None:
         self.sql = sql
         self.name = name
@@ -76,11 +80,11 @@ class Store:
         rows = self.sql.column("SELECT data FROM rollcall_customers WHERE name = ?", self.name)
         return self._parse_customer(rows[0] if rows else "{}")
 
-    def lock_customer(self) -> Customer:
+    def lock_customer(self, will_save: bool = False) -> Customer:
         """Returns the customer, and locks it until the transaction ends."""
         self._lock_number = _locks_taken.get() + 1
         _locks_taken.set(self._lock_number)
-        return self._parse_customer(lock_customer(self.sql, self.name))
+        return self._parse_customer(lock_customer(self.sql, self.name, will_save))
 
     def save_customer(self, customer: Customer) -> None:
         data = json.dumps(stored_form(customer))
@@ -93,26 +97,33 @@ class Store:
         found = self.accounts([("id", account_id)])
         return found[0] if found else None
 
+    def occupant(self, account_id: str) -> Account | None:
+        """Returns the record that already has the id from `create`."""
+        return self.account(account_id)
+
     def accounts(self, matches: list[Match]) -> list[Account]:
         """Returns the accounts that have any of the matches."""
-        queries = []
-        values = []
+        lookups = []
         for column, value in matches:
             if not value:
                 continue
             # Release 0.7.0 stored a long value itself, if the database took it.
             for form in {_indexable(value), value}:
-                if self.sql.is_sqlite or "\0" not in form:
-                    queries.append(f"{_SELECT_ACCOUNTS} AND {column} = ?")
-                    values += [self.name, form]
-        return self._select(" UNION ".join(queries), values) if queries else []
+                if "\0" not in form or self.sql.is_sqlite:
+                    lookups.append((column, form))
+        if not lookups:
+            return []
+        if len(lookups) > _UNITED_LOOKUPS_MAX:
+            return self._select_by_columns(lookups)
+        query = " UNION ".join(f"{_SELECT_ACCOUNTS} AND {column} = ?" for column, _ in lookups)
+        return self._select(query, [one for _, value in lookups for one in (self.name, value)])
 
     def accounts_of_users(self, user_ids: list[str]) -> list[Account]:
-        rows = rows_by_ids(self.sql, _SELECT_ACCOUNTS, [self.name], "user_id", user_ids)
-        return [_load(Account, json.loads(data)) for (data,) in rows]
+        return self._select_by_column("user_id", user_ids)
 
     def accounts_that_know(self, user_id: str) -> list[Account]:
         """Returns at least the accounts whose present user, former user or namesake this is."""
+        self.flush()
         if not self._has_erasure_index():
             return self._select(
                 f"{_SELECT_ACCOUNTS} AND data LIKE ?", [self.name, f'%"{user_id}"%']
@@ -124,16 +135,36 @@ class Store:
         return self._select(" UNION ".join(queries), values)
 
     def save(self, account: Account) -> None:
-        address = fold(account.email)
-        values = [account.user_id, account.entered_key, account.user_key, account.subject, address]
-        indexed = [value and _indexable(value) for value in values]
-        self.sql.run(
-            _SAVE_ACCOUNT, self.name, account.id, *indexed, json.dumps(stored_form(account))
-        )
+        self._write_rows([account])
 
     def delete(self, account_id: str) -> None:
+        self.flush()
         statement = "DELETE FROM rollcall_accounts WHERE customer = ? AND id = ?"
         self.sql.run(statement, self.name, account_id)
+
+    def preload(self, matches: list[Match]) -> None:
+        """Lets a batch read together what later lookups will need."""
+
+    def flush(self) -> None:
+        """Makes a batch write and forget its accounts, before a statement that bypasses them."""
+
+    def _write_rows(self, accounts: list[Account]) -> None:
+        rows = []
+        for account in accounts:
+            indexed = [value and _indexable(value) for _, value in indexed_columns(account)]
+            rows.append([self.name, account.id, *indexed, json.dumps(stored_form(account))])
+        self.sql.insert_each(_SAVE_ACCOUNTS, "(?, ?, ?, ?, ?, ?, ?, ?)", rows)
+
+    def _select_by_columns(self, lookups: list[tuple[str, str]]) -> list[Account]:
+        found = []
+        for column in {column for column, _ in lookups}:
+            values = {value for other, value in lookups if other == column}
+            found += self._select_by_column(column, list(values))
+        return in_order(found)
+
+    def _select_by_column(self, column: str, values: list[str]) -> list[Account]:
+        rows = rows_by_ids(self.sql, _SELECT_ACCOUNTS, [self.name], column, values)
+        return [parse_account(data) for (data,) in rows]
 
     def _has_erasure_index(self) -> bool:
         if self.sql.is_sqlite:
@@ -144,9 +175,26 @@ class Store:
         return _load(Customer, {"name": self.name} | json.loads(data))
 
     def _select(self, query: str, values: list[str]) -> list[Account]:
-        """The order is fixed, so that every process takes the same one of two matching accounts."""
-        accounts = [_load(Account, json.loads(row)) for row in self.sql.column(query, *values)]
-        return sorted(accounts, key=lambda account: account.id)
+        return in_order([parse_account(data) for data in self.sql.column(query, *values)])
+
+
+def in_order(accounts: list[Account]) -> list[Account]:
+    """Sorts by id, so that every process takes the same one of two matching accounts.
+
+    Of two records with the same id, the later one stays.
+    """
+    by_id = {account.id: account for account in accounts}
+    return sorted(by_id.values(), key=lambda account: account.id)
+
+
+def indexed_columns(account: Account) -> list[Match]:
+    address = fold(account.email)
+    values = [account.user_id, account.entered_key, account.user_key, account.subject, address]
+    return list(zip(INDEXED, values))
+
+
+def parse_account(data: str) -> Account:
+    return _load(Account, json.loads(data))
 
 
 def _load(kind: type[_Record], data: Json) -> _Record:

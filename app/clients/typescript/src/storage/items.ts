@@ -81,6 +81,14 @@ export class Backlog<C> {
     private allowance: number,
   ) {}
 
+  /** Most backlogs are empty. One statement finds that out, and `take` then needs none. */
+  static async probe<C>({ sql, name }: Store<C>, backlogs: Backlog<C>[]): Promise<void> {
+    const query = `SELECT kind FROM (SELECT kind ${OF_KIND} ORDER BY id LIMIT 1) head`;
+    const keys = backlogs.map(({ kind }) => [name, kind]);
+    const filled = (await sql.rowsOfEach(query, keys)).map((row) => row.kind);
+    for (const backlog of backlogs) backlog.#hasStored = filled.includes(backlog.kind);
+  }
+
   /** True once `take` has found that nothing is left. */
   get isEmpty(): boolean {
     return this.#added.size === 0 && !this.#hasStored;

@@ -18,8 +18,16 @@ const WRITE = `
 
 export class LockTimeout extends Error {}
 
-/** Locks the customer until the transaction ends, and returns its `data`. */
-export async function lockCustomer<C>(sql: Sql<C>, name: string): Promise<string> {
+/**
+ * Locks the customer until the transaction ends, and returns its `data`.
+ *
+ * @param willSave Whether the caller writes the row in any case, which saves a statement here.
+ */
+export async function lockCustomer<C>(
+  sql: Sql<C>,
+  name: string,
+  willSave: boolean,
+): Promise<string> {
   if (await sql.isSqlite()) {
     await sql.run(INSERT, name); // Any write locks the whole database.
     const [data] = await sql.column('SELECT data FROM rollcall_customers WHERE name = ?', name);
@@ -31,7 +39,7 @@ export async function lockCustomer<C>(sql: Sql<C>, name: string): Promise<string
   // Under REPEATABLE READ, the next holder of the lock would not see this transaction's session.
   // Writing the row makes that holder fail instead. It is written once a transaction, because every
   // further version of the row would slow down the transaction's later calls.
-  if (row.written !== name) await sql.run(WRITE, name);
+  if (!willSave && row.written !== name) await sql.run(WRITE, name);
   return row.data;
 }
 

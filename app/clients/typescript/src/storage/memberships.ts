@@ -14,20 +14,22 @@ const UPSERT = `
 export class Memberships<C> {
   readonly #unsaved = new Map<string, string[]>();
   /** The direct groups of the members that were read. */
-  readonly #parents = new Map<string, string[]>();
+  readonly #parents = new Map<string, Set<string>>();
 
   constructor(readonly store: Store<C>) {}
 
   add({ group, member }: Membership, sequence: number): void {
     this.#unsaved.set(`${group}/${member}`, [this.store.name, group, member, String(sequence)]);
-    this.#parents.delete(member);
+    this.#parents.get(member)?.add(group);
   }
 
   remove({ group, member }: Membership): Promise<void> {
+    this.#parents.get(member)?.delete(group);
     return this.#delete(`${OF_CUSTOMER} AND group_id = ? AND member_id = ?`, group, member);
   }
 
   removeMember(member: string): Promise<void> {
+    this.#parents.delete(member);
     return this.#delete(`${OF_CUSTOMER} AND member_id = ?`, member);
   }
 
@@ -40,24 +42,26 @@ export class Memberships<C> {
       this.store.name,
       String(sequence),
     );
+    this.#parents.clear();
     await this.#delete(older, String(sequence));
     return members;
   }
 
   clear(): Promise<void> {
+    this.#parents.clear();
     return this.#delete(ALL);
   }
 
   async filterNew(memberships: Membership[]): Promise<Membership[]> {
     await this.#loadParents(memberships.map(({ member }) => member));
-    return memberships.filter(({ group, member }) => !this.#parents.get(member)?.includes(group));
+    return memberships.filter(({ group, member }) => !this.#parents.get(member)?.has(group));
   }
 
   /** Returns the groups that contain any of these members, through nesting and cycles. */
   async groupsAbove(members: string[]): Promise<string[]> {
     const groups = await reachable(members, async (level) => {
       await this.#loadParents(level);
-      return level.flatMap((id) => this.#parents.get(id) ?? []);
+      return level.flatMap((id) => [...(this.#parents.get(id) ?? [])]);
     });
     return groups.sort();
   }
@@ -80,11 +84,12 @@ export class Memberships<C> {
   async #loadParents(members: string[]): Promise<void> {
     const unknown = [...new Set(members)].filter((id) => !this.#parents.has(id));
     const rows = await this.#select('member_id', unknown);
-    for (const member of unknown) this.#parents.set(member, []);
-    for (const row of rows) this.#parents.get(row.member_id)?.push(row.group_id);
+    for (const member of unknown) this.#parents.set(member, new Set());
+    for (const row of rows) this.#parents.get(row.member_id)?.add(row.group_id);
   }
 
   async #select(column: string, ids: string[]): Promise<Record<string, string>[]> {
+    if (ids.length === 0) return [];
     await this.flush();
     const { sql, name } = this.store;
     const query = `SELECT group_id, member_id ${OF_CUSTOMER}`;
@@ -96,7 +101,6 @@ export class Memberships<C> {
 
   async #delete(rows: string, ...values: string[]): Promise<void> {
     await this.flush();
-    this.#parents.clear();
     await this.store.sql.run(`DELETE ${rows}`, this.store.name, ...values);
   }
 }

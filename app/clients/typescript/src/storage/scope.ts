@@ -81,7 +81,7 @@ async function loadScopeOfMessage<C>(store: Store<C>, message: Message): Promise
   }
 }
 
-function matchesOf(user?: User): Match[] {
+export function matchesOf(user?: User): Match[] {
   if (!user) return [];
   return [
     ['user_id', user.id],

@@ -47,6 +47,10 @@ export class Sql<C> {
     readonly lockTimeoutMs: number,
   ) {}
 
+  get hasFailedRollback(): boolean {
+    return this.#failedRollback !== undefined;
+  }
+
   async run(statement: string, ...values: Values): Promise<void> {
     await this.rows(statement, ...values);
   }

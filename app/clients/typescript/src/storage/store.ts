@@ -9,10 +9,15 @@ import { chunks, type Sql } from './sql.js';
 /** A column of `rollcall_accounts`, and a value to look for. Without a value it matches nothing. */
 export type Match = [column: (typeof INDEXED)[number] | 'id', value: string | null | undefined];
 
+/** A match with its value as the table has it. */
+type Lookup = { column: string; value: string };
+
 /** An entry of a PostgreSQL index holds 2,704 bytes, including the customer's name. */
 const INDEXED_BYTES_MAX = 2600;
 
 const IDS_PER_STATEMENT = 100;
+/** PostgreSQL plans each lookup of a UNION. Beyond this number, a statement a column is faster. */
+const UNITED_LOOKUPS_MAX = 24;
 
 // The subquery hides the name from PostgreSQL's planner. It would expect one row for a new
 // customer, and might then scan all of that customer's rows by the primary key.
@@ -21,9 +26,9 @@ const SELECT_ACCOUNTS =
 const SELECT_BY_PART = `
   SELECT data FROM rollcall_accounts
   WHERE ${REMEMBERS_USERS} AND ${RECORD} @> CAST(CAST(? AS TEXT) AS jsonb)`;
-const SAVE_ACCOUNT = `
+const SAVE_ACCOUNTS = `
   INSERT INTO rollcall_accounts (customer, id, ${INDEXED.join(', ')}, data)
-  VALUES (?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT (customer, id) DO UPDATE
+  VALUES {rows} ON CONFLICT (customer, id) DO UPDATE
   SET ${[...INDEXED, 'data'].map((column) => `${column} = excluded.${column}`).join(', ')}`;
 
 /** The store that has last taken a lock on each connection. */
@@ -62,6 +67,8 @@ export async function rowsByIds<C>(
 }
 
 export class Store<C> {
+  readonly isBatch: boolean = false;
+
   constructor(
     readonly sql: Sql<C>,
     readonly name: string,
@@ -81,9 +88,9 @@ export class Store<C> {
   }
 
   /** Returns the customer, and locks it until the transaction ends. */
-  async lockCustomer(): Promise<Customer> {
+  async lockCustomer(willSave = false): Promise<Customer> {
     lastLockers.set(Object(this.sql.connection), this);
-    return this.#parseCustomer(await lockCustomer(this.sql, this.name));
+    return this.#parseCustomer(await lockCustomer(this.sql, this.name, willSave));
   }
 
   async saveCustomer(customer: Customer): Promise<void> {
@@ -100,29 +107,36 @@ export class Store<C> {
     return account;
   }
 
+  /** Returns the record that already has the id from `create`. */
+  occupant(id: string): Promise<Account | undefined> {
+    return this.account(id);
+  }
+
   /** Returns the accounts that have any of the matches. */
   async accounts(matches: Match[]): Promise<Account[]> {
-    const queries: string[] = [];
-    const values: string[] = [];
+    const lookups: Lookup[] = [];
     for (const [column, value] of matches) {
       if (!value) continue;
       // Release 0.7.0 stored a long value itself, if the database took it.
       for (const form of new Set([indexable(value), value])) {
         if (form.includes('\0') && !(await this.sql.isSqlite())) continue;
-        queries.push(`${SELECT_ACCOUNTS} AND ${column} = ?`);
-        values.push(this.name, form);
+        lookups.push({ column, value: form });
       }
     }
-    return queries.length ? this.#select(queries.join(' UNION '), values) : [];
+    if (lookups.length === 0) return [];
+    if (lookups.length > UNITED_LOOKUPS_MAX) return this.#selectByColumns(lookups);
+    const query = lookups.map(({ column }) => lookupBy(column)).join(' UNION ');
+    const values = lookups.flatMap(({ value }) => [this.name, value]);
+    return this.#select(query, values);
   }
 
-  async accountsOfUsers(userIds: string[]): Promise<Account[]> {
-    const rows = await rowsByIds(this.sql, SELECT_ACCOUNTS, [this.name], 'user_id', userIds);
-    return rows.map((row) => JSON.parse(row.data));
+  accountsOfUsers(userIds: string[]): Promise<Account[]> {
+    return this.#selectByColumn('user_id', userIds);
   }
 
   /** Returns at least the accounts that have this user as theirs, a former one, or a namesake. */
   async accountsThatKnow(userId: string): Promise<Account[]> {
+    await this.flush();
     const customer = this.name;
     if (!(await this.#hasErasureIndex())) {
       return this.#select(`${SELECT_ACCOUNTS} AND data LIKE ?`, [customer, `%"${userId}"%`]);
@@ -133,19 +147,47 @@ export class Store<C> {
     return this.#select(query, [customer, userId, asFormerUser, asNamesake]);
   }
 
-  async save(account: Account): Promise<void> {
-    const { id, user_id, entered_key, user_key, subject, email } = account;
-    const values = [user_id, entered_key, user_key, subject, fold(email)];
-    const indexed = values.map((value) => value && indexable(value));
-    await this.sql.run(SAVE_ACCOUNT, this.name, id, ...indexed, JSON.stringify(account));
+  save(account: Account): Promise<void> {
+    return this.writeRows([account]);
   }
 
   async delete(id: string): Promise<void> {
+    await this.flush();
     await this.sql.run(
       'DELETE FROM rollcall_accounts WHERE customer = ? AND id = ?',
       this.name,
       id,
     );
+  }
+
+  /** Lets a batch read together what later lookups will need. */
+  async preload(matches: Match[]): Promise<void> {
+    void matches;
+  }
+
+  /** Makes a batch write and forget its accounts. Call it before a statement that bypasses them. */
+  async flush(): Promise<void> {}
+
+  protected writeRows(accounts: Account[]): Promise<void> {
+    const rows = accounts.map((account) => {
+      const indexed = indexedColumns(account).map(([, value = null]) => value && indexable(value));
+      return [this.name, account.id, ...indexed, JSON.stringify(account)];
+    });
+    return this.sql.insertEach(SAVE_ACCOUNTS, '(?, ?, ?, ?, ?, ?, ?, ?)', rows);
+  }
+
+  async #selectByColumns(lookups: Lookup[]): Promise<Account[]> {
+    const found = [];
+    for (const column of new Set(lookups.map((one) => one.column))) {
+      const values = lookups.filter((one) => one.column === column).map((one) => one.value);
+      found.push(await this.#selectByColumn(column, [...new Set(values)]));
+    }
+    return inOrder(found.flat());
+  }
+
+  async #selectByColumn(column: string, values: string[]): Promise<Account[]> {
+    const rows = await rowsByIds(this.sql, SELECT_ACCOUNTS, [this.name], column, values);
+    return rows.map((row) => JSON.parse(row.data));
   }
 
   async #hasErasureIndex(): Promise<boolean> {
@@ -158,12 +200,29 @@ export class Store<C> {
     return { ...newCustomer(this.name), ...JSON.parse(data) };
   }
 
-  /** The order is fixed, so that every process takes the same one of two matching accounts. */
   async #select(query: string, values: string[]): Promise<Account[]> {
     const rows = await this.sql.column(query, ...values);
-    const accounts = rows.map((row): Account => JSON.parse(row));
-    return accounts.sort((one, other) => (one.id < other.id ? -1 : 1));
+    return inOrder(rows.map((row) => JSON.parse(row)));
   }
+}
+
+/** Returns the query for a customer's accounts with one value in this column. */
+export function lookupBy(column: string): string {
+  return `${SELECT_ACCOUNTS} AND ${column} = ?`;
+}
+
+/**
+ * Sorts by id, so that every process takes the same one of two matching accounts. Of two records
+ * with the same id, the later one stays.
+ */
+export function inOrder(accounts: Account[]): Account[] {
+  const byId = new Map(accounts.map((account) => [account.id, account]));
+  return [...byId.values()].sort((one, other) => (one.id < other.id ? -1 : 1));
+}
+
+export function indexedColumns(account: Account): Match[] {
+  const address = fold(account.email);
+  return INDEXED.map((column) => [column, column === 'address' ? address : account[column]]);
 }
 
 /** A key that PostgreSQL refuses would block the customer's webhooks, so its hash is indexed. */

@@ -1,0 +1,60 @@
+// Some of a customer's accounts in memory, found by the same columns as in the table.
+import type { Account } from '../rules/records.js';
+import { inOrder, indexedColumns, type Match } from './store.js';
+
+/** The record is kept as JSON, because a callback may change the object that it gets. */
+type Row = { data: string; keys: string[] };
+
+export class AccountCache {
+  readonly #rowsById = new Map<string, Row>();
+  readonly #rowsByKey = new Map<string, Set<Row>>();
+  /** The keys for which the table has no further account. */
+  readonly #complete = new Set<string>();
+
+  /** Returns the matches for which the table must be asked. */
+  unknown(matches: Match[]): Match[] {
+    return matches.filter(hasValue).filter((match) => !this.#complete.has(keyOf(match)));
+  }
+
+  /** Takes the table's answer to these matches. A cached account stays, since it may be newer. */
+  learn(matches: Match[], found: Account[]): void {
+    for (const match of matches) this.#complete.add(keyOf(match));
+    for (const account of found) {
+      if (!this.#rowsById.has(account.id)) this.put(account);
+    }
+  }
+
+  put(account: Account): void {
+    const old = this.#rowsById.get(account.id);
+    if (old) {
+      for (const key of old.keys) this.#rowsWith(key).delete(old);
+    }
+    const idKey = keyOf(['id', account.id]);
+    const keys = [idKey, ...indexedColumns(account).filter(hasValue).map(keyOf)];
+    const row = { data: JSON.stringify(account), keys };
+    this.#rowsById.set(account.id, row);
+    for (const key of keys) this.#rowsWith(key).add(row);
+    this.#complete.add(idKey);
+  }
+
+  /** Returns the cached accounts that have any of the matches. */
+  find(matches: Match[]): Account[] {
+    const keys = matches.filter(hasValue).map(keyOf);
+    const rows = new Set(keys.flatMap((key) => [...this.#rowsWith(key)]));
+    return inOrder([...rows].map((row) => JSON.parse(row.data)));
+  }
+
+  #rowsWith(key: string): Set<Row> {
+    const rows = this.#rowsByKey.get(key) ?? new Set();
+    this.#rowsByKey.set(key, rows);
+    return rows;
+  }
+}
+
+function hasValue([, value]: Match): boolean {
+  return Boolean(value);
+}
+
+function keyOf([column, value]: Match): string {
+  return `${column}=${value}`;
+}
