@@ -1,5 +1,14 @@
 // The adapter for the package `pg`.
-import { SWALLOWED_ERROR, atomically, discardable, withBorrow, type Database } from './database.js';
+import {
+  SWALLOWED_ERROR,
+  atomically,
+  discardable,
+  withBorrow,
+  type Database,
+  type Values,
+} from './database.js';
+import { hasSqlState } from './sql.js';
+import { lookupBy } from './store.js';
 
 interface ErrorSource {
   on?(event: 'error', listener: () => void): unknown;
@@ -16,6 +25,18 @@ export interface PostgresClient extends ErrorSource {
 // At a stricter level, every transaction that has waited for a customer's lock would fail.
 const BEGIN = 'BEGIN ISOLATION LEVEL READ COMMITTED';
 
+/** The read of `valid` is prepared, because PostgreSQL takes longer to plan it than to run it. */
+const READ_ACCOUNT = lookupBy('id');
+/** Processes may share a session through a pooler, so another text needs another name. */
+const PREPARED = { name: 'rollcall_account_1', text: numberParameters(READ_ACCOUNT) };
+
+/** Behind a pooler, a prepared statement may be missing, exist already, or be refused. */
+const POOLER_STATES = ['26000', '42P05', '0A000', '08P01'];
+
+interface PreparingClient {
+  query(statement: typeof PREPARED, values: Values): Promise<{ rows: unknown[] }>;
+}
+
 const guarded = new WeakSet<ErrorSource>();
 
 /**
@@ -27,6 +48,9 @@ export function postgres<C extends PostgresClient = PostgresClient>(
   pool: ErrorSource & { connect(): Promise<C> },
 ): Database<C> {
   guard(pool);
+  /** These connections have no transaction, which a failed statement would abort. */
+  const borrowed = new WeakSet<C>();
+  let prepares = true;
 
   async function connect(): Promise<C> {
     const client = await pool.connect();
@@ -39,12 +63,14 @@ export function postgres<C extends PostgresClient = PostgresClient>(
   async function borrow<T>(work: (client: C) => Promise<T>): Promise<T> {
     const client = await connect();
     let isBroken = false;
+    borrowed.add(client);
     try {
       return await work(client);
     } catch (error) {
       isBroken = true;
       throw error;
     } finally {
+      borrowed.delete(client);
       release(client, isBroken);
     }
   }
@@ -68,15 +94,30 @@ export function postgres<C extends PostgresClient = PostgresClient>(
     }
   }
 
-  return withBorrow<C>(borrow, {
-    dialect: 'postgres',
-    verifiesCommit: true,
-    transaction,
-    async query(client, sql, values) {
-      const result = await client.query(numberParameters(sql), values);
-      return result.rows;
-    },
-  });
+  async function query(client: C, sql: string, values: Values): Promise<unknown[]> {
+    const mayPrepare = prepares && sql === READ_ACCOUNT && borrowed.has(client);
+    if (mayPrepare && isOfPg(client)) {
+      try {
+        return (await client.query({ ...PREPARED }, values)).rows;
+      } catch (error) {
+        if (!forbidsPreparing(error)) throw error;
+        prepares = false;
+      }
+    }
+    return (await client.query(numberParameters(sql), values)).rows;
+  }
+
+  return withBorrow<C>(borrow, { dialect: 'postgres', verifiesCommit: true, transaction, query });
+}
+
+/** Another driver may imitate `pg` only as far as `PostgresClient` demands. */
+function isOfPg(client: object): client is PreparingClient {
+  return 'escapeIdentifier' in client;
+}
+
+/** A `TypeError` comes from an application's wrapper of `query` that expects a string. */
+function forbidsPreparing(error: unknown): boolean {
+  return error instanceof TypeError || POOLER_STATES.some((state) => hasSqlState(error, state));
 }
 
 /** Closes a broken connection, and returns any other to its pool. */
