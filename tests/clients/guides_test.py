@@ -387,6 +387,10 @@ def a_customer_cancels_and_returns():
     ask(204, "DELETE", BIRCH + "?confirm=birch")
     endpoint.drain()
     same([_me(session)[0], _me(_sign_in("ann"))[0], _sign_in("racer0")], [ANN, ANN, None])
+    if IS_CURRENT:  # The application now sets the roles itself.
+        query(f"UPDATE {ACCOUNTS} SET roles = %s WHERE id = %s",
+              '["own"]' if KIND == "django" else ["own"], ANN)
+        same(_me(session), [ANN, ["own"]])
     _connect(LAST_OFFICE)
     user = _assign("ann")
     ask(200, "PATCH", BIRCH, {"live": True})
