@@ -1,28 +1,31 @@
-// The application on Node.js: `node app.mjs INTEGRATION PORT`.
-// A POST to /VERB has a list, and calls that function of the integration for each element in turn.
+// The application on Express: `node app.mjs INTEGRATION PORT`.
+// A POST to /VERB has a list, and calls that function for each element in turn.
 import { createServer } from 'node:http';
-import { createRequire } from 'node:module';
-import { text } from 'node:stream/consumers';
+import { setTimeout } from 'node:timers/promises';
+import express from 'express';
 
-const require = createRequire(new URL('../../frameworks/', import.meta.url));
-const { Pool } = require('pg');
-const [integration, port] = process.argv.slice(2);
-const { integrate } = await import(integration);
-const verbs = await integrate(new Pool({ idleTimeoutMillis: 0 }));
+const [file, port] = process.argv.slice(2);
+const { webhook, ...integration } = await import(file);
+const verbs = { ...integration, awaitRefusal };
 
-createServer({ keepAliveTimeout: 0 }, async (request, response) => {
-  const body = await text(request);
-  const verb = request.url.slice(1);
-  const results = [];
-  if (verb === 'webhook') {
-    try {
-      await verbs.receive(body, request.headers);
-    } catch (error) {
-      console.error('A webhook has failed:', error.message);
-      response.statusCode = 503;
-    }
-  } else {
-    for (const argument of JSON.parse(body)) results.push(await verbs[verb](argument));
+/**
+ * Checks a session every millisecond until it is refused, and returns the number of checks.
+ * @param {unknown} session
+ */
+async function awaitRefusal(session) {
+  let checks = 1;
+  while (await integration.accountOf(session)) {
+    await setTimeout(1);
+    checks++;
   }
-  response.end(JSON.stringify(results));
-}).listen(Number(port), '127.0.0.1');
+  return checks;
+}
+
+const app = express();
+app.post('/webhook', webhook);
+app.post('/:verb', express.json({ limit: '4mb' }), async ({ params, body }, response) => {
+  const results = [];
+  for (const argument of body) results.push(await verbs[params.verb](argument));
+  response.json(results);
+});
+createServer({ keepAliveTimeout: 0 }, app).listen(Number(port), '127.0.0.1');

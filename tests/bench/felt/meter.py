@@ -1,18 +1,16 @@
-"""Measures wall time, processor time and statements, and prints them as the rows of a table."""
+"""Measures wall time, processor time and statements."""
 import os
 import sys
 import time
 from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
+from dataclasses import dataclass
 from pathlib import Path
 
 from stack import Stack
 
 PARTS = ("server", "application", "database")
-HEADING = f"""\
-| work | with | wall, ms | processor, ms | {" | ".join(PARTS)} | statements |
-|---|---|--:|--:|--:|--:|--:|--:|"""
 COSTLIEST = """
     SELECT left(regexp_replace(query, '\\s+', ' ', 'g'), 110),
            sum(calls), sum(total_plan_time), sum(total_exec_time)
@@ -39,25 +37,51 @@ def processor_ms(stack: Stack) -> dict[str, float]:
     return {part: 1000 * sum(seconds[pid] for pid in family(stack.pids[part])) for part in PARTS}
 
 
+@dataclass
+class Cost:
+    """The mean cost of one operation."""
+
+    wall_ms: float
+    processor_ms: dict[str, float]
+    statements: float
+
+
+@dataclass
+class Excluded:
+    """What a measurement's body has spent outside its operations."""
+
+    seconds: float = 0
+    statements: int = 0
+
+
 class Meter:
+    """Measures one round of one side. `costs` has the result for each kind of work."""
+
     def __init__(self, stack: Stack, side: str, profiles: bool) -> None:
         self.stack = stack
         self.side = side
         self.profiles = profiles
+        self.costs: dict[str, Cost] = {}
 
     @contextmanager
-    def measure(self, work: str, count: int) -> Iterator[None]:
-        """Prints the mean cost of the body's `count` operations."""
+    def measure(self, work: str, count: int) -> Iterator[Excluded]:
+        """Records the mean cost of the body's `count` operations."""
         self.stack.query("SELECT pg_stat_statements_reset()")
+        excluded = Excluded()
         before = processor_ms(self.stack)
         began = time.monotonic()
-        yield
-        wall_ms = 1000 * (time.monotonic() - began)
+        yield excluded
+        seconds = time.monotonic() - began
         after = processor_ms(self.stack)
         [(statements,)] = self.stack.query("SELECT sum(calls) FROM pg_stat_statements")
-        used = [after[part] - before[part] for part in PARTS]
-        cells = [f"{total / count:.2f}" for total in (wall_ms, sum(used), *used, statements)]
-        print(f"| {work} | {self.side} | {' | '.join(cells)} |", flush=True)
+        cost = Cost(
+            wall_ms=1000 * (seconds - excluded.seconds) / count,
+            processor_ms={part: (after[part] - before[part]) / count for part in PARTS},
+            statements=(int(statements) - excluded.statements) / count,
+        )
+        self.costs[work] = cost
+        progress = f"{cost.wall_ms:.2f} ms, {cost.statements:.2f} statements"
+        print(f"{self.side}, {work}: {progress}", file=sys.stderr)
         if self.profiles:
             for text, calls, plan_ms, run_ms in self.stack.query(COSTLIEST):
                 costs = f"{calls:7} calls, {plan_ms:6.0f} ms to plan, {run_ms:6.0f} ms to run"

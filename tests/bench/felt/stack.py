@@ -1,6 +1,7 @@
 """Starts one side of the comparison: PostgreSQL, Rollcall or Polis, and the application."""
 import os
 import random
+import re
 import shutil
 import signal
 import socket
@@ -62,6 +63,8 @@ class Stack:
             "POLIS_DATABASE": f"postgres://postgres@127.0.0.1:{pg_port}/polis",
             "PYTHONPATH": str(ROOT / "app/clients/python"),
         }
+        self.admin = Client(self.node_port)
+        self.app_folder = self._install_guide()
         self._start_postgres(pg_port)
         self.scim = self._start_polis() if side == "polis" else self._start_rollcall(side, batch)
 
@@ -82,6 +85,34 @@ class Stack:
             if waited > seconds:
                 raise TimeoutError(f"Waited {seconds} s for {what}.")
             time.sleep(0.001 + waited / 50)
+
+    def connect(self, customer: str) -> Client:
+        """Connects a customer to Rollcall, takes it live, and returns its SCIM client."""
+        options = {"issuer": ISSUER, "provider": "okta", "settings": {"default_role": "editor"}}
+        self.app.ask("POST", "/connect", [{"customer": customer, "options": options}])
+        self.admin.ask("PATCH", f"/directories/{customer}", {"live": True})
+        live = "SELECT 1 FROM rollcall_customers WHERE CAST(data AS jsonb) -> 'live' = 'true'"
+        self.wait_until("going live", lambda: self.query(f"{live} AND name = %s", customer))
+        request = {"name": customer, "role": "write", "directory": customer}
+        token = self.admin.ask("POST", "/tokens", request)["token"]
+        return Client(self.node_port, f"/directories/{customer}/scim/v2", token)
+
+    def _install_guide(self) -> Path:
+        """Returns a folder with the Express guide's files, their packages and the application."""
+        folder = self._folder()
+        page = (ROOT / "docs/guides/express.md").read_text()
+        for name, code in re.findall(r"```\w+\n\S+ (\S+)\n(.*?)```", page, re.S):
+            (folder / name).write_text(code)
+        for file in HERE.glob("*.mjs"):
+            shutil.copy(file, folder)
+        (folder / "package.json").write_text('{"type":"module"}')
+        packages = folder / "node_modules"
+        [tarball] = ROOT.glob("build/clients/*.tgz")
+        shutil.unpack_archive(tarball, packages)
+        (packages / "package").rename(packages / "rollcall-client")
+        for name in ("express", "pg"):
+            (packages / name).symlink_to(ROOT / "tests/console/node_modules" / name)
+        return folder
 
     def _folder(self) -> Path:
         """Unlike /tmp, /var/tmp is on a disk."""
@@ -124,13 +155,15 @@ class Stack:
         self.monitor.autocommit = True
         self.query("CREATE EXTENSION pg_stat_statements")
         self.query("SET pg_stat_statements.track = 'none'")
-        self.query((HERE / "schema.sql").read_text())
+        self.query((self.app_folder / "schema.sql").read_text())
 
     def _start_polis(self) -> Client:
         self.query("CREATE DATABASE polis")
+        self.query((HERE / "with-polis.sql").read_text())
         self.environment["WEBHOOK_SECRET"] = "secret"
         self._serve("server", ["node", HERE / "polis.mjs"], self.polis_port)
-        self._serve("application", ["node", HERE / "app.mjs", "./with-polis.mjs"], self.app_port)
+        command = ["node", self.app_folder / "app.mjs", "./with-polis.mjs"]
+        self._serve("application", command, self.app_port)
         directory = {
             "name": CUSTOMER,
             "tenant": CUSTOMER,
@@ -156,7 +189,8 @@ class Stack:
 
     def _start_rollcall(self, language: str, batch: int) -> Client:
         self._start_node()
-        ask = Client(self.node_port).ask
+        ask = self.admin.ask
+        ask("POST", "/roles", {"name": "editor"})
         settings = {"url": self.webhook_url, "sync": True, "batch": batch, "paused": True}
         endpoint = ask("POST", "/webhooks", settings)
         self.environment |= {
@@ -166,13 +200,8 @@ class Stack:
         }
         commands = {
             "python": [sys.executable, "-B", HERE / "app.py"],
-            "typescript": ["node", HERE / "app.mjs", "./with-rollcall.mjs"],
+            "typescript": ["node", self.app_folder / "app.mjs", "./with-rollcall.mjs"],
         }
         self._serve("application", commands[language], self.app_port)
-        self.app.ask("POST", "/connect", [ISSUER])
-        ask("PATCH", f"/directories/{CUSTOMER}", {"live": True})
         ask("PATCH", f"/webhooks/{endpoint['id']}", {"paused": False})
-        live = "SELECT 1 FROM rollcall_customers WHERE CAST(data AS jsonb) -> 'live' = 'true'"
-        self.wait_until("the first webhooks", lambda: self.query(live))
-        token = ask("POST", "/tokens", {"name": "idp", "role": "write", "directory": CUSTOMER})
-        return Client(self.node_port, f"/directories/{CUSTOMER}/scim/v2", token["token"])
+        return self.connect(CUSTOMER)

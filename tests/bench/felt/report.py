@@ -1,0 +1,76 @@
+"""Prints the medians of the rounds as Markdown tables."""
+from statistics import median
+
+from meter import PARTS, Cost
+
+ACCOUNT = "first sync: an account"
+MEMBER = "first sync: a team member"
+SIGN_IN = "a sign-in"
+CHECK = "a request's check"
+DEACTIVATION = "a deactivation, until access is gone"
+
+Round = dict[str, Cost]
+Results = dict[str, list[Round]]  # The key is the side's name.
+
+
+def print_row(*cells: str) -> None:
+    print(f"| {' | '.join(cells)} |")
+
+
+def print_heading(labels: list[str], figures: list[str]) -> None:
+    print()
+    print_row(*labels, *figures)
+    print("|" + "---|" * len(labels) + "--:|" * len(figures))
+
+
+def kinds_of_work(results: Results) -> list[str]:
+    return list(dict.fromkeys(work for rounds in results.values() for work in rounds[0]))
+
+
+def print_times(results: Results) -> None:
+    def cell(rounds: list[Round], work: str) -> str:
+        if work not in rounds[0]:
+            return "none"
+        return f"{median(costs[work].wall_ms for costs in rounds):,.2f}"
+
+    print_heading(["work, ms"], list(results))
+    for work in kinds_of_work(results):
+        print_row(work, *(cell(rounds, work) for rounds in results.values()))
+
+
+def ratios(ours: Round, polis: Round) -> dict[str, float]:
+    def relative_time(*works: str) -> float:
+        our_ms = sum(ours[work].wall_ms for work in works)
+        return our_ms / sum(polis[work].wall_ms for work in works)
+
+    return {
+        "speed of a first sync": 1 / relative_time(ACCOUNT, MEMBER),
+        "time of a deactivation": relative_time(DEACTIVATION),
+        "time of a request's check": relative_time(CHECK),
+    }
+
+
+def print_ratios(results: Results) -> None:
+    """Each ratio compares two runs of the same round."""
+
+    def cell(values: list[float]) -> str:
+        return f"{median(values):.2f} ({min(values):.2f} to {max(values):.2f})"
+
+    libraries = [side for side in results if side != "Polis"]
+    if not libraries or "Polis" not in results:
+        return
+    columns = [list(map(ratios, results[side], results["Polis"])) for side in libraries]
+    print_heading(["Rollcall / Polis"], libraries)
+    for name in columns[0][0]:
+        print_row(name, *(cell([one[name] for one in column]) for column in columns))
+
+
+def print_costs(results: Results) -> None:
+    print_heading(["work", "with"], ["processor, ms", *PARTS, "statements"])
+    for work in kinds_of_work(results):
+        for side, rounds in results.items():
+            if work not in rounds[0]:
+                continue
+            used = [median(costs[work].processor_ms[part] for costs in rounds) for part in PARTS]
+            statements = median(costs[work].statements for costs in rounds)
+            print_row(work, side, *(f"{figure:,.2f}" for figure in (sum(used), *used, statements)))
