@@ -6,6 +6,7 @@ import subprocess
 from contextlib import closing, contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from unittest.mock import patch
 
 import psycopg2
 
@@ -61,6 +62,26 @@ def postgres(**settings):
             yield server
         finally:
             server.stop()
+
+
+@contextmanager
+def pgbouncer():
+    """Meanwhile, the variables of libpq point at a pooler whose clients share one session."""
+    folder = Path(os.environ["PGHOST"])
+    settings = folder / "pgbouncer.ini"
+    settings.write_text("\n".join([
+        "[databases]", f"postgres = host={folder} user=application",
+        "[pgbouncer]", f"unix_socket_dir = {folder}", "listen_port = 6432", "auth_type = any",
+        "pool_mode = transaction", "default_pool_size = 1"]))
+    program = shutil.which("pgbouncer") or "/usr/sbin/pgbouncer"
+    user = "nobody" if os.getuid() == 0 else None
+    with subprocess.Popen([program, "--quiet", settings], user=user) as pooler:
+        try:
+            wait_until((folder / ".s.PGSQL.6432").exists)
+            with patch.dict(os.environ, PGPORT="6432"):
+                yield
+        finally:
+            pooler.kill()
 
 
 def query(sql, *values):

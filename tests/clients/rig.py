@@ -108,14 +108,15 @@ class Application(Caller):
     `admit` and `check` store a session, except with `lock=False`. `connect` commits its steps.
     The hosts list the drivers. With `swallows`, callbacks ignore errors of SQL.
     `callbacks` names those beside `create`. With `records`, they also write to the table `calls`.
+    With `nests`, `changed` calls the library: it "reads" its account, or "writes" by removing it.
     The call `failures` returns what `failed` has got since the last such call.
     """
 
-    def __init__(self, driver="default", swallows=False, records=False,
+    def __init__(self, driver="default", swallows=False, records=False, nests=None,
                  callbacks=("changed", "end_sessions"), **options):
         defaults = {"url": f"http://127.0.0.1:{FRONT}", "token": TOKEN, "timeout": PATIENCE_S,
                     "secret": SECRET}
-        settings = {"driver": driver, "swallows": swallows, "records": records,
+        settings = {"driver": driver, "swallows": swallows, "records": records, "nests": nests,
                     "callbacks": callbacks, "options": defaults | options}
         self.pending = {}
         self.process = subprocess.Popen(

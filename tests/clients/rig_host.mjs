@@ -1,4 +1,5 @@
 // The application of rig.py in TypeScript. It reads orders and writes answers as lines of JSON.
+import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { createInterface } from 'node:readline';
 
@@ -82,8 +83,18 @@ function recorded(name, work) {
     };
 }
 
+const NESTED = {
+    async reads(client, account) {
+        const rollcall = app.rollcall.within(client);
+        assert.deepEqual(await rollcall.get(account.customer, account.id), account);
+        const all = await rollcall.accounts(account.customer);
+        assert.deepEqual(all.filter(one => one.id === account.id), [account]);
+    },
+    writes: (client, { customer, id }) => app.rollcall.within(client).remove(customer, id).catch(() => {}),
+};
+
 const CALLBACKS = {
-    changed: recorded('changed', callback('INSERT INTO changes VALUES ($1, $2)')),
+    changed: recorded('changed', NESTED[settings.nests] ?? callback('INSERT INTO changes VALUES ($1, $2)')),
     end_sessions: recorded('end_sessions', callback('DELETE FROM sessions WHERE customer = $1 AND account = $2')),
     group: recorded('group', () => {}),
     profile: (resource, customer) => ({ badge: resource.title.toUpperCase(), at: customer }),

@@ -86,6 +86,16 @@ def recorded(name, work):
     return run if SETTINGS["records"] else work
 
 
+def read_back(db, account):
+    assert rollcall.get(db, account.customer, account.id) == account
+    assert account in rollcall.accounts(db, account.customer)
+
+
+def remove_quietly(db, account):
+    with suppress(Exception):
+        rollcall.remove(db, account.customer, account.id)
+
+
 def failed(error, subject):
     failures.append(vars(subject) | {"error": str(error)})
 
@@ -93,8 +103,9 @@ def failed(error, subject):
 enter = callback("INSERT INTO sessions VALUES (%s, %s)")
 changed = callback("INSERT INTO changes VALUES (%s, %s)")
 end_sessions = callback("DELETE FROM sessions WHERE customer = %s AND account = %s")
+NESTED = {"reads": read_back, "writes": remove_quietly}
 CALLBACKS = {
-    "changed": recorded("changed", changed),
+    "changed": recorded("changed", NESTED.get(SETTINGS["nests"], changed)),
     "end_sessions": recorded("end_sessions", end_sessions),
     "group": recorded("group", lambda db, group: None),
     "profile": lambda resource, customer: {"badge": resource["title"].upper(), "at": customer},
