@@ -58,6 +58,9 @@ def a_webhook_creates_100_accounts_and_no_leavers_later(app, customer):
     leaver = min(set(users) - set(calls("create", "user_id")))
     customer.deactivate(leaver)
     app.receive(customer)
+    same(len(calls("create", "id")), 100)
+    customer.group()
+    app.receive(customer)
     assert 100 < len(calls("create", "id")) <= 200
     app.call("catch_up", customer.name)
     same(sorted(calls("create", "user_id")), sorted(set(users) - {leaver}))

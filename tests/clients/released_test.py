@@ -56,7 +56,8 @@ EXACT_TYPES = """
     WarningKind""".split()
 AROUND_CASTS = """
     declare const signIn: New.SignIn, options: New.Options<Db>, db: Db, account: New.Account;"""
-LATER_FIELDS = "ticket groups profile provided previous_id removed withheld owed".split()
+LATER_FIELDS = """
+    ticket groups profile provided previous_id removed withheld owed owed_ending""".split()
 
 
 def _without_unused_fields(account):

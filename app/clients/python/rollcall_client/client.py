@@ -220,9 +220,9 @@ class Rollcall:
         receive(self._options, self._api, self._sql(db), webhook)
 
     def catch_up(self, db: Any, customer: str, *, transaction: Transaction = nullcontext) -> None:
-        """Repeats the callbacks that have failed, and creates the accounts that are missing.
+        """Runs failed and postponed callbacks, and creates the accounts that are missing.
 
-        Run it for each customer every few minutes. It sends no request.
+        Run it for each customer every minute. It sends no request.
 
         Args:
             db: The connection.

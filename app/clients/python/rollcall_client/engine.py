@@ -79,7 +79,8 @@ class Engine:
         if not isinstance(outcome.verdict, Accepted):
             return False
         account = outcome.verdict.account
-        return account.owed or (self.options.features.tickets and not account.ticket)
+        lacks_ticket = self.options.features.tickets and not account.ticket
+        return lacks_ticket or account.owed or account.owed_ending
 
     def _answer(
         self,

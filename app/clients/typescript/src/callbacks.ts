@@ -13,6 +13,8 @@ export function survivesFailures<C>(app: Options<C>, origin: Origin): boolean {
 }
 
 export class Callbacks<C> {
+  /** True once an error has gone to `failed`. */
+  hasFailed = false;
   readonly connection: C;
   readonly sql: Sql<C>;
   /** A batch has no savepoints, and reports no error. Its repetition does both. */
@@ -53,6 +55,7 @@ export class Callbacks<C> {
   /** Passes the error of a callback to `failed`, or throws it. */
   async report(error: unknown, subject: Account | Group): Promise<void> {
     if (!this.#isolates) throw error;
+    this.hasFailed = true;
     await this.app.failed?.(error, subject);
   }
 }

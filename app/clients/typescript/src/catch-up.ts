@@ -1,12 +1,14 @@
 // Does the work that webhooks have left, in short transactions.
 import type { Engine } from './engine.js';
-import { keepsCopy } from './options.js';
-import type { CopiedUser } from './provisioning/copy.js';
+import { keepsCopy, type Options } from './options.js';
+import { LISTED_PER_TRANSACTION, type CopiedUser, type Copy } from './provisioning/copy.js';
 import { isOwed, type CopiedGroup } from './provisioning/groups.js';
-import { reconcile, refreshAll, withoutAccount } from './provisioning/reconcile.js';
+import { reconcile, refreshByIds, withoutAccount } from './provisioning/reconcile.js';
+import { pendingBacklogs, type BacklogKind } from './storage/backlog.js';
 import { Items } from './storage/items.js';
 import { chunks } from './storage/sql.js';
 import type { Store } from './storage/store.js';
+import { surveyOf } from './survey.js';
 import type { Writer } from './writer.js';
 
 const REPEATED_PER_TRANSACTION = 100;
@@ -14,9 +16,53 @@ const REPEATED_PER_TRANSACTION = 100;
 /** The ids of groups and accounts whose callbacks have failed, and of users without an account. */
 type Arrears = { groups: string[]; accounts: string[]; users: string[] };
 
+/** With nothing to do, this takes no lock, and reads one row. */
 export async function catchUp<C>(engine: Engine<C>, customer: string): Promise<void> {
+  const pending = await engine.read(customer, (store) => findPending(store, engine.options));
+  if (pending.length === 0) return;
+  if (pending.includes('survey')) await survey(engine, customer);
+  if (pending.includes('declined')) await inPortions(engine, customer, requeueDeclined);
+  if (keepsCopy(engine.options)) await inPortions(engine, customer, reconcile);
+}
+
+/** A new directory reuses ids, so the application must first hear the last of the old one. */
+export async function finishPostponed<C>(engine: Engine<C>, customer: string): Promise<void> {
+  const pending = await engine.read(customer, (store) => pendingBacklogs(store, ['postponed']));
+  if (pending.length > 0) await inPortions(engine, customer, reconcile);
+}
+
+/** Returns the kinds of the backlogs that have work, and `survey` if one is requested. */
+async function findPending<C>(store: Store<C>, options: Options<C>): Promise<string[]> {
+  const kinds: BacklogKind[] = [];
+  if (keepsCopy(options)) kinds.push('postponed', 'stale', 'closing', 'unprovided');
+  if (options.provision) kinds.push('declined');
+  const pending = await pendingBacklogs(store, kinds);
+  const { requested, done } = surveyOf(await store.customer());
+  return requested > done ? [...pending, 'survey'] : pending;
+}
+
+/** Repeats the work, each time in a new transaction, until it returns true. */
+async function inPortions<C>(
+  engine: Engine<C>,
+  customer: string,
+  work: (writer: Writer<C>, copy: Copy<C>) => Promise<boolean>,
+): Promise<void> {
+  const portion = async (writer: Writer<C>): Promise<boolean> =>
+    !writer.copy || work(writer, writer.copy);
+  let isFinished = false;
+  while (!isFinished) isFinished = await engine.write(customer, portion, 'catch_up');
+}
+
+async function requeueDeclined<C>(_: Writer<C>, copy: Copy<C>): Promise<boolean> {
+  await copy.unprovided.append(await copy.declined.take());
+  return copy.declined.isEmpty;
+}
+
+/** Repeats the callbacks that have failed, and lists the users without an account. */
+async function survey<C>(engine: Engine<C>, customer: string): Promise<void> {
   const write = <T>(work: (writer: Writer<C>) => Promise<T>): Promise<T> =>
     engine.write(customer, work, 'catch_up');
+  const request = await write(async (writer) => writer.survey.begin(writer.customer));
   // All of the customer's records are read here, so this takes no lock.
   const arrears = await engine.read(customer, (store) =>
     findArrears(store, keepsCopy(engine.options)),
@@ -28,21 +74,12 @@ export async function catchUp<C>(engine: Engine<C>, customer: string): Promise<v
     });
   }
   for (const ids of chunks(arrears.accounts, REPEATED_PER_TRANSACTION)) {
-    await write(async (writer) => {
-      const accounts = await writer.store.accounts(ids.map((id) => ['id', id]));
-      await refreshAll(writer, accounts);
-    });
+    await write((writer) => refreshByIds(writer, ids));
   }
-
-  let isFinished = false;
-  while (!isFinished) {
-    isFinished = await write(async (writer) => {
-      if (!writer.copy) return true;
-      await writer.copy.unprovided.append(arrears.users);
-      return reconcile(writer, writer.copy);
-    });
-    arrears.users = [];
+  for (const ids of chunks(arrears.users, LISTED_PER_TRANSACTION)) {
+    await write(async ({ copy }) => copy?.unprovided.append(ids));
   }
+  await write(async (writer) => writer.survey.finish(request));
 }
 
 async function findArrears<C>(store: Store<C>, hasCopy: boolean): Promise<Arrears> {

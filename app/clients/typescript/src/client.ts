@@ -160,8 +160,8 @@ export class Rollcall<C> {
   }
 
   /**
-   * Repeats the callbacks that have failed, and creates the accounts that are missing. Run it for
-   * each customer every few minutes. It sends no request, and commits in short transactions.
+   * Runs failed and postponed callbacks, and creates the accounts that are missing. Run it for
+   * each customer every minute. It sends no request, and commits in short transactions.
    *
    * @param customer The name of the customer's directory.
    * @throws {Unavailable} The customer stayed locked.

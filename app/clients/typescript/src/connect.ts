@@ -1,6 +1,6 @@
 // Connects a customer: prepares its directory, and gives each open account a user.
 import { pathOf, unlessMissing, type Api } from './api.js';
-import { catchUp } from './catch-up.js';
+import { catchUp, finishPostponed } from './catch-up.js';
 import type { Engine } from './engine.js';
 import { Enrolment } from './enrolment.js';
 import { keepsCopy } from './options.js';
@@ -47,6 +47,7 @@ export async function connect<C>(
   customer: string,
   options: ConnectOptions,
 ): Promise<Record<string, string>> {
+  if (engine.options.provision) await finishPostponed(engine, customer);
   const { step, directory } = await prepareDirectory(engine, customer, options);
   const accounts = await engine.write(customer, (writer) => record(writer, step, directory));
   if (!step.created && directory.provider !== step.provider) {

@@ -152,7 +152,7 @@ export class Engine<C> {
     if (!changesOnlyStamps(before, outcome)) return true;
     if (outcome.kind !== 'accepted') return false;
     const lacksTicket = this.options.tickets && !outcome.account.ticket;
-    return Boolean(lacksTicket || outcome.account.owed);
+    return Boolean(lacksTicket || outcome.account.owed || outcome.account.owed_ending);
   }
 
   /** Repeats the attempt, and adds the answer to each question, until none remains. */

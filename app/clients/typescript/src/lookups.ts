@@ -1,7 +1,7 @@
 // Fetches the answer to a question of the rules.
 import { pathOf, type Api } from './api.js';
 import { Unavailable } from './errors.js';
-
+import { isLeaving } from './provisioning/leavers.js';
 import type { Answer, Customer, Step } from './records.js';
 import { sameAddress } from './rules/identity.js';
 import type { User, UserEvent } from './rules/messages.js';
@@ -64,8 +64,4 @@ async function leaversAhead(api: Api, customer: Customer): Promise<User[]> {
     path = `${first}&since=${next}`;
   }
   throw new Unavailable(`The webhooks of ${customer.name} are too late to bind an invitation.`);
-}
-
-function isLeaving({ type }: UserEvent): boolean {
-  return type === 'user.deactivated' || type === 'user.deleted';
 }

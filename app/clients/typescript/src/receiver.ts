@@ -1,7 +1,12 @@
 // Applies the messages of a verified webhook.
 import type { Engine } from './engine.js';
 import type { Copy } from './provisioning/copy.js';
-import { beginsRoles, closeLeavers, fetchLeavers } from './provisioning/leavers.js';
+import {
+  closeLeavers,
+  fetchLeavers,
+  mayLeadQueue,
+  putLeaversFirst,
+} from './provisioning/leavers.js';
 import { reconcile, refreshTeams, withoutAccount } from './provisioning/reconcile.js';
 import type { Message } from './records.js';
 import { isOutdated } from './rules/events.js';
@@ -24,11 +29,15 @@ export type Webhook =
 /** Each customer is locked, read and saved once, however many messages a batch has. */
 export async function receive<C>(engine: Engine<C>, webhook: Webhook): Promise<void> {
   const messages = await unpack(engine, webhook);
-  for (const customer of new Set(messages.flatMap((message) => message.directory ?? []))) {
+  const { api, options } = engine;
+  const customers = new Set(messages.flatMap((message) => message.directory ?? []));
+  for (const customer of customers) {
     const own = messages.filter((message) => message.directory === customer);
-    const looksAhead = engine.options.provision && own.some(beginsRoles);
-    const leavers = looksAhead ? await fetchLeavers(engine.api, customer) : [];
+    const looksAhead = mayLeadQueue(own, options.provision);
+    const leavers = looksAhead ? await fetchLeavers(api, customer, own) : [];
     const work = async (writer: Writer<C>): Promise<void> => {
+      writer.copy?.allowance.divide(customers.size);
+      putLeaversFirst(writer, own, leavers);
       await apply(writer, own);
       await closeLeavers(writer, leavers);
     };

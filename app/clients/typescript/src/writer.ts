@@ -6,13 +6,15 @@ import { keepsCopy, type Options } from './options.js';
 import { Copy } from './provisioning/copy.js';
 import type { Account, Customer, Outcome, Step } from './records.js';
 import { decide } from './rules/decide.js';
-import { loadScope } from './storage/scope.js';
+import { concernsEverybody, loadScope } from './storage/scope.js';
 import type { Store } from './storage/store.js';
+import { SurveyNotes, isFromOlderRelease } from './survey.js';
 import { newTicket } from './tickets.js';
 
 export class Writer<C> {
   /** The copy of the directory, if the options need one. */
   readonly copy?: Copy<C>;
+  readonly survey = new SurveyNotes();
   readonly #callbacks: Callbacks<C>;
   /** The customer as the table has it. */
   #stored: Customer;
@@ -23,7 +25,7 @@ export class Writer<C> {
     readonly app: Options<C>,
     readonly store: Store<C>,
     public customer: Customer,
-    origin: Origin,
+    readonly origin: Origin,
   ) {
     this.#callbacks = new Callbacks(app, store, origin);
     if (keepsCopy(app)) this.copy = new Copy(store, this.#callbacks, () => this.customer.connected);
@@ -39,6 +41,7 @@ export class Writer<C> {
   ): Promise<T> {
     const willSave = origin === 'webhook'; // Nearly every webhook advances the sequence number.
     const writer = new Writer(app, store, await store.lockCustomer(willSave), origin);
+    if (isFromOlderRelease(writer.customer)) await writer.copy?.groups.keys.clear();
     const result = await work(writer);
     await writer.copy?.flush();
     await writer.#saveCustomer(willSave);
@@ -53,6 +56,7 @@ export class Writer<C> {
   async take(step: Step): Promise<Outcome> {
     const { tickets, provision } = this.app;
     if (step.do === 'connect') await this.copy?.groups.closeFormer();
+    if (step.do === 'connect' || step.do === 'settle') this.survey.isRequested = true;
     const accounts = await this.#loadScope(step);
     const outcome = decide(this.customer, accounts, { ...step, tickets, provision });
     if (outcome.kind === 'question') return outcome;
@@ -70,9 +74,11 @@ export class Writer<C> {
       await this.#write(old, account, ended.has(account.id), isAdmitted);
     };
 
+    const isLarge = provision && step.do === 'message' && concernsEverybody(step);
+    const due = isLarge ? await this.#postponeExcess(before, outcome) : outcome.accounts;
     // A removed account keeps its user if `create` declines to replace it, so it is written later.
-    const present = outcome.accounts.filter((account) => account.id && !account.removed);
-    const removed = outcome.accounts.filter((account) => account.removed);
+    const present = due.filter((account) => account.id && !account.removed);
+    const removed = due.filter((account) => account.removed);
     const added = outcome.accounts.find((account) => !account.id);
     for (const account of inOrderOfWriting(present)) await write(account);
     if (added) await this.#describe(added, outcome.customer);
@@ -90,7 +96,7 @@ export class Writer<C> {
     return outcome;
   }
 
-  /** Gives a stored account its present groups and profile, and repeats a failed `changed`. */
+  /** Gives a stored account its present groups and profile, and runs the callbacks that it is owed. */
   async refresh(stored: Account): Promise<void> {
     // A callback for an earlier account may have called the library, and changed this one.
     const old = this.store.isShared ? await this.store.account(stored.id) : stored;
@@ -98,6 +104,30 @@ export class Writer<C> {
     const account = { ...old };
     await this.#describe(account, this.customer);
     await this.#write(old, account, false, !this.#failed.has(account.id));
+  }
+
+  /**
+   * Returns the accounts whose callbacks the allowance covers. The others are saved here, which voids
+   * their tickets at once, and later transactions run their callbacks.
+   */
+  async #postponeExcess(before: Map<string, Account>, outcome: Outcome): Promise<Account[]> {
+    const ended = new Set(outcome.ended);
+    const due = [];
+    const unsaved = [];
+    for (const account of outcome.accounts) {
+      const old = before.get(account.id);
+      if (this.#needsDescribing(old, account)) await this.#describe(account, outcome.customer);
+      const marked = { ...account };
+      if (!account.removed && isNews(old, account)) marked.owed = true;
+      if (!account.removed && ended.has(account.id) && this.app.endSessions)
+        marked.owed_ending = true;
+      if (isDeepStrictEqual(old, marked)) continue;
+      if (isOwedCallback(marked) && this.copy?.allowance.spend()) due.push(account);
+      else unsaved.push(marked);
+    }
+    await this.store.saveAll(unsaved);
+    await this.copy?.postponed.append(unsaved.filter(isOwedCallback).map((account) => account.id));
+    return due;
   }
 
   /** A call that registers an account under a removed account's id means a new account. */
@@ -120,16 +150,20 @@ export class Writer<C> {
     }
   }
 
-  /** @param repeatsOwed Whether to repeat a failed `changed` even if the record is unchanged. */
+  /** @param repeatsOwed Whether to run owed callbacks even if the record is unchanged. */
   async #write(
     old: Account | undefined,
     account: Account,
     endsSessions: boolean,
     repeatsOwed: boolean,
   ): Promise<void> {
-    const isRepeat = account.owed && (repeatsOwed || !isDeepStrictEqual(old, account));
-    const tells = !account.removed && (isRepeat || isNews(old, account));
+    const isChanged = !isDeepStrictEqual(old, account);
+    if (isChanged) this.survey.noteChange(old, account);
+    const runsOwed = repeatsOwed || isChanged;
+    const tells = !account.removed && ((account.owed && runsOwed) || isNews(old, account));
+    const endsOwed = account.owed_ending && runsOwed && this.app.endSessions;
     if (tells) delete account.owed;
+    if (endsOwed) delete account.owed_ending;
     if (!isDeepStrictEqual(old, account)) await this.store.save(account);
 
     const hasFailed = tells && !(await this.#callChanged(account));
@@ -140,7 +174,7 @@ export class Writer<C> {
       delete account.ticket;
       await this.store.save(account);
     }
-    if ((endsSessions || hasFailed) && !old?.removed) await this.#endSessions(account);
+    if ((endsSessions || endsOwed || hasFailed) && !old?.removed) await this.#endSessions(account);
   }
 
   async #callChanged(account: Account): Promise<boolean> {
@@ -198,7 +232,22 @@ export class Writer<C> {
     this.#stored = this.customer;
   }
 
+  async #noteSurvey(): Promise<void> {
+    // An application that leaves no work for `catchUp` stores no `survey`, which 0.7.0 cannot read.
+    const usesCatchUp = this.copy || this.app.failed || this.origin === 'catch_up';
+    if (!usesCatchUp && !this.customer.survey) return;
+    if (this.store.isShared) {
+      // A callback has called the library, which may have requested a survey.
+      const isUnchanged = isDeepStrictEqual(this.#stored, this.customer);
+      this.#stored = await this.store.customer();
+      if (isUnchanged) this.customer = this.#stored;
+    }
+    this.survey.isRequested ||= this.#callbacks.hasFailed;
+    this.customer = { ...this.customer, survey: this.survey.applyTo(this.#stored, this.customer) };
+  }
+
   async #saveCustomer(evenIfUnchanged = false): Promise<void> {
+    await this.#noteSurvey();
     if (!evenIfUnchanged && isDeepStrictEqual(this.#stored, this.customer)) return;
     await this.store.saveCustomer(this.customer);
     this.#stored = this.customer;
@@ -210,6 +259,10 @@ function inOrderOfWriting(accounts: Account[]): Account[] {
   const unbound = accounts.filter((account) => !account.user_id);
   const bound = accounts.filter((account) => account.user_id);
   return [...unbound, ...bound];
+}
+
+function isOwedCallback(account: Account): boolean {
+  return Boolean(account.owed || account.owed_ending);
 }
 
 /** A new record without a user holds only what the application has just said. */

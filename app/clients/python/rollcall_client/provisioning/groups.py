@@ -13,8 +13,10 @@ from dataclasses import asdict, dataclass, replace
 from ..callbacks import Callbacks
 from ..options import Group
 from ..rules.messages import GroupSummary, Json
-from ..storage.items import Backlog, Items
+from ..storage.backlog import Backlog
+from ..storage.items import Items
 from ..storage.store import Store
+from .group_keys import GroupKeys
 
 CLOSED_PER_TRANSACTION = 1000
 
@@ -57,6 +59,7 @@ class Groups:
         is_connected: Callable[[], bool],
     ) -> None:
         self.items = copied_groups(store)
+        self.keys = GroupKeys(store, self.items)
         #: Deleted groups that accounts may still name.
         self.closing = Backlog(store, "closing", CLOSED_PER_TRANSACTION)
         self._customer = store.name
@@ -67,7 +70,7 @@ class Groups:
         #: The ids of former teams that have failed to close, once this transaction has tried.
         self._unclosed: set[str] | None = None
         #: The keys whose last call in this transaction has closed a team.
-        self._closed_keys: set[str | None] = set()
+        self._closed_keys: set[str] = set()
 
     def put(self, summary: GroupSummary, sequence: int) -> None:
         # A new directory of the same name gives the same ids to other groups.
@@ -79,6 +82,8 @@ class Groups:
             self._keep_as_former([old])
         told = old.told if old and old.group.open else None
         self.items.put(group.id, CopiedGroup(group, told, sequence))
+        if not old or not old.group.open or old.group.key != key:
+            self.keys.add(group)
         self.tell(group.id)
 
     def delete(self, group_id: str) -> None:
@@ -143,13 +148,16 @@ class Groups:
         An application that finds teams by key has then closed the new team, so it hears of that one
         again.
         """
-        if not self._closed_keys:
-            return
-        for item in self.items.all():
-            group = item.group
-            if group.open and item.told and group.key in self._closed_keys:
-                self.items.put(group.id, replace(item, told=replace(group, open=False)))
-                self.tell(group.id)
+        for key in sorted(self._closed_keys):
+            ids = self.filter_open(self.keys.find_open(key))
+            if ids and (item := self.items.get(ids[0])):
+                self.items.put(item.group.id, replace(item, told=replace(item.group, open=False)))
+                self.tell(item.group.id)
+
+    def flush(self) -> None:
+        self.items.flush()
+        self.keys.flush()
+        self.closing.flush()
 
     def filter_open(self, ids: list[str]) -> list[str]:
         """Returns those of these groups that an account may name."""
@@ -171,7 +179,7 @@ class Groups:
             self.items.delete(group_id)
 
     def _call(self, group: Group) -> bool:
-        if group.open:
+        if group.key and group.open:
             self._closed_keys.discard(group.key)
         elif group.key:
             self._closed_keys.add(group.key)

@@ -1,30 +1,74 @@
-"""When roles begin, each user gets an event, and a later deactivation queues up behind them all.
+"""An act on a large group gives each member an event, and a deactivation queues up behind them.
 
-Those webhooks also create the accounts, which can take minutes. So each looks ahead for leavers.
+So a webhook that may be part of such a queue looks ahead for leavers.
 """
 from dataclasses import replace
 
 from ..api import Api, path_of
-from ..rules.messages import Found, Json, parse_user
+from ..rules.messages import (
+    Found,
+    GroupDeleted,
+    MemberAdded,
+    MemberRemoved,
+    Message,
+    UserErased,
+    UserEvent,
+    parse_user,
+)
 from ..rules.steps import Check
+from ..storage.scope import concerns_everybody
 from ..writer import Writer
 
 _NEWEST_LEAVERS = "events?type=user.deactivated,user.deleted&order=desc&limit=100"
 
+#: The sender fills a batch this far only when events come faster than it delivers them.
+_LONG_BATCH = 50
 
-def begins_roles(message: Json) -> bool:
-    if message["type"] != "user.roles_changed":
+
+def is_leaving(message: Message) -> bool:
+    if isinstance(message, UserEvent):
+        return message.type in ("user.deactivated", "user.deleted")
+    return isinstance(message, UserErased)
+
+
+def may_lead_queue(messages: list[Message], provision: bool) -> bool:
+    """Returns True if many events may wait behind these messages."""
+    if len(messages) >= _LONG_BATCH:
+        return True
+    # A leaver loses its own groups and roles, and must not wait for a request.
+    if not provision or any(map(is_leaving, messages)):
         return False
-    return message["data"].get("previous_roles", []) is None
+    last = messages[-1]
+    if isinstance(last, UserEvent):
+        return last.type == "user.roles_changed"
+    return isinstance(last, (MemberAdded, MemberRemoved))
 
 
-def fetch_leavers(api: Api, customer: str) -> list[Found]:
-    """Returns nobody if the request fails, because the leavers' own events will follow anyway."""
+def fetch_leavers(api: Api, customer: str, messages: list[Message]) -> list[Found]:
+    """Returns the leavers whose events come after these messages.
+
+    It returns nobody if the request fails, because those events will follow anyway.
+    """
     page = api.try_request("GET", f"{path_of(customer)}/{_NEWEST_LEAVERS}") or {}
     return [
         Found(replace(parse_user(event["data"]["user"]), active=False), event["sequence"])
         for event in page.get("events", [])
+        if event["sequence"] > messages[-1].sequence
     ]
+
+
+def put_leavers_first(writer: Writer, messages: list[Message], ahead: list[Found]) -> None:
+    """A webhook that closes a leaver leaves older work to the next webhook, or to `catch_up`."""
+    if not writer.app.features.provision or not writer.copy:
+        return
+    has_leaver = ahead or any(map(is_leaving, messages))
+    writer.copy.allowance.left -= len(ahead)
+    writer.copy.allowance.covers_stored = not has_leaver or any(map(_needs_backlogs, messages))
+
+
+def _needs_backlogs(message: Message) -> bool:
+    """Even at a small customer, these messages do their own work through the stored backlogs."""
+    return isinstance(message, GroupDeleted) or concerns_everybody(message)
 
 
 def close_leavers(writer: Writer, leavers: list[Found]) -> None:

@@ -137,6 +137,11 @@ class Store:
     def save(self, account: Account) -> None:
         self._write_rows([account])
 
+    def save_all(self, accounts: list[Account]) -> None:
+        """Writes many accounts in few statements, also outside a batch."""
+        self.flush()
+        self._write_rows(accounts)
+
     def delete(self, account_id: str) -> None:
         self.flush()
         statement = "DELETE FROM rollcall_accounts WHERE customer = ? AND id = ?"

@@ -5,14 +5,17 @@ import type { Account, Message, Profile } from '../records.js';
 import { evidenceOf } from '../rules/events.js';
 import type { Found, MembershipEvent, Page, Person } from '../rules/messages.js';
 import { newAccount } from '../rules/records.js';
-import { Backlog, Items } from '../storage/items.js';
+import { Allowance, Backlog } from '../storage/backlog.js';
+import { Items } from '../storage/items.js';
 import { Memberships, isGroupId } from '../storage/memberships.js';
 import type { Store } from '../storage/store.js';
 import { Groups } from './groups.js';
 import { defaultProfile } from './profile.js';
 
+const UNNAMED_PER_TRANSACTION = 100;
 const CREATED_PER_TRANSACTION = 100;
 const REFRESHED_PER_TRANSACTION = 1000;
+export const LISTED_PER_TRANSACTION = 1000;
 
 export type CopiedUser = Found & { profile: Profile | null };
 
@@ -22,10 +25,16 @@ export class Copy<C> {
   readonly #memberships: Memberships<C>;
   /** Under the customer's name, when the copied directory was created. */
   readonly #directory: Items<C, { created: string }>;
+  /** It has a limit only with `provision`, because other applications may run no `catchUp`. */
+  readonly allowance: Allowance;
+  /** Accounts whose records are up to date, but whose callbacks have not run yet. */
+  readonly postponed: Backlog<C>;
   /** Users whose accounts may have outdated groups or an outdated profile. */
   readonly stale: Backlog<C>;
   /** Users who may be due an account. */
   readonly unprovided: Backlog<C>;
+  /** Users to whom `create` has given no account. Only `catchUp` takes them. */
+  readonly declined: Backlog<C>;
   /** Groups whose users are stale, but not yet listed. */
   readonly #staleGroups = new Set<string>();
 
@@ -38,8 +47,11 @@ export class Copy<C> {
     this.groups = new Groups(store, callbacks, (id) => this.#touch(id), isConnected);
     this.#memberships = new Memberships(store);
     this.#directory = new Items(store, 'directory');
-    this.stale = new Backlog(store, 'stale', REFRESHED_PER_TRANSACTION);
-    this.unprovided = new Backlog(store, 'unprovided', CREATED_PER_TRANSACTION);
+    this.allowance = new Allowance(callbacks.app.provision ? UNNAMED_PER_TRANSACTION : Infinity);
+    this.postponed = new Backlog(store, 'postponed', UNNAMED_PER_TRANSACTION, this.allowance);
+    this.stale = new Backlog(store, 'stale', REFRESHED_PER_TRANSACTION, this.allowance);
+    this.unprovided = new Backlog(store, 'unprovided', CREATED_PER_TRANSACTION, this.allowance);
+    this.declined = new Backlog(store, 'declined', LISTED_PER_TRANSACTION);
   }
 
   /** Applies a message that is not outdated. */
@@ -114,6 +126,8 @@ export class Copy<C> {
     await this.#memberships.clear();
     await this.stale.clear();
     await this.unprovided.clear();
+    await this.declined.clear();
+    await this.groups.keys.clear();
     await this.groups.deleteOlder(Infinity);
   }
 
@@ -125,17 +139,8 @@ export class Copy<C> {
 
   async flush(): Promise<void> {
     await this.#expandStaleGroups();
-    const { items, closing } = this.groups;
-    for (const part of [
-      this.users,
-      items,
-      this.#memberships,
-      this.stale,
-      this.unprovided,
-      closing,
-    ]) {
-      await part.flush();
-    }
+    for (const part of [this.users, this.groups, this.#memberships]) await part.flush();
+    for (const backlog of [this.stale, this.unprovided, this.declined]) await backlog.flush();
   }
 
   /** An event has either the attributes or the roles, so the rest stays as it was. */
@@ -187,10 +192,11 @@ export class Copy<C> {
   }
 
   async #deleteOlder(sequence: number): Promise<void> {
-    for (const item of await this.users.all()) {
-      if (item.sequence < sequence) await this.users.delete(item.user.id);
+    await this.users.deleteWhere((item) => item.sequence < sequence);
+    for (const member of await this.#memberships.removeOlder(sequence)) {
+      if (isGroupId(member)) this.#staleGroups.add(member);
+      else this.stale.add(member);
     }
-    for (const member of await this.#memberships.removeOlder(sequence)) this.#touch(member);
     await this.groups.deleteOlder(sequence);
   }
 
@@ -198,7 +204,7 @@ export class Copy<C> {
     if (isGroupId(id)) {
       this.#staleGroups.add(id);
     } else {
-      this.stale.add(id);
+      this.stale.addNamed(id);
     }
   }
 

@@ -8,8 +8,10 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Callbacks } from '../callbacks.js';
 import type { Group } from '../options.js';
 import type { GroupSummary } from '../rules/messages.js';
-import { Backlog, Items } from '../storage/items.js';
+import { Backlog } from '../storage/backlog.js';
+import { Items } from '../storage/items.js';
 import type { Store } from '../storage/store.js';
+import { GroupKeys } from './group-keys.js';
 
 const CLOSED_PER_TRANSACTION = 1000;
 
@@ -27,10 +29,11 @@ export function isOwed(item: CopiedGroup): boolean {
 
 export class Groups<C> {
   readonly items: Items<C, CopiedGroup>;
+  readonly keys: GroupKeys<C>;
   /** Deleted groups that accounts may still name. */
   readonly closing: Backlog<C>;
   /** The keys whose last call in this transaction has closed a team. */
-  readonly #closedKeys = new Set<string | null>();
+  readonly #closedKeys = new Set<string>();
   readonly #former: Items<C, CopiedGroup>;
   /** The ids of former teams that have failed to close, once this transaction has tried. */
   #unclosed?: Set<string>;
@@ -44,6 +47,7 @@ export class Groups<C> {
   ) {
     this.#former = new Items(store, 'former_group');
     this.items = new Items(store, 'group');
+    this.keys = new GroupKeys(store, this.items);
     this.closing = new Backlog(store, 'closing', CLOSED_PER_TRANSACTION);
   }
 
@@ -55,6 +59,7 @@ export class Groups<C> {
     const old = await this.items.get(id);
     if (old && !old.group.open && !this.isConnected()) await this.#keepAsFormer([old]);
     this.items.put(id, { group, told: old?.group.open ? old.told : null, sequence });
+    if (!old?.group.open || old.group.key !== key) await this.keys.add(group);
     await this.tell(id);
   }
 
@@ -122,13 +127,17 @@ export class Groups<C> {
    * teams by key has then closed the new team, so it hears of that one again.
    */
   async reopenByKey(): Promise<void> {
-    if (this.#closedKeys.size === 0) return;
-    for (const item of await this.items.all()) {
-      const { group } = item;
-      if (!group.open || !item.told || !this.#closedKeys.has(group.key)) continue;
-      this.items.put(group.id, { ...item, told: { ...group, open: false } });
-      await this.tell(group.id);
+    for (const key of [...this.#closedKeys]) {
+      const [id] = await this.filterOpen(await this.keys.findOpen(key));
+      const item = id && (await this.items.get(id));
+      if (!item) continue;
+      this.items.put(id, { ...item, told: { ...item.group, open: false } });
+      await this.tell(id);
     }
+  }
+
+  async flush(): Promise<void> {
+    for (const part of [this.items, this.keys, this.closing]) await part.flush();
   }
 
   /** Returns those of these groups that an account may name. */
@@ -159,7 +168,7 @@ export class Groups<C> {
   async #call(group: Group): Promise<boolean> {
     const { app, connection } = this.callbacks;
     if (!app.group) return true;
-    if (group.open) this.#closedKeys.delete(group.key);
+    if (group.key && group.open) this.#closedKeys.delete(group.key);
     else if (group.key) this.#closedKeys.add(group.key);
     return this.callbacks.attempt(group, () => app.group?.(connection, { ...group }));
   }

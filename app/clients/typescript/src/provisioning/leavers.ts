@@ -1,22 +1,60 @@
-// When roles begin, each user gets an event, and a later deactivation queues up behind all of them.
-// Those webhooks also create the accounts, which can take minutes. So each looks ahead for leavers.
+// An act on a large group gives each member an event, and a later deactivation queues up behind all
+// of them. So a webhook that may be part of such a queue looks ahead for leavers.
 import { pathOf, type Api } from '../api.js';
 import type { Message } from '../records.js';
 import type { Found, UserEvent } from '../rules/messages.js';
+import { concernsEverybody } from '../storage/scope.js';
 import type { Writer } from '../writer.js';
 
 const NEWEST_LEAVERS = 'events?type=user.deactivated,user.deleted&order=desc&limit=100';
 
-export function beginsRoles(message: Message): boolean {
-  return message.type === 'user.roles_changed' && Object(message.data).previous_roles === null;
+/** The sender fills a batch this far only when events come faster than it delivers them. */
+const LONG_BATCH = 50;
+const EVENTS_OF_EACH_MEMBER = ['group.member_added', 'group.member_removed', 'user.roles_changed'];
+
+export function isLeaving({ type }: Message): boolean {
+  return type === 'user.deactivated' || type === 'user.deleted';
 }
 
-/** Returns nobody if the request fails, because the leavers' own events will follow anyway. */
-export async function fetchLeavers(api: Api, customer: string): Promise<Found[]> {
+/** Returns true if many events may wait behind these messages. */
+export function mayLeadQueue(messages: Message[], provision = false): boolean {
+  if (messages.length >= LONG_BATCH) return true;
+  // A leaver loses its own groups and roles, and must not wait for a request.
+  if (!provision || messages.some(isLeaving)) return false;
+  return EVENTS_OF_EACH_MEMBER.includes(messages[messages.length - 1].type);
+}
+
+/**
+ * Returns the leavers whose events come after these messages. It returns nobody if the request fails,
+ * because those events will follow anyway.
+ */
+export async function fetchLeavers(
+  api: Api,
+  customer: string,
+  messages: Message[],
+): Promise<Found[]> {
   const path = `${pathOf(customer)}/${NEWEST_LEAVERS}`;
   const page = await api.tryRequest<{ events?: UserEvent[] }>('GET', path);
-  const events = page?.events ?? [];
+  const last = messages[messages.length - 1];
+  const events = (page?.events ?? []).filter(({ sequence }) => sequence > last.sequence);
   return events.map(({ data, sequence }) => ({ user: { ...data.user, active: false }, sequence }));
+}
+
+/** A webhook that closes a leaver leaves older work to the next webhook, or to `catchUp`. */
+export function putLeaversFirst<C>(
+  { app, copy }: Writer<C>,
+  messages: Message[],
+  ahead: Found[],
+): void {
+  if (!app.provision || !copy) return;
+  const hasLeaver = ahead.length > 0 || messages.some(isLeaving);
+  copy.allowance.left -= ahead.length;
+  copy.allowance.coversStored = !hasLeaver || messages.some(needsBacklogs);
+}
+
+/** Even at a small customer, these messages do their own work through the stored backlogs. */
+function needsBacklogs(message: Message): boolean {
+  return message.type === 'group.deleted' || concernsEverybody(message);
 }
 
 /** Closes their accounts as a `check` would, which also ignores what is outdated. */

@@ -1,44 +1,57 @@
 // Brings the application's accounts and teams in line with the copy, a limited amount at a time.
 import type { Account, Customer } from '../records.js';
 import { isDueAnAccount } from '../rules/provisioning.js';
-import { Backlog } from '../storage/items.js';
+import { Backlog } from '../storage/backlog.js';
 import { matchesOf } from '../storage/scope.js';
 import type { Writer } from '../writer.js';
 import type { CopiedUser, Copy } from './copy.js';
 
 /** Works on the copy's backlogs. Returns true if nothing is left for a later transaction. */
 export async function reconcile<C>(writer: Writer<C>, copy: Copy<C>): Promise<boolean> {
-  await Backlog.probe(writer.store, [copy.stale, copy.groups.closing, copy.unprovided]);
+  const backlogs = [copy.postponed, copy.stale, copy.groups.closing, copy.unprovided];
+  if (copy.allowance.coversStored) await Backlog.probe(writer.store, backlogs);
   await refreshTeams(writer, copy);
   await copy.groups.reopenByKey();
   await provide(writer, copy, await copy.unprovided.take());
-  return copy.stale.isEmpty && copy.groups.closing.isEmpty && copy.unprovided.isEmpty;
+  return backlogs.every((backlog) => backlog.isEmpty);
 }
 
 /** Updates the groups and profiles of accounts, and then closes the teams that they have left. */
 export async function refreshTeams<C>(writer: Writer<C>, copy: Copy<C>): Promise<void> {
+  await refreshByIds(writer, await copy.postponed.take());
   const userIds = await copy.takeStale();
   await copy.users.load(userIds);
   const accounts = await writer.store.accountsOfUsers(userIds);
   await refreshAll(writer, accounts);
-  if (copy.stale.isEmpty) await copy.groups.closeDeleted();
+  if (copy.postponed.isEmpty && copy.stale.isEmpty) await copy.groups.closeDeleted();
 
   const known = await knownUsers(copy, userIds);
-  for (const id of withoutAccount(writer.customer, known, accounts)) copy.unprovided.add(id);
+  for (const id of withoutAccount(writer.customer, known, accounts)) copy.unprovided.addNamed(id);
 }
 
-export async function refreshAll<C>(writer: Writer<C>, accounts: Account[]): Promise<void> {
+export async function refreshByIds<C>(writer: Writer<C>, ids: string[]): Promise<void> {
+  await refreshAll(writer, await writer.store.accounts(ids.map((id) => ['id', id])));
+}
+
+async function refreshAll<C>(writer: Writer<C>, accounts: Account[]): Promise<void> {
   const open = accounts.filter((account) => account.open);
   await writer.copy?.load(open.flatMap((account) => account.user_id ?? []));
   for (const account of accounts) await writer.refresh(account);
 }
 
 async function provide<C>(writer: Writer<C>, copy: Copy<C>, userIds: string[]): Promise<void> {
-  if (!writer.app.provision) return;
+  if (!writer.app.provision) return copy.declined.append(userIds);
   await copy.load(userIds);
   const people = await knownUsers(copy, userIds);
   await writer.store.preload(people.flatMap(({ user }) => matchesOf(user)));
-  for (const person of people) await writer.take({ do: 'provide', person });
+  for (const person of people) {
+    const { kind, customer, accounts } = await writer.take({ do: 'provide', person });
+    if (kind === 'refused') {
+      copy.declined.add(person.user.id);
+    } else if (withoutAccount(customer, [person], accounts).length > 0) {
+      writer.survey.hasWaiting = true;
+    }
+  }
 }
 
 async function knownUsers<C>(copy: Copy<C>, userIds: string[]): Promise<CopiedUser[]> {

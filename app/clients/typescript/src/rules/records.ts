@@ -58,8 +58,10 @@ type History = {
   removed?: boolean;
   /** Provisioning does not replace this removed account, until its user has left and returned. */
   withheld?: boolean;
-  /** The callback `changed` has failed, and must be repeated. */
+  /** The callback `changed` has failed or was postponed. */
   owed?: boolean;
+  /** The callback `endSessions` was postponed. */
+  owed_ending?: boolean;
 };
 
 /** Optional members are stored only while a feature uses them, since 0.7.0 cannot read them. */
@@ -86,6 +88,19 @@ export type Customer = {
   live?: boolean;
   /** The sequence numbers of the warnings that were applied since the last other message. */
   trailing_warnings?: { first: number; last: number };
+  survey?: Survey;
+};
+
+/** Says whether `catchUp` must read all of a customer's records to find its work. */
+export type Survey = {
+  /** The customer's sequence number when this was stored. */
+  sequence: number;
+  /** The number of the last request for a survey. */
+  requested: number;
+  /** The number of the last request that a survey has served. */
+  done: number;
+  /** A user gets no account for now, because another account may be that person's. */
+  has_waiting: boolean;
 };
 
 export function newCustomer(name: string): Customer {

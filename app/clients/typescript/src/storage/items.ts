@@ -1,10 +1,12 @@
-// The table `rollcall_items`: a customer's users and groups, and the work that is left for later.
+// The table `rollcall_items`: a customer's users and groups.
 import { rowsByIds, type Store } from './store.js';
 
-const OF_KIND = 'FROM rollcall_items WHERE customer = ? AND kind = ?';
-const UPSERT = `
+export const OF_KIND = 'FROM rollcall_items WHERE customer = ? AND kind = ?';
+export const UPSERT = `
   INSERT INTO rollcall_items (customer, kind, id, data) VALUES {rows}
   ON CONFLICT (customer, kind, id) DO UPDATE SET data = excluded.data`;
+
+const DELETED_SINGLY_MAX = 100;
 
 /** The items of one kind, cached while the customer is locked. `flush` writes the changes. */
 export class Items<C, T> {
@@ -48,6 +50,25 @@ export class Items<C, T> {
     await this.store.sql.run(`DELETE ${OF_KIND} AND id = ?`, this.store.name, this.kind, id);
   }
 
+  /** Deletes the items that match. If they are many, writing the others anew takes fewer statements. */
+  async deleteWhere(matches: (item: T) => boolean): Promise<void> {
+    await this.flush();
+    const rows = await this.store.sql.rows(
+      `SELECT id, data ${OF_KIND}`,
+      this.store.name,
+      this.kind,
+    );
+    const ids = new Set(rows.filter((row) => matches(JSON.parse(row.data))).map((row) => row.id));
+    if (ids.size <= DELETED_SINGLY_MAX) {
+      for (const id of ids) await this.delete(id);
+      return;
+    }
+    await this.clear();
+    for (const { id, data } of rows) {
+      if (!ids.has(id)) this.put(id, JSON.parse(data));
+    }
+  }
+
   async clear(): Promise<void> {
     this.#cache.clear();
     this.#unsaved.clear();
@@ -64,78 +85,5 @@ export class Items<C, T> {
     ]);
     this.#unsaved.clear();
     await sql.insertEach(UPSERT, '(?, ?, ?, ?)', rows);
-  }
-}
-
-/**
- * Ids that wait for one kind of work. A transaction takes a limited number, so that it holds the
- * customer's lock only briefly. `flush` stores the others for later transactions.
- */
-export class Backlog<C> {
-  readonly #added = new Set<string>();
-  #hasStored = true;
-
-  constructor(
-    readonly store: Store<C>,
-    readonly kind: string,
-    private allowance: number,
-  ) {}
-
-  /** Most backlogs are empty. One statement finds that out, and `take` then needs none. */
-  static async probe<C>({ sql, name }: Store<C>, backlogs: Backlog<C>[]): Promise<void> {
-    const query = `SELECT kind FROM (SELECT kind ${OF_KIND} ORDER BY id LIMIT 1) head`;
-    const keys = backlogs.map(({ kind }) => [name, kind]);
-    const filled = (await sql.rowsOfEach(query, keys)).map((row) => row.kind);
-    for (const backlog of backlogs) backlog.#hasStored = filled.includes(backlog.kind);
-  }
-
-  /** True once `take` has found that nothing is left. */
-  get isEmpty(): boolean {
-    return this.#added.size === 0 && !this.#hasStored;
-  }
-
-  add(id: string): void {
-    this.#added.add(id);
-  }
-
-  /** Returns true if this transaction has added the id, and not yet taken it. */
-  has(id: string): boolean {
-    return this.#added.has(id);
-  }
-
-  /** Removes and returns as many ids as the allowance leaves, this transaction's own first. */
-  async take(): Promise<string[]> {
-    const own = [...this.#added].slice(0, this.allowance);
-    for (const id of own) this.#added.delete(id);
-    this.allowance -= own.length;
-    return [...new Set([...own, ...(await this.#takeStored())])];
-  }
-
-  async clear(): Promise<void> {
-    this.#added.clear();
-    await this.store.sql.run(`DELETE ${OF_KIND}`, this.store.name, this.kind);
-  }
-
-  /** Stores these ids at once, behind those of `add`. */
-  async append(ids: string[]): Promise<void> {
-    const rows = ids.map((id) => [this.store.name, this.kind, id]);
-    await this.store.sql.insertEach(UPSERT, "(?, ?, ?, '{}')", rows);
-    if (ids.length > 0) this.#hasStored = true;
-  }
-
-  flush(): Promise<void> {
-    return this.append([...this.#added]);
-  }
-
-  async #takeStored(): Promise<string[]> {
-    if (!this.#hasStored || this.allowance === 0) return [];
-    const { sql, name } = this.store;
-    const query = `SELECT id ${OF_KIND} ORDER BY id LIMIT ${this.allowance}`;
-    const ids = await sql.column(query, name, this.kind);
-    const last = ids.at(-1);
-    if (last) await sql.run(`DELETE ${OF_KIND} AND id <= ?`, name, this.kind, last);
-    this.#hasStored = ids.length === this.allowance;
-    this.allowance -= ids.length;
-    return ids;
   }
 }

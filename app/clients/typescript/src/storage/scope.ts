@@ -71,14 +71,13 @@ async function loadScopeOfMessage<C>(store: Store<C>, message: Message): Promise
       return store.accounts(matchesOf(message.data.user));
     case 'sync.page':
       return store.accounts(message.data.users.flatMap(({ user }) => matchesOf(user)));
-    case 'sync.finished':
-    case 'directory.live':
-    case 'directory.deleted':
-    case 'directory.lost':
-      return store.allAccounts();
     default:
-      return [];
+      return concernsEverybody(message) ? store.allAccounts() : [];
   }
+}
+
+export function concernsEverybody({ type }: Message): boolean {
+  return ['sync.finished', 'directory.live', 'directory.deleted', 'directory.lost'].includes(type);
 }
 
 export function matchesOf(user?: User): Match[] {

@@ -151,6 +151,12 @@ export class Store<C> {
     return this.writeRows([account]);
   }
 
+  /** Writes many accounts in few statements, also outside a batch. */
+  async saveAll(accounts: Account[]): Promise<void> {
+    await this.flush();
+    await this.writeRows(accounts);
+  }
+
   async delete(id: string): Promise<void> {
     await this.flush();
     await this.sql.run(

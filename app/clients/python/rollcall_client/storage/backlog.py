@@ -1,0 +1,116 @@
+"""The work that is left for later transactions, as rows of `rollcall_items`."""
+import sys
+from dataclasses import dataclass
+from itertools import islice
+from typing import Literal
+
+from .items import OF_KIND, UPSERT
+from .store import Store
+
+BacklogKind = Literal["postponed", "stale", "closing", "unprovided", "declined"]
+
+
+def pending_backlogs(store: Store, kinds: list[BacklogKind]) -> list[str]:
+    """Returns those of these backlogs that are not empty. It reads at most one row of each."""
+    first = f"SELECT kind FROM (SELECT kind {OF_KIND} ORDER BY id LIMIT 1) one"
+    rows = store.sql.rows_of_each(first, [[store.name, kind] for kind in kinds])
+    return [row[0] for row in rows]
+
+
+@dataclass
+class Allowance:
+    """The number of accounts that a transaction may still work on, beyond those that it names."""
+
+    left: int = sys.maxsize
+    #: False if the transaction leaves the stored backlogs alone, so that it commits sooner.
+    covers_stored: bool = True
+
+    def divide(self, customers: int) -> None:
+        """The customers of one webhook share its allowance."""
+        self.left //= customers
+
+    def spend(self) -> bool:
+        """Counts one account. Returns False if the allowance is used up."""
+        if self.left <= 0:
+            return False
+        self.left -= 1
+        return True
+
+
+class Backlog:
+    """Ids that wait for one kind of work.
+
+    A transaction takes at most `limit`, so that it holds the customer's lock only briefly. `flush`
+    stores the others for later transactions.
+    """
+
+    def __init__(
+        self, store: Store, kind: BacklogKind, limit: int, allowance: Allowance | None = None
+    ) -> None:
+        self._sql = store.sql
+        self._key = (store.name, kind)
+        self._kind = kind
+        self._limit = limit
+        self._allowance = allowance or Allowance()
+        self._added: dict[str, None] = {}  # A set that keeps its order.
+        self._named: set[str] = set()
+        self._has_stored = True
+
+    @staticmethod
+    def probe(store: Store, backlogs: list["Backlog"]) -> None:
+        """Most backlogs are empty. One statement finds that out, and `take` then needs none."""
+        pending = pending_backlogs(store, [backlog._kind for backlog in backlogs])
+        for backlog in backlogs:
+            backlog._has_stored = backlog._kind in pending
+
+    @property
+    def is_empty(self) -> bool:
+        """True once `take` has found that nothing is left."""
+        return not self._added and not self._has_stored
+
+    def add(self, item_id: str) -> None:
+        self._added[item_id] = None
+
+    def add_named(self, item_id: str) -> None:
+        """This id needs no allowance, because a message names it or it was counted before."""
+        self.add(item_id)
+        self._named.add(item_id)
+
+    def has(self, item_id: str) -> bool:
+        """Returns True if this transaction has added the id, and not yet taken it."""
+        return item_id in self._added
+
+    def take(self) -> list[str]:
+        """Removes and returns as many ids as the transaction may work on, its own first."""
+        allowed = (one for one in self._added if one in self._named or self._allowance.spend())
+        own = list(islice(allowed, self._limit))
+        for item_id in own:
+            del self._added[item_id]
+        self._limit -= len(own)
+        return list(dict.fromkeys(own + self._take_stored()))
+
+    def clear(self) -> None:
+        self._added.clear()
+        self._sql.run(f"DELETE {OF_KIND}", *self._key)
+
+    def append(self, ids: list[str]) -> None:
+        """Stores these ids at once, behind those of `add`."""
+        self._sql.insert_each(UPSERT, "(?, ?, ?, '{}')", [[*self._key, one] for one in ids])
+        if ids:
+            self._has_stored = True
+
+    def flush(self) -> None:
+        self.append(list(self._added))
+
+    def _take_stored(self) -> list[str]:
+        count = min(self._limit, self._allowance.left)
+        if not self._has_stored or not self._allowance.covers_stored or count <= 0:
+            return []
+        ids = self._sql.column(f"SELECT id {OF_KIND} ORDER BY id LIMIT {count}", *self._key)
+        if ids:
+            # Without the lower bound, PostgreSQL would expect many rows, and scan the table.
+            self._sql.run(f"DELETE {OF_KIND} AND id BETWEEN ? AND ?", *self._key, ids[0], ids[-1])
+        self._has_stored = len(ids) == count
+        self._limit -= len(ids)
+        self._allowance.left -= len(ids)
+        return ids

@@ -1,0 +1,124 @@
+// The work that is left for later transactions, as rows of `rollcall_items`.
+import { OF_KIND, UPSERT } from './items.js';
+import type { Store } from './store.js';
+
+export type BacklogKind = 'postponed' | 'stale' | 'closing' | 'unprovided' | 'declined';
+
+/** Returns those of these backlogs that are not empty. It reads at most one row of each. */
+export async function pendingBacklogs<C>(store: Store<C>, kinds: BacklogKind[]): Promise<string[]> {
+  const first = `SELECT kind FROM (SELECT kind ${OF_KIND} ORDER BY id LIMIT 1) one`;
+  const lists = kinds.map((kind) => [store.name, kind]);
+  const rows = await store.sql.rowsOfEach(first, lists);
+  return rows.map((row) => row.kind);
+}
+
+/** The number of accounts that a transaction may still work on, beyond those that it names. */
+export class Allowance {
+  /** False if the transaction leaves the stored backlogs alone, so that it commits sooner. */
+  coversStored = true;
+
+  constructor(public left = Infinity) {}
+
+  /** The customers of one webhook share its allowance. */
+  divide(customers: number): void {
+    this.left = Math.floor(this.left / customers);
+  }
+
+  /** Counts one account. Returns false if the allowance is used up. */
+  spend(): boolean {
+    if (this.left <= 0) return false;
+    this.left -= 1;
+    return true;
+  }
+}
+
+/**
+ * Ids that wait for one kind of work. A transaction takes at most `limit`, so that it holds the
+ * customer's lock only briefly. `flush` stores the others for later transactions.
+ */
+export class Backlog<C> {
+  readonly #added = new Set<string>();
+  readonly #named = new Set<string>();
+  #hasStored = true;
+
+  constructor(
+    readonly store: Store<C>,
+    readonly kind: BacklogKind,
+    private limit: number,
+    readonly allowance = new Allowance(),
+  ) {}
+
+  /** Most backlogs are empty. One statement finds that out, and `take` then needs none. */
+  static async probe<C>(store: Store<C>, backlogs: Backlog<C>[]): Promise<void> {
+    const kinds = backlogs.map((backlog) => backlog.kind);
+    const pending = await pendingBacklogs(store, kinds);
+    for (const backlog of backlogs) backlog.#hasStored = pending.includes(backlog.kind);
+  }
+
+  /** True once `take` has found that nothing is left. */
+  get isEmpty(): boolean {
+    return this.#added.size === 0 && !this.#hasStored;
+  }
+
+  add(id: string): void {
+    this.#added.add(id);
+  }
+
+  /** Adds an id that needs no allowance, because a message names it or it was counted before. */
+  addNamed(id: string): void {
+    this.#added.add(id);
+    this.#named.add(id);
+  }
+
+  /** Returns true if this transaction has added the id, and not yet taken it. */
+  has(id: string): boolean {
+    return this.#added.has(id);
+  }
+
+  /** Removes and returns as many ids as the transaction may work on, its own first. */
+  async take(): Promise<string[]> {
+    const own = [];
+    for (const id of this.#added) {
+      if (own.length === this.limit) break;
+      if (this.#named.has(id) || this.allowance.spend()) own.push(id);
+    }
+    for (const id of own) this.#added.delete(id);
+    this.limit -= own.length;
+    return [...new Set([...own, ...(await this.#takeStored())])];
+  }
+
+  async clear(): Promise<void> {
+    this.#added.clear();
+    await this.store.sql.run(`DELETE ${OF_KIND}`, this.store.name, this.kind);
+  }
+
+  /** Stores these ids at once, behind those of `add`. */
+  async append(ids: string[]): Promise<void> {
+    const rows = ids.map((id) => [this.store.name, this.kind, id]);
+    await this.store.sql.insertEach(UPSERT, "(?, ?, ?, '{}')", rows);
+    if (ids.length > 0) this.#hasStored = true;
+  }
+
+  flush(): Promise<void> {
+    return this.append([...this.#added]);
+  }
+
+  async #takeStored(): Promise<string[]> {
+    const count = Math.min(this.limit, this.allowance.left);
+    if (!this.#hasStored || !this.allowance.coversStored || count <= 0) return [];
+    const { sql, name } = this.store;
+    const ids = await sql.column(
+      `SELECT id ${OF_KIND} ORDER BY id LIMIT ${count}`,
+      name,
+      this.kind,
+    );
+    const last = ids.at(-1);
+    // Without the lower bound, PostgreSQL would expect many rows, and scan the table.
+    if (last)
+      await sql.run(`DELETE ${OF_KIND} AND id BETWEEN ? AND ?`, name, this.kind, ids[0], last);
+    this.#hasStored = ids.length === count;
+    this.limit -= ids.length;
+    this.allowance.left -= ids.length;
+    return ids;
+  }
+}

@@ -1,0 +1,230 @@
+#!/usr/bin/python3 -B
+# test: database/work_is_bounded_in_python needs=clients python
+# test: database/work_is_bounded_in_typescript needs=clients typescript
+"""A large customer delays no leaver, and makes no webhook or idle `catch_up` larger."""
+from postgres import query
+from rig import (OKTA, PROVISIONING, Application, Customer, calls, claims, creating, failing, run,
+                 sessions, signed)
+from scim import events, request, same
+from staff import Staff
+
+
+def _called():
+    """Returns and forgets the number of accounts that callbacks have heard of."""
+    return query("""WITH made AS (DELETE FROM calls RETURNING *)
+                    SELECT count(DISTINCT subject -> 'id') FROM made
+                    WHERE callback IN ('changed', 'end_sessions')""")[0]
+
+
+def _signed_in(app, customer, count=150):
+    """Provisions people, and gives each a session and a ticket."""
+    staff = Staff(app, customer, count)
+    staff.provision()
+    staff.sign_in()
+    _called()
+    return staff
+
+
+def _tickets():
+    return query("SELECT data::json -> 'ticket' FROM rollcall_accounts WHERE data ~ 'ticket'")
+
+
+def _assert_idle(app, customer):
+    with app.counting() as cost:
+        app.call("catch_up", customer.name)
+    assert cost["rows"] <= 5 and cost["writes"] == 0, cost
+
+
+def _close_everybody(app, staff, close):
+    with app.counting() as cost:
+        close()
+    same([_called(), _tickets()], [100, []])
+    assert cost["statements"] <= 900, cost
+    app.call("catch_up", staff.name)
+    same([_called(), sessions()], [len(staff.ids) - 100, []])
+    _assert_idle(app, staff)
+
+
+def a_deleted_directory_voids_all_tickets_and_calls_back_in_portions(app, customer):
+    staff = _signed_in(app, customer, 250)
+    _close_everybody(app, staff, lambda: staff.send(("directory.deleted", {})))
+
+
+def a_sync_that_names_nobody_calls_back_in_portions(app, customer):
+    staff = _signed_in(app, customer)
+    _close_everybody(app, staff, lambda: staff.sync([]))
+    same(query("SELECT id FROM rollcall_items WHERE kind = 'user'"), [])
+
+
+def going_live_ends_unproven_sessions_in_portions(app, customer):
+    staff = _signed_in(app, customer)
+    query("""UPDATE rollcall_accounts SET data = data::jsonb || '{"unproven": true}'""")
+    _close_everybody(app, staff, staff.go_live)
+
+
+def lost_directories_share_one_portion(app, customer):
+    both = [_signed_in(app, one, 60) for one in (customer, Customer(app))]
+    lost = [{"type": "directory.lost", "directory": one.name, "sequence": 10**7} for one in both]
+    app.call("receive", *signed(lost))
+    same(_called(), 100)
+    for staff in both:
+        app.call("catch_up", staff.name)
+    same([_called(), len(sessions())], [20, 120])
+
+
+def without_provision_one_webhook_ends_all_sessions(app, customer):
+    staff = _signed_in(app, customer)
+    staff.app = Application()
+    staff.send(("directory.deleted", {}))
+    same(sessions(), [])
+
+
+def a_postponed_ending_spares_a_later_session(app, customer):
+    staff = _signed_in(app, customer, 101)
+    query("""UPDATE rollcall_accounts SET data = data::jsonb || '{"unproven": true}'""")
+    staff.go_live()
+    [last] = sessions()
+    app.call("check", customer.name, last, local=True)
+    same(sessions(), [last])
+    app.call("catch_up", customer.name)
+    same(sessions(), [last])
+
+
+def a_team_closes_after_the_postponed_callbacks_of_its_members(app, customer):
+    staff = _signed_in(app, customer)
+    staff.push("g1", staff.ids)
+    staff.send(("directory.deleted", {}))
+    same(calls("group", "open"), [True])
+    app.call("catch_up", customer.name)
+    same(query("SELECT callback FROM calls ORDER BY number")[-1], "group")
+
+
+def connecting_again_begins_with_the_postponed_callbacks(app, customer):
+    staff = _signed_in(app, customer, 101)
+    staff.send(("directory.deleted", {}))
+    app.call("add", customer.name, "new", email="new@x.example")
+    _called()
+    app.call("connect", customer.name, **OKTA)
+    same(calls("changed", "open"), [False, True])
+
+
+def a_leaver_overtakes_each_act_on_a_group(app, customer):
+    def assert_overtakes(number):
+        ticket = app.call("admit", customer.name, claims(number))["ticket"]
+        customer.deactivate(users[number])
+        waiting, customer.cursor = events(customer.root, customer.cursor)
+        app.call("receive", *signed(waiting[:5]))
+        same(app.call("valid", ticket), None)
+        app.call("receive", *signed(waiting[5:]))
+
+    assert request("POST", "/roles", {"name": "baker"}).status in (201, 409)
+    customer.go_live()
+    users = [customer.assign(number) for number in range(12)]
+    app.receive(customer)
+    group = customer.group(*users)
+    assert_overtakes(0)
+    assert request("PUT", f"{customer.root}/mappings/{group}", {"roles": ["baker"]}).status < 300
+    assert_overtakes(1)
+    customer.delete(group)
+    assert_overtakes(2)
+
+
+def a_leaver_does_none_of_a_nested_groups_work(app, customer):
+    staff = _signed_in(app, customer, 250)
+    staff.push("g1", staff.ids)
+    with app.counting() as usual:
+        staff.deactivate(staff.ids[0])
+    _called()
+    staff.push("g2", ["g1"])
+    assert _called() <= 100
+    with app.counting() as cost:
+        staff.deactivate(staff.ids[1])
+    same([_called(), cost["statements"]], [1, usual["statements"]])
+    app.call("catch_up", customer.name)
+    groups = [one["groups"] for one in app.call("accounts", customer.name) if one["open"]]
+    same(groups, [["g1", "g2"]] * 248)
+
+
+def deleting_a_group_reads_no_other_group(app, customer):
+    staff = Staff(app, customer, 0)
+    staff.send(*[("group.created", {"group": staff.group(f"g{n}")}) for n in range(200)])
+    with app.counting() as cost:
+        staff.delete("g7", [])
+    assert cost["rows"] <= 20, cost
+
+
+def a_portion_of_a_backlog_reads_few_rows(app, customer):
+    """The users in this backlog were deleted meanwhile, and the copy has lower ids."""
+    staff = Staff(app, customer, 0)
+    query("""INSERT INTO rollcall_items
+             SELECT %s, CASE WHEN n < 14000 THEN 'user' ELSE 'unprovided' END, n, '{}'
+             FROM generate_series(10000, 17999) n ORDER BY md5(n::text);
+             ANALYZE rollcall_items""", customer.name)
+    with app.counting() as cost:
+        staff.send(("directory.loaded", {}))
+    assert cost["rows"] <= 1000, cost
+
+
+def an_idle_catch_up_reads_few_rows_and_writes_none(app, customer):
+    staff = _signed_in(app, customer, 30)
+    staff.push("g1", staff.ids)
+    staff.deactivate(staff.ids[0])
+    app.call("add", customer.name, "invited", email="invited@x.example")
+    _assert_idle(app, customer)
+    app.call("remove", customer.name, "7")
+    app.call("catch_up", customer.name)
+    _assert_idle(app, customer)
+
+
+def a_declined_person_is_retried_without_reading_the_others(app, customer):
+    staff = _signed_in(app, customer, 100)
+    with creating(None):
+        staff.send(("user.created", staff.person("9999")))
+        app.call("catch_up", customer.name)
+    with app.counting() as cost:
+        app.call("catch_up", customer.name)
+    same(calls("create", "user_id"), ["9999"])
+    assert cost["rows"] <= 40, cost
+    _assert_idle(app, customer)
+
+
+def a_person_waits_idly_until_the_other_account_closes(app, customer):
+    app.call("add", customer.name, "old", email=claims("1000")["email"], issuer="i", subject="s")
+    Staff(app, customer, 1).provision()
+    _assert_idle(app, customer)
+    same(calls("create", "user_id"), [])
+    Application().call("add", customer.name, "old", open=False)
+    app.call("catch_up", customer.name)
+    same(calls("create", "user_id"), ["1000"])
+
+
+def a_user_who_loses_its_account_gets_another(app, customer):
+    customer.go_live()
+    ann = customer.assign("ann")
+    app.receive(customer)
+    app.call("bind", customer.name, "1", customer.assign("bob"))
+    app.call("catch_up", customer.name)
+    same(calls("create", "user_id"), [ann, ann])
+
+
+def what_an_older_release_has_left_is_found(app, customer):
+    """Release 0.8.0 keeps the customer's `survey` as it is, and writes neither list."""
+    staff = _signed_in(app, customer, 1)
+    staff.push("g1", [])
+    [survey] = query("SELECT data::json ->> 'survey' FROM rollcall_customers")
+    [key] = query("SELECT data FROM rollcall_items WHERE kind = 'group_key' AND data ~ 'g1'")
+    with creating(None), failing("changed"):
+        staff.send(("user.created", staff.person("9999")),
+                   ("group.created", {"group": staff.group("g1") | {"id": "g2"}}))
+        staff.deactivate("1000")
+    query("""UPDATE rollcall_customers SET data = jsonb_set(data::jsonb, '{survey}', %s);
+             UPDATE rollcall_items SET data = %s WHERE kind = 'group_key' AND data ~ 'g1';
+             DELETE FROM rollcall_items WHERE kind = 'declined'""", survey, key)
+    staff.delete("g1", [])
+    same(calls("group", "id")[-2:], ["g1", "g2"])
+    app.call("catch_up", customer.name)
+    same(calls("changed", "user_id"), ["1000", "9999"])
+    _assert_idle(app, customer)
+
+
+run(globals(), records=True, **PROVISIONING)
