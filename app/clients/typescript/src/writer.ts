@@ -232,10 +232,14 @@ export class Writer<C> {
     this.#stored = this.customer;
   }
 
+  /** Release 0.7.0 cannot read `survey`, so only an application that needs `catchUp` adds it. */
+  #keepsSurvey(): boolean {
+    if (this.customer.survey || this.origin === 'catch_up') return true;
+    return this.origin === 'webhook' && Boolean(this.copy || this.app.failed);
+  }
+
   async #noteSurvey(): Promise<void> {
-    // An application that leaves no work for `catchUp` stores no `survey`, which 0.7.0 cannot read.
-    const usesCatchUp = this.copy || this.app.failed || this.origin === 'catch_up';
-    if (!usesCatchUp && !this.customer.survey) return;
+    if (!this.#keepsSurvey()) return;
     if (this.store.isShared) {
       // A callback has called the library, which may have requested a survey.
       const isUnchanged = isDeepStrictEqual(this.#stored, this.customer);
