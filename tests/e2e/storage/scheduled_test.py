@@ -79,7 +79,8 @@ def settings():
     for name, value in [("dir", ""), ("dir", "relative"), ("keep", 0), ("keep", "2x"),
                         ("dir", f'"{folder}"'), ("keep", "2\r"), ("recipients", f"{key()}\r\n"),
                         ("interval_s", "1d"), ("recipients", f"{key()} {private}"),
-                        ("recipients", f"{key()},{key()}"), ("recipients", key()[:-1])]:
+                        ("recipients", f"{key()},{key()}"), ("recipients", key()[:-1]),
+                        ("keep", " 2")]:
         assert private not in run(code=1, says=f"ROLLCALL_BACKUP_{name.upper()}", **{name: value})
     good = key()
     for at in (4, 30, 61):
