@@ -4,7 +4,7 @@ import { keepsCopy, type Options } from './options.js';
 import { LISTED_PER_TRANSACTION, type CopiedUser, type Copy } from './provisioning/copy.js';
 import { isOwed, type CopiedGroup } from './provisioning/groups.js';
 import { reconcile, refreshByIds, withoutAccount } from './provisioning/reconcile.js';
-import { pendingBacklogs, type BacklogKind } from './storage/backlog.js';
+import { pendingBacklogs, waitingIds, type BacklogKind } from './storage/backlog.js';
 import { Items } from './storage/items.js';
 import { chunks } from './storage/sql.js';
 import type { Store } from './storage/store.js';
@@ -86,9 +86,11 @@ async function findArrears<C>(store: Store<C>, hasCopy: boolean): Promise<Arrear
   const accounts = await store.allAccounts();
   const groups = hasCopy ? await new Items<C, CopiedGroup>(store, 'group').all() : [];
   const users = hasCopy ? await new Items<C, CopiedUser>(store, 'user').all() : [];
+  // `reconcile` calls back for these accounts, and `failed` must not hear of them twice.
+  const postponed = new Set(hasCopy ? await waitingIds(store, 'postponed') : []);
   return {
     groups: groups.filter(isOwed).map(({ group }) => group.id),
-    accounts: accounts.filter((account) => account.owed).map((account) => account.id),
+    accounts: accounts.filter(({ id, owed }) => owed && !postponed.has(id)).map(({ id }) => id),
     users: withoutAccount(await store.customer(), users, accounts),
   };
 }

@@ -17,6 +17,11 @@ def pending_backlogs(store: Store, kinds: list[BacklogKind]) -> list[str]:
     return [row[0] for row in rows]
 
 
+def waiting_ids(store: Store, kind: BacklogKind) -> list[str]:
+    """Returns a whole backlog, and leaves it as it is."""
+    return store.sql.column(f"SELECT id {OF_KIND}", store.name, kind)
+
+
 @dataclass
 class Allowance:
     """The number of accounts that a transaction may still work on, beyond those that it names."""

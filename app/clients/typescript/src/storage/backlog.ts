@@ -12,6 +12,11 @@ export async function pendingBacklogs<C>(store: Store<C>, kinds: BacklogKind[]):
   return rows.map((row) => row.kind);
 }
 
+/** Returns a whole backlog, and leaves it as it is. */
+export function waitingIds<C>(store: Store<C>, kind: BacklogKind): Promise<string[]> {
+  return store.sql.column(`SELECT id ${OF_KIND}`, store.name, kind);
+}
+
 /** The number of accounts that a transaction may still work on, beyond those that it names. */
 export class Allowance {
   /** False if the transaction leaves the stored backlogs alone, so that it commits sooner. */
