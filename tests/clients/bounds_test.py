@@ -90,6 +90,27 @@ def a_postponed_ending_spares_a_later_session(app, customer):
     same(sessions(), [last])
 
 
+def a_postponed_callback_that_fails_is_reported_once(app, customer):
+    staff = _signed_in(app, customer, 101)
+    with failing("changed"):
+        staff.send(("directory.deleted", {}))
+        same(len(app.call("failures")), 100)
+        app.call("catch_up", customer.name)
+        same([len(app.call("failures")), sessions()], [101, []])
+    app.call("catch_up", customer.name)
+    same(calls("changed", "open"), [False] * 101)
+
+
+def a_script_without_callbacks_leaves_them_postponed(app, customer):
+    staff = _signed_in(app, customer, 101)
+    staff.send(("directory.deleted", {}))
+    _called()
+    script = Application(callbacks=[], tickets=True)
+    script.call("connect", customer.name, release=True, **OKTA)
+    app.call("catch_up", customer.name)
+    same([calls("changed", "open"), sessions()], [[False], []])
+
+
 def a_team_closes_after_the_postponed_callbacks_of_its_members(app, customer):
     staff = _signed_in(app, customer)
     staff.push("g1", staff.ids)

@@ -162,7 +162,8 @@ export class Writer<C> {
     const runsOwed = repeatsOwed || isChanged;
     const tells = !account.removed && ((account.owed && runsOwed) || isNews(old, account));
     const endsOwed = account.owed_ending && runsOwed && this.app.endSessions;
-    if (tells) delete account.owed;
+    // A script without `changed` leaves the owed call to the application.
+    if (tells && (this.app.changed || this.origin !== 'call')) delete account.owed;
     if (endsOwed) delete account.owed_ending;
     if (!isDeepStrictEqual(old, account)) await this.store.save(account);
 
