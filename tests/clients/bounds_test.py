@@ -3,8 +3,8 @@
 # test: database/work_is_bounded_in_typescript needs=clients typescript
 """A large customer delays no leaver, and makes no webhook or idle `catch_up` larger."""
 from postgres import query
-from rig import (OKTA, PROVISIONING, Application, Customer, calls, claims, creating, failing, run,
-                 sessions, signed)
+from rig import (OKTA, PROVISIONING, Application, Customer, calls, claims, creating, failing,
+                 is_blocked, run, sessions, signed)
 from scim import events, request, same
 from staff import Staff
 
@@ -207,6 +207,27 @@ def a_declined_person_is_retried_without_reading_the_others(app, customer):
     same(calls("create", "user_id"), ["9999"])
     assert cost["rows"] <= 40, cost
     _assert_idle(app, customer)
+
+
+def catching_up_with_all_customers_outlasts_a_locked_one(app, customer):
+    locked, free = sorted([customer, Customer(app)], key=lambda one: one.name)
+    with creating(None):
+        for one in locked, free:
+            Staff(app, one, 1).provision()
+    hasty = Application(lock_timeout=0.2, records=True, **PROVISIONING)
+    with app.locking(locked):
+        same(hasty.fails("catch_up").kind, "Unavailable")
+    same(calls("create", "customer"), [free.name])
+
+
+def forgetting_voids_the_tickets_of_one_customer(app, customer):
+    for one in customer, Customer(app):
+        _signed_in(app, one, 1)
+    with app.transaction() as transaction:
+        same(transaction.call("forget", customer.name), True)
+        adding = app.start("add", customer.name, "new")
+        assert is_blocked(adding)
+    same([adding.result()["id"], len(_tickets()), _called()], ["new", 1, 0])
 
 
 def a_person_waits_idly_until_the_other_account_closes(app, customer):

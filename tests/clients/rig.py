@@ -109,15 +109,16 @@ class Application(Caller):
     The hosts list the drivers. With `swallows`, callbacks ignore errors of SQL.
     `callbacks` names those beside `create`. With `records`, they also write to the table `calls`.
     With `nests`, `changed` calls the library: it "reads" its account, or "writes" by removing it.
+    With `members`, the calls are those of `Members`, whose callbacks are in roster.sql.
     The call `failures` returns what `failed` has got since the last such call.
     """
 
     def __init__(self, driver="default", swallows=False, records=False, nests=None,
-                 callbacks=("changed", "end_sessions"), **options):
+                 callbacks=("changed", "end_sessions"), members=False, **options):
         defaults = {"url": f"http://127.0.0.1:{FRONT}", "token": TOKEN, "timeout": PATIENCE_S,
                     "secret": SECRET}
         settings = {"driver": driver, "swallows": swallows, "records": records, "nests": nests,
-                    "callbacks": callbacks, "options": defaults | options}
+                    "callbacks": callbacks, "members": members, "options": defaults | options}
         self.pending = {}
         self.process = subprocess.Popen(
             [*host_command(), json.dumps(settings)], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
@@ -308,7 +309,7 @@ def serve(handler):
     return f"http://127.0.0.1:{listener.server_port}"
 
 
-def run(module, **options):
+def run(module, make_customer=Customer, **options):
     """Gives each case empty tables, an application and a connected customer. A case whose name
     begins with `in_python` or `in_typescript` runs only there. `options` go to the application."""
     global server
@@ -328,7 +329,7 @@ def run(module, **options):
         wait_until(lambda: not backends())
         query(TABLES)
         app.call("migrate")
-        return app, Customer(app)
+        return app, make_customer(app)
 
     def is_selected(name):
         applies = not name.startswith("in_") or name.startswith(f"in_{LANGUAGE}")

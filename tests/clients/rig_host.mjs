@@ -1,10 +1,12 @@
 // The application of rig.py in TypeScript. It reads orders and writes answers as lines of JSON.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
 import { createInterface } from 'node:readline';
 
 const pg = createRequire(new URL('../console/', import.meta.url))('pg');
-const { Rollcall, fromBroker, fromSaml, postgres } = await import(process.argv[2]);
+const { Members, Rollcall, fromBroker, fromSaml, postgres } = await import(process.argv[2]);
 const settings = JSON.parse(process.argv[3]);
 const connections = new Map();
 const failures = [];
@@ -101,9 +103,32 @@ const CALLBACKS = {
     failed: (error, subject) => failures.push({ ...subject, error: error.message }),
 };
 
+function openMembers(pool) {
+    const inSql = name => async (client, subject) =>
+        (await client.query(`SELECT on_${name}($1) AS result`, [subject])).rows[0].result;
+    return new Members({
+        database: postgres(pool),
+        list: (client, customer, ids) => inSql('list')(client, { customer, ids }),
+        ...Object.fromEntries(['create', 'changed', 'group'].map(name => [name, inSql(name)])),
+        failed: CALLBACKS.failed,
+        ...translate(settings.options),
+    });
+}
+
+/** Posts a webhook to the handler of the Fetch API or of Node.js, and returns the status. */
+async function post(members, handler, body, headers) {
+    const init = { method: 'POST', body, headers };
+    if (handler === 'webhook') return (await members.webhook(new Request('http://127.0.0.1', init))).status;
+    const server = createServer(members.nodeWebhook).listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    const response = await fetch(`http://127.0.0.1:${server.address().port}`, init).finally(() => server.close());
+    return response.status;
+}
+
 /** The pool has no listener for errors, because the library must do without one. */
 function open() {
     const pool = new pg.Pool({ max: 10, idleTimeoutMillis: 0 });
+    if (settings.members) return { pool, rollcall: openMembers(pool) };
     const rollcall = new Rollcall({
         database: DRIVERS[settings.driver](pool),
         create: recorded('create', create),
@@ -117,6 +142,9 @@ const enter = callback('INSERT INTO sessions VALUES ($1, $2)');
 let app = open();
 
 function call(rollcall, { name, args, options }) {
+    if (name.startsWith('rollcall.')) return rollcall.rollcall[name.split('.')[1]](...args);
+    if (name.endsWith('webhook')) return post(rollcall, name, ...args);
+    if (name === 'catch_up') return rollcall.catchUp(...args);
     if (name === 'admit' || name === 'check') {
         const { lock = true, ...rest } = options;
         return lock ? rollcall[name](...args, enter, rest) : rollcall[name](...args, rest);

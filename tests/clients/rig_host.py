@@ -4,7 +4,10 @@ import json
 import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, contextmanager, suppress
+from contextlib import closing, contextmanager, nullcontext, suppress
+from functools import partial
+from operator import attrgetter
+from types import SimpleNamespace
 
 import psycopg2
 
@@ -117,6 +120,28 @@ rollcall = rollcall_client.Rollcall(
     **SETTINGS["options"])
 
 
+def in_sql(name, db, subject):
+    return execute(db, f"SELECT on_{name}(%s)", json.dumps(subject, default=vars))[0]
+
+
+members = SETTINGS["members"] and rollcall_client.Members(
+    list=lambda db, customer, ids: in_sql("list", db, {"customer": customer, "ids": ids}),
+    **{name: partial(in_sql, name) for name in ("create", "changed", "group")},
+    failed=lambda error, subject: failures.append(subject._asdict() | {"error": str(error)}),
+    **SETTINGS["options"])
+
+
+def call_members(db, transaction, name, args, options):
+    if name in ("receive", "webhook"):
+        return getattr(members, name)(db, args[0].encode(), args[1])
+    if name == "django_webhook":
+        request = SimpleNamespace(body=args[0].encode(), headers=args[1])
+        return members.django_webhook(request).status_code
+    commits_itself = name != "status" and not name.startswith("rollcall.")
+    with nullcontext() if commits_itself else transaction():
+        return attrgetter(name)(members)(db, *args, **options)
+
+
 def call(db, name, args, options):
     if name == "sql":
         return execute(db, *args)
@@ -149,6 +174,8 @@ def on_pool(name, args, options):
         failures.clear()
         return reported
     with DRIVERS[SETTINGS["driver"]]() as (db, transaction):
+        if members:
+            return call_members(db, transaction, name, args, options)
         if name == "catch_up":
             return rollcall.catch_up(db, *args, transaction=transaction)
         # The library of 0.7.0 cannot connect in steps.

@@ -78,10 +78,18 @@ class Application:
         client = library.AsyncRollcall if self.is_async else library.Rollcall
         self.rollcall = client(**usual | options)
 
+    def members(self, list_members: Callable) -> Any:
+        client = library.AsyncMembers if self.is_async else library.Members
+        callbacks = {name: self.callback(partial(self._record, name))
+                     for name in ("create", "changed")}
+        return client(f"http://127.0.0.1:{FRONT}", TOKEN, secret=SECRET, timeout=PATIENCE_S,
+                      list=self.callback(list_members), **callbacks,
+                      failed=lambda error, _: self.failures.append(type(error).__name__))
+
     def callback(self, function: Callable) -> Callable:
-        async def coroutine(db: Any, account: Any) -> Any:
+        async def coroutine(db: Any, *arguments: Any) -> Any:
             session = db() if callable(db) else db
-            return await session.run_sync(function, account)
+            return await session.run_sync(function, *arguments)
 
         return coroutine if self.is_async else function
 

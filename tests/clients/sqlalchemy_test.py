@@ -71,6 +71,25 @@ def a_failure_to_end_sessions_fails_the_webhook(app: Application, customer: Cust
     same(app.failures, [])
 
 
+def members_commit_by_themselves(app: Application, customer: Customer) -> None:
+    query = text("SELECT person AS id FROM calls WHERE callback IN ('changed', 'own')")
+    members = app.members(lambda db, *_: db.execute(query).all())
+    wait(members.connect(app.db, customer.name, provider="okta"))
+    customer.go_live()
+    for person in "ann", "bob":
+        customer.assign(person)
+    app.broken = {("changed", "bob")}
+    body, headers = customer.webhook()
+    same(wait(members.webhook(app.db, body.encode(), headers)), 204)
+    same(wait(members.status(app.db, customer.name)).failing, ["bob"])
+    app.broken.clear()
+    wait(app.db.execute(text("INSERT INTO calls (callback, person) VALUES ('own', 'kim')")))
+    wait(members.catch_up(app.db, customer.name))
+    same([app.committed("changed"), app.committed("own")], [["ann", "bob"], ["kim"]])
+    same(wait(members.rollcall.get(app.db, customer.name, "kim")).id, "kim")
+    same(app.failures, ["IntegrityError"])
+
+
 def an_engine_is_refused(app: Application, customer: Customer) -> None:
     with raises(TypeError, r"`db` must be .*Session.*, not \w*Engine"):
         wait(app.rollcall.get(app.engine, customer.name, "ann"))

@@ -1,7 +1,7 @@
 // An application's unit tests in CommonJS. Both Jest and Node.js run them.
 const assert = require('node:assert/strict');
 const { Database } = require('node-sqlite3-wasm');
-const { Refused, Rollcall, Unavailable, sqlite } = require('rollcall-client');
+const { Members, Refused, Rollcall, Unavailable, sqlite } = require('rollcall-client');
 const { FakeServer } = require('rollcall-client/testing');
 
 const test = globalThis.test ?? require('node:test').test;
@@ -64,6 +64,28 @@ test('a password finds its user before the webhook', async () => {
     await rollcall.add('acme', 'invited', { email: 'bob@acme.example' });
     const bob = acme.join({ email: 'bob@acme.example' });
     assert.equal((await rollcall.check('acme', 'invited')).user_id, bob.id);
+});
+
+test('members come and go', async () => {
+    const fake = new FakeServer();
+    const emails = new Set(['forgotten@acme.example']);
+    const members = new Members({
+        ...fake.options,
+        database: sqlite(new Database()),
+        list: () => [...emails].map(email => ({ id: email, email })),
+        create: (db, { email }) => email,
+        changed: (db, { id, open }) => (open ? emails.add(id) : emails.delete(id)),
+    });
+    await members.migrate();
+    await members.connect('acme', { provider: 'okta' });
+    const ann = fake.customer('acme').join({ email: 'ann@acme.example' });
+    fake.customer('acme').goLive();
+    await fake.deliver(members.receive);
+    assert.deepEqual([...emails], ['ann@acme.example']);
+    ann.leave();
+    await fake.deliver(members.receive);
+    assert.equal(emails.size, 0);
+    assert.ok(await members.forget('acme'));
 });
 
 test('the fake explains what it cannot do', async () => {

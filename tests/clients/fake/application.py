@@ -4,7 +4,7 @@ import sqlite3
 import unittest
 from functools import partial
 
-from rollcall_client import ApiError, Refused, Rollcall, Unavailable
+from rollcall_client import ApiError, Members, Refused, Rollcall, Row, Unavailable
 from rollcall_client.testing import FakeServer
 
 
@@ -59,6 +59,25 @@ class Application(unittest.TestCase):
         self.rollcall.add(self.db, "acme", "invited", email="bob@acme.example")
         bob = self.acme.join(email="bob@acme.example")
         self.assertEqual(self.rollcall.check(self.db, "acme", "invited").user_id, bob.id)
+
+    def test_members_come_and_go(self) -> None:
+        fake = FakeServer()
+        db = sqlite3.connect(":memory:", isolation_level=None)
+        emails = {"forgotten@acme.example"}
+        members = Members(
+            **fake.options, list=lambda *_: [Row(email, email) for email in emails],
+            create=lambda db, account: account.email,
+            changed=lambda db, one: emails.add(one.id) if one.open else emails.discard(one.id))
+        members.migrate(db)
+        members.connect(db, "acme", provider="okta")
+        ann = fake.customer("acme").join(email="ann@acme.example")
+        fake.customer("acme").go_live()
+        fake.deliver(partial(members.receive, db))
+        self.assertEqual(emails, {"ann@acme.example"})
+        ann.leave()
+        fake.deliver(partial(members.receive, db))
+        self.assertEqual(emails, set())
+        self.assertTrue(members.forget(db, "acme"))
 
     def test_the_fake_explains_what_it_cannot_do(self) -> None:
         self.assertRegex(self.rollcall.link("acme"), "^https://rollcall.invalid/")

@@ -1,8 +1,11 @@
 """Binds an application's accounts to the users of Rollcall. See docs/reference/accounts.md."""
-from .aio import AsyncRollcall
+from .aio import AsyncMembers, AsyncRollcall
 from .claims import from_broker, from_saml
 from .client import Rollcall
 from .errors import ApiError, BadSignature, Refused, Unavailable
+from .members.members import Members
+from .members.rows import Row
+from .members.status import MembersStatus, Waiting
 from .options import Group
 from .rules import Account
 from .storage.schema import POSTGRES_SCHEMA, PROVISION_SCHEMA, SCHEMA
@@ -14,14 +17,19 @@ __all__ = [
     "SCHEMA",
     "Account",
     "ApiError",
+    "AsyncMembers",
     "AsyncRollcall",
     "BadSignature",
     "Group",
     "HttpTransport",
+    "Members",
+    "MembersStatus",
     "Refused",
     "Rollcall",
+    "Row",
     "Transport",
     "Unavailable",
+    "Waiting",
     "from_broker",
     "from_saml",
 ]

@@ -15,13 +15,14 @@ from typing import Any, Concatenate, ParamSpec, TypeVar
 
 from .api import Api
 from .client import Rollcall
+from .members.members import Members
 from .rules.messages import Json
 from .storage.drivers import unscoped
 
 _P = ParamSpec("_P")
 _R = TypeVar("_R")
 
-_CALLBACKS_WITH_DB = ("create", "changed", "end_sessions", "warning", "group")
+_CALLBACKS_WITH_DB = ("list", "create", "changed", "end_sessions", "warning", "group")
 _CALLBACKS_WITHOUT_DB = ("profile", "failed")
 _SIMULTANEOUS_REQUESTS = 32
 
@@ -30,10 +31,12 @@ _async_db: ContextVar[Any] = ContextVar("async_db")
 
 
 def _with_db(
-    call: Callable[Concatenate[Rollcall, _P], _R]
-) -> Callable[Concatenate["AsyncRollcall", _P], Coroutine[Any, Any, _R]]:
+    call: Callable[Concatenate[Any, _P], _R]
+) -> Callable[Concatenate[Any, _P], Coroutine[Any, Any, _R]]:
     @wraps(call)
-    async def run(self: "AsyncRollcall", db: Any, *arguments: Any, **options: Any) -> Any:
+    async def run(
+        self: "AsyncRollcall | AsyncMembers", db: Any, *arguments: Any, **options: Any
+    ) -> Any:
         session = unscoped(db)
         if not hasattr(session, "run_sync"):
             raise TypeError(f"`db` must be SQLAlchemy's AsyncSession, not {type(db).__name__}.")
@@ -70,13 +73,7 @@ class AsyncRollcall:
     """
 
     def __init__(self, url: str, token: str, **options: Any) -> None:
-        for name in _CALLBACKS_WITH_DB:
-            if options.get(name):
-                options[name] = partial(_call_with_db, options[name])
-        for name in _CALLBACKS_WITHOUT_DB:
-            if options.get(name):
-                options[name] = partial(_call, options[name])
-        self._calls = _RollcallInGreenlet(url, token, **options)
+        self._calls: Rollcall = _RollcallInGreenlet(url, token, **_awaiting(options))
 
     migrate = _with_db(Rollcall.migrate)
     admit = _with_db(Rollcall.admit)
@@ -93,9 +90,29 @@ class AsyncRollcall:
     bind = _with_db(Rollcall.bind)
     exempt = _with_db(Rollcall.exempt)
     disconnect = _with_db(Rollcall.disconnect)
+    forget = _with_db(Rollcall.forget)
     erase = _with_db(Rollcall.erase)
     link = _without_db(Rollcall.link)  # type: ignore[arg-type]  # A keyword could be `self`.
     declare_roles = _without_db(Rollcall.declare_roles)
+
+
+class AsyncMembers:
+    """Has the calls and options of `Members`, with `db` and callbacks as in `AsyncRollcall`."""
+
+    def __init__(self, url: str, token: str, **options: Any) -> None:
+        self._calls = _MembersInGreenlet(url, token, **_awaiting(options))
+        #: The full library on the same records.
+        self.rollcall = AsyncRollcall.__new__(AsyncRollcall)
+        self.rollcall._calls = self._calls.rollcall
+
+    migrate = _with_db(Members.migrate)
+    connect = _with_db(Members.connect)
+    webhook = _with_db(Members.webhook)
+    receive = _with_db(Members.receive)
+    catch_up = _with_db(Members.catch_up)
+    status = _with_db(Members.status)
+    disconnect = _with_db(Members.disconnect)
+    forget = _with_db(Members.forget)
 
 
 class _ThreadedApi(Api):
@@ -115,6 +132,10 @@ class _RollcallInGreenlet(Rollcall):
     _api_class = _ThreadedApi
 
 
+class _MembersInGreenlet(Members):
+    _rollcall_class = _RollcallInGreenlet
+
+
 class _BlockingTransaction:
     def __init__(self, transaction: AbstractAsyncContextManager[object]) -> None:
         self._transaction = transaction
@@ -124,6 +145,17 @@ class _BlockingTransaction:
 
     def __exit__(self, *error: Any) -> None:
         _wait(self._transaction.__aexit__(*error))
+
+
+def _awaiting(options: dict[str, Any]) -> dict[str, Any]:
+    """Makes each callback wait for its coroutine."""
+    for name in _CALLBACKS_WITH_DB:
+        if options.get(name):
+            options[name] = partial(_call_with_db, options[name])
+    for name in _CALLBACKS_WITHOUT_DB:
+        if options.get(name):
+            options[name] = partial(_call, options[name])
+    return options
 
 
 def _call_with_db(callback: Callable[..., object], _sync_db: object, *arguments: object) -> object:

@@ -5,10 +5,11 @@ from dataclasses import replace
 from typing import Any
 
 from .api import Api, validate_name
-from .catch_up import catch_up
+from .catch_up import catch_up, catch_up_all
 from .connect import connect, validate_sign_in
 from .engine import Engine, Transaction, account_of
 from .erasure import erase_users
+from .forget import forget
 from .options import (
     Callback,
     FailureCallback,
@@ -28,7 +29,7 @@ from .storage.drivers import open_sql
 from .storage.locks import expect_writes
 from .storage.migration import migrate
 from .storage.sql import Sql
-from .storage.store import Store
+from .storage.store import Store, customer_names
 from .tickets import has_ticket, parse_ticket
 from .transport import Transport
 from .webhook import verify
@@ -219,20 +220,30 @@ class Rollcall:
         webhook = verify(self._secret, body, headers)
         receive(self._options, self._api, self._sql(db), webhook)
 
-    def catch_up(self, db: Any, customer: str, *, transaction: Transaction = nullcontext) -> None:
+    def catch_up(
+        self, db: Any, customer: str | None = None, *, transaction: Transaction = nullcontext
+    ) -> None:
         """Runs failed and postponed callbacks, and creates the accounts that are missing.
 
-        Run it for each customer every minute. It sends no request.
+        Run it every minute. It sends no request.
 
         Args:
             db: The connection.
-            customer: The name of the customer's directory.
+            customer: The name of one customer's directory. Without it, the call serves all
+                customers, and raises the first error only at its end.
             transaction: As for `connect`. Without it, the customer stays locked throughout.
 
         Raises:
             Unavailable: The customer stayed locked.
         """
-        catch_up(self._engine(db, customer), transaction)
+        if customer is not None:
+            catch_up(self._engine(db, customer), transaction)
+            return
+        sql = self._sql(db)
+        with transaction():
+            expect_writes(sql)
+            customers = customer_names(sql)
+        catch_up_all([self._engine(db, name) for name in customers], transaction)
 
     def add(
         self,
@@ -358,7 +369,7 @@ class Rollcall:
             ValueError: The provider is unknown, or the issuer or claim is missing.
         """
         with self._engine(db, customer).write() as writer:
-            if not writer.customer.issuer:
+            if not writer.customer.provider:
                 validate_name(customer)
                 writer.take(replace(validate_sign_in(issuer, provider, claim), sequence=sequence))
                 if writer.copy:
@@ -446,6 +457,25 @@ class Rollcall:
             Unavailable: The customer stayed locked.
         """
         self._engine(db, customer).take(steps.Disconnect())
+
+    def forget(self, db: Any, customer: str, *, transaction: Transaction = nullcontext) -> bool:
+        """Deletes the customer's rows in the library's tables, and then its directory.
+
+        Its tickets become void, and its teams close with their people in them. No other callback
+        runs.
+
+        Args:
+            db: The connection.
+            customer: The name of the customer's directory.
+            transaction: As for `connect`. With it, the rows are committed before the request.
+
+        Returns:
+            False if the directory is left, because only an `admin` token can delete it.
+
+        Raises:
+            Unavailable: Rollcall did not answer, or the customer stayed locked.
+        """
+        return forget(self._engine(db, customer), transaction)
 
     def erase(self, db: Any, customer: str, account: object) -> Account:
         """Erases the account's present and former users in Rollcall, and its personal data here.

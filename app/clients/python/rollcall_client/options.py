@@ -1,7 +1,7 @@
 """The settings and callbacks of the library. `Rollcall` describes them."""
 import asyncio
 import inspect
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from functools import partial
 from typing import Any, TypeVar, cast
@@ -30,6 +30,7 @@ Callback = Callable[[Any, Account], object]
 WarningCallback = Callable[[Any, str, str, str | None], object]
 GroupCallback = Callable[[Any, Group], object]
 ProfileCallback = Callable[[Json, str], Profile | None]
+ListCallback = Callable[[Any, str, list[str] | None], Iterable[object]]
 FailureCallback = Callable[[Exception, Account | Group], object]
 
 
@@ -46,6 +47,8 @@ class Options:
     group: GroupCallback | None
     profile: ProfileCallback | None
     failed: FailureCallback | None
+    #: `Members` passes its `list` here.
+    list_members: ListCallback | None = None
 
     def __post_init__(self) -> None:
         # A script that only makes links or declares roles passes no callbacks at all.
@@ -79,4 +82,6 @@ def _call_synchronously(name: str, callback: Callable[..., object], *arguments: 
 
 
 def _not_awaited(name: str) -> TypeError:
-    return TypeError(f"`{name}` must be a plain function. For a coroutine, use AsyncRollcall.")
+    return TypeError(
+        f"`{name}` must be a plain function. For a coroutine, use AsyncRollcall or AsyncMembers."
+    )

@@ -7,7 +7,7 @@ import { reconcile, refreshByIds, withoutAccount } from './provisioning/reconcil
 import { pendingBacklogs, waitingIds, type BacklogKind } from './storage/backlog.js';
 import { Items } from './storage/items.js';
 import { chunks } from './storage/sql.js';
-import type { Store } from './storage/store.js';
+import { customerNames, type Store } from './storage/store.js';
 import { surveyOf } from './survey.js';
 import type { Writer } from './writer.js';
 
@@ -23,6 +23,15 @@ export async function catchUp<C>(engine: Engine<C>, customer: string): Promise<v
   if (pending.includes('survey')) await survey(engine, customer);
   if (pending.includes('declined')) await inPortions(engine, customer, requeueDeclined);
   if (keepsCopy(engine.options)) await inPortions(engine, customer, reconcile);
+}
+
+/** One customer's error must not hold up the others, so the first one is thrown at the end. */
+export async function catchUpAll<C>(engine: Engine<C>): Promise<void> {
+  const errors: unknown[] = [];
+  for (const customer of await engine.transaction(customerNames)) {
+    await catchUp(engine, customer).catch((error) => errors.push(error));
+  }
+  if (errors.length > 0) throw errors[0];
 }
 
 /** A new directory reuses ids, so the application must first hear the last of the old one. */

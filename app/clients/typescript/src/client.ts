@@ -1,9 +1,10 @@
 // The calls of the library.
 import { validateName } from './api.js';
-import { catchUp } from './catch-up.js';
+import { catchUp, catchUpAll } from './catch-up.js';
 import { connect, validateSignIn, type ConnectOptions, type SignIn } from './connect.js';
 import { Engine, accountOf } from './engine.js';
 import { eraseUsers } from './erasure.js';
+import { forget } from './forget.js';
 import { keepsCopy, validateOptions, type Callback, type Id, type Options } from './options.js';
 import { receive, type Webhook } from './receiver.js';
 import type { Account, Claims, Details, Step } from './records.js';
@@ -160,14 +161,15 @@ export class Rollcall<C> {
   }
 
   /**
-   * Runs failed and postponed callbacks, and creates the accounts that are missing. Run it for
-   * each customer every minute. It sends no request, and commits in short transactions.
+   * Runs failed and postponed callbacks, and creates the accounts that are missing. Run it every
+   * minute. It sends no request, and commits in short transactions.
    *
-   * @param customer The name of the customer's directory.
+   * @param customer The name of one customer's directory. Without it, the call serves all customers,
+   *   and throws the first error only at its end.
    * @throws {Unavailable} The customer stayed locked.
    */
-  catchUp(customer: string): Promise<void> {
-    return catchUp(this.#engine, customer);
+  catchUp(customer?: string): Promise<void> {
+    return customer === undefined ? catchUpAll(this.#engine) : catchUp(this.#engine, customer);
   }
 
   /**
@@ -218,8 +220,8 @@ export class Rollcall<C> {
    * @throws {ApiError} Rollcall refused a setting, or the token, which needs the role `support`.
    * @throws {TypeError} The provider is unknown, or the issuer or claim is missing.
    */
-  connect(customer: string, options: ConnectOptions): Promise<Record<string, string>> {
-    return connect(this.#engine, customer, options);
+  async connect(customer: string, options: ConnectOptions): Promise<Record<string, string>> {
+    return connect(this.#engine, customer, validateSignIn(options), options);
   }
 
   /**
@@ -233,7 +235,7 @@ export class Rollcall<C> {
    */
   adopt(customer: string, options: SignIn & { sequence?: number }): Promise<void> {
     return this.#engine.write(customer, async (writer) => {
-      if (writer.customer.issuer) return;
+      if (writer.customer.provider) return;
       validateName(customer);
       const sequence = options.sequence ?? 0;
       await writer.take({ do: 'connect', ...validateSignIn(options), sequence });
@@ -309,6 +311,18 @@ export class Rollcall<C> {
    */
   async disconnect(customer: string): Promise<void> {
     await this.#engine.take(customer, { do: 'disconnect' });
+  }
+
+  /**
+   * Deletes the customer's rows in the library's tables, and then its directory. Its tickets become
+   * void, and its teams close with their people in them. No other callback runs.
+   *
+   * @param customer The name of the customer's directory.
+   * @returns False if the directory is left, because only an `admin` token can delete it.
+   * @throws {Unavailable} Rollcall did not answer, or the customer stayed locked.
+   */
+  forget(customer: string): Promise<boolean> {
+    return forget(this.#engine, customer);
   }
 
   /**

@@ -27,14 +27,19 @@ export type ConnectOptions = SignIn & {
   settings?: object;
 };
 
+type DirectoryOptions = Pick<ConnectOptions, 'provider' | 'release' | 'settings'>;
 type Directory = Status & { match: string; created: string; provider?: string };
+
+export function validateProvider(provider: Provider): void {
+  if (!Object.hasOwn(CLAIMS, provider)) {
+    throw new TypeError(`The provider must be one of ${Object.keys(CLAIMS).join(', ')}.`);
+  }
+}
 
 export function validateSignIn(signIn: SignIn): Connect {
   const { provider } = signIn;
   const [issuer, ...aliases] = [signIn.issuer].flat();
-  if (!Object.hasOwn(CLAIMS, provider)) {
-    throw new TypeError(`The provider must be one of ${Object.keys(CLAIMS).join(', ')}.`);
-  }
+  validateProvider(provider);
   const claim = signIn.claim || CLAIMS[provider];
   if (!issuer || !aliases.every(Boolean) || !claim) {
     throw new TypeError("Name the issuer, and the claim that has the provider's key.");
@@ -42,13 +47,16 @@ export function validateSignIn(signIn: SignIn): Connect {
   return { issuer, aliases, provider, claim };
 }
 
+/** @param select Returns the ids of the accounts that get a user. The default is all without one. */
 export async function connect<C>(
   engine: Engine<C>,
   customer: string,
-  options: ConnectOptions,
+  signIn: Connect,
+  options: DirectoryOptions,
+  select?: () => Promise<string[]>,
 ): Promise<Record<string, string>> {
   if (engine.options.provision) await finishPostponed(engine, customer);
-  const { step, directory } = await prepareDirectory(engine, customer, options);
+  const { step, directory } = await prepareDirectory(engine, customer, signIn, options);
   const accounts = await engine.write(customer, (writer) => record(writer, step, directory));
   if (!step.created && directory.provider !== step.provider) {
     // It only preselects a choice on the set-up page, and a server of 0.7.0 may refuse it.
@@ -57,9 +65,10 @@ export async function connect<C>(
 
   const leftOut: Record<string, string> = {};
   const enrolment = new Enrolment(engine, customer, directory.live);
-  for (const account of accounts.filter((one) => !one.user_id)) {
-    const obstacle = await enrolment.enrol(account.id);
-    if (obstacle) leftOut[account.id] = obstacle;
+  const unbound = accounts.filter((one) => !one.user_id).map((one) => one.id);
+  for (const id of select ? await select() : unbound) {
+    const obstacle = await enrolment.enrol(id);
+    if (obstacle) leftOut[id] = obstacle;
   }
 
   // The customer may have gone live meanwhile. Under the lock, no webhook overtakes this answer.
@@ -90,11 +99,12 @@ async function record<C>(
 async function prepareDirectory<C>(
   engine: Engine<C>,
   customer: string,
-  options: ConnectOptions,
+  signIn: Connect,
+  options: DirectoryOptions,
 ): Promise<{ step: Connect; directory: Directory }> {
   const { api } = engine;
   const path = pathOf(customer);
-  const step = validateSignIn(options);
+  const step = { ...signIn };
   const known = await engine.read(customer, (store) => store.customer());
   const newest = newestSequence(known, await engine.read(customer, (store) => store.allAccounts()));
 
@@ -123,7 +133,7 @@ async function prepareDirectory<C>(
 
 /** A release revokes the provider's token, so another spelling of the issuer must not cause one. */
 function releasesByDefault(known: Customer, step: Connect): boolean {
-  if (!known.issuer) return false;
+  if (!known.provider) return false;
   if (!isSameTenant(known, step)) return true;
   if (step.aliases?.length && step.provider !== known.provider) {
     throw new TypeError(
@@ -134,7 +144,7 @@ function releasesByDefault(known: Customer, step: Connect): boolean {
   return false;
 }
 
-function createDirectory(api: Api, name: string, options: ConnectOptions): Promise<Directory> {
+function createDirectory(api: Api, name: string, options: DirectoryOptions): Promise<Directory> {
   return api.request('POST', '/directories', {
     leavers_lose_groups: options.provider === 'okta',
     ...options.settings,

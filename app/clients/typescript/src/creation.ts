@@ -2,7 +2,10 @@
 import { randomUUID } from 'node:crypto';
 import type { Callbacks } from './callbacks.js';
 import type { Account } from './records.js';
+import { mayTakeLogin } from './rules/roster.js';
 import type { Store } from './storage/store.js';
+
+const VACATED = 'removed:';
 
 /** The id from `create`, and whether a record has this id already. */
 type Created = { id: string; isTaken: boolean };
@@ -37,6 +40,7 @@ async function callCreate<C>(
 
   // A `create` that finds accounts by email would give a leaver's account to a new person.
   const occupant = await store.occupant(id);
+  if (app.listMembers && occupant && !mayTakeLogin(account, occupant)) throw new Declined();
   if (app.provision && occupant && !occupant.removed) {
     throw new Error(
       `\`create\` returned the id ${id}, which ${store.name} already uses. ` +
@@ -46,11 +50,16 @@ async function callCreate<C>(
   return { id, isTaken: occupant !== undefined };
 }
 
+/** Returns true if `vacate` has given the record an id that the application does not know. */
+export function isVacated(account: Account): boolean {
+  return account.id.startsWith(VACATED);
+}
+
 /** Frees the id of a removed account. A record that still knows its person gets another id. */
 export async function vacate<C>(store: Store<C>, removed: Account): Promise<void> {
   await store.delete(removed.id);
   // A subject alone is dropped, because no erasure could ever reach that record.
   const { user_id, user_key, entered_key, former_ids } = removed;
   const knowsPerson = [user_id, user_key, entered_key, ...former_ids].some(Boolean);
-  if (knowsPerson) await store.save({ ...removed, id: `removed:${randomUUID()}` });
+  if (knowsPerson) await store.save({ ...removed, id: VACATED + randomUUID() });
 }

@@ -3,6 +3,10 @@ export { fromBroker, fromSaml, type SamlProfile } from './claims.js';
 export { Rollcall, type AdmitOptions } from './client.js';
 export type { ConnectOptions, SignIn } from './connect.js';
 export { ApiError, BadSignature, Refused, Unavailable } from './errors.js';
+export type { MembersConnectOptions } from './members/connect.js';
+export { Members, type MembersOptions } from './members/members.js';
+export type { Row } from './members/rows.js';
+export type { MembersStatus, Waiting } from './members/status.js';
 export type { Group, Options, WarningKind } from './options.js';
 export type {
   Account,

@@ -1,5 +1,6 @@
 // The settings and callbacks of the library.
 import type { ApiOptions } from './api.js';
+import type { List } from './members/rows.js';
 import type { Account, Profile, Resource } from './records.js';
 import type { Database } from './storage/database.js';
 
@@ -68,6 +69,8 @@ export type Options<C> = ApiOptions & {
    * is rolled back, so it holds up no deactivation. `catchUp` repeats it.
    */
   failed?: (error: unknown, subject: Account | Group) => unknown;
+  /** This option is the library's own. `Members` passes its `list` here. */
+  listMembers?: List<C>;
 };
 
 export function validateOptions<C>(options: Partial<Options<C>>): void {

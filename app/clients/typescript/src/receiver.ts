@@ -1,5 +1,6 @@
 // Applies the messages of a verified webhook.
 import type { Engine } from './engine.js';
+import { isUnknown } from './forget.js';
 import type { Copy } from './provisioning/copy.js';
 import {
   closeLeavers,
@@ -36,6 +37,8 @@ export async function receive<C>(engine: Engine<C>, webhook: Webhook): Promise<v
     const looksAhead = mayLeadQueue(own, options.provision);
     const leavers = looksAhead ? await fetchLeavers(api, customer, own) : [];
     const work = async (writer: Writer<C>): Promise<void> => {
+      // `Members` ignores an unknown customer, to whom taking the lock has just given a row.
+      if (options.listMembers && isUnknown(writer.customer)) return writer.store.deleteCustomer();
       writer.copy?.allowance.divide(customers.size);
       putLeaversFirst(writer, own, leavers);
       await apply(writer, own);
@@ -45,7 +48,7 @@ export async function receive<C>(engine: Engine<C>, webhook: Webhook): Promise<v
   }
 }
 
-async function unpack<C>(engine: Engine<C>, webhook: Webhook): Promise<Addressed[]> {
+export async function unpack<C>(engine: Engine<C>, webhook: Webhook): Promise<Addressed[]> {
   if (webhook.type === 'batch') return webhook.data;
   if (webhook.type !== 'sync.directories') return [webhook];
   const listing = webhook.data;
@@ -90,7 +93,7 @@ async function followUp<C>(writer: Writer<C>, copy: Copy<C>, { type }: Message):
   }
 }
 
-function usersOf(message: Message): User[] {
+export function usersOf(message: Message): User[] {
   if (message.type === 'sync.page') return message.data.users.map(({ user }) => user);
   const { user }: { user?: User } = Object('data' in message && message.data);
   return user ? [user] : [];

@@ -17,7 +17,7 @@ def connect(draft: Draft, step: Connect) -> None:
         _rewind(draft, step.rewound)
 
     is_released = step.released is not None
-    if not customer.issuer:
+    if not customer.provider:
         _keep_added_keys(draft, step)
     elif is_released or not is_same_tenant(customer, step):
         _forget_keys(draft)
@@ -85,13 +85,16 @@ def settle(draft: Draft, status: Status) -> None:
             draft.end_sessions(account)
 
 
-def disconnect(draft: Draft) -> None:
+def disconnect(draft: Draft, forgets_roles: bool) -> None:
+    """With `forgets_roles`, a later rehearsal does not undo roles that are given by hand."""
     draft.customer.connected = False
     draft.customer.live = False
     draft.customer.warnings = {}
     for account in draft.accounts:
         set_user_id(account, None)
         account.leaver = None  # No event will report a return.
+        if forgets_roles:
+            account.roles = None
 
 
 def delete_directory(draft: Draft) -> None:

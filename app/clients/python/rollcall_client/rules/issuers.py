@@ -69,6 +69,8 @@ def without_mark(issuer: str | None) -> str | None:
 
 def is_same_tenant(before: Tenant, after: Tenant) -> bool:
     """Returns True if the new settings still name the same people, whose keys then stay valid."""
+    if not before.issuer or not after.issuer:
+        return before.provider == after.provider
     known = [_tenant_of(issuer, before.provider) for issuer in issuers_of(before)]
     return any(
         uses_issuer(before, issuer) or _tenant_of(issuer, after.provider) in known

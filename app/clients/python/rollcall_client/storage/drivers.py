@@ -7,7 +7,7 @@ import itertools
 import re
 import sqlite3
 from collections.abc import Iterator, Mapping
-from contextlib import closing, contextmanager
+from contextlib import AbstractContextManager, closing, contextmanager, suppress
 from functools import lru_cache
 from importlib import import_module
 from typing import Any
@@ -47,6 +47,26 @@ class _DbApi(Sql):
     def rows(self, query: str, *values: str | None) -> list[tuple[str, ...]]:
         return _fetch(self.db, query if self.is_sqlite else query.replace("?", "%s"), values)
 
+    @contextmanager
+    def committing(self) -> Iterator[None]:
+        if self._is_autocommit():
+            with self.savepoint() if self.in_transaction() else self.begin():
+                yield
+            return
+        self.db.commit()
+        try:
+            yield
+            self.db.commit()
+        except BaseException:
+            with suppress(Exception):  # The first error says more.
+                self.db.rollback()
+            raise
+
+    def _is_autocommit(self) -> bool:
+        if self.is_sqlite and self.driver.isolation_level is None:
+            return True
+        return getattr(self.driver, "autocommit", False) is True
+
 
 class _Django(Sql):
     @property
@@ -75,6 +95,9 @@ class _Django(Sql):
     def begin(self) -> Iterator[None]:
         with self.savepoint():  # The outermost `atomic` is a transaction.
             yield
+
+    def committing(self) -> AbstractContextManager[None]:
+        return self.begin()
 
 
 class _SqlAlchemy(Sql):
@@ -120,6 +143,13 @@ class _SqlAlchemy(Sql):
     def begin(self) -> Iterator[None]:
         is_autocommit = self._connection.in_transaction()  # Only the driver has no transaction.
         with super().begin() if is_autocommit else self.db.begin():
+            yield
+
+    @contextmanager
+    def committing(self) -> Iterator[None]:
+        if begun := unscoped(self.db).get_transaction():
+            begun.commit()
+        with self.db.begin():
             yield
 
 

@@ -51,7 +51,7 @@ def lock_customer(sql: Sql, name: str, will_save: bool) -> str:
 def _lock_in_postgres(sql: Sql, name: str, will_save: bool) -> str:
     rows = sql.rows(f"{_LOCK} SKIP LOCKED", name)
     sql.require_transaction()
-    if not rows:
+    while not rows:  # The lock's last holder may delete the row.
         with lock_timeout(sql):
             sql.run(_INSERT, name)
             rows = sql.rows(_LOCK, name)

@@ -59,6 +59,10 @@ class Sql(ABC):
     def rows(self, query: str, *values: str | None) -> list[tuple[str, ...]]:
         """The query has a `?` for each value."""
 
+    @abstractmethod
+    def committing(self) -> AbstractContextManager[None]:
+        """Runs a block in a transaction of its own. A rollback spares the application's writes."""
+
     def flush(self) -> None:
         """Writes the changes of a callback that an ORM still holds in memory."""
 

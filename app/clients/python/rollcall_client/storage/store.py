@@ -90,6 +90,12 @@ class Store:
         data = json.dumps(stored_form(customer))
         self.sql.run("UPDATE rollcall_customers SET data = ? WHERE name = ?", data, self.name)
 
+    def delete_customer(self) -> None:
+        self.sql.run("DELETE FROM rollcall_customers WHERE name = ?", self.name)
+
+    def delete_accounts(self) -> None:
+        self.sql.run("DELETE FROM rollcall_accounts WHERE customer = ?", self.name)
+
     def all_accounts(self) -> list[Account]:
         return self._select(_SELECT_ACCOUNTS, [self.name])
 

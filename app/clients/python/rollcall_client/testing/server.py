@@ -40,7 +40,7 @@ class FakeServer:
     Several threads may send requests at once. Change a customer only between requests.
 
     Attributes:
-        options: Keyword arguments for `Rollcall` or `AsyncRollcall`.
+        options: Keyword arguments for `Members`, `Rollcall`, or their asynchronous forms.
         sign_in: Keyword arguments for `connect`. They fit the `claims` of the fake's people.
         down: While this is true, requests fail with `Unavailable` at once, and webhooks wait.
     """

@@ -131,6 +131,14 @@ export class Copy<C> {
     await this.groups.deleteOlder(Infinity);
   }
 
+  /** Closes the teams with their people in them, and deletes all of the copy's rows. */
+  async forget(): Promise<void> {
+    await this.groups.retireAll();
+    await this.groups.closeFormer();
+    await this.#memberships.clear();
+    await this.store.sql.run('DELETE FROM rollcall_items WHERE customer = ?', this.store.name);
+  }
+
   /** Removes and returns as many stale users as one transaction may refresh. */
   async takeStale(): Promise<string[]> {
     await this.#expandStaleGroups();

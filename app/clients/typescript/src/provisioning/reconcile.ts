@@ -1,4 +1,5 @@
 // Brings the application's accounts and teams in line with the copy, a limited amount at a time.
+import { changeOf, readRows } from '../members/rows.js';
 import type { Account, Customer } from '../records.js';
 import { isDueAnAccount } from '../rules/provisioning.js';
 import { Backlog } from '../storage/backlog.js';
@@ -36,7 +37,28 @@ export async function refreshByIds<C>(writer: Writer<C>, ids: string[]): Promise
 async function refreshAll<C>(writer: Writer<C>, accounts: Account[]): Promise<void> {
   const open = accounts.filter((account) => account.open);
   await writer.copy?.load(open.flatMap((account) => account.user_id ?? []));
-  for (const account of accounts) await writer.refresh(account);
+  const removed = await findRemoved(writer, accounts);
+  for (const account of accounts) {
+    if (removed.has(account)) await writer.take({ do: 'remove', account: account.id });
+    else await writer.refresh(account);
+  }
+}
+
+/** With `Members`, `changed` would put back a member whom the application has just removed. */
+async function findRemoved<C>(writer: Writer<C>, accounts: Account[]): Promise<Set<Account>> {
+  const { app, store, copy, customer } = writer;
+  const removed = new Set<Account>();
+  const due = accounts.filter((one) => !one.removed && (one.open || one.owed));
+  if (!app.listMembers || due.length === 0) return removed;
+  const ids = due.map((account) => account.id);
+  await copy?.callbacks.attempt(due[0], async () => {
+    const rows = await readRows(app, store, ids);
+    for (const account of due) {
+      const pair = { id: account.id, row: rows.get(account.id), account };
+      if (changeOf(customer, pair) === 'removed') removed.add(account);
+    }
+  });
+  return removed;
 }
 
 async function provide<C>(writer: Writer<C>, copy: Copy<C>, userIds: string[]): Promise<void> {
@@ -54,7 +76,7 @@ async function provide<C>(writer: Writer<C>, copy: Copy<C>, userIds: string[]): 
   }
 }
 
-async function knownUsers<C>(copy: Copy<C>, userIds: string[]): Promise<CopiedUser[]> {
+export async function knownUsers<C>(copy: Copy<C>, userIds: string[]): Promise<CopiedUser[]> {
   const users = await Promise.all(userIds.map((id) => copy.users.get(id)));
   return users.filter((user) => user !== null);
 }

@@ -14,7 +14,7 @@ export function connect(draft: Draft, step: Connect): void {
   if (step.rewound !== undefined) rewind(draft, step.rewound);
 
   const isReleased = step.released !== undefined;
-  if (!customer.issuer) {
+  if (!customer.provider) {
     keepAddedKeys(draft, step);
   } else if (isReleased || !isSameTenant(customer, step)) {
     forgetKeys(draft);
@@ -83,13 +83,15 @@ export function settle(draft: Draft, { live, warnings }: Status): void {
   }
 }
 
-export function disconnect({ customer, accounts }: Draft): void {
+/** With `forgetsRoles`, a later rehearsal does not undo the roles that are given by hand meanwhile. */
+export function disconnect({ customer, accounts }: Draft, forgetsRoles = false): void {
   customer.connected = false;
   delete customer.live;
   customer.warnings = {};
   for (const account of accounts) {
     setUserId(account, null);
     account.leaver = null; // No event will report a return.
+    if (forgetsRoles) account.roles = null;
   }
 }
 

@@ -9,6 +9,7 @@ import { add, bind, erase } from './members.js';
 import { provide } from './provisioning.js';
 import type { Account, Customer } from './records.js';
 import { remove } from './removal.js';
+import { match, restore, spare } from './roster.js';
 import { admit } from './sign-ins.js';
 import { accepted, type Outcome, type Step, type Verdict } from './steps.js';
 
@@ -51,6 +52,14 @@ function take(draft: Draft, step: Step): Verdict {
       return accepted(remove(draft, draft.findOrCreate(step.account)));
     case 'offer':
       return accepted(offer(draft, draft.findOrCreate(step.account), step.by, step.value));
+    case 'restore':
+      return restore(draft, step);
+    case 'match':
+      match(draft, step);
+      return DONE;
+    case 'spare':
+      spare(draft, step);
+      return DONE;
     case 'message':
       receive(draft, step);
       return DONE;
@@ -64,7 +73,7 @@ function take(draft: Draft, step: Step): Verdict {
       settle(draft, step);
       return DONE;
     case 'disconnect':
-      disconnect(draft);
+      disconnect(draft, step.forgets_roles);
       return DONE;
   }
 }

@@ -63,6 +63,7 @@ const SHARED_BY_OKTA_TENANTS = 'www.okta.com';
 
 /** Returns true if the new settings still name the same people, whose keys then stay valid. */
 export function isSameTenant(before: Tenant, after: Tenant): boolean {
+  if (!before.issuer || !after.issuer) return before.provider === after.provider;
   const known = issuersOf(before).map((issuer) => tenantOf(issuer, before));
   return issuersOf(after).some(
     (issuer) => usesIssuer(before, issuer) || known.includes(tenantOf(issuer, after)),

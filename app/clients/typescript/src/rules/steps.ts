@@ -20,12 +20,22 @@ export type Details = {
   open?: boolean;
 };
 
+/** A row of the application's table of members. */
+export type Listed = {
+  account: string;
+  email: string | null;
+  keep?: boolean;
+  /** The users who have this email, and the account's own user. */
+  people: Found[];
+};
+
 export type Connect = {
-  issuer: string;
+  /** Null if the application does not call `admit`. */
+  issuer: string | null;
   /** Further issuers of the same tenant. */
   aliases?: string[];
   provider: Provider;
-  claim: string;
+  claim: string | null;
   /** The directory has just been created. */
   created?: boolean;
   /** Messages up to this sequence number count as applied. */
@@ -54,12 +64,13 @@ export type Step = { answers?: Answers } & Features &
     | { do: 'exempt'; account: string }
     | { do: 'erase'; account: string }
     | { do: 'remove'; account: string }
+    | ({ do: 'restore' | 'match' | 'spare' } & Listed)
     | { do: 'provide'; person: Found }
     | ({ do: 'message' } & Message)
     | ({ do: 'connect' } & Connect)
     | { do: 'offer'; account: string; by: Parameter; value: string }
     | ({ do: 'settle' } & Status)
-    | { do: 'disconnect' }
+    | { do: 'disconnect'; forgets_roles?: boolean }
   );
 
 export type Reason =

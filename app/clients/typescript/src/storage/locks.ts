@@ -46,9 +46,11 @@ export async function lockCustomer<C>(
 async function waitForCustomer<C>(sql: Sql<C>, name: string): Promise<Record<string, string>> {
   try {
     return await withLockTimeout(sql, async () => {
-      await sql.run(INSERT, name);
-      const [row] = await sql.rows(LOCK, name);
-      return row;
+      for (;;) {
+        await sql.run(INSERT, name);
+        const [row] = await sql.rows(LOCK, name);
+        if (row) return row; // Otherwise the lock's last holder has deleted the row.
+      }
     });
   } catch (cause) {
     if (!(cause instanceof LockTimeout)) throw cause;

@@ -35,6 +35,13 @@ export async function loadScope<C>(
     case 'erase':
     case 'remove':
       return store.accounts([['id', step.account], ...answered]);
+    case 'restore':
+    case 'match':
+    case 'spare':
+      return store.accounts([
+        ['id', step.account],
+        ...step.people.flatMap(({ user }) => matchesOf(user)),
+      ]);
     case 'provide':
       return store.accounts(matchesOf(step.person.user));
     case 'message':

@@ -98,6 +98,14 @@ export class Store<C> {
     await this.sql.run('UPDATE rollcall_customers SET data = ? WHERE name = ?', data, this.name);
   }
 
+  deleteCustomer(): Promise<void> {
+    return this.sql.run('DELETE FROM rollcall_customers WHERE name = ?', this.name);
+  }
+
+  deleteAccounts(): Promise<void> {
+    return this.sql.run('DELETE FROM rollcall_accounts WHERE customer = ?', this.name);
+  }
+
   allAccounts(): Promise<Account[]> {
     return this.#select(SELECT_ACCOUNTS, [this.name]);
   }

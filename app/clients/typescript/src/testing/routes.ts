@@ -8,6 +8,7 @@ export type Reply = [status: number, body: object];
 type Handler = (directory: Directory, request: Request, id: string) => Reply;
 
 const LOOKUPS: Lookup[] = ['id', 'externalId', 'userName', 'email'];
+const SETTINGS = ['provider', 'checks_sign_ins'];
 const FILTER = /^(externalId|active eq true and emails\.value) eq (".*")$/s;
 const NO_DIRECTORY: Reply = [
   404,
@@ -17,7 +18,7 @@ const NO_DIRECTORY: Reply = [
 /** The paths are relative to a directory. */
 const ROUTES: [method: string, path: RegExp, handler: Handler][] = [
   ['GET', /^$/, (directory) => [200, describe(directory)]],
-  ['PATCH', /^$/, setProvider],
+  ['PATCH', /^$/, changeSetting],
   ['GET', /^access$/, access],
   ['GET', /^scim\/v2\/Users$/, search],
   ['GET', /^events$/, newestEvents],
@@ -43,6 +44,10 @@ export function respond(directories: Map<string, Directory>, request: Request): 
   if (root !== 'directories' || !name) return unsupported(request);
   const directory = directories.get(name);
   if (!directory) return NO_DIRECTORY;
+  if (method === 'DELETE' && rest.length === 0) {
+    directories.delete(name); // Only `forget` asks for this, and it needs no webhook.
+    return [204, {}];
+  }
   for (const [routeMethod, path, handler] of ROUTES) {
     const match = path.exec(rest.join('/'));
     if (match && method === routeMethod) return handler(directory, request, match[1]);
@@ -63,8 +68,8 @@ function addDirectory(directories: Map<string, Directory>, settings: Settings): 
   return [201, describe(directory)];
 }
 
-function setProvider(directory: Directory, request: Request): Reply {
-  if (Object.keys(request.body).join() !== 'provider') return unsupported(request);
+function changeSetting(directory: Directory, request: Request): Reply {
+  if (!SETTINGS.includes(Object.keys(request.body).join())) return unsupported(request);
   Object.assign(directory.settings, request.body);
   return [200, describe(directory)];
 }

@@ -19,7 +19,7 @@ export class FakeServer {
   /** While this is true, requests fail with `Unavailable` at once, and webhooks wait. */
   down = false;
 
-  /** Spread these into the options of `Rollcall`. */
+  /** Spread these into the options of `Members` or `Rollcall`. */
   readonly options: Required<Omit<ApiOptions, 'timeoutMs'>> & { secret: string } = {
     url: 'https://rollcall.invalid',
     token: 'token-of-the-fake',

@@ -1,0 +1,27 @@
+"""Deletes all that the library and Rollcall have of a customer."""
+from .api import path_of
+from .engine import Engine, Transaction
+from .errors import ApiError
+from .rules import Customer
+
+
+def is_unknown(customer: Customer) -> bool:
+    """Returns True if nothing was ever stored in the customer's record, or if it was forgotten."""
+    return customer == Customer(customer.name)
+
+
+def forget(engine: Engine, transaction: Transaction) -> bool:
+    """The rows go first, because the webhook of a deleted directory would close their accounts."""
+    path = f"{path_of(engine.customer)}?confirm={engine.customer}"
+    with transaction(), engine.write() as writer:
+        if writer.copy:
+            writer.copy.forget()
+        writer.store.delete_accounts()
+        writer.store.delete_customer()
+    try:
+        engine.api.found("DELETE", path)
+    except ApiError as error:
+        if error.status != 403:
+            raise
+        return False
+    return True

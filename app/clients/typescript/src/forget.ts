@@ -1,0 +1,28 @@
+// Deletes all that the library and Rollcall have of a customer.
+import { isDeepStrictEqual } from 'node:util';
+import { pathOf, unlessMissing } from './api.js';
+import type { Engine } from './engine.js';
+import { ApiError } from './errors.js';
+import { newCustomer, type Customer } from './rules/records.js';
+
+/** Returns true if nothing was ever stored in the customer's record, or if it was forgotten. */
+export function isUnknown(customer: Customer): boolean {
+  return isDeepStrictEqual(customer, newCustomer(customer.name));
+}
+
+/** The rows go first, because the webhook of a deleted directory would close their accounts. */
+export async function forget<C>(engine: Engine<C>, customer: string): Promise<boolean> {
+  const path = `${pathOf(customer)}?confirm=${customer}`;
+  await engine.write(customer, async ({ store, copy }) => {
+    await copy?.forget();
+    await store.deleteAccounts();
+    await store.deleteCustomer();
+  });
+  try {
+    await engine.api.request('DELETE', path).catch(unlessMissing);
+    return true;
+  } catch (error) {
+    if (error instanceof ApiError && error.status === 403) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,28 @@
+// Reads the body of a webhook, which anybody may have sent.
+import type { HeaderList } from '../webhook.js';
+
+/** Rollcall sends at most 1 MiB. */
+const BODY_BYTES_MAX = 4 << 20;
+
+export type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+export type NodeRequest = Chunks & { headers: HeaderList; readableEnded?: boolean; body?: unknown };
+export type NodeResponse = { statusCode: number; end(): unknown };
+
+/** Returns null if the body is too long. It is read to its end, or Node.js would send no answer. */
+export async function readBody(body: Chunks): Promise<Uint8Array | null> {
+  const chunks = [];
+  let bytes = 0;
+  for await (const chunk of body) {
+    bytes += chunk.length;
+    if (bytes <= BODY_BYTES_MAX) chunks.push(chunk);
+  }
+  return bytes <= BODY_BYTES_MAX ? Buffer.concat(chunks) : null;
+}
+
+export async function readNodeBody(request: NodeRequest): Promise<Uint8Array | null> {
+  if (Buffer.isBuffer(request.body)) return request.body;
+  if (request.readableEnded) {
+    throw new TypeError('Put the webhook before any parser of bodies, such as `express.json()`.');
+  }
+  return readBody(request);
+}

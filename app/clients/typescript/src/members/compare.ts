@@ -1,0 +1,173 @@
+// Finds the members that the application has added or removed by itself, and tells the rules.
+// The search takes no lock. Each difference is read again under the lock, in portions.
+import { pathOf, unlessMissing } from '../api.js';
+import { isVacated } from '../creation.js';
+import type { Engine } from '../engine.js';
+import { Enrolment } from '../enrolment.js';
+import type { CopiedUser } from '../provisioning/copy.js';
+import { knownUsers } from '../provisioning/reconcile.js';
+import { usersOf } from '../receiver.js';
+import type { Customer, Message, Status } from '../records.js';
+import { needsUser } from '../rules/events.js';
+import { fold } from '../rules/identity.js';
+import type { Listed } from '../rules/steps.js';
+import { Items } from '../storage/items.js';
+import { matchesOf } from '../storage/scope.js';
+import { chunks } from '../storage/sql.js';
+import type { Store } from '../storage/store.js';
+import type { Writer } from '../writer.js';
+import { changeOf, isMember, readPairs, type Pair } from './rows.js';
+
+const COMPARED_PER_TRANSACTION = 100;
+/** After one of these events, its user's former email may no longer find an invited member. */
+const LOSES_EMAIL = ['user.updated', 'user.deactivated', 'user.deleted'];
+
+export class Comparison<C> {
+  /** The ids of the copied users under each email and userName. Only an added member needs them. */
+  readonly #holders = new Map<string | null, string[]>();
+
+  private constructor(
+    readonly engine: Engine<C>,
+    readonly customer: Customer,
+  ) {}
+
+  static async begin<C>(engine: Engine<C>, customer: string): Promise<Comparison<C>> {
+    return new Comparison(engine, await engine.read(customer, (store) => store.customer()));
+  }
+
+  /** Compares the whole customer, and returns its members. */
+  async compareAll(): Promise<Pair[]> {
+    if (!this.customer.connected) return [];
+    let pairs = await this.#readPairs(null);
+    const changed = await this.#findChanged(pairs);
+    await this.#apply(changed);
+    if (changed.length > 0) pairs = await this.#readPairs(null);
+    return pairs.filter(({ row }) => row);
+  }
+
+  /** Compares the members whom these messages concern, and at most one portion of others. */
+  async compareFor(messages: Message[]): Promise<void> {
+    if (!this.customer.connected) return;
+    const users = messages.flatMap(usersOf);
+    const accounts = await this.#read((store) => store.accounts(users.flatMap(matchesOf)));
+    const ids = new Set(accounts.filter((one) => !isVacated(one)).map((one) => one.id));
+    const served = new Set(accounts.filter((one) => !one.removed).map((one) => one.user_id));
+    // A person without a member may have accepted an invitation, under an id that is not known yet.
+    const losing = messages.filter(({ type }) => LOSES_EMAIL.includes(type)).flatMap(usersOf);
+    const needsAll = !this.customer.live || losing.some((user) => !served.has(user.id));
+    const changed = await this.#findChanged(await this.#readPairs(needsAll ? null : [...ids]));
+
+    const named = new Set(users.map((user) => user.id));
+    const isUrgent = (pair: Pair): boolean =>
+      ids.has(pair.id) || this.#userIdsOf(pair).some((id) => named.has(id));
+    const others = changed.filter((pair) => !isUrgent(pair)).slice(0, COMPARED_PER_TRANSACTION);
+    await this.#apply([...changed.filter(isUrgent), ...others]);
+  }
+
+  /** Returns the ids of those members who should get a user, or get their former one back. */
+  findUnlisted(members: Pair[]): string[] {
+    const isDue = ({ row, account }: Pair): boolean => {
+      if (!row || !account || !needsUser(this.customer, account)) return false;
+      const wasManaged = account.user_key && account.former_ids.length > 0;
+      return Boolean(wasManaged || (row.email && !row.keep));
+    };
+    return members.filter(isDue).map(({ id }) => id);
+  }
+
+  /** In a rehearsal, puts new members on the set-up page. */
+  async enrol(members: Pair[]): Promise<void> {
+    const { name, live } = this.customer;
+    const ids = live ? [] : this.findUnlisted(members);
+    if (ids.length === 0) return;
+    const directory = await this.engine.api
+      .request<Status>('GET', pathOf(name))
+      .catch(unlessMissing);
+    if (!directory || directory.live) return;
+    const enrolment = new Enrolment(this.engine, name, false);
+    for (const id of ids) await enrolment.enrol(id);
+  }
+
+  async #findChanged(pairs: Pair[]): Promise<Pair[]> {
+    const changed = pairs.filter((pair) => changeOf(this.customer, pair));
+    if (changed.some((pair) => changeOf(this.customer, pair) === 'added'))
+      await this.#readHolders();
+    return changed;
+  }
+
+  async #readHolders(): Promise<void> {
+    const people = await this.#read((store) => new Items<C, CopiedUser>(store, 'user').all());
+    for (const { user } of people) {
+      for (const name of new Set([fold(user.email), fold(user.userName)])) {
+        const ids = this.#holders.get(name) ?? [];
+        ids.push(user.id);
+        if (name) this.#holders.set(name, ids);
+      }
+    }
+  }
+
+  #userIdsOf({ row, account }: Pair): string[] {
+    const holders = this.#holders.get(fold(row?.email)) ?? [];
+    return [...new Set(holders.concat(account?.user_id ?? []))].sort();
+  }
+
+  /** A person may have moved to another login, so the removals come first. */
+  async #apply(changed: Pair[]): Promise<void> {
+    const ordered = [...changed.filter(({ row }) => !row), ...changed.filter(({ row }) => row)];
+    for (const portion of chunks(ordered, COMPARED_PER_TRANSACTION)) {
+      await this.engine.write(
+        this.customer.name,
+        (writer) => this.#applyPortion(writer, portion),
+        'catch_up',
+      );
+    }
+  }
+
+  async #applyPortion(writer: Writer<C>, portion: Pair[]): Promise<void> {
+    const { app, store, copy, customer } = writer;
+    if (!copy || !customer.connected) return;
+    const ids = portion.map(({ id }) => id);
+    const pairs = await readPairs(app, store, ids);
+    const userIds = pairs.flatMap((pair) => this.#userIdsOf(pair));
+    await copy.load(userIds);
+    await store.preload(pairs.map(({ row }) => ['address', fold(row?.email)]));
+    await store.preload((await knownUsers(copy, userIds)).flatMap(({ user }) => matchesOf(user)));
+
+    for (const [index, pair] of pairs.entries()) {
+      const change = changeOf(customer, pair);
+      // A change since the search waits for the next one, which reads the users that it needs.
+      if (change !== changeOf(this.customer, portion[index])) continue;
+      const people = await knownUsers(copy, this.#userIdsOf(pair));
+      const listed = {
+        account: pair.id,
+        email: pair.row?.email || null,
+        keep: pair.row?.keep,
+        people,
+      };
+      if (change === 'removed') await writer.take({ do: 'remove', account: pair.id });
+      else if (change === 'kept') await writer.take({ do: 'spare', ...listed });
+      else await add(writer, pair, listed);
+    }
+  }
+
+  #readPairs(ids: string[] | null): Promise<Pair[]> {
+    return this.#read((store) => readPairs(this.engine.options, store, ids));
+  }
+
+  #read<T>(work: (store: Store<C>) => Promise<T>): Promise<T> {
+    return this.engine.read(this.customer.name, work);
+  }
+}
+
+async function add<C>(
+  writer: Writer<C>,
+  { id, row, account }: Pair,
+  listed: Listed,
+): Promise<void> {
+  const restored = await writer.take({ do: 'restore', ...listed });
+  if (restored.kind === 'accepted') return;
+  if (account && !isMember(account)) await writer.take({ do: 'remove', account: id });
+  const step = { do: 'add', account: id, name: row?.name } as const;
+  const added = await writer.take({ ...step, email: listed.email });
+  // If another member's user has this email, the new member is recorded without it.
+  await writer.take(added.kind === 'refused' ? step : { do: 'match', ...listed });
+}

@@ -1,0 +1,78 @@
+// The application's table of members, and how it can differ from the library's accounts.
+import type { Id, Options } from '../options.js';
+import type { Account, Customer } from '../records.js';
+import { sameAddress } from '../rules/identity.js';
+import type { Store } from '../storage/store.js';
+
+/** A member, as the application's table has it. */
+export type Row = {
+  /** The id of the login. It must never be reused. */
+  id: Id;
+  /** A verified email, or null. Whoever the provider sends with it is taken for this member. */
+  email: string | null;
+  name?: string | null;
+  /** Going live does not remove this member. The provider takes over once it assigns the person. */
+  keep?: boolean;
+};
+
+/** Returns the customer's present members: at least those with these ids, or all for null. */
+export type List<C> = (
+  connection: C,
+  customer: string,
+  ids: string[] | null,
+) => Row[] | Promise<Row[]>;
+
+/** What each side has under one id. */
+export type Pair = { id: string; row?: Row; account?: Account };
+
+/** Calls `list`, and returns the rows by their ids. */
+export async function readRows<C>(
+  app: Options<C>,
+  store: Store<C>,
+  ids: string[] | null,
+): Promise<Map<string, Row>> {
+  const rows = await app.listMembers?.(store.sql.connection, store.name, ids);
+  // A malformed result would look as if the application had removed everybody.
+  if (!Array.isArray(rows) || !rows.every(isRow)) {
+    throw new TypeError(
+      '`list` must return an array of rows, each with an `id`, and with an `email` that is text or null.',
+    );
+  }
+  return new Map(rows.map((row) => [String(row.id), row]));
+}
+
+export async function readPairs<C>(
+  app: Options<C>,
+  store: Store<C>,
+  ids: string[] | null,
+): Promise<Pair[]> {
+  if (ids?.length === 0) return [];
+  const rows = await readRows(app, store, ids);
+  const found = await (ids ? store.accounts(ids.map((id) => ['id', id])) : store.allAccounts());
+  const accounts = new Map(found.map((account) => [account.id, account]));
+  const wanted = new Set(ids ?? [...rows.keys(), ...accounts.keys()]);
+  return [...wanted].map((id) => ({ id, row: rows.get(id), account: accounts.get(id) }));
+}
+
+/** Returns what the application has done to this member since the last comparison. */
+export function changeOf(
+  customer: Customer,
+  { row, account }: Pair,
+): 'added' | 'removed' | 'kept' | null {
+  // While `changed` is owed, the table is merely behind the account.
+  if (account?.owed) return null;
+  if (!account || account.removed || !isMember(account)) return row ? 'added' : null;
+  if (!row) return 'removed';
+  if (!account.user_id) return row.email && !sameAddress(account.email, row.email) ? 'added' : null;
+  return row.keep && !customer.live && !account.user_key ? 'kept' : null;
+}
+
+/** With an issuer, going live refuses an unmanaged member's sign-in, but leaves the membership. */
+export function isMember(account: Account): boolean {
+  return account.open || account.unproven;
+}
+
+function isRow(row: unknown): boolean {
+  const { id, email } = Object(row);
+  return String(id ?? '') !== '' && (!email || typeof email === 'string');
+}

@@ -1,0 +1,80 @@
+// What a customer's administrators should see.
+import { isVacated } from '../creation.js';
+import type { Options } from '../options.js';
+import type { CopiedUser } from '../provisioning/copy.js';
+import type { Account, Provider } from '../records.js';
+import { fold } from '../rules/identity.js';
+import type { User } from '../rules/messages.js';
+import { Items } from '../storage/items.js';
+import type { Store } from '../storage/store.js';
+import { readRows } from './rows.js';
+
+/** An assigned person who is no member. */
+export type Waiting = {
+  name: string | null;
+  email: string | null;
+  /** The id of a member who has or had this email. An invitation would hand over that login. */
+  former: string | null;
+  /** The application has removed this person. */
+  removed: boolean;
+};
+
+export type MembersStatus = {
+  state: 'off' | 'rehearsal' | 'live';
+  provider: Provider | null;
+  /** Messages for the customer's administrators. */
+  warnings: string[];
+  waiting: Waiting[];
+  /** The ids of members whom the provider has not assigned, and so cannot remove. */
+  unmanaged: string[];
+  /** The ids of members for whom `changed` has failed or was postponed. */
+  failing: string[];
+};
+
+export async function readStatus<C>(app: Options<C>, store: Store<C>): Promise<MembersStatus> {
+  const { connected, live, provider, warnings } = await store.customer();
+  if (!connected) {
+    return { state: 'off', provider: null, warnings: [], waiting: [], unmanaged: [], failing: [] };
+  }
+  const accounts = await store.allAccounts();
+  const people = await new Items<C, CopiedUser>(store, 'user').all();
+  const users = new Map<string | null, User>(people.map(({ user }) => [user.id, user]));
+  const managed = new Set(
+    accounts.filter((one) => users.get(one.user_id)?.externalId).map((one) => one.id),
+  );
+  const rows = await readRows(app, store, null);
+  delete warnings.delivery; // Only the vendor can mend its endpoint.
+  return {
+    state: live ? 'live' : 'rehearsal',
+    provider,
+    warnings: Object.values(warnings),
+    waiting: live ? findWaiting(users, accounts) : [],
+    unmanaged: [...rows.keys()].filter((id) => !managed.has(id)),
+    failing: accounts.filter((one) => one.owed).map((one) => one.id),
+  };
+}
+
+function findWaiting(users: Map<string | null, User>, accounts: Account[]): Waiting[] {
+  const served = new Set(
+    accounts.filter((one) => one.open && !one.removed).map((one) => one.user_id),
+  );
+  const withheld = new Set(accounts.filter((one) => one.withheld).map((one) => one.user_id));
+  const holders = new Map<string | null, Account[]>();
+  for (const account of accounts.filter((one) => !isVacated(one))) {
+    // A removed account has no email of its own.
+    const email = fold(account.email ?? users.get(account.user_id)?.email);
+    if (email) holders.set(email, [...(holders.get(email) ?? []), account]);
+  }
+  const formerOf = (user: User): Account | undefined =>
+    holders.get(fold(user.email))?.find((one) => !one.removed || one.user_id !== user.id);
+
+  return [...users.values()]
+    .filter((user) => user.active && user.externalId && !served.has(user.id))
+    .sort((one, other) => Number(one.id) - Number(other.id))
+    .map((user) => ({
+      name: user.name ?? null,
+      email: user.email ?? null,
+      former: formerOf(user)?.id ?? null,
+      removed: withheld.has(user.id),
+    }));
+}

@@ -1,0 +1,95 @@
+// With `Members`, the application reports no invitation. The library finds a new row in the table of
+// members, perhaps minutes later, and its id is a login's, which may have been a member before.
+import { attach, hasNameOf, isInvitation, setUserId, update } from './binding.js';
+import type { Draft } from './draft.js';
+import { follow } from './events.js';
+import { sameAddress } from './identity.js';
+import type { Found } from './messages.js';
+import { provide } from './provisioning.js';
+import type { Account } from './records.js';
+import { accepted, refused, type Listed, type Verdict } from './steps.js';
+
+/** A login that a member has or had goes to no other person, unless the application invites it. */
+export function mayTakeLogin(account: Account, holder: Account): boolean {
+  const hasSameKey = holder.user_key !== null && holder.user_key === account.user_key;
+  return Boolean(holder.removed) && (holder.user_id === account.user_id || hasSameKey);
+}
+
+/**
+ * A former member is in the table again. If the provider manages that person, `changed` repeats its
+ * word, and so removes a leaver. A refusal means that the login needs a new account.
+ */
+export function restore(draft: Draft, step: Listed): Verdict {
+  const account = draft.withId(step.account);
+  if (!account) return refused('no_account');
+  const own = ownPerson(account, step);
+  const waiting = holdersOfEmail(draft, step).filter((person) => isWaiting(draft, person));
+  const hasPassedOn = waiting.length > 0 && !waiting.some((person) => person === own);
+  if (hasPassedOn || !isManaged(account, own)) return refused('no_account');
+
+  delete account.removed;
+  delete account.withheld;
+  delete account.previous_id;
+  if (!account.erased) {
+    account.name ??= own?.user.name ?? null;
+    account.email ??= own?.user.email ?? step.email;
+  }
+  account.owed = true;
+  return accepted(account);
+}
+
+/** Binds a new member to the person who has its email, although no event names that person now. */
+export function match(draft: Draft, step: Listed): void {
+  const account = draft.withId(step.account);
+  if (!account || !isInvitation(account) || account.stamp) return;
+  const holders = holdersOfEmail(draft, step).filter(({ user }) => hasNameOf(account, user));
+  const waiting = holders.find((person) => isWaiting(draft, person));
+  const haveAllLeft = holders.length > 0 && holders.every(({ user }) => !user.active);
+  if (waiting && draft.customer.live) {
+    provide(draft, waiting);
+  } else if (waiting) {
+    follow(draft, waiting, 'state');
+  } else if (haveAllLeft && !step.keep && !account.guest) {
+    closeAsLeaver(draft, account, holders[0]);
+  }
+}
+
+/** Going live deactivates each user without a key, so a member with `keep` gives such a user up. */
+export function spare(draft: Draft, step: Listed): void {
+  const account = draft.withId(step.account);
+  const own = account && ownPerson(account, step);
+  if (own && !own.user.externalId) setUserId(account, null);
+}
+
+/** A leaver who had another login keeps that one, and returns with it. */
+function closeAsLeaver(draft: Draft, account: Account, leaver: Found): void {
+  const bound = draft.boundTo(leaver.user);
+  if (bound && !bound.removed) {
+    draft.close(account);
+  } else {
+    attach(draft, account, leaver.user);
+    update(draft, account, leaver, 'state');
+  }
+}
+
+/** A member who was merely forgotten at going live has never had a key, and may be invited again. */
+function isManaged(account: Account, own?: Found): boolean {
+  if (account.open) return account.user_id !== null;
+  return Boolean(account.leaver && (account.user_key || own?.user.externalId));
+}
+
+function ownPerson(account: Account, { people }: Listed): Found | undefined {
+  return people.find(({ user }) => user.id === account.user_id);
+}
+
+/** Returns the people whom the present provider has sent with the member's email. */
+function holdersOfEmail({ customer }: Draft, { people, email }: Listed): Found[] {
+  return people
+    .filter(({ user, sequence }) => user.externalId && sequence > customer.released)
+    .filter(({ user }) => sameAddress(email, user.email) || sameAddress(email, user.userName));
+}
+
+function isWaiting(draft: Draft, { user }: Found): boolean {
+  const bound = draft.boundTo(user);
+  return Boolean(user.active && (!bound?.open || bound.removed));
+}
