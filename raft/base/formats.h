@@ -33,7 +33,9 @@
 #define FORMAT_READS       6u /* Followers tell the leader which directories are read. */
 #define FORMAT_TICKETS     6u /* A forwarded write has a ticket (replica/forwards.h). */
 #define FORMAT_URNS        6u /* A PATCH path's schema URN is resolved from the stored resource. */
-#define FORMAT_WORK_EMAIL  6u /* The work email is preferred; a guest's userName is no email. */
+/* A user's main email is the primary one, else the work one, else the first. A guest's principal
+ * name is never used as the email. */
+#define FORMAT_WORK_EMAIL 6u
 
 /* Release 0.6.0 */
 #define FORMAT_ORDER    7u /* clock-based sequence numbers; reclaims; syncs resend deletions */

@@ -149,11 +149,13 @@ struct admin_field {
  * an explanation:
  *   given_*    in a load: the last user id, group id and sequence number that were assigned
  *   digest     in a load: the sum of map_row_hash over the rows of all LOAD_ROWS commands
- *   has_roles  stays 1 from the first mapping or default role on, but is 0 while `never_live` is 1
+ *   never_live is 1 while the directory is still in the rehearsal with which it was created
+ *   has_roles  becomes 1 once the directory has been live and has a mapping, a rule or a default
+ *              role. It stays 1 if those are removed
  *   warning    a kind of warning, plus 1. A change with this field only dismisses that warning
  *   warnings   in a list request: a time. It selects by the warnings that are active then
- *   is_of_ctl  marks an ADMIN_RELEASE by rollcallctl, which revokes no token, and lets groups that
- *              share a name keep their keys
+ *   is_of_ctl  makes an ADMIN_RELEASE keep the providers' tokens, and the keys of groups that share
+ *              a name. rollcallctl sets it, unless it is told to revoke the tokens
  */
 #define ADMIN_DIRECTORY_FIELDS(F, X) \
     F(X,  0, text,   name,          "name",          AS_PLAIN, IS_KEY | ON_WRITE | IS_REQUIRED, \
