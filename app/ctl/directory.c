@@ -358,7 +358,7 @@ enum ctl_exit ctl_directory_go_live(const struct ctl_arguments *arguments)
     if (before.rehearses == 0)
         return ctl_report(CTL_DONE, "the directory is live already, so nothing was changed");
     uint64_t losing = before.match == MATCH_EXTERNAL_ID ? before.unclaimed_users : 0;
-    if (before.match == MATCH_EXTERNAL_ID && before.found_ms == 0)
+    if (before.match == MATCH_EXTERNAL_ID && before.skips_sign_ins == 0 && before.found_ms == 0)
         log_event("directory_unproven",
                   "directory=%s text=\"no sign-in is known to have found its user, so a wrong key "
                   "would lock everybody out\"",
@@ -449,6 +449,7 @@ static int print_directory(void *format, struct reader *in)
         printf(" match=externalId unclaimed_users=%" PRIu64, info.unclaimed_users);
     fputs(info.leavers_lose_groups != 0 ? " leavers_lose_groups=yes" : "", stdout);
     fputs(info.rehearses != 0 ? " live=no" : "", stdout);
+    fputs(info.skips_sign_ins != 0 ? " checks_sign_ins=no" : "", stdout);
     fputs(info.frozen != 0 ? " frozen=yes" : "", stdout);
     if ((info.found_ms | info.missed_ms) != 0)
         printf(" last_found_ms=%" PRIu64 " last_missed_ms=%" PRIu64, info.found_ms, info.missed_ms);

@@ -342,6 +342,8 @@ static void send_directory(struct loader *l)
     struct map_range own = rows_of(l, TABLE_OWN_ROLES);
     if (own.end > own.first && l->format < FORMAT_EVIDENCE)
         l->why = "the directory has roles of its own; finish the upgrade of this cluster first";
+    if (l->load.skips_sign_ins != 0 && l->format < FORMAT_CHECKS_SIGN_INS)
+        l->why = "the directory has checks_sign_ins off; finish the upgrade of this cluster first";
     if (l->why == NULL && (l->load.has_roles != 0 || l->load.never_live != 0))
         l->why = check_roles(l);
     step(l, ADMIN_BEGIN_LOAD);

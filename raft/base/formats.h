@@ -61,9 +61,10 @@
 #define FORMAT_DENSE   9u /* Snapshots in Redis have memberships in blocks too. */
 
 /* Release 0.9.0 */
-#define FORMAT_ACTIVE 10u /* A PUT or PATCH at /users can change `active`. */
+#define FORMAT_ACTIVE          10u /* A PUT or PATCH at /users can change `active`. */
+#define FORMAT_CHECKS_SIGN_INS 10u /* a directory's setting `checks_sign_ins` */
 
-#define FORMAT_NEWEST 10u
+#define FORMAT_NEWEST          10u
 _Static_assert(FORMAT_ACTIVE <= FORMAT_NEWEST, "no rule begins after the newest format");
 
 #endif

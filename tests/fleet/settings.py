@@ -16,6 +16,7 @@ class Settings(NamedTuple):
     live: bool
     has_been_live: bool
     provider: str | None
+    checks_sign_ins: bool
     attention: Attention = Attention()
     marked: frozenset[str] = frozenset()  # No provider has written these groups since a release.
     waiting: Rows = {}  # the mappings of deleted groups. It is never changed in place.
@@ -23,7 +24,7 @@ class Settings(NamedTuple):
     announced: Sequence[State] = ()  # It is set only for a backup.
 
     def json(self) -> Object:
-        names = "match", "leavers_lose_groups", "live", "provider"
+        names = "match", "leavers_lose_groups", "live", "provider", "checks_sign_ins"
         return {name: getattr(self, name) for name in names}
 
     def patched(self, **patch: Any) -> "Settings":
@@ -34,7 +35,7 @@ def draw(seed: str) -> Settings:
     dice = random.Random(seed)
     live = dice.random() < 0.6
     return Settings(dice.choice(["userName", "externalId"]), dice.random() < 0.5, live, live,
-                    dice.choice(PROVIDERS))
+                    dice.choice(PROVIDERS), dice.random() < 0.5)
 
 
 def unclaimed(rows: Rows) -> list[str]:

@@ -164,7 +164,8 @@ unsigned admin_links_for(const struct admin_object *wanted)
     unsigned links = 0;
     for (uint64_t tags = changed; tags != 0; tags &= tags - 1) {
         const struct admin_field *field = first_of(wanted, tags);
-        if (field->links == 0 || (field->form == AS_NEGATION && !admin_is_empty(wanted, field)))
+        bool sets_false = field->form == AS_NEGATION && !admin_is_empty(wanted, field);
+        if (field->links == 0 || (sets_false && field->links != OR_SUPPORT))
             return 0;
         if (links != 0 && (links == OR_SUPPORT) != (field->links == OR_SUPPORT))
             return 0;

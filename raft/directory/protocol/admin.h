@@ -119,8 +119,8 @@ struct admin_field {
     uint64_t initial; /* the default that the programs send if a creation omits the field */
     uint32_t format; /* the first cluster format whose entries, answers and audit records have it */
     /*
-     * OR_LINKS or OR_SUPPORT, if set-up links or support tokens may also change the field. They may
-     * set an AS_NEGATION field only to true.
+     * OR_LINKS or OR_SUPPORT, if set-up links or support tokens may also change the field. A link
+     * may set an AS_NEGATION field only to true.
      */
     unsigned links;
     const char *words[4];
@@ -215,7 +215,9 @@ struct admin_field {
         .format = FORMAT_CAUSES) \
     F(X, 23, number, unannounced,   NULL,            AS_PLAIN, ON_LOAD, .format = FORMAT_CAUSES) \
     F(X, 24, number, kept_round,    NULL,            AS_PLAIN, ON_LOAD, .format = FORMAT_CAUSES) \
-    F(X, 36, number, lost_until_ms, NULL,            AS_PLAIN, ON_LOAD, .format = FORMAT_CAUSES)
+    F(X, 36, number, lost_until_ms, NULL,            AS_PLAIN, ON_LOAD, .format = FORMAT_CAUSES) \
+    F(X, 37, number, skips_sign_ins, "checks_sign_ins", AS_NEGATION, IS_SETTING | IF_KNOWN, \
+        ADMIN_BOOLEAN, .format = FORMAT_CHECKS_SIGN_INS, .links = OR_SUPPORT)
 /* Add no field to this list, because other columns follow it in TABLE_PROFILES. */
 #define ADMIN_DIRECTORY_FORMAT_8(F, X) \
     F(X, 32, text,   default_role,  "default_role",  AS_PLAIN, IS_SETTING | OR_NULL | IF_KNOWN, \

@@ -69,6 +69,26 @@ def support_adds_users_until_the_directory_was_live(d):
         same(len(_ask(200, "GET", path + "/users")), 1)
 
 
+def support_sets_checks_sign_ins_and_a_link_only_reads_it(d):
+    for name, sue in zip(("five", "six"), _supporters()):
+        path, off = f"/directories/{name}", {"checks_sign_ins": False}
+        same(_ask(201, "POST", "/directories", {"name": name}, sue)["checks_sign_ins"], True)
+        body = {"name": "it", "role": "setup", "directory": name, "may_map": True}
+        link = _bearer(_ask(201, "POST", "/tokens", body, sue)["token"])
+        for value, shown in (False, False), (True, True), (False, False), (None, True):
+            _ask(403, "PATCH", path, {"checks_sign_ins": value}, link)
+            _ask(200, "PATCH", path, {"checks_sign_ins": value, "provider": "okta"}, sue)
+            same(_ask(200, "GET", path, None, link)["checks_sign_ins"], shown)
+        for token in sue, link:
+            for other in {"live": False}, {"live": True}, {"frozen": True}:
+                _ask(403, "PATCH", path, off | other, token)
+            _ask(403, "PATCH", path, {"live": False}, token)
+        refusal = _ask(422, "PATCH", path, {"checks_sign_ins": "no"})
+        same(refusal["detail"], "checks_sign_ins: it must be true or false")
+        made = _ask(201, "POST", "/directories", off | {"name": name + "-off"}, sue)
+        same(made["checks_sign_ins"], False)
+
+
 def support_sees_no_secret_of_an_endpoint(d):
     class Echo(BaseHTTPRequestHandler):
         def do_POST(self):

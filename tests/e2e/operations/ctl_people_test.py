@@ -116,6 +116,17 @@ def a_load_keeps_the_settings_and_a_rehearsal(_):
         same(entry(d, id=ann), [ann, True, ["admin"]])
 
 
+def checks_sign_ins_survives_a_load_and_decides_whether_going_live_warns(_):
+    for name, checks in ("checked", True), ("unchecked", False):
+        d = Directory(name, match="externalId", live=False, checks_sign_ins=checks)
+        _ctl(f"backup {name}.backup --directory {name}")
+        _ctl(f"directory remove {name}")
+        _ctl(f"directory load {name} {name}.backup")
+        same(shown(d, "checks_sign_ins"), [checks])
+        same("checks_sign_ins=no" in _ctl("directory list"), not checks)
+        same("no sign-in" in _ctl(f"directory go-live {name}"), checks)
+
+
 def a_load_names_the_roles_that_a_rehearsal_needs(_):
     d = Directory("prepared", live=False)
     map_group(d, d.group(), "rare")

@@ -109,6 +109,11 @@ static void expect_no_format_9(struct stack *stack)
     "ask() { curl -so /dev/null -w '%{http_code} ' -X $1 $at --json \"$2\"; "        \
     "curl -sSf $at | jq -j '\"\\(.name) \\(.active != false), \"'; }; "
 
+/* In shell: prints the setting, the status of clearing it, and the setting again. */
+#define CLEAR_CHECKS_SIGN_INS                                                  \
+    ASK_REPORTS "show() { curl -sSf $at/reports | jq -j .checks_sign_ins; }; " \
+                "show; printf ' '; ask '' -X PATCH --json '{\"checks_sign_ins\":false}'; show"
+
 /* A refused change of `active` does not change the name either. A program that sends the present
  * value goes on working. */
 static void expect_no_format_10(struct stack *stack)
@@ -118,6 +123,7 @@ static void expect_no_format_10(struct stack *stack)
                              "ask PUT '{\"name\":\"bob\",\"active\":false}'; "
                              "ask PUT '{\"name\":\"bob\",\"active\":true}'; "
                              "ask PATCH '{\"name\":\"cyd\",\"active\":true}'");
+    operator_does(stack, 0, "null 503 null", CLEAR_CHECKS_SIGN_INS);
 }
 
 static void expect_no_later_format(struct stack *stack)
@@ -331,6 +337,7 @@ static void must_have_risen_whole(const struct stack *stack)
     operator_does(stack, 0, "200 bob false, 200 bob true, ",
                   ASK_ACTIVE "ask PUT '{\"name\":\"bob\",\"active\":false}'; "
                              "ask PATCH '{\"active\":true}'");
+    operator_does(stack, 0, "true 200 false", CLEAR_CHECKS_SIGN_INS);
     operator_does(stack, 22, "422", POST("/users", "{\"name\":\"another request\"}") KEY);
     operator_does(stack, 0, "\"user\":{\"id\":1,",
                   "curl -sSf \"localhost:$P/changes?limit=1&since=$(cat $D/cursor)\"");

@@ -38,7 +38,8 @@ def post_as(a: Actor, d: Directory, user: str, person: Object) -> None:
 @operation("provider", 3)
 def change_settings(a: Actor, d: Directory) -> None:
     d.configure(match=a.choice(["userName", "externalId"]), leavers_lose_groups=a.random() < 0.5,
-                live=a.random() < 0.5, provider=a.choice(PROVIDERS))
+                live=a.random() < 0.5, provider=a.choice(PROVIDERS),
+                checks_sign_ins=a.random() < 0.5)
 
 
 @operation("provider", 4)

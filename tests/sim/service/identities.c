@@ -30,7 +30,7 @@ struct identities {
         struct model_settings {
             uint64_t number;   /* of the directory */
             uint64_t provider; /* a hash */
-            bool by_key, loses_groups, rehearses, was_never_live, was_released;
+            bool by_key, loses_groups, rehearses, skips_sign_ins, was_never_live, was_released;
         } settings;
         bool is_known;
         uint64_t last_event;
@@ -291,6 +291,8 @@ static void configure(struct customer_model *model, const struct users_admin *ad
         settings->rehearses = wanted->directory.rehearses != 0;
     if (admin_has(wanted, ADMIN_DIRECTORY_provider))
         settings->provider = hash_of(wanted->directory.provider);
+    if (admin_has(wanted, ADMIN_DIRECTORY_skips_sign_ins))
+        settings->skips_sign_ins = wanted->directory.skips_sign_ins != 0;
     if (admin->verb == ADMIN_RELEASE) {
         settings->rehearses = settings->was_released = true;
         for (size_t i = 0; i < model->users.count; i++)
@@ -344,10 +346,14 @@ static void check_settings(const struct state_view *view, const struct row *row,
          (shown.match == MATCH_EXTERNAL_ID) == model->settings.by_key &&
              (shown.leavers_lose_groups != 0) == model->settings.loses_groups &&
              (shown.rehearses != 0) == model->settings.rehearses &&
+             (shown.skips_sign_ins != 0) == model->settings.skips_sign_ins &&
              hash_of(shown.provider) == model->settings.provider,
          "a directory's settings are not those that were written");
     RULE(world_now, view->counters.format >= FORMAT_CAUSES || shown.provider.len == 0,
          "`provider` is stored before format 9");
+    RULE(world_now,
+         view->counters.format >= FORMAT_CHECKS_SIGN_INS || !model->settings.skips_sign_ins,
+         "`checks_sign_ins` is accepted before format 10");
     size_t unclaimed = find(&model->users, ACTIVE, 1).unclaimed;
     RULE(world_now, view->counters.format < FORMAT_PEOPLE || shown.unclaimed_users == unclaimed,
          "unclaimed_users is %" PRIu64 " instead of %zu", shown.unclaimed_users, unclaimed);

@@ -18,6 +18,12 @@ static void draw_settings(struct admin_object *wanted)
     wanted->sets |= ADMIN_BIT(ADMIN_DIRECTORY_rehearses);
 }
 
+static void draw_checks_sign_ins(struct admin_object *wanted)
+{
+    wanted->directory.skips_sign_ins = CHANCE(2);
+    wanted->sets |= ADMIN_BIT(ADMIN_DIRECTORY_skips_sign_ins);
+}
+
 /* It is also sent before format 7. `default` stays as it is, as in change_directory. */
 void customer_change_settings(struct customer *c)
 {
@@ -26,6 +32,8 @@ void customer_change_settings(struct customer *c)
     if (CHANCE(2)) {
         wanted.directory.provider = bytes_of_text(CHANCE(3) ? "" : c->mark);
         wanted.sets |= ADMIN_BIT(ADMIN_DIRECTORY_provider);
+        if (CHANCE(2))
+            draw_checks_sign_ins(&wanted);
     }
     if (c->name != 0)
         customer_submit(c, COMMAND(USERS_ADMIN, .admin = {ADMIN_CHANGE, wanted}));
@@ -44,6 +52,8 @@ static void finish_load(struct customer *c, const struct users_answer *answer)
         released_upgrade(&command);
         command.admin.wanted.directory.backup_ms = CHANCE(2) ? c->view->counters.time_ms : 0;
         draw_settings(&command.admin.wanted);
+        if (c->view->counters.format >= FORMAT_CHECKS_SIGN_INS)
+            draw_checks_sign_ins(&command.admin.wanted);
         command.admin.wanted.directory.never_live =
             command.admin.wanted.directory.rehearses != 0 && CHANCE(2);
     }
