@@ -63,12 +63,12 @@ const OPTIONS = [['url', 'Server', 'ldaps://dc.example.org'], ['base', 'Base DN'
   ['ca', 'CA file (optional)'], ['user-filter', 'User filter (optional)'], ['group-filter', 'Group filter (optional)'],
 ].map(([flag, label, placeholder]) => ({flag, label, input: make('input', {...VERBATIM, placeholder, required: Boolean(placeholder)})}));
 
-/** @param {HTMLElement} token shows a new token, or creates one. */
-export const ldapSteps = token => make('ol', {class: 'steps'},
+/** @param {HTMLElement} token shows a new token, or creates one. @param {boolean} checksSignIns */
+export const ldapSteps = (token, checksSignIns) => make('ol', {class: 'steps'},
   step('Ask support for the connector’s package or image, and install it on a Linux host that reaches your server. It needs no open port.'),
   step('Create an account that may read users and groups. Save its password in a file named *password*, and this token in a file named *token*. ' +
     'Let nobody else read these files.', labelledValue('Token', token, 'secret')),
-  step('Have your sign-in send *objectGUID*, *entryUUID*, *ipaUniqueID* or *nsUniqueId*: in SAML, as an attribute named *externalId*.'),
+  checksSignIns && step('Have your sign-in send *objectGUID*, *entryUUID*, *ipaUniqueID* or *nsUniqueId*: in SAML, as an attribute named *externalId*.'),
   step('Continue to get the connector’s command.'));
 
 /** @param {string} url is the SCIM URL. */

@@ -4,6 +4,7 @@ import {ask, serverNow} from './api.js';
 import {remedyFor} from './notices.js';
 import {count, counted, make, named, when} from './page.js';
 import {reasonOf} from './reports.js';
+import {checksSignIns} from './warnings.js';
 
 /**
  * @typedef {import('./providers.js').Provider} Provider
@@ -20,8 +21,9 @@ export const NO_MISSES = {newest: [], recent: 0};
 const isRecent = ({time}) => Date.parse(time) > serverNow() - RECENT_MS;
 
 /** Returns null after a failure. @param {any} info @returns {Promise<Misses | null>} */
-export async function askMisses({name: directory, sign_ins}) {
-  if (!sign_ins?.last_missed)
+export async function askMisses(info) {
+  const {name: directory, sign_ins} = info;
+  if (!checksSignIns(info) || !sign_ins?.last_missed)
     return NO_MISSES;
   const answer = await ask(`/directories/${directory}/sign-ins`);
   if (!answer.ok)

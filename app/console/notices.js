@@ -4,7 +4,7 @@ import {accountPages} from './accounts.js';
 import {askTitles, titleOf} from './catalogue.js';
 import {make, update} from './page.js';
 import {emphasised, PROVIDERS} from './providers.js';
-import {kindOf, warningsOf} from './warnings.js';
+import {checksSignIns, kindOf, remedyOf, warningsOf} from './warnings.js';
 
 /**
  * @typedef {import('./providers.js').Provider} Provider
@@ -30,7 +30,7 @@ export function remedyFor({steps, advice, forSource}, provider) {
 
 /** Returns the notice of one kind, which is hidden while there is no such warning. @param {Host} host @param {string} kind */
 function notice(host, kind) {
-  const {title, what, remedy, review} = kindOf(kind), label = 'Active people not provisioned since';
+  const {title, what, review} = kindOf(kind), label = 'Active people not provisioned since';
   const cause = make('p', {class: 'marked'}), how = make('div'), people = make('div'), actions = make('div', {class: 'actions'});
   const element = make('section', {class: 'card warning', 'aria-label': title}, make('h2', {tabindex: -1}, title), cause,
     make('h3', null, host.isForCustomer ? 'What to do' : 'What the set-up page tells the customer'), how, people, actions);
@@ -41,11 +41,11 @@ function notice(host, kind) {
   let catalogue;
   return {
     element,
-    /** @param {Warning} warning @param {Provider} [provider] @param {boolean} [wasLive] decides actions. */
-    async show(warning, provider, wasLive) {
+    /** @param {Warning} warning @param {any} info @param {Provider} [provider] */
+    async show(warning, info, provider) {
       people.hidden = Boolean(provider?.isSource);
-      update(how, [provider?.id, warning.reason], () => remedyFor(remedy?.(warning) ?? kindOf(kind), provider));
-      update(actions, [warning.since, wasLive], () => host.actions?.(warning) ?? []);
+      update(how, [provider?.id, warning.reason, checksSignIns(info)], () => remedyFor(remedyOf(warning, info), provider));
+      update(actions, [warning.since, info.was_live], () => host.actions?.(warning) ?? []);
       const roles = warning.roles && host.mayList
         ? await (catalogue ??= askTitles(host.directory, warning.roles)) : [];
       update(cause, warning, () => what(warning, role => titleOf(roles, role)));
@@ -62,7 +62,7 @@ export function noticesIn(parent, host) {
     for (const warning of warnings) {
       if (!notices.has(warning.kind))
         notices.set(warning.kind, notice(host, warning.kind));
-      notices.get(warning.kind)?.show(warning, provider, info.was_live);
+      notices.get(warning.kind)?.show(warning, info, provider);
     }
     notices.forEach(({element}, kind) => { element.hidden = !kinds.includes(kind); });
     update(parent, kinds, () => kinds.map(kind => notices.get(kind)?.element));

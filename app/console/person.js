@@ -3,7 +3,7 @@
 import {ask} from './api.js';
 import {titleOf} from './catalogue.js';
 import {labelled} from './dialog.js';
-import {lacksEvidence} from './keys.js';
+import {asksForSignIn, lacksEvidence} from './keys.js';
 import {askChoices, givesRoles} from './mappings.js';
 import {count, facts, fill, make, named} from './page.js';
 import {rolesOf, sourcesOf} from './review.js';
@@ -37,7 +37,7 @@ function rolesInWords(access, choices) {
 function prospectOf(info, hasArrived) {
   const state = hasArrived ? 'has arrived' : 'has an account';
   if (lacksEvidence(info))
-    return `${state}, but no sign-in has shown that the IDs are right.`;
+    return `${state}, but ${asksForSignIn(info) ? 'no sign-in has shown that the IDs are right' : 'the IDs look wrong'}.`;
   return `${state}, and can sign in${info.live === false ? ' after you go live' : ''}.`;
 }
 

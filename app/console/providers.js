@@ -6,6 +6,8 @@ import {copyable, make} from './page.js';
  * @typedef {'url' | 'entraUrl' | 'tokenUrl' | 'id' | 'secret' | 'roles' | 'oktaId' | 'oneLoginId'} Value
  * @typedef {object} Step
  * @property {string} text has the provider's own words between asterisks.
+ * @property {string} [signIn] follows the text if the application checks sign-ins.
+ * @property {boolean} [isForSignIn] is true if only such an application needs the step.
  * @property {Record<string, Value>} [fields] has the value for each field of the provider's form.
  * @property {Step & {title: string}} [option] is folded under its title, because few customers need it.
  * @typedef {{id: string, name: string, guide?: string, connect?: Step[], provision?: Step[], isSource?: boolean}} Provider
@@ -35,7 +37,7 @@ export const PROVIDERS = [
       fields: {Authorization: 'secret'}},
   ], provision: [
     {text: 'Under *To App*, enable *Create Users*, *Update User Attributes* and *Deactivate Users*. Without the last, people who leave keep their access.'},
-    {text: 'Okta sends each person’s user id as *externalId*, which identifies them at sign-in. ' +
+    {isForSignIn: true, text: 'Okta sends each person’s user id as *externalId*, which identifies them at sign-in. ' +
       'If they sign in by SAML, add an attribute statement named *externalId* with this value:', fields: {Value: 'oktaId'}},
     {text: 'Assign people under *Assignments*. Then choose groups under *Push Groups*; use other groups than those that you assigned.'},
     {text: 'Suspending a person in Okta sends nothing, so their sessions here go on. ' +
@@ -48,8 +50,8 @@ export const PROVIDERS = [
     {text: 'Choose *Test Connection*, and then *Create*.'},
   ], provision: [
     {text: 'Under *Attribute mapping*, for users, map *objectId* to *externalId* in place of *mailNickname*, and make it the only matching attribute. ' +
-      'Otherwise people cannot sign in, or a newcomer gets the account of a leaver with the same name. ' +
-      'SAML sends that id without a further attribute.'},
+      'Otherwise a newcomer gets the account of a leaver with the same name.',
+    signIn: 'People cannot sign in without that id. SAML sends it by default.'},
     {text: 'For groups, also map *objectId* to *externalId*, and make it the only matching attribute. ' +
       'Otherwise groups of one name become one, and their members get each other’s rights.'},
     {text: 'For users, keep the mapping of *active*. Entra ID sends nothing for a cleared title or department, ' +
@@ -65,7 +67,8 @@ export const PROVIDERS = [
   {id: 'authentik', name: 'authentik', guide: 'https://docs.goauthentik.io/add-secure-apps/providers/scim/create-scim-provider/', connect: [
     {text: 'Under *Applications* > *Providers*, choose *New Provider* and the type *SCIM*.'},
     {text: 'Keep the authentication mode *Static token*, and enter these:', fields: {URL: 'url', Token: 'secret'}},
-    {text: 'Keep the default user mapping, which sends each person’s hashed id as *externalId*. Sign-in must send the same id: ' +
+    {text: 'Keep the default user mapping, which sends each person’s hashed id as *externalId*.',
+      signIn: 'Sign-in must send the same id: ' +
       'base the *Subject mode* of OpenID Connect on the hashed id, or use SAML with a persistent NameID and no NameID mapping.'},
     {text: 'Switch discovery off if your version offers that. It links people by name or email, ' +
       'and so can mistake a newcomer for a leaver. Then continue, without waiting for a request.'},
@@ -83,8 +86,8 @@ export const PROVIDERS = [
     {text: 'Choose *Test Connection*.'},
   ], provision: [
     {text: 'Enable the management of groups, and choose *Activate*.'},
-    {text: 'Check that *externalId* is a permanent id, and that the sign-in sends the same, such as its claim *sub*. ' +
-      'It is unconfirmed that JumpCloud does so by default. For SAML, send it in an attribute named *externalId*.'},
+    {text: 'Check that *externalId* is a permanent id. It is unconfirmed that JumpCloud sends one by default.',
+      signIn: 'The sign-in must send the same, such as its claim *sub*. For SAML, send it in an attribute named *externalId*.'},
     {text: 'Under *User Groups*, select the groups whose people should have access, and save.'},
   ]},
   {id: 'onelogin', name: 'OneLogin',
@@ -93,9 +96,9 @@ export const PROVIDERS = [
     {text: 'Under *Configuration*, enter these, and choose *Enable*:',
       fields: {'SCIM Base URL': 'url', 'SCIM Bearer Token': 'secret'}},
   ], provision: [
-    {text: 'OneLogin sends no id by default. Add this line after the first brace of the *SCIM JSON Template*. ' +
-      'It equals the claim *sub*; for SAML, add a parameter named *externalId* with the *OneLogin ID*.',
-    fields: {Line: 'oneLoginId'}},
+    {text: 'OneLogin sends no id by default. Add this line after the first brace of the *SCIM JSON Template*.',
+      signIn: 'It equals the claim *sub*; for SAML, add a parameter named *externalId* with the *OneLogin ID*.',
+      fields: {Line: 'oneLoginId'}},
     {text: 'Under *Provisioning*, choose *Enable provisioning*, and clear the boxes that require approval. ' +
       'Choose *Suspend* for deleted and for suspended users. Otherwise leavers may keep their access.'},
     {text: 'Under *Parameters* > *Groups*, choose *Include in User Provisioning*. ' +
@@ -112,7 +115,7 @@ export const PROVIDERS = [
   ], provision: [
     {text: 'Add a *New rule* with that connection as its target. Select people by its filter, and choose the groups.'},
     {text: 'PingOne sends no id by default. In the rule’s *Attribute Mapping*, map *User ID* to *externalId*.'},
-    {text: 'In the application’s *Attribute Mappings*, check that *sub* is the *User ID*. ' +
+    {isForSignIn: true, text: 'In the application’s *Attribute Mappings*, check that *sub* is the *User ID*. ' +
       'It is unconfirmed that this is the default. For SAML, map it to an attribute named *externalId*.'},
     {text: 'Enable the rule. Disable a test person, and see that the change arrives.'},
   ]},
@@ -124,7 +127,7 @@ export const PROVIDERS = [
       'another provider, ask support to release the keys before the first sync, and then create a new token.'},
     {text: 'Choose *Enable*, and then *Sync*. Later changes arrive after five minutes.'},
   ], provision: [
-    {text: 'Pocket ID sends its user id as *externalId*. That should be the claim *sub*, which a sign-in confirms.'},
+    {isForSignIn: true, text: 'Pocket ID sends its user id as *externalId*. That should be the claim *sub*, which a sign-in confirms.'},
     {text: 'After a sync that ended with an error, edit the groups that you had changed once more, and sync again. ' +
       'Otherwise Pocket ID may skip them, and removed members keep their roles.'},
   ]},
@@ -134,9 +137,9 @@ export const PROVIDERS = [
     {text: 'Enter these:', fields: {'Base URL': 'url', 'Bearer token': 'secret'}, option: OAUTH},
   ], provision: [
     {text: 'Map *userName* to a value that each person has and nobody shares, such as the email address.'},
-    {text: 'Map *externalId* to an id that never changes and never passes to another person, and send the same id at sign-in. ' +
-      'For SAML, name that attribute *externalId*. ' +
-      'Have users matched by it if you can. Otherwise a newcomer may get the account of a leaver with the same name.'},
+    {text: 'Map *externalId* to an id that never changes and never passes to another person. ' +
+      'Have users matched by it if you can. Otherwise a newcomer may get the account of a leaver with the same name.',
+    signIn: 'Send the same id at sign-in. For SAML, name that attribute *externalId*.'},
     {text: 'Have groups matched by *externalId*, or give them different names. Otherwise groups of one name may share their rights.'},
     {text: 'Have people who leave deactivated or deleted. Otherwise they keep their access. ' +
       'In Rauthy, that takes the setting *sync_delete_users*.'},
@@ -164,21 +167,23 @@ export const emphasised = text => text.split('*').map((part, i) => i % 2 ? make(
 
 /**
  * Returns a provider's steps, with buttons that copy the values.
- * @param {Provider} provider @param {string} url is the SCIM URL.
+ * @param {Provider} provider @param {{scim_url: string, checks_sign_ins?: boolean}} info is the directory.
  * @param {{id: number, token?: string} | undefined} token is one that was just created.
  * @param {() => HTMLElement} missing returns what stands in the place of a token's values while there is none.
  * @param {'connect' | 'provision'} [part] selects only these steps.
  */
-export function stepsOf({name, guide, connect = [], provision = []}, url, token, missing, part) {
-  const steps = part ? {connect, provision}[part] : [...connect, ...provision];
+export function stepsOf({name, guide, connect = [], provision = []}, info, token, missing, part) {
+  const {scim_url: url, checks_sign_ins: checksSignIns = true} = info;
+  const all = part ? {connect, provision}[part] : [...connect, ...provision];
+  const steps = all.filter(({isForSignIn}) => checksSignIns || !isForSignIn);
   const values = {
     url, entraUrl: `${url}?aadOptscim062020`, tokenUrl: url.replace(/scim\/v2$/, 'oauth/token'),
     id: token && `${token.id}`, secret: token?.token, roles: ENTRA_ROLES,
     oktaId: OKTA_ID, oneLoginId: '"externalId": "{$user.id}",',
   };
   /** @param {Step} step @returns {import('./page.js').Child[]} */
-  const parts = ({text, fields = {}, option}) => [
-    make('p', null, ...emphasised(text)),
+  const parts = ({text, signIn, fields = {}, option}) => [
+    make('p', null, ...emphasised(signIn && checksSignIns ? `${text} ${signIn}` : text)),
     ...Object.entries(fields).map(([label, name]) => labelledValue(label, values[name] ? copyable(values[name], label) : missing(), name)),
     option && make('details', null, make('summary', null, option.title), ...parts(option)),
   ];

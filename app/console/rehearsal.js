@@ -4,7 +4,7 @@ import {accountList, accountsPath, downloadButton, UNCLAIMED} from './accounts.j
 import {ask, sleep} from './api.js';
 import {arrivedOf, unclaimedOf} from './connection.js';
 import {openDialog, writeDialog} from './dialog.js';
-import {hasWrongKeys, lacksEvidence} from './keys.js';
+import {asksForSignIn, hasWrongKeys, lacksEvidence} from './keys.js';
 import {askChoices, gapsOf, givesRoles} from './mappings.js';
 import {askMisses, causeInWords, openReports, reasonsIn, recentInWords} from './misses.js';
 import {button, count, counted, fill, make, toast} from './page.js';
@@ -15,6 +15,16 @@ import {askPeople} from './roster.js';
 const NAMED_IN_DIALOG = 5;
 /** If counting takes longer, the dialog opens meanwhile. */
 const COUNTING_MS = 1500;
+
+/** What the dialog says while the IDs are in doubt: if the application checks sign-ins, and if it does not. */
+const UNPROVEN_IDS = {
+  finding: 'No sign-in has shown that the IDs are right.', harm: 'lock everybody out',
+  consent: 'Go live without a successful sign-in', reminder: 'Sign in once first, or tick the box to go live without that.',
+};
+const WRONG_IDS = {
+  finding: 'The provider’s IDs look wrong.', harm: 'give a newcomer the account of a leaver',
+  consent: 'Go live with these IDs', reminder: 'Correct the IDs first, or tick the box to go live with them.',
+};
 
 /** @param {import('./mappings.js').Choices} choices @returns {string[]} */
 const warningsOf = choices => [...arrivedOf(choices.info) > 0 ? [] : ['The provider has provisioned no active user, so nobody could sign in.'], ...gapsOf(choices)];
@@ -42,10 +52,10 @@ async function rolelessNotice(choices) {
   return element;
 }
 
-/** Tells a customer with wrong keys why it cannot go live, and leads to the notice. */
-function refuse() {
+/** Tells a customer with wrong keys why it cannot go live, and leads to the notice. @param {string} harm */
+function refuse(harm) {
   const dialog = openDialog(['You cannot go live yet'],
-    make('p', null, 'The provider’s IDs look wrong, so going live could lock everybody out.'),
+    make('p', null, `The provider’s IDs look wrong, so going live could ${harm}.`),
     make('div', {class: 'actions'}, button('Show what to do', () => {
       dialog.close();
       document.querySelector('.warning')?.querySelector('h2')?.focus();
@@ -64,8 +74,9 @@ export async function goLive(host, then, warning) {
   const misses = await askMisses(choices.info), roleless = await rolelessNotice(choices);
   if (choices.info.live || signal.aborted || document.querySelector('dialog'))   // Another click may have come meanwhile.
     return then();
+  const doubt = asksForSignIn(choices.info) ? UNPROVEN_IDS : WRONG_IDS;
   if (isForCustomer && hasWrongKeys(choices.info))
-    return refuse();
+    return refuse(doubt.harm);
   const isUnproven = lacksEvidence(choices.info), risks = make('input', {type: 'checkbox'});
   const total = unclaimedOf(choices.info), agrees = make('input', {type: 'checkbox'});
   const losses = total === 0 ? [make('p', null, 'Nobody is deactivated.')] : [
@@ -79,15 +90,15 @@ export async function goLive(host, then, warning) {
       isForCustomer ? 'You cannot undo this here.' : 'Going back activates nobody again.'), ...losses, roleless,
     ...[...warningsOf(choices), warning].map(text => text && make('p', {class: 'marked'}, text)),
     recentInWords(misses), ...reasonsIn(openReports(misses?.newest ?? [], choices.info)).map(causeInWords),
-    isUnproven && make('p', {class: 'marked'}, make('b', null, 'No sign-in has shown that the IDs are right.'),
-      ' If they are wrong, going live locks everybody out.'),
-    isUnproven && make('label', null, risks, 'Go live without a successful sign-in'),
+    isUnproven && make('p', {class: 'marked'}, make('b', null, doubt.finding),
+      ` If they are wrong, going live can ${doubt.harm}.`),
+    isUnproven && make('label', null, risks, doubt.consent),
     total > 0 && make('label', null, agrees, `Deactivate ${counted(total, 'account')}`)],
     call() {
       if (total > 0 && !agrees.checked)
         return 'Tick the box to confirm the deactivation.';
       if (isUnproven && !risks.checked)
-        return 'Sign in once first, or tick the box to go live without that.';
+        return doubt.reminder;
       return {path: `/directories/${directory}`, method: 'PATCH', body: {live: true}};
     },
     done() {

@@ -21,6 +21,7 @@ import {reasonOf} from './reports.js';
  * @property {string} [advice] is for the customer, and follows the steps.
  * @property {string} [forSource] replaces steps, advice and review if a connector reads the provider.
  * @property {(warning: Warning) => Remedy} [remedy] replaces those three where they depend on the cause.
+ * @property {Remedy} [withoutSignIns] replaces them if the application checks no sign-ins.
  * @property {string} [review] is the query of /users that selects the people to review.
  * @property {(warning: Warning) => [text: string, page: string, query: Record<string, string>][]} [links] lead to pages of the console.
  * @property {string} [dismissal] is what to know before dismissing. A warning without it ends only with its cause.
@@ -61,6 +62,16 @@ const CUT_OFF_CAUSES = {
   revoked_token: 'The provider uses a token that was revoked',
   wrong_url: 'The provider uses a wrong URL',
 };
+const SEND_IDS = {
+  'entra-id': 'under *Attribute mapping*, map *objectId* to *externalId* in place of *mailNickname*, ' +
+    'and make it the only matching attribute.',
+  authentik: 'keep the default user mapping.',
+  onelogin: 'set *externalId* to *{$user.id}* in the *SCIM JSON Template*.',
+  pingone: 'map *User ID* to *externalId* in the rule.',
+  scim: 'map *externalId* to a permanent id.',
+};
+const START_AGAIN = 'An ID that has arrived cannot be replaced. So if you change externalId, choose “Start again”, or ask ' +
+  'support if that button is missing.';
 
 /** The most urgent kind comes first. @type {Record<string, Kind>} */
 const KINDS = {
@@ -80,26 +91,27 @@ const KINDS = {
   keys: {
     mark: 'keys', state: 'the IDs look wrong', title: 'The provider’s IDs look wrong',
     what: ({cause, users}) => [cause === 'names'
-      ? `For ${counted(users, 'person', 'people')}, the ID is just the name. Sign-ins may not find them, ` +
-        'and a newcomer with a leaver’s name would get the leaver’s account.'
+      ? `For ${counted(users, 'person', 'people')}, the ID is just the name. ` +
+        'A newcomer with a leaver’s name would get the leaver’s account.'
       : `${counted(users, 'person', 'people')} signed in with another ID than the provider has sent. ` +
         'A live connection locks such people out.'],
     steps: {
+      ...SEND_IDS,
       okta: 'have the sign-in send the user id: the ID token’s *sub*, or the SAML attribute of the steps.',
-      'entra-id': 'under *Attribute mapping*, map *objectId* to *externalId* in place of *mailNickname*, ' +
-        'and make it the only matching attribute.',
       authentik: 'keep the default user mapping, and base the sign-in’s *Subject mode* on the hashed id.',
-      onelogin: 'set *externalId* to *{$user.id}* in the *SCIM JSON Template*.',
       pingone: 'map *User ID* to *externalId* in the rule, and to *sub* in the application.',
       'pocket-id': 'check that people sign in through the installation that provisions them.',
       scim: 'map *externalId* to a permanent id, and have the sign-in send the same id.',
     },
-    advice: 'An ID that has arrived cannot be replaced. So if you change externalId, choose “Start again”, or ask ' +
-      'support if that button is missing. Then sign in once more. If all was right, ask support which ID the ' +
-      'application reads at sign-in.',
+    advice: `${START_AGAIN} Then sign in once more. If all was right, ask support which ID the application reads at sign-in.`,
     forSource: 'Have the sign-in send the ID that is read here: Google’s sub, objectGUID, entryUUID, ipaUniqueID or nsUniqueId. ' +
       'Support can tell you in which claim. Then sign in once more.',
-    dismissal: 'The customer can then go live. First compare the missed sign-ins with the users’ externalId.',
+    dismissal: 'The customer can then go live. First check that the users’ externalId is the right ID.',
+    withoutSignIns: {
+      steps: SEND_IDS,
+      advice: `${START_AGAIN} If the IDs never pass to another person, ask support to dismiss this notice.`,
+      forSource: 'Ask support to check the IDs that are read here.',
+    },
   },
   sign_ins: {
     mark: 'sign-ins', state: 'people cannot sign in', title: 'People cannot sign in',
@@ -246,6 +258,17 @@ export const kindOf = kind => KINDS[kind] ?? {
   what: ({since, message}) => message ? [message] : [`There is a warning “${kind}” since `, when(since), '.'],
   advice: 'Ask support what to do.',
 };
+
+/** Below format 10, a directory lacks this setting. @param {any} info */
+export const checksSignIns = info => info.checks_sign_ins !== false;
+
+/** @param {Warning} warning @param {any} info @returns {Remedy} */
+export function remedyOf(warning, info) {
+  const kind = kindOf(warning.kind);
+  if (kind.withoutSignIns && !checksSignIns(info))
+    return kind.withoutSignIns;
+  return kind.remedy?.(warning) ?? kind;
+}
 
 /** Returns the warnings by urgency. Below format 7, a directory has only `mass_removal`. @param {any} info @returns {Warning[]} */
 export function warningsOf({warnings, mass_removal}) {

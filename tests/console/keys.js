@@ -5,15 +5,15 @@ import {
   act, button, copy, dialog, field, get, has, isAccessible, lacks, link, lookUp, openLink, provider, send, shell,
 } from './browser.js';
 import {isForCustomers} from './connection.js';
-import {askToGoLive, choose, isDone, openStep, ticks} from './steps.js';
+import {askToGoLive, choose, isDone, openStep, stages, ticks} from './steps.js';
 import {openAs} from './warnings.js';
 
 const ACME = '/directories/acme', NAMES = ['ann', 'bob', 'cy'];
 const objectId = name => `6f1c2a9e-41d7-4b0a-9c35-00000000000${NAMES.indexOf(name)}`;
 const signIn = name => lookUp('acme', {externalId: objectId(name), hint: `${name}@acme.example`});
 
-async function newCustomer() {
-  await send('POST', '/directories', {name: 'acme', display_name: 'Acme Mills', match: 'externalId', live: false});
+async function newCustomer(settings = {}) {
+  await send('POST', '/directories', {name: 'acme', display_name: 'Acme Mills', match: 'externalId', live: false, ...settings});
   return openLink((await send('POST', '/tokens', {name: 'link', role: 'setup', directory: 'acme', may_map: true})).url);
 }
 
@@ -80,6 +80,64 @@ export async function wrongKeys() {
   assert.equal(await button(page, 'Start again').count(), 0);
   const {allowed, user, roles} = await signIn('ann');
   assert.deepEqual([allowed, user.id, roles], [true, '1', ['admin']]);
+}
+
+// The page may still say who can sign in.
+async function asksForNoSignIn(place) {
+  assert.doesNotMatch(await place.innerText(), /sign-in|sign in (once|now|by)|cannot sign in|for SAML/i);
+}
+
+async function hasNoStepForSignIn(page) {
+  assert.deepEqual(await stages(page), ['Choose your provider', 'Connect', 'Provision people', 'Give roles', 'Go live']);
+  for (const name of ['Okta', 'authentik', 'JumpCloud', 'OneLogin', 'PingOne', 'Pocket ID', 'Active Directory or LDAP', 'Entra ID']) {
+    await choose(page, name);
+    await has(page, `Steps for ${name}`);
+    await asksForNoSignIn(page.locator('#steps'));
+    await asksForNoSignIn(page.locator('#provisioning'));
+  }
+}
+
+export async function uncheckedSignIns() {
+  await send('POST', '/roles', {name: 'admin'});
+  const page = await newCustomer({checks_sign_ins: false}), body = page.locator('body');
+  await has(page, 'Give roles');
+  await hasNoStepForSignIn(page);
+  await provision(page, mailNickname => mailNickname);
+  await has(page.locator('#warnings'), 'in place of mailNickname');
+  await openStep(page, 'People and roles');
+  await field(page, 'User name or email').fill('ann@acme.example');
+  await button(page, 'Check').click();
+  await has(page.locator('#person'), 'has arrived, but the IDs look wrong');
+  await openStep(page, 'Go live');
+  await isForCustomers(page, 'keys-unchecked');
+  await askToGoLive(page);
+  await has(dialog(page), 'You cannot go live yet');
+  await asksForNoSignIn(body);
+  await button(page, 'Show what to do').click();
+
+  const admin = await openAs('admin');
+  await link(admin, 'Acme Mills').click();
+  await button(admin, 'Go live').click();
+  await button(dialog(admin), 'Go live').click();
+  await has(dialog(admin), 'Correct the IDs first');
+  await asksForNoSignIn(dialog(admin));
+  await asksForNoSignIn(admin.locator('.warning'));
+  await lacks(admin, 'Sign-in found');
+  await admin.close();
+
+  await button(page, 'Start again').click();
+  await button(dialog(page), 'Start again').click();
+  await has(page.locator('#resend'), 'Restart provisioning');
+  await provision(page, objectId);
+  await askToGoLive(page);
+  await has(dialog(page), 'Nobody is deactivated');
+  await asksForNoSignIn(body);
+  await button(dialog(page), 'Go live').click();
+  await has(page, 'You are done');
+  await asksForNoSignIn(body);
+
+  await send('PATCH', ACME, {checks_sign_ins: true});
+  await has(page, 'Sign in now');
 }
 
 export async function importedKeys() {

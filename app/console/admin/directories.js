@@ -6,7 +6,7 @@ import {labelled, writeDialog} from '../dialog.js';
 import {keepLoaded} from '../feed.js';
 import {eventList} from '../events/history.js';
 import {hasIdentity, identityFields, identitySection} from './identity.js';
-import {notesSignIns} from '../keys.js';
+import {asksForSignIn} from '../keys.js';
 import {failure, findInOverview, hasWords, list} from '../list.js';
 import {noticesIn} from '../notices.js';
 import {badge, button, copyable, count, counted, facts, fill, heading, href, link, make, setText, size, toast, update, when} from '../page.js';
@@ -206,14 +206,14 @@ export function directoriesPage(view) {
     }).element);
 }
 
-/** @param {string} url @param {Token} [token] */
-const connection = (url, token) => [
-  make('summary', null, make('h2', null, 'Connect a provider')), make('h3', null, 'SCIM URL'), copyable(url, 'the SCIM URL'),
-  !url.startsWith('https:') && make('p', {class: 'quiet'}, 'Okta and Entra ID need a public HTTPS address: set ROLLCALL_PUBLIC_URL.'),
+/** @param {{scim_url: string}} info @param {Token} [token] */
+const connection = (info, token) => [
+  make('summary', null, make('h2', null, 'Connect a provider')), make('h3', null, 'SCIM URL'), copyable(info.scim_url, 'the SCIM URL'),
+  !info.scim_url.startsWith('https:') && make('p', {class: 'quiet'}, 'Okta and Entra ID need a public HTTPS address: set ROLLCALL_PUBLIC_URL.'),
   make('h3', null, 'Token'), token && copyable(token.token ?? '', 'the token'),
   make('p', {class: token ? 'marked' : 'quiet'}, token ? SHOWN_ONCE : 'A token is shown only when it is created. It needs the role write.'),
   ...PROVIDERS.map(provider => make('details', null, make('summary', null, `Steps for ${provider.name}`),
-    stepsOf(provider, url, token, () => make('p', {class: 'quiet'}, 'From a token with the role write.')))),
+    stepsOf(provider, info, token, () => make('p', {class: 'quiet'}, 'From a token with the role write.')))),
   make('p', {class: 'quiet'}, 'The steps for Google Workspace, Active Directory and LDAP are on the page of a set-up link.'),
 ];
 
@@ -249,8 +249,8 @@ function showHealth(element, info, {finding: {kind, headline}, provider}) {
 const directoryFacts = info => facts([
   ['Name', info.display_name && info.name], ['Customer id', info.customer_id], ['Default role', info.default_role],
   ['Last refusal', when(info.last_refusal)],
-  ['Sign-in found', notesSignIns(info) && (when(info.sign_ins.last_found) || 'never')],
-  ['Sign-in missed', when(info.sign_ins?.last_missed)],
+  ['Sign-in found', asksForSignIn(info) && (when(info.sign_ins.last_found) || 'never')],
+  ['Sign-in missed', asksForSignIn(info) && when(info.sign_ins.last_missed)],
   ['Size', size(info.bytes) + (info.quota_bytes ? ` of ${size(info.quota_bytes)}` : '')],
   ['History', `${size(info.history_bytes)}, kept for ${counted(info.history_days, 'day')}`],
 ]);
@@ -285,7 +285,7 @@ export function directoryPage(view) {
   fill(root, heading(directory, [seesDirectories() ? link('#/directories', 'Directories') : 'Directory'],
     maySupport() && link(href(directory, 'roles'), 'Roles'), tokens && tokens.addLink), notice, body);
   if (!seesDirectories())
-    return void fill(connect, ...connection(`${base}/directories/${directory}/scim/v2`));
+    return void fill(connect, ...connection({scim_url: `${base}/directories/${directory}/scim/v2`}));
 
   keepLoaded(signal, async () => {
     const notes = make('div', null, ...maySupport() ? await heldUpNotes(directory, stuck) : []);
@@ -302,7 +302,7 @@ export function directoryPage(view) {
     const {finding, provider} = await askConnection(info, source);
     body.hidden = false;
     if (!connect.firstChild) {
-      fill(connect, ...connection(info.scim_url, token));
+      fill(connect, ...connection(info, token));
       connect.open = Boolean(token) || !info.last_request && !source;
       if (!connect.open)
         columns.after(connect);
@@ -318,7 +318,7 @@ export function directoryPage(view) {
     showHealth(health, info, {finding, provider});
     showNotices(info, provider);
     fill(used, directoryFacts(info));
-    const listed = info.sign_ins?.last_missed && await ask(`/directories/${directory}/sign-ins`);
+    const listed = asksForSignIn(info) && info.sign_ins.last_missed && await ask(`/directories/${directory}/sign-ins`);
     const missed = listed?.ok ? listed.body : [];
     misses.hidden = missed.length === 0;
     update(misses, [missed, provider?.id], () => missList(directory, missed, provider));

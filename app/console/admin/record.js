@@ -43,10 +43,12 @@ const FLAGS = {
   live: ['It went live.', 'It began a rehearsal.'],
   frozen: ['It was frozen.', 'It was thawed.'],
   leavers_lose_groups: ['Leavers lose their groups.', 'Leavers keep their groups.'],
+  checks_sign_ins: ['The application checks sign-ins.', 'The application checks no sign-ins.'],
   paused: ['Delivery was paused.', 'Delivery was resumed.'],
   sync: ['Sync was turned on.', 'Sync was turned off.'],
   may_map: ['It may give roles and go live.', 'It may not give roles or go live.'],
 };
+const TRUE_BY_DEFAULT = ['live', 'checks_sign_ins'];
 
 /** Other settings are called by their own names. @type {Record<string, string>} */
 const NOUNS = {
@@ -67,8 +69,8 @@ function settingInWords({before, after}, name) {
     return [];
   if (name === 'mass_removal')
     return before && after && !now ? ['The warning “mass removal” was dismissed. '] : [];
-  if (name in FLAGS)   // Of a new object's flags, only `live` is set by default.
-    return after && (before || after[name] !== (name === 'live')) ? [`${FLAGS[name][after[name] ? 0 : 1]} `] : [];
+  if (name in FLAGS)
+    return after && (before || after[name] !== TRUE_BY_DEFAULT.includes(name)) ? [`${FLAGS[name][after[name] ? 0 : 1]} `] : [];
   if (!before || !after || old === now)
     return [`${noun} was `, named(old || now), '. '];
   return old ? [`${noun} changed from `, named(old), ' to ', named(now || 'none'), '. '] : [`${noun} was set to `, named(now), '. '];

@@ -196,6 +196,11 @@ Test(console, warns_of_another_issuer_until_the_vendor_lists_it, .timeout = 300)
     tell_of(1, "otherIssuer");
 }
 
+Test(console, asks_for_no_sign_in_if_none_is_checked_but_warns_of_wrong_keys, .timeout = 300)
+{
+    tell_of(1, "uncheckedSignIns");
+}
+
 Test(console, takes_no_import_for_an_arrival_and_lets_support_release_its_keys, .timeout = 300)
 {
     tell_of(1, "importedKeys");
