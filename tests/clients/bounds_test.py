@@ -186,6 +186,33 @@ def a_portion_of_a_backlog_reads_few_rows(app, customer):
     assert cost["rows"] <= 1000, cost
 
 
+def _insert_items(name, kind, count, width=0):
+    query("""INSERT INTO rollcall_items SELECT %s, %s, 10000 + n, '{}' || repeat(' ', %s)
+             FROM generate_series(1, %s) n ORDER BY md5(n::text) ON CONFLICT DO NOTHING""",
+          name, kind, width, count)
+
+
+def _assert_takes_one_portion(app, customer):
+    _insert_items(customer.name, "unprovided", 4000)
+    with app.counting() as cost:
+        Staff(app, customer, 0).send(("directory.loaded", {}))
+    assert cost["rows"] <= 1000, cost
+    same(query("SELECT count(*) FROM rollcall_items WHERE kind = 'unprovided'"), [3900])
+
+
+def a_portion_reads_few_rows_without_statistics(app, customer):
+    """In a table of this size, PostgreSQL expects a backlog of three rows, which it would sort."""
+    _insert_items("other", "user", 9000, width=1800)
+    _assert_takes_one_portion(app, customer)
+
+
+def a_portion_reads_few_rows_with_outdated_statistics(app, customer):
+    """PostgreSQL expects that all ids of the table are in the range of the first portion."""
+    _insert_items(customer.name, "unprovided", 80)
+    query("ANALYZE rollcall_items")
+    _assert_takes_one_portion(app, customer)
+
+
 def an_idle_catch_up_reads_few_rows_and_writes_none(app, customer):
     staff = _signed_in(app, customer, 30)
     staff.push("g1", staff.ids)

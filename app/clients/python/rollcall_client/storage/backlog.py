@@ -9,6 +9,12 @@ from .store import Store
 
 BacklogKind = Literal["postponed", "stale", "closing", "unprovided", "declined"]
 
+# The subqueries hide the count and the range from PostgreSQL's planner. With missing or outdated
+# statistics, it would otherwise sort the whole backlog, or scan the table, for each portion.
+_SELECT_PORTION = f"SELECT id {OF_KIND} ORDER BY id LIMIT (SELECT {{count}})"
+_DELETE_PORTION = f"""
+    DELETE {OF_KIND} AND id BETWEEN (SELECT CAST(? AS TEXT)) AND (SELECT CAST(? AS TEXT))"""
+
 
 def pending_backlogs(store: Store, kinds: list[BacklogKind]) -> list[str]:
     """Returns those of these backlogs that are not empty. It reads at most one row of each."""
@@ -111,10 +117,9 @@ class Backlog:
         count = min(self._limit, self._allowance.left)
         if not self._has_stored or not self._allowance.covers_stored or count <= 0:
             return []
-        ids = self._sql.column(f"SELECT id {OF_KIND} ORDER BY id LIMIT {count}", *self._key)
+        ids = self._sql.column(_SELECT_PORTION.format(count=count), *self._key)
         if ids:
-            # Without the lower bound, PostgreSQL would expect many rows, and scan the table.
-            self._sql.run(f"DELETE {OF_KIND} AND id BETWEEN ? AND ?", *self._key, ids[0], ids[-1])
+            self._sql.run(_DELETE_PORTION, *self._key, ids[0], ids[-1])
         self._has_stored = len(ids) == count
         self._limit -= len(ids)
         self._allowance.left -= len(ids)

@@ -4,6 +4,12 @@ import type { Store } from './store.js';
 
 export type BacklogKind = 'postponed' | 'stale' | 'closing' | 'unprovided' | 'declined';
 
+// The subqueries hide the count and the range from PostgreSQL's planner. With missing or outdated
+// statistics, it would otherwise sort the whole backlog, or scan the table, for each portion.
+const SELECT_PORTION = `SELECT id ${OF_KIND} ORDER BY id LIMIT (SELECT {count})`;
+const DELETE_PORTION = `
+  DELETE ${OF_KIND} AND id BETWEEN (SELECT CAST(? AS TEXT)) AND (SELECT CAST(? AS TEXT))`;
+
 /** Returns those of these backlogs that are not empty. It reads at most one row of each. */
 export async function pendingBacklogs<C>(store: Store<C>, kinds: BacklogKind[]): Promise<string[]> {
   const first = `SELECT kind FROM (SELECT kind ${OF_KIND} ORDER BY id LIMIT 1) one`;
@@ -112,15 +118,9 @@ export class Backlog<C> {
     const count = Math.min(this.limit, this.allowance.left);
     if (!this.#hasStored || !this.allowance.coversStored || count <= 0) return [];
     const { sql, name } = this.store;
-    const ids = await sql.column(
-      `SELECT id ${OF_KIND} ORDER BY id LIMIT ${count}`,
-      name,
-      this.kind,
-    );
+    const ids = await sql.column(SELECT_PORTION.replace('{count}', String(count)), name, this.kind);
     const last = ids.at(-1);
-    // Without the lower bound, PostgreSQL would expect many rows, and scan the table.
-    if (last)
-      await sql.run(`DELETE ${OF_KIND} AND id BETWEEN ? AND ?`, name, this.kind, ids[0], last);
+    if (last) await sql.run(DELETE_PORTION, name, this.kind, ids[0], last);
     this.#hasStored = ids.length === count;
     this.limit -= ids.length;
     this.allowance.left -= ids.length;
