@@ -1,4 +1,4 @@
-"""The application around the code of docs/guides/django.md. It takes all claims as verified."""
+"""The application around the code of docs/guides/admit.md. It takes all claims as verified."""
 import json
 import sys
 import uuid

@@ -1,4 +1,4 @@
-// The application around the code of docs/guides/express.md. It takes all claims as verified.
+// The application around the code of docs/guides/admit.md. It takes all claims as verified.
 import { readFileSync } from 'node:fs';
 import express from 'express';
 import { postgres } from 'rollcall-client';

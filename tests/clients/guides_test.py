@@ -33,7 +33,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from harness import cases_of, down, passes, report
-from packages import RELEASE, RELEASE_TREE, RELEASED, install
+from packages import RELEASE, RELEASE_TREE, RELEASED, admit_guide, install
 from postgres import postgres, query
 from scim import FRONT, patch_body, same, wait_until
 from vendor import ask, bearer
@@ -65,7 +65,10 @@ ACCOUNTS, TEAMS, TEAM_MEMBERS = {
     "express": ("accounts", "teams", "SELECT account FROM team_members WHERE team"),
 }[KIND]
 MEMBERSHIPS = {"django": "shop_member_teams (member_id, team_id)", "express": "team_members"}[KIND]
-GUIDE = Path(TREE, f"docs/guides/{KIND}.md").read_text()
+if TREE == ROOT:
+    GUIDE = admit_guide(KIND.title())
+else:
+    GUIDE = Path(TREE, f"docs/guides/{KIND}.md").read_text()
 FILES = dict(re.findall(r"```\w+\n\S+ (\S+)\n(.*?)```", GUIDE, re.S))
 FILES[HOST] = Path(TREE, "tests/clients", HOST).read_text()
 ANN, BOB, KIM = 1, 2, 3

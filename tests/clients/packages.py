@@ -42,6 +42,12 @@ TYPESCRIPT = """
     test -e node_modules/rollcall-client/dist/index.d.ts"""
 
 
+def admit_guide(framework: str) -> str:
+    """Returns a framework's section of the guide for `admit`."""
+    page = (RELEASED.parents[3] / "docs/guides/admit.md").read_text()
+    return page.split(f"\n## {framework}\n")[1].split("\n## ")[0]
+
+
 def install(language, library):
     """Creates a folder named `library`, and returns the interpreter for programs in it.
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# test: clients/the_code_of_the_readme_provisions_and_ends_a_session needs=clients
+# test: clients/the_code_of_the_readme_adds_and_removes_a_member needs=clients
 """Runs readme.mjs with the package of `make clients` and PostgreSQL."""
 
 import os

@@ -100,8 +100,8 @@ class Stack:
     def _install_guide(self) -> Path:
         """Returns a folder with the Express guide's files, their packages and the application."""
         folder = self._folder()
-        page = (ROOT / "docs/guides/express.md").read_text()
-        for name, code in re.findall(r"```\w+\n\S+ (\S+)\n(.*?)```", page, re.S):
+        page = (ROOT / "docs/guides/admit.md").read_text()
+        for name, code in re.findall(r"```(?:js|sql)\n\S+ (\S+)\n(.*?)```", page, re.S):
             (folder / name).write_text(code)
         for file in HERE.glob("*.mjs"):
             shutil.copy(file, folder)

@@ -1,4 +1,4 @@
-// Calls the code of docs/guides/express.md, which stack.py extracts as access.js.
+// Calls the code of docs/guides/admit.md, which stack.py extracts as access.js.
 import { rollcall } from './access.js';
 
 export { accountOf, webhook } from './access.js';

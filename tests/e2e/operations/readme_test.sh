@@ -34,7 +34,7 @@ follow() { # page, [pattern of headings], [further edits for sed]
             s|^(curl .*[^ ]) +# (.*)|expect '\2' \1|
             s|\b9000\b|$((P + 50))|g; s|\b9001\b|$((P + 51))|g; s|\b9002\b|$((P + 52))|g
             s|:8080\b|:$P|g; s|:8082\b|:$((P + 2))|g
-            s|^deploy/local up|& --dir $D|; s|deploy/|$ROOT/&|
+            s|^deploy/local up|& --dir $D|; s|deploy/|$ROOT/&|; s|app/clients/|$ROOT/&|
             s|build/release|$ROLLCALL_BIN|; s|build/state|$D|; ${3-}" >"$D/requests"
     [ -s "$D/requests" ] || { echo "$1 has no commands under '${2-}'" && exit 1; }
     # shellcheck source=/dev/null

@@ -1,4 +1,4 @@
-"""The life with the code of docs/guides/django.md."""
+"""The life with the Django code of docs/guides/admit.md."""
 
 from typing import Callable
 
@@ -8,7 +8,7 @@ from scim import same
 
 
 class Django(Hosted):
-    guide = "django.md"
+    framework = "Django"
     language = "python"
     host = "django_host.py"
     accounts_table = "shop_member"

@@ -1,11 +1,11 @@
-"""The life with the code of docs/guides/express.md."""
+"""The life with the Express code of docs/guides/admit.md."""
 
 from hosted import Hosted
 from life import Browser, live
 
 
 class Express(Hosted):
-    guide = "express.md"
+    framework = "Express"
     language = "typescript"
     host = "express_host.js"
     accounts_table = "accounts"

@@ -5,14 +5,14 @@ import shutil
 from pathlib import Path
 
 from life import CUSTOMER, Adapter, Browser, Member, Person, Unavailable
-from packages import install
+from packages import admit_guide, install
 from postgres import query
 from scim import same
 from webhooks import ROOT
 
 
 class Hosted(Adapter):
-    guide: str
+    framework: str
     language: str
     host: str
     accounts_table: str
@@ -21,7 +21,7 @@ class Hosted(Adapter):
 
     def start(self, older: list[Person]) -> None:
         runner = install(self.language, "installed")
-        page = Path(ROOT, "docs/guides", self.guide).read_text()
+        page = admit_guide(self.framework)
         for name, code in re.findall(r"```\w+\n\S+ (\S+)\n(.*?)```", page, re.S):
             file = Path("installed", name)
             file.parent.mkdir(exist_ok=True)

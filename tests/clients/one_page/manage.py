@@ -1,0 +1,42 @@
+"""The application that a reader of docs/guides/django.md already has. Everybody is an owner."""
+from types import SimpleNamespace
+
+import django
+from django.conf import settings
+from django.core.management import execute_from_command_line
+from django.db import connection, transaction
+from django.http import HttpRequest, JsonResponse
+from django.urls import path
+
+TEMPLATES = {"provisioning.html": '{"state": "{{ status.state }}"}'}
+settings.configure(
+    SECRET_KEY="test", ALLOWED_HOSTS=["*"], ROOT_URLCONF="urls", DEBUG_PROPAGATE_EXCEPTIONS=True,
+    DEFAULT_AUTO_FIELD="django.db.models.AutoField", INSTALLED_APPS=["shop"],
+    DATABASES={"default": {"ENGINE": "django.db.backends.postgresql", "NAME": "postgres",
+                           "ATOMIC_REQUESTS": True}},
+    TEMPLATES=[{"BACKEND": "django.template.backends.django.DjangoTemplates",
+                "OPTIONS": {"loaders": [("django.template.loaders.locmem.Loader", TEMPLATES)]}}],
+    LOGGING={"version": 1, "disable_existing_loggers": False,
+             "loggers": {"django.server": {"level": "ERROR"}}})
+django.setup()
+from shop import members as guide  # noqa: E402
+
+
+def owned_org(request: HttpRequest, org: str) -> SimpleNamespace:
+    return SimpleNamespace(name="Maple Ltd")
+
+
+@transaction.non_atomic_requests
+def timer(request: HttpRequest) -> JsonResponse:
+    guide.members.catch_up(connection)
+    return JsonResponse({})
+
+
+def invite(request: HttpRequest) -> JsonResponse:
+    sent = []
+    guide.invite_waiting("maple", lambda org, email: sent.append(email))
+    return JsonResponse({"sent": sent, "due": guide.due("maple")})
+
+
+urlpatterns = [path("timer", timer), path("invite", invite)]
+execute_from_command_line()
