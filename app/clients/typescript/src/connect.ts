@@ -21,7 +21,10 @@ export type SignIn = {
 };
 
 export type ConnectOptions = SignIn & {
-  /** Whether to release the directory's keys. By default, another tenant's issuer does so. */
+  /**
+   * Whether to release the directory's keys. By default, another tenant's issuer does so, and so does
+   * another provider if the directory is created anew.
+   */
   release?: boolean;
   /** The settings of a new directory, such as `default_role`. */
   settings?: object;
@@ -108,9 +111,8 @@ async function prepareDirectory<C>(
   const known = await engine.read(customer, (store) => store.customer());
   const newest = newestSequence(known, await engine.read(customer, (store) => store.allAccounts()));
 
-  const release = options.release ?? releasesByDefault(known, step);
-
   let directory = await api.request<Directory>('GET', path).catch(unlessMissing);
+  const release = options.release ?? releasesByDefault(known, step, !directory);
   if (!directory) {
     directory = await createDirectory(api, customer, options);
     step.created = true;
@@ -132,7 +134,9 @@ async function prepareDirectory<C>(
 }
 
 /** A release revokes the provider's token, so another spelling of the issuer must not cause one. */
-function releasesByDefault(known: Customer, step: Connect): boolean {
+function releasesByDefault(known: Customer, step: Connect, isNew: boolean): boolean {
+  // Behind a broker, another provider has the same issuer. A new directory has no token to lose.
+  if (isNew && known.provider && known.provider !== step.provider) return true;
   if (!known.provider) return false;
   if (!isSameTenant(known, step)) return true;
   if (step.aliases?.length && step.provider !== known.provider) {
