@@ -6,7 +6,7 @@ import { createRequire } from 'node:module';
 import { createInterface } from 'node:readline';
 
 const pg = createRequire(new URL('../console/', import.meta.url))('pg');
-const { Members, Rollcall, fromBroker, fromSaml, postgres } = await import(process.argv[2]);
+const { Members, Rollcall, fromBroker, fromPolis, fromSaml, postgres } = await import(process.argv[2]);
 const settings = JSON.parse(process.argv[3]);
 const connections = new Map();
 const failures = [];
@@ -99,6 +99,7 @@ const CALLBACKS = {
     changed: recorded('changed', NESTED[settings.nests] ?? callback('INSERT INTO changes VALUES ($1, $2)')),
     end_sessions: recorded('end_sessions', callback('DELETE FROM sessions WHERE customer = $1 AND account = $2')),
     group: recorded('group', () => {}),
+    warning: (client, _, kind, message) => recorded('warning', () => {})(client, { kind, message }),
     profile: (resource, customer) => ({ badge: resource.title.toUpperCase(), at: customer }),
     failed: (error, subject) => failures.push({ ...subject, error: error.message }),
 };
@@ -169,6 +170,7 @@ async function onConnection(order) {
 
 async function onPool(order) {
     if (order.name === 'from_broker') return fromBroker(...order.args);
+    if (order.name === 'from_polis') return fromPolis(...order.args, order.options);
     if (order.name === 'from_saml') return fromSaml(...order.args);
     if (order.name === 'failures') return failures.splice(0);
     if (order.name !== 'close') return call(app.rollcall, order);

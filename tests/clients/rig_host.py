@@ -99,6 +99,11 @@ def remove_quietly(db, account):
         rollcall.remove(db, account.customer, account.id)
 
 
+def warning(db, _, kind, message):
+    db.cursor().execute("INSERT INTO calls (callback, subject) VALUES ('warning', %s)",
+                        [json.dumps({"kind": kind, "message": message})])
+
+
 def failed(error, subject):
     failures.append(vars(subject) | {"error": str(error)})
 
@@ -113,6 +118,7 @@ CALLBACKS = {
     "group": recorded("group", lambda db, group: None),
     "profile": lambda resource, customer: {"badge": resource["title"].upper(), "at": customer},
     "failed": failed,
+    "warning": warning,
 }
 rollcall = rollcall_client.Rollcall(
     create=recorded("create", create),
@@ -167,8 +173,8 @@ def on_pool(name, args, options):
         while idle:
             idle.pop().close()
         return None
-    if name in ("from_broker", "from_saml"):
-        return getattr(rollcall_client, name)(*args)
+    if name in ("from_broker", "from_polis", "from_saml"):
+        return getattr(rollcall_client, name)(*args, **options)
     if name == "failures":
         reported = failures.copy()
         failures.clear()

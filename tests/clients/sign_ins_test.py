@@ -46,6 +46,37 @@ def only_a_persistent_name_id_is_a_subject(app, _):
     assert "`issuer`" in app.fails("from_saml", {"nameID": "n1"}).message
 
 
+def _polis(raw, **requested):
+    usual = {"tenant": "acme", "product": "app", "client_id": "dummy"}
+    return {"email": EMAIL, "raw": raw, "requested": usual | requested}
+
+
+def polis_gives_the_key_of_each_provider(app, _):
+    for profile in [
+        _polis({"externalId": "k1", "iss": "forged", "rollcall_key": "forged"}),
+        _polis({ENTRA_KEY: "k1"}),
+        _polis({"sub": "k1"}, protocol="oidc"),
+        _polis({"sub": "pairwise", "oid": "k1"}, protocol="oidc"),
+        _polis(None) | {"externalId": "k1"},
+    ]:
+        same(_identity(app.call("from_polis", profile)), ["polis#acme", "k1", EMAIL, "k1"])
+    keyless = app.call("from_polis", _polis({"sub": "n1"}), issuer=ISSUER)
+    same(_identity(keyless), [f"{ISSUER}#acme", None, EMAIL, None])
+    assert "`requested.tenant`" in app.fails("from_polis", {}).message
+
+
+def polis_must_have_used_the_tenants_connection(app, _):
+    options = {"product": "app", "connections": ["own"]}
+    tile = {"client_id": None, "isIdPFlow": True}
+    for requested in [tile, {"idp_hint": "own"}, {"client_id": "own"},
+                      {"client_id": "tenant=acme&product=app"}]:
+        same(app.call("from_polis", _polis({}, **requested), **options)["iss"], "polis#acme")
+    for requested in [tile | {"product": "other"}, {"idp_hint": "other"}, {"client_id": None},
+                      {"idp_hint": "own", "client_id": "other"}, {"idp_hint": ["own", "other"]},
+                      {"client_id": "tenant=other&product=app"}]:
+        same(app.fails("from_polis", _polis({}, **requested), **options).reason, "other_issuer")
+
+
 def _is_released(customer):
     """A release ends `live` and revokes the provider's token."""
     is_live = request("GET", customer.root).json["live"]
@@ -92,6 +123,21 @@ def a_release_forgets_the_keys_of_a_deleted_directory(app, customer):
     same(request("DELETE", f"{customer.root}?confirm={customer.name}").status, 204)
     app.call("connect", customer.name, issuer=ISSUER, provider="entra", claim="sub", release=True)
     same(app.call("admit", customer.name, ANN | {"sub": "new-key"})["id"], ann["id"])
+
+
+def a_new_directory_with_another_provider_releases_unasked(app, _):
+    for change, releases in [({"provider": "entra"}, True), ({}, False),
+                             ({"provider": "entra", "release": False}, False)]:
+        customer = Customer(app)
+        customer.assign("ann")
+        ann = app.call("admit", customer.name, ANN)
+        app.call("disconnect", customer.name)
+        same(request("DELETE", f"{customer.root}?confirm={customer.name}").status, 204)
+        app.call("connect", customer.name, **OKTA | change, claim="sub")
+        if releases:
+            same(app.call("admit", customer.name, ANN | {"sub": "new-key"})["id"], ann["id"])
+        else:
+            same(app.call("get", customer.name, ann["id"])["entered_key"], ANN["sub"])
 
 
 def reports_have_no_key_and_skip_guests_and_outages(_, customer):

@@ -18,6 +18,8 @@ export const TRANSIENT = `${SAML}:nameid-format:transient`;
 const escaped = text => text.replace(/[&<>"]/g, letter => `&#${letter.charCodeAt(0)};`);
 /** @param {number} minutes */
 const inMinutes = minutes => new Date(Date.now() + minutes * 60_000).toISOString();
+/** @param {string} id is empty if the identity provider began the sign-in. */
+const inResponseTo = id => id && `InResponseTo="${id}"`;
 const header = () => `ID="_${randomUUID()}" Version="2.0" IssueInstant="${inMinutes(0)}"`;
 
 /** Returns a new private key and its self-signed certificate, in PEM. */
@@ -51,7 +53,7 @@ function assertion(issuer, {id, consumer, audience}, {nameId, format = EMAIL, at
     <Subject>
       <NameID Format="${format}">${escaped(nameId)}</NameID>
       <SubjectConfirmation Method="${SAML}:cm:bearer">
-        <SubjectConfirmationData InResponseTo="${id}" Recipient="${consumer}" NotOnOrAfter="${inMinutes(5)}"/>
+        <SubjectConfirmationData ${inResponseTo(id)} Recipient="${consumer}" NotOnOrAfter="${inMinutes(5)}"/>
       </SubjectConfirmation>
     </Subject>
     <Conditions NotBefore="${inMinutes(-5)}" NotOnOrAfter="${inMinutes(5)}">
@@ -92,9 +94,21 @@ export class IdentityProvider {
    * @param {string} url is where the service provider has redirected to. @param {Person} person
    */
   respond(url, person) {
-    const request = parseRequest(url);
+    return this.#answer(parseRequest(url), person);
+  }
+
+  /**
+   * Signs a person in without a request, as a tile on the provider's dashboard does.
+   * @param {string} consumer @param {string} audience @param {Person} person
+   */
+  begin(consumer, audience, person) {
+    return this.#answer({id: '', consumer, audience, relayState: ''}, person);
+  }
+
+  /** @param {ReturnType<parseRequest>} request @param {Person} person */
+  #answer(request, person) {
     const response = this.#sign(`<samlp:Response xmlns:samlp="${SAML}:protocol" ${header()}
-        InResponseTo="${request.id}" Destination="${request.consumer}">
+        ${inResponseTo(request.id)} Destination="${request.consumer}">
       <Issuer xmlns="${SAML}:assertion">${escaped(this.issuer)}</Issuer>
       <samlp:Status><samlp:StatusCode Value="${SAML}:status:Success"/></samlp:Status>
       ${this.#sign(assertion(this.issuer, request, person))}

@@ -11,6 +11,7 @@ import {newKeys} from '../console/saml.js';
 /** @typedef {import('../console/saml.js').IdentityProvider} IdentityProvider */
 
 export const PRODUCT = 'app';
+export const ENTRA_KEY = 'http://schemas.microsoft.com/identity/claims/objectidentifier';
 const SAML_PATH = '/api/oauth/saml';
 
 // Polis exports metrics if one of these variables names an endpoint.
@@ -64,6 +65,7 @@ export async function startPolis() {
     clientSecretVerifier: secret,
     certs: {privateKey: btoa(privateKey), publicKey: btoa(certificate)},
     db: {engine: 'mem', ttl: 3600},
+    idpEnabled: true,
     noAnalytics: true,
     ssoTraces: {disable: true},
     logger: {info() {}},
@@ -107,5 +109,14 @@ async function redirectOf(url, options) {
  */
 export async function authorize(url, idp, person) {
   const {action, form} = idp.respond(await redirectOf(url), person);
+  return new URL(await redirectOf(action, {method: 'POST', body: new URLSearchParams(form)}));
+}
+
+/**
+ * Signs in from the identity provider's tile. Returns the default redirect URL, with the code.
+ * @param {string} url is Polis's. @param {IdentityProvider} idp @param {import('../console/saml.js').Person} person
+ */
+export async function clickTile(url, idp, person) {
+  const {action, form} = idp.begin(url + SAML_PATH, url, person);
   return new URL(await redirectOf(action, {method: 'POST', body: new URLSearchParams(form)}));
 }

@@ -1,5 +1,6 @@
 """The life of deploy/examples/authjs, with signed SAML behind Polis."""
 
+import json
 import re
 import secrets
 from concurrent.futures import ThreadPoolExecutor
@@ -11,6 +12,7 @@ from life import CUSTOMER, Adapter, Browser, Customer, Member, Page, Person, Una
 from life import live, person
 from postgres import query
 from scim import same, wait_until
+from vendor import ask
 
 OTHER = "oak"
 PROVIDER = "boxyhq-saml"
@@ -37,6 +39,7 @@ class AuthJs(Adapter):
         self.stage.variables.update(
             AUTH_SECRET=secrets.token_hex(),
             AUTH_TRUST_HOST="true",
+            POLIS_CONNECTIONS=json.dumps({CUSTOMER: [self.polis["connections"][CUSTOMER]]}),
             POLIS_PRODUCT=self.polis["product"],
             POLIS_SECRET=self.polis["secret"],
             POLIS_URL=self.polis["url"],
@@ -100,6 +103,8 @@ class AuthJs(Adapter):
             self.a_second_person_signs_in_with_the_same_browser,
             self.another_customers_person_gets_another_user,
             self.the_browser_cannot_choose_another_customers_connection,
+            self.the_browser_may_choose_a_listed_connection,
+            self.the_tile_admits_a_member_and_no_leaver,
             self.a_database_error_keeps_the_cookie,
             self.the_guide_shows_the_examples_code,
         ]
@@ -127,7 +132,8 @@ class AuthJs(Adapter):
 
     def another_customers_person_gets_another_user(self) -> None:
         who = person("twin")
-        self.manage("connect", OTHER, "okta")
+        self.manage("connect", OTHER, "entra", "Oak Ltd")
+        same(ask(200, "GET", f"/directories/{OTHER}")["display_name"], "Oak Ltd")
         Customer(OTHER).assign(who)
         account = self.join(who)
         user = self.visit(Browser(self.stage.url), who, OTHER).json
@@ -141,8 +147,30 @@ class AuthJs(Adapter):
             browser = Browser(self.stage.url)
             changes = {"tenant": CUSTOMER, parameter: self.polis["connections"][OTHER]}
             page = self.visit(browser, who, OTHER, **changes)
-            same(page.url, f"{self.stage.url}/refused?reason=connection")
+            same(page.url, f"{self.stage.url}/refused?reason=other_issuer")
             same(self.member(browser), None)
+
+    def the_browser_may_choose_a_listed_connection(self) -> None:
+        who = person("chooser")
+        account = self.join(who)
+        hint = self.polis["connections"][CUSTOMER]
+        same(self.visit(Browser(self.stage.url), who, idp_hint=hint).json["id"], account)
+
+    def click_tile(self, browser: Browser, who: Person) -> Page:
+        """Posts Polis's code, as public/index.html does."""
+        redirect = self.broker.post("/", {"tenant": CUSTOMER, **who._asdict()}).json
+        form = browser.get("/auth/csrf").json | dict(parse_qsl(redirect.partition("?")[2]))
+        return browser.follow(browser.submit("/auth/callback/tile", form | {"callbackUrl": "/me"}))
+
+    def the_tile_admits_a_member_and_no_leaver(self) -> None:
+        who = person("clicker")
+        user = self.stage.customer.assign(who)
+        browser = Browser(self.stage.url)
+        same([self.click_tile(browser, who).json["id"]], self.accounts(who.email))
+        self.stage.customer.set_active(user, False)
+        self.stage.settle()
+        same(self.member(browser), None)
+        same(self.click_tile(browser, who).url, f"{self.stage.url}/refused?reason=inactive")
 
     def a_database_error_keeps_the_cookie(self) -> None:
         who = person("reader")

@@ -1,6 +1,6 @@
 """Binds an application's accounts to the users of Rollcall. See docs/reference/accounts.md."""
 from .aio import AsyncMembers, AsyncRollcall
-from .claims import from_broker, from_saml
+from .claims import from_broker, from_polis, from_saml
 from .client import Rollcall
 from .errors import ApiError, BadSignature, Refused, Unavailable
 from .members.members import Members
@@ -31,5 +31,6 @@ __all__ = [
     "Unavailable",
     "Waiting",
     "from_broker",
+    "from_polis",
     "from_saml",
 ]

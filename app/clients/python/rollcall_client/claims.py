@@ -1,13 +1,17 @@
 """Makes the claims for `admit` from what a broker or a SAML library has verified."""
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
+from urllib.parse import parse_qs
 
+from .errors import Refused
 from .rules.identity import KEY_CLAIM, Claims, lasting_key, text
 
 _PERSISTENT = "urn:oasis:names:tc:SAML:2.0:nameid-format:persistent"
 _TRANSIENT = "urn:oasis:names:tc:SAML:2.0:nameid-format:transient"
 #: The set-up page prescribes the first attribute, and Entra ID always sends the second.
 _KEY_ATTRIBUTES = ["externalId", "http://schemas.microsoft.com/identity/claims/objectidentifier"]
+#: In OpenID Connect, Entra ID's key is `oid`, and that of most other providers is `sub`.
+_KEY_CLAIMS = ["externalId", "oid", "sub"]
 _EMAIL_ATTRIBUTES = [
     "email",
     "mail",
@@ -67,6 +71,57 @@ def from_saml(profile: Mapping[str, Any]) -> dict[str, Any]:
         "email": _first_of(attributes, _EMAIL_ATTRIBUTES) or name_as_email,
         KEY_CLAIM: _first_of(attributes, _KEY_ATTRIBUTES),
     }
+
+
+def from_polis(
+    profile: Mapping[str, Any],
+    *,
+    issuer: str = "polis",
+    product: str | None = None,
+    connections: Sequence[str] = (),
+) -> dict[str, Any]:
+    """Returns the claims of a sign-in through Ory Polis, also of one that began at the provider.
+
+    Args:
+        profile: What Polis answers at /api/oauth/userinfo. `requested.tenant` names the customer.
+        issuer: What stands before `#tenant` in the issuer that `connect` gets.
+        product: Your product. Name it if Polis also serves others, whose tenants may have the same
+            names.
+        connections: The `clientID` of each of this tenant's connections, if a sign-in may choose
+            among them.
+
+    Raises:
+        Refused: The sign-in may have used a connection of another tenant or product.
+        ValueError: The tenant is missing.
+    """
+    requested = profile.get("requested") or {}
+    if not text(requested.get("tenant")):
+        raise ValueError("Polis's profile needs `requested.tenant`.")
+    if product and requested.get("product") != product:
+        raise Refused("other_issuer")
+    if not _used_own_connection(requested, connections):
+        raise Refused("other_issuer")
+
+    # With `flattenRawClaims`, Polis puts the provider's attributes into the profile itself.
+    attributes = profile.get("raw") or profile
+    names = _KEY_CLAIMS if requested.get("protocol") == "oidc" else _KEY_ATTRIBUTES
+    claims = {**attributes, "iss": issuer, "email": profile.get("email")}
+    return from_broker(claims, requested["tenant"], _first_of(attributes, names))
+
+
+def _used_own_connection(requested: Mapping[str, Any], own: Sequence[str]) -> bool:
+    """Polis repeats the tenant that the browser has named, whichever connection was used.
+
+    `client_id` and `idp_hint` can select another tenant's connection. If the provider began the
+    sign-in, the tenant is the connection's.
+    """
+    if requested.get("isIdPFlow") is True:
+        return True
+    if requested.get("idp_hint") and requested["idp_hint"] not in own:
+        return False
+    client = text(requested.get("client_id")) or ""
+    names_tenant = parse_qs(client).get("tenant") == [requested["tenant"]]
+    return client == "dummy" or names_tenant or client in own
 
 
 def _first_of(attributes: Claims, names: list[str]) -> str | None:

@@ -1,4 +1,5 @@
 // Makes the claims for `admit` from what a broker or a SAML library has verified.
+import { Refused } from './errors.js';
 import { KEY_CLAIM, lastingKey, text, type Claims } from './rules/identity.js';
 
 const PERSISTENT = 'urn:oasis:names:tc:SAML:2.0:nameid-format:persistent';
@@ -8,6 +9,8 @@ const KEY_ATTRIBUTES = [
   'externalId',
   'http://schemas.microsoft.com/identity/claims/objectidentifier',
 ];
+/** In OpenID Connect, Entra ID's key is `oid`, and that of most other providers is `sub`. */
+const KEY_CLAIMS = ['externalId', 'oid', 'sub'];
 const EMAIL_ATTRIBUTES = [
   'email',
   'mail',
@@ -21,6 +24,29 @@ export type SamlProfile = {
   nameID?: string;
   nameIDFormat?: string;
   attributes?: unknown;
+};
+
+/** What Ory Polis answers at /api/oauth/userinfo. */
+export type PolisProfile = {
+  email?: string | null;
+  raw?: unknown;
+  requested: {
+    tenant: string;
+    product?: string;
+    protocol?: string;
+    client_id?: string;
+    idp_hint?: string;
+    isIdPFlow?: boolean;
+  };
+};
+
+export type PolisOptions = {
+  /** What stands before `#tenant` in the issuer that `connect` gets. The default is `polis`. */
+  issuer?: string;
+  /** Your product. Name it if Polis also serves others, whose tenants may have the same names. */
+  product?: string;
+  /** The `clientID` of each of this tenant's connections, if a sign-in may choose among them. */
+  connections?: readonly string[];
 };
 
 /**
@@ -64,6 +90,39 @@ export function fromSaml(profile: SamlProfile): Claims {
     email: firstOf(attributes, EMAIL_ATTRIBUTES) ?? (nameId?.includes('@') ? nameId : null),
     [KEY_CLAIM]: firstOf(attributes, KEY_ATTRIBUTES),
   };
+}
+
+/**
+ * Returns the claims of a sign-in through Ory Polis, also of one that began at the provider.
+ *
+ * @param profile Polis's profile. Its `requested.tenant` names the customer.
+ * @param options What the profile does not say about your Polis.
+ * @throws {Refused} The sign-in may have used a connection of another tenant or product.
+ * @throws {TypeError} The tenant is missing.
+ */
+export function fromPolis(profile: PolisProfile, options: PolisOptions = {}): Claims {
+  const { email, requested } = profile;
+  const { issuer = 'polis', product, connections = [] } = options;
+  if (!text(requested?.tenant)) throw new TypeError("Polis's profile needs `requested.tenant`.");
+  if (product && requested.product !== product) throw new Refused('other_issuer');
+  if (!usedOwnConnection(requested, connections)) throw new Refused('other_issuer');
+
+  // With `flattenRawClaims`, Polis puts the provider's attributes into the profile itself.
+  const attributes: Claims = Object(profile.raw ?? profile);
+  const key = firstOf(attributes, requested.protocol === 'oidc' ? KEY_CLAIMS : KEY_ATTRIBUTES);
+  return fromBroker({ ...attributes, iss: issuer, email }, requested.tenant, key);
+}
+
+/**
+ * Polis repeats the tenant that the browser has named, even if `client_id` or `idp_hint` has selected
+ * another tenant's connection. If the provider began the sign-in, the tenant is the connection's.
+ */
+function usedOwnConnection(requested: PolisProfile['requested'], own: readonly string[]): boolean {
+  if (requested.isIdPFlow === true) return true;
+  if (requested.idp_hint && !own.includes(requested.idp_hint)) return false;
+  const client = text(requested.client_id) ?? '';
+  const namesTenant = new URLSearchParams(client).get('tenant') === requested.tenant;
+  return client === 'dummy' || namesTenant || own.includes(client);
 }
 
 function firstOf(attributes: Claims, names: string[]): string | null {

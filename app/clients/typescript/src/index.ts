@@ -1,5 +1,12 @@
 // Binds an application's accounts to the users of Rollcall. See docs/reference/accounts.md.
-export { fromBroker, fromSaml, type SamlProfile } from './claims.js';
+export {
+  fromBroker,
+  fromPolis,
+  fromSaml,
+  type PolisOptions,
+  type PolisProfile,
+  type SamlProfile,
+} from './claims.js';
 export { Rollcall, type AdmitOptions } from './client.js';
 export type { ConnectOptions, SignIn } from './connect.js';
 export { ApiError, BadSignature, Refused, Unavailable } from './errors.js';

@@ -1,30 +1,46 @@
 // Auth.js verifies a sign-in at Polis, and Rollcall chooses the user.
 import type { ExpressAuthConfig, Session } from '@auth/express';
 import Polis from '@auth/express/providers/boxyhq-saml';
+import Credentials from '@auth/express/providers/credentials';
 import { PrismaAdapter } from '@auth/prisma-adapter';
-import { Refused, Unavailable, fromBroker, type Account } from 'rollcall-client';
+import { Refused, Unavailable, fromPolis, type Account, type PolisProfile } from 'rollcall-client';
 import { db, rollcall } from './rollcall.js';
 import { setting } from './settings.js';
 
-type PolisProfile = {
-  email?: string;
-  requested: { tenant: string; product: string; client_id: string; idp_hint?: string };
-  raw: { externalId?: string };
-};
-
-const polisUrl = setting('POLIS_URL');
+const issuer = setting('POLIS_URL');
 const product = setting('POLIS_PRODUCT');
+const clientSecret = setting('POLIS_SECRET');
 const provider = 'boxyhq-saml';
+const connectionsByTenant = new Map<string, string[]>(
+  Object.entries(JSON.parse(process.env.POLIS_CONNECTIONS ?? '{}')),
+);
 
-/** The browser sets these parameters, and each can select another connection than the tenant's. */
-function usedTenantsConnection({ requested }: PolisProfile): boolean {
-  return !requested.idp_hint && requested.client_id === 'dummy' && requested.product === product;
-}
+/** A sign-in from the identity provider's tile brings only a code. Its user is Polis's profile. */
+const tile = Credentials({
+  id: 'tile',
+  credentials: { code: {} },
+  async authorize({ code }) {
+    const body = new URLSearchParams({
+      grant_type: 'authorization_code',
+      client_id: 'dummy',
+      client_secret: clientSecret,
+      code: String(code),
+    });
+    const granted = await fetch(`${issuer}/api/oauth/token`, { method: 'POST', body });
+    if (!granted.ok) return null;
+    const { access_token } = (await granted.json()) as { access_token: string };
+    const headers = { Authorization: `Bearer ${access_token}` };
+    const found = await fetch(`${issuer}/api/oauth/userinfo`, { headers });
+    return found.ok ? ((await found.json()) as PolisProfile) : null;
+  },
+});
 
 /** Links the user that Rollcall chooses. Without a link, Auth.js would look for the email. */
-function admit({ email, requested, raw }: PolisProfile): Promise<Account> {
-  const claims = fromBroker({ iss: polisUrl, email }, requested.tenant, raw.externalId);
-  return rollcall.admit(requested.tenant, claims, async (tx, member) => {
+function admit(profile: PolisProfile): Promise<Account> {
+  const { tenant } = profile.requested;
+  const connections = connectionsByTenant.get(tenant);
+  const claims = fromPolis(profile, { issuer, product, connections });
+  return rollcall.admit(tenant, claims, async (tx, member) => {
     const link = { type: 'oauth', provider, providerAccountId: member.id, userId: member.id };
     await tx.account.createMany({ data: link, skipDuplicates: true });
     return member;
@@ -36,19 +52,19 @@ export const auth: ExpressAuthConfig = {
   session: { strategy: 'jwt' },
   providers: [
     Polis({
-      issuer: polisUrl,
+      issuer,
       clientId: 'dummy',
-      clientSecret: setting('POLIS_SECRET'),
+      clientSecret,
       checks: ['pkce', 'state'],
       authorization: { params: { scope: '', product } },
     }),
+    tile,
   ],
   callbacks: {
-    async signIn({ account, profile }) {
-      if (account?.provider !== provider) return false;
-      if (!usedTenantsConnection(profile as PolisProfile)) return '/refused?reason=connection';
+    async signIn({ account, profile, user }) {
+      if (!account || ![provider, 'tile'].includes(account.provider)) return false;
       try {
-        const { id, ticket } = await admit(profile as PolisProfile);
+        const { id, ticket } = await admit((profile ?? user) as PolisProfile);
         Object.assign(account, { providerAccountId: id, ticket });
         return true;
       } catch (error) {

@@ -3,16 +3,22 @@ import type { Provider } from 'rollcall-client';
 import { db, rollcall } from './rollcall.js';
 import { setting } from './settings.js';
 
-const USAGE = 'Usage: manage.js connect CUSTOMER PROVIDER | remove CUSTOMER ID | catch-up CUSTOMER';
+const USAGE =
+  'Usage: manage.js connect CUSTOMER PROVIDER [NAME] | remove CUSTOMER ID | catch-up CUSTOMER';
 
-async function connect(customer: string, provider: Provider): Promise<void> {
+async function connect(customer: string, provider: Provider, displayName: string): Promise<void> {
   await rollcall.migrate();
   for (const { id, name, email } of await db.user.findMany({ where: { customer } })) {
     if (await rollcall.get(customer, id)) continue;
     await rollcall.add(customer, id, { name, email });
   }
   const issuer = `${setting('POLIS_URL')}#${customer}`;
-  const leftOut = await rollcall.connect(customer, { issuer, provider, claim: 'rollcall_key' });
+  const leftOut = await rollcall.connect(customer, {
+    issuer,
+    provider,
+    claim: 'rollcall_key',
+    settings: { display_name: displayName },
+  });
   console.log('Left out:', leftOut);
   console.log('Set-up link:', await rollcall.link(customer));
 }
@@ -24,9 +30,9 @@ async function remove(customer: string, id: string): Promise<void> {
   });
 }
 
-const [command, customer, argument] = process.argv.slice(2);
+const [command, customer, argument, displayName = customer] = process.argv.slice(2);
 if (command === 'connect' && argument) {
-  await connect(customer, argument as Provider);
+  await connect(customer, argument as Provider, displayName);
 } else if (command === 'remove' && argument) {
   await remove(customer, argument);
 } else if (command === 'catch-up' && customer) {
