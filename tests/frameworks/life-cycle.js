@@ -16,7 +16,7 @@ const BOB = {email: 'bob@acme.example', key: '1042'};
 const NEW_BOB = {...BOB, key: '1043'};
 
 /** @param {any} rollcall @param {{ticket: string}} session */
-async function waitForEnd(rollcall, {ticket}) {
+export async function waitForEnd(rollcall, {ticket}) {
   const deadline = Date.now() + 90_000;
   while (await rollcall.valid(ticket)) {
     assert.ok(Date.now() < deadline, 'the session has not ended');
