@@ -46,6 +46,8 @@ class Cases(BetterAuth):
             self.a_session_that_is_stored_after_its_end_is_void,
             self.a_request_cannot_write_what_the_guard_trusts,
             self.a_removed_member_keeps_the_login_until_an_erasure,
+            self.the_last_owner_leaves_a_notice,
+            self.an_organization_has_more_than_100_members,
             self.the_guide_quotes_the_example,
         ]
 
@@ -139,6 +141,25 @@ class Cases(BetterAuth):
         self.stage.settle()
         same(query('SELECT id FROM "user" WHERE email = %s OR name = %s', who.email, who.name), [])
         same(query('SELECT id FROM account WHERE "userId" = %s', login), [])
+
+    def the_last_owner_leaves_a_notice(self) -> None:
+        owners = [person("founder"), person("partner")]
+        users = [self.assign(who) for who in owners]
+        for who in owners:
+            query('UPDATE member SET role = %s WHERE "userId" = %s', "owner",
+                  *self.accounts(who.email))
+        for user, notified in zip(users, [[], [CUSTOMER]]):
+            self.set_active(user, False)
+            same(query("SELECT customer FROM notices WHERE kind = 'no_owner'"), notified)
+
+    def an_organization_has_more_than_100_members(self) -> None:
+        for number in range(101):
+            self.stage.customer.assign(person(f"crowd{number}"))
+        self.stage.settle()
+        self.invite(person("further"))
+        session = self.enter(self.administrator)
+        everybody = {"organizationId": ORGANIZATION, "membersLimit": "1000"}
+        assert len(ok(read(session, "get-full-organization", **everybody))["members"]) > 101
 
     def the_guide_quotes_the_example(self) -> None:
         guide = (ROOT / "docs/guides/better-auth.md").read_text()

@@ -9,11 +9,11 @@ if (!customer || !organizationId) {
 }
 const { issuer, provider } = customer;
 
-const { rowCount } = await pool.query(
-  'UPDATE organization SET customer = $1 WHERE id = $2 AND coalesce(customer, $1) = $1',
+const updated = await pool.query(
+  'UPDATE organization SET customer = $1 WHERE id = $2 AND coalesce(customer, $1) = $1 RETURNING name',
   [name, organizationId],
 );
-if (!rowCount)
+if (!updated.rowCount)
   throw new Error(`The organization ${organizationId} is unknown, or another customer's.`);
 
 // An unverified email may be a colleague's, whose user and roles the account would get.
@@ -28,6 +28,7 @@ for (const { id, ...details } of rows) {
   await rollcall.add(name, id, { ...details, issuer });
 }
 
-console.log('Left out:', await rollcall.connect(name, { issuer, provider }));
+const settings = { display_name: updated.rows[0].name };
+console.log('Left out:', await rollcall.connect(name, { issuer, provider, settings }));
 console.log(await rollcall.link(name));
 await pool.end();

@@ -3,7 +3,10 @@
 import { randomUUID } from 'node:crypto';
 import type { PoolClient } from 'pg';
 import type { Account } from 'rollcall-client';
+import { warning } from './notices.js';
 import { organizationOf, setTeams } from './teams.js';
+
+const NO_OWNER = 'Your last owner has left. Ask our support to name another.';
 
 export async function create(db: PoolClient, account: Account): Promise<string> {
   // A removed member who signs in again keeps the login.
@@ -30,8 +33,7 @@ export async function changed(db: PoolClient, account: Account): Promise<void> {
   if (account.open) {
     await saveMember(db, organizationId, account);
   } else {
-    const sql = 'DELETE FROM member WHERE "organizationId" = $1 AND "userId" = $2';
-    await db.query(sql, [organizationId, account.id]);
+    await deleteMember(db, organizationId, account);
   }
   if (account.erased) await erase(db, account);
 }
@@ -53,6 +55,24 @@ async function saveMember(db: PoolClient, organizationId: string, account: Accou
      VALUES (gen_random_uuid(), $1, $2, coalesce($3, 'member'), now())`,
     values,
   );
+}
+
+/** Only an owner can name another, so your staff must help when the last one leaves. */
+async function deleteMember(
+  db: PoolClient,
+  organizationId: string,
+  account: Account,
+): Promise<void> {
+  const { rows } = await db.query(
+    'DELETE FROM member WHERE "organizationId" = $1 AND "userId" = $2 RETURNING role',
+    [organizationId, account.id],
+  );
+  if (!rows[0]?.role.split(',').includes('owner')) return;
+  const owners = await db.query(
+    `SELECT FROM member WHERE "organizationId" = $1 AND 'owner' = ANY(string_to_array(role, ','))`,
+    [organizationId],
+  );
+  if (!owners.rowCount) await warning(db, account.customer, 'no_owner', NO_OWNER);
 }
 
 /** A login that has another organization or another way to sign in keeps its name and email. */

@@ -4,6 +4,7 @@ import type { BetterAuthOptions } from 'better-auth';
 import { organization } from 'better-auth/plugins/organization';
 import { guard } from './guard.js';
 import { organizationHooks } from './organization-hooks.js';
+import { originsOf } from './origins.js';
 import { newPool } from './rollcall.js';
 import { customers, setting } from './settings.js';
 import { addTickets, resolveUser } from './sign-in.js';
@@ -13,6 +14,8 @@ const column = { type: 'string', required: false, input: false } as const;
 
 const organizations = organization({
   organizationHooks,
+  // Provisioning passes the default of 100, and lists of members and invitations would then fail.
+  membershipLimit: 1_000_000,
   teams: { enabled: true },
   requireEmailVerificationOnInvitation: true,
   schema: {
@@ -43,7 +46,7 @@ const singleSignOn = sso({
 export const options = {
   baseURL: setting('BETTER_AUTH_URL'),
   secret: setting('BETTER_AUTH_SECRET'),
-  trustedOrigins: customers.map(({ issuer }) => new URL(issuer).origin),
+  trustedOrigins: customers.flatMap(({ issuer }) => originsOf(issuer)),
   telemetry: { enabled: false },
   emailAndPassword: { enabled: true },
   database: newPool(),
