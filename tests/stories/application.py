@@ -26,9 +26,9 @@ class Application:
         self.call("refuseWebhooks", self.customer, refuses)
 
     def warnings(self):
-        """Returns the kinds that the library's callback has begun and not ended."""
+        """Returns the server's kinds that the library's callback has begun and not ended."""
         rows = self.call("query", "SELECT kind FROM warnings WHERE customer = ?", self.customer)
-        return [row["kind"] for row in rows]
+        return [row["kind"] for row in rows if not row["kind"].startswith("second_account:")]
 
     def user_id(self, account):
         row, = self.call("query", "SELECT user_id FROM accounts WHERE id = ?", account)

@@ -113,9 +113,10 @@ class Oracle:
             assert user_id in users, f"{row} is open without an active user"
             assert row["owner"] not in self.memory.withheld, f"{row} is back after its removal"
             self.compare(row, users[user_id], groups)
+        # Provisioning also waits for an unbound account that going live has closed.
+        unbound = {row["email"] for row in self.accounts().values() if not row["user_id"]}
         for user in users.values():
-            is_excused = user["displayName"] in self.memory.removed or any(
-                row["email"] == user["userName"] and not row["user_id"] for row in rows)
+            is_excused = user["displayName"] in self.memory.removed or user["userName"] in unbound
             if is_complete or "provision" in self.app.options and not is_excused:
                 assert user["id"] in bound, f"{user['displayName']} has no open account"
         if "group" in self.app.options:

@@ -58,7 +58,8 @@ export class Writer<C> {
     if (step.do === 'connect') await this.copy?.groups.closeFormer();
     if (step.do === 'connect' || step.do === 'settle') this.survey.isRequested = true;
     const accounts = await this.#loadScope(step);
-    const outcome = decide(this.customer, accounts, { ...step, tickets, provision });
+    const members = Boolean(this.app.listMembers);
+    const outcome = decide(this.customer, accounts, { ...step, tickets, provision, members });
     if (outcome.kind === 'question') return outcome;
 
     const before = new Map(accounts.map((account) => [account.id, account]));

@@ -1,6 +1,7 @@
 """A customer's life: it connects, goes live, changes its provider, and leaves."""
 from .binding import set_user_id
 from .draft import Draft
+from .forgotten import second_account_warnings
 from .identity import spell
 from .issuers import FORMER, is_same_tenant, uses_issuer
 from .messages import Status
@@ -73,7 +74,7 @@ def _forget_keys(draft: Draft) -> None:
 def settle(draft: Draft, status: Status) -> None:
     """Takes the directory's status. Once it is live, no session remains that no user stands for."""
     if status.warnings is not None:
-        draft.customer.warnings = dict(status.warnings)
+        draft.customer.warnings = {**status.warnings, **second_account_warnings(draft.customer)}
     if not status.live:
         draft.customer.live = False
         return

@@ -72,6 +72,7 @@ class Draft:
         if account.open:
             self.end_sessions(account)
         account.open = False
+        account.unproven = False
         account.withheld = False
 
 

@@ -3,7 +3,7 @@
 But a contractor may later be hired and provisioned. When that user leaves, the guest account must
 close too, or its password would go on working.
 """
-from .binding import key_of, set_user_id
+from .binding import key_of, set_open, set_user_id
 from .draft import Draft
 from .identity import Identity, same_address
 from .issuers import all_subjects_are_keys, has_subject, same_issuer
@@ -16,7 +16,7 @@ DELETED_USERS_KEPT = 100
 def exempt(account: Account) -> Account:
     set_user_id(account, None)
     account.guest = True
-    account.open = True
+    set_open(account)
     account.roles = None
     account.user_key = None
     return account

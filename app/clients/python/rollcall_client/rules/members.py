@@ -1,6 +1,7 @@
 """What the application itself does to an account."""
-from .binding import Evidence, attach, forget_identity, is_invitation, key_of, update
+from .binding import Evidence, attach, forget_identity, is_invitation, key_of, set_open, update
 from .draft import Draft
+from .forgotten import end_warning_about
 from .identity import lasting_key, lasting_subject, same_address, spell
 from .issuers import same_issuer, uses_issuer
 from .messages import NotFound, User
@@ -13,6 +14,8 @@ def add(draft: Draft, step: Add) -> Verdict:
     if _invites_member(draft, step):
         return Refusal("exists")
     account = draft.find_or_create(step.account)
+    if step.open is False:
+        end_warning_about(draft, account)
     if account.user_id or account.erased:
         return Accepted(account)
 
@@ -25,7 +28,7 @@ def add(draft: Draft, step: Add) -> Verdict:
     if step.open is False:
         draft.close(account)
     if step.open:
-        account.open = True
+        set_open(account)
 
     # Once an account has a stamp, the library knows its binding better than the application does.
     if step.user_id and not account.stamp:

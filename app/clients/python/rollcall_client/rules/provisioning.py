@@ -1,7 +1,8 @@
 """Which users get an account before their first sign-in."""
-from .binding import Evidence, attach, has_name_of, update
+from .binding import Evidence, attach, awaits_user, has_name_of, update
 from .draft import Draft
 from .events import find_account, follow
+from .forgotten import warn_of_second_account
 from .messages import Found, User
 from .records import Account, Customer
 from .removal import replace_removed, successor_of
@@ -23,7 +24,9 @@ def provide(draft: Draft, person: Found) -> None:
     known = find_account(draft, person.user)
     if not known:
         if not _may_have_account(draft, person.user):
-            _fill(draft, draft.create(), person)
+            account = draft.create()
+            _fill(draft, account, person)
+            warn_of_second_account(draft, account, person.user)
     elif known.removed:
         _provide_again(draft, known, person)
     elif not known.stamp:  # The application has added it since the user's last event.
@@ -41,7 +44,7 @@ def _provide_again(draft: Draft, removed: Account, person: Found) -> None:
 
 def _may_have_account(draft: Draft, user: User) -> bool:
     """Only a sign-in can show whether a guest or an older account with this email is the user's."""
-    unbound = [account for account in draft.accounts if account.open and not account.user_id]
+    unbound = [account for account in draft.accounts if awaits_user(account)]
     return any(has_name_of(account, user) or account.namesake == user.id for account in unbound)
 
 

@@ -2,6 +2,7 @@
 from .binding import Evidence, attach, forget_identity, key_of, update
 from .checks import NOBODY, ask_for_own_user, decide_by_answer, decide_locally, refuse_closed
 from .draft import Draft
+from .forgotten import warn_of_second_account
 from .guests import close_guest_of_deleted_user
 from .identity import Claims, Identity, identify, lasting_key, same_address
 from .issuers import has_subject, same_issuer, uses_issuer
@@ -66,6 +67,8 @@ def _admit_user(draft: Draft, who: Identity, key: str | None, answer: Found) -> 
         update(draft, account, answer, Evidence.STATE)
     _remember_sign_in(account, who, key)
     _forget_removed(draft, who, key)
+    if not known:
+        warn_of_second_account(draft, account, user)
     return Accepted(account)
 
 

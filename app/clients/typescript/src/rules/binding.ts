@@ -28,9 +28,19 @@ export function enteredWithAnotherKey(account: Account, key: User['externalId'])
   return Boolean(key) && account.entered_key !== null && account.entered_key !== key;
 }
 
+/** Returns true if the account is unbound, and is open or was closed only for lack of a user. */
+export function awaitsUser(account: Account): boolean {
+  return !account.user_id && (account.open || account.unproven);
+}
+
+export function setOpen(account: Account): void {
+  if (!account.open) account.unproven = false;
+  account.open = true;
+}
+
 /** An invitation is known only by its email, because it has had neither a user nor a sign-in. */
 export function isInvitation(account: Account): boolean {
-  return account.open && !account.user_id && !account.subject;
+  return awaitsUser(account) && !account.subject;
 }
 
 /** An inactive user takes no invitation, which may be meant for a new person with that email. */
@@ -78,6 +88,7 @@ export function attach(draft: Draft, account: Account, user: User): void {
   }
   const hadThisUser = account.user_id === user.id || account.former_ids.includes(user.id);
   if (!hadThisUser) account.leaver = null;
+  if (awaitsUser(account)) setOpen(account);
   setUserId(account, user.id);
   account.guest = false;
 }

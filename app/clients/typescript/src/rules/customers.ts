@@ -1,6 +1,7 @@
 // A customer's life: it connects, goes live, changes its provider, and leaves.
 import { setUserId } from './binding.js';
 import type { Draft } from './draft.js';
+import { secondAccountWarnings } from './forgotten.js';
 import { spell } from './identity.js';
 import { FORMER, isSameTenant, usesIssuer } from './issuers.js';
 import type { Status } from './messages.js';
@@ -70,7 +71,8 @@ function forgetKeys({ customer, accounts }: Draft): void {
 /** Takes the directory's status. Once it is live, no session may remain that no user stands for. */
 export function settle(draft: Draft, { live, warnings }: Status): void {
   if (warnings) {
-    draft.customer.warnings = Object.fromEntries(warnings.map((one) => [one.kind, one.message]));
+    const standing = Object.fromEntries(warnings.map((one) => [one.kind, one.message]));
+    draft.customer.warnings = { ...standing, ...secondAccountWarnings(draft.customer) };
   }
   if (!live) {
     delete draft.customer.live;

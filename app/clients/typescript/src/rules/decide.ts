@@ -4,6 +4,7 @@ import { check } from './checks.js';
 import { connect, disconnect, settle } from './customers.js';
 import { Draft, Unanswered } from './draft.js';
 import { offer, receive } from './events.js';
+import { endSettledWarnings } from './forgotten.js';
 import { exempt } from './guests.js';
 import { add, bind, erase } from './members.js';
 import { provide } from './provisioning.js';
@@ -20,6 +21,7 @@ export function decide(customer: Customer, accounts: Account[], step: Step): Out
   const draft = new Draft(customer, accounts, step.answers ?? {}, step);
   try {
     const verdict = take(draft, step);
+    endSettledWarnings(draft);
     const ended = [...draft.ended].sort();
     return {
       ...verdict,

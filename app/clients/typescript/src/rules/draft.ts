@@ -79,6 +79,7 @@ export class Draft {
   close(account: Account): void {
     if (account.open) this.endSessions(account);
     account.open = false;
+    account.unproven = false;
     delete account.withheld;
   }
 }

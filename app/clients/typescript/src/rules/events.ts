@@ -1,7 +1,15 @@
 // What the messages of a webhook do to a customer's accounts.
-import { attach, enteredWithAnotherKey, invitationFor, update, type Evidence } from './binding.js';
+import {
+  attach,
+  awaitsUser,
+  enteredWithAnotherKey,
+  invitationFor,
+  update,
+  type Evidence,
+} from './binding.js';
 import { deleteDirectory, loseDirectory, settle } from './customers.js';
 import type { Draft } from './draft.js';
+import { suspendUnassigned } from './forgotten.js';
 import { rememberDeletedUser, watchGuests } from './guests.js';
 import { erase } from './members.js';
 import { hasSubject } from './issuers.js';
@@ -84,10 +92,14 @@ function apply(draft: Draft, message: Message): void {
     case 'sync.finished': {
       const wasOvertaken = sequence < draft.customer.sequence;
       closeMissing(draft, message.data.from);
+      // The sync may stand for a lost `directory.live`, which only provisioning can notice.
+      const wasRehearsal = Boolean(draft.features.provision) && !draft.customer.live;
+      if (message.data.live) suspendUnassigned(draft, wasRehearsal);
       settle(draft, wasOvertaken ? { live: message.data.live } : message.data);
       break;
     }
     case 'directory.live':
+      if (message.data.live) suspendUnassigned(draft, true);
       settle(draft, message.data);
       break;
     case 'directory.warning':
@@ -177,7 +189,7 @@ function hasKeyAsSubject(customer: Customer, account: Account, key: string): boo
 
 export function needsUser(customer: Customer, account: Account): boolean {
   const isExempt = account.guest || account.removed;
-  return customer.connected && account.open && !account.user_id && !isExempt;
+  return customer.connected && awaitsUser(account) && !isExempt;
 }
 
 /**

@@ -1,6 +1,6 @@
 // Guests are exempt from the directory. But a contractor may later be hired and provisioned. When
 // that user leaves, the guest account must close too, or its password would go on working.
-import { keyOf, setUserId } from './binding.js';
+import { keyOf, setOpen, setUserId } from './binding.js';
 import type { Draft } from './draft.js';
 import { sameAddress, type Identity } from './identity.js';
 import { allSubjectsAreKeys, hasSubject, sameIssuer } from './issuers.js';
@@ -12,7 +12,7 @@ const DELETED_USERS_KEPT = 100;
 export function exempt(account: Account): Account {
   setUserId(account, null);
   account.guest = true;
-  account.open = true;
+  setOpen(account);
   account.roles = null;
   account.user_key = null;
   return account;

@@ -1,6 +1,7 @@
 // What the application itself does to an account.
-import { attach, forgetIdentity, isInvitation, keyOf, update } from './binding.js';
+import { attach, forgetIdentity, isInvitation, keyOf, setOpen, update } from './binding.js';
 import type { Draft } from './draft.js';
+import { endWarningAbout } from './forgotten.js';
 import { lastingKey, lastingSubject, sameAddress, spell } from './identity.js';
 import { sameIssuer, usesIssuer } from './issuers.js';
 import type { Account } from './records.js';
@@ -10,6 +11,7 @@ import { accepted, refused, type Details, type Verdict } from './steps.js';
 export function add(draft: Draft, id: string, details: Details): Verdict {
   if (invitesMember(draft, id, details)) return refused('exists');
   const account = draft.findOrCreate(id);
+  if (details.open === false) endWarningAbout(draft, account);
   if (account.user_id || account.erased) return accepted(account);
 
   account.name = details.name || account.name;
@@ -21,7 +23,7 @@ export function add(draft: Draft, id: string, details: Details): Verdict {
   }
   addKey(draft, account, details);
   if (details.open === false) draft.close(account);
-  if (details.open) account.open = true;
+  if (details.open) setOpen(account);
 
   // Once an account has a stamp, the library knows its binding better than the application does.
   if (details.user_id && !account.stamp) {

@@ -1,7 +1,8 @@
 // Which users get an account before their first sign-in.
-import { attach, hasNameOf, update } from './binding.js';
+import { attach, awaitsUser, hasNameOf, update } from './binding.js';
 import type { Draft } from './draft.js';
 import { findAccount, follow } from './events.js';
+import { warnOfSecondAccount } from './forgotten.js';
 import type { Found, User } from './messages.js';
 import type { Account, Customer } from './records.js';
 import { replaceRemoved, successorOf } from './removal.js';
@@ -21,7 +22,10 @@ export function provide(draft: Draft, person: Found): void {
   if (!isDueAnAccount(draft.customer, person)) return;
   const known = findAccount(draft, person.user);
   if (!known) {
-    if (!mayHaveAccount(draft, person.user)) fill(draft, draft.create(), person);
+    if (mayHaveAccount(draft, person.user)) return;
+    const account = draft.create();
+    fill(draft, account, person);
+    warnOfSecondAccount(draft, account, person.user);
   } else if (known.removed) {
     provideAgain(draft, known, person);
   } else if (!known.stamp) {
@@ -40,7 +44,7 @@ function provideAgain(draft: Draft, removed: Account, person: Found): void {
 
 /** Only a sign-in can show whether a guest or an older account with this email is the user's. */
 function mayHaveAccount(draft: Draft, user: User): boolean {
-  const unbound = draft.accounts.filter((account) => account.open && !account.user_id);
+  const unbound = draft.accounts.filter(awaitsUser);
   return unbound.some((account) => hasNameOf(account, user) || account.namesake === user.id);
 }
 

@@ -48,7 +48,7 @@ type History = {
   user_key: string | null;
   /** The directory's sequence number at the time of the newest data. */
   stamp: number;
-  /** The account may have a session whose sign-in found no user. */
+  /** If open, it may have a session whose sign-in found no user. If closed, it only lacks a user. */
   unproven: boolean;
   /** `left` after a deactivation, and `restored` if a backup of Rollcall has undone that. */
   leaver: 'left' | 'restored' | null;

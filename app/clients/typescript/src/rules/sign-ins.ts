@@ -2,6 +2,7 @@
 import { attach, forgetIdentity, keyOf, update } from './binding.js';
 import { NOBODY, askForOwnUser, decideByAnswer, decideLocally, refuseClosed } from './checks.js';
 import type { Draft } from './draft.js';
+import { warnOfSecondAccount } from './forgotten.js';
 import { closeGuestOfDeletedUser } from './guests.js';
 import { identify, lastingKey, sameAddress, type Claims, type Identity } from './identity.js';
 import { hasSubject, sameIssuer, usesIssuer } from './issuers.js';
@@ -62,6 +63,7 @@ function admitUser(draft: Draft, who: Identity, key: string | null, answer: Foun
   }
   rememberSignIn(account, who, key);
   forgetRemoved(draft, who, key);
+  if (!known) warnOfSecondAccount(draft, account, user);
   return accepted(account);
 }
 

@@ -52,8 +52,8 @@ export type Parameter = 'id' | 'externalId' | 'userName' | 'email';
 /** The answers of /access so far, under `parameter=value`. */
 export type Answers = Record<string, Answer>;
 
-/** The options of the library that change a rule. */
-export type Features = { tickets?: boolean; provision?: boolean };
+/** The options of the library that change a rule. `members` says that `Members` runs the engine. */
+export type Features = { tickets?: boolean; provision?: boolean; members?: boolean };
 
 export type Step = { answers?: Answers } & Features &
   (

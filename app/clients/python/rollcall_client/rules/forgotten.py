@@ -1,0 +1,78 @@
+"""People whom the provider had not assigned when their directory went live."""
+from .binding import entered_with_another_key, has_name_of
+from .draft import Draft
+from .issuers import same_issuer
+from .messages import User
+from .records import Account, Customer
+
+#: The id of the closed account completes this kind, so that each warning ends by itself.
+SECOND_ACCOUNT = "second_account:"
+SECOND_ACCOUNTS_KEPT = 100
+
+
+def suspend_unassigned(draft: Draft, has_just_gone_live: bool) -> None:
+    """An account that was added after `connect` has no user that going live could deactivate.
+
+    Since `check` now refuses it, it closes until a user is bound to it, and `changed` tells the
+    application. Without `has_just_gone_live` only accounts in use close, and later invitations
+    stay open.
+    """
+    if draft.features.members:  # `Members` keeps them as unmanaged.
+        return
+    for account in draft.accounts:
+        if not account.open or account.user_id:
+            continue
+        if account.guest or account.removed:
+            continue
+        if has_just_gone_live or account.unproven or account.ticket:
+            draft.close(account)
+            account.unproven = True
+
+
+def warn_of_second_account(draft: Draft, created: Account, user: User) -> None:
+    """A forgotten person who is assigned later gets a new user, as a newcomer with that email does.
+
+    Only the customer can tell them apart, so the new account causes a warning.
+    """
+    if draft.features.members:  # `Members` lists such a person as waiting.
+        return
+    first = draft.find(lambda one: _was_never_assigned(one) and _may_own(one, created, user))
+    if not first:
+        return
+    warnings = draft.customer.warnings
+    warnings[SECOND_ACCOUNT + first.id] = (
+        f"The user {user.id} got a new account, although the closed account {first.id} has that "
+        "email. If both belong to one person, ask support to bind the closed account to this user."
+    )
+    for kind in list(second_account_warnings(draft.customer))[:-SECOND_ACCOUNTS_KEPT]:
+        del warnings[kind]
+
+
+def _was_never_assigned(account: Account) -> bool:
+    return _is_closed_and_kept(account) and account.user_id is not None and not account.user_key
+
+
+def _is_closed_and_kept(account: Account) -> bool:
+    return not account.open and not account.removed and not account.erased
+
+
+def _may_own(account: Account, created: Account, user: User) -> bool:
+    if account.subject and created.subject and same_issuer(account.issuer, created.issuer):
+        return False  # The same subject would have found this account.
+    return has_name_of(account, user) and not entered_with_another_key(account, user.external_id)
+
+
+def second_account_warnings(customer: Customer) -> dict[str, str]:
+    warnings = customer.warnings.items()
+    return {kind: message for kind, message in warnings if kind.startswith(SECOND_ACCOUNT)}
+
+
+def end_warning_about(draft: Draft, account: Account) -> None:
+    draft.customer.warnings.pop(SECOND_ACCOUNT + account.id, None)
+
+
+def end_settled_warnings(draft: Draft) -> None:
+    """Ends the warnings about accounts that this decision has reopened, removed or erased."""
+    for account in draft.accounts:
+        if not _is_closed_and_kept(account):
+            end_warning_about(draft, account)

@@ -1,0 +1,55 @@
+#!/usr/bin/python3 -B
+# test: database/forgotten_people_are_reported_in_python needs=clients python
+# test: database/forgotten_people_are_reported_in_typescript needs=clients typescript
+"""The application hears of people whom the provider had not assigned at going live."""
+from rig import OKTA, calls, claims, run
+from scim import same
+
+
+def _forget(app, customer, *people):
+    for person in people:
+        app.call("add", customer.name, person, email=claims(person)["email"])
+    app.call("connect", customer.name, **OKTA)
+    customer.go_live()
+    app.receive(customer)
+
+
+def _warned():
+    """Returns the ids of the accounts whose warnings stand in the application."""
+    standing = dict(zip(calls("warning", "kind"), calls("warning", "message")))
+    return [kind.removeprefix("second_account:") for kind, message in standing.items()
+            if message and kind.startswith("second_account:")]
+
+
+def a_member_from_the_rehearsal_is_closed_until_assigned(app, customer):
+    app.call("add", customer.name, "ann", email=claims("ann")["email"])
+    app.call("check", customer.name, "ann")
+    customer.go_live()
+    app.receive(customer)
+    same(calls("changed", "open"), [False])
+
+    customer.assign("ann")
+    app.receive(customer)
+    same(calls("changed", "open"), [False, True])
+    same(app.call("admit", customer.name, claims("ann"))["id"], "ann")
+
+
+def each_second_account_has_a_warning_until_it_is_settled(app, customer):
+    people = ["ann", "bob", "cy", "dee"]
+    _forget(app, customer, *people)
+    users = [customer.assign(person) for person in people]
+    app.call("admit", customer.name, claims("ann"))
+    same(_warned(), ["ann"])
+    app.receive(customer)
+    app.call("connect", customer.name, **OKTA)
+    same(sorted(_warned()), people)
+
+    app.call("bind", customer.name, "ann", users[0])
+    app.call("add", customer.name, "bob", open=False)
+    app.call("remove", customer.name, "cy")
+    same(_warned(), ["dee"])
+    same(app.call("admit", customer.name, claims("ann"))["id"], "ann")
+
+
+run(globals(), provision=True, records=True,
+    callbacks=["changed", "end_sessions", "failed", "warning"])
