@@ -7,5 +7,5 @@ export default [
     { languageOptions: { globals: globals.browser } },
     // Tests run in Node.js, and pass functions to the browser.
     { files: ['tests/**', 'deploy/**', 'app/clients/**'], languageOptions: { globals: globals.node } },
-    ...typescript.configs.recommended.map(config => ({ ...config, files: ['**/*.ts'] })),
+    ...typescript.configs.recommended.map(config => ({ ...config, files: ['**/*.{ts,tsx}'] })),
 ];

@@ -1,0 +1,93 @@
+import type { MembersStatus } from 'rollcall-client';
+import { disconnect, invite } from '@/app/actions';
+import { requireAdmin } from '@/lib/auth';
+import { db } from '@/lib/db';
+import { members } from '@/lib/members';
+import { LinkForm } from './link-form';
+
+type Waiting = MembersStatus['waiting'];
+
+const STATES = {
+  off: 'Connect your identity provider to add and remove members automatically.',
+  rehearsal:
+    'The set-up has begun. New members and roles apply once you go live on the set-up page.',
+  live: 'Your identity provider adds and removes members.',
+};
+
+export default async function Settings({ params }: PageProps<'/customers/[customer]/settings'>) {
+  const { id, name } = await requireAdmin((await params).customer);
+  const { state, warnings, waiting, unmanaged } = await members.status(id);
+  return (
+    <>
+      <h1>Settings of {name}</h1>
+      {warnings.map((warning) => (
+        <p key={warning} role="alert">
+          {warning}
+        </p>
+      ))}
+      <h2>Provisioning</h2>
+      <p>{STATES[state]}</p>
+      <LinkForm customer={id} isConnected={state !== 'off'} />
+      {state !== 'off' && (
+        <form action={disconnect}>
+          <input type="hidden" name="customer" value={id} />
+          <button>Disconnect, and keep all members</button>
+        </form>
+      )}
+      {waiting.length > 0 && <WaitingPeople customerId={id} people={waiting} />}
+      {state === 'live' && unmanaged.length > 0 && <UnmanagedMembers ids={unmanaged} />}
+    </>
+  );
+}
+
+async function WaitingPeople({ customerId, people }: { customerId: string; people: Waiting }) {
+  const invitations = await db.invitation.findMany({ where: { customerId } });
+  const invited = new Set(invitations.map(({ email }) => email));
+  return (
+    <section id="waiting">
+      <h2>People who wait</h2>
+      <p>Your identity provider has assigned these people, but they are not members yet.</p>
+      <ul>
+        {people.map((person, index) => (
+          <li key={index}>
+            <div>
+              <b>{person.name}</b> {person.email}
+              <small>{reasonOf(person)}</small>
+            </div>
+            {person.email && (
+              <form action={invite}>
+                <input type="hidden" name="customer" value={customerId} />
+                <input type="hidden" name="email" value={person.email} />
+                <button>
+                  {invited.has(person.email.toLowerCase()) ? 'Invite again' : 'Invite'}
+                </button>
+              </form>
+            )}
+          </li>
+        ))}
+      </ul>
+    </section>
+  );
+}
+
+function reasonOf({ email, former, removed }: Waiting[number]): string {
+  if (!email) return 'Your identity provider has sent no email.';
+  if (removed) return 'This person was removed here.';
+  if (former) return 'Another member has had this email. Invite only if this is the same person.';
+  return 'The email is outside your proved domain, or its login is not verified.';
+}
+
+async function UnmanagedMembers({ ids }: { ids: string[] }) {
+  const users = await db.user.findMany({ where: { id: { in: ids } }, orderBy: { email: 'asc' } });
+  return (
+    <section id="unmanaged">
+      <h2>Unmanaged members</h2>
+      <p>Your identity provider cannot remove these members until you assign them there.</p>
+      <ul>
+        {users.map(({ id, email }) => (
+          <li key={id}>{email}</li>
+        ))}
+      </ul>
+    </section>
+  );
+}

@@ -1,0 +1,3 @@
+import { members } from '@/lib/members';
+
+export const POST = members.webhook;

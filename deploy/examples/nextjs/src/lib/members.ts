@@ -1,0 +1,73 @@
+// Keeps the table of memberships in step with each customer's identity provider.
+import type { Prisma, User } from '@prisma/client';
+import { Members, prisma } from 'rollcall-client';
+import { db } from './db';
+import { setting } from './settings';
+
+type Tx = Prisma.TransactionClient;
+
+export const members = new Members<Tx>({
+  url: setting('ROLLCALL_URL'),
+  token: setting('ROLLCALL_TOKEN'),
+  secret: setting('WEBHOOK_SECRET'),
+  database: prisma(db),
+
+  async list(tx, customerId, ids) {
+    const memberships = await tx.membership.findMany({
+      where: { customerId, userId: ids ? { in: ids } : undefined },
+      include: { user: true },
+    });
+    return memberships.map(({ role, user }) => ({
+      id: user.id,
+      name: user.name,
+      email: user.emailVerified ? user.email : null,
+      keep: role === 'owner',
+    }));
+  },
+
+  // A provider can send any email. A person outside the proved domain waits for an invitation.
+  async create(tx, person) {
+    const email = person.email?.toLowerCase();
+    if (!email || !(await ownsDomain(tx, person.customer, email))) return null;
+    const data = { name: person.name, email, emailVerified: new Date() };
+    await tx.user.createMany({ data, skipDuplicates: true });
+    const user = await tx.user.findUniqueOrThrow({ where: { email } });
+    return user.emailVerified ? user.id : null;
+  },
+
+  async changed(tx, { customer: customerId, id: userId, open, roles, email }) {
+    const membership = { customerId, userId };
+    const user = await tx.user.findUnique({ where: { id: userId } });
+    if (!open || !user) {
+      await tx.membership.deleteMany({ where: membership });
+      return;
+    }
+    await tx.membership.createMany({ data: membership, skipDuplicates: true });
+    if (roles) {
+      await tx.membership.updateMany({
+        where: { ...membership, role: { not: 'owner' } },
+        data: { role: roles.includes('admin') ? 'admin' : 'member' },
+      });
+    }
+    if (email) await rename(tx, customerId, user, email.toLowerCase());
+  },
+});
+
+async function ownsDomain(tx: Tx, customerId: string, email: string): Promise<boolean> {
+  const { provedDomain } = await tx.customer.findUniqueOrThrow({ where: { id: customerId } });
+  return provedDomain !== null && email.endsWith(`@${provedDomain}`);
+}
+
+/**
+ * Whoever reads the new mailbox gets the login. So a provider changes an email only within its
+ * proved domain, and never that of an owner or of another customer's member.
+ */
+async function rename(tx: Tx, customerId: string, user: User, email: string): Promise<void> {
+  if (await tx.user.findUnique({ where: { email } })) return;
+  if (!(await ownsDomain(tx, customerId, user.email))) return;
+  if (!(await ownsDomain(tx, customerId, email))) return;
+  await tx.user.updateMany({
+    where: { id: user.id, memberships: { every: { customerId, role: { not: 'owner' } } } },
+    data: { email },
+  });
+}

@@ -1,0 +1,220 @@
+"""The life of two customers in deploy/examples/nextjs. The cases build on each other.
+
+The shared life is for applications that call `admit`, so this test uses only its stage.
+"""
+
+import re
+import secrets
+from contextlib import ExitStack
+from pathlib import Path
+from typing import Callable
+
+from harness import down, report, up
+from life import Browser, Person, Stage, person
+from life.story import passes
+from postgres import query
+from scim import patch_body, same
+from vendor import ask
+from visitor import Visitor
+from web import connections
+
+APP = Path(__file__).resolve().parents[3] / "build/nextjs"
+BIRCH = "/customers/birch"
+OAK = "/customers/oak"
+SETTINGS = f"{BIRCH}/settings"
+
+
+def start(stage: Stage) -> None:
+    for role in "admin", "member":
+        ask(201, "POST", "/roles", {"name": role})
+    stage.variables.update(
+        CHECKPOINT_DISABLE="1",
+        NEXT_TELEMETRY_DISABLED="1",
+        NEXTAUTH_SECRET=secrets.token_hex(),
+        NEXTAUTH_URL=stage.url,
+        ROLLCALL_TOKEN=stage.environment("support")["ROLLCALL_TOKEN"],
+    )
+    query(stage.run("npm", "run", "--silent", "tables", cwd=APP))
+    query((APP / "prisma/seed.sql").read_text())
+    stage.serve("node_modules/.bin/next", "start", "--hostname", "127.0.0.1", cwd=APP)
+
+
+def members_of(customer: str) -> dict[str, str]:
+    """Returns the role of each member's email."""
+    sql = """SELECT json_object_agg(email, role) FROM "Membership" JOIN "User" ON id = "userId"
+             WHERE "customerId" = %s"""
+    return query(sql, customer)[0]
+
+
+class Life:
+    def __init__(self, stage: Stage) -> None:
+        self.stage = stage
+        self.birch = stage.customer
+        self.users: dict[str, str] = {}  # The ids in Birch's directory, by name.
+        self.ann = Visitor(stage, "ann@birch.example")
+        self.bob = Visitor(stage, "bob@birch.example")
+        self.dee = Visitor(stage, "dee@oak.example")
+
+    def cases(self) -> list[Callable[[], None]]:
+        return [
+            self.an_owner_gets_a_set_up_link,
+            self.going_live_keeps_the_owner_and_the_assigned_members,
+            self.a_new_colleague_gets_a_login_and_a_role,
+            self.a_leaver_loses_one_customer_and_keeps_the_other,
+            self.a_provider_cannot_attach_a_login_outside_its_domain,
+            self.only_the_customers_administrators_use_its_settings,
+            self.an_invited_person_is_managed_by_the_provider,
+            self.a_deleted_person_cannot_accept_an_invitation,
+            self.a_provider_renames_only_logins_that_are_its_own,
+            self.an_unverified_login_and_a_leavers_email_keep_people_waiting,
+            self.people_sign_in_during_an_outage_of_rollcall,
+            self.the_settings_show_a_warning_until_it_ends,
+            self.disconnecting_keeps_the_members,
+        ]
+
+    def assign(self, who: Person) -> None:
+        self.users[who.name] = self.birch.assign(who)
+        self.stage.settle()
+
+    def set_active(self, name: str, active: bool) -> None:
+        self.birch.set_active(self.users[name], active)
+        self.stage.settle()
+
+    def rename(self, name: str, email: str) -> None:
+        body = patch_body(("replace", "userName", email))
+        self.birch.scim(200, "PATCH", f"/Users/{self.users[name]}", body)
+        self.stage.settle()
+
+    def section(self, name: str) -> str:
+        return "".join(self.ann.elements(SETTINGS, "section", f'id="{name}"'))
+
+    def invite(self, who: Person) -> Visitor:
+        self.assign(who)
+        self.ann.press(SETTINGS, who.email)
+        return Visitor(self.stage, who.email)
+
+    def an_owner_gets_a_set_up_link(self) -> None:
+        for owner, customer in (self.ann, "birch"), (self.dee, "oak"):
+            page = owner.press(f"/customers/{customer}/settings", "set-up link", provider="okta")
+            [token] = re.findall(r'<a href="http[^"]*#([^"]+)"', page.text)
+            link = ask(200, "GET", "/whoami", None, {"Authorization": f"Bearer {token}"})
+            same([link["role"], link["directory"]], ["setup", customer])
+
+    def going_live_keeps_the_owner_and_the_assigned_members(self) -> None:
+        self.assign(person("bob"))
+        assert "cy@birch.example" in members_of("birch")
+        self.birch.configure(live=True)
+        self.stage.settle()
+        same(members_of("birch"), {"ann@birch.example": "owner", "bob@birch.example": "member"})
+        assert "ann@birch.example" in self.section("unmanaged")
+        self.assign(person("ann"))
+        same(self.section("unmanaged"), "")
+        same(members_of("birch")["ann@birch.example"], "owner")
+
+    def a_new_colleague_gets_a_login_and_a_role(self) -> None:
+        self.assign(Person("eve", "Eve@Birch.example", "k-eve"))
+        eve = Visitor(self.stage, "eve@birch.example")
+        same([eve.enters(BIRCH), eve.enters(SETTINGS), eve.enters(OAK)], [True, False, False])
+        self.birch.push_group("Admins", self.users["eve"])
+        ask(200, "PUT", f"{self.birch.root}/mappings/g1", {"roles": ["admin"]})
+        self.stage.settle()
+        assert eve.enters(SETTINGS)
+
+    def a_leaver_loses_one_customer_and_keeps_the_other(self) -> None:
+        self.set_active("bob", False)
+        same([self.bob.enters(BIRCH), self.bob.enters(OAK)], [False, True])
+        self.set_active("bob", True)
+        assert self.bob.enters(BIRCH)
+
+    def a_provider_cannot_attach_a_login_outside_its_domain(self) -> None:
+        self.assign(Person("dee", "dee@oak.example", "k-dee"))
+        assert not self.dee.enters(BIRCH)
+        assert "dee@oak.example" in self.section("waiting")
+
+    def only_the_customers_administrators_use_its_settings(self) -> None:
+        tokens = len(ask(200, "GET", "/tokens"))
+        for text in "set-up link", "Disconnect", "Invite":
+            form = self.ann.form(SETTINGS, text)
+            for other in self.bob, self.dee:
+                same(other.act(SETTINGS, form).status, 404)
+        same(len(ask(200, "GET", "/tokens")), tokens)
+        same(query('SELECT email FROM "Invitation"'), [])
+        assert self.ann.elements(SETTINGS, "p", "adds and removes members")
+        same(Browser(self.stage.url).get(SETTINGS).status, 307)
+
+    def an_invited_person_is_managed_by_the_provider(self) -> None:
+        guest = self.invite(Person("guest", "guest@agency.example", "k-guest"))
+        self.dee.act("/", guest.form("/", "Accept"))
+        same([guest.enters(BIRCH), self.dee.enters(BIRCH)], [False, False])
+        guest.press("/", "Accept")
+        assert guest.enters(BIRCH)
+        assert "guest@" not in self.section("waiting") + self.section("unmanaged")
+        self.set_active("guest", False)
+        assert not guest.enters(BIRCH)
+        self.set_active("guest", True)
+
+    def a_deleted_person_cannot_accept_an_invitation(self) -> None:
+        late = self.invite(Person("late", "late@agency.example", "k-late"))
+        self.birch.delete(self.users["late"])
+        self.stage.settle()
+        assert "no longer valid" in late.press("/", "Accept").text
+        assert not late.enters(BIRCH)
+
+    def a_provider_renames_only_logins_that_are_its_own(self) -> None:
+        before = members_of("birch")
+        # These are the owner, a member of Oak, and a login outside the domain.
+        for name in "ann", "bob", "guest":
+            self.rename(name, f"new-{name}@birch.example")
+        self.rename("eve", "eve@notbirch.example")
+        same(members_of("birch"), before)
+        self.rename("eve", "eva@birch.example")
+        before["eva@birch.example"] = before.pop("eve@birch.example")
+        same(members_of("birch"), before)
+
+    def an_unverified_login_and_a_leavers_email_keep_people_waiting(self) -> None:
+        before = members_of("birch")
+        query('INSERT INTO "User" (id, email) VALUES (%s, %s)', "una", "una@birch.example")
+        self.assign(person("una"))
+        self.assign(person("lee"))
+        self.birch.delete(self.users["lee"])
+        self.assign(Person("<i>Lee</i>", "lee@birch.example", "k-another"))
+        same(members_of("birch"), before)
+        assert "una@birch.example" in self.section("waiting")
+        [row] = self.ann.elements(SETTINGS, "li", "&lt;i&gt;Lee")
+        assert "Another member has had this email" in row
+
+    def people_sign_in_during_an_outage_of_rollcall(self) -> None:
+        down()
+        try:
+            assert Visitor(self.stage, "bob@birch.example").enters(BIRCH)
+            assert "could not be created" in self.ann.press(SETTINGS, "set-up link").text
+        finally:
+            up("NODES=1;")
+
+    def the_settings_show_a_warning_until_it_ends(self) -> None:
+        warning = {"kind": "cut_off", "message": "A test of a warning."}
+        event = {"directory": "birch", "data": {"warning": warning}}
+        self.stage.deliver(event | {"type": "directory.warning", "sequence": 10_002})
+        assert self.ann.elements(SETTINGS, "p", warning["message"])
+        assert not self.dee.elements(f"{OAK}/settings", "p", warning["message"])
+        self.stage.deliver(event | {"type": "directory.warning_ended", "sequence": 10_003})
+        assert not self.ann.elements(SETTINGS, "p", warning["message"])
+
+    def disconnecting_keeps_the_members(self) -> None:
+        before = members_of("birch")
+        assert "Connect your identity provider" in self.ann.press(SETTINGS, "Disconnect").text
+        same(members_of("birch"), before)
+
+
+def main() -> None:
+    with ExitStack() as cleanup:
+        stage = Stage(cleanup)
+        start(stage)
+        life = Life(stage)
+        vars(connections).clear()  # nginx may have closed them during a slow start.
+        stage.endpoint.patch(paused=False)
+        report([passes(case, stage) for case in life.cases()])
+
+
+if __name__ == "__main__":
+    main()

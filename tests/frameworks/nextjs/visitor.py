@@ -1,0 +1,55 @@
+"""A person who uses the example without JavaScript. Server actions are then ordinary forms."""
+
+import html
+import re
+import secrets
+from pathlib import Path
+
+from life import Browser, Page, Stage
+from scim import same, wait_until
+
+
+class Visitor(Browser):
+    def __init__(self, stage: Stage, email: str) -> None:
+        """Signs in with the link that the application prints."""
+        super().__init__(stage.url)
+        log = Path(stage.log.name)
+        start = log.stat().st_size
+        self.submit("/api/auth/signin/email", self.get("/api/auth/csrf").json | {"email": email})
+
+        def links() -> list[str]:
+            return re.findall(r"Sign in at (\S+)\n", log.read_bytes()[start:].decode())
+
+        wait_until(links)
+        assert f"Workspaces of <!-- -->{email}" in self.follow(self.get(links()[0])).text
+
+    def enters(self, path: str) -> bool:
+        status = self.get(path).status
+        assert status in (200, 404), status
+        return status == 200
+
+    def elements(self, path: str, tag: str, text: str = "") -> list[str]:
+        """Returns the HTML of the page's elements that have this tag and contain this text."""
+        page = self.get(path)
+        same(page.status, 200)
+        return [one for one in re.findall(rf"<{tag}\b.*?</{tag}>", page.text) if text in one]
+
+    def form(self, path: str, text: str) -> dict[str, str]:
+        """Returns the hidden fields of the form that contains this text."""
+        [form] = self.elements(path, "form", text)
+        fields = re.findall(r'<input type="hidden" name="([^"]*)"(?: value="([^"]*)")?', form)
+        return {name: html.unescape(value) for name, value in fields}
+
+    def act(self, path: str, fields: dict[str, str]) -> Page:
+        boundary = secrets.token_hex()
+        parts = [
+            f'--{boundary}\r\nContent-Disposition: form-data; name="{name}"\r\n\r\n{value}\r\n'
+            for name, value in fields.items()
+        ]
+        headers = {"Content-Type": f"multipart/form-data; boundary={boundary}", "Origin": self.base}
+        return self.follow(self.send("POST", path, "".join(parts) + f"--{boundary}--\r\n", headers))
+
+    def press(self, path: str, text: str, **fields: str) -> Page:
+        page = self.act(path, self.form(path, text) | fields)
+        same(page.status, 200)
+        return page
