@@ -37,6 +37,7 @@ app.all('/api/auth/*nextauth', ({method, headers, cookies, body, params}, respon
   NextAuth.default({method, headers, cookies, body, query: params}, response, options));
 app.get('/me', async (request, response) => response.json(await getServerSession(request, response, options)));
 const server = app.listen(0, '127.0.0.1');
+server.keepAliveTimeout = 0; // Closing an idle connection could meet the next request on a busy machine.
 await once(server, 'listening');
 const url = `http://127.0.0.1:${server.address().port}`;
 process.env.NEXTAUTH_URL = url;
