@@ -97,6 +97,8 @@ export class Copy<C> {
     const user = await this.users.get(userId);
     account.profile = user?.profile ?? null;
     account.groups = await this.groups.filterOpen(await this.#memberships.groupsAbove([userId]));
+    // A rename can bind an invited member. Its event has no roles, and no sign-in brings them.
+    if (this.callbacks.app.listMembers) account.roles ??= user?.roles ?? null;
   }
 
   async deleteUser(id: string): Promise<void> {
