@@ -55,7 +55,12 @@ export class Comparison<C> {
     // A person without a member may have accepted an invitation, under an id that is not known yet.
     const losing = messages.filter(({ type }) => LOSES_EMAIL.includes(type)).flatMap(usersOf);
     const needsAll = !this.customer.live || losing.some((user) => !served.has(user.id));
-    const changed = await this.#findChanged(await this.#readPairs(needsAll ? null : [...ids]));
+    let pairs = await this.#readPairs(needsAll ? null : [...ids]);
+    // So may a person whose member the application has only just removed.
+    const removed = pairs.filter((pair) => changeOf(this.customer, pair) === 'removed');
+    const unserved = new Set(removed.map(({ account }) => account?.user_id));
+    if (!needsAll && losing.some(({ id }) => unserved.has(id))) pairs = await this.#readPairs(null);
+    const changed = await this.#findChanged(pairs);
 
     const named = new Set(users.map((user) => user.id));
     const isUrgent = (pair: Pair): boolean =>
