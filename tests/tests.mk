@@ -126,11 +126,12 @@ fleet: ## one random test of three real nodes, with all features and faults: SEE
 
 .PHONY: stories
 stories: ## random user life cycles, also with faulty applications: SEED=, N= of each kind, ARGS='--direct'
-	@deploy/packages build run test examples
+	@deploy/packages build run test examples clients django
+	@tests/console/setup
 	@$(MAKE) all example
 	@ROLLCALL_BIN=$(abspath $(B)) tests/stories/main.py --seed $(SEED) --runs $(N) $(ARGS)
-	@for library in typescript python; do \
-	  ROLLCALL_BIN=$(abspath $(B)) tests/stories/provisioning.py --seed $(SEED) --runs $(N) --library $$library || exit; done
+	@for script in provisioning memberships; do for library in typescript python; do \
+	  ROLLCALL_BIN=$(abspath $(B)) tests/stories/$$script.py --seed $(SEED) --runs $(N) --library $$library || exit; done; done
 
 # The end-to-end tests that read SEED. Each part runs even if an earlier one has failed.
 SEEDED := @(storm/*|crash/a_node_killed_*|cluster/loss_*|*/*admits_the_right_people_*|clients/*_incidents|clients/*_a_careless_application|clients/the_fakes_*)

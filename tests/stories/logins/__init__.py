@@ -1,0 +1,1 @@
+"""Stories in which customers share logins. `../memberships.py` tells them."""
