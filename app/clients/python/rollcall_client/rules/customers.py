@@ -1,7 +1,7 @@
 """A customer's life: it connects, goes live, changes its provider, and leaves."""
-from .binding import set_user_id
+from .binding import awaits_user, set_user_id
 from .draft import Draft
-from .forgotten import second_account_warnings
+from .forgotten import resume_unassigned, second_account_warnings
 from .identity import spell
 from .issuers import FORMER, is_same_tenant, uses_issuer
 from .messages import Status
@@ -77,6 +77,7 @@ def settle(draft: Draft, status: Status) -> None:
         draft.customer.warnings = {**status.warnings, **second_account_warnings(draft.customer)}
     if not status.live:
         draft.customer.live = False
+        resume_unassigned(draft)
         return
     if draft.features.provision and draft.customer.connected:
         draft.customer.live = True
@@ -88,6 +89,7 @@ def settle(draft: Draft, status: Status) -> None:
 
 def disconnect(draft: Draft, forgets_roles: bool) -> None:
     """With `forgets_roles`, a later rehearsal does not undo roles that are given by hand."""
+    resume_unassigned(draft)
     draft.customer.connected = False
     draft.customer.live = False
     draft.customer.warnings = {}
@@ -103,6 +105,8 @@ def delete_directory(draft: Draft) -> None:
     for account in draft.accounts:
         if not draft.customer.connected or account.guest:
             continue
+        if not account.open and awaits_user(account):
+            continue  # Ending its sessions would end its wait.
         if account.user_id:
             draft.close(account)
         draft.end_sessions(account)

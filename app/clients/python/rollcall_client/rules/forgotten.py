@@ -1,5 +1,5 @@
 """People whom the provider had not assigned when their directory went live."""
-from .binding import entered_with_another_key, has_name_of
+from .binding import awaits_user, entered_with_another_key, has_name_of, set_open
 from .draft import Draft
 from .issuers import same_issuer
 from .messages import User
@@ -27,6 +27,13 @@ def suspend_unassigned(draft: Draft, has_just_gone_live: bool) -> None:
         if has_just_gone_live or account.unproven or account.ticket:
             draft.close(account)
             account.unproven = True
+
+
+def resume_unassigned(draft: Draft) -> None:
+    """Only a live directory demands a user."""
+    for account in draft.accounts:
+        if awaits_user(account):
+            set_open(account)
 
 
 def warn_of_second_account(draft: Draft, created: Account, user: User) -> None:

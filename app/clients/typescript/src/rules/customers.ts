@@ -1,7 +1,7 @@
 // A customer's life: it connects, goes live, changes its provider, and leaves.
-import { setUserId } from './binding.js';
+import { awaitsUser, setUserId } from './binding.js';
 import type { Draft } from './draft.js';
-import { secondAccountWarnings } from './forgotten.js';
+import { resumeUnassigned, secondAccountWarnings } from './forgotten.js';
 import { spell } from './identity.js';
 import { FORMER, isSameTenant, usesIssuer } from './issuers.js';
 import type { Status } from './messages.js';
@@ -76,6 +76,7 @@ export function settle(draft: Draft, { live, warnings }: Status): void {
   }
   if (!live) {
     delete draft.customer.live;
+    resumeUnassigned(draft);
     return;
   }
   if (draft.features.provision && draft.customer.connected) draft.customer.live = true;
@@ -86,7 +87,9 @@ export function settle(draft: Draft, { live, warnings }: Status): void {
 }
 
 /** With `forgetsRoles`, a later rehearsal does not undo the roles that are given by hand meanwhile. */
-export function disconnect({ customer, accounts }: Draft, forgetsRoles = false): void {
+export function disconnect(draft: Draft, forgetsRoles = false): void {
+  const { customer, accounts } = draft;
+  resumeUnassigned(draft);
   customer.connected = false;
   delete customer.live;
   customer.warnings = {};
@@ -101,6 +104,7 @@ export function disconnect({ customer, accounts }: Draft, forgetsRoles = false):
 export function deleteDirectory(draft: Draft): void {
   for (const account of draft.accounts) {
     if (!draft.customer.connected || account.guest) continue;
+    if (!account.open && awaitsUser(account)) continue; // Ending its sessions would end its wait.
     if (account.user_id) draft.close(account);
     draft.endSessions(account);
   }

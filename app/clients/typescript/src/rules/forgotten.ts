@@ -1,5 +1,5 @@
 // People whom the provider had not assigned when their directory went live.
-import { enteredWithAnotherKey, hasNameOf } from './binding.js';
+import { awaitsUser, enteredWithAnotherKey, hasNameOf, setOpen } from './binding.js';
 import type { Draft } from './draft.js';
 import { sameIssuer } from './issuers.js';
 import type { User } from './messages.js';
@@ -24,6 +24,13 @@ export function suspendUnassigned(draft: Draft, hasJustGoneLive: boolean): void 
       draft.close(account);
       account.unproven = true;
     }
+  }
+}
+
+/** Only a live directory demands a user. */
+export function resumeUnassigned(draft: Draft): void {
+  for (const account of draft.accounts) {
+    if (awaitsUser(account)) setOpen(account);
   }
 }
 
