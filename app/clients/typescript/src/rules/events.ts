@@ -199,7 +199,11 @@ export function needsUser(customer: Customer, account: Account): boolean {
 export function offer(draft: Draft, account: Account, by: Parameter, value: string): Account {
   const answer = draft.ask(by, value);
   // The application may have closed, erased or exempted the account since `connect` began.
-  if (!answer.user || !needsUser(draft.customer, account)) return account;
+  if (!needsUser(draft.customer, account)) return account;
+  if (!answer.user) {
+    if (by === 'id') closeIfDeleted(draft, account);
+    return account;
+  }
 
   const { user } = answer;
   const isFree = !user.externalId && !draft.boundTo(user);
@@ -207,6 +211,18 @@ export function offer(draft: Draft, account: Account, by: Parameter, value: stri
   if (isFree && mayBeItsOwn) attach(draft, account, user);
   follow(draft, answer, 'state');
   return account;
+}
+
+/** `Members` sees no sign-in that it could refuse, so a member whose user is gone must close. */
+function closeIfDeleted(draft: Draft, account: Account): void {
+  if (!draft.features.members || !account.user_key) return;
+  const answer = draft.ask('externalId', account.user_key);
+  if (answer.user) {
+    follow(draft, answer, 'state');
+  } else if (answer.reason === 'no_user') {
+    draft.close(account);
+    account.leaver = 'left';
+  }
 }
 
 /** A user whom a whole sync has not mentioned was deleted while events were lost. */
