@@ -1,7 +1,7 @@
 // The application's table of members, and how it can differ from the library's accounts.
 import type { Id, Options } from '../options.js';
 import type { Account, Customer } from '../records.js';
-import { sameAddress } from '../rules/identity.js';
+import { fold } from '../rules/identity.js';
 import type { Store } from '../storage/store.js';
 
 /** A member, as the application's table has it. */
@@ -63,7 +63,7 @@ export function changeOf(
   if (account?.owed) return null;
   if (!account || account.removed || !isMember(account)) return row ? 'added' : null;
   if (!row) return 'removed';
-  if (!account.user_id) return row.email && !sameAddress(account.email, row.email) ? 'added' : null;
+  if (!account.user_id) return fold(account.email) !== fold(row.email) ? 'added' : null;
   return row.keep && !customer.live && !account.user_key ? 'kept' : null;
 }
 

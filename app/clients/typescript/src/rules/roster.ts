@@ -1,6 +1,6 @@
 // With `Members`, the application reports no invitation. The library finds a new row in the table of
 // members, perhaps minutes later, and its id is a login's, which may have been a member before.
-import { attach, hasNameOf, isInvitation, setUserId, update } from './binding.js';
+import { attach, awaitsUser, hasNameOf, isInvitation, setUserId, update } from './binding.js';
 import type { Draft } from './draft.js';
 import { follow } from './events.js';
 import { sameAddress } from './identity.js';
@@ -22,6 +22,8 @@ export function mayTakeLogin(account: Account, holder: Account): boolean {
 export function restore(draft: Draft, step: Listed): Verdict {
   const account = draft.withId(step.account);
   if (!account) return refused('no_account');
+  // An email that the login has given up must not lead its next holder there.
+  if (awaitsUser(account) && !sameAddress(account.email, step.email)) account.email = null;
   const own = ownPerson(account, step);
   const waiting = holdersOfEmail(draft, step).filter((person) => isWaiting(draft, person));
   const hasPassedOn = waiting.length > 0 && !waiting.some((person) => person === own);
