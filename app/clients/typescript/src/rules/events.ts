@@ -31,7 +31,7 @@ export function receive(draft: Draft, message: Message): void {
   if (message.type === 'sync.page' && message.sequence > customer.sequence) {
     delete customer.warnings.restored; // A skipped event may have ended this warning.
   }
-  advance(customer, message);
+  advance(draft, message);
 
   if (message.type === 'directory.deleted') {
     deleteDirectory(draft);
@@ -48,10 +48,13 @@ export function receive(draft: Draft, message: Message): void {
  * A second endpoint may bring a warning while earlier messages still wait at the first. Those must
  * not look outdated, so a warning's number is stored only if it is the next one.
  */
-function advance(customer: Customer, { type, sequence }: Message): void {
+function advance({ customer, features }: Draft, { type, sequence }: Message): void {
   if (type === 'directory.warning' || type === 'directory.warning_ended') {
     if (sequence !== customer.sequence + 1) return;
-    customer.trailing_warnings = { first: sequenceBeforeWarnings(customer) + 1, last: sequence };
+    // Without these options, release 0.7.0 may share the tables. It rejects new fields.
+    if (features.tickets || features.provision) {
+      customer.trailing_warnings = { first: sequenceBeforeWarnings(customer) + 1, last: sequence };
+    }
     customer.sequence = sequence;
   } else if (sequence >= customer.sequence) {
     delete customer.trailing_warnings;
