@@ -21,8 +21,8 @@
 /* Returns the path of the request's route, without /scim/v2. */
 static struct bytes endpoint_of(const struct exchange *x)
 {
-    return bytes_of_text(route_template(x->service->routes, x->request.route.index) +
-                         strlen(ROUTE_SCIM));
+    const char *path = route_template(x->service->routes, x->request.route.index);
+    return bytes_from(bytes_of_text(path), strlen(ROUTE_SCIM));
 }
 
 static enum item_type type_of(const struct exchange *x)
