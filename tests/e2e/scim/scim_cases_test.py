@@ -2,7 +2,8 @@
 """What identity providers send, modelled on their documentation and on public bug reports.
 
 The letter of a case names the sender: E is Entra ID, O Okta, A authentik, K Keycloak's plug-in,
-J JumpCloud, L OneLogin, and R any client that follows the RFCs. app/shared/scim/quirks.c has the sources.
+J JumpCloud, L OneLogin, and R any client that follows the RFCs.
+app/shared/scim/quirks.c has the sources.
 """
 from urllib.parse import quote
 
