@@ -26,9 +26,10 @@ await() { # a line of the output, command…
 
 # Runs the indented lines under the matching headings, with this stack's ports and folder.
 # "curl … # 201 text" must answer 201 and contain the text. "… # prints text" must sooner or later
-# print that line.
+# print that line. Fenced code is not run.
 follow() { # page, [pattern of headings], [further edits for sed]
-    awk -v pattern="^#+ (${2:-.*})\$" '/^##? / { on = $0 ~ pattern }
+    awk -v pattern="^#+ (${2:-.*})\$" '/^```/ { fenced = !fenced } fenced { next }
+        /^##? / { on = $0 ~ pattern }
         on && sub(/^    /, "") { ORS = sub(/\\$/, "") ? "" : "\n"; print }' "$ROOT/$1" |
         sed -E "s|^(.*[^ ]) +# prints (.*)|typed() { \1; }; await '\2' typed|
             s|^(curl .*[^ ]) +# (.*)|expect '\2' \1|
