@@ -1,9 +1,12 @@
 /*
- * The sender lists all lanes of an endpoint only when its node starts to lead, and after a
- * creation, a PATCH or a sync of the whole endpoint. A request about one directory lists one lane.
+ * A lane is the queue of one directory's messages for one endpoint (schedule.h). The sender fetches
+ * all lanes of an endpoint from the node only when that node becomes the leader, or when the
+ * endpoint is created, patched or synced as a whole. After an API request that concerns one
+ * directory, it fetches only that directory's lane.
  *
- * Each event is checked against the lane that asked for it. After another directory's event, the
- * sender posts and saves nothing, and connects to the node again.
+ * attempt.c checks that each event from the node belongs to the directory of the lane that asked
+ * for it. If it does not, the attempt posts and saves nothing, and the sender reconnects to the
+ * node.
  */
 #include "app/sender/sender.h"
 
@@ -215,9 +218,10 @@ static struct receiver *take_endpoint(struct sender *s, struct bytes packed, uin
     webhook_item_get(&in, &item);
     if (item.endpoint.version != r->settings.version) {
         bool was_paused = r->schedule.is_paused;
-        /* WEBHOOK_BY_SUCCESSOR means that another customer now has the directory's name. Sending
-         * continues, so that the old directory's deletion is delivered. The node withholds the new
-         * customer's events. */
+        /* WEBHOOK_BY_SUCCESSOR means that the endpoint's directory was deleted, and another
+         * customer's directory now has its name. The sender does not treat this as a pause, because
+         * the receiver must still learn of the deletion. That is safe, because the node withholds
+         * the new customer's events. */
         r->schedule.is_paused =
             item.endpoint.paused != WEBHOOK_RUNS && item.endpoint.paused != WEBHOOK_BY_SUCCESSOR;
         s->has_resumed |= was_paused && !r->schedule.is_paused;
@@ -289,8 +293,9 @@ static void stop_following(struct sender *s)
 }
 
 /* Starts or stops sending according to whether the node is the leader, and lists the endpoints if
- * needed. Every listing begins with this check, because CALL_FEED_OUTDATED can mean either changed
- * endpoints or lost leadership. */
+ * needed. The node answers a read of events with CALL_FEED_OUTDATED both when an endpoint has
+ * changed and when it is no longer the leader. To tell the two apart, the sender asks for the
+ * node's status before every listing. */
 static void on_status(struct node_call *call, const struct node_answer *answer)
 {
     struct sender *s = CONTAINER_OF(call, struct sender, status);

@@ -51,9 +51,14 @@ static void put_item(struct writer *out, const struct event *item, unsigned stag
     json_end(out, '}');
 }
 
-/* Writes the range of directory names that the message covers. If the endpoint is bound to one
- * directory, the range holds only that name, because the receiver may get other directories from
- * other endpoints. For "acme", `after` is "acmd~": no valid name lies between the two. */
+/*
+ * A SYNC_DIRECTORIES message lists the directories whose names lie in the range (`after`,
+ * `through`]. This function writes that range.
+ *
+ * If the endpoint is restricted to the directory `bound`, the range must hold only that name. A
+ * wider range would tell the receiver that the directories which it gets from other endpoints do
+ * not exist. For "acme", the range is ("acmd~", "acme"], which holds no other valid name.
+ */
 static void put_range(struct writer *out, const struct event *last, struct bytes bound)
 {
     uint8_t text[DIRECTORY_NAME_BYTES_MAX + 1];

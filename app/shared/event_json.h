@@ -5,8 +5,9 @@
 #include "app/shared/scim/render.h"
 #include "raft/directory/protocol/event.h"
 
-/* The maximum size of an event's JSON. It allows for the rendered resource, and for one document's
- * size each for the `user` or `group` summary and for the old values in `previous`. */
+/* The maximum size of an event's JSON. An event has three large parts: the rendered resource, the
+ * `user` or `group` summary, and the old values in `previous`. The last two are each allowed the
+ * size of a stored document. */
 #define EVENT_JSON_BYTES_MAX (RENDER_BYTES_MAX + 2u * RESOURCE_DOCUMENT_BYTES_MAX + (32u << 10))
 
 /* Reads one event from `packed` (see events_next), writes it as JSON without a leading comma, and
@@ -18,8 +19,9 @@ void event_json_add_data(struct writer *out, const struct event *event);
 /* Writes "evt_" and 32 hexadecimal digits. */
 void event_json_put_id(struct writer *out, const struct event *event);
 
-/* Writes a resource without members and groups. An event must look the same to every client at
- * every node, so it has a `location` only if ROLLCALL_PUBLIC_URL is set. */
+/* Writes a resource without members and groups. `meta.location` is written only if
+ * ROLLCALL_PUBLIC_URL is set. The request's own host is not used in its place, because an event
+ * must look the same to every client at every node. */
 void event_json_put_resource(struct writer *out, const struct resource *resource,
                              struct bytes directory);
 /* Adds the field `user`, a summary of the user whom the event is about. */

@@ -66,9 +66,13 @@ static bool is_nat64(const struct in6_addr *address)
     return memcmp(address->s6_addr, prefix, sizeof(prefix)) == 0;
 }
 
-/* Returns true if one of the networks contains the address. A wide IPv6 network such as ::/0 must
- * not allow IPv4 hosts by accident, so an IPv4-mapped address needs a prefix of at least 96 bits,
- * and a NAT64 address a longer one. */
+/*
+ * Returns true if one of the networks contains the address.
+ *
+ * IPv4-mapped and NAT64 addresses carry an IPv4 address after their first 96 bits. A wide IPv6
+ * network such as ::/0 covers them, and would allow every IPv4 host by accident. So an IPv4-mapped
+ * address matches only networks of /96 or longer, and a NAT64 address only those of /97 or longer.
+ */
 static bool contains(const struct networks *networks, const struct in6_addr *address)
 {
     unsigned least = is_nat64(address)               ? MAPPED_BITS + 1

@@ -57,8 +57,9 @@ bool scim_compile(struct bytes body, struct users_scim *write, struct compiled *
         c.scratch = memory + room + body.len;
         struct compiler fresh = c;
         read_body(&c, body, is_patch);
-        /* If the body gives different values in "URN:name" and in {"URN":{"name":…}}, the two
-         * cannot be merged. The body is then compiled again, keeping both keys as they were
+        /* An extension's attribute can be sent as {"URN:name":1} or as {"URN":{"name":2}}, and the
+         * first form is normally merged into the second. That fails if the body has both, with
+         * different values. The body is then compiled again, keeping both keys as they were
          * sent. */
         if (c.has_conflict) {
             free(c.members.at);

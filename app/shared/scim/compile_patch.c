@@ -17,8 +17,9 @@ static const struct attribute any_object = {.name = "", .type = ATTRIBUTE_COMPLE
 
 /* --- the element that a filter describes ------------------------------------------------------ */
 
-/* Writes a JSON field for each equality in the filters, such as "type":"work". Returns false if
- * they have any other test. Sets `*creates` if an equality lets a `replace` create the element. */
+/* Turns each `eq` comparison in the filters into a JSON field: `type eq "work"` becomes
+ * "type":"work". Returns false if the filters use anything but `eq` and `and`. Sets `*creates` if
+ * one of the comparisons allows a `replace` to create a missing element (see quirk_creates). */
 static bool put_equalities(struct writer *out, struct bytes filters, bool *creates)
 {
     for (struct reader in = reader_of(filters); reader_left(&in) > 0;) {
@@ -55,8 +56,9 @@ static void put_template(const struct compiler *c, enum patch_verb verb,
     if (!put_equalities(&element, path->spelled, &creates) || !creates)
         return;
     put_u8(&element, '}');
-    /* An invalid element, as from `type eq "a" and type eq "b"`, must not fail the request. A
-     * separate compiler takes the error, and the template stays empty. */
+    /* A valid filter can describe an invalid element: `type eq "a" and type eq "b"` gives a
+     * duplicate key. That must not fail the request, so the element is compiled with a temporary
+     * compiler whose error is discarded. The template then stays empty. */
     struct compiler trial = {
         .type = c->type, .texts = writer_of(texts, sizeof(texts)), .scratch = c->scratch};
     struct scim_path whole = {.attribute = path->attribute, .filter = path->filter};
@@ -88,9 +90,10 @@ static void put_operation(struct compiler *c, enum patch_verb verb, const struct
         compile_exceed(c, "the patch, without members,", COMPILE_OPERATIONS_BYTES_MAX, "bytes");
 }
 
-/* Release 0.3.0 may have split an extension's URN `A:B` and stored it as {"A":{"B":{…}}}. This
- * writes an operation that removes the attribute from that misplaced object. The operation has the
- * flag PATCH_COMPLEX, so that the state machine does not rejoin `A` and `B` into one key. */
+/* An extension with the URN `A:B` belongs under the key "A:B", but release 0.3.0 may have stored it
+ * as {"A":{"B":{…}}}. This function writes an operation that removes the path's attribute from that
+ * misplaced object. `any_object` gives the operation the flag PATCH_COMPLEX, without which the node
+ * would join `A` and `B` into the key "A:B" again. */
 static void remove_misplaced(struct compiler *c, const struct scim_path *path, struct bytes listed)
 {
     struct bytes shortened = urn_of(path->extension);
@@ -185,15 +188,18 @@ static void put_assignment(struct compiler *c, enum patch_verb verb, struct scim
     struct writer template = writer_of(element, sizeof(element));
     if (path.spelled.len > 0)
         put_template(c, verb, &path, &template);
-    /* Release 0.3.0 may have stored this attribute under a wrongly split URN, so that copy is
-     * removed. For an `add`, the removal gets the value `[]`, so that it deletes a single value
-     * but keeps an array's elements. */
+    /* Release 0.3.0 may have stored an old value of this attribute in the wrong place (see
+     * remove_misplaced), so that copy is removed. An `add` overwrites a single value, but must not
+     * drop an array's elements. It therefore passes `[]` as the elements to remove, which deletes a
+     * single value and leaves an array intact. */
     if (value.at[0] != '{' && (value.at[0] != '[' || verb == PATCH_REPLACE))
         remove_misplaced(c, &path, bytes_of_text(verb == PATCH_ADD ? "[]" : ""));
     if (quirk_is_reference(path.attribute))
         change_reference(c, &path, value);
     if (path.sub_attribute != NULL && value.at[0] == '{') {
-        /* The string was a JSON-encoded role, whose decoded fields are merged into the element. */
+        /* The client assigned a string to a path such as `roles[…].value`, and the string held a
+         * role as JSON (see quirk_role). compile_value has decoded it into an object, whose fields
+         * are added to the element itself instead of its `value`. */
         path.sub = (struct bytes){0};
         verb = PATCH_ADD;
     }
@@ -212,7 +218,9 @@ static bool merges(const struct scim_path *path, struct bytes value)
             (attribute->type == ATTRIBUTE_COMPLEX && !compile_has(attribute, ATTRIBUTE_PLURAL)));
 }
 
-/* Removes the elements in which release 0.3.0 stored these roles as JSON text. */
+/* Release 0.3.0 stored a role that was sent as JSON inside a string without decoding it. This
+ * function writes an operation that removes those undecoded elements. `list` holds
+ * `,{"value":TEXT}` for each role, and is turned into a JSON array in place. */
 static void remove_role_texts(struct compiler *c, const struct scim_path *path, struct writer *list)
 {
     put_u8(list, ']');
@@ -248,7 +256,9 @@ static void change_attribute(struct compiler *c, enum patch_verb verb, struct sc
         if (verb == PATCH_REPLACE && !merges(&path, value))
             remove_target(c, &path);
     } else if (verb == PATCH_REMOVE && writer_len(&role_texts) > 0) {
-        /* The template "{}" marks a removal of JSON-encoded roles: see `clear` in patch.c. */
+        /* A `remove` creates no element, so its template argument is free to serve as a flag. "{}"
+         * tells the node that the listed roles were sent as JSON inside strings: see `clear` in
+         * raft/directory/scim/patch.c. */
         put_operation(c, verb, &path, writer_bytes(&out), bytes_of_text("{}"));
     } else if (verb == PATCH_REMOVE) {
         put_removal(c, &path, writer_bytes(&out));
@@ -264,7 +274,8 @@ static void change_member(struct compiler *c, struct bytes name, struct bytes va
 static void remove_extension(struct compiler *c, struct bytes urn)
 {
     struct scim_path path = {.extension = urn_of(urn), .name = urn};
-    /* The URN is split as release 0.3.0 split it, so that a copy stored that way is removed too. */
+    /* Release 0.3.0 may have stored the extension `A:B` as {"A":{"B":{…}}}. The URN is therefore
+     * passed as the attribute B of A, which removes that form as well as the key "A:B". */
     if (path.extension.len + 1 < urn.len)
         path.name = bytes_from(urn, path.extension.len + 1);
     else
@@ -353,8 +364,9 @@ static void change_path(struct compiler *c, enum patch_verb verb, struct bytes t
           quirk_adds_filtered(verb, path.filter, value))) {
         refuse_missing_value(c);
     } else if (is_path) {
-        /* The name may be an extension's URN or URN:attribute. Only the stored document can tell,
-         * so the node decides: see edit_undivided in patch.c. */
+        /* If an object is assigned to a name such as urn:acme:hr, the name may be an extension's
+         * URN, or the attribute `hr` of urn:acme. Only the stored document can tell, so the name is
+         * sent unsplit, and the node decides: see edit_undivided in raft/directory/scim/patch.c. */
         bool is_likely_urn = is_member && !urn_ends_with_type(path.extension);
         if (verb != PATCH_REMOVE && path.name.len > 0 && bytes_begin(value, "{") &&
             urn_is_whole(text, !is_member))

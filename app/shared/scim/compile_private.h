@@ -104,8 +104,9 @@ bool compile_is_password(struct bytes path);
  * [] fails the request. */
 bool compile_has_attributes(struct compiler *c, struct bytes value);
 /* Validates the value for `path` and writes it as compact JSON. Writes nothing for null, [] or {}.
- * For `replace`, null fields are kept. For `remove`, numbers need not fit a double, because an
- * earlier release may have stored such numbers. */
+ * For `replace`, an object's null fields are kept, because they remove the stored fields. For
+ * `remove`, a number beyond the range of a double is accepted, so that a client can remove one that
+ * an earlier release stored. */
 void compile_value(struct compiler *c, enum patch_verb verb, const struct scim_path *path,
                    struct bytes value, struct writer *out);
 void compile_resource(struct compiler *c, struct bytes body);

@@ -385,9 +385,14 @@ static struct json_object *value_of(struct compiler *c, struct tree_position pos
     return unless_empty(c, array);
 }
 
-/* Handles a string that is assigned to a path such as `roles.value`, and takes ownership of it. An
- * ordinary string is returned as it is, and a JSON-encoded role yields its inner `value`. If the
- * path has a filter and the role has further fields, all its fields are returned as an object. */
+/*
+ * Handles a string that is assigned to a path such as `roles.value`, and takes ownership of it. An
+ * ordinary string is returned as it is.
+ *
+ * The string may also hold a role as JSON (see quirk_role). The result is then the role's own
+ * `value`. But if the path has a filter, and the role has further fields such as `display`, the
+ * result is an object with all the fields.
+ */
 static struct json_object *role_or_string(struct compiler *c, const struct scim_path *path,
                                           struct json_object *string)
 {

@@ -385,8 +385,10 @@ static bool put_not_primary(struct scim_parser *p, struct filter_node node)
            (node.sub.len == 0 || wrap(p, start, any));
 }
 
-/* Writes a comparison with a decoded role's `value`. Inside brackets, the role's extra fields are
- * compared too, but only where the element has them, because release 0.4.0 did not store them. */
+/* Writes a comparison with the `value` of a role that quirk_role has decoded. In a filter with
+ * brackets, such as `roles[value eq "…"]`, the role's extra fields are compared too. A stored
+ * element that lacks an extra field still counts as equal, because release 0.4.0 did not store
+ * these fields. */
 static bool put_role(struct scim_parser *p, struct filter_node node, const struct quirk_role *role)
 {
     uint8_t *start = p->out->at;
@@ -408,8 +410,10 @@ static bool put_role(struct scim_parser *p, struct filter_node node, const struc
     return wrap(p, start, (struct filter_node){.kind = equals ? FILTER_AND : FILTER_OR});
 }
 
-/* Writes a comparison, with special cases for `primary` and for a role encoded as JSON. Such a role
- * matches both its decoded form and the raw string, which is what release 0.3.0 stored. */
+/* Writes a comparison, with two special cases. A comparison of `primary` with false goes to
+ * put_not_primary. A role that was sent as JSON inside a string (see quirk_role) is compared both
+ * in decoded form and as the raw string, because release 0.3.0 stored roles without decoding
+ * them. */
 static bool put_meaning(struct scim_parser *p, const struct scim_path *path,
                         struct filter_node node, struct scim_value value)
 {

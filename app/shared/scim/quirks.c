@@ -6,14 +6,20 @@
  *   [compatibility]  application-provisioning-config-problem-scim-compatibility
  *   [attributes]     customize-application-attributes
  *
- * Two departures need no function. `schemas` in a body is never read, because OneLogin sends a URN
- * of its own (goauthentik/authentik#11249) and Entra ID leaves extensions out [attributes]. In an
- * operation without a path, each name is read as a path, as Entra ID means it [compatibility].
+ * Two departures need no function. First, `schemas` in a body is never read, because OneLogin sends
+ * a URN of its own (goauthentik/authentik#11249) and Entra ID leaves extensions out [attributes].
+ * Second, if a PATCH operation has no `path`, each key of its `value` is read as a path, because
+ * Entra ID sends keys such as "name.givenName" [compatibility].
  *
- * A role in JSON text gives its `value` and `displayName` as `value` and `display`. It stays text
- * if it has over 16 further fields, or a fraction, list or object among them. It also matches an
- * element whose `value` is that text. An element without the further fields matches it in a filter,
- * and in a `remove` that finds no element with them.
+ * A role may arrive as a JSON object inside a string (see quirk_role). Its `value` and
+ * `displayName` are stored as `value` and `display`, and its other fields are called extras. The
+ * string is not decoded if there are over 16 extras, or if an extra is a fraction, an array or an
+ * object.
+ *
+ * Earlier releases stored these roles undecoded, or without extras. So a role in a request also
+ * matches a stored element whose `value` is the undecoded string. In a filter, it matches an
+ * element without extras too. A `remove` falls back to elements without extras only if it finds
+ * none with them.
  *
  * If the members of a PUT or `replace` are bare strings, and none is an id, the request gets 400
  * and does not empty the group. A member is returned with its true `type`, whatever the request
@@ -82,9 +88,10 @@ static struct bytes text_of(struct bytes value, struct writer *texts)
     return writer_since(texts, start);
 }
 
-/* Records an extra field of a role. Returns false if it cannot be stored as a sub-attribute and
- * matched by a filter. Nulls, `password`, `id` (which `value` implies) and `primary` (which the
- * enclosing element sets) are skipped. */
+/* Records a field of a role other than its value and display name. Returns false if the field
+ * cannot be stored as a sub-attribute and matched by a filter. Null fields and `password` are
+ * skipped. So is `id`, because `value` already identifies the role, and so is `primary`, which is
+ * taken from the element around the string. */
 static bool take_extra(struct quirk_role *role, struct json_member member, struct writer *texts)
 {
     uint8_t first = member.value.at[0];
@@ -171,7 +178,9 @@ bool quirk_is_reference(const struct attribute *attribute)
     return quirk_compared(attribute) != NULL && !(attribute->flags & ATTRIBUTE_PLURAL);
 }
 
-/* RFC 7643 §4.3 makes `manager.displayName` read-only, so a value of the wrong type is ignored. */
+/* RFC 7643 §4.3 makes `manager.displayName` read-only, so a client may expect the server to ignore
+ * it. Rollcall stores a string, but ignores a value of the wrong type instead of failing the
+ * request. */
 bool quirk_is_ignored(const struct attribute *parent, const struct attribute *sub,
                       struct bytes value)
 {

@@ -10,9 +10,10 @@
 /* --- projections ------------------------------------------------------------------------------ */
 
 /*
- * Every field of every resource on a page is looked up in the projection, so a linear search would
- * be too slow. The names are sorted: a key and the paths below it form one range, which binary
- * search finds.
+ * A projection is the list of names in a request's `attributes` and `excludedAttributes`. Every
+ * field of every resource on a page is looked up in it, so a linear search would be too slow. The
+ * names are sorted so that a key such as `name` and the paths below it, such as `name.givenName`,
+ * form one range, which binary search finds.
  */
 enum { NAME_END, NAME_SEPARATOR };
 
@@ -77,7 +78,8 @@ static struct name_range range_below(struct name_range range, struct bytes key)
                                range.offset + key.len + 1};
 }
 
-/* Returns true if a name selects the current value as a whole. Such a name sorts first. */
+/* Returns true if the range names the current value itself, such as `emails`, and not only parts of
+ * it, such as `emails.type`. The shorter name sorts first, so only the first is checked. */
 static bool is_whole(struct name_range range)
 {
     return range.count > 0 && range.at[0].len <= range.offset;
@@ -99,7 +101,8 @@ static bool narrow(const struct projected *outer, struct bytes key, struct proje
         ranges[i] =
             outer->ranges[i].count > 0 ? range_below(outer->ranges[i], key) : outer->ranges[i];
     ret_inner->selective = outer->selective && !is_whole(ranges[0]) && !is_whole(ranges[2]);
-    /* As in filters and paths, the enterprise attributes need no URN. */
+    /* A client may name an enterprise attribute without its URN, such as plain `department`. So
+     * inside that extension, the top-level names apply too. */
     bool implied = bytes_equal(key, bytes_of_text(URN_ENTERPRISE));
     if (is_whole(ranges[1]) || is_whole(ranges[3]))
         return false;

@@ -39,9 +39,10 @@ struct projection {
  * projection's `names`. */
 struct projected {
     bool selective; /* If true, a field is shown only if `attributes` names it. */
-    /* ranges[0] holds names from `attributes`, and ranges[1] from `excludedAttributes`. Where a
-     * name may be written with or without its URN, ranges[2] and ranges[3] hold the names in the
-     * second form. The first `offset` bytes of each name have matched the enclosing keys. */
+    /* ranges[0] holds names from `attributes`, and ranges[1] from `excludedAttributes`. ranges[2]
+     * and ranges[3] are the same pair for the alternative spelling: core attributes with their URN,
+     * or enterprise attributes without it. The first `offset` bytes of each name have matched the
+     * enclosing keys: inside `emails`, only `type` is left of `emails.type`. */
     struct name_range {
         const struct bytes *at;
         size_t count, offset;

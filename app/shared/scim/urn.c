@@ -10,16 +10,19 @@
  *  5. A name whose value is an object is a URN.
  *  6. Any other name is split at its last colon.
  *
- * In the value of an operation without a path, a name continues an extension that has this
- * attribute, or whose URN ends with `:user` or `:group`. In a resource, a name with only one colon,
- * such as custom:team, is not split. If a resource gives an unknown attribute one value as URN:name
- * and another within its extension, no such name is split.
+ * If a PATCH operation has no `path`, the keys of its `value` follow a stricter rule 4. The key A:b
+ * means the attribute b of the stored extension A only if A already has b, or if A ends with
+ * `:user` or `:group`.
  *
- * Filters, `attributes` and `remove` find A:B:c as {"A:B":{"c":…}}, {"A:B:c":…} or
- * {"A":{"B":{"c":…}}}. A PATCH changes a value where it is stored, with two exceptions. If the path
- * A:B:c replaces a simple value or a list in the third form, the result has the first form. An
- * object in the second form becomes an element of the list c of A:B, if that list exists or the
- * operation gives a list.
+ * In the body of a POST or PUT, a name with only one colon, such as custom:team, is not split. If
+ * the body has both {"URN:name":1} and {"URN":{"name":2}} for an unknown attribute, no key of an
+ * unknown attribute is split.
+ *
+ * The attribute A:B:c may be stored in three forms: normal {"A:B":{"c":…}}, flat {"A:B:c":…} or
+ * nested {"A":{"B":{"c":…}}}. Filters, `attributes` and `remove` find all three. A PATCH keeps the
+ * stored form, with two exceptions. A nested simple value or list moves to the normal form when it
+ * is replaced. A flat object becomes an element of the list c in the normal form, if that list
+ * exists or the operation gives a list.
  */
 #include "app/shared/scim/urn.h"
 
@@ -46,8 +49,9 @@ static bool ends_with(struct bytes urn, const char *end)
     return urn.len >= strlen(end) && bytes_begin(bytes_from(urn, urn.len - strlen(end)), end);
 }
 
-/* Returns true if the URN is known to end here, so that whatever follows is an attribute. Suffixes
- * are matched case-sensitively, because Okta's URNs continue after `:user` with `:custom`. */
+/* Returns true if the URN is known to end here, so that whatever follows is an attribute. The
+ * suffix `:User` is matched case-sensitively. Otherwise Okta's URNs, which end with `:user:custom`,
+ * would be cut after `:user`. */
 static bool is_complete(struct bytes urn)
 {
     return ends_with(urn, ":User") || ends_with(urn, ":Group") || ends_with(urn, ":user:custom") ||

@@ -2,8 +2,8 @@
  * The whole response is buffered in x->page before it is sent, so that a node's failure cannot
  * leave the client with half of it.
  *
- * A lookup by email also finds a userName that stands in for a missing email. It gets 409 if over
- * 16 users have Unicode variants of that email.
+ * A lookup by email also finds a user who has no email, but whose userName is that email. The
+ * lookup gets 409 if over 16 users have Unicode variants of the email.
  */
 #include "app/worker/api/login.h"
 
@@ -148,9 +148,11 @@ static void take(struct exchange *x, const struct call_users *chunk)
 }
 
 /*
- * A `+` in a query may mean a space or a plus. listing_restore_pluses decides by whether the client
- * writes spaces as %20, and `hint` must not affect that. So this function returns the query if
- * another parameter has a %20, and otherwise an empty text.
+ * Returns the query if a parameter other than `hint` contains %20, and otherwise an empty text.
+ *
+ * The result is for listing_restore_pluses, which turns the spaces in a decoded email back into
+ * `+`, unless the query that it is given contains %20. `hint` is left out of that test, because a
+ * hint must not change which user is found.
  */
 static struct bytes encoding_sample(struct bytes query)
 {
@@ -219,9 +221,13 @@ static enum miss_reason read_reason(const struct request *request)
     return choice == 0 ? MISS_OTHER_ISSUER : MISS_NO_CLAIM;
 }
 
-/* Reads a request with the `missed` parameter, by which the application reports a failed sign-in.
- * The node only has to find the user with the email in `hint`, so the lookup asks for the id 0,
- * which no user has. Returns NULL, or what is wrong with the query. */
+/*
+ * Reads a request with the `missed` parameter, by which the application reports a failed sign-in.
+ * Returns NULL, or what is wrong with the query.
+ *
+ * The report is sent as a sign-in lookup by LOGIN_ID, which tells the node only to find the user
+ * whose email is in `hint`. The id is a placeholder: 0, which no user has.
+ */
 static const char *read_report(struct exchange *x)
 {
     static const uint8_t question[] = {LOGIN_ID, '0'};

@@ -2,9 +2,14 @@
  * The whole page is buffered in x->page, so that the node need not keep an old version of its state
  * for a slow client.
  *
- * Each page shows one moment, no user appears twice, and no sign-in is noted. `role` also finds the
- * holders of the default role, but nobody while roles are null. Values that a rule takes as equal
- * count as one, in the spelling of the page's first such user.
+ * Each page is read from one version of the state, and no user appears twice. Unlike /access, these
+ * routes record no sign-in.
+ *
+ * /access-list?role= also finds users who have the role as the directory's default role. It finds
+ * nobody while the directory gives no roles, which responses show as "roles":null.
+ *
+ * /attribute-values merges values that a role rule (see admin/rules.c) treats as equal. It shows
+ * the spelling of the first user on the page who has the value.
  */
 #include "app/worker/api/review.h"
 

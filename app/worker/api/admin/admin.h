@@ -36,8 +36,9 @@ void tokens_get_all(struct exchange *x);
 void tokens_post(struct exchange *x);
 void tokens_get(struct exchange *x);
 void tokens_delete(struct exchange *x);
-/* Writes a new token secret to x->text, and mixes its hash into the request id, so that the node
- * does not treat a retry with another secret as a duplicate. */
+/* tokens_make_secret writes a new random secret to x->text, and mixes its hash into the request id.
+ * A retried request generates a different secret. With an unchanged id, the node would take the
+ * retry for a duplicate, and never store the hash of the secret that the client receives. */
 #define TOKENS_SECRET_BYTES (sizeof(TOKEN_PREFIX) - 1 + 64)
 void tokens_make_secret(struct exchange *x, uint8_t ret_hash[static TOKEN_HASH_BYTES]);
 

@@ -98,8 +98,8 @@ static void on_empty_patch(struct node_call *call, const struct node_answer *ans
 void directories_patch(struct exchange *x)
 {
     struct fields_request r;
-    /* A support token may patch only some fields, so it has no permission until the body is
-     * read. */
+    /* A token with the role `support` may patch only some fields. Its permission for this route is
+     * withdrawn here, and restored below if the body changes only those fields. */
     x->request.route.support = 0;
     if (!fields_read(x, ADMIN_DIRECTORY, ADMIN_CHANGE, &r))
         return;

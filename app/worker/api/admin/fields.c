@@ -216,12 +216,14 @@ bool fields_read(struct exchange *x, enum admin_type type, enum admin_verb verb,
         r->values[tags[i]] = values[i];
         if (field->form == AS_CURSOR || field->form == AS_HOLD ||
             (values[i].len == 0 && !is_needed))
-            /* Absent optional fields are skipped. So are a cursor, which the node validates, and
-             * `held`, which sources.c parses. */
+            /* Absent optional fields are skipped. So are two fields that the caller parses from
+             * `r->values`: a webhook's `since` cursor (webhooks.c) and a source's `held`
+             * (sources.c). */
             continue;
         if (field->form == AS_MASS_REMOVAL && bytes_begin(values[i], "{") && r->values[0].len > 0)
-            /* This read-only value is ignored, because a client may send back the whole directory
-             * that it has read. */
+            /* A client may GET a directory and send all of it back, including its name (tag 0) and
+             * the read-only object that reports a mass removal. That object is ignored instead of
+             * refused. */
             continue;
         if ((field->use & IF_VALID) != 0 && !is_valid_text(type, field, values[i], store))
             continue;

@@ -14,8 +14,8 @@ static void put_waiting(struct writer *out, const struct exchange *x, struct rea
 {
     struct admin_object object = get_admin_object(in);
     json_begin(out, NULL, '{');
-    /* This mapping's group was deleted, so only the fields in `sets` are written, without the
-     * member counts. */
+    /* A "waiting" mapping is one whose group was deleted. It has no member counts, so only the
+     * fields that the node has filled in (the bits of `object.sets`) are written. */
     fields_add(out, x, &object, object.sets);
     json_end(out, '}');
 }

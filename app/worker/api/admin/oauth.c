@@ -17,8 +17,8 @@ static void on_identified(struct node_call *call, const struct node_answer *answ
                                   .detail = x->oauth.detail});
 }
 
-/* Sends an OAuth error. If the request has a secret, the node is first asked to identify it, so
- * that the failure is recorded in the directory of that token. */
+/* Sends an OAuth error. If the request has a client_secret, the node is first asked which token has
+ * that secret, so that the failure can be listed in the /refusals of that token's directory. */
 static void refuse(struct exchange *x, unsigned status, const char *code, const char *detail)
 {
     x->oauth = (struct oauth_request){.status = status, .code = code, .detail = detail};

@@ -1,5 +1,6 @@
-/* GET /sign-ins lists recent failed sign-ins. A failure is listed if the application reported it,
- * or if a lookup at /access found nobody although its `hint` parameter was a user's email. */
+/* GET /sign-ins lists recent failed sign-ins. They come from GET /access (login.c) in two ways.
+ * Either the application reports a failure with the parameter `missed`, or its lookup finds nobody
+ * although a user has the email that it sent as `hint`. */
 #include "app/worker/api/admin/admin.h"
 
 #include "app/shared/event_json.h"

@@ -2,8 +2,9 @@
  * /tokens and /tokens/{id}. Only the request that creates a token sees its secret. The cluster
  * stores a hash.
  *
- * An unknown field of a new token gets 422, because a misspelt `directory` would give a token for
- * all directories. A set-up link may not name a token `rollcallctl` or `console-session`.
+ * A POST with an unknown field gets 422, because ignoring a misspelt `directory` would create a
+ * token for all directories. A customer who creates a token through a set-up link may not name it
+ * `rollcallctl` or `console-session`, which are names that Rollcall itself uses.
  */
 #include "app/worker/api/admin/admin.h"
 
@@ -123,10 +124,11 @@ void tokens_make_secret(struct exchange *x, uint8_t ret_hash[static TOKEN_HASH_B
 }
 
 /*
- * A request may be retried, also at another worker, and each try generates a different secret. All
- * tries share the idempotency key and the fingerprint, so they create one token. Their request ids
- * differ, so the node adds each secret to that token, and whichever response reaches the client is
- * valid.
+ * Creates a token. The request may be retried, also at another worker, and each try generates a
+ * different secret. All tries have the same idempotency key and fingerprint (a digest of the
+ * command without the secret), so the node creates only one token. tokens_make_secret gives each
+ * try its own request id, so the node still applies each try, and adds its secret to that token.
+ * Whichever response reaches the client therefore has a valid secret.
  */
 void tokens_post(struct exchange *x)
 {
@@ -137,8 +139,9 @@ void tokens_post(struct exchange *x)
         return;
     r.fault = fault_of(&r);
     struct users_command wanted = {.kind = USERS_ADMIN, .admin = r.command.admin};
-    /* The fingerprint is computed from the command as release 0.4.0 encodes it, because the first
-     * try may have gone to a worker of that release. */
+    /* All tries must have the same fingerprint, and during an upgrade the first may have gone to a
+     * worker of release 0.4.0. So the fingerprint is computed from the command as that release
+     * encodes it. */
     released_downgrade(&wanted);
     users_command_put(&encoded, &wanted);
     r.command.key.fingerprint = idempotency_digest(writer_bytes(&encoded));

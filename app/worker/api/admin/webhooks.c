@@ -81,9 +81,13 @@ static void on_cursor_checked(struct node_call *call, const struct node_answer *
         respond_problem(x, PROBLEM_INVALID_BODY, BAD_SINCE);
 }
 
-/* Asks the node whether the `since` cursor belongs to this cluster, which the worker cannot know.
- * A cursor's `step` is a position within a log entry. If `seen` is 0, the client has read that
- * whole entry, so the endpoint stores no step. */
+/*
+ * Copies the `since` cursor into the command, and asks the node whether the cursor belongs to this
+ * cluster, which the worker cannot know.
+ *
+ * One log entry can produce several events, and `cursor->step` is the client's position among them.
+ * If `cursor->seen` is 0, the client has read the whole entry, so the step is stored as 0.
+ */
 static void check_cursor(struct exchange *x, const struct cursor *cursor)
 {
     struct admin_object *wanted = &x->state->webhooks.asked.command.admin.wanted;
