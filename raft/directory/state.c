@@ -98,7 +98,9 @@ void state_skip(struct state *state, uint64_t index, uint32_t format)
 
 /* --- restoring -------------------------------------------------------------------------------- */
 
-/* Ids can be up to `id_lead` above the log index, so the gap includes that amount. */
+/* After a restore, new ids start above the new log index, so the index must jump past every id in
+ * use. An import may have kept ids up to `id_lead` above the old index, so the jump includes that
+ * amount. */
 bool state_begin_life(struct state *state, uint64_t seed)
 {
     struct state_view *view = &state->view;

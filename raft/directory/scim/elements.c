@@ -17,9 +17,10 @@
 
 #define SLOTS_MAX (4 * ELEMENTS_MAX)
 
-/* A key of the hash table combines the hashes of an element's `value` and `type`. These constants
- * can take the place of the type's hash: ANY_TYPE matches every type, and SOME_TYPE records that
- * the value occurred with some type. */
+/* A key of the hash table combines the hashes of an element's `value` and `type`. An element
+ * without a `type` matches every type, so it must also be possible to search by `value` alone. Such
+ * keys have one of these constants in place of the type's hash. ANY_TYPE: the entry matches this
+ * value with every type. SOME_TYPE: the value was listed with at least one type. */
 enum { ANY_TYPE = 1, SOME_TYPE };
 
 static struct {

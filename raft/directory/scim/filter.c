@@ -149,8 +149,9 @@ static struct bytes folded_text_of(struct matching *m, struct bytes string)
 {
     size_t offset = (size_t)(string.at - m->root.at);
     uint8_t *place = folded + FOLD_GROWTH * offset, bit = (uint8_t)(1u << offset % 8);
-    /* The cache stores this length before the text, in the space that the two quotes leave
-     * unused. */
+    /* The length of the folded text, which the cache stores just before that text. There is room
+     * for it: a string has FOLD_GROWTH bytes of the cache for each of its JSON bytes, and its two
+     * quotes are not stored. */
     uint32_t len;
     if ((is_folded[offset / 8] & bit) == 0) {
         struct bytes text = text_of(m, string);
@@ -283,9 +284,10 @@ static bool name_matches(struct matching *m, const struct filter_node *node, str
 }
 
 /*
- * Tests an attribute of an extension. Without a schema the end of the URN is unknown, so `A:B:c` is
- * also found as {"A:B:c":…} and {"A":{"B":{"c":…}}}. Only searches use this, so it does not affect
- * the replicated state.
+ * Tests an attribute of an extension, such as `A:B:c`, which is normally stored as {"A:B":{"c":…}}.
+ * Without a schema it is unknown which colon ends the extension's URN, so {"A:B:c":…} and
+ * {"A":{"B":{"c":…}}} are tried too. Only searches call this function, never a PATCH, so it does
+ * not affect the replicated state.
  */
 static bool extension_matches(struct matching *m, const struct filter_node *node)
 {
@@ -341,7 +343,8 @@ bool filter_matches(struct bytes filter, const struct filter_subject *subject)
 {
     uint64_t before = work_meter, work = 0;
     bool matches = evaluate(filter, subject, subject->resource.document, &work);
-    /* The meter is overwritten, because `work` already includes what the callees added to it. */
+    /* Some callees added their cost to `work_meter`, and `work` includes that cost too. Using +=
+     * here would count it twice. */
     work_meter = before + work;
     return matches;
 }

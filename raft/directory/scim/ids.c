@@ -31,7 +31,8 @@ struct users_answer ids_reserve(struct applying *entry)
     return ANSWER(USERS_SCIM_DONE, scim_done, .ref = ref_of(ref_type(ref), before));
 }
 
-/* The id of a deleted group stays in use until the group's rows are swept. */
+/* Returns true if a user or group has this id. A deleted group still counts until groups_sweep has
+ * removed its leftover rows, which a new group with the same id would otherwise inherit. */
 static bool is_in_use(const struct applying *entry, uint64_t ref)
 {
     uint64_t directory = entry->directory.number;

@@ -63,7 +63,8 @@ static uint64_t next_with_key(const struct state_view *view, uint64_t directory,
     return 0;
 }
 
-/* Finds a user by userName. Rollcall generates the names user-ID, so those match no user here. */
+/* Finds a user by userName. The result has the id 0 if there is none, or if the name has the form
+ * "user-42": Rollcall generates such names as placeholders, so they do not identify a person. */
 static struct user_row user_named(const struct state_view *view, uint64_t directory,
                                   struct bytes name)
 {
@@ -156,8 +157,9 @@ uint64_t matching_find(const struct state_view *view, uint64_t directory, enum i
     uint64_t holder = next_with_key(view, directory, type, document, 0);
     if (holder == 0)
         return find_unclaimed(view, directory, document);
-    /* An inactive user is matched only if no other user has the same key. Duplicate keys can remain
-     * from a time when the directory matched by userName. */
+    /* A user already has this externalId. The creation restores that user only if it is inactive
+     * and no second user has the same externalId. Such duplicates can remain from a time when the
+     * directory matched by userName. */
     struct user_row user = user_of(view, directory, holder);
     return is_leaver(&user) && next_with_key(view, directory, type, document, holder) == 0 ? holder
                                                                                            : 0;

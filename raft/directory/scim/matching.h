@@ -46,7 +46,8 @@ bool matching_applies(const struct state_view *view, uint64_t directory);
 /* Returns true if the directory matches by externalId, and FORMAT_EVIDENCE has been reached. */
 bool matching_has_evidence(const struct state_view *view, uint64_t directory);
 
-/* Returns true if the entry comes from an import. */
+/* Returns true if the log entry comes from an import. An import only adds users and groups: it
+ * never restores, claims or renames a stored one (rules 3 to 5). */
 bool matching_only_adds(const struct applying *entry);
 
 /* Returns true if a provider's lookup may find the user: it is active and has a key (rule 1). */

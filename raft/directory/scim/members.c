@@ -53,7 +53,8 @@ enum members_step {
 
 struct members_work {
     enum members_step step;
-    /* The command's answer. If it borrows from the view, apply.c replaces it at the end. */
+    /* The command's answer, kept until the last step. The steps invalidate pointers into the
+     * state's rows, so apply.c rebuilds an answer that has such pointers at the end. */
     struct users_answer answer;
     enum members_step after_quit;
     struct mentions mentions;  /* for STEP_ERASE */
@@ -158,7 +159,8 @@ static enum members_step decide(struct applying *entry, struct members_work *wor
     uint64_t quota = directory->quota_bytes;
     bool has_reserve = work->removed > 0 && entry->view->counters.format >= FORMAT_WARNINGS;
     uint64_t most = quota + (has_reserve ? quota / STATE_RESERVE_PART : 0);
-    /* The snapshot is dropped before writing, because it would force the writes to copy pages. */
+    /* Release the snapshot of the old rows before writing. The map is copy-on-write, so while the
+     * snapshot exists, writes would have to copy the pages that they touch. */
     map_drop(&work->pin);
     if (quota > 0 && grows > shrinks && directory->bytes + (grows - shrinks) > most) {
         work->answer = ANSWER(USERS_OVER_LIMIT, over_limit, directory->bytes, quota);
@@ -179,8 +181,8 @@ static enum members_step decide(struct applying *entry, struct members_work *wor
     return STEP_WRITE;
 }
 
-/* Returns true if the command replaces all members. A creation counts as replacing them, because it
- * may match a stored group that has members (matching.h). */
+/* Returns true if the command replaces all members of the group. A creation does: it may reuse a
+ * stored group (matching_find), which must then end up with only the members in the request. */
 static bool is_replace(const struct users_scim *command)
 {
     return command->verb == SCIM_CREATE ||

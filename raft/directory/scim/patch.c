@@ -317,10 +317,14 @@ static void assign(struct patching *p, uint8_t *slot, const struct patch_step *s
     }
 }
 
-/* Puts the elements that a REMOVE lists into the hash table of elements.c. Returns true if hash
- * lookups are enough to find all matches. They are not if a listed element has no identity, or has
- * extras (fields outside the schema), which need only match a subset of a stored element's
- * extras. */
+/*
+ * Puts the elements that a REMOVE lists into the hash table of elements.c. Returns true if hash
+ * lookups are enough to find all matches.
+ *
+ * In two cases the caller must also compare field by field. A listed element may have no hash, for
+ * example because it lacks a `value`. Or it may have extras (fields outside the schema): it then
+ * also matches a stored element that has further extras, and therefore a different hash.
+ */
 static bool list_ids(struct patching *p, struct bytes list, bool without_extras)
 {
     enum element_rule rule = element_rule_of(p->op.extension, p->op.name);
@@ -363,9 +367,10 @@ static void clear(struct patching *p, uint8_t *slot, const struct patch_step *st
             has_removed_extras |= id.extras != 0;
         }
     }
-    /* A REMOVE with a template lists roles that were sent as JSON text. Release 0.4.0 stored those
-     * without their extras (fields outside the schema), so if no element with extras was removed,
-     * try again without them. */
+    /* On a REMOVE, a non-empty `template` signals that the listed elements are roles that the
+     * client sent as JSON inside a string. Release 0.4.0 stored such roles without their extras
+     * (fields outside the schema), so the loop above misses them. If it removed no element with
+     * extras, search again, ignoring the extras in the list. */
     if (p->rules < PATCH_RULES_6 || p->op.template.len == 0 || only_by_id || has_removed_extras)
         return;
     (void)list_ids(p, step->value, true);
@@ -511,8 +516,9 @@ static void edit_attribute(struct patching *p, uint8_t *slot, const struct patch
     bool has_filter = op->filter.len > 0;
     if (p->rules >= PATCH_RULES_6 && op->verb == PATCH_REMOVE && op->shape == PATCH_COMPLEX &&
         *slot != '{')
-        /* A REMOVE with PATCH_COMPLEX cleans up an extension that was stored in the wrong place.
-         * This value is not an object, so it is an unrelated attribute, and is kept. */
+        /* A REMOVE with PATCH_COMPLEX is meant to delete an extension that was stored in the wrong
+         * place. An extension is always an object. Any other value here is an unrelated attribute
+         * with the same name, and is kept. */
         return;
     if (*slot == 'n' && ((op->shape & PATCH_PLURAL) != 0 || (has_filter && op->shape == 0)))
         set(p, slot, NAME_OF("[]"));
@@ -629,9 +635,9 @@ static void edit_unknown(struct patching *p, struct patch_operation op)
 }
 
 /*
- * Assigns an object to an ambiguous path `A:B`. If the document has the extension A, the path means
- * its attribute B. Otherwise all of `A:B` is an extension's URN. With PATCH_COMPLEX, the first
- * meaning applies only if A already has the attribute B.
+ * Assigns an object to a path `A:B`, which may mean the attribute B of the extension A, or a whole
+ * extension whose URN is `A:B`. The document decides: if it has the extension A, the path means the
+ * attribute. If `op.shape` is PATCH_COMPLEX, the test is stricter: A must already contain B.
  */
 static void edit_undivided(struct patching *p, struct patch_operation op)
 {
@@ -762,7 +768,8 @@ enum patch_result patch_apply(struct bytes document, struct bytes operations,
         put_raw(out, is_equal(&p, patched, document) ? document : patched);
     else
         *ret_position = p.op.position;
-    /* The meter is overwritten, because `p.work` already includes what the callees added to it. */
+    /* Some callees added their cost to `work_meter`, and `p.work` includes that cost too. Using +=
+     * here would count it twice. */
     work_meter = before + p.work;
     return result;
 }

@@ -38,8 +38,9 @@ struct users_answer ids_keep(struct applying *entry);
 
 /* Returns true if the document or the operations, and the change of members, are well formed. */
 bool scim_command_valid(const struct users_scim *command);
-/* Returns a copy of the command for estimating its work. If a creation matches a stored user or
- * group (matching.h) and may change memberships or roles, the copy has the id of that match. */
+/* Returns a copy of the command for estimating its work. A creation has no id, but it may turn out
+ * to update a stored user or group (matching.h). If that update could change memberships or roles,
+ * the copy gets the stored id, so that the estimate can include those changes. */
 struct users_command scim_resolve(const struct state_view *view,
                                   const struct users_command *command);
 /* Carries out a command of any size, or rejects it if it is invalid. */

@@ -61,8 +61,9 @@ static bool gives_first_key(const struct group_row *group, struct bytes document
     return person_key(group->document).len == 0 && person_key(document).len > 0;
 }
 
-/* The writer is unknown if the group is from before format 8, or if a provider wrote it before a
- * load. Such a group counts as another provider's. */
+/* Returns true if no identity provider has written the group, except perhaps the sender of this
+ * request. WRITER_UNKNOWN counts as another provider. For example, a group has that value if it
+ * predates format 8, or if a provider wrote it before its directory was loaded from a backup. */
 static bool has_no_other_writer(const struct applying *entry, const struct group_row *group)
 {
     return group->writer == WRITER_NONE ||

@@ -253,9 +253,10 @@ static bool is_spared(const struct writing *w, const struct user_row *old)
            person_bytes(w->now) <= person_bytes(w->old) + spare;
 }
 
-/* Returns false if the quota refuses the write. A deactivation may exceed the quota, and the user's
- * `excess` records by how much. If that is more than one deactivation may add, reactivation is
- * refused, so that alternating the two cannot grow the user without limit. */
+/* Returns false if the quota refuses the write. A deactivation may add a few bytes even to a full
+ * directory, so a client could grow a user without limit by deactivating and reactivating it. To
+ * prevent that, the user's `excess` sums the bytes added beyond the quota, and reactivation is
+ * refused while that sum is above STATE_DISABLE_BYTES_MAX. */
 static bool check_quota(struct writing *w, const struct user_row *old, uint64_t old_bytes)
 {
     struct user_row *user = &w->row.user;
@@ -301,8 +302,9 @@ static struct users_answer store_user(struct writing *w)
         if (entry->view->counters.format >= FORMAT_PLAIN_QUOTA &&
             !users_check_quota(entry, user, old_bytes, &w->refusal))
             return w->refusal;
-        /* The user's generated document is stored for the first time. Clients see no change, but
-         * the userName no longer follows the email. */
+        /* So far the user had no stored document, and each read generated one. This write has the
+         * same content, so it needs no new version or event. The document is stored anyway, so that
+         * the userName is no longer generated from the email. */
         entry->directory.bytes += change_user_bytes(user) - old_bytes;
         view_put(entry->view, &w->row);
     } else if (!is_same) {
@@ -327,7 +329,8 @@ static bool names_active(const struct users_scim *command)
     return false;
 }
 
-/* Stores the user, and updates its state for the warnings `refused` and `roles_kept`. */
+/* Stores the user. For an existing user, it also updates the records behind two of the directory's
+ * warnings: `refused` (history/unsettled.h) and `roles_kept` (roles/kept.h). */
 static struct users_answer write_user(struct writing *w)
 {
     if (w->row.user.version == 0 || w->entry->view->counters.format < FORMAT_CAUSES)

@@ -24,9 +24,12 @@
  * for this long. */
 #define STATE_STAGES_MAX UINT64_C(512)
 #define STATE_STAGE_MS   UINT64_C(60000)
-/* A retried request to create a token adds a secret to it, up to STATE_SECRETS_MAX. One SWEEP
- * command removes at most STATE_SWEEP_ROWS_MAX rows. From FORMAT_BOUNDS on, every
- * STATE_SWEEP_ROW_BYTES of a document count as one more row towards that limit. */
+/*
+ * STATE_SECRETS_MAX is the most secrets of one token. Each retry of its creation adds one.
+ *
+ * STATE_SWEEP_ROWS_MAX is the most rows that one SWEEP command removes. From FORMAT_BOUNDS on, a
+ * large row counts as several: one more for every STATE_SWEEP_ROW_BYTES of its document.
+ */
 #define STATE_SECRETS_MAX     8u
 #define STATE_SWEEP_ROWS_MAX  1024u
 #define STATE_SWEEP_ROW_BYTES 128u

@@ -11,9 +11,10 @@ bool events_find_lost(const struct state_view *view, uint64_t directory, struct 
     return true;
 }
 
-/* When the events of a log entry begin to expire, this records their first sequence number in
- * TABLE_EXPIRED. If the table is full, its two oldest rows are merged and keep the lower sequence
- * number, so that readers never underestimate what they missed. */
+/* Called when the first event of a log entry expires. Records the entry's log index and the event's
+ * sequence number in TABLE_EXPIRED, so that a reader who knows only a log index can learn where its
+ * missed events begin. If the table is full, its two oldest rows are merged. The merged row keeps
+ * the lower sequence number, so that readers never underestimate what they missed. */
 static void note_expired_entry(struct state_view *view, const struct event_row *first)
 {
     struct row oldest =

@@ -5,8 +5,9 @@
 #include "raft/directory/protocol/event.h"
 #include "raft/directory/store/view.h"
 
-/* The most rows of TABLE_EXPIRED per directory. They tell a reader whose cursor has no sequence
- * number which events it has missed. */
+/* The most rows of TABLE_EXPIRED per directory. Each row maps a log index to the sequence number of
+ * its first expired event. A reader whose cursor has only a log index needs this to learn which
+ * events it has missed. */
 #define EVENTS_EXPIRED_MAX 4096u
 
 /* Gives the EVENT_LOST of a directory, if any of its events have expired. */

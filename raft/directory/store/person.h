@@ -34,10 +34,14 @@ struct user person_simple(const struct user_row *user);
 void person_derive_in(uint64_t format, struct user_row *user, uint8_t texts[USER_TEXTS_BYTES_MAX]);
 /* Like person_derive_in, but chooses the email by the rules before FORMAT_WORK_EMAIL. */
 void person_derive(struct user_row *user, uint8_t texts[USER_TEXTS_BYTES_MAX]);
-/* Like person_derive_in, for a write that replaces the row `old`. From FORMAT_PAST on there is one
- * exception: if person_has_old_email(old) is true and the user is inactive after the write, the
- * older rules still choose the email. The application may need that email to find the deactivated
- * user's account. */
+/*
+ * Like person_derive_in, for a write that replaces the row `old`.
+ *
+ * FORMAT_WORK_EMAIL changed which of a user's `emails` is shown, so any write to an older row may
+ * switch its email (person_has_old_email). But the application may need the email that it knows to
+ * find a deactivated user's account. So from FORMAT_PAST on, such a row stays with the older rules
+ * if the user is inactive after the write.
+ */
 void person_derive_after(uint64_t format, const struct user_row *old, struct user_row *user,
                          uint8_t texts[USER_TEXTS_BYTES_MAX]);
 /* Returns true if the row's email was chosen from `emails` by the rules before FORMAT_WORK_EMAIL,
@@ -64,9 +68,11 @@ bool person_key_is_name(struct bytes document);
 /* Returns true if the user is active and has no externalId. */
 bool person_is_unclaimed(const struct user_row *user);
 /*
- * Returns true if an imported user may share an email with an existing user, the holder. The
- * imported user needs a userName, and one of the two must be inactive. If only the inactive holder
- * has an externalId, an active user is refused, because it may be an outdated copy of that leaver.
+ * Returns true if the imported user `document` may share an email with an existing user, the
+ * holder. The imported user needs a userName, and at least one of the two users must be inactive.
+ *
+ * There is one exception. If the inactive holder has an externalId, an active user without one is
+ * refused: it may be the same person, from a file that predates the deactivation.
  */
 bool person_may_share_email(struct bytes document, bool holder_left, bool holder_has_key);
 /* Returns true if the displayName is a string that is empty or has only spaces. */

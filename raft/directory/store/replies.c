@@ -17,7 +17,8 @@
 #include "raft/directory/protocol/key.h"
 #include "raft/directory/store/store_private.h"
 
-/* The cache holds at most this many bytes of names and emails, times its capacity in answers. */
+/* The bytes of names and emails allowed per cached answer, on average. The limit for the whole
+ * cache is this number times its capacity. */
 #define TEXT_BYTES_EACH 256u
 
 static struct siphash_key hash_key;
@@ -107,8 +108,10 @@ static bool has_own_texts(const struct state_view *view, const struct users_answ
     return answer->kind == USERS_PATCHED && view->counters.format >= FORMAT_BOUNDS;
 }
 
-/* Answers from before FORMAT_BOUNDS contain names and emails, but do not record their directory. So
- * the erasure of any user removes the texts from all of them. */
+/* Erasing a user must also remove its name and email from answers cached before FORMAT_BOUNDS.
+ * Those answers do not record their directory, and user ids are unique only within a directory, so
+ * the user's answers cannot be picked out. Names and emails are therefore removed from all of
+ * them. */
 void replies_begin_scrub(struct state *state)
 {
     struct counters_row *counters = &state->view.counters;
@@ -236,7 +239,8 @@ void replies_expire_keys(struct state_view *view, struct directory_row *director
 {
     if (directory->keys - directory->keys_first <= REPLIES_PAGE)
         return;
-    /* The page has expired if its newest key has. A missing key has expired earlier. */
+    /* Keys are evicted in pages of REPLIES_PAGE. The oldest page can go once its newest key has
+     * expired. If that key's row is missing, it has already expired and been deleted. */
     struct row newest = ROW(TABLE_KEYS, keyed, .directory = directory->number,
                             .sequence = directory->keys_first + REPLIES_PAGE - 1);
     if (!view_get(view, &newest) || view->counters.time_ms - newest.keyed.time_ms >= STATE_KEYS_MS)

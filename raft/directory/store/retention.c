@@ -75,8 +75,9 @@ static bool find_oldest(const struct state_view *view, enum table table, uint64_
     return view_get(view, row);
 }
 
-/* Returns true if the table of `oldest` exceeds its row limit. Each row adds at least ROW_BYTES to
- * the size `held`, so the rows are counted only if `held` is large enough. */
+/* Returns true if the table of `oldest` exceeds its row limit. `held` is the size of the rows in
+ * bytes, so there are at most `held` / ROW_BYTES of them. If that is within the limit, the exact
+ * count is skipped. */
 static bool has_too_many(const struct state *state, const struct row *oldest, uint64_t held)
 {
     uint64_t rows = table_retention(oldest->table).rows;

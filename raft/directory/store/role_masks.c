@@ -1,6 +1,7 @@
 /*
- * Each user's role mask is stored as a row, although it follows from the mappings and rules,
- * because the event of a change needs the old roles.
+ * A user's roles could be computed from the group mappings and role rules at any time. They are
+ * stored anyway, as a role mask, because the event for a change must also report the roles that the
+ * user had before.
  */
 #include "raft/directory/store/role_masks.h"
 

@@ -11,9 +11,9 @@
 /* Adds or removes a scattered index row, whose value is empty. */
 void scattered_set(struct map *indexes, bool add, struct bytes key);
 
-/* Makes scattered_set collect this thread's rows in `batch`, until this is called with NULL.
- * Meanwhile rows may only be added, all to the same map, and may not appear there before
- * scattered_flush. */
+/* Makes scattered_set on this thread collect rows in `batch` instead of inserting them. Pass NULL
+ * to stop collecting. While collecting, callers must not remove rows, and must always pass the same
+ * map. A collected row may be missing from that map until scattered_flush. */
 void scattered_collect(struct map_batch *batch);
 void scattered_flush(struct map_batch *batch, struct map *indexes);
 

@@ -42,9 +42,10 @@ bool search_get(const struct state_view *view, uint64_t directory, uint64_t id,
 /* Returns false if the user's data may be outdated: the directory still has the warning that it was
  * restored from a backup, and the user has not been written since that restore. */
 bool search_is_confirmed(const struct state_view *view, uint64_t directory, uint64_t id);
-/* Like search_is_confirmed, for answers that include an event sequence number. Clients infer from
- * that number whether the restore warning was active. So a dismissed warning counts as active here
- * until the event for its dismissal exists. No write may depend on this function. */
+/* Like search_is_confirmed, for answers that include an event sequence number. Clients compare that
+ * number with the events of the restore warning, so the answer must agree with those events. A
+ * dismissed warning therefore counts as active here until the event for its dismissal exists. Use
+ * this function only for reads, never while applying a write. */
 bool search_shows_confirmed(const struct state_view *view, uint64_t directory, uint64_t id);
 /* These return the number of users in O(log n). To count confirmed users, use search_next. */
 uint64_t search_count(const struct state_view *view, uint64_t directory);

@@ -28,8 +28,10 @@ bool undelivered_has(struct undelivered *summary, const struct state_view *view,
                      const struct directory_row *directory, const struct event_row *event,
                      uint64_t type);
 
-/* Returns true if an endpoint with `sync` has not yet received this deletion of a directory. A sync
- * could not replace that event, so it must not expire by age. */
+/* Returns true if this deletion of a directory must not expire by age, because a webhook endpoint
+ * with the `sync` setting has not yet received it. Such an endpoint makes up for expired events
+ * with a sync, which resends a directory's contents, but a deleted directory has nothing to
+ * resend. */
 bool undelivered_keeps_removal(const struct state_view *view, const struct removal_row *removal);
 /* Deletes a directory's tombstone. An endpoint that has not yet received the deletion loses that
  * event. Its queue for the directory is marked for a sync, in case the name is reused. */

@@ -14,8 +14,9 @@ static uint64_t next_id(const struct state_view *view, struct writer key, uint64
 }
 
 /*
- * Returns the index key for plain users with this email. An email is too short to be truncated in a
- * key, so every id under the key has exactly this folded email.
+ * Returns the key prefix in INDEX_EMAILS for plain users (those without a SCIM document) with this
+ * email. key_put_text truncates long texts, but no email is that long. So every user found under
+ * the prefix has this email apart from case, and callers need not compare it again.
  */
 static struct writer plain_key(uint8_t buffer[MAP_KEY_MAX], uint64_t directory, struct bytes email)
 {
@@ -95,8 +96,8 @@ static uint64_t other_id(const struct state_view *view, struct writer key, uint6
     return id != VALUES_NONE ? id : 0;
 }
 
-/* A group without an externalId never shares its name. So checking one other group of this name is
- * enough to learn whether all of them have an externalId. */
+/* Stored groups share a name only if all of them have an externalId. So it is enough to read one
+ * other group with this name: if any lacks an externalId, it is the only one. */
 uint64_t values_rival(const struct state_view *view, const struct group_row *group)
 {
     uint8_t buffer[MAP_KEY_MAX];

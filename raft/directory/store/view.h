@@ -145,7 +145,9 @@ enum view_index {
     INDEX_LACKED_ROLES,
 };
 
-/* Callers of view_store use these to update INDEX_HOLDERS and the indexes of lost roles. */
+/* view_store does not update the indexes, so a caller that changes roles with it must do that
+ * itself. view_index_mask updates INDEX_HOLDERS, and view_index_loss updates INDEX_LOST_ROLES and
+ * INDEX_LACKED_ROLES. */
 void view_index_mask(struct map *indexes, bool add, uint64_t directory, uint64_t ref,
                      struct role_mask mask);
 void view_index_loss(struct map *indexes, bool add, const struct user_row *user);
