@@ -7,8 +7,9 @@
 #include "app/connector/error.h"
 
 /*
- * A user, group or membership that the directory has and `read` did not return. Its keys may have
- * any form, because an earlier identity provider may have set them.
+ * A user, group or membership that is in Rollcall's directory, but that source_reader.read did not
+ * return. `key` and `group_key` are externalIds. They need not look like this source's ids, because
+ * an earlier identity provider may have set them.
  */
 struct absence {
     enum record_class kind;
@@ -32,22 +33,24 @@ struct source_reader {
     void *context;
     /*
      * Reads all users, groups and memberships into `records`, which starts empty and lives until
-     * the run ends. If this call fails, the run only deactivates the disabled people. So report an
-     * error that concerns only one entry with records_doubt or records_skip instead.
+     * the run ends. If this call fails, the run deactivates the users who are known to be disabled,
+     * and syncs nothing else. One bad entry should not stop the whole sync, so report it with
+     * records_doubt or records_skip instead of failing.
      */
     int (*read)(void *context, struct records *records, struct error_text *ret_error);
     /*
-     * Looks up one absent item by its key. The calls for one group's members are consecutive. An
-     * error leaves only this absence unconfirmed. Return an error also for a user who may be in
-     * scope through an unreadable group. After -ECONNABORTED the run makes no further call.
+     * Asks the source whether an item that `read` did not return is really gone. The calls for one
+     * group's members are consecutive. Return an error if the answer is not known, for example if
+     * the user may be in scope through a group that cannot be read. The run then continues with the
+     * next item, unless the error is -ECONNABORTED.
      */
     int (*confirm)(void *context, const struct absence *absence, enum presence *ret_presence,
                    struct error_text *ret_error);
     /*
-     * Returns true if this user is known to be disabled. The run calls it for each missing user for
-     * whom `confirm` gave no answer, because `confirm` or `read` failed or the limit DOUBT_SAMPLE
-     * was reached. There may be many such users, so the call must be cheap. The pointer may be
-     * NULL.
+     * Returns true if this user is known to be disabled. It is the fallback for a missing user
+     * about whom `confirm` gave no answer. That happens if `confirm` or `read` failed, or if the
+     * run checked only a sample of the missing users (DOUBT_SAMPLE). There may be many such users,
+     * so the call must be cheap. The pointer may be NULL.
      */
     bool (*is_disabled)(void *context, const char *key);
     /*

@@ -17,8 +17,8 @@
 #define URL_BYTES_MAX    1024u
 #define ANSWER_BYTES_MAX (32u << 20)
 /*
- * How long a request is retried. FIRST_PATIENCE_MS applies if no run has begun and the server does
- * not respond, because the URL is then probably wrong.
+ * A request is normally retried for PATIENCE_MS. If the server does not respond at all before the
+ * sync run has begun, the URL is probably wrong, so the connector gives up after FIRST_PATIENCE_MS.
  */
 #define PATIENCE_MS       60000u
 #define FIRST_PATIENCE_MS 2000u

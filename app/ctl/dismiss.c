@@ -1,6 +1,7 @@
 /*
- * The command dismiss-restored dismisses the warning `restored` in every directory that has it. If
- * the command is interrupted, it can safely be run again.
+ * A directory that comes from a backup gets the warning `restored`, because users who left after
+ * the backup are active again. The command dismiss-restored dismisses that warning in every
+ * directory. If the command is interrupted, it can safely be run again.
  */
 #include "app/ctl/ctl.h"
 

@@ -40,7 +40,10 @@ static void print_wrapped(int column, int indent, const char *text)
     putchar('\n');
 }
 
-/* Prints the description of a term that ends at `column`. A long term keeps its line to itself. */
+/*
+ * Prints the description of a command or option whose name was just printed and ends at `column`.
+ * If the name is too long to leave a gap before TEXT_COLUMN, the description begins on a new line.
+ */
 static void print_description(int column, const char *text)
 {
     print_wrapped(column + 2 > TEXT_COLUMN ? SCREEN_COLUMNS : column, TEXT_COLUMN, text);

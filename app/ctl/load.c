@@ -43,7 +43,10 @@ struct loader {
     struct admin_directory load;
     const char *socket;
     uint32_t format; /* the data format of the target cluster */
-    /* `is_released` is true if the cluster needs the old commands of released_downgrade(). */
+    /*
+     * `is_released` is true if the cluster knows only the commands of release 0.4.0 or earlier, to
+     * which released_downgrade() converts. `finishes` is set when the final command is submitted.
+     */
     bool is_released, finishes;
     uint64_t made_ms; /* when the backup was made */
     struct pipeline *pipeline;
@@ -111,8 +114,9 @@ static void submit(struct loader *l, struct users_command command)
     l->open++;
 }
 
-/* Removes the warning data that a cluster of format 8 does not know. That cluster derives the
- * warning `delivery` from its own webhook deliveries. */
+/* Removes the data about the directory's warnings that FORMAT_CAUSES (9) introduced, so that a
+ * cluster of an older format can load it. Such a cluster derives the warning `delivery` from its
+ * own webhook deliveries. */
 static void drop_causes(struct admin_object *wanted,
                         uint8_t buffer[static WARNING_STATES_BYTES_MAX])
 {
@@ -143,7 +147,7 @@ static void step(struct loader *l, enum admin_verb verb)
         drop_causes(&command.admin.wanted, states);
     if (l->format < FORMAT_WARNINGS)
         admin_keep(&command.admin.wanted, ~WARNING_TAGS);
-    /* Drop the fields that an older cluster does not know. None of them is a setting. */
+    /* Drop the fields that an older cluster does not know. The directory loses no setting by it. */
     if (l->format < FORMAT_EVIDENCE)
         admin_keep(&command.admin.wanted, admin_tags_in(ADMIN_DIRECTORY, FORMAT_WARNINGS));
     if (l->why == NULL && verb == ADMIN_BEGIN_LOAD) {
@@ -199,7 +203,10 @@ static void send_table(struct loader *l, enum table table)
     for (struct row row; l->why == NULL && view_next(&cursor, &row); l->sent++) {
         if (table == TABLE_USERS && l->format < FORMAT_WARNINGS)
             row.user.restore_id = row.user.lost_ms = 0;
-        /* Clear the mask, because a load ignores it and older nodes can read only 64 bits. */
+        /*
+         * `lost_mask` has a bit for each role that the user has lost. It is not sent, because the
+         * target cluster ignores it, and older nodes cannot decode a mask wider than 64 bits.
+         */
         if (table == TABLE_USERS)
             MASK_SET(row.user.lost_mask, ROLE_MASK_NONE);
         /* Clear the last gained role, because its slot number differs between clusters. */
@@ -238,8 +245,9 @@ static void send_source(struct loader *l)
 }
 
 /*
- * Sends the directory's tokens. Each secret gets a log entry of its own, because a new token's id
- * must not exceed the log index.
+ * Sends the directory's tokens. The cluster numbers them with a counter, and rejects the load if
+ * that counter could pass the log index. Sending each secret in a log entry of its own makes the
+ * index grow at least as much as the counter.
  */
 static void send_tokens(struct loader *l)
 {
@@ -328,7 +336,10 @@ static void send_directory(struct loader *l)
     l->load =
         directory_describe(l->view, &(struct row){TABLE_DIRECTORIES, .directory = *d}).directory;
     if (d->frozen == 0) {
-        /* The backup may be outdated, so the warning `restored` is raised anew. */
+        /*
+         * The directory was not frozen, so it may have changed after the backup. These fields make
+         * the target cluster raise the warning `restored` anew.
+         */
         l->load.backup_ms = l->load.backup_ms != 0 ? l->load.backup_ms : l->made_ms;
         l->load.restore_id = l->load.restored_since_ms = 0;
     }

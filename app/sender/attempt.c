@@ -114,9 +114,10 @@ static void on_posted(struct post *post)
     outcome->status = post->status;
     outcome->text = mask(post->text, bytes_of(a->headers, a->headers_len), masked);
     outcome->retry_after_ms = post->retry_after_ms;
-    /* If the endpoint was patched, or its position was moved (a seek), after these events were
-     * read, a failure is retried without backoff. For 410 Gone, any change of the endpoint has that
-     * effect, because the node then ignores the 410. */
+    /* The attempt is outdated if the endpoint was patched, or the lane's position was moved, after
+     * the events were read at log index `basis`. That change may have fixed the problem, so a
+     * failure is retried without backoff. A 410 Gone is outdated after any change of the endpoint,
+     * because the node uses that same test to decide whether the 410 pauses the endpoint. */
     outcome->is_outdated = outcome->basis < (post->status == 410 ? a->receiver->settings.version
                                                                  : a->lane->retry_epoch);
     outcome->linger_ms = a->is_batch ? linger_ms(outcome->count) : 0;

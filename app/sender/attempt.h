@@ -5,10 +5,11 @@
  * cached between attempts, so the sender's memory does not grow with the backlog, and a retry never
  * sends the data of a user who has since been erased.
  *
- * During a sync, the node returns the next sync message together with the lane's last event. The
- * message is posted after the events, in a separate request. If the schedule has given the sync no
- * slot, the message is dropped and read again later, because a receiver ignores a page that is
- * older than an event which it has received.
+ * A sync sends the directory's current state in pages. While it runs, the node returns the next
+ * sync message together with the lane's last event. The message is posted after the events, in a
+ * separate request. If the schedule does not allow that request now, the message is dropped and
+ * read again later. Keeping it would not work: newer events could be delivered first, and the
+ * receiver would then ignore the message as outdated.
  */
 #ifndef ROLLCALL_APP_SENDER_ATTEMPT_H
 #define ROLLCALL_APP_SENDER_ATTEMPT_H
@@ -18,12 +19,12 @@
 #include "app/sender/schedule.h"
 
 #define ATTEMPT_BODY_BYTES_MAX (1u << 20)
-/* To bound memory, a batch is sent after a single read from the node while the bodies of all
- * running requests together exceed this size. */
+/* A batch is normally filled by several reads from the node. While the bodies of all running
+ * attempts together exceed this size, a batch is sent without further reads, to bound memory. */
 #define ATTEMPTS_BYTES_MAX (64u << 20)
-/* After a batch that was not full, a lane waits for more events to accumulate. It waits one step
- * for each event of that batch but the first. So a single event does not delay the next, while a
- * burst of more than one event per step soon reaches the longest wait. */
+/* After a batch that was not full, a lane waits for more events to accumulate. If the batch had N
+ * events, it waits (N - 1) * ATTEMPT_LINGER_STEP_MS, but at most ATTEMPT_LINGER_MAX_MS. So a single
+ * event does not delay the next, while in a burst the waits and the batches grow. */
 #define ATTEMPT_LINGER_STEP_MS 2u
 #define ATTEMPT_LINGER_MAX_MS  20u
 
@@ -45,8 +46,8 @@ struct receiver {
     struct webhook_endpoint settings; /* Its strings point into `packed`. */
     uint8_t packed[WEBHOOK_ITEM_BYTES_MAX];
     uint64_t revision; /* the log index at which the node last listed this endpoint */
-    /* True if the settings have changed. on_list updates the schedule after the list's last
-     * chunk. */
+    /* True if the settings have changed, but the schedule has not been told yet. on_list() in
+     * sender.c tells it once the node's whole list of endpoints has arrived. */
     bool is_changed;
     struct schedule schedule;
 };

@@ -252,9 +252,10 @@ static bool add_header(struct post *post, const char *line)
     return longer != NULL;
 }
 
-/* Returns the longest idle time after which a connection is still reused. A load balancer or NAT
- * that has dropped one connection has probably dropped all, and each would cost a timeout. So
- * connections that were already idle at `dead_ms` are not reused. */
+/* Returns the longest idle time after which a connection is still reused. `client.dead_ms` is when
+ * a reused connection last turned out to be dead. A load balancer or NAT has then probably dropped
+ * the other idle connections too, and trying each would cost a timeout. So the limit excludes the
+ * connections that have been idle since then. */
 static long idle_max_s(void)
 {
     uint64_t since_s = (uv_now(client.loop) - client.dead_ms) / 1000;

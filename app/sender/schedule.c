@@ -1,14 +1,17 @@
 /*
- * schedule.h has the rules. Because of its rule 4, a healthy directory is tried within 5 s of the
- * receiver's first answer, however many others fail or sync. It waits longer only while all slots
- * are taken, because further requests would flood a receiver that is merely slow. Refused and
- * silent retries may each use a quarter of the slots. Retries of pages are counted apart.
+ * schedule.h has the rules and the terms. Its rule 4 keeps request slots free for directories whose
+ * deliveries succeed. Such a directory is therefore tried within 5 s of the receiver's first
+ * answer, however many others fail or sync. It waits longer only while all slots are taken, because
+ * further requests would flood a receiver that is merely slow. QUEUE_REFUSED and QUEUE_SILENT may
+ * each use a quarter of the slots. Retries of sync pages have their own queues.
  *
- * A request that got no response is repeated on a new connection. A redirect is not followed, and
- * its `answer` begins with the Location. A test, a rotation or a sync ends no backoff.
+ * A request that got no response is repeated on a new connection. A redirect is not followed; the
+ * failure's `answer` in the API begins with its Location. Sending a test event, rotating the secret
+ * or starting a sync does not end a backoff.
  *
- * Positions are saved about once a second, so a crash repeats the last events. After a restart or a
- * change of leader, the only waits that remain are those of Retry-After, by this host's clock.
+ * Positions are saved about once a second, so a crash repeats the last events. A restart or a
+ * change of leader ends all backoffs, except those that a receiver asked for with Retry-After.
+ * Their saved end is compared with this host's wall clock.
  */
 #include "app/sender/schedule.h"
 
@@ -386,8 +389,9 @@ static void record_failure(struct lane *lane, const struct attempt_outcome *outc
 }
 
 /* Frees the flow's request slot after an attempt. `earned` is the queue for the attempt's result,
- * such as QUEUE_HEALTHY after a success. If that queue is better than the flow's current one, the
- * attempt does not count against the retry rate limit. */
+ * such as QUEUE_HEALTHY after a success. take_slot() charged the attempt to the rate limit of the
+ * flow's current queue. That limit is meant for retries that keep failing, so the charge is
+ * refunded if the flow has earned a better queue. */
 static void free_slot(struct schedule *s, struct flow *flow, enum flow_queue earned)
 {
     struct schedule_queue *queue = &s->queues[flow->kind][flow->queue];
@@ -426,10 +430,12 @@ static void fail(struct schedule *s, struct flow *flow, const struct attempt_out
         now.wall_ms + most(now.ms + ms, s->probes > 0 ? s->probe_ms : 0) - now.ms;
 }
 
-/* Advances the lane's position past the delivered events, and clears its recorded failure. The
- * failure of a sync page is kept, but without the response text, which may quote a user who has
- * since been erased. A 410 or a Retry-After is never kept, because saving it again would renew the
- * pause. */
+/* Advances the lane's position past the delivered events, and clears its recorded failure.
+ *
+ * If it was a sync page that failed, delivering events does not resolve the failure, so it stays
+ * recorded. Its response text is dropped, because it may quote a user who has since been erased. A
+ * failure with 410 or Retry-After is always cleared, because saving it again would renew the pause
+ * that the receiver asked for. */
 static void advance(struct schedule *s, struct lane *lane, const struct attempt_outcome *outcome,
                     uint64_t now_ms)
 {

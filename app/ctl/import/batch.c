@@ -50,8 +50,9 @@ static bool check_file(struct import *import)
 }
 
 /*
- * Writes each row's old and new id to `out` (FILE.ids), unless `out` is NULL. Returns how many old
- * ids had Rollcall's format, such as 7 or g7, and still could not be kept.
+ * Writes each row's old and new id to `out` (FILE.ids), unless `out` is NULL. Import tries to keep
+ * an old id that has Rollcall's format, such as 7 or g7. Returns how many rows had such an id but
+ * got a different one.
  */
 static uint64_t put_ids(struct import *import, FILE *out)
 {

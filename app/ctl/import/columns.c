@@ -214,8 +214,10 @@ struct column columns_describe(const struct columns *columns, struct bytes name)
             column.also |= 1u << field;
     }
     /*
-     * If --columns maps the column to several fields, the highest becomes `field`, because the code
-     * for groups, status and id does not look at `also`.
+     * --columns may map one column to several fields, as in `externalId=Key,id=Key`. The field with
+     * the highest enum value moves to `column.field`, and the others stay in `column.also`. That
+     * favours groups, status and id, which come late in the enum and whose code reads only
+     * `column.field`.
      */
     if (column.also != 0) {
         column.field = (enum column_field)(31 - __builtin_clz(column.also));
@@ -227,8 +229,8 @@ struct column columns_describe(const struct columns *columns, struct bytes name)
     column.is_of_groups = columns_is_among(name, OF_GROUPS);
     look_up(name, &column);
     /*
-     * If --columns names a column for a field, the usual columns of that field are not used. Status
-     * columns are the exception, so that no disabled user is imported as active.
+     * --columns overrides the recognition by name: with `email=Contact`, a column called `Mail` is
+     * not used. Status columns stay in use, so that no disabled user is imported as active.
      */
     bool parts =
         columns_is_chosen(columns, COLUMN_GIVEN) || columns_is_chosen(columns, COLUMN_FAMILY);

@@ -58,9 +58,15 @@ struct column {
     bool holds_addresses;
     bool holds_objects; /* A value is an array of objects. */
     bool holds_status;  /* Its values look like an account status (status_survey()). */
-    /* Its values may be a status. This matters only if the file has no status column. */
+    /*
+     * A weaker hint than `holds_status`. It stops the import only if the file has no recognized
+     * status column (status_settle()).
+     */
     bool may_hold_status;
-    /* This status column has values such as `Full-time`, so it may not show who has left. */
+    /*
+     * This status column has kinds of employment, such as `Full-time`. A person who has left may
+     * keep that value, so status_settle() still looks for a status in other columns.
+     */
     bool holds_employment;
     bool holds_lists; /* It lists groups with a separator other than the comma. */
     /*
@@ -94,7 +100,7 @@ void columns_put_key(struct bytes name, char ret_key[static COLUMN_NAME_BYTES]);
 struct bytes columns_last_part(const struct column *column);
 /* Returns true if --columns names a field that is nested under `path`. */
 bool columns_enter(const struct columns *columns, struct bytes path);
-/* Returns true if --columns has `active=` or `blocked=`, even without a column. */
+/* Returns true if --columns has `active=` or `blocked=`, even with nothing after the `=`. */
 bool columns_choose_status(const struct columns *columns);
 bool columns_same_name(struct bytes a, struct bytes b);
 /* Returns true if the name is in `words`, a list of the form " one two ". */

@@ -1,6 +1,8 @@
 /*
- * A row is refused if its key looks like 1.16E+20, 263801284.0, 263,801,284 or #N/A, or has 20
- * digits or more with only zeros after the 15th. The key of a SCIM resource is taken as it is.
+ * A spreadsheet may reformat a key (externalId) that looks like a number. A row is therefore
+ * refused if its key looks like 1.16E+20, 263801284.0, 263,801,284 or #N/A. Spreadsheets keep only
+ * 15 significant digits, so a key of 20 or more digits with only zeros after the 15th is refused
+ * too. The key of a SCIM resource is not checked.
  */
 #include "app/ctl/import/damage.h"
 

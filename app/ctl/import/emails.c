@@ -47,8 +47,10 @@ static int grow(struct emails *emails)
 }
 
 /*
- * Whether an email may be shared depends on who holds it (person_may_share_email()), so each kind
- * of holder gets its own hash. A leaver is a deactivated user; a keyed one has an externalId.
+ * An imported user may sometimes share the email of an existing user, the holder. That depends on
+ * whether the holder is deactivated (a leaver) and has an externalId (is keyed); see
+ * person_may_share_email(). The set stores only hashes, so the kind of holder is added to the
+ * email's hash.
  */
 enum holder { HOLDER_ACTIVE, HOLDER_LEAVER, HOLDER_KEYED_LEAVER, HOLDERS };
 
@@ -86,8 +88,9 @@ static const char *name_attribute(enum item_type type)
 
 /*
  * The hashes that detect a duplicate name. A resource can be created if none of its `needs` is in
- * the set, and it then adds its `claims` to the set. A group has up to two of each, because groups
- * may share a name if their externalIds differ.
+ * the set, and it then adds its `claims` to the set. For a user, both are the hash of the userName.
+ * Groups may share a name if they have different externalIds, so a group also claims a second hash:
+ * that of its name with its externalId, or `~name` if it has no externalId.
  */
 struct naming {
     uint64_t claims[2], needs[2];

@@ -1,11 +1,12 @@
 /*
- * A resource is recognized by `schemas`, and is checked like a POST. Without `schemas`, it is
- * recognized by `userName`, or by `displayName` with `members`, unless the object has columns such
- * as `email` or --columns is given.
+ * A JSON object is a SCIM resource if its `schemas` names a user or a group. It is validated like
+ * the body of a POST. Without `schemas`, an object with `userName` counts as a SCIM user, and one
+ * with `displayName` and `members` as a group. That guess is not made if the object has non-SCIM
+ * fields such as `email`, or if --columns is given.
  *
- * A row that holds a resource as `raw` or `raw_attributes` is imported as that resource, unless
- * --columns mentions `raw`. The row's status and groups count too. The `idp_id` of a WorkOS group
- * becomes its externalId.
+ * Some exports embed the SCIM resource in a row's field `raw` or `raw_attributes`. The embedded
+ * resource is then imported, unless --columns mentions that field. The status and groups of the
+ * surrounding row apply too. The `idp_id` of a WorkOS group becomes its externalId.
  */
 #include "app/ctl/import/entity.h"
 
@@ -194,9 +195,9 @@ static bool is_named_by_id(struct bytes raw, struct bytes document)
 }
 
 /*
- * Returns the status of a SCIM user, apart from its attribute `active`. If the resource is embedded
- * in a row, the row's cells are read, because they may be newer. If the resource has no `active`,
- * its fields such as `enabled` are read too.
+ * Looks for a SCIM user's status in places other than the attribute `active`. If the resource is
+ * embedded in a row, the row's status cells are read, because they may be newer than the resource.
+ * If the resource has no `active`, its non-standard fields such as `enabled` are read too.
  */
 static enum import_status status_of(struct import_row *row, struct bytes document)
 {

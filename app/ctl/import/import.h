@@ -3,8 +3,8 @@
  * in flight (pipeline.h). It follows these rules:
  *
  *   1. Each line is written under an idempotency key of its own, made of the whole file's digest,
- *      the journal's salt and the line's key. A line that is sent twice is executed once, for as
- *      long as the cluster remembers keys (one day, and at most a million keys).
+ *      the journal's salt and the line's position. A line that is sent twice is executed once, for
+ *      as long as the cluster remembers keys (one day, and at most a million keys).
  *   2. FILE.import (journal.h) records the progress, so that no line is sent again after its key
  *      has expired. A line is settled once its outcome is known.
  *   3. If an earlier run may have sent a line whose key has expired since, the line is sent again
@@ -48,11 +48,15 @@ struct import {
     struct creation creation;
     struct pipeline *pipeline;
     struct journal journal;
-    int journal_fd;       /* -1 for standard input, which has no journal */
-    uint64_t sent_before; /* An earlier run may have sent the lines with a lower `rank`. */
-    uint64_t index;       /* the last log entry known to belong to this import */
-    FILE *refused;        /* where refused rows go, or NULL until a row is refused */
-    uint64_t run;         /* random; makes this run's request ids unique */
+    int journal_fd; /* -1 for standard input, which has no journal */
+    /*
+     * An earlier run may have sent each line whose `rank` (its position in the file, see lines.h)
+     * is below this value.
+     */
+    uint64_t sent_before;
+    uint64_t index; /* the highest log index that the node has reported */
+    FILE *refused;  /* where refused rows go, or NULL until a row is refused */
+    uint64_t run;   /* random; makes this run's request ids unique */
     uint64_t first, next;
     struct line line[PIPELINE_WRITES_MAX]; /* the lines whose outcome is not recorded yet */
     enum row_kind last_kind;               /* the kind of the row that was read last */

@@ -1,11 +1,13 @@
 /*
- * Export puts an apostrophe before a cell that begins with =, +, -, @, a tab or CR, also after
- * blanks and apostrophes. Import removes it. Import also removes the apostrophes if every name and
- * email has one, as in Auth0's export.
+ * A spreadsheet may run a cell as a formula if it begins with =, +, -, @, a tab or CR. Rollcall's
+ * export guards such a cell with a leading apostrophe, even if blanks or apostrophes precede that
+ * character. Import removes the guard. It also removes leading apostrophes if every name and email
+ * has one, as in Auth0's export.
  *
- * Export guards a formula after a semicolon, tab or line end within a text too, and then quotes the
- * row's `id`. Import removes an export's inner apostrophes only from rows with a quoted `id`. A
- * program that saves the file again may change those quotes.
+ * A spreadsheet may also split a cell at a semicolon, tab or line end, so export guards a formula
+ * there too: `a;=1` becomes `a;'=1`. Export flags such a row by quoting its `id`, and import
+ * removes these inner apostrophes only from flagged rows. The flag is unreliable once another
+ * program has saved the file, because that may change the quotes.
  */
 #include "app/ctl/import/marks.h"
 

@@ -1,9 +1,10 @@
 /*
  * Handles marks, such as a leading apostrophe, that make a spreadsheet treat a cell as text.
  *
- * A spreadsheet that expects another separator ignores a file's quotes. So a formula can begin
- * after any separator or line end, also after further blanks and quotes. FILE.refused has an
- * apostrophe directly before the sign of each such formula: `a;=1` becomes `a;'=1`.
+ * A formula can hide inside a cell. A spreadsheet that splits a comma-separated file at semicolons
+ * cuts `a;=1` in two, despite any quotes, and runs `=1`. So a formula can begin after any separator
+ * or line end, even with blanks or quotes in between. Import guards each such formula in its file
+ * of refused rows (FILE.refused): `a;=1` becomes `a;'=1`.
  */
 #ifndef ROLLCALL_CTL_IMPORT_MARKS_H
 #define ROLLCALL_CTL_IMPORT_MARKS_H

@@ -199,8 +199,9 @@ static void join_text(struct memberships *all, struct row_links *links, struct b
 }
 
 /*
- * Adds the user to the groups of a JSON list. No group is created from the `display` of a SCIM
- * link, because the group's own resource may come in a later file.
+ * Adds the user to the groups of a JSON list. A SCIM reference such as
+ * {"value":"g7","display":"Admins"} is resolved only by its id. Creating a group `Admins` from it
+ * could collide with the group's own resource, which may be imported later.
  */
 static void join_json(struct memberships *all, struct row_links *links, struct bytes json,
                       bool is_scim)

@@ -36,7 +36,10 @@ struct memberships {
 struct row_links {
     const struct relink *relink;
     const uint64_t *ref; /* points to the row's new id in relink_file.refs */
-    /* An earlier run imported the file. Links between two such files are not sent again. */
+    /*
+     * An earlier run imported this row's file. If it also imported the file of a link's target,
+     * that link is not sent again.
+     */
     bool done;
     uint64_t *lost; /* counts the links in the row's file that could not be resolved */
     uint64_t dropped;
@@ -50,7 +53,7 @@ void memberships_add_row(struct memberships *all, struct row_links *links,
                          const struct import_row *row);
 /* Returns the group of this name, or NULL if no row has named it. */
 struct named_group *memberships_find_group(const struct memberships *all, struct bytes name);
-/* Sorts the memberships by group and member. The named groups must have their references. */
+/* Sorts the memberships by group and member. First set each named_group.ref, the sort key. */
 void memberships_sort(struct memberships *all);
 void memberships_done(struct memberships *all);
 

@@ -104,8 +104,9 @@ static void put_name(struct writer *path, struct bytes key)
 }
 
 /*
- * Returns true if a nested value is split into columns. A SCIM resource is not split, nor is a
- * status object, whose parts would be ignored. An array is split only if --columns names a part.
+ * Returns true if a nested value is split into columns such as `profile.email`. An embedded SCIM
+ * resource stays whole. So does an object in a status column, because a part such as `status.code`
+ * would not be recognized as a status. An array is split only if --columns names a part of it.
  */
 static bool has_columns(const struct columns *columns, struct bytes path, struct bytes value)
 {
@@ -158,9 +159,10 @@ static void take_members(struct columns *columns, struct import_row *row)
 /* --- lists ------------------------------------------------------------------------------------ */
 
 /*
- * Returns the start of the array of users in a valid JSON value, or NULL if the value is itself a
- * row. `within` means that the value is nested. The array must then have a name from `lists`, and
- * its sibling fields must not look like those of a user.
+ * Finds the array of users in a valid JSON value such as {"users":[...]}. Returns its `[`, or NULL
+ * if the value is itself a row. `within` is true if the value lies inside another one, which makes
+ * the search stricter: the array must have a name from `lists`, and the fields beside it must not
+ * look like those of a user.
  */
 static const uint8_t *find_list(struct bytes value, const struct columns *columns, bool within,
                                 struct import_row *row)
@@ -227,8 +229,9 @@ static void read_page(struct objects_page *page, struct bytes object, const uint
 }
 
 /*
- * Records whether the page continues or ends the list of users or of groups. An empty last page
- * does not show which of the two it belongs to, so it ends both.
+ * A file may be one page of an API's list of users or groups. Records whether this page points to a
+ * next one or is the last, so that report_pages() in batch.c can warn of missing pages. An empty
+ * last page does not show whether it lists users or groups, so it counts as the last of both.
  */
 static void note_page(struct objects *objects, struct bytes around, const uint8_t *list,
                       const struct columns *columns)

@@ -1,13 +1,13 @@
 /*
- * A row with an attribute, or with only an email, becomes a SCIM user in one write. Any other row
- * becomes a plain user.
+ * A row with just a name, and perhaps an email, becomes a plain user, which has no SCIM document. A
+ * row with further attributes, or with only an email, becomes a SCIM user in one write.
  *
- * Without a user name, or with the reserved user-N, the userName is the email if that is free, and
- * otherwise user-ID.
+ * If the row has no user name, or one of the reserved form user-N, the email becomes the userName.
+ * If that userName is taken, it is user-ID, with the new user's id.
  *
- * A missing name is taken from the given and family name, or else the user name, or else the email.
- * Such a name is not stored as displayName, so it follows later changes. An empty name counts as
- * missing, except in a column `name` beside an `id`, as in Rollcall's export.
+ * A missing full name is derived from the given and family name, or else the user name, or else the
+ * email. It is not stored as displayName, so that it follows later changes of those attributes. An
+ * empty name counts as missing, unless the row has `name` and `id`, as in Rollcall's export.
  */
 #include "app/ctl/import/profile.h"
 

@@ -130,8 +130,9 @@ static void put_row(FILE *out, const struct lines *lines, const struct line *lin
 }
 
 /*
- * Each line of a malformed record gets its own `line` and `reason`, so that the lines have the
- * right columns once the quote is corrected.
+ * Writes a refused CSV record, and returns the number of rows written. An unclosed quote can merge
+ * several lines into one malformed record. Each of those lines gets its own `line` and `reason`, so
+ * that all have the right columns once the operator has corrected the quote.
  */
 static uint64_t put_rows(FILE *out, const struct lines *lines, const struct line *line)
 {

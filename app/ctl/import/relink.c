@@ -81,8 +81,9 @@ static void note_id(struct relink *relink, struct bytes id)
 }
 
 /*
- * Records the ids in a `members`, `groups` or `manager` value, so that they are reserved too. The
- * identity provider knows these ids even if their resources are in no file.
+ * Records the ids in a `members`, `groups` or `manager` value, so that they are reserved like the
+ * ids of rows. Even if no file has a row for such an id, the identity provider may still use it, so
+ * it must not be given to somebody else.
  */
 static void note_links(struct relink *relink, struct bytes links)
 {

@@ -63,8 +63,9 @@ struct relink_target relink_member(const struct relink *relink, struct bytes ele
 bool relink_is_orphan(const struct relink *relink, const struct import_row *row);
 
 /*
- * Returns the document's manager if it needs a new id, which is when its value is a user's id in
- * the files or has the shape of a Rollcall id. Otherwise it returns nothing.
+ * Returns the user's `manager` object if its value is an old id that must be mapped to a new one.
+ * That is so if a user in the files has this id, or if it looks like a Rollcall id, such as 7. For
+ * any other value, such as a person's name, the result is empty.
  */
 struct bytes relink_manager(const struct relink *relink, struct bytes document);
 /*

@@ -109,8 +109,9 @@ static bool check_guest(struct import_row *row, const struct cell *email)
 }
 
 /*
- * Refuses an externalId that a spreadsheet has damaged. A user with a wrong externalId counts as
- * already matched, so the identity provider could never take it over.
+ * Refuses an externalId that a spreadsheet has damaged. The identity provider would not find the
+ * user under the correct externalId. Nor could it be matched to the user in another way, because
+ * only users without an externalId are open to matching.
  */
 static bool check_key(struct import_row *row, struct bytes key)
 {

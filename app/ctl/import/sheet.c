@@ -112,8 +112,9 @@ static void try_header(struct sheet *sheet, const struct columns *columns, const
             *best = (struct header_candidate){sheet->at, *separators, fields, sheet->record.fields,
                                               false};
         /*
-         * Read as one cell, `Name [Required],Email` still names one field, because all after `[` is
-         * ignored. So the line counts as wrapped if splitting the cell finds more fields.
+         * A wrapped header may pass for a header of one column: the cell `Name [Required],Email` is
+         * recognized as `Name`, because all from `[` on is ignored. So the line counts as wrapped
+         * whenever splitting the cell finds more user fields.
          */
         if (best->fields == 0 || (best->at == sheet->at && columns->chosen[0] == '\0'))
             best->is_wrapped |= count_wrapped_fields(&sheet->record, columns) > best->fields;
@@ -121,9 +122,10 @@ static void try_header(struct sheet *sheet, const struct columns *columns, const
 }
 
 /*
- * Finds the header, which is the first line with column names for two user fields. A line with only
- * one is the fallback, because a title such as `Name,Staff list` may contain one by chance. The
- * search ends at a line with an email address, so that no user is skipped as a title.
+ * Finds the header, which title lines may precede. It is the first line that names at least two
+ * user fields, such as name and email. A line that names only one is used if no better line
+ * follows, because it may be a title such as `Name,Staff list`. The search ends at a line with an
+ * email address, so that no user is skipped as a title.
  */
 static struct header_candidate find_header(struct sheet *sheet, const struct columns *columns)
 {
@@ -190,7 +192,10 @@ bool sheet_open(struct sheet *sheet, struct bytes text, bool exact, struct colum
 
 /* --- rows ------------------------------------------------------------------------------------- */
 
-/* A row of only separators is blank too, because an appended file may use another separator. */
+/*
+ * Returns true if the record has no content. A line such as `;;;` in a comma-separated file is
+ * blank too, because it may be an empty row of an appended file with another separator.
+ */
 static bool is_blank(const struct csv_record *record)
 {
     for (uint32_t i = 0; i < record->fields; i++) {

@@ -19,7 +19,10 @@ struct sheet {
     bool exact;    /* --exact was given, so apostrophes before formulas are kept. */
     bool verbatim; /* Blanks around unquoted fields are kept, as Rollcall's exports need. */
     bool prefixed; /* every text has an apostrophe in front, as Auth0 writes them */
-    /* The header is that of Rollcall's export, so an apostrophe before a number is data. */
+    /*
+     * The header is that of Rollcall's export. Export adds apostrophes only before formulas, so the
+     * one in `'007` is part of the value.
+     */
     bool is_export;
     bool has_reasons; /* The file is a FILE.refused: its first columns are `line` and `reason`. */
     struct csv_record record;

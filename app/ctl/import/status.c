@@ -1,5 +1,6 @@
 /*
- * No option makes a disabled user active unless it names the column that disables the user.
+ * A disabled user must not be imported as active by accident. So a column that disables a user
+ * stays in force unless --columns names that very column. Status columns are recognized by name;
  * `active=` and `blocked=` add columns to the usual ones, and `--columns 'ignore=status'` takes one
  * away. A SCIM resource always keeps its own status.
  *
@@ -86,7 +87,7 @@
 #define ACCOUNT_STEMS "account user login logon signin access employ "
 /*
  * A column resembles `active` if its name consists of these words, and ends with one of the first
- * ACTIVE_ENDINGS of them.
+ * ACTIVE_ENDINGS of them. So `is_login_enabled` does, but `user_login` and `mfa_enabled` do not.
  */
 static const char *const active_words[] = {
     "active", "enabled", "activated", "status", "allowed",  "employed",   "flag",   "canlogin",
@@ -156,7 +157,10 @@ static bool is_future(struct bytes text)
                          : n < 1e11 ? n
                          : n < 1e13 ? n / 1e3
                                     : n / 1e7 - 11644473600; /* Active Directory's ticks */
-        /* Numbers from 2e17 to 2.6e18 are Unix nanoseconds, so they never count as future ticks. */
+        /*
+         * A number from 2e17 to 2.6e18 is probably Unix time in nanoseconds. Read as ticks above,
+         * even a past time would seem centuries away, so that range never counts as future.
+         */
         return seconds > (double)now && (n < 2e17 || n > 2.6e18);
     }
     size_t len = strftime(today, sizeof(today), "%F", gmtime_r(&now, &(struct tm){0}));
@@ -318,9 +322,10 @@ bool status_needs_value(struct column *column)
 }
 
 /*
- * Does the work of status_survey() for a start or end date. If --columns names other status
- * columns, an empty start date does not set `holds_status`, because many systems fill in that date
- * only at the first sign-in.
+ * Does the work of status_survey() for a start or end date. An empty start date or a past end date
+ * suggests a disabled user, and sets `holds_status`. But many systems fill in the start date only
+ * at the first sign-in. So an empty one is tolerated if the operator has chosen other status
+ * columns with --columns (`is_secondary`).
  */
 static void survey_date(struct column *column, struct bytes text)
 {

@@ -67,7 +67,10 @@ static bool is_age_key(const char *at, size_t len)
             return false;
         sum = bech32_add(sum, (uint32_t)(digit - digits));
     }
-    /* A key without a plugin has 256 bits, so its last digit has four zero bits of padding. */
+    /*
+     * A key without a plugin has 256 bits, in digits of 5 bits. The last digit before the checksum
+     * thus holds one bit of the key and four zero bits, and is `q` (0) or `s` (16).
+     */
     char last = at[len - BECH32_CHECK_DIGITS - 1];
     return sum == 1 && (prefix > 3 || (len == AGE_KEY_BYTES && (last == 'q' || last == 's')));
 }
@@ -98,8 +101,9 @@ static bool remote_valid(const struct backup_schedule *schedule)
     const char *remote = schedule->remote, *why = NULL;
     if (remote[0] == '\0')
         return true;
-    /* A slash inside the remote's name means a local path. The name ends at a colon or a comma,
-     * because rclone allows options after a comma, and those may contain slashes. */
+    /* rclone reads NAME:PATH as a local path if NAME contains a slash. Only the text up to the
+     * first colon or comma is checked, because in NAME,OPTIONS:PATH the options may contain
+     * slashes. */
     if (strchr(remote, ':') == NULL || remote[strcspn(remote, ":,/")] == '/' || remote[0] == '-')
         why = "expected the name of an rclone remote, a colon and a path, such as vault:bucket; "
               "otherwise the copies would stay on this host";

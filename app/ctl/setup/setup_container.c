@@ -64,7 +64,10 @@ static void add_tokens(void)
     if (find_on_volume("tokens", path))
         (void)setenv("ROLLCALL_TOKENS", path, 1);
     else if (strcmp(variable("ROLLCALL_OPEN_ACCESS"), "yes") != 0)
-        /* The container's first start creates the token file, so an empty file stands in for it. */
+        /*
+         * The token file does not exist until the container's first start creates it. Until then,
+         * the settings are checked with /dev/null in its place.
+         */
         (void)setenv("ROLLCALL_TOKENS", "/dev/null", 1);
 }
 
