@@ -15,7 +15,10 @@ struct display_label display_label(const struct record_item *record);
 void display_progress(const char *what, uint64_t count);
 void display_clear(void);
 
-/* These print a line to stdout for each change in a step, or each removal that awaits approval. */
+/*
+ * display_step prints a line to stdout for each change in the step. display_held prints a line for
+ * each removal that awaits an administrator's approval.
+ */
 void display_step(const struct plan_step *step);
 void display_held(const struct source_plan *plan);
 

@@ -1,12 +1,14 @@
 /*
- * In rule 4 of doubt.h, too many items are missing in either of these cases:
+ * If too many of the directory's items are missing from the source, their removal is held until an
+ * administrator approves (rule 4 of doubt.h). "Too many" means either of these cases:
  *
- *  - More than DOUBT_PERCENT_MAX percent of the active users with a key, of the groups or of the
- *    memberships are missing, and at least DOUBT_COUNT_MIN of that kind. A missing group's
- *    memberships count as missing.
+ *  - For one kind of item, more than DOUBT_PERCENT_MAX percent and at least DOUBT_COUNT_MIN are
+ *    missing. The kinds are active users with a key (externalId), groups, and memberships. A
+ *    missing group's memberships count as missing.
  *  - All of those users, or all groups, are missing.
  *
- * If a run with another scope misses nothing, its scope is pinned without an approval.
+ * A change of scope, such as a new LDAP filter, needs approval only if an item is missing.
+ * Otherwise the new scope is accepted at once.
  */
 #include "app/connector/doubt.h"
 
@@ -165,9 +167,10 @@ static bool needs_approval(const struct resolver *r)
 }
 
 /*
- * Returns true if this run's additions would raise the totals so far that the next run could remove
- * the missing items without approval. The caller then postpones the additions. It cannot rely on
- * the hold, because the run may fail before its final report stores the hold.
+ * Returns true if this run's additions would let the next run remove the missing items without
+ * approval. For example, 10 missing users of 20 need approval, but after 80 users are added, 10 of
+ * 100 do not. The caller then postpones the additions. Holding the removals is not enough: the
+ * server learns of a hold only from the run's final report, and the run may fail before sending it.
  */
 static bool would_dilute(const struct resolver *r)
 {
@@ -239,8 +242,9 @@ static void note_presence(struct resolver *r, uint32_t item, enum presence prese
     if (presence != PRESENCE_DISABLED || kind != DOUBT_USERS)
         return;
     /*
-     * A disabled user may also be out of scope. Count the user as unknown, so that are_too_many
-     * still notices when all users have vanished.
+     * are_too_many detects that the source listed no user at all by `missing + unknown == total`.
+     * This disabled user was not listed either, but no longer counts as missing. Count the user as
+     * unknown, so that the sum still reaches the total.
      */
     r->unknown[kind] += !(r->flags[item] & FLAG_LISTED);
     plan_deactivate(r->plan, item);
@@ -312,9 +316,10 @@ static void suspend_unconfirmed(struct resolver *r)
 }
 
 /*
- * An entry that was deleted and recreated has a new key. If the new entry is disabled, deactivate
- * the missing user with the same name. If that was a different person, the user is reactivated when
- * the source lists the old key again.
+ * If a person's source entry is deleted and recreated, it gets a new key, and the directory's user
+ * with the old key looks missing. If the new entry is disabled, this function finds that user by
+ * name and deactivates the user at once. A wrong match is undone when the source lists the old key
+ * again.
  */
 static void suspend_namesakes(struct resolver *r)
 {
@@ -403,9 +408,10 @@ bool doubt_reconcile(struct doubt *doubt, struct source_plan *plan,
     doubt->other_scope = source->memo && memo_has_other_scope(source->memo);
     r.holds_all = doubt->other_scope;
     /*
-     * Linking an existing user to a source entry (a claim) cannot be undone. So it is allowed only
-     * if the read was complete and the scope is unchanged. Otherwise an unread entry might have the
-     * same name or email.
+     * A claim matches a user without an externalId to a source entry by name or email, and cannot
+     * be undone. After an incomplete read or a change of scope, the user's real entry may not have
+     * been read, and another entry with the same name or email would match. So plan_suspend may not
+     * claim in those cases.
      */
     plan_suspend(plan, !doubt->incomplete && !doubt->other_scope);
     mark_stored_hold(&r);
@@ -415,8 +421,9 @@ bool doubt_reconcile(struct doubt *doubt, struct source_plan *plan,
     suspend_unconfirmed(&r);
     suspend_namesakes(&r);
     /*
-     * The first pass may have skipped items before later answers showed that no approval is needed.
-     * Confirm those items now.
+     * The confirm() above stops at DOUBT_SAMPLE items of a kind while approval seems necessary. The
+     * count of missing items may have dropped since, for example because some were disabled users.
+     * If no approval is needed now, confirm the remaining items so that they can be removed.
      */
     if (!doubt->incomplete && !needs_approval(&r))
         confirm(&r, UINT32_MAX);

@@ -42,7 +42,11 @@ struct doubt {
     /* The caller sets these fields. */
     bool incomplete; /* The source or the directory was not read to its end. */
     char approved[DOUBT_ID_DIGITS + 1];
-    /* For each kind, how many items an earlier run held, minus those passed to doubt_list. */
+    /*
+     * For each kind, how many items an earlier run held whose ids are unknown. The caller sets the
+     * total held, and each doubt_list call subtracts one. Some remain if the hold was too large for
+     * the server to list (DOUBT_LISTED_MAX).
+     */
     uint32_t unlisted[DOUBT_KINDS];
     uint32_t listed[DOUBT_LISTED_MAX], listed_count;
 
@@ -70,8 +74,9 @@ NODISCARD bool doubt_reconcile(struct doubt *doubt, struct source_plan *plan,
                                const struct source_reader *source);
 
 /*
- * Writes the state to store for the next run (memo.h). If removals are held and the scope differs
- * from the stored scope, it writes nothing, so that the stored memo is kept.
+ * Writes the memo, which the server stores for the next run (memo.h). Storing a memo accepts this
+ * run's scope. So if the scope has changed and removals still await approval, it writes nothing,
+ * and the server keeps the old memo.
  */
 void doubt_put_memo(struct writer *out, const struct doubt *doubt, const struct source_memo *memo);
 

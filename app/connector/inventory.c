@@ -82,8 +82,10 @@ static void pick_all(struct bytes object, const char *const *names, size_t count
 }
 
 /*
- * Returns the work email of a user who has an externalId (`claimed`). For any other user, returns
- * the main email, by which the user is matched to a source entry.
+ * Picks one value from a user's SCIM `emails`. For a user with an externalId (`claimed`), it is the
+ * work email, because that is the one the connector updates. Any other user has yet to be matched
+ * to a source entry, which uses the main email: the primary one, else the work email, else the
+ * first.
  */
 static struct bytes pick_email(struct bytes emails, bool claimed)
 {

@@ -90,8 +90,9 @@ static uint32_t find_by_name(struct pairer *p, const struct record_item *record)
     struct bytes name = bytes_of_text(record->field[RECORD_NAME]);
     struct bytes held = bytes_of_text(user->field[RECORD_NAME]);
     /*
-     * Reject the match in two cases: the stored userName is the placeholder user-ID, or the names
-     * are emails that are equal only after Unicode folding, and so belong to different people.
+     * Equal names do not identify the same person in two cases. The stored userName may be only a
+     * placeholder such as `user-7`. Or the names may be different emails that became equal through
+     * the Unicode folding in slot_of.
      */
     uint8_t buffer[32];
     struct writer reserved = writer_of(buffer, sizeof buffer);
@@ -138,9 +139,10 @@ static bool is_named_by_email(const struct record_item *user)
 }
 
 /*
- * A disabled entry's login may equal the email of an unclaimed user, while an enabled entry has
- * that email too. The user may then be the person who left, or a person who got a new entry. So the
- * email counts as shared, and neither entry claims the user.
+ * Matches a disabled source entry by name to an unclaimed user (one without an externalId), unless
+ * the match is ambiguous. Suppose that the user is named ann@example.com. A disabled entry has that
+ * login, and an enabled entry has that email. The user may belong to either entry, so the email
+ * counts as shared, and neither entry claims the user.
  */
 static void claim_if_disabled(struct pairer *p, uint32_t wanted)
 {
@@ -193,7 +195,10 @@ static bool index_names(struct pairer *p)
         if (!record->field[RECORD_NAME][0])
             continue;
         struct name_slot *slot = name_of(p, record);
-        /* A group with a key is never the `holder`, because such groups may share a name. */
+        /*
+         * A group's name is used only to find a match for a new source group. A group that already
+         * has a key cannot be matched, so it must not displace a keyless group as the `holder`.
+         */
         if (record->kind == RECORD_USER || !record->key[0])
             slot->holder = i;
         slot->holders += record->kind == RECORD_GROUP && !record->key[0];
@@ -224,8 +229,9 @@ static void claim_all(struct pairer *p)
         const struct record_item *record = &p->directory->at[i];
         struct name_slot *slot = is_claimable(record) ? email_of(p, record) : NULL;
         /*
-         * Index the email even if the user is already paired by name. The write that stores the
-         * user's key may fail, and the server could then still match the user by email.
+         * Index the email even if the user is already paired by name. If the write of that user's
+         * externalId fails, the server would match a POST of another person with this email to the
+         * user. would_take_over in plan.c relies on `holder` to prevent that POST.
          */
         if (slot && slot->holders == 0)
             slot->holder = i;

@@ -1,10 +1,11 @@
 /*
  * Pairs a source's records with a directory's, and decides who gets each userName.
  *
- * Records with equal keys are a pair. A directory record without a key is called unclaimed. A
- * source record with a new key may claim it: the two are matched by name or email, by the rules of
- * docs/reference/people.md. The connector applies these rules itself, because letting the server
- * match a POST would replace the attributes and members that the connector does not copy.
+ * Records with equal keys (externalId) are a pair. A directory record without a key is called
+ * unclaimed. A source record with a new key may claim it: the two are matched by name or email, by
+ * the rules of docs/reference/people.md. The server would make the same match for a POST, but would
+ * then replace the whole record, including attributes and members that the connector does not copy.
+ * So the connector matches the records itself.
  *
  * If several source records share a name or email, none of them is matched by it. So the result
  * does not depend on the source's order.

@@ -2,15 +2,18 @@
  * These cases complete the rules of plan.h:
  *
  *  - An unchanged source causes no write of users or groups.
- *  - A disabled person is never created, but may claim and deactivate an unclaimed user.
- *  - Leavers keep their memberships, unless the directory has `leavers_lose_groups`. A returning
- *    user stays inactive until its outdated memberships have ended.
+ *  - No user is created for a disabled source entry. But if the entry matches an unclaimed user
+ *    (one without an externalId), that user gets its key and is deactivated.
+ *  - Deactivated users keep their memberships, unless the directory has `leavers_lose_groups`. Such
+ *    a user is reactivated only after the memberships that the source lacks have been removed.
  *  - Unclaimed users and their memberships are left alone. So are groups without a key, except that
  *    they do not stay members of the source's groups.
- *  - If a newcomer takes a leaver's userName, the leaver becomes user-ID and stays so. If two
- *    people swap names, one of them is called user-ID during the run.
- *  - A refused person is not missing, and is neither created nor reactivated. An existing one
- *    follows the source's memberships, but joins no group while its entry is unreadable.
+ *  - If a new user takes a deactivated user's userName, the deactivated user is renamed to a
+ *    placeholder such as `user-7`, and keeps it. If two people swap names, one of them has the
+ *    placeholder during the run.
+ *  - A source entry may be refused, for example for an invalid field. Its user does not count as
+ *    missing, and is neither created nor reactivated. If the user exists, its memberships are still
+ *    updated, except that it joins no group while the entry is unreadable.
  *  - If a group's members are unreadable, its memberships stay, and so does whoever may be in scope
  *    only through it. The run does the rest, and fails. It also fails if no active person is
  *    readable.
@@ -28,9 +31,15 @@
 enum {
     MARK_RENAMED = 1, /* This run has changed the user's userName. */
     MARK_REFUSED = 2, /* The user's update was refused, so the user is not reactivated. */
-    /* A removal is pending for the record, or on a path from it up through its groups. */
+    /*
+     * The record, a group that contains it at any depth, or a membership between them has a pending
+     * removal (plan.h).
+     */
     MARK_REMOVAL_ABOVE = 4,
-    /* A removal is pending for the record, or on a path from it down through its members. */
+    /*
+     * The record, one of its members at any depth, or a membership between them has a pending
+     * removal.
+     */
     MARK_REMOVAL_BELOW = 8,
 };
 
@@ -158,8 +167,9 @@ bool plan_lacks_edge(const struct source_plan *plan, uint32_t edge)
 }
 
 /*
- * Returns the state of a membership that the source did not list. If the member itself is missing,
- * its memberships in listed groups do not count as further absences.
+ * Returns the state of a stored membership that the source did not list. If the source lists the
+ * group but the member is missing altogether, only the member counts as missing, and the membership
+ * is kept.
  */
 static uint8_t state_of_lacking(const struct source_plan *plan, struct record_edge edge)
 {
@@ -242,9 +252,11 @@ static bool is_user_in_doubt(const struct record_item *record)
 }
 
 /*
- * After a complete read, removes the marks that plan_close_unclaimed set, and reactivates the users
- * who turn out to match an enabled entry. If a mark stayed, a new person with the same email could
- * later claim the account.
+ * An earlier run may have deactivated users on an uncertain match, and tagged them with
+ * STEP_CLOSING_MARK (plan_close_unclaimed). Now that the whole source is read, this function
+ * removes the tags, and reactivates the users who match an enabled entry. A tagged user can be
+ * matched although inactive, so a tag that stayed would let a new person with the same email take
+ * over the account.
  */
 static void review_closed(struct source_plan *plan)
 {
@@ -305,8 +317,9 @@ static uint32_t changed_fields(const struct record_item *stored, const struct re
     uint32_t fields = 0, count = stored->kind == RECORD_USER ? RECORD_FIELDS : 1;
     for (uint32_t i = 0; i < count; i++) {
         /*
-         * Always write the email of a user without a key. For such a user, inventory.c read the
-         * main email, so the stored work email is unknown.
+         * The connector writes the work email. But for a user without a key, `stored` holds the
+         * main email (pick_email in inventory.c), which may be a different one. There is nothing to
+         * compare with, so always write the email of such a user.
          */
         bool is_unknown = stored->flaw || (i == RECORD_EMAIL && !stored->key[0]);
         if (is_unknown || strcmp(stored->field[i], wanted->field[i]) != 0)

@@ -38,7 +38,10 @@ struct plan_sink {
 enum plan_item_state {
     PLAN_ITEM_KEPT,    /* The source has it, or the connector does not manage it. */
     PLAN_ITEM_MISSING, /* The source did not list it. It stays, but its removal is pending. */
-    /* The item stays and needs no approval, but its state or its memberships are uncertain. */
+    /*
+     * The run has no reliable data on the item: for example, the source did not list it but did not
+     * confirm that it is gone. The item stays, and no approval is requested.
+     */
     PLAN_ITEM_OMITTED,
     PLAN_ITEM_GONE, /* It is to be removed. */
     PLAN_ITEM_REMOVED,
@@ -82,8 +85,9 @@ void plan_close_unclaimed(struct source_plan *plan);
 void plan_deactivate(struct source_plan *plan, uint32_t stored);
 void plan_write(struct source_plan *plan);
 /*
- * If a user is active in both the directory and the source, writes active=true again. That confirms
- * the user after a restore.
+ * If a user is active in both the directory and the source, writes active=true again. After a
+ * restore from a backup, the server flags each user as unconfirmed until the user is written again.
+ * This write clears that flag.
  */
 void plan_reaffirm(struct source_plan *plan, uint32_t stored);
 

@@ -239,9 +239,10 @@ static bool on_is_disabled(void *context, const char *key)
 }
 
 /*
- * After a restore, each user is unconfirmed until it is written again, so this rewrites the
- * unconfirmed users. At other times there are none. A reverse proxy may block GET /users, so a
- * refusal does not fail the run.
+ * After a restore from a backup, the server flags each user as unconfirmed until the user is
+ * written again. The plan writes only changed users, so this function lists the flagged users and
+ * passes them to plan_reaffirm. Normally the list is empty. A reverse proxy may block GET /users,
+ * so an HTTP error does not fail the run.
  */
 static void reaffirm_users(struct connector_run *run)
 {
@@ -341,9 +342,9 @@ static void explain_new_keys(struct connector_run *run)
 }
 
 /*
- * Reports an LDAP source without users, because a wrong filter causes no LDAP error. If users were
- * copied before, the message explains their held removal. Otherwise it fails the run, so that the
- * mistake is noticed.
+ * Reports an LDAP source without users, because a wrong filter just matches nothing and causes no
+ * LDAP error. If earlier runs copied users, their removal now awaits approval, and the message is
+ * given as the reason. Otherwise the message fails the run, so that the mistake is noticed.
  */
 static void explain_emptiness(struct connector_run *run)
 {
@@ -432,7 +433,10 @@ static int report(const struct connector_run *run, struct error_text *ret_error)
     struct writer out = writer_of(buffer, sizeof buffer);
     json_begin(&out, NULL, '{');
     json_add_string_or_null(&out, "error", bytes_of_text(error.text));
-    /* An incomplete run reports zeros, so the server keeps the held removals and any approval. */
+    /*
+     * An incomplete run reports 0 users and 0 groups. The server takes that to mean that nothing
+     * was decided, and keeps the removals that an earlier run held, and any approval of them.
+     */
     json_add_u64(&out, "users", run->complete ? run->source.users : 0);
     json_add_u64(&out, "groups", run->complete ? run->source.groups : 0);
     /* If `refused` is not 0, the directory treats `error` as a list of refusals, not a failure. */

@@ -11,8 +11,9 @@
  *   is not running that run     any                      end the child
  *
  * The leader's daemon may be down while its node still leads. So the followers' daemons begin any
- * run that is a minute late, and the leader's daemon leaves such a run alone unless a new one is
- * requested. Each daemon renews its runs, because a run without a renewal for a minute is late too.
+ * run that is a minute late. The leader's daemon leaves a follower's run alone unless a new run is
+ * requested. While a run lasts, its daemon sends heartbeats (ADMIN_RENEW_RUN). After a minute
+ * without a heartbeat the run counts as late too, and another daemon begins it again.
  */
 #include "app/connector/commands.h"
 #include "app/connector/google/daemon_child.h"
@@ -254,8 +255,9 @@ static void follow_schedule(void)
             continue;
         }
         /*
-         * Check that the node still leads. Otherwise it would forward our request to begin a run,
-         * which would end the run of the new leader's daemon.
+         * Our node may have lost the leadership since this tick began. It would still forward our
+         * request to begin a run, and the new run would replace one that the new leader's daemon
+         * has begun. So check the role again.
          */
         struct call_status_response status;
         if (self.term != 0 && (!daemon_node_status(&status) || status.role != CALL_LEADER))

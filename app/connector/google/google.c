@@ -52,9 +52,9 @@ static int read_settings(struct google *google)
 }
 
 /*
- * Returns true if the user has the alias PROOF@domain, which proves ownership of the Workspace. It
- * checks `aliases`, which only an administrator can extend, and not `emails`, which accepts any
- * email.
+ * Returns true if the user has the email alias <proof>@domain. `proof` is a code that Rollcall
+ * issues, and the customer adds the alias to prove that it owns the Workspace. Only the `aliases`
+ * field counts, because only an administrator can add to it. The `emails` field accepts any email.
  */
 static bool has_proof(struct bytes user, const char *proof)
 {
@@ -127,9 +127,10 @@ static int check_owner(struct google *google)
 }
 
 /*
- * After a failed ownership check, the exact error could tell a customer who else uses this
- * installation, so it is only logged. The check's duration would reveal which request failed, so
- * this function sleeps until the duration is a multiple of CONCEAL_MS.
+ * Replaces the error of a failed check_owner with a general one. A customer can enter the
+ * administrator of any company, and the exact error would tell whether that company uses this
+ * installation. So the exact error is only logged. The check's duration would also reveal which
+ * request failed, so this function sleeps until the duration is a multiple of CONCEAL_MS.
  */
 static void conceal_cause(struct google *google, int error, uint64_t began_ms)
 {

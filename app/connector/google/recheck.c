@@ -4,10 +4,11 @@
  * A user or group is deleted if Google answers 404 for its id, answers 412 `conditionNotMet` for a
  * user, or names another Workspace.
  *
- * Suppose that Noor moves to the group Bakers within the selection, and no list shows her there.
- * She stays active if Bakers confirms her, and also if Bakers cannot be read. She is deactivated
- * until a later run finds her if the run has used up its guesses, or if Bakers is newly nested and
- * Google omits it too.
+ * Suppose that the user Noor moves from one selected group to another, Bakers, and Google's lists
+ * show her in neither. The run then asks Google about her membership in each group. She stays
+ * active if Google confirms that she is in Bakers, or if Bakers cannot be read. In two cases she is
+ * wrongly deactivated until a later run finds her: the run has reached GUESSES_MAX, or Bakers is a
+ * newly nested group that Google's lists omit too.
  */
 #include "app/connector/google/recheck.h"
 
@@ -126,8 +127,9 @@ static uint32_t add_group(struct records *groups, const char *key)
 }
 
 /*
- * Adds each candidate that is a group of this Workspace to the scope. Unless `first` is
- * RECORD_NONE, the candidate must also be a member of a group in `scope` at index `first` or later.
+ * Adds groups from `candidates` to recheck->scope, skipping those that this Workspace does not
+ * have. If `first` is RECORD_NONE, all others are added. Otherwise only nested groups are added:
+ * those that are a member of a group in `scope` at index `first` or later.
  */
 static void widen_scope(struct recheck *recheck, const struct records *candidates, uint32_t first)
 {
@@ -232,9 +234,11 @@ static int report_doubt(struct recheck *recheck, enum presence *ret_presence)
 }
 
 /*
- * Reports a missing item as gone. But if the item vanished along with a group (`follows_group`),
- * and a group that the customer selected does not exist, the removal needs approval. The vanished
- * group may be the selected one, and the directory stores no group emails to rule that out.
+ * Sets *ret_presence to PRESENCE_GONE, with one exception. The customer selects groups by email. If
+ * Google has no group for one of those emails (workspace->missing), the email may just be mistyped
+ * or outdated. The directory stores no group emails, so any vanished group may be the one that was
+ * meant. Removing a vanished group or one of its members (`follows_group`) then needs approval, and
+ * the result is PRESENCE_DOUBTFUL.
  */
 static int report_gone(struct recheck *recheck, bool follows_group, enum presence *ret_presence)
 {

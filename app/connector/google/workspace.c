@@ -245,7 +245,10 @@ static int fetch_selected(struct workspace *workspace, const char *address)
     struct bytes row;
     int r = google_get(&workspace->api, (struct google_list){.kind = RECORD_GROUP}, address, &row);
 
-    /* All three errors get the same message, so that it reveals no groups of another Workspace. */
+    /*
+     * All three errors get the same message. Otherwise a customer could enter the email of another
+     * company's group, and learn from the message whether that group exists.
+     */
     if (r == -ENOENT || r == -EACCES || r == -EINVAL) {
         error_set(&workspace->missing,
                   "Your Workspace has no group %s. Correct the address, or remove it from "
@@ -319,8 +322,9 @@ int workspace_read(struct workspace *workspace)
     }
     records_done(&walk.found);
     /*
-     * After a failure, the run still deactivates disabled users. Copy all listed users, whatever
-     * their groups, so that Rollcall users without an externalId can be matched to them by email.
+     * Even a failed run deactivates the users who are disabled in Google. A Rollcall user without
+     * an externalId is recognised only by the name or email of a record in `copied`. The selected
+     * groups' members will not be read now, so copy every listed user instead.
      */
     if (r < 0)
         copy_everybody(workspace, RECORD_NONE);

@@ -1,5 +1,7 @@
 /*
- * A server answers a reader that lacks a right with success and less data. These are the signs.
+ * If the reader (the account of --bind-dn) lacks a permission, an LDAP server usually reports
+ * success and just leaves out the data. Hidden data therefore looks like deleted data. The
+ * connector tells them apart as follows.
  *
  * An entry is skipped, and stays as it was, in these cases:
  *
@@ -10,9 +12,9 @@
  *
  * Items are in doubt, so that they stay and the run fails, in these cases:
  *
- *  - The server does not confirm that a group's members are absent, a comparison is denied or true,
- *    or `memberOf` names the group. If the filter names the group, those members are in doubt as
- *    users too.
+ *  - A group's members seem hidden: the server does not confirm that the group has none, an LDAP
+ *    Compare for an unlisted member is denied or true, or that member's `memberOf` still names the
+ *    group. If the filter selects users by this group, those users are in doubt too.
  *  - In OpenLDAP, an entry matches neither the filter nor its negation.
  *
  * Removals are held for approval in these cases:
@@ -24,8 +26,9 @@
  *  - A group that a filter names is missing. Its members are held. If it is nested or not copied,
  *    everybody who may be a member is held.
  *
- * The dry run and the first run name a hidden container. After an approval it holds no further
- * deletions, and it is remembered until it is visible again.
+ * A dry run and the first run warn of a container whose entries are hidden. Once an administrator
+ * approves the deletions held for it, the container causes no further holds. That approval is
+ * remembered (memo.h) until the entries are visible again.
  *
  * A disabled user is deactivated also outside the scope, if the reader may search there.
  */
@@ -149,9 +152,10 @@ static void hold_for_group(struct confirmation *check, const char *name)
 }
 
 /*
- * An entry may fail a memberOf filter only because the group is missing or unreadable: a server
- * that computes memberOf omits groups whose members are hidden. In those cases, this holds the
- * removal or fails the confirmation.
+ * The entry at `dn` no longer matches the filter. With a filter such as (memberOf=cn=App,...), the
+ * entry may never have left App. App may have been renamed, or its members may be hidden from us,
+ * which makes some servers omit App from memberOf. So the removal is held for approval if such a
+ * group is missing, and the session fails if its members are unreadable.
  */
 static void check_selecting_groups(struct confirmation *check, const char *dn)
 {
@@ -292,9 +296,9 @@ static void visit_member(void *context, const struct dialect_entry *entry)
     if (strcmp(key, check->absence->key) != 0)
         return;
     /*
-     * If the member's memberOf still names the group, the group's member list must be hidden from
-     * us, so fail. The test is made only on Active Directory. OpenLDAP's memberOf may be stale, and
-     * OpenLDAP reports denied access in the comparisons below.
+     * The group did not list this member. If the member's memberOf still names the group, the
+     * group's member list must be hidden from us, so fail. Only Active Directory gets this test.
+     * OpenLDAP's memberOf may be stale, and there expect_no_value below detects denied access.
      */
     if (is_active_directory(check))
         for (BerVarray dn = entry->values[DIALECT_MEMBER_OF]; dn && dn->bv_val; dn++)
@@ -323,8 +327,10 @@ static void visit_former_group(void *context, const struct dialect_entry *entry)
 }
 
 /*
- * Confirms that `dn` has left a dynamic group. For each memberURL whose base covers the entry, the
- * entry must match the negated filter. Otherwise an attribute may be hidden, and the session fails.
+ * Confirms that `dn` has left a dynamic group, whose members are the results of the searches in its
+ * memberURL values. For each search that covers `dn`, the entry must match the negation of the
+ * search's filter. An entry with a hidden attribute may match neither a filter nor its negation;
+ * the session then fails.
  */
 static void check_urls(struct confirmation *check, uint32_t group, const char *dn)
 {
@@ -368,8 +374,9 @@ static void confirm_membership(struct confirmation *check)
     if (group == RECORD_NONE || member == RECORD_NONE)
         return;
     /*
-     * Memberships can come from the uid or the primary group. If either is hidden, the membership
-     * stays, and the run reports the user as unreadable.
+     * A user can be a member through its own attributes: a uid that the group lists in memberUid,
+     * or a primary group number. If either attribute is hidden, we cannot tell whether the user has
+     * left, so the membership stays. The run reports the user as unreadable.
      */
     if (listing->entries[member].hidden & (DIALECT_BIT(LOGIN) | DIALECT_BIT(PRIMARY_GROUP)))
         return;

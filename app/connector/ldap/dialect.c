@@ -144,7 +144,10 @@ uint32_t dialect_excluded(const struct dialect *dialect, const struct dialect_en
 
 bool dialect_has_unclear_lock(const struct dialect *dialect, const struct dialect_entry *entry)
 {
-    /* A lock time in the year 0000 is always set by an administrator, so return false for it. */
+    /*
+     * OpenLDAP's special lock time 000001010000Z means that an administrator locked the account.
+     * Wrong passwords never cause that value, so such a lock is not unclear.
+     */
     const char *lock = dialect_text(entry, DIALECT_STATUS);
     return dialect->server == DIALECT_OPENLDAP && *lock != '\0' && strncmp(lock, "0000", 4) != 0 &&
            entry->values[DIALECT_FAILURES] == NULL &&

@@ -90,8 +90,10 @@ const char *dialect_text(const struct dialect_entry *entry, enum dialect_attribu
 /* Returns the attributes that the entry is not expected to have, given its object classes. */
 uint32_t dialect_excluded(const struct dialect *dialect, const struct dialect_entry *entry);
 /*
- * Returns true if an OpenLDAP user is locked and shows no pwdFailureTime. If that attribute is
- * really absent, the user is disabled. If it is hidden, wrong passwords may have caused the lock.
+ * Returns true if an OpenLDAP user is locked and the entry does not show why. A lock by an
+ * administrator disables the user, but a lockout after wrong passwords does not. Only
+ * pwdFailureTime tells them apart. If the server did not return that attribute, it may be absent or
+ * merely hidden; see ldap_listing_verify_lock.
  */
 bool dialect_has_unclear_lock(const struct dialect *dialect, const struct dialect_entry *entry);
 /*

@@ -1,8 +1,10 @@
 /*
- * An excluded group that was moved or renamed is found by its key, in a search of all groups. So a
- * user who joins it is still deactivated. Until the filter is corrected, each run exits with 3 and
- * reports the new name, or why the search failed. If OpenLDAP leaves the old name in `memberOf`,
- * the run says to exclude both names. A new group with the old name replaces the remembered one.
+ * Suppose that --user-filter excludes the members of a group, and that group is moved or renamed.
+ * The run then searches all groups for the key that an earlier run stored, so that a user who joins
+ * the group is still deactivated. Until the filter is corrected, each run exits with RUN_REFUSED
+ * (3) and reports the new name, or why the search failed. If OpenLDAP leaves the old name in
+ * `memberOf`, the run advises excluding both names. If a new group takes the old name, its key
+ * replaces the stored key.
  */
 #include "app/connector/ldap/exclusion.h"
 

@@ -15,8 +15,10 @@
  * user filter is extended to exclude the new name too. Call it after session_add_scope and before
  * the listing.
  *
- * `ret_advice` is empty unless the filter is outdated. In that case the run must not add or
- * reactivate users, because memberOf may show the group under yet another name.
+ * If the filter has an outdated group name, `ret_advice` is a message for the administrator;
+ * otherwise it is empty. With an outdated filter the run must not add or reactivate users. If the
+ * group was renamed twice, a member's memberOf may still hold the name in between, which even the
+ * extended filter does not exclude.
  */
 void exclusion_follow(struct session *session, struct source_memo *memo,
                       struct error_text *ret_advice);

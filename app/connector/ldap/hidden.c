@@ -61,9 +61,9 @@ static void note_container(struct hidden_scan *scan, const char *dn, const struc
  * evidence that the entry is hidden rather than deleted. A DN whose cn or uid matches no missing
  * record is ignored, because stale references are common.
  *
- * If the server does not clean up references (`maintained` is false), a real deletion also leaves a
- * reference behind. The reference is then evidence only if the server does not report `dn` as
- * absent, or if the parent of `dn` cannot be read either.
+ * `maintained` is true if the server removes such references when it deletes an entry. If it is
+ * false, a dangling reference is normal after a deletion. So the reference is ignored if it looks
+ * like a plain deletion: the server reports `dn` as absent, and the parent of `dn` is readable.
  */
 static void examine(struct hidden_scan *scan, const char *from, const char *dn, bool maintained)
 {

@@ -19,9 +19,10 @@ static void visit_user(void *context, const struct dialect_entry *entry)
 }
 
 /*
- * Counts the readable and the already stored keys if `attribute` is used as the key. It searches
- * beyond the configured bases and filter, because a run in which those are mistyped still needs the
- * right attribute to deactivate disabled users.
+ * Tries `attribute` as the key: counts the LDAP users who have a valid value for it, and how many
+ * of those values the directory stores as externalId. The search ignores the configured bases and
+ * filter, which would find nobody if they were mistyped. Even then the run needs the right
+ * attribute, to recognise and deactivate disabled users.
  */
 static struct key_count count_keys(struct session *session, const struct records *directory,
                                    const char *attribute)

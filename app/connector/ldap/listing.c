@@ -422,8 +422,9 @@ int ldap_listing_read(struct ldap_listing *listing, struct records *records,
     check_chosen_attributes(listing);
     read_kind(listing, RECORD_GROUP);
     /*
-     * Check absent attributes even if the listing failed. The check finds locked users, whom a
-     * failed run still deactivates.
+     * Call verify_absent_attributes even if the listing failed. A failed run still deactivates
+     * disabled users, and some locked OpenLDAP users count as disabled only once that call has
+     * verified that they have no pwdFailureTime.
      */
     int result = ldap_listing_result(listing, ret_error);
     verify_absent_attributes(listing);

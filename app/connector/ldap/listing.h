@@ -37,8 +37,10 @@ struct ldap_listing {
     bool has_nameless[2]; /* An entry has neither a readable key nor a name. */
     uint32_t doubts;      /* the number of entries in which verify_one found a hidden attribute */
     /*
-     * For title and department, which role rules can read: `users` counts the enabled users with
-     * several values, and `example` is the record number of one of them.
+     * Only an attribute's first value is copied, so a rule that assigns roles by title or
+     * department misses any further values. These counts are for a warning about that. `users`
+     * counts the enabled users with several values, and `example` is the record number of one of
+     * them.
      */
     struct {
         uint32_t users, example;

@@ -72,9 +72,10 @@ int ldap_reader_read(void *context, struct records *records, struct error_text *
         records_admit_none(records, advice.text);
     }
     /*
-     * The search for hidden containers visits every entry, so it is usually skipped. It is made in
-     * a dry run, when the scope is new, and when the memo has approved containers, which may have
-     * become visible again.
+     * Looking for containers whose entries are hidden from us visits every entry, so most runs skip
+     * it. A dry run and a run with new bases or filters look, to warn the administrator early. A
+     * run also looks if the memo lists containers approved as hidden, so that it can drop those
+     * that are visible again.
      */
     if (reader->dry_run || memo->stored.scope != memo->seen.scope || memo->stored.count > 0)
         report_hidden(reader);

@@ -91,8 +91,9 @@ bool selector_has_members(struct session *session, enum record_class kind,
 }
 
 /*
- * Returns true unless the server shows the group or one of its members. The members count because
- * their memberOf may be readable while the group is hidden. An error fails the session.
+ * Returns true if the server shows neither the selector's group nor any member of it. A member is
+ * enough, because the filter works as long as memberOf is readable, even if the group's own entry
+ * is hidden. An error fails the session.
  */
 static bool is_missing(struct session *session, enum record_class kind,
                        const struct selector *selector)
@@ -116,9 +117,10 @@ static const struct selector *find_by_key(const struct selectors *selectors,
 }
 
 /*
- * If an excluded group is missing, a listed group with the same name may be that group after a
- * move. Mark its users with records_doubt, so that they gain no further access even if they are
- * already active.
+ * The user filter excludes the members of the group `missing`, but no group has that DN. If a
+ * listed group has the same name, it may be that group after a move, and its users should have been
+ * excluded. This function marks those users with records_doubt, so that they gain no further access
+ * even if they are already active.
  */
 static void doubt_excluded(const struct selectors *selectors, const struct selector *missing,
                            struct records *source, const char *why)
@@ -205,15 +207,19 @@ const char *selectors_find_missing(const struct selectors *selectors, struct lda
         const char *moved = intact == NULL ? find_missing(selectors, group) : NULL;
         if (moved != NULL)
             return moved;
-        /* If the entry has left an existing group of the filter, that explains its absence. */
+        /*
+         * If the entry has left another group of the filter, which still exists, that explains why
+         * it no longer matches. The missing group (`suspect`) is then not to blame.
+         */
         char term[SESSION_QUERY_BYTES];
         if (suspect != NULL && intact != NULL &&
             session_test(&listing->session, dn, term_of(intact, term)) == SESSION_EMPTY)
             suspect = NULL;
     }
     /*
-     * The Rollcall directory may not know the missing group's members, because the group may be
-     * nested or not copied. So report the missing group if the entry is still in any LDAP group.
+     * The entry may belong to the missing group without the Rollcall directory knowing, because the
+     * membership is nested or the group was never copied. That is ruled out only if the entry is in
+     * no LDAP group at all.
      */
     if (suspect != NULL && session_test(&listing->session, dn, "(memberOf=*)") == SESSION_FOUND)
         return suspect;

@@ -32,8 +32,8 @@ struct selectors {
 void selectors_parse(struct selectors *selectors, const char *filter);
 /*
  * After a complete listing, looks up each group that the filter names, and prints the missing ones.
- * If the user filter excludes a missing group, anybody may be its member, so the run adds and
- * reactivates no user.
+ * If the user filter excludes the members of a missing group, it now excludes nobody. Any listed
+ * user may then be one who should have no access, so the run adds and reactivates no user.
  */
 void selectors_read(struct selectors *selectors, struct ldap_listing *listing,
                     enum record_class kind, struct source_memo *memo);

@@ -137,8 +137,8 @@ static int request_page(struct session *session, const struct session_search *se
                         struct paging *paging)
 {
     /*
-     * Samba sends members in ranges only on request. Always asking for a range lets the same code
-     * handle Samba and Windows.
+     * Windows splits a long member list into ranges (member;range=0-499) on its own, while Samba
+     * does so only on request. Always asking for a range lets the same code handle both.
      */
     char range[64];
     snprintf(range, sizeof range, "member;range=%lu-%lu", search->first_member,
@@ -200,7 +200,8 @@ static int read_page(struct session *session, const struct session_search *searc
         if (type == LDAP_RES_SEARCH_RESULT)
             return end_page(session->tunnel.ldap, message, &paging->cookie);
         /*
-         * A referral to another server is not followed, but a one-level search counts it as found.
+         * A referral to another server is not followed. But a one-level search only asks whether
+         * the base has a child, so there a referral counts as found.
          */
         paging->found |= type == LDAP_RES_SEARCH_ENTRY || search->scope == LDAP_SCOPE_ONELEVEL;
         if (type == LDAP_RES_SEARCH_ENTRY)
