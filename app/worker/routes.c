@@ -64,7 +64,8 @@ static const struct routes_path paths[] = {
         ON(PUT,    WRITE, false, NO_LINK,   api_users_put,         "", 0)
         ON(PATCH,  WRITE, false, NO_LINK,   api_users_patch,       "", 0)
         ON(DELETE, WRITE, false, NO_LINK,   api_users_delete,      "erase", 0)}},
-    /* A set-up link with `may_map` may list only the unclaimed and unconfirmed users. */
+    /* A set-up link (the token of a customer's administrator) needs the right `may_map` here, and
+     * may only list users with ?claimed=false or ?confirmed=false. */
     {"/users", &directory, {
         ON(GET,    READ,  true,  SOME_LINK, api_users_list,        USERS, 0)
         /* A support token may create users only in a directory that was never live. */
@@ -98,7 +99,8 @@ static const struct routes_path paths[] = {
     /* A set-up link with `may_map` may dismiss some kinds of warnings. */
     {"/warnings/{kind}", &named, {
         ON(DELETE, ADMIN, true,  SOME_LINK, warnings_delete,       "", 0)}},
-    /* Support tokens and set-up links may release keys only if the directory was never live. */
+    /* This route removes all externalIds, to prepare for a new identity provider. Support tokens
+     * and set-up links may call it only if the directory was never live. */
     {"/release-keys", &named, {
         ON(POST,   ADMIN, true,  MAP_LINK,  directories_release,   "", 0)}},
     {"/tokens", &cluster, { /* A support token may create and revoke only set-up links. */

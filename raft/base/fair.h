@@ -67,11 +67,12 @@ struct fair_account {
     uint64_t kept_ms;        /* An unused account may be freed from this time on. */
     struct fair_rate rate;
     /*
-     * The caller may set this to a number that grows with each turn. When an account with an empty
-     * queue gets an item, it then goes ahead of the accounts that were served more recently.
+     * Optional: when the account was last served, on any rising scale, such as the log index. The
+     * caller sets it. An account that joins `turns` is placed ahead of those with a higher value.
      */
     uint64_t last_turn;
-    /* The caller sets this to suspend the account's items until they are overdue. */
+    /* While the caller has this set, fair_next skips the account's items, except those whose
+     * deadline (`until_ms`) has passed. */
     bool is_blocked;
 };
 
@@ -87,8 +88,8 @@ void fair_init(struct fair *fair, size_t account_bytes);
 /* Frees the accounts. The caller must first close all accounts and remove all items. */
 void fair_done(struct fair *fair);
 
-/* Returns the account with this name, or NULL. Unless it is open, the next fair_open may free it.
- */
+/* Returns the account with this name, or NULL. This takes no reference, so the next fair_open of
+ * any account may free the result, unless somebody has it open. */
 struct fair_account *fair_find(const struct fair *fair, struct bytes name);
 /* Finds or creates an account, which lasts until fair_close. Returns NULL without memory. */
 struct fair_account *fair_open(struct fair *fair, struct bytes name, uint64_t now_ms);

@@ -38,18 +38,23 @@
 #define FORMAT_WORK_EMAIL 6u
 
 /* Release 0.6.0 */
-#define FORMAT_ORDER    7u /* clock-based sequence numbers; reclaims; syncs resend deletions */
-#define FORMAT_PAST     7u /* Deletions and leavers' emails from before format 6 keep old rules. */
-#define FORMAT_EMPTY    7u /* A node tells peers that read this format that it started empty. */
-#define FORMAT_NAMES    7u /* An empty displayName is no name; imported leavers share emails. */
-#define FORMAT_PEOPLE   7u /* matching by key, rehearsals, a roles event for each new user */
+/* Event sequence numbers are raised by the clock (directory/history/sequence.h). A directory's move
+ * to another cluster can be cancelled. A webhook sync resends deletions. */
+#define FORMAT_ORDER 7u
+#define FORMAT_PAST  7u /* Deletions and leavers' emails from before format 6 keep old rules. */
+#define FORMAT_EMPTY 7u /* A node tells peers that read this format that it started empty. */
+#define FORMAT_NAMES 7u /* An empty displayName is no name; imported leavers share emails. */
+/* Users can be matched by externalId. A directory can be tried out before it goes live (a
+ * rehearsal). Each new user gets an event about its roles. */
+#define FORMAT_PEOPLE   7u
 #define FORMAT_WOKEN    7u /* A webhook queue records the last entry that woke it without events. */
 #define FORMAT_BLOCKS   7u /* Snapshots in Redis have blocks (redis/blocks.h). */
 #define FORMAT_RETRY    7u /* typed failures of webhooks; only a PATCH ends all backoffs */
 
 #define FORMAT_WARNINGS 7u /* warnings; a reserve beyond the quota for removing a member */
 #define FORMAT_SUPPORT  7u /* support tokens, rules for set-up links, simpler audit records */
-#define FORMAT_SOURCES  7u /* sources, their runs, and the fence of their writes */
+/* A directory can be synced from Google or LDAP. Writes of an outdated sync run are refused. */
+#define FORMAT_SOURCES 7u
 
 /* Release 0.7.0 */
 #define FORMAT_EVIDENCE 8u /* sign-ins, warning events, released keys, custom roles, rules */

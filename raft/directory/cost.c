@@ -58,8 +58,9 @@ static uint64_t document_work(const struct users_command *command, uint64_t stor
 
 _Static_assert(DIRECTORY_NAME_BYTES_MAX <= FSM_ACCOUNT_BYTES_MAX, "a directory names an account");
 
-/* Returns the fair queue's account for a command that concerns no existing directory. Such a
- * command is charged to the token that sent it. */
+/* Returns the fair queue's account for a command that concerns no existing directory. The sender's
+ * token decides: the account is the directory to which the token is bound, FAIR_ADMIN for an
+ * unbound token, or FAIR_UNCHECKED for an invalid one. */
 static struct bytes account_of_sender(const struct state_view *view, struct scope scope)
 {
     struct grant grant;
@@ -87,8 +88,8 @@ struct fsm_cost cost_of(const struct state_view *view, const struct users_comman
     }
     put_raw(&account, directory.name);
     uint64_t ref = subject_of(command);
-    /* Membership changes are not counted for a FINISH (protocol/cut.h), because they are unknown
-     * until the parts of its command are joined. */
+    /* A large command is sent in parts, and USERS_FINISH joins and executes them (protocol/cut.h).
+     * Its membership changes are inside those parts, so they cannot be counted here. */
     if (command->kind != USERS_FINISH)
         cost.work += members_cost(view, command);
     cost.subject = ref != 0 ? directory.number * 7919 + ref : 0;

@@ -27,7 +27,8 @@ enum {
 
 static struct map_range range_of_row(const struct state_view *view, const struct row *row)
 {
-    /* The range may also hold longer names with this prefix, so only its first row is taken. */
+    /* view_range matches keys by prefix, so for the name "acme" it may also find "acme-eu". The
+     * exact match sorts first, so only the first row is taken. */
     uint64_t rank = view_range(view, row, ROW_WHOLE_KEY).first;
     return (struct map_range){rank, rank + 1};
 }
@@ -99,8 +100,8 @@ bool excerpt_pack(struct excerpt_walk *walk, const struct state_view *view, stru
 
 /* --- making the state ------------------------------------------------------------------------- */
 
-/* Returns true if the row belongs in the excerpt. It resets the fields that refer to omitted
- * rows. */
+/* Returns true if the row belongs in the excerpt. An excerpt has no history and no cached answers,
+ * so the fields of `row` that refer to those are reset. */
 static bool belongs(struct excerpt *excerpt, struct row *row)
 {
     if (row->table == TABLE_COUNTERS) {

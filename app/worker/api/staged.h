@@ -10,8 +10,9 @@
 
 #include "app/shared/node/node_client.h"
 
-/* The memory for all staged commands of a worker. A request whose token the node has not yet
- * accepted may fill only half of it. */
+/* The most memory that a worker uses for all such commands together. If the node has not yet
+ * accepted a request's token, the limit is half of this, which leaves room for authenticated
+ * clients. */
 #define STAGED_BYTES_MAX (32u << 20)
 
 struct exchange;

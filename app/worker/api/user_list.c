@@ -80,7 +80,7 @@ static enum listing_form form_of(const struct request *request)
     return lines ? LISTING_NDJSON : LISTING_JSON;
 }
 
-/* Reads the rest of a query for users. */
+/* Reads the query parameters that are specific to /users. Returns NULL, or what is wrong. */
 static const char *read_query(struct exchange *x)
 {
     struct listing *l = &x->state->listing;
@@ -143,7 +143,9 @@ static void put_after(struct writer *out, const struct exchange *x, struct reade
 {
     const struct call_list *list = &x->call.ask.list;
     put_cursor(out, x, in);
-    if (out->bad) /* The caller only skips this user. */
+    /* listing.c skips over a user by calling this function with a writer that has no room. The user
+     * has been read from `in` by now, so nothing is left to do. */
+    if (out->bad)
         return;
     for (size_t i = 0; i < ARRAY_LEN(ways); i++) {
         if (list->by != (uint8_t)ways[i].by)

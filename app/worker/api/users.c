@@ -90,7 +90,8 @@ void api_users_put(struct exchange *x)
     struct body_user user;
     if (!read_body(x, false, &command, &text, &user) || !is_of_path(x, user.id))
         return;
-    /* A program may send "active":true with every user, and must not readmit leavers by that. */
+    /* A PUT can deactivate a user, but never reactivates one. Otherwise a client that always sends
+     * "active":true would give access back to people who have left. */
     bool deactivates = (user.sets & USERS_SETS_INACTIVE) != 0;
     command.replace = (struct users_replace){x->request.route.user_id, user.texts, deactivates};
     writes_submit(x, &command, NULL);

@@ -78,8 +78,9 @@ static void on_written(struct node_call *call, const struct node_answer *answer)
 {
     struct notes *notes = CONTAINER_OF(call, struct notes, call);
     loan_end(notes->command, call->ask.write.command.len);
-    /* If the write failed, its notes may be lost. Clearing `uses` makes the worker report the next
-     * use of each token again. */
+    /* `uses` suppresses repeated notes about a token that was reported recently. If the write
+     * failed, those reports may be lost, so `uses` is cleared and each token's next use is reported
+     * again. */
     if (answer == NULL || answer->kind != NODE_WRITTEN)
         memset(notes->uses, 0, sizeof(notes->uses));
     schedule(notes);
@@ -112,9 +113,9 @@ static void put_waiting(struct writer *out, const struct waiting_note *waiting)
     }
 }
 
-/* Sends one batch of notes. A batch with sign-ins needs the newer command USERS_EVIDENCE. That is
- * safe during an upgrade: the node gives workers the outcome of a sign-in only once the whole
- * cluster supports the command. */
+/* Sends one batch of notes. A batch with sign-ins needs the command USERS_EVIDENCE, which older
+ * nodes do not know. No version check is needed here: the node tells workers the outcome of a
+ * sign-in only once all nodes know the command, so no sign-in is queued before that. */
 static void on_timer(uv_timer_t *timer)
 {
     static uint8_t packed[2][NOTES_ENTRY_BYTES];
@@ -178,7 +179,8 @@ static struct waiting_note **place(struct notes *notes, const struct waiting_not
     if (fresh == NULL)
         return NULL;
     *fresh = *like;
-    /* Notes of sign-ins are frequent, so they are sent after each directory's first refusal. */
+    /* Lower turns are sent first. Sign-ins are frequent, so their turns start at 2, which keeps
+     * them from delaying any directory's first refusal. */
     fresh->turn = (like->is_listed ? own : 0) + (like->is_sign_in ? 2 : 0);
     fresh->len = packed.len;
     memcpy(fresh->packed, packed.at, packed.len);
@@ -221,8 +223,9 @@ static void add(struct notes *notes, struct note note, struct note_facts facts)
 void notes_take_sign_in(struct notes *notes, const struct exchange *x,
                         const struct call_users *chunk, enum miss_reason reason)
 {
-    /* A lookup from the console, or with a set-up or support token, is not recorded as a sign-in.
-     * The exception is a support token with `hint` or `missed`, which an application sends. */
+    /* Only an application's lookup counts as a sign-in. A lookup from the console, or with a set-up
+     * or support token, is normally made by a person. But if a support token comes with the query
+     * parameter `hint` or `missed`, an application is using it, so that lookup counts. */
     bool is_report = reason != MISS_OF_KEY;
     bool is_of_application = is_report || x->call.ask.list.after_text.len > 0;
     if (x->scope.role == TOKEN_SETUP || (x->scope.role == TOKEN_SUPPORT && !is_of_application) ||
@@ -342,8 +345,8 @@ static struct bytes directory_of(const struct exchange *x)
         return (struct bytes){0};
     if (x->noted.directory[0] != '\0')
         return bytes_of_text(x->noted.directory);
-    /* The worker looks up a token from the tokens file itself, and sends no hash to the node. For
-     * any other token, the state machine knows the role and can check it. */
+    /* target.token is the hash that the node must check. It is empty for a token from the tokens
+     * file, which the worker checks itself. */
     bool is_of_file = x->target.token.len == 0;
     bool is_vendor_side = x->scope.role == TOKEN_ADMIN || x->scope.role == TOKEN_SUPPORT ||
                           (x->scope.role == TOKEN_READ && is_of_file);

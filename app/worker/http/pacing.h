@@ -7,8 +7,8 @@
  *  2. A long step waits while its account is held. After a step of over FAIR_TURN_WORK, all long
  *     steps wait for the next turn of the loop.
  *  3. Large bodies are compiled on a thread, so they have a queue of their own. Each account
- * handles one request with a large body at a time. Its other large bodies wait unread in their
- * sockets.
+ *     handles one request with a large body at a time. Its other large bodies wait unread in
+ *     their sockets.
  */
 #ifndef ROLLCALL_APP_PACING_H
 #define ROLLCALL_APP_PACING_H
@@ -60,8 +60,9 @@ void pacing_ask(struct pacing *pacing, struct bytes name);
 bool pacing_would_wait(const struct pacing *pacing, struct bytes name);
 /* Copies `input`, to keep it until the next step has run. Returns false if there is no memory. */
 NODISCARD bool pacing_keep(struct paced *paced, struct bytes *input);
-/* Calls paced->step now, or in the account's turn. `is_late` is set if `until_ms` has passed, or if
- * the request cannot be queued. */
+/* Calls paced->step, either at once or later, when the account `name` has its turn. The step's
+ * argument `is_late` is true if `until_ms` has passed by then, or if the request could not be
+ * queued. */
 void pacing_run(struct pacing *pacing, struct bytes name, struct paced *paced, struct bytes *input,
                 uint64_t until_ms);
 /*

@@ -14,7 +14,9 @@ enum routes_link {
     SOME_LINK, /* The fields or parameters of the request decide, and the row's comment says how. */
 };
 
-/* See the fields of struct route that have these names. */
+/* LARGE: the handler accepts a large body. CONSTANT: the response does not depend on the
+ * directory's data. MISTAKABLE: an identity provider with a wrong base URL may reach the path by
+ * mistake, and then gets a 404 with advice. */
 enum routes_trait { LARGE = 1, CONSTANT = 2, MISTAKABLE = 4 };
 
 struct routes_method {
@@ -23,8 +25,9 @@ struct routes_method {
     /* Support tokens may call it. Always true for TOKEN_READ. */
     bool support;
     enum routes_link link;
-    /* The known query parameters. Those after a semicolon are newer than the route, and are not
-     * checked for misspellings. */
+    /* The known query parameters, as in "limit after; search". A request that misspells a name
+     * before the semicolon is refused. The names after it were added in a later release, so their
+     * misspellings are still ignored, to keep existing clients working. */
     const char *parameters;
     unsigned traits;
 };

@@ -62,8 +62,8 @@ static bool is_granted(struct exchange *x)
     UNREACHABLE();
 }
 
-/* Returns true if handlers of this method read the body. They refuse an overlong body themselves,
- * because other errors take precedence. */
+/* Returns true if handlers of this method read the body. For these methods, dispatch leaves the 413
+ * for an overlong body to the handler, which must first check for a wrong media type (415). */
 static bool reads_body(enum method method)
 {
     return method == METHOD_POST || method == METHOD_PUT || method == METHOD_PATCH;
@@ -98,8 +98,9 @@ static void on_turn(struct paced *paced, bool is_late)
         x->request.route.handler(x);
 }
 
-/* Runs the request in its account's turn (pacing.h). Until the node has checked the token, no
- * directory is charged, because anybody can put a directory's name into a URL. */
+/* Passes the request to the fair queue (pacing.h), which calls on_turn. If the node has not checked
+ * the token yet, the work is charged to the shared account FAIR_UNCHECKED. Otherwise anybody could
+ * slow a directory down by putting its name into a URL. */
 static void pace(struct exchange *x, bool is_large)
 {
     x->paced.step = on_turn;
@@ -172,7 +173,9 @@ static void on_authorized(struct node_call *call, const struct node_answer *answ
         return;
     }
     bool granted = answer->kind == NODE_GRANTED;
-    /* A token that is bound to another directory may still ask for paths outside directories. */
+    /* The node denies a token that is bound to another directory than the request's. That denial is
+     * ignored for a path such as /openapi.json, which shows no directory's data and needs no
+     * admin. */
     if (granted || (answer->denied->denial == DENIAL_DIRECTORY && !route->in_directory &&
                     route->role != TOKEN_ADMIN))
         dispatch(x);
@@ -193,8 +196,9 @@ static bool may_wait(const struct exchange *x)
 static void authorize(struct exchange *x)
 {
     const struct route *route = &x->request.route;
-    /* If the handler calls the node anyway, that call checks the token too. An earlier error is
-     * held back until the node has checked it: see respond. */
+    /* Most handlers call the node (`asks`), which checks the token during that call, so no separate
+     * check is needed. If such a handler finds an error before its call, respond() has the token
+     * checked before it reveals the error. */
     bool asks =
         route->kind == ROUTE_HANDLER && !route->constant && (route->in_directory || route->guarded);
     bool loads = route->large && fastcgi_body_is_unread(x->connection);
@@ -238,15 +242,18 @@ void serve_request(struct exchange *x)
     const struct route *route = &x->request.route;
     x->request.astray = (route->astray && may_be_provider(&x->request)) ||
                         (route->mistakable && access_has_scim_form(&x->request));
-    /* A SCIM request counts in its endpoint's metrics even if its token is wrong. A probe from
-     * nginx counts under "elsewhere", because the request itself follows. */
+    /* A SCIM request counts in its endpoint's metrics even if its token is wrong. A probe, by which
+     * nginx asks whether it may read a large body, does not count there, because the real request
+     * follows and would be counted twice. */
     if (route->scim && !x->request.probe)
         x->counted_as = route->index;
     if (fault != NULL) {
         respond_problem(x, PROBLEM_BAD_REQUEST, fault);
         return;
     }
-    /* A burst of these requests waits instead of getting 503. The node limits each directory. */
+    /* When too many calls wait for the node, a worker normally answers 503. Requests for SCIM or
+     * for a named directory wait instead, because the node already limits the load of each
+     * directory. */
     x->call.patient = route->scim || route->directory.len > 0;
     x->target = (struct scope){.directory = route->directory};
     if (!is_granted(x))

@@ -13,7 +13,8 @@ void directory_put(struct state_view *view, const struct directory_row *director
  * continues its ids and sequence numbers. */
 void directory_begin(const struct applying *entry, struct directory_row *directory,
                      uint64_t number);
-/* Sets `never_live` and `has_roles` as the settings and mappings of the directory demand. */
+/* Updates two flags of the profile. `never_live` is cleared when the directory goes live. From then
+ * on, `has_roles` is set as soon as the directory has a mapping, a rule or a default role. */
 void directory_settle_roles(const struct state_view *view, struct profile_row *profile);
 struct users_answer directory_prepare(struct applying *entry, struct admin_change *change);
 /* Prepares for a new identity provider: removes the externalId of every user and group, and starts
@@ -37,7 +38,8 @@ void tokens_revoke_bound(struct state_view *view, struct bytes directory);
 struct admin_object catalogue_describe(const struct state_view *view, const struct row *row);
 struct users_answer catalogue_prepare(struct applying *entry, struct admin_change *change);
 struct users_answer catalogue_prepare_own(struct applying *entry, struct admin_change *change);
-/* Returns true if a new row of TABLE_OWN_ROLES is valid, has a free slot, and fits the limits. */
+/* Checks a custom role that is loaded from a backup. Returns true if its fields are valid, its slot
+ * (its bit in role masks) is unused, and the directory has room for it. */
 bool catalogue_takes_own(const struct state_view *view, const struct row *row);
 /* If one of `roles` does not exist for the directory, sets the refusal and returns true. */
 bool catalogue_lacks(const struct state_view *view, uint64_t directory, struct bytes roles,

@@ -51,10 +51,10 @@ bool cut_off_ignores(const struct applying *entry, const struct directory_row *d
     if (secret.len == 0 || view_get(entry->view, &ROW(TABLE_SECRETS, secret, .hash = secret)) ||
         !tokens_find_revoked(entry->view, secret, &revoked))
         return false;
-    /* A token that was revoked under an older format has no recorded id, so it cannot be compared
-     * with `writer`. Requests with it are ignored if another token has succeeded since the
-     * revocation. A success before the revocation does not count, because it may have been a
-     * test. */
+    /* Normally a revoked token counts as replaced if its id is below `writer`, the newest token
+     * that has written. Revocations before FORMAT_CAUSES did not record the id. Such a token counts
+     * as replaced if another token has succeeded since the revocation. An earlier success does not
+     * count, because it may have been only a test. */
     if (revoked.token == 0 &&
         working_token(entry, directory->name).worked_ms >= larger(revoked.time_ms, 1))
         return true;
@@ -93,9 +93,10 @@ static void set_cause(const struct applying *entry, const struct directory_row *
     warnings_store(entry->view, directory, WARNING_CUT_OFF, state, entry->clock_ms);
 }
 
-/* Records a cause of `cut_off`, if the provider has worked before. A second cause never postpones
- * the warning. It is ignored if it would take effect only after CUT_OFF_WAIT_MS (rule 3 of
- * cut_off.h). */
+/* Records a cause of the warning `cut_off`, if the provider has worked before. Some causes raise
+ * the warning at once, and others after CUT_OFF_WAIT_MS (rules 3 and 4 of cut_off.h). If a cause is
+ * already recorded, a new delayed cause is ignored. A new immediate cause replaces the old one, and
+ * the earlier start time is kept. */
 static void add_cause(const struct applying *entry, const struct directory_row *directory,
                       enum warning_cut_cause kind)
 {
@@ -158,9 +159,10 @@ static void follow_success(const struct applying *entry, const struct directory_
         set_cause(entry, directory, (struct cause){0});
 }
 
-/* Records the newest token that has written as the profile's `writer` (rule 2 of cut_off.h). If a
- * newer token was only tested and is idle now, the older token becomes the writer again with its
- * next write. A Google run counts as newer than all existing tokens. */
+/* Tracks in the profile's `writer` which token the provider uses (rule 2 of cut_off.h). A write
+ * with a newer token (a higher id) always takes over. An older token takes over only if the
+ * recorded one is idle, for example because somebody merely tested it. A sync from Google has no
+ * stored token, and counts as newer than all existing ones. */
 static void follow_writer(const struct applying *entry)
 {
     struct state_view *view = entry->view;
@@ -185,8 +187,9 @@ void cut_off_follow_write(const struct applying *entry)
     struct token_row token = token_of(entry->view, entry->token);
     if (token.role != TOKEN_WRITE && entry->token != SOURCE_TOKEN_ID)
         return;
-    /* If users are matched by externalId, the provider's token is bound to the directory. So a
-     * write with an unbound token comes from the vendor, and says nothing about the provider. */
+    /* In a directory that matches users by externalId, the identity provider is expected to use a
+     * token that is bound to that directory. A write with a cluster-wide token comes from the
+     * vendor who runs Rollcall, so it does not show that the provider works. */
     if (!entry->is_bound && matching_applies(entry->view, entry->directory.number))
         return;
     follow_success(entry, &entry->directory, token, entry->clock_ms);

@@ -20,8 +20,9 @@
 #include "raft/directory/store/store_private.h"
 
 #define CUT_OFF_WAIT_MS (UINT64_C(3600) * 1000)
-/* After a token has succeeded, it counts as in use for this long. This must exceed the interval at
- * which a worker reports one token's successes. */
+/* After a token has succeeded, it counts as in use for this long. A worker reports a token's
+ * successful reads only once in NOTES_USE_MS. This time must be longer, or a busy token would look
+ * idle between two reports. */
 #define CUT_OFF_TRUST_MS (UINT64_C(300) * 1000)
 
 /* Call this after the entry's SCIM write has succeeded. */

@@ -129,8 +129,8 @@ static bool changes_live(const struct admin_change *change)
            change->wanted->directory.rehearses != change->before->directory.rehearses;
 }
 
-/* Returns true if the change would add events to a directory that stays frozen, which is not
- * allowed. Changing the default role or `live` adds events. */
+/* A frozen directory must get no new events. Returns true if the change would break that rule: the
+ * directory is and stays frozen, and its default role or its setting `live` changes. */
 static bool has_frozen_events(const struct admin_change *change)
 {
     if (change->before == NULL || change->before->directory.frozen == 0 ||

@@ -79,8 +79,9 @@ static bool adopt(const struct state_view *view, struct load_row *load, struct r
         if (view->counters.format < FORMAT_ACTIVE && row->user.document.len == 0 &&
             (row->user.flags & PERSON_INACTIVE) != 0)
             return false;
-        /* A role's bit differs between clusters, so the mask of the user's lost roles is cleared.
-         * The user then stops counting for the warning `roles_lost` on gaining any role. */
+        /* `lost_mask` has a bit for each role that the user has lost. The backup may come from a
+         * cluster that numbers its roles differently, so the mask is cleared. With an empty mask,
+         * gaining any role takes the user out of the warning `roles_lost`. */
         MASK_SET(row->user.lost_mask, ROLE_MASK_NONE);
         if (!valid_user(&row->user) ||
             (view->counters.format < FORMAT_WORK_EMAIL && row->user.document.len > 0 &&
@@ -245,9 +246,10 @@ static struct users_answer finish(struct applying *entry, struct admin_change *c
         highest = larger(highest, directory.last_event + 1);
     struct map_range guests =
         view_range(view, &ROW(TABLE_GUESTS, guest, .directory = file->load), 1);
-    /* The load is rejected if its digest is wrong or its ids are too high. Restoring a cluster
-     * relies on two bounds, which are kept here: no token's id exceeds the log index, and no other
-     * id exceeds that index by more than `id_lead`. */
+    /* The load is rejected if its digest is wrong or its ids are too high. A later restore of the
+     * cluster uses the log index to choose ids that were never issued. So the loaded tokens must
+     * get no id above that index. Other ids may exceed the index, and `id_lead` records below by
+     * how much. */
     if (load.load.digest != file->digest || highest > USERS_KEPT_ID_MAX ||
         directory.last_event > SEQUENCE_LOADED_MAX ||
         larger(view->counters.tokens, view->counters.id_base) + guests.end - guests.first >

@@ -61,9 +61,9 @@ static void settle_refused(struct state_view *view, const struct directory_row *
 }
 
 /* Updates the warning `sign_ins`. It begins when sign-ins have failed for SIGN_INS_REPORTED_USERS
- * users, or for all active users. After that, one such user is enough to keep it, because adding or
- * removing users repairs nothing. When a sign-in succeeds (`was_found`), the first threshold
- * applies again. */
+ * users, or for all active users. It then stays while even one of them is left, because adding or
+ * removing users does not repair sign-in. But when a sign-in succeeds (`was_found`), the warning
+ * ends unless there are still enough failures to begin it. */
 static void settle_reports(struct state_view *view, const struct directory_row *directory,
                            bool was_found, uint64_t now_ms)
 {
@@ -122,8 +122,9 @@ void evidence_settle(struct state_view *view, const struct directory_row *direct
     settle_reports(view, directory, false, now_ms);
 }
 
-/* Finds the directory with this name. Returns false if there is none, or if it was created after
- * the log index `index`, and so is not the one that the worker saw. */
+/* Finds the directory that a worker's note names. `index` is the log index at which the worker made
+ * the note. Returns false if the directory does not exist, or if it was created after `index`: the
+ * note then concerns a deleted directory of the same name. */
 static bool find_home(const struct state_view *view, struct bytes name, uint64_t index,
                       struct directory_row *home)
 {

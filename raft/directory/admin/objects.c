@@ -205,7 +205,8 @@ static void record(const struct applying *entry, const struct admin_change *chan
     } else if (wanted->type == ADMIN_DIRECTORY && admin_has(wanted, ADMIN_DIRECTORY_mass_removal) &&
                act.before != NULL && act.before->directory.mass_until_ms > entry->time_ms) {
         marked = *act.before;
-        /* The audit record must always show the dismissed warning, so this copy never expires. */
+        /* The command dismisses the warning `mass_removal`. An expired warning is not shown, so the
+         * copy in the audit record is made to last forever. */
         marked.directory.mass_until_ms = UINT64_MAX;
         after.directory.mass_until_ms = 0;
         act.before = &marked;
@@ -269,8 +270,9 @@ static struct users_answer change_object(struct applying *entry, const struct st
     return answer.kind == USERS_OBJECT ? ANSWER(USERS_OBJECT, object, after) : answer;
 }
 
-/* The entry holds a copy of its directory's row, and the command may change that same row. So the
- * copy is stored before the change, and read again afterwards. */
+/* entry->directory is a working copy of a directory's row, whereas change_object works on the
+ * stored rows, and may change that same directory. To keep the two equal, the copy is stored before
+ * the change, and read back afterwards. */
 struct users_answer admin_apply(struct applying *entry)
 {
     if (entry->command->admin.wanted.type == ADMIN_SOURCE)

@@ -1,6 +1,7 @@
 /*
- * An overview with `search` or `filter` scans all items. With only `offset`, it reads its page and
- * the directories with warnings before that page.
+ * Lists directories or tokens page by page. A query with `search` or `filter` scans all rows. Any
+ * other query jumps to its `offset`, and on the way reads only the directories with warnings, which
+ * are listed first.
  */
 #include "raft/directory/admin/overview_walk.h"
 

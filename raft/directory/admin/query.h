@@ -14,8 +14,9 @@ struct admin_object directory_describe(const struct state_view *view, const stru
  * whose rows have not been removed yet. */
 uint64_t directory_count(const struct state_view *view);
 uint64_t directory_count_users(const struct state_view *view);
-/* Returns true if the leader should propose a SWEEP: a deleted directory or group has rows left, or
- * an erasure has yet to clear the cached answers of an earlier format. */
+/* Returns true if the leader should propose a SWEEP, the command that cleans up in batches. It is
+ * needed while a deleted directory or group has rows left, or while answers that an earlier format
+ * cached may still hold erased data. */
 bool directory_has_garbage(const struct state_view *view);
 
 /* The permission that a request needs. A `global` request concerns no single directory. If such a

@@ -30,9 +30,10 @@ static bool reads_roles(const struct state_view *view, uint64_t directory)
     return rule_attributes_add(&attributes, bytes_of_text("roles.value")) < count;
 }
 
-/* Begins or ends the warning `roles_kept` as formats before FORMAT_CAUSES did: for the whole
- * directory, without recording which user caused it. `has_old_cause` identifies such a warning, so
- * that it still ends in the old way after an upgrade. */
+/* Begins or ends the old form of the warning `roles_kept`. Before FORMAT_CAUSES, that warning was
+ * one flag for the whole directory, whereas later formats mark individual users (roles/kept.h). The
+ * flag is stored as `has_old_cause`, so that rules_follow_patch can still end it after an
+ * upgrade. */
 static void set_warning(struct applying *entry, bool stands)
 {
     warnings_set(entry->view, &entry->directory, WARNING_ROLES_KEPT,
@@ -132,8 +133,9 @@ struct users_answer rules_apply(struct applying *entry)
     struct rules_row row = {entry->directory.number, .list = command->admin.wanted.rule.list};
     uint64_t etag = rule_list_etag(roles_rules(entry->view, row.directory));
     struct users_answer refusal;
-    /* apply.c adds `etag_base` to the ETag of every answer. This ETag is not a version, so the base
-     * is subtracted in advance. */
+    /* apply.c takes the ETag in an answer for a row's version, and adds `etag_base` to it. The ETag
+     * of the rules is computed from their content and must reach the client unchanged, so the base
+     * is subtracted here to cancel that addition. */
     if (!conditions_hold(&command->if_match, &command->if_none_match, etag))
         return ANSWER(USERS_CONDITION_FAILED, condition_failed, 0,
                       etag - entry->directory.etag_base);

@@ -56,8 +56,8 @@ static bool take_turn(struct source_row *source, uint64_t now_ms)
     return source->full_ms <= now_ms + burst_ms;
 }
 
-/* Returns the timestamp from which hosts later judge whether a run is late (rule 7), or 0 if the
- * format does not store such times. */
+/* Returns the current time, to be stored as `requested_ms` or `renewed_ms`, which sources_is_late
+ * reads. Returns 0 before FORMAT_EVIDENCE, because older formats lack those fields. */
 static uint64_t schedule_time(const struct source_change *c)
 {
     return c->entry->view->counters.format >= FORMAT_EVIDENCE ? c->entry->clock_ms : 0;
@@ -207,7 +207,9 @@ static void end_run(const struct state_view *view, struct source_row *source,
     source->success_ms = sources_has_failed(view, source) ? source->success_ms : now_ms;
     if (report.error.len > 0 &&
         report.read_users + report.read_groups + report.refused + report.held.len == 0)
-        return; /* A failed read keeps the held removals and their approval (rule 5). */
+        /* The run failed before it read anything. So the removals that an earlier run held back for
+         * approval stay as they are, and so does the approval (rule 5). */
+        return;
     if (!bytes_equal(report.held, source->held))
         source->approved.len = 0;
     source->held = report.held;
@@ -217,8 +219,9 @@ static void end_run(const struct state_view *view, struct source_row *source,
     source->items = report.items;
 }
 
-/* Pins, renews or ends the current run. Only pinning requires the run's own token, because the
- * connector daemon lacks that token when it reports for a run whose process has died. */
+/* Applies a command about the current run: ADMIN_PIN (see pin), ADMIN_RENEW_RUN or ADMIN_END_RUN.
+ * Only ADMIN_PIN requires the run's temporary token. If a run's process dies, the connector daemon
+ * must be able to end the run, and the daemon does not have that token. */
 static enum source_refusal continue_run(struct source_change *c, unsigned verb)
 {
     const struct applying *entry = c->entry;
@@ -384,7 +387,9 @@ void sources_warn(const struct state_view *view, struct profile_row *profile, ui
         set_warning_states(&source, overdue_ms, &profile->warning_states, states);
 }
 
-/* rollcallctl sends a `life` of 0 if the loaded source should be paused. */
+/* A source is paused unless its `life` equals this cluster's `id_base` + 1 (sources_is_paused).
+ * rollcallctl sends a `life` of 0 to load the source as paused. Any other value is replaced, so
+ * that the source runs here. */
 bool sources_adopt(const struct state_view *view, uint64_t load, struct row *row)
 {
     struct source_row *source = &row->source;

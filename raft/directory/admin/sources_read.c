@@ -18,8 +18,9 @@ struct source_row sources_get(const struct state_view *view, uint64_t directory)
     return row.source;
 }
 
-/* A run that completed but skipped entries has both `refused` and an `error` that names them. From
- * FORMAT_EVIDENCE on, such a run does not count as failed. */
+/* A run may complete, but skip some of the source's entries. `refused` then counts those entries,
+ * and `error` names them. From FORMAT_EVIDENCE on, such a run does not count as failed, although it
+ * has an error text. */
 bool sources_has_failed(const struct state_view *view, const struct source_row *source)
 {
     return source->error.len > 0 &&
@@ -74,8 +75,9 @@ struct admin_object sources_describe(const struct state_view *view, const struct
     (void)view_get(view, &key);
     shown->client_id = key.source.client_id;
     shown->hash.len = shown->items.len = 0;
-    /* The source is shown as unproven until the run that verified it has ended, so that `ok` always
-     * means a complete copy. */
+    /* A Google source's first run proves ownership of the Workspace, and then copies it. `proof` is
+     * cleared only when that run ends. Until then the source is shown as unproven, so that `ok`
+     * always means a complete copy. */
     shown->state = source->proof.len > 0 ? SOURCE_IS_UNPROVEN : sources_state(view, source);
     shown->paused = sources_is_paused(view, source);
     shown->running = source->running != 0 && sources_obstacle(view, source) == SOURCE_ACCEPTED;
@@ -101,7 +103,9 @@ static void describe_at(const struct state_view *view, const struct source_row *
     else
         return;
     if (source->type == SOURCE_GOOGLE && source->admin.len == 0)
-        shown->error = source->error; /* Keep the error that reports the administrator's erasure. */
+        /* If the Workspace administrator's email was erased (history/erasure.c), the stored error
+         * asks for a new one. That error takes precedence. */
+        shown->error = source->error;
     if (shown->state != SOURCE_IS_UNPROVEN)
         shown->state = SOURCE_IS_FAILING;
 }

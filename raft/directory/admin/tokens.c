@@ -275,8 +275,9 @@ static struct users_answer create(struct applying *entry, struct token_row *add,
     return ADMIN_ACCEPTED;
 }
 
-/* Deletes a token's secrets in this index, earliest expiry first, until `left` remain. Unless
- * `trace` is NULL, a copy of that row records the revocation of each secret. */
+/* Deletes the secrets of token `id` that `index` lists, earliest expiry first, until `left` remain.
+ * `trace` is NULL, or a template for a row of TABLE_REVOKED, which is then stored once with the
+ * hash of each deleted secret. */
 static void delete_secrets(struct state_view *view, enum view_index index, uint64_t id,
                            uint64_t left, const struct row *trace)
 {

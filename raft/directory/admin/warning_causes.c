@@ -129,8 +129,9 @@ static void follow_reports(struct state_view *view, struct bytes reports, uint64
         review_deliveries(view, now_ms);
 }
 
-/* When an endpoint changes, `delivery` may end in any directory. It may also begin again in the
- * directories whose lanes to this endpoint have failed. */
+/* Recomputes the warning `delivery` after a webhook endpoint was changed. The change, such as a
+ * pause, may end the warning, so all directories that have it are checked. Resuming may bring the
+ * warning back, so the directories with a failed delivery to this endpoint are checked too. */
 static void follow_endpoint(struct state_view *view, uint64_t id, uint64_t now_ms)
 {
     review_deliveries(view, now_ms);
@@ -144,8 +145,9 @@ static void follow_endpoint(struct state_view *view, uint64_t id, uint64_t now_m
 void warnings_follow_command(const struct applying *entry)
 {
     const struct users_command *command = entry->command;
-    /* Readers compare the start of a delayed warning with their own clocks. The log's time may be
-     * far ahead of those, so the delay counts from the leader's clock. */
+    /* A delayed warning is stored with a future start time, and is shown once the wall clock
+     * reaches it. So that time is computed from the leader's wall clock (`clock_ms`). The log's
+     * time (`time_ms`) may be far ahead, and would postpone the warning. */
     uint64_t now_ms =
         entry->view->counters.format >= FORMAT_CAUSES ? entry->clock_ms : entry->time_ms;
     if (command->kind == USERS_NOTES)

@@ -36,10 +36,12 @@ static bool has_unclaimed(const struct state_view *view, const struct profile_ro
     return view_index_next(view, key, 0) != 0;
 }
 
-/* For each active warning of a kind below WARNING_KEYS, records that an event must later announce
- * its end. This is done in advance, because many functions end these warnings by writing the
- * profile directly. `old` is checked too, because the warning `source` may have become active
- * between two entries, as time passed. Only the numeric fields of the two profiles are read. */
+/* When a warning ends, an event must announce that. warnings_store arranges this for the kinds from
+ * WARNING_KEYS on. The lower kinds are plain fields of the profile, which many functions clear
+ * directly, so their end event is arranged here, while they are still active.
+ *
+ * `old` is checked too: the warning `source` can begin merely because time passes, and this entry
+ * may already have ended it. Only the numeric fields of the two profiles are read. */
 static void owe_ends(struct state_view *view, const struct profile_row *old,
                      const struct profile_row *profile, uint64_t now_ms)
 {
@@ -185,8 +187,9 @@ void warnings_settle_all(struct state_view *view, uint64_t now_ms, bool is_resto
                 profile.backup_ms = view->counters.backup_ms;
             profile.restored_since_ms = larger(now_ms, profile.backup_ms);
         }
-        /* This entry raises the cluster to format 8. The start of a `source` warning may be ahead
-         * of the log's time, so the later of the two times is used. */
+        /* If this entry raises the cluster to format 8, the source's warnings are recomputed by
+         * that format's rules. sources_warn would reset a start time that is later than the time it
+         * is given, so it is given at least `source_since_ms`. */
         if (view->counters.rise_8 == view->index)
             sources_warn(view, &profile, larger(now_ms, profile.source_since_ms), states);
         decide(view, &row.directory, &old, profile, now_ms, now_ms);

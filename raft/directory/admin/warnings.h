@@ -37,9 +37,10 @@
 
 struct applying;
 
-/* Sets the two numbers that describe a warning whose kind is WARNING_KEYS or later. If both numbers
- * are 0, the warning ends. Otherwise it begins at `now_ms`, unless it already has a start time.
- * Rows that were borrowed from the view become invalid. */
+/* Begins, updates or ends a warning. `values` holds its details, such as a count of users and a
+ * cause. If they are all 0, the warning ends. Otherwise it begins at `now_ms`, unless it already
+ * has a start time. `kind` must be WARNING_KEYS or later, because the earlier kinds have their own
+ * fields in the profile. Rows that were borrowed from the view become invalid. */
 void warnings_set(struct state_view *view, const struct directory_row *directory,
                   enum warning_kind kind, struct warning_values values, uint64_t now_ms);
 /* Like warnings_set, but takes both the values and the start time from `state`. */
@@ -63,7 +64,8 @@ struct users_answer warnings_announce(struct applying *entry);
  * application may have read the warning in the meantime. */
 void warnings_owe_end(struct state_view *view, uint64_t directory, unsigned kind,
                       uint64_t since_ms);
-/* Records whether applications were told that `roles_lost` is a large loss. */
+/* The warning `roles_lost` is announced a second time if the loss becomes large (rule 4 of
+ * announcement.c). This function sets or clears the flag that says that this has been done. */
 void warnings_set_known_large(struct state_view *view, uint64_t directory, bool is_large);
 
 /* Recomputes the warnings after an entry was applied. If `answer` describes a directory, refreshes

@@ -32,9 +32,9 @@ static uint64_t bytes_of_row(const struct row *row)
                                         : MEMBERSHIP_BYTES;
 }
 
-/* When a membership ends, a departure row records that. Adding one also expires an old one if
- * possible, which bounds the table. A deleted group needs no departures, because its tombstone
- * implies them. */
+/* Adds or removes a membership. A removal is recorded in TABLE_DEPARTURES. To bound that table,
+ * each new row expires an old one if possible. No row is added if the group itself was deleted,
+ * because the group's tombstone already implies that all members have left. */
 static void change_membership(struct applying *entry, struct member_row link, bool begins)
 {
     struct state_view *view = entry->view;

@@ -194,8 +194,9 @@ bool erasure_next(struct applying *entry, uint64_t id, struct mentions *mentions
     if (erases_mentions(view) && mentions_index_next(mentions, entry))
         return true;
     if (range.first == range.end) {
-        /* Managers are erased last. That adds events, which may expire the older events from which
-         * the previous steps read the user's names. */
+        /* The rows that name the user as manager are changed last. Changing them adds events, which
+         * can push old events out of the history. The earlier steps need those old events to learn
+         * the user's former names. */
         if (erases_mentions(view) && erase_manager(entry, id))
             return true;
         struct row profile = {.table = TABLE_PROFILES,

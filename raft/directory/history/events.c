@@ -78,9 +78,9 @@ void events_date_restored(struct state_view *view, uint64_t time_ms, uint64_t cl
     view->counters.undated = 0;
 }
 
-/* For an event whose document was erased, returns true if its user no longer exists, or is newer
- * than the erasure. A newer user is possible if an import reserved the id before the erasure, and
- * created the user afterwards. */
+/* An event loses its document when its user is erased, so that user must be gone. Returns true if
+ * it is, or if the user with that id was written after the erasure. The latter happens if an import
+ * reserved the id before the erasure, and created the user afterwards. */
 static bool has_no_older_user(const struct state_view *view, const struct event_row *event)
 {
     struct row user = ROW(TABLE_USERS, user, event->directory, .id = ref_id(event->ref));

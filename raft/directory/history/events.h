@@ -26,7 +26,8 @@ void events_check(const struct state_view *view);
  * as `has_old_email`. */
 void events_describe_user(const struct state_view *view, struct event *event, bool has_old_email);
 
-/* Returns the sequence number that a directory had reached with entry `version`. */
+/* Returns the event sequence number that the directory had reached once the log entry with the
+ * index `version` was applied. */
 uint64_t events_sequence_at(const struct state_view *view, const struct directory_row *directory,
                             uint64_t version);
 

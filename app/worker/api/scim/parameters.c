@@ -7,7 +7,8 @@
 
 #include <errno.h>
 
-/* Writes a string or a number as text, and an array as its elements with commas. */
+/* Converts a JSON value to the form that it would have in a query string. A string loses its quotes
+ * and escapes. If `is_list` is set, the array ["a","b"] becomes `a,b,`. */
 static bool put_value(struct writer *out, struct bytes json, bool is_list)
 {
     struct reader in = reader_of(json);
@@ -23,8 +24,9 @@ static bool put_value(struct writer *out, struct bytes json, bool is_list)
     return !in.bad && !out->bad;
 }
 
-/* Like request_parameter, but a field of the search's body takes precedence over the query. A list
- * parameter may be repeated in the query. */
+/* Writes the value of the parameter `name` to `out`. The value comes from `search`, the JSON body
+ * of a POST to .search, or else from the query string. If a list parameter is repeated in the query
+ * string, its values are joined with commas. */
 static int get_parameter(const struct request *request, struct bytes search, const char *name,
                          bool is_list, struct writer *out)
 {

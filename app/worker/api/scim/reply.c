@@ -126,9 +126,10 @@ static bool is_inside_resource(const struct scim_reply *r)
     return r->seen > 0 && r->seen <= r->count;
 }
 
-/* A write ignores `groups` in a user's body, but reports those that the user is not really in. This
- * function consumes the body's groups up to `link`, the user's next real group, and counts the
- * mismatches in `unjoined`. Both lists are in ascending order. */
+/* A client may send `groups` in a user's body. The write ignores that field, but /refusals reports
+ * it if the user is not in all of those groups. So two ascending lists are compared: the groups
+ * from the body (r->groups), and the real groups, which arrive one per call as `link`. Each call
+ * consumes the body's groups up to `link`, and counts those below it in `unjoined`. */
 static void pass_groups(struct scim_reply *r, uint64_t link)
 {
     uint64_t previous = r->last_group;
@@ -202,9 +203,9 @@ static void put_end(struct exchange *x)
 
 /* --- sending ---------------------------------------------------------------------------------- */
 
-/* A user's version does not change with its `groups`, so the ETag of a read also includes a digest
- * of the body. Returns that digest, or 0 if none is needed, as for a user that has had no groups
- * since that version. */
+/* Joining or leaving a group changes a user's `groups`, but not its version. The ETag of a read
+ * must still change, so it includes a digest of the body. Returns that digest, or 0 if the version
+ * alone is enough, for example if the user has been in no group since its last change. */
 static uint64_t digest_for_tag(const struct scim_reply *r)
 {
     if (r->of_write || ref_type(r->ref) != ITEM_USER ||
@@ -329,9 +330,9 @@ static bool fill(struct exchange *x)
     return true;
 }
 
-/* Returns true if waiting for another chunk would delay a read's HTTP headers until nginx times
- * out. The next chunk is assumed to take as long as the previous one. Chunks are that slow when the
- * fair queue delays a busy directory. */
+/* nginx times out if the HTTP headers come too late. Returns true if a read has sent no headers
+ * yet, and the node's next chunk is expected only after REPLY_HEAD_MS. That chunk is assumed to
+ * take as long as the previous one. Chunks are so slow when the node throttles a busy directory. */
 static bool is_too_late(struct exchange *x)
 {
     struct scim_reply *r = x->scim;
