@@ -53,7 +53,10 @@ static bool pass_answer(struct verifier *v, const struct answer_row *answer)
            is_new_id(v, UINT64_MAX, answer->request);
 }
 
-/* Checks a row against earlier rows that were not kept, which state_load.c therefore cannot see. */
+/*
+ * Runs the checks that compare a row with earlier rows, such as for duplicate ids. state_load.c
+ * cannot run them here, because the verifier has not stored those earlier rows in the state.
+ */
 static bool fits_earlier_rows(struct verifier *v, const struct row *row)
 {
     uint8_t buffer[GROUP_KEY_BYTES];

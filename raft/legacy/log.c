@@ -41,8 +41,9 @@ int legacy_log_begin(struct legacy_log *log, struct bytes hard_state)
         cut = get_u64(&in);
     }
     /*
-     * Both generations of the hard state must be readable, because a lost one may have been the
-     * newer. If `cut` is not 0, a repair was interrupted.
+     * The file holds two generations of the hard state, in two blocks each. Both generations must
+     * be readable, because an unreadable one may have been the newer. A nonzero `cut` means that a
+     * repair of the log was interrupted, which this reader cannot finish.
      */
     return generations == 3 && cut == 0 ? 0 : -EBADMSG;
 }
@@ -102,8 +103,10 @@ static bool follows(struct legacy_log *log, const struct record *record)
 }
 
 /*
- * The valid records of a segment end at `offset`. Returns true if that is not damage: the record
- * there reaches into an unwritten sector and no later block follows, so it was never acknowledged.
+ * The valid records of a segment end at `offset`. Returns true if that is a normal end or a torn
+ * write, and false if acknowledged records may be damaged. Two conditions must hold for true: the
+ * record at `offset` reaches into a sector that was never written, and no record of a later flush
+ * follows it.
  */
 static bool may_end(const struct legacy_log *log, uint64_t number, struct bytes segment,
                     size_t offset)

@@ -19,7 +19,10 @@
 #define FSM_ANSWER_BYTES_MAX 4096u
 /* Tables have the numbers 1 to FSM_TABLES_MAX - 1. A set of tables fits in a 63-bit mask. */
 #define FSM_TABLES_MAX 63u
-/* The most bytes of a row as text, field and value together. An escaped byte takes six. */
+/*
+ * The maximum size of a row as text for Redis (`field_put` and `value_put` together). Escaping can
+ * turn one byte into six.
+ */
 #define FSM_TEXT_BYTES_MAX (6u * (2u * MAP_KEY_MAX + MAP_VALUE_MAX) + 1024u)
 
 /*
@@ -100,9 +103,10 @@ struct fsm_cost {
 enum fsm_answered { FSM_UNANSWERED, FSM_ANSWERED, FSM_ID_REUSED /* by another command */ };
 
 /*
- * Reads a state from before FORMAT_ROWS: nine numbers that summarize it, and then either three
- * hashes of Redis or packed items and answers. The functions fill an empty state. After -EBADMSG
- * the state can only be destroyed, and `why` has a phrase that says what is wrong.
+ * Reads a state that was stored before FORMAT_ROWS. It begins with nine numbers, such as the user
+ * count and the digest. Its data follows as three Redis hashes in a snapshot, or as packed records
+ * in a backup or transfer. The functions fill an empty state. After -EBADMSG the state can only be
+ * destroyed, and `why` says what is wrong.
  */
 enum { FSM_LEGACY_NUMBERS = 9, FSM_LEGACY_TABLES = 3 };
 enum fsm_legacy_part { FSM_LEGACY_ITEMS, FSM_LEGACY_ANSWERS };

@@ -84,9 +84,10 @@ NODISCARD bool doctor_read_kinds(const char *names, uint32_t *ret_kinds);
 
 void doctor_examine(struct doctor *doctor, const struct doctor_facts *facts);
 /*
- * Between examinations, this clears the faults that have ended, but adds or confirms none. For
- * example, a node that has just started reaches no peer. If that fault stayed, the next peer to
- * restart would be seen as down twice, and be reported as a problem.
+ * Runs between calls of doctor_examine(), and only clears the faults that have ended. This keeps
+ * two short faults from looking like one lasting problem. For example, a node that has just started
+ * finds all peers unreachable. Without a review, a peer that happens to restart during the next
+ * examination would count as down twice in a row.
  */
 void doctor_review(struct doctor *doctor, const struct doctor_facts *facts);
 bool doctor_has_faults(const struct doctor *doctor);

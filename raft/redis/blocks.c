@@ -64,7 +64,10 @@ uint64_t block_put(struct writer *out, const struct map *rows, struct map_range 
     const uint8_t *start = out->at;
     uint64_t count = 0;
     struct map_cursor cursor;
-    /* A block splits only at twice the usual size, so that a split leaves no tiny block. */
+    /*
+     * A range of up to 2 * BLOCK_ROWS rows is not split by its row count. If the limit were
+     * BLOCK_ROWS, adding a row to a full block would split off a block of one row.
+     */
     if (range.end - range.first > UINT64_C(2) * BLOCK_ROWS)
         range.end = range.first + BLOCK_ROWS;
     map_seek(&cursor, rows, range);

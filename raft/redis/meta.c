@@ -28,7 +28,10 @@
 #include <string.h>
 
 #define FORMAT_FIRST 2u
-/* This equals FORMAT_ROWS. Releases before 0.3 apply the entries of that format wrongly. */
+/*
+ * The cluster format FORMAT_ROWS. Releases before 0.3 apply its log entries wrongly, so a snapshot
+ * that they wrote after the cluster reached this format is refused.
+ */
 #define ENTRIES_WITH_ROWS 4u
 
 /* The fields of the current format, apart from the tables. */
@@ -237,7 +240,10 @@ int snapshots_meta_read(const struct snapshots *snapshots, const struct store_re
     (void)number_field(hash, "format", 0, &meta->format);
     bool first = meta->format == FORMAT_FIRST;
     bool old = legacy != NULL && (first || meta->format == 4 || meta->format == 5);
-    /* Verify the checksum, because with a wrong index the log's replay could skip entries. */
+    /*
+     * The checksum guards `index` above all. The log is replayed from that index, so a damaged
+     * value could skip entries.
+     */
     bool whole = number_field(hash, "checksum", 8, &meta->checksum) &&
                  (old ? is_whole_legacy(legacy, hash, first, meta->checksum)
                       : is_whole(hash, meta->checksum));

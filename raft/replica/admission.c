@@ -132,8 +132,9 @@ void admission_applied(struct admission *admission, uint64_t index, uint64_t wor
     if (first->work > ADMISSION_WORK) {
         fair_spend(&admission->fair, &first->account->fair, FAIR_TURN_WORK);
         /*
-         * A forwarded write leaves the queue whenever it is sent back to its node. `last_turn`
-         * preserves the account's place for the retry.
+         * A forwarded write that cannot be admitted yet is sent back to its follower, and so loses
+         * its place in the queue. `last_turn` keeps the order fair: when the write is retried, its
+         * account goes ahead of the accounts that were served more recently.
          */
         first->account->fair.last_turn = index;
     }

@@ -25,8 +25,9 @@
 
 #define ADMISSION_WORK (16 * WORK_MS)
 /*
- * A subject is what a command changes (struct fsm_cost). Subjects are counted by hash, and a
- * collision only makes an estimate too high.
+ * The size of the hash table that counts unapplied entries by subject, which is what a command
+ * changes (struct fsm_cost). A write whose subject has such an entry is estimated at `work_max`
+ * instead of `work`, so a hash collision only makes an estimate too high.
  */
 #define ADMISSION_SUBJECTS 16384u
 

@@ -1,7 +1,8 @@
 /*
- * A leader whose disk is full hands over as soon as it cannot make its next segment, so that it can
- * serve from the rest of its last segment meanwhile. A sick node campaigns late, but it still
- * campaigns, because it may have the only log that can win.
+ * A leader hands over as soon as its disk has no room for the next log segment. The current segment
+ * then still has space, so the leader can serve until the handover is done. A node with a full or
+ * stalled disk starts elections later than others. It must still start them, because it may be the
+ * only node whose log is recent enough to win.
  */
 #include "raft/replica/handover.h"
 
@@ -22,8 +23,9 @@ static bool is_healthy(const struct driver *driver, raft_node_id id, raft_index 
     if (wal_full(driver->wal))
         return report.disk == PEER_DISK_WELL;
     /*
-     * If this disk is stalled, the peer's may be too, without a report yet. So the peer must have
-     * stored more entries than this node, or all of them.
+     * If this node's disk is stalled, the peer's disk may be stalled too and not yet reported. As
+     * evidence that its disk works, the peer must have stored more entries than this node, or the
+     * whole log.
      */
     return !flush_is_stalled(driver->flush, driver, driver_now_ms(driver)) ||
            index_less(status.durable, match) || index_equal(match, status.last);

@@ -1,6 +1,7 @@
 /*
- * Large sectors get a copy instead of padding, because the log has no record that could pad a
- * block. A new kind of record would keep a node from going back to an earlier release.
+ * Padding each flush to 4096 bytes would protect the log as well as tail copies do (tail_copy.h).
+ * But padding needs a new record type, which earlier releases cannot read, so a node could no
+ * longer be downgraded.
  */
 #include "raft/wal/tail_copy.h"
 

@@ -10,13 +10,15 @@
  *       4088     4  end: the offset in the segment at which the log ends, a multiple of 8
  *       4092     4  CRC-32C of the log's generation, the segment's number and the bytes before it
  *
- * Users do not know the generation, so an entry's payload cannot pass for a copy.
+ * The checksum includes the log's generation, which clients do not know. So a client cannot craft
+ * an entry whose payload recovery would mistake for a tail copy.
  *
  * A flush overwrites the older copy, and one sync covers the copy and the block. So the copy of the
  * previous flush is durable, and is not written to, while the page is at risk.
  *
- * An earlier release, which knows no tail copies, takes them for damaged unused sectors, and erases
- * them before it appends. So a copy is never older than the flush before the last.
+ * A downgrade cannot leave outdated copies behind: a release without tail copies takes them for
+ * damaged unused sectors, and erases them before it appends. So a copy always comes from one of the
+ * last two flushes.
  */
 #ifndef ROLLCALL_WAL_TAIL_COPY_H
 #define ROLLCALL_WAL_TAIL_COPY_H

@@ -97,7 +97,10 @@ void backlog_check(const struct state_view *view)
     struct row row = {.table = TABLE_WEBHOOKS};
     struct map_cursor cursor;
     assert(view_count(view, TABLE_WEBHOOKS) <= WEBHOOKS_MAX);
-    /* The sender watches `webhooks_changed`, so no endpoint change or seek may be newer than it. */
+    /*
+     * The sender notices changed endpoints and seeks by watching `webhooks_changed`. That counter
+     * must therefore be at least the log index of every such change.
+     */
     assert(counters->webhooks_changed <= view->index);
     for (map_seek(&cursor, &view->rows, view_range(view, &row, 0)); view_next(&cursor, &row);) {
         assert(row.webhook.id <= counters->webhooks && row.webhook.since <= row.webhook.version);
@@ -127,8 +130,11 @@ bool backlog_heal(const struct state_view *view, const struct webhook_row *endpo
     assert(lane->webhook == endpoint->id);
     if (lane->sequence <= last)
         return false;
-    /* In format 5, a seek to the first event after a restore stored `id_base` as the position. Such
-     * a lane is moved to its last event, so that no older event is sent again. */
+    /*
+     * After a restore, sequence numbers jump to above `id_base`. In format 5, a seek to the first
+     * event after that jump stored `id_base` as the position. The seek was meant to skip all older
+     * events, so the lane is moved to its last event instead of being rewound.
+     */
     bool is_at_end = lane->sequence == base && lane->sought > base;
     *lane = (struct position_row){lane->webhook, lane->name, .sought = lane->sought};
     if (is_at_end)
@@ -139,8 +145,11 @@ bool backlog_heal(const struct state_view *view, const struct webhook_row *endpo
      * older than the endpoint. */
     else if (lane->sought == 0)
         lane->sequence = first_position(view, endpoint, lane->name);
-    /* Skip the expired events, unless a deletion will be sent again. The receiver then drops its
-     * data, so it must learn that events of the re-created directory are lost. */
+    /*
+     * The rewound lane normally skips the events that have expired. The exception is a lane that
+     * will send a directory deletion again. The receiver then drops its data, so it needs the
+     * EVENT_LOST that reports the expired events of the re-created directory.
+     */
     if (find_deletions(view, endpoint, lane, &removal) == 0 &&
         directory_find(view, lane->name, &directory) &&
         events_find_lost(view, directory.number, &lost))
@@ -168,8 +177,10 @@ bool backlog_find_seek(const struct state_view *view, uint64_t rank, struct map_
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
-/* Returns the position to read from. It is past the directory's EVENT_LOST if the endpoint wanted
- * none of the lost events (rule 3 of backlog.h). */
+/*
+ * Returns the position to read from. Expired events are replaced by one EVENT_LOST. If the endpoint
+ * wanted none of them, the position skips that EVENT_LOST (rule 3 of backlog.h).
+ */
 static uint64_t pass_unwanted_loss(const struct state_view *view,
                                    const struct webhook_row *endpoint,
                                    const struct position_row *lane, uint64_t directory)
@@ -179,8 +190,11 @@ static uint64_t pass_unwanted_loss(const struct state_view *view,
     struct map_cursor cursor;
     uint64_t position = lane->sequence;
     for (map_seek(&cursor, &view->rows, view_range(view, &row, 1)); view_next(&cursor, &row);) {
-        /* A lane's first position may be too low, because TABLE_EXPIRED is bounded. So events that
-         * are older than the endpoint count only after a seek. */
+        /*
+         * An endpoint is not owed events from before its start (`since`), unless a seek asked for
+         * them. The position alone does not rule them out: first_position() may return too low a
+         * number, because TABLE_EXPIRED remembers only a limited number of log entries.
+         */
         bool is_owed = lost->sequence > lane->sequence &&
                        (lost->version > endpoint->since || lane->sought != 0);
         if (is_owed && wants(view, endpoint, (enum event_type)lost->type))
@@ -190,9 +204,12 @@ static uint64_t pass_unwanted_loss(const struct state_view *view,
     return position;
 }
 
-/* Returns the stored lane, updated with the sender's own position if that is valid. Format 5 may
- * have stored a position that is too high (rule 2 of backlog.h), and newer events can hide that
- * error. So in that format the sender's position wins even if it is lower. */
+/*
+ * Returns the stored lane, advanced to the position that the sender passed in `reader`, if that
+ * position is valid. Before FORMAT_LANES, the sender's position wins even if it is lower, because
+ * the stored one may be too high (rule 2 of backlog.h). backlog_heal() cannot detect that error
+ * once the directory's events have caught up with the stored position.
+ */
 static struct position_row lane_to_read(const struct state_view *view,
                                         const struct webhook_row *endpoint, struct bytes name,
                                         const struct events_reader *reader)

@@ -28,8 +28,9 @@
 #include "raft/directory/protocol/webhook.h"
 
 /*
- * Returns why the endpoint is paused, or WEBHOOK_RUNS. A restore pauses every endpoint, because the
- * cluster's `id_base` then differs from the endpoint's.
+ * Returns why the endpoint is paused, or WEBHOOK_RUNS. An endpoint copies the cluster's `id_base`
+ * when it is created or resumed. Restoring a backup changes the cluster's `id_base`, and so pauses
+ * every endpoint.
  */
 static inline enum webhook_pause backlog_pause(const struct state_view *view,
                                                const struct webhook_row *endpoint)

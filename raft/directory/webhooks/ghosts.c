@@ -10,9 +10,10 @@ bool ghosts_are_swept(const struct state_view *view, const struct webhook_row *e
 }
 
 /*
- * Returns true if a directory's deletion event must not be sent again (rule 3 of ghosts.h).
- * Deletions before FORMAT_ORDER have no `withheld` flag. They are withheld if at most two events
- * followed the last restore: EVENT_DIRECTORY_RESTORED and the deletion itself.
+ * Returns true if a directory's deletion must not be sent again, because it may have deleted only a
+ * stale copy that a restore brought back (rule 3 of ghosts.h). Deletions before FORMAT_ORDER have
+ * no `withheld` flag. For those, the directory counts as stale if it had at most two events after
+ * the last restore: EVENT_DIRECTORY_RESTORED and the deletion itself.
  */
 static bool is_withheld(const struct counters_row *counters, const struct removed_row *removed)
 {

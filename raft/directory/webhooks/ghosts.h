@@ -2,9 +2,9 @@
  * Ghosts are directories that a receiver still has, although the cluster no longer has them. From
  * FORMAT_ORDER on, each sync of a whole endpoint removes them.
  *
- *  1. The lane (backlog.h) of each deleted directory is rewound, so that its deletion is sent
- *     again. That event keeps its sequence number, so it does no harm to a directory that has moved
- *     elsewhere.
+ *  1. The lane (backlog.h) of each deleted directory is rewound, so that its deletion is sent again
+ *     with its old sequence number. If the directory has moved to another cluster, the receiver has
+ *     seen higher numbers from there, and ignores the deletion.
  *  2. A restore can lose directories without any deletion event, so a restored cluster also sends
  *     the names of all its directories (sync.h).
  *  3. A restore may bring back a stale copy of a directory that has moved elsewhere. Its deletion
@@ -18,8 +18,10 @@
 
 #include "raft/directory/store/view.h"
 
-/* Returns true if the last sync of the whole endpoint was requested under FORMAT_ORDER or later, so
- * that it removes ghosts. */
+/*
+ * Returns true if the last sync of the whole endpoint also tells the receiver which directories no
+ * longer exist. Only a sync that was requested under FORMAT_ORDER or later does so.
+ */
 bool ghosts_are_swept(const struct state_view *view, const struct webhook_row *endpoint);
 /* Returns true if the endpoint's last sync sends this deletion again. The caller must check that
  * the endpoint has the lane. */

@@ -1,6 +1,7 @@
 /*
- * A page has at most 64 KiB, or one resource. An empty directory has only sync.finished. For an
- * endpoint with a `directory`, the range of sync.directories holds only that name.
+ * Builds the messages of a sync (sync.h). A page has at most 64 KiB, unless it holds a single
+ * resource. The sync of an empty directory sends only sync.finished. For an endpoint that is bound
+ * to one directory, sync.directories covers only that directory's name.
  *
  * An unsent directory.deleted does not expire by age. Every sync of a whole endpoint, also its
  * first, repeats the last directory.deleted of each name that no directory has now. That event
@@ -56,9 +57,10 @@ static uint64_t names_due(const struct state_view *view, const struct webhook_ro
 
 /*
  * Returns the log index at or after which the lane's scan must have begun, or 0 if it needs no
- * sync. A directory that was created after the sync was requested needs a sync only if ADMIN_LOAD
- * created it, or if the receiver may have old rows under its name, because a restore or a seek may
- * have hidden a deletion.
+ * sync. A directory that was created after the sync was requested normally needs none, because its
+ * events tell the receiver everything. There are two exceptions. ADMIN_LOAD may have created the
+ * directory with rows in it. Or a restore or a seek may have hidden the deletion of an earlier
+ * directory of this name, whose rows the receiver then still has.
  */
 static uint64_t due_index(const struct state_view *view, const struct webhook_row *endpoint,
                           const struct position_row *lane)

@@ -20,8 +20,11 @@
 #include "raft/directory/webhooks/sync.h"
 #include "raft/directory/webhooks/webhooks_private.h"
 
-/* A new endpoint may start at a cursor in the middle of one entry's events. `since` cannot express
- * that, so a position is stored for the lane of that entry's directory. */
+/*
+ * One log entry can emit several events, and a new endpoint may ask to start between two of them.
+ * The endpoint's `since` is a log index, and so cannot point inside an entry. In that case this
+ * function stores the exact sequence number as the delivery position for the entry's directory.
+ */
 static void begin_within_entry(struct state_view *view, uint64_t id,
                                const struct webhook_endpoint *wanted)
 {
@@ -204,8 +207,11 @@ struct users_answer webhooks_prepare(struct applying *entry, struct admin_change
             endpoint->restored = endpoint->sync_due = view->index;
         endpoint->paused = wanted->webhook.paused != 0 ? WEBHOOK_BY_REQUEST : WEBHOOK_RUNS;
         endpoint->id_base = view->counters.id_base;
-        /* If another customer got the directory's name, the endpoint was paused. It receives that
-         * customer's events only after it is resumed from that pause. */
+        /*
+         * `succeeded` is set when another customer gets the name of the endpoint's directory, and
+         * it holds back that customer's events. It is cleared only when the endpoint is resumed
+         * from WEBHOOK_BY_SUCCESSOR, not from a pause with another cause.
+         */
         if (endpoint->paused == WEBHOOK_RUNS && change->verb == ADMIN_CHANGE &&
             change->before->webhook.paused == WEBHOOK_BY_SUCCESSOR)
             endpoint->succeeded = 0;
@@ -332,8 +338,11 @@ static void save(const struct applying *entry, const struct webhook_report *repo
     struct position_row old = backlog_position(view, &endpoint.webhook, report->directory);
     if (!backlog_is_current(view, &old, report->basis))
         return;
-    /* A 410 response pauses the endpoint. The sender has already stopped, so the pause is stored
-     * even if an earlier sender saved a later position. */
+    /*
+     * A "410 Gone" response pauses the endpoint. This comes before the check for an outdated
+     * position below: the sender has already stopped delivering, so the pause must be stored even
+     * if an earlier sender saved a later position.
+     */
     if (failure->status == 410 && failure->sequence > report->position &&
         report->basis >= endpoint.webhook.version && endpoint.webhook.paused == WEBHOOK_RUNS) {
         record_pause(entry, &endpoint, "410");
@@ -357,8 +366,11 @@ static void save(const struct applying *entry, const struct webhook_report *repo
         lane.position.retry_after_until_ms = failure->retry_after_until_ms;
     sync_store(&lane.position, sync_saved(&old));
     sync_merge(view, &lane.position, report->scan, report->basis);
-    /* Wake the sender if its finished scan was not accepted, or if the directory names, for which
-     * other lanes may wait, have just been delivered. */
+    /*
+     * Wake the sender in two cases. Either the list of directory names has just been delivered, so
+     * the lanes that waited for it can continue. Or the sender reported a finished sync that
+     * sync_merge() rejected, so that sync still has work left.
+     */
     bool is_done = lane.position.stage == SYNC_DONE && lane.position.begun >= report->scan.begun;
     if (is_done ? sync_is_names_lane(report->directory) &&
                       (old.stage != SYNC_DONE || old.begun != lane.position.begun)

@@ -4,11 +4,11 @@
  *
  *  1. The applied state may be old, so it can grant a call but not deny one. A call that it would
  *     deny first waits for a linearizable read. After a grant, any later version can deny it.
- *  2. An earlier try of a WRITE may still be applied. So on a connection of CALL_VERSION, a WRITE
- *     is denied here only for a permanent reason: not for a missing directory, and not for a token
- *     that has expired by this node's clock. On a connection of CALL_VERSION_WORKER no AUTHORIZE
- *     call precedes the WRITE, so it is denied for these two reasons too; the worker knows whether
- *     an earlier try is still in doubt.
+ *  2. A WRITE may be a retry whose first try will still be applied, and a denial would then be
+ *     wrong. So on a connection of CALL_VERSION, two checks whose result may change are left until
+ *     the entry is applied: a missing directory, and an expired token. On a connection of
+ *     CALL_VERSION_WORKER both are checked here, because no AUTHORIZE call precedes the WRITE. That
+ *     is safe, because the worker knows whether an earlier try may have been executed.
  *  3. After WORKERS_LEADERLESS_MS without a leader, the applied state no longer suffices to accept
  *     a replicated token.
  *  4. If the cluster has reached FORMAT_BOUNDS but this node has not applied that yet, a WRITE with
@@ -51,8 +51,9 @@ static uint32_t applied_format(struct replica *replica)
 }
 
 /*
- * Returns true if a write must wait until this node has applied FORMAT_BOUNDS, because its actor
- * would otherwise be lost (rule 4 above).
+ * Returns true if a write must wait until this node has applied the cluster's upgrade to
+ * FORMAT_BOUNDS. Until then, propose() would omit the write's actor, which tells who made the
+ * change (rule 4 above).
  */
 static bool awaits_format(struct replica *replica, const struct open_call *open)
 {
@@ -89,8 +90,8 @@ static void propose(struct replica *replica, struct replica_client client, struc
 }
 
 /*
- * A write to a frozen directory is refused without a log entry, unless it is a retry of a write
- * whose answer is remembered.
+ * Returns true if the call is a write that must be refused because its directory is frozen. A retry
+ * of a write that was already applied is let through, so that it gets its stored answer.
  */
 static bool is_frozen(const struct state_view *view, const struct open_call *open,
                       const struct grant *grant)
@@ -267,8 +268,9 @@ static void serve(struct open_call *open, uint64_t index, const struct grant *gr
 }
 
 /*
- * For set-up links and support tokens, the command itself is authorized here too. A forbidden write
- * then never reaches the log, where it could delay another directory.
+ * Checks the call's token. A set-up link or a support token allows only certain commands, so for
+ * these the write's command is checked too. A forbidden write then never reaches the log, where it
+ * could delay the writes of other directories.
  */
 static enum denial authorize(const struct state_view *view, const struct open_call *open,
                              uint64_t now_ms, struct grant *ret_grant)
@@ -295,7 +297,11 @@ void workers_advance(struct open_call *open)
         denial = DENIAL_DIRECTORY; /* The directory was deleted and recreated during the listing. */
     bool foreign = denial == DENIAL_NONE && workers_is_foreign(open, &grant.directory);
     bool doubted = denial != DENIAL_NONE || (foreign && grant.directory.number != 0);
-    /* Without a leader, a write waits too: a retry would be answered from stale local state. */
+    /*
+     * After a long time without a leader, the token may have been revoked unnoticed (rule 3 above).
+     * A write must then wait too, because a retry is answered from the local reply cache, without a
+     * check in the log.
+     */
     doubted = doubted || (writes && is_leaderless(open));
     bool frozen = denial == DENIAL_NONE && is_frozen(view, open, &grant);
     doubted = doubted || frozen || awaits_format(replica, open);
@@ -346,7 +352,9 @@ static bool describe_list(struct open_call *open, const struct call_list *ask)
                                .need = need_of_list(ask),
                                .stale = ask->consistency == CALL_STALE,
                                .min_index = ask->min_index};
-    /* A LIST without a scope cannot be denied, so it skips the first authorization. */
+    /*
+     * A LIST that names neither a token nor a directory cannot be denied, so it starts as granted.
+     */
     open->granted = scope_is_empty(ask->scope);
     if (ask->by == CALL_BY_LOGIN) {
         open->kind = OPEN_LOGIN;

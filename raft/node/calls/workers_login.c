@@ -38,8 +38,8 @@ void workers_send_login(struct open_call *open, const struct directory_row *dire
 }
 
 /*
- * Sends the next chunk of an access review. A page takes bounded work, so the call does not count
- * towards WORKERS_SCANS_MAX.
+ * Sends the next chunk of an access review. One call returns one page of the review, which takes
+ * bounded work. So the call does not count towards the limit on long scans (WORKERS_SCANS_MAX).
  */
 void workers_send_review(struct open_call *open, const struct directory_row *directory)
 {

@@ -52,10 +52,11 @@ void workers_send_resources(struct open_call *open, const struct directory_row *
 }
 
 /*
- * Answers a write, and sends the resource that it wrote. The replica calls this between two
- * entries, so the current version is the write's result. The resource is read at once, because a
- * pin would make the next entry copy pages. But if this turn of the event loop has already sent
- * WORKERS_TURN_BYTES, the version is pinned and the call is queued.
+ * Answers a write, and sends the resource that it wrote. The replica calls this before it applies
+ * the next entry, so the current state is exactly the write's result. The resource is normally read
+ * at once: pinning the state for later would force the next entry to copy the pages that it changes
+ * (map/map.h). But if this turn of the event loop has already sent WORKERS_TURN_BYTES, the state is
+ * pinned and the call is queued.
  */
 void workers_show_written(struct open_call *open, struct call_written written)
 {

@@ -63,7 +63,10 @@ void workers_applied(struct workers *workers, const struct fsm_request *request)
  */
 static void serve(struct fair *fair, struct open_call *open, uint64_t now_ms)
 {
-    /* The call timed out while the fair queue was delaying its directory. */
+    /*
+     * While a directory is throttled (held), fair_next() returns only those of its calls whose
+     * deadline has passed. So this call has timed out.
+     */
     if (fair_held_ms(&open->share->account, now_ms) > 0) {
         workers_refuse_call(open, CALL_LIMIT);
         return;

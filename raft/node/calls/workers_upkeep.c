@@ -13,8 +13,9 @@
 
 #define SWEEP_ROWS 512u
 /*
- * While TABLE_STAGES or TABLE_LOADS has rows, a SWEEP is proposed at this interval. It advances the
- * log's time, so that abandoned rows expire.
+ * An unfinished large write or directory load has rows in TABLE_STAGES or TABLE_LOADS. If it is
+ * abandoned, those rows expire by the log's time, which advances only with new entries. So while
+ * such rows exist, a SWEEP is proposed at this interval.
  */
 #define STAGES_PAUSE_MS 10000u
 /*
@@ -81,8 +82,9 @@ static void continue_news(struct workers *workers, const struct state_view *view
 
 /*
  * Proposes EXPIRE for the next directory that has expired rows. Rows expire by the log's time,
- * which advances only with entries and may lag after a long stop. So a directory is first checked
- * against the wall clock, and after one EXPIRE against the log's time.
+ * which stands still in an idle cluster, so the first check of a directory uses the wall clock.
+ * Further checks use the log's time. That time may still lag after a long stop, and the wall clock
+ * would then keep causing EXPIRE entries that remove nothing.
  */
 static void continue_round(struct workers *workers, const struct state_view *view, uint64_t now_ms)
 {
@@ -135,7 +137,10 @@ bool workers_upkeep(struct workers *workers)
     if (view_count(view, TABLE_STAGES) + view_count(view, TABLE_LOADS) == 0)
         upkeep->stages_ms = now_ms;
     bool sweeps = directory_has_garbage(view) || now_ms - upkeep->stages_ms >= STAGES_PAUSE_MS;
-    /* A restore's events get their timestamp from the next request, so a SWEEP supplies one. */
+    /*
+     * The events that a restore emits have no timestamp until the next command is applied. A SWEEP
+     * serves as that command, in case no client writes.
+     */
     sweeps |= view->counters.undated != 0;
     bool expires = view->counters.format >= FORMAT_BOUNDS && now_ms >= upkeep->round_ms;
     bool announces = view->counters.format >= FORMAT_EVIDENCE && now_ms >= upkeep->news_ms;
