@@ -5,8 +5,9 @@
  * A page ends at 1,000 events, at 66 KiB as stored, or after EVENTS_WORK. Among the events of one
  * write, directory.live comes first.
  *
- * The `sequence` of events.lost is its `last`. Over all directories, or with a cursor from the
- * change feed, its range can include events that the reader already has. That happens only if the
+ * The event events.lost tells a reader that a range of events has expired. Its own `sequence` is
+ * the last number of that range. For a reader of all directories, or one whose cursor came from the
+ * change feed, the range can include events that the reader already has. That happens only if the
  * reader is over 4,096 writes behind the oldest event, if it loses events of several directories at
  * once, or if its cursor lies between two events of one write.
  */
@@ -55,7 +56,8 @@ static bool move(struct number_key *key, size_t given, size_t shared, bool backw
     return true;
 }
 
-/* Returns the sequence number of the next event of this kind that names `ref`, or 0. */
+/* INDEX_TRACES lists the events that name each user or group. Returns the sequence number of the
+ * next event that is listed there under `ref` and `kind`, or 0. */
 static uint64_t next_trace(const struct state_view *view, uint64_t directory, uint64_t ref,
                            uint64_t kind, uint64_t sequence, bool backwards)
 {
@@ -70,8 +72,9 @@ static bool had_old_email(const struct state_view *view, const struct event_row 
     return change->old_email != 0 || change->version < view->counters.rise_6;
 }
 
-/* Returns a user or a group as it was after this event (rules 2 and 4 of events.h). Sets
- * `*ret_has_old_email` only for a user that is not erased. */
+/* Returns a user or a group as it was after this event. Events store only the previous document, so
+ * the result comes from the resource's next update or deletion, or else from its current row
+ * (events.h). Sets `*ret_has_old_email` only for a user that is not erased. */
 static struct resource resource_after(const struct state_view *view, const struct event_row *event,
                                       uint64_t ref, struct writer *scratch, bool *ret_has_old_email)
 {
@@ -190,7 +193,8 @@ uint64_t events_sequence_at(const struct state_view *view, const struct director
     return sequence;
 }
 
-/* Converts a new cursor, or one that names only a log entry, to a cursor with a step. */
+/* A client's cursor may be all zeros, or name only a log entry. This function converts both to the
+ * form that reading needs, in which `step` gives the position among the events (events.h). */
 static void settle_cursor(const struct state_view *view, struct events_reader *reader)
 {
     struct feed_cursor *cursor = &reader->cursor;
@@ -277,7 +281,8 @@ static bool next_of_one(const struct state_view *view, const struct events_reade
     return true;
 }
 
-/* Event times can go backwards when the leader changes, so the filter tests every event. */
+/* Returns true if the event has the time and actor that the filter asks for. Every event must be
+ * tested, because events are not sorted by time: a new leader's clock may be behind. */
 static bool passes(const struct event_filter *filter, const struct event_row *row)
 {
     return row->time_ms >= filter->from_ms &&
@@ -320,9 +325,9 @@ static struct feed_cursor cursor_beyond(const struct state_view *view,
         return cursor;
     if (reader->choice.order == EVENTS_HEADS)
         return (struct feed_cursor){row->version, {FEED_EVENT, 0, 0}};
-    /* After the last event of a log entry, the cursor moves past that entry. Otherwise
-     * `step.second` (events.h) could later name the entry, and its events would be reported as
-     * lost. */
+    /* If this is the last event of its log entry, the cursor moves past the whole entry. A cursor
+     * that stayed inside would make the entry look partly unread, and a later EVENT_LOST could
+     * report its events as lost (see `step.second` in events.h). */
     struct number_key key = {&view->indexes, INDEX_ALL_EVENTS, 2, {row->version, row->sequence}};
     if (!move(&key, 2, 1, false))
         cursor = (struct feed_cursor){row->version, {FEED_EVENT, 0, 0}};

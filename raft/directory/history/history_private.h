@@ -12,16 +12,17 @@
 void change_apply(struct applying *entry, const struct row *old, struct row *now);
 /* Returns what a user adds to the `bytes` of its directory. */
 uint64_t change_user_bytes(const struct user_row *user);
-/* Returns true if the entry is an erasure, and the format marks its deletion event as such. */
+/* Returns true if the entry erases a user, and the cluster's format is new enough to record in the
+ * event user.deleted that this was an erasure. */
 bool change_reports_erasure(const struct applying *entry);
 
 uint64_t events_next_sequence(const struct applying *entry, const struct directory_row *directory);
 /* Adds an event to the entry's directory, and fills in the fields that follow from the entry. */
 void events_add(struct applying *entry, struct event_row event);
 /* The first entry after a restore calls events_add_restored, which gives each directory an
- * EVENT_DIRECTORY_RESTORED. That entry has no time, so the first request calls events_date_restored
- * before anything expires. From FORMAT_ORDER on, this also lifts the sequence numbers of these
- * events. */
+ * EVENT_DIRECTORY_RESTORED. That entry carries no time, so the events would look old enough to
+ * expire. The first request therefore calls events_date_restored, which gives them its time. From
+ * FORMAT_ORDER on, that call also raises their sequence numbers (sequence.h). */
 void events_add_restored(struct state_view *view);
 void events_date_restored(struct state_view *view, uint64_t time_ms, uint64_t clock_ms);
 
@@ -36,9 +37,10 @@ bool erasure_next(struct applying *entry, uint64_t id, struct mentions *mentions
 /* Call this if a request was refused before an erasure, but reported after it. It removes the
  * refusal's texts, because they may name the erased user. */
 void erasure_redact(const struct state_view *view, struct refusal *refusal);
-/* Call this if the current entry carries personal data that was read at index `basis`. If the
- * directory has had an erasure since then, the log may hold erased data again, even if no row
- * stores it. In that case, the entry counts as an erasure, so that the nodes purge it from disk. */
+/* Call this if the current entry carries personal data that was read at index `basis`. If a user of
+ * the directory `name` has been erased since then, the entry may have put that user's data back
+ * into the log. The function then treats the entry as another erasure, so that the nodes purge it
+ * from disk too. */
 void erasure_cover_entry(struct state_view *view, struct bytes name, uint64_t basis);
 
 #endif

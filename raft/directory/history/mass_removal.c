@@ -3,9 +3,10 @@
  *
  *  1. A directory's loss is how far its number of active users is below the peak in a sliding
  *     window. So users who come and go one at a time do not add up to a loss.
- *  2. The profile's `peaks` has the candidates for that peak: the time of a removal and the count
- *     before it. Counts fall along the list, and times rise by at least STEP_MS. A candidate stands
- *     for the removals of its step, so the window is one step longer than an hour.
+ *  2. The profile's `peaks` lists the candidates for that peak. Each is the time of a removal, and
+ *     the number of active users before it. Counts fall along the list. Removals within STEP_MS of
+ *     a candidate get none of their own, so the window is an hour plus STEP_MS, to cover them for a
+ *     full hour too.
  *  3. A large loss begins the warning `mass_removal`, or extends it if it is already active.
  *  4. Readers compare `mass_until_ms` with their clocks, so the warning ends without a log entry.
  *
@@ -109,8 +110,9 @@ static uint64_t second_token_ms(const struct state_view *view, uint64_t director
     return view_get(view, &newer) ? newer.token.created_ms : UINT64_MAX;
 }
 
-/* If a second provider deletes the first provider's users, its own users remain, so the loss is
- * never total. Returns true if at least `active` users were created since the second token was. */
+/* Detects that a second identity provider, with its own token, has replaced the first provider's
+ * users with its own. `active` is the number of active users that remain. Returns true if at least
+ * that many users were created after the second token. */
 static bool leaves_only_newcomers(const struct state_view *view, uint64_t directory,
                                   uint64_t active)
 {

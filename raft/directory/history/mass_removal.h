@@ -11,7 +11,7 @@ void mass_removal_record(struct state_view *view, const struct row *old, const s
 /* Ends the directory's warning, if it has one. Past removals do not count towards a new one. */
 void mass_removal_dismiss(struct state_view *view, uint64_t directory, uint64_t now_ms);
 /* Call this before users are deactivated on purpose. It forgets the recent peak counts of active
- * users, but does not end an existing warning. */
+ * users, so later losses are measured from a new peak. It does not end an existing warning. */
 void mass_removal_restart(struct state_view *view, uint64_t directory);
 /* These functions end the warning in `profile`, which the caller then stores. mass_removal_settle
  * does so only if the number of active users has recovered. */

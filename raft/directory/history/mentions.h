@@ -1,5 +1,7 @@
 /*
- * Finding the refusals that have a person's name, as whole words of their subject, path or detail.
+ * When a user is erased, the stored records of refused requests (refusals) that mention the user
+ * must go too. This module finds them by the user's names, as whole words of a refusal's subject,
+ * path or detail.
  *
  * A user may have had any number of names, but a directory has few refusals. So an erasure first
  * builds an index of the refusals' "phrases": the pieces of text that start at each word. Finding a

@@ -10,7 +10,7 @@
 
 /* An act is identified by the reference of the user or group that was written, or by one of these
  * constants. The numbers are stored. */
-#define RECENT_RELEASE   UINT64_MAX       /* The keys were released. */
+#define RECENT_RELEASE   UINT64_MAX       /* ADMIN_RELEASE cleared all externalIds. */
 #define RECENT_DISMISSAL (UINT64_MAX - 1) /* The warning `refused` was dismissed. */
 /* This bit is added to a user's reference if the write decided the user's access, for example by
  * setting `active` (unsettled.h). */

@@ -110,7 +110,8 @@ static void add_refusal(struct state *state, struct directory_row *directory, st
     retention_expire_table(state, directory, TABLE_REFUSALS, 1, 0);
 }
 
-/* Records the token's last use. Returns false for a `read` token, which no provider would use. */
+/* Records the token's last use. Returns true if the request may have come from an identity
+ * provider. Providers need to write, so the result is false for a `read` token. */
 static bool note_use(struct state_view *view, uint64_t id, uint64_t time_ms)
 {
     struct row row = ROW(TABLE_TOKENS, token, .id = id);

@@ -4,8 +4,9 @@
 
 /* Clock times are clamped to the year 2100, so that sequence numbers stay below 2^53. */
 #define CLOCK_MS_MAX UINT64_C(4102444800000)
-/* If the clock is behind, sequence_lift skips this many numbers, to get past the events that
- * another copy of the directory may have added. */
+/* sequence_lift normally takes the new sequence number from the clock. If that would not raise the
+ * number, it adds this amount instead, to get past the events that another copy of the directory
+ * may have added. */
 #define BLIND_SKIP UINT64_C(1000000)
 
 uint64_t sequence_of_clock(uint64_t clock_ms)

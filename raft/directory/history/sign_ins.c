@@ -95,8 +95,9 @@ void sign_ins_clear(struct applying *entry)
     recent_add(entry, directory, RECENT_RELEASE);
 }
 
-/* A misconfigured identity provider may send any of these attributes in place of the externalId at
- * sign-in, so `key` is compared with all of them. */
+/* Returns true if `key`, the value that a sign-in looked up, is the document's externalId, its
+ * userName or one of its emails. A misconfigured identity provider may send any of these as the
+ * key. */
 static bool is_named_in(struct bytes document, struct bytes key)
 {
     static uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX];

@@ -3,9 +3,10 @@
  * sign-in is "found" if its key belongs to a user, and is otherwise a "miss". The profile has the
  * last time of each.
  *
- * TABLE_MISSES keeps the latest misses whose hint was a user's email. From FORMAT_REPORTS on, it
- * also keeps the latest "reports": sign-ins that the application reported as failed for another
- * reason (enum miss_reason).
+ * A sign-in may come with the person's email as a hint. TABLE_MISSES keeps the latest misses in
+ * which that email belongs to a user, because they suggest that the user's key is wrong. From
+ * FORMAT_REPORTS on, it also keeps the latest "reports": sign-ins that the application reported as
+ * failed for another reason (enum miss_reason).
  */
 #ifndef ROLLCALL_DIRECTORY_SIGN_INS_H
 #define ROLLCALL_DIRECTORY_SIGN_INS_H
@@ -36,8 +37,8 @@ void sign_ins_erase(struct applying *entry, uint64_t id, struct bytes document);
 void sign_ins_dismiss_keys(struct state_view *view, uint64_t directory);
 void sign_ins_dismiss_reports(struct state_view *view, uint64_t directory);
 
-/* Returns how many active users with an externalId a sign-in failed to find, and still would not
- * find. */
+/* Counts the users whom a sign-in failed to find. A user counts only if it is active, has an
+ * externalId, and would still be missed by the same lookup. */
 uint64_t sign_ins_count_missed(const struct state_view *view, const struct profile_row *profile);
 /* Counts the active users for whom the application has reported a failed sign-in since the last
  * successful sign-in. Dismissed reports are not counted. */

@@ -25,9 +25,12 @@ bool unsettled_row_valid(const struct unsettled_row *row)
     return row->type <= ITEM_GROUP && valid_id(row->id) && row->removes <= 1;
 }
 
-/* Returns true if the refused request came from the provider: from a Google run, or with a bound
- * `write` token. A denied token is known only by its name. It counts as the provider's, unless the
- * directory has tokens of that name and none of them has the role `write`. */
+/* Returns true if the refused request came from the identity provider: from the Google connector,
+ * or with a `write` token that is bound to a directory.
+ *
+ * If the token was denied, the note has only its name, which is looked up among the directory's
+ * tokens. The result is then false only if tokens of that name exist and none has the role
+ * `write`. */
 static bool is_of_provider(const struct state_view *view, const struct note *note)
 {
     uint8_t buffer[MAP_KEY_MAX];
@@ -52,9 +55,10 @@ static bool is_of_provider(const struct state_view *view, const struct note *not
     return true;
 }
 
-/* Returns true if a refused write can affect access: the group is mapped to roles, or the user is
- * active and has not changed since `index` and `time_ms`. A group's version is not checked, because
- * deleting a member raises it too. */
+/* Returns true if a refused write may have left somebody with the wrong access. For a user, that is
+ * so if the user is active and has not changed since `index` and `time_ms`. For a group, it is so
+ * if the group is mapped to roles. A newer version of a group does not prove that the provider
+ * wrote it again, because deleting a member raises that version too. */
 static bool is_at_stake(const struct state_view *view, uint64_t directory, uint64_t ref,
                         uint64_t index, uint64_t time_ms)
 {

@@ -120,7 +120,7 @@ struct admin_field {
     uint32_t format; /* the first cluster format whose entries, answers and audit records have it */
     /*
      * OR_LINKS or OR_SUPPORT, if set-up links or support tokens may also change the field. A link
-     * may set an AS_NEGATION field only to true.
+     * may set an AS_NEGATION field only to true: it can turn `live` on, but not off.
      */
     unsigned links;
     const char *words[4];
@@ -149,7 +149,7 @@ struct admin_field {
  * an explanation:
  *   given_*    in a load: the last user id, group id and sequence number that were assigned
  *   digest     in a load: the sum of map_row_hash over the rows of all LOAD_ROWS commands
- *   never_live is 1 while the directory is still in the rehearsal with which it was created
+ *   never_live is 1 if the directory was created with `live` false, and has not been live since
  *   has_roles  becomes 1 once the directory has been live and has a mapping, a rule or a default
  *              role. It stays 1 if those are removed
  *   warning    a kind of warning, plus 1. A change with this field only dismisses that warning
@@ -218,7 +218,8 @@ struct admin_field {
     F(X, 36, number, lost_until_ms, NULL,            AS_PLAIN, ON_LOAD, .format = FORMAT_CAUSES) \
     F(X, 37, number, skips_sign_ins, "checks_sign_ins", AS_NEGATION, IS_SETTING | IF_KNOWN, \
         ADMIN_BOOLEAN, .format = FORMAT_CHECKS_SIGN_INS, .links = OR_SUPPORT)
-/* Add no field to this list, because other columns follow it in TABLE_PROFILES. */
+/* Add new fields to ADMIN_DIRECTORY_STORED instead of this list. A field here would shift the
+ * stored columns that follow in TABLE_PROFILES. */
 #define ADMIN_DIRECTORY_FORMAT_8(F, X) \
     F(X, 32, text,   default_role,  "default_role",  AS_PLAIN, IS_SETTING | OR_NULL | IF_KNOWN, \
         ROLE_NAME_BYTES_MAX, "the name of a role in /roles, or null", role_name_is_common, \
@@ -259,8 +260,9 @@ struct admin_field {
     F(X, 62, number, source_since_ms,    NULL, .format = FORMAT_SOURCES) \
     F(X, 63, number, source_state,       NULL, .max = SOURCE_IS_UNPROVEN, .format = FORMAT_SOURCES)
 
-/* A command that creates a token always has an Idempotency-Key. A retry carries the `hash` of a new
- * secret, which is added to the token that the first attempt created. */
+/* A token. Only the `hash` of its secret is stored, so a retried creation cannot return the first
+ * secret again. The retry, recognised by its Idempotency-Key, carries the `hash` of a new secret
+ * instead, which is added to the token that the first attempt created. */
 #define ADMIN_TOKEN_FIELDS(F, X) \
     F(X,  0, number, id,         "id",        AS_PLAIN, IS_KEY) \
     F(X,  1, text,   name,       "name",      AS_PLAIN, ON_CREATE | IS_REQUIRED, TOKEN_NAME_MAX, \
@@ -469,9 +471,10 @@ struct admin_field {
  * The types of administrative objects. A row has the enum constant, the struct's name, the union
  * member's name, the type's number, and `is_closed` and `format` of struct admin_resource.
  *
- * Tokens and endpoints must refuse unknown fields, because an ignored misspelling of `directory`
- * would give access to every customer. ADMIN_DUE and ADMIN_HELD are encoded with the number of
- * ADMIN_SOURCE, and the decoder recognises them by their tags.
+ * Tokens and endpoints must refuse unknown fields (`is_closed`). Without a `directory` they cover
+ * all directories, so ignoring a misspelled `directory` would give access to every customer.
+ * ADMIN_DUE and ADMIN_HELD are encoded with the number of ADMIN_SOURCE, and the decoder recognises
+ * them by their tags.
  */
 #define ADMIN_TYPES(M) \
     M(ADMIN_DIRECTORY, admin_directory,  directory, 1, false, 0) \

@@ -2,7 +2,7 @@
  * Splits a SCIM command that is too large for one log entry. STAGE entries carry its parts, and a
  * FINISH entry makes stages.c join and apply them.
  *
- * The sender proposes each STAGE under a new request id. When all are answered with SCIM_DONE, it
+ * The caller proposes each STAGE under a new request id. When all are answered with SCIM_DONE, it
  * proposes the FINISH under the original command's id. Only the FINISH has an effect, and it is the
  * same in every attempt. So a retry can start over at any node, and the command is applied once.
  */

@@ -110,8 +110,8 @@ struct bytes document_first_value(struct bytes json, uint64_t *work)
     return (struct bytes){json.at, (size_t)(at - json.at)};
 }
 
-/* A faster document_first_value for strings. It must count exactly the same work, because that
- * count decides whether a PATCH is refused. */
+/* A faster document_first_value for strings. It must count exactly the same work, because a PATCH
+ * is refused above PATCH_WORK_MAX, and nodes of all releases must refuse the same ones. */
 static inline struct bytes first_string(struct bytes json, uint64_t *work)
 {
     size_t len = (size_t)(closing_quote(json.at, json.at + json.len, work) + 1 - json.at);

@@ -25,8 +25,8 @@ bool document_next_element(struct reader *in, struct bytes json, struct bytes *r
  * borrows from `json` or `texts`. */
 struct bytes document_text(struct bytes json, struct writer *texts);
 
-/* Returns true if two JSON values are equal apart from the order of fields. It compares hashes, so
- * clients must not be able to predict `seed`. */
+/* Returns true if two JSON values are equal apart from the order of fields. It compares hashes. A
+ * client that could predict `seed` could craft two different values that count as equal. */
 bool document_same(struct bytes a, struct bytes b, uint64_t seed);
 
 /* --- filter.c --------------------------------------------------------------------------------- */
@@ -49,7 +49,8 @@ bool filter_matches(struct bytes filter, const struct filter_subject *subject);
 
 /* --- patch.c ---------------------------------------------------------------------------------- */
 
-/* A PATCH that needs more work is refused. Changing this limit needs a new cluster format. */
+/* A PATCH that needs more work is refused. All nodes must refuse the same PATCHes, so changing this
+ * limit needs a new cluster format. */
 #define PATCH_WORK_MAX (40 * WORK_MS)
 
 enum patch_result {

@@ -59,8 +59,9 @@ enum event_type { EVENT_TYPES(EVENT_ENUM) EVENT_TYPES_END };
  * Only an EVENT_USER_ROLES_CHANGED and an item of a SYNC_PAGE pack the fields of roles, so other
  * events are as in release 0.4.0. `had_roles` is 0 if the directory had no roles before it.
  *
- * The user of a SYNC_PAGE or of a login belongs to no log entry, so its `index` is
- * EVENT_UNCONFIRMED or 0. Release 0.6.0 sends 0 there, and does not read it.
+ * This struct also carries a user in a SYNC_PAGE and in the answer to a login. There is no log
+ * index to report then, so `index` is reused as a flag: EVENT_UNCONFIRMED if JSON is to show
+ * `confirmed` as false, and otherwise 0. Release 0.6.0 sends 0 there, and does not read it.
  */
 #define EVENT_UNCONFIRMED 1u
 #define SCHEMA_TYPE_resource struct resource
@@ -74,8 +75,8 @@ enum event_type { EVENT_TYPES(EVENT_ENUM) EVENT_TYPES_END };
 /* clang-format on */
 
 /* Selects the events of one actor in the interval [`from_ms`, `until_ms`). Zeros select all. The
- * struct has no padding, so memcmp can compare it. put_event_choice does not encode it, which keeps
- * the encoding of older workers. */
+ * struct has no padding, so memcmp can compare it. put_event_choice leaves the filter out, so that
+ * an event_choice is still encoded as older workers encode it. */
 struct event_filter {
     uint64_t from_ms, until_ms;
     char actor[TOKEN_NAME_MAX + 8];

@@ -84,8 +84,9 @@ static bool is_in_ranges(int32_t point)
 }
 
 /* Returns true if the code point needs compatibility decomposition, as full-width and half-width
- * forms do. For the macron and the Hangul letters, utf8proc decomposes those forms further than to
- * the ordinary character. So the ordinary characters are decomposed too, to make both match. */
+ * forms do. The macron (U+00AF) and the Hangul letters U+3131 to U+3164 need it too. utf8proc maps
+ * their width variants to these characters, and then decomposes the result further. A character and
+ * its variant therefore match only if both are decomposed. */
 static bool has_width_forms(int32_t point)
 {
     int type = utf8proc_get_property(point)->decomp_type;
@@ -207,8 +208,9 @@ static size_t fold_ascii(struct writer *out, struct bytes text)
         memcpy(&word, text.at + len, sizeof(word));
         if (((word | text.at[len + 8]) & each * 0x80) != 0)
             break;
-        /* Lowers 8 bytes at once. Only for A to Z does the first sum reach 0x80 while the second
-         * does not. */
+        /* Converts 8 bytes to lower case at once. The first sum sets a byte's top bit if the byte
+         * is at least 'A', and the second if it is above 'Z'. So only capitals keep that bit, which
+         * the shift turns into 0x20. */
         word |= ((word + each * (0x80 - 'A')) & ~(word + each * (0x7f - 'Z')) & each * 0x80) >> 2;
         memcpy(to + len, &word, sizeof(word));
     }

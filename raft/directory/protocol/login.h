@@ -12,8 +12,9 @@ enum login_key { LOGIN_USER_NAME, LOGIN_ID, LOGIN_EXTERNAL_ID, LOGIN_EMAIL, LOGI
 enum login_outcome { LOGIN_UNNOTED, LOGIN_FOUND, LOGIN_MISSED, LOGIN_REPORTED };
 struct login_evidence {
     uint8_t outcome;
-    /* If the email that came with the lookup as a hint belongs to another user, `user` is that
-     * user, and `holder` is the user that the key found, or 0. */
+    /* A sign-in has a key, and the person's email as a hint. If the email belongs to a user that
+     * the key did not find, `user` is that user's id. `holder` is the user that the key found
+     * instead, or 0. */
     uint64_t user, holder;
 };
 

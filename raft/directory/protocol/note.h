@@ -39,10 +39,11 @@ enum miss_reason { MISS_OF_KEY, MISS_OTHER_ISSUER, MISS_NO_CLAIM, MISS_REASONS }
 #define NOTE_FIELDS(F) F(u64, token) F(bytes, directory) F(u64, index) F(refusal, refusal)
 /*
  * A sign-in that was looked up at log index `index`. `missed` is 0, or 1 plus an enum miss_reason.
- * If the lookup missed although a user has the email that came with the sign-in, `user` is that
- * user's id. Only then are the last fields set: `key` is the value that was looked up, `by` is its
- * enum login_key, and `holder` is the other user that the lookup found, or 0. A miss that the
- * application reported sets at most `user`.
+ *
+ * The fields from `user` on are set only if the lookup missed, but the email that came with the
+ * sign-in belongs to a user. `user` is then that user's id, `key` is the value that was looked up,
+ * and `by` is its enum login_key. `holder` is the user that the lookup found instead, or 0. A miss
+ * that the application reported sets at most `user`.
  */
 #define SIGN_IN_FIELDS(F) \
     F(bytes, directory) F(u64, index) F(u64, time_us) F(u64, count) F(u8, missed) F(u64, user) \
@@ -95,7 +96,7 @@ const char *miss_reason_text(enum miss_reason reason);
 /* If a PUT, PATCH or DELETE got a 4xx other than 412 and 429, returns the user or group whose id
  * ends the path. Otherwise it returns 0. */
 uint64_t refusal_target(const struct refusal *refusal);
-/* Returns true if the path ends in Users or Groups, or in one more segment after them. */
+/* Returns true if the path ends like /Users, /Groups, /Users/7 or /Groups/g7. */
 bool note_path_names_resources(struct bytes path);
 /* Returns true if the refusal's strings are valid UTF-8 and within their length limits. */
 bool refusal_fits(const struct refusal *refusal);

@@ -70,9 +70,12 @@ enum patch_shape { PATCH_PLURAL = 1, PATCH_COMPLEX = 2 };
 /*
  * One operation of RFC 7644 §3.5.2. It always has a `name`: the worker splits an operation without
  * a path into one operation per attribute. `value` is JSON as in a document (resource.h), and for a
- * PLURAL attribute without filter and `sub` it is an array. If `filter` matches no element, ADD and
- * REPLACE append `template`, an object, and go on with that element; without a template they fail
- * with PATCH_NO_TARGET. `position` counts the request's operations from 1, for messages.
+ * PLURAL attribute without filter and `sub` it is an array.
+ *
+ * `filter` selects elements, as in emails[type eq "work"]. If it matches none, ADD and REPLACE
+ * append the object `template`, here {"type":"work"}, and apply to that new element. Without a
+ * template they fail with PATCH_NO_TARGET. `position` counts the request's operations from 1, for
+ * messages.
  */
 #define PATCH_OPERATION_FIELDS(F) \
     F(u8, verb) F(u8, shape) F(u16, position) F(bytes, extension) F(bytes, name) F(bytes, filter) \

@@ -61,8 +61,9 @@ struct rule_visitor {
     struct bytes sub;
 };
 
-/* Visits the strings in `value`. It descends into every element of an array, into the field `sub`
- * of an object, and into the field "value" of any object below that. */
+/* Visits the strings in the JSON `value`. For an array, it visits every element. For an object, it
+ * visits the field that `sub` names. If that field holds another object, it visits that object's
+ * field "value". */
 static void visit_value(const struct rule_visitor *visitor, struct bytes value, struct bytes sub)
 {
     static uint8_t buffer[RESOURCE_DOCUMENT_BYTES_MAX];
@@ -80,7 +81,8 @@ static void visit_value(const struct rule_visitor *visitor, struct bytes value, 
 }
 
 /* Finds an attribute whose name has colons. Each colon may be part of a JSON key, as in a URN, or
- * separate the keys of nested objects. */
+ * separate the keys of nested objects. For example, urn:x:team matches both {"urn:x:team":"a"} and
+ * {"urn:x":{"team":"a"}}. */
 static void visit_name(const struct rule_visitor *visitor, struct bytes object, struct bytes name)
 {
     struct json_member item;

@@ -46,8 +46,11 @@ bool directory_text_is_plain(struct bytes text);
 /*
  * The directory and the token of a request. `directory` is empty for `default`. `token` is the
  * SHA-256 of a replicated token, which the node has to check, or empty if the worker has authorized
- * the request itself. A scope must be the last field of its schema, because an empty scope is not
- * encoded at all. That lets releases without directories read the message.
+ * the request itself.
+ *
+ * An empty scope is not encoded at all, so that releases without directories can read the message.
+ * The decoder recognises this case by the end of the input, so a scope must be the last field of
+ * its schema.
  */
 struct scope {
     struct bytes directory, token;

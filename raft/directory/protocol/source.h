@@ -22,8 +22,8 @@
  * returns the schedule of runs, and ADMIN_HELD the removals that await approval.
  *
  * If a list request sets `run_ms`, the answer describes the source at that time and includes its
- * `memo`. Nodes of format 7 ignore `run_ms`. Workers and connectors of that format never set it, so
- * they get no memo, which they could not decode.
+ * `memo`. Nodes of format 7 ignore `run_ms`. Workers and connectors of format 7 cannot decode a
+ * `memo`, but they never set `run_ms`, and so never get one.
  */
 #ifndef ROLLCALL_DIRECTORY_PROTOCOL_SOURCE_H
 #define ROLLCALL_DIRECTORY_PROTOCOL_SOURCE_H

@@ -71,9 +71,9 @@ struct warning_traits {
     const char *amount_field, *detail_field; /* JSON names of `amount` and `detail`, or NULL */
     bool amount_is_time;
     const char *remedy; /* how to end the warning, or NULL if it can be dismissed */
-    /* The messages. If a kind has several, the warning's `detail` is the index into this array, and
-     * JSON shows `word` instead of the index. In a message, # stands for `amount`, as a count of
-     * people or a date. */
+    /* The messages that describe the warning to the customer. If a kind has several, the warning's
+     * `detail` is the index into this array, and JSON shows `word` instead of the index. In a
+     * message, # stands for `amount`, as a count of people or a date. */
     struct {
         const char *word, *message;
     } cases[4];

@@ -43,9 +43,9 @@ _Static_assert(sizeof(struct warning_values) == 2 * sizeof(uint64_t), "the layou
 struct warning_state {
     uint64_t since_ms; /* when the warning begins, or 0 if it has no cause */
     struct warning_values values;
-    /* After an event has announced the warning, `announced` holds its `since_ms` until another
-     * event announces its end. Otherwise it is 0. `announced_ms` is the time of the last event that
-     * announced a beginning (admin/announcement.c). */
+    /* Events announce when a warning begins and when it ends. Between those two events, `announced`
+     * is the `since_ms` that was announced. Otherwise it is 0. `announced_ms` is the time of the
+     * last event that announced a beginning (admin/announcement.c). */
     uint64_t announced, announced_ms;
 };
 

@@ -69,9 +69,9 @@ static struct roles_estimate descend(struct roles_sample *sample)
                                                      sample->members > SAMPLE_MAX};
 }
 
-/* Samples a SCIM write to a group. Subgroups in the request are counted even if the group has no
- * role now, because an earlier log entry that is not yet applied may give it a role.
- * `scim->members` may be malformed. */
+/* Samples a SCIM write to a group. The estimate is made before all earlier log entries are applied,
+ * and one of those may give the group a role. So subgroups in the request are counted even if the
+ * group has no role now. `scim->members` may be malformed. */
 static void add_scim(struct roles_sample *sample, const struct users_scim *scim)
 {
     bool gives = role_mask_any(

@@ -23,8 +23,9 @@ static bool has_entra_type(struct bytes roles)
     return false;
 }
 
-/* When a role is added as JSON text, the worker compiles an ADD of the parsed role and a REMOVE of
- * the text, both with the same `position`. Such a REMOVE does not count as removing a role. */
+/* Entra ID may add a role as a string that contains JSON. The worker compiles that into two
+ * operations with the same `position`: an ADD of the parsed role, and a REMOVE of the unparsed
+ * string. The provider did not ask for this REMOVE, so it sets `adds_text` instead of `removes`. */
 struct roles_patch kept_read_patch(struct bytes operations)
 {
     struct roles_patch patch = {0};

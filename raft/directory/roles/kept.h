@@ -2,10 +2,10 @@
  * Marks the users who may still have a role that their identity provider has taken away. These
  * users cause the warning `roles_kept`, from FORMAT_CAUSES on.
  *
- * Entra ID's AppRoleAssignmentsComplex adds all present roles of a user, and never removes one. So
- * a stored role that such a PATCH does not name was probably taken away. A user is marked while its
- * `kept_mark` equals the profile's `kept_round` plus 1, so raising `kept_round` clears all marks at
- * once.
+ * With the attribute mapping AppRoleAssignmentsComplex, Entra ID sends a PATCH that adds all
+ * current roles of a user, and never removes one. So a stored role that this PATCH does not name
+ * was probably taken away. A user is marked while its `kept_mark` equals the profile's `kept_round`
+ * plus 1, so raising `kept_round` clears all marks at once.
  */
 #ifndef ROLLCALL_DIRECTORY_ROLES_KEPT_H
 #define ROLLCALL_DIRECTORY_ROLES_KEPT_H

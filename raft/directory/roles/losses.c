@@ -15,9 +15,9 @@
  *
  *  5. `lost_roles` lists a role only while an active user has it recorded as lost, so a
  *     deactivation never causes the warning. Deleting a role clears its losses.
- *  6. Exchanging one role for another is no loss. That may take two requests in either order, so a
- *     user's row also records a role that the user gained while holding another. Deleting a group
- *     does not complete such an exchange, because its members did not move.
+ *  6. Exchanging one role for another is no loss. The new role may arrive one request before the
+ *     old role goes, so a user's row also records a recently gained role. If the old role goes
+ *     because its group is deleted, that is still a loss, because the members were not moved.
  *  7. If the loss is not large, the warning expires at `lost_until_ms`, without a log entry.
  */
 #include "raft/directory/history/mass_removal.h"
@@ -33,8 +33,9 @@ static bool has_causes(const struct state_view *view)
     return view->counters.format >= FORMAT_CAUSES;
 }
 
-/* Returns true if an identity provider sent the entry. Every SCIM command counts, because a
- * provider may use a token from the tokens file, which is bound to no directory. */
+/* Returns true if an identity provider sent the entry. A provider normally has a token that is
+ * bound to its directory, but it may use an unbound one from the tokens file. So every SCIM command
+ * counts too. */
 static bool is_of_provider(const struct applying *entry)
 {
     enum users_command_kind kind = entry->command->kind;
@@ -118,13 +119,15 @@ void losses_record(struct applying *entry, uint64_t id, struct roles_change chan
     if (has_causes(view) && awaits_claim(&profile, &user))
         taken = change.taken = ROLE_MASK_NONE;
     /* If the user has no lost roles and gains or loses none now, the row is left alone. This
-     * preserves the `lost_ms` that a user of a loaded directory may have with an empty mask. */
+     * matters for a user loaded from a backup, whose loss is recorded in `lost_ms` with an empty
+     * mask (admin/directory_load.c). store_user would reset that `lost_ms`. */
     if (has_causes(view) && !role_mask_any(role_mask_or(lost, role_mask_or(taken, change.gained))))
         return;
     struct role_mask lacked =
         user.lost_ms < counted_from(&profile, entry->time_ms) ? ROLE_MASK_NONE : lost;
-    /* During a large loss, a role gained more than WINDOW_MS later does not count as an exchange.
-     * Otherwise the warning would end when the users join an unrelated group. */
+    /* A user who loses one role and then gains another has normally just exchanged them (rule 6).
+     * But while many users lack roles (`lost_peak`), the gain must come within WINDOW_MS. Otherwise
+     * the warning would end when those users later join an unrelated group. */
     bool is_overdue = profile.lost_peak != 0 && user.lost_ms + WINDOW_MS <= entry->time_ms;
     if (may_exchange && follow_exchange(entry, &user, change, lacked, is_overdue)) {
         if (!is_overdue && role_mask_any(role_mask_without(change.gained, lacked)))

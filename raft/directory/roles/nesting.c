@@ -149,8 +149,8 @@ static bool solve_next(struct nesting *n)
         group->mask = role_mask_or(group->mask, stored_mask(n, id));
         group->parent = id;
     } else if (n->groups[position].order == 0) {
-        /* `group->parent` is not advanced, so this parent's mask is merged once it has been
-         * searched. */
+        /* The parent must be searched first. `group->parent` is not advanced, so the search meets
+         * this parent again when it returns, and the branch below then merges its mask. */
         enter(n, position);
     } else {
         const struct nested_group *parent = &n->groups[position];

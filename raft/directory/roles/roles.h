@@ -2,9 +2,9 @@
  * The roles of users. A mapping gives roles to the members of a group. In these functions,
  * `directory` is a directory's number, and `names` is a role list (protocol/role.h).
  *
- *  1. The role mask (store/role_masks.h) of a user or a group has the roles of the mappings of all
- *     groups that contain it, at any depth, and of its own mapping. A user's mask also has those of
- *     the rules (protocol/rule.h) that apply to it.
+ *  1. Each user and group has a set of roles, its role mask (store/role_masks.h). The mask has the
+ *     mapped roles of every group that contains the user or group, at any depth. A group also has
+ *     the roles of its own mapping, and a user those of the rules (protocol/rule.h) that match it.
  *  2. An active user has the roles of its role mask, or the directory's default role if the mask is
  *     empty. An inactive user has none.
  *  3. The masks are brought up to date at the end of each log entry. Each user whose roles then

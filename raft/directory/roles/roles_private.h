@@ -69,7 +69,8 @@ void losses_forget_user(struct applying *entry, uint64_t id);
 /* Updates the profile's `lost_*` fields at the end of a log entry. `lost_roles` may then point into
  * `names`. */
 void losses_settle(const struct applying *entry, struct profile_row *profile, struct writer *names);
-/* Re-evaluates an existing `roles_lost` warning, in a directory that the entry does not write. */
+/* Re-evaluates and stores a directory's `roles_lost` warning, if it has one. Unlike losses_settle,
+ * it works on any directory, for example on each one after a common role is deleted. */
 void losses_review(struct state_view *view, uint64_t directory, uint64_t now_ms);
 void losses_dismiss(struct profile_row *profile, uint64_t now_ms);
 

@@ -8,10 +8,10 @@
  *     Every user is compared if the directory has just begun to use roles, or if its default role
  *     or role rules have changed.
  *
- * The event user.roles_changed follows its cause in the same write. A new user gets it even without
- * a role, and a deleted user gets none. The work is linear in the memberships concerned, and counts
- * against the directory's share. No write is refused for it, whatever the depth or size of its
- * groups.
+ * The event user.roles_changed is added in the same log entry as the change that causes it. A new
+ * user gets it even without a role, and a deleted user gets none. The work is linear in the
+ * memberships concerned, and counts against the directory's share. No write is refused for it,
+ * whatever the depth or size of its groups.
  */
 #include "raft/directory/history/history_private.h"
 #include "raft/directory/roles/roles_private.h"
@@ -114,9 +114,9 @@ static void finish_user(struct applying *entry, const struct roles_work *work)
     if (work->has_loss && work->is_active != work->was_active)
         losses_forget_user(entry, work->user);
     bool is_unchanged = role_mask_equal(before, after) && event.had_roles != 0 && !work->is_new;
-    /* A user may get from a mapping the role that it had by default. Its roles then look unchanged,
-     * but losses_record must still run, because the gain may make up for a lost role (losses.c,
-     * rule 6). */
+    /* Suppose that a user lost a role and fell back to the default role, and a mapping now gives it
+     * that same default role. Its roles look unchanged, but losses_record must still run, because
+     * exchanging one mapped role for another is no loss (losses.c, rule 6). */
     bool may_end_loss = entry->view->counters.format >= FORMAT_CAUSES && work->has_loss &&
                         !role_mask_equal(work->now, work->old);
     if (work->is_load || (is_unchanged && !may_end_loss))

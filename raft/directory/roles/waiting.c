@@ -1,5 +1,7 @@
 /*
- * Backups and moves keep waiting mappings, without the roles that the new cluster lacks.
+ * Keeps the role mapping of a deleted group, in case the group is created again (waiting.h). These
+ * waiting mappings are included in backups. If a directory is loaded into another cluster, they
+ * lose the roles that do not exist there.
  */
 #include "raft/directory/roles/waiting.h"
 

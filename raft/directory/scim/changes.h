@@ -28,8 +28,8 @@ struct scim_changes {
 
 /*
  * Packs the next changes (put_feed_item) and moves the cursor past them. `out` needs room for
- * FEED_ITEM_BYTES_MAX. Returns false if a tombstone after the cursor and after `begin` may be
- * missing.
+ * FEED_ITEM_BYTES_MAX. Returns false if the cursor is too old: a tombstone that is newer than both
+ * the cursor and `begin` may have expired, so the client could miss a deletion.
  */
 NODISCARD bool scim_changes_next(const struct state_view *view, struct scim_changes *feed,
                                  struct writer *out);
