@@ -20,7 +20,7 @@ static const struct {
 
 static const char exit_codes[] =
     "Exit code: 0 success; 1 the command was refused, which changes nothing, or it failed: then an "
-    "import may have added users, and a change of members may still take effect, and stderr says "
+    "import may have added users, and a change of nodes may still take effect, and stderr says "
     "so; 2 wrong arguments; 3 the log, file or settings are damaged or invalid, or import refused "
     "lines or lost links. Results and errors go to stderr, one event per line.";
 
