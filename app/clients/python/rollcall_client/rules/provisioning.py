@@ -3,6 +3,7 @@ from .binding import Evidence, attach, awaits_user, has_name_of, update
 from .draft import Draft
 from .events import find_account, follow
 from .forgotten import warn_of_second_account
+from .logins import hash_email
 from .messages import Found, User
 from .records import Account, Customer
 from .removal import replace_removed, successor_of
@@ -53,3 +54,5 @@ def _fill(draft: Draft, account: Account, person: Found) -> None:
         account.provided = True
     attach(draft, account, person.user)
     update(draft, account, person, Evidence.STATE)
+    if draft.features.members and account.email and not account.login_hash:
+        account.login_hash = hash_email(account.customer, account.email)

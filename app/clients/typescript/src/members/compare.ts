@@ -150,7 +150,8 @@ export class Comparison<C> {
       };
       if (change === 'removed') await writer.take({ do: 'remove', account: pair.id });
       else if (change === 'kept') await writer.take({ do: 'spare', ...listed });
-      else await add(writer, pair, listed);
+      else if (change === 'added') await add(writer, pair, listed);
+      if (pair.row) await writer.take({ do: 'note', ...listed });
     }
   }
 

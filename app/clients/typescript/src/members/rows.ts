@@ -2,6 +2,7 @@
 import type { Id, Options } from '../options.js';
 import type { Account, Customer } from '../records.js';
 import { fold } from '../rules/identity.js';
+import { hashEmail } from '../rules/logins.js';
 import type { Store } from '../storage/store.js';
 
 /** A member, as the application's table has it. */
@@ -58,13 +59,20 @@ export async function readPairs<C>(
 export function changeOf(
   customer: Customer,
   { row, account }: Pair,
-): 'added' | 'removed' | 'kept' | null {
+): 'added' | 'removed' | 'kept' | 'edited' | null {
   // While `changed` is owed, the table is merely behind the account.
   if (account?.owed) return null;
   if (!account || account.removed || !isMember(account)) return row ? 'added' : null;
   if (!row) return 'removed';
-  if (!account.user_id) return fold(account.email) !== fold(row.email) ? 'added' : null;
-  return row.keep && !customer.live && !account.user_key ? 'kept' : null;
+  if (!account.user_id && fold(account.email) !== fold(row.email)) return 'added';
+  const hasUnmatchedUser = account.user_id && !account.user_key;
+  if (row.keep && !customer.live && hasUnmatchedUser) return 'kept';
+  return isNoted(account, row) ? null : 'edited';
+}
+
+function isNoted(account: Account, { email, keep }: Row): boolean {
+  if (Boolean(keep) !== Boolean(account.keep)) return false;
+  return !email || account.login_hash === hashEmail(account.customer, email);
 }
 
 /** With an issuer, going live refuses an unmanaged member's sign-in, but leaves the membership. */

@@ -3,11 +3,13 @@ import { isVacated } from '../creation.js';
 import type { Options } from '../options.js';
 import type { CopiedUser } from '../provisioning/copy.js';
 import type { Account, Provider } from '../records.js';
-import { fold } from '../rules/identity.js';
+import { hashEmail } from '../rules/logins.js';
 import type { User } from '../rules/messages.js';
 import { Items } from '../storage/items.js';
 import type { Store } from '../storage/store.js';
 import { readRows } from './rows.js';
+
+const NO_OWNER = 'Your identity provider has removed the last owner. Ask support to name another.';
 
 /** An assigned person who is no member. */
 export type Waiting = {
@@ -44,29 +46,39 @@ export async function readStatus<C>(app: Options<C>, store: Store<C>): Promise<M
   );
   const rows = await readRows(app, store, null);
   delete warnings.delivery; // Only the vendor can mend its endpoint.
+  const hasOwner = [...rows.values()].some((row) => row.keep);
+  if (!hasOwner && accounts.some((one) => one.keep && one.leaver)) warnings.no_owner = NO_OWNER;
   return {
     state: live ? 'live' : 'rehearsal',
     provider,
     warnings: Object.values(warnings),
-    waiting: live ? findWaiting(users, accounts) : [],
+    waiting: live ? findWaiting(store.name, users, accounts) : [],
     unmanaged: [...rows.keys()].filter((id) => !managed.has(id)),
     failing: accounts.filter((one) => one.owed).map((one) => one.id),
   };
 }
 
-function findWaiting(users: Map<string | null, User>, accounts: Account[]): Waiting[] {
+function findWaiting(
+  customer: string,
+  users: Map<string | null, User>,
+  accounts: Account[],
+): Waiting[] {
   const served = new Set(
     accounts.filter((one) => one.open && !one.removed).map((one) => one.user_id),
   );
   const withheld = new Set(accounts.filter((one) => one.withheld).map((one) => one.user_id));
-  const holders = new Map<string | null, Account[]>();
+  const holders = new Map<string, Account[]>();
   for (const account of accounts.filter((one) => !isVacated(one))) {
     // A removed account has no email of its own.
-    const email = fold(account.email ?? users.get(account.user_id)?.email);
-    if (email) holders.set(email, [...(holders.get(email) ?? []), account]);
+    const email = account.email ?? users.get(account.user_id)?.email;
+    for (const hash of new Set([account.login_hash, email && hashEmail(customer, email)])) {
+      if (hash) holders.set(hash, [...(holders.get(hash) ?? []), account]);
+    }
   }
-  const formerOf = (user: User): Account | undefined =>
-    holders.get(fold(user.email))?.find((one) => !one.removed || one.user_id !== user.id);
+  const formerOf = (user: User): Account | undefined => {
+    const found = user.email ? holders.get(hashEmail(customer, user.email)) : [];
+    return found?.find((one) => !one.removed || one.user_id !== user.id);
+  };
 
   return [...users.values()]
     .filter((user) => user.active && user.externalId && !served.has(user.id))

@@ -6,6 +6,7 @@ import { Draft, Unanswered } from './draft.js';
 import { offer, receive } from './events.js';
 import { endSettledWarnings } from './forgotten.js';
 import { exempt } from './guests.js';
+import { note } from './logins.js';
 import { add, bind, erase } from './members.js';
 import { provide } from './provisioning.js';
 import type { Account, Customer } from './records.js';
@@ -61,6 +62,9 @@ function take(draft: Draft, step: Step): Verdict {
       return DONE;
     case 'spare':
       spare(draft, step);
+      return DONE;
+    case 'note':
+      note(draft, step);
       return DONE;
     case 'message':
       receive(draft, step);

@@ -3,6 +3,7 @@ import { attach, awaitsUser, hasNameOf, update } from './binding.js';
 import type { Draft } from './draft.js';
 import { findAccount, follow } from './events.js';
 import { warnOfSecondAccount } from './forgotten.js';
+import { hashEmail } from './logins.js';
 import type { Found, User } from './messages.js';
 import type { Account, Customer } from './records.js';
 import { replaceRemoved, successorOf } from './removal.js';
@@ -52,4 +53,7 @@ function fill(draft: Draft, account: Account, person: Found): void {
   if (!account.id) account.provided = true;
   attach(draft, account, person.user);
   update(draft, account, person, 'state');
+  if (draft.features.members && account.email) {
+    account.login_hash ??= hashEmail(account.customer, account.email);
+  }
 }

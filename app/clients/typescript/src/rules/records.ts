@@ -62,6 +62,10 @@ type History = {
   owed?: boolean;
   /** The callback `endSessions` was postponed. */
   owed_ending?: boolean;
+  /** With `Members`, the hash of the login's last known email. It outlasts removal and erasure. */
+  login_hash?: string;
+  /** With `Members`, the member's row had `keep` at the last comparison. */
+  keep?: boolean;
 };
 
 /** Optional members are stored only while a feature uses them, since 0.7.0 cannot read them. */

@@ -34,6 +34,7 @@ export async function loadScope<C>(
     case 'exempt':
     case 'erase':
     case 'remove':
+    case 'note':
       return store.accounts([['id', step.account], ...answered]);
     case 'restore':
     case 'match':
