@@ -110,3 +110,33 @@ class ConsultantStory(Story):
         customer.add_member(consultant.email, "member")
         customer.delete(consultant)
         customer.compare()
+
+
+class SecondLoginStory(Story):
+    """People leave with two logins, in the rehearsal and live, with and without a comparison."""
+
+    def _take_steps(self) -> None:
+        customer = self.customers[0]
+        customer.kind, customer.variants = "entra", []
+        customer.connect()
+        customer.leave(self._hire_with_two_logins(customer))
+        customer.compare()
+        customer.go_live()
+        for is_compared in True, False:
+            employee = self._hire_with_two_logins(customer)
+            if is_compared:
+                customer.compare()
+            customer.delete(employee)
+            customer.compare()
+
+    def _hire_with_two_logins(self, customer: Customer) -> Employee:
+        name = f"consultant{next(self.numbers)}"
+        employee = Employee(customer.provider.person(name, f"{name}@mail.example"))
+        customer.model.staff.append(employee)
+        customer.provider.join(employee.person)
+        customer.deliver()
+        customer.add_member(employee.email, "member")
+        customer.provider.rename(employee.person, f"{name}-renamed@mail.example")
+        customer.deliver()
+        customer.add_member(employee.email, "member")
+        return employee

@@ -1,6 +1,7 @@
 // Applies the messages of a verified webhook.
 import type { Engine } from './engine.js';
 import { isUnknown } from './forget.js';
+import { closeSecondLogins } from './members/second-logins.js';
 import type { Copy } from './provisioning/copy.js';
 import {
   closeLeavers,
@@ -69,7 +70,9 @@ async function apply<C>(writer: Writer<C>, messages: Message[]): Promise<void> {
     if (isOutdated(writer.customer, message)) continue;
     await copy?.apply(message);
     for (const part of split(message)) await writer.take({ ...part, do: 'message' });
-    if (copy) await followUp(writer, copy, message);
+    if (!copy) continue;
+    await closeSecondLogins(writer, copy, message);
+    await followUp(writer, copy, message);
   }
   if (copy) await reconcile(writer, copy);
 }

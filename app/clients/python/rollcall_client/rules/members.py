@@ -59,6 +59,8 @@ def _add_key(draft: Draft, account: Account, step: Add) -> None:
 
 def _invites_member(draft: Draft, step: Add) -> bool:
     """Nothing would bind a second account of a member, until a new person gets that email."""
+    if draft.features.members:  # `Members` closes it when that member leaves.
+        return False
     if not draft.features.provision or not draft.customer.live:
         return False
     if not _is_new_invitation(draft.with_id(step.account), step):

@@ -60,20 +60,22 @@ class Items(Generic[_T]):
         self._unsaved.pop(item_id, None)
         self._sql.run(f"DELETE {OF_KIND} AND id = ?", *self._key, item_id)
 
-    def delete_where(self, matches: Callable[[_T], bool]) -> None:
-        """If many items match, writing the others anew takes fewer statements."""
+    def delete_where(self, matches: Callable[[_T], bool]) -> list[_T]:
+        """Returns the deleted items. If many match, writing the others anew is cheaper."""
         self.flush()
         rows = self._sql.rows(f"SELECT id, data {OF_KIND}", *self._key)
         items = {item_id: self._from_json(json.loads(data)) for item_id, data in rows}
         ids = {item_id for item_id, item in items.items() if matches(item)}
+        deleted = [items[item_id] for item_id in ids]
         if len(ids) <= _DELETED_SINGLY_MAX:
             for item_id in ids:
                 self.delete(item_id)
-            return
+            return deleted
         self.clear()
         for item_id, item in items.items():
             if item_id not in ids:
                 self.put(item_id, item)
+        return deleted
 
     def clear(self) -> None:
         self._cache.clear()

@@ -4,26 +4,29 @@ import { pathOf, unlessMissing } from '../api.js';
 import { isVacated } from '../creation.js';
 import type { Engine } from '../engine.js';
 import { Enrolment } from '../enrolment.js';
-import type { CopiedUser } from '../provisioning/copy.js';
+import type { CopiedUser, Copy } from '../provisioning/copy.js';
 import { knownUsers } from '../provisioning/reconcile.js';
 import { usersOf } from '../receiver.js';
 import type { Customer, Message, Status } from '../records.js';
 import { needsUser } from '../rules/events.js';
 import { fold } from '../rules/identity.js';
+import { hashEmail, isKnownOnlyByEmail } from '../rules/logins.js';
 import type { Listed } from '../rules/steps.js';
 import { Items } from '../storage/items.js';
 import { matchesOf } from '../storage/scope.js';
 import { chunks } from '../storage/sql.js';
 import type { Store } from '../storage/store.js';
 import type { Writer } from '../writer.js';
+import { Departures, type Departure } from './departures.js';
 import { changeOf, isMember, readPairs, type Pair } from './rows.js';
+import { decideSecondLogins } from './second-logins.js';
 
 const COMPARED_PER_TRANSACTION = 100;
 /** After one of these events, its user's former email may no longer find an invited member. */
 const LOSES_EMAIL = ['user.updated', 'user.deactivated', 'user.deleted'];
 
 export class Comparison<C> {
-  /** The ids of the copied users under each email and userName. Only an added member needs them. */
+  /** The ids of the copied users under each email and userName. They are read on demand. */
   readonly #holders = new Map<string | null, string[]>();
 
   private constructor(
@@ -38,10 +41,12 @@ export class Comparison<C> {
   /** Compares the whole customer, and returns its members. */
   async compareAll(): Promise<Pair[]> {
     if (!this.customer.connected) return [];
+    const departures = await this.#read((store) => new Departures(store).items.all());
     let pairs = await this.#readPairs(null);
     const changed = await this.#findChanged(pairs);
     await this.#apply(changed);
     if (changed.length > 0) pairs = await this.#readPairs(null);
+    if (departures.length > 0) await this.#settleDepartures(departures, pairs);
     return pairs.filter(({ row }) => row);
   }
 
@@ -92,6 +97,29 @@ export class Comparison<C> {
     for (const id of ids) await enrolment.enrol(id);
   }
 
+  /** Closes the second logins that the leavers' webhooks have not found. */
+  async #settleDepartures(departures: Departure[], pairs: Pair[]): Promise<void> {
+    const { name, released } = this.customer;
+    const current = departures.filter(({ sequence }) => sequence > released);
+    const hashes = new Set(current.flatMap((departure) => departure.hashes));
+    const isDue = ({ row, account }: Pair): boolean => {
+      if (!row?.email || !account || !isKnownOnlyByEmail(account)) return false;
+      return hashes.has(hashEmail(name, row.email));
+    };
+    const ids = pairs.filter(isDue).map(({ id }) => id);
+    if (ids.length > 0) await this.#readHolders();
+    for (const portion of chunks(ids, COMPARED_PER_TRANSACTION)) {
+      await this.#write(async (writer) => {
+        const { app, store, copy, customer } = writer;
+        if (!copy || !customer.connected) return;
+        for (const pair of (await readPairs(app, store, portion)).filter(isDue)) {
+          await writer.take({ do: 'leave', ...(await this.#listed(copy, pair)) });
+        }
+      });
+    }
+    await this.#write(async ({ copy }) => copy?.departures?.delete(departures));
+  }
+
   async #findChanged(pairs: Pair[]): Promise<Pair[]> {
     const changed = pairs.filter((pair) => changeOf(this.customer, pair));
     if (changed.some((pair) => changeOf(this.customer, pair) === 'added'))
@@ -119,11 +147,7 @@ export class Comparison<C> {
   async #apply(changed: Pair[]): Promise<void> {
     const ordered = [...changed.filter(({ row }) => !row), ...changed.filter(({ row }) => row)];
     for (const portion of chunks(ordered, COMPARED_PER_TRANSACTION)) {
-      await this.engine.write(
-        this.customer.name,
-        (writer) => this.#applyPortion(writer, portion),
-        'catch_up',
-      );
+      await this.#write((writer) => this.#applyPortion(writer, portion));
     }
   }
 
@@ -141,18 +165,21 @@ export class Comparison<C> {
       const change = changeOf(customer, pair);
       // A change since the search waits for the next one, which reads the users that it needs.
       if (change !== changeOf(this.customer, portion[index])) continue;
-      const people = await knownUsers(copy, this.#userIdsOf(pair));
-      const listed = {
-        account: pair.id,
-        email: pair.row?.email || null,
-        keep: pair.row?.keep,
-        people,
-      };
-      if (change === 'removed') await writer.take({ do: 'remove', account: pair.id });
+      const listed = await this.#listed(copy, pair);
+      if (change === 'removed') await remove(writer, copy, listed);
       else if (change === 'kept') await writer.take({ do: 'spare', ...listed });
       else if (change === 'added') await add(writer, pair, listed);
       if (pair.row) await writer.take({ do: 'note', ...listed });
     }
+  }
+
+  async #listed(copy: Copy<C>, pair: Pair): Promise<Listed> {
+    const people = await knownUsers(copy, this.#userIdsOf(pair));
+    return { account: pair.id, email: pair.row?.email || null, keep: pair.row?.keep, people };
+  }
+
+  #write(work: (writer: Writer<C>) => Promise<void>): Promise<void> {
+    return this.engine.write(this.customer.name, work, 'catch_up');
   }
 
   #readPairs(ids: string[] | null): Promise<Pair[]> {
@@ -164,6 +191,12 @@ export class Comparison<C> {
   }
 }
 
+/** If the person has a second login, that one takes the removed member's place. */
+async function remove<C>(writer: Writer<C>, copy: Copy<C>, listed: Listed): Promise<void> {
+  await writer.take({ do: 'remove', account: listed.account });
+  for (const { user } of listed.people) await decideSecondLogins(writer, copy, user, 'match');
+}
+
 async function add<C>(
   writer: Writer<C>,
   { id, row, account }: Pair,
@@ -172,8 +205,6 @@ async function add<C>(
   const restored = await writer.take({ do: 'restore', ...listed });
   if (restored.kind === 'accepted') return;
   if (account && !isMember(account)) await writer.take({ do: 'remove', account: id });
-  const step = { do: 'add', account: id, name: row?.name } as const;
-  const added = await writer.take({ ...step, email: listed.email });
-  // If another member's user has this email, the new member is recorded without it.
-  await writer.take(added.kind === 'refused' ? step : { do: 'match', ...listed });
+  await writer.take({ do: 'add', account: id, name: row?.name, email: listed.email });
+  await writer.take({ do: 'match', ...listed });
 }

@@ -27,7 +27,7 @@ export type MembersStatus = {
   /** Messages for the customer's administrators. */
   warnings: string[];
   waiting: Waiting[];
-  /** The ids of members whom the provider has not assigned, and so cannot remove. */
+  /** The ids of members whom the provider has not assigned, including people's second logins. */
   unmanaged: string[];
   /** The ids of members for whom `changed` has failed or was postponed. */
   failing: string[];

@@ -1,6 +1,7 @@
 // The library's copy of a customer's directory, from which accounts get their groups and profiles.
 // Each item has the sequence number of its last message, and a sync deletes what it has not named.
 import type { Callbacks } from '../callbacks.js';
+import { Departures } from '../members/departures.js';
 import type { Account, Message, Profile } from '../records.js';
 import { evidenceOf } from '../rules/events.js';
 import type { Found, MembershipEvent, Page, Person } from '../rules/messages.js';
@@ -22,6 +23,8 @@ export type CopiedUser = Found & { profile: Profile | null };
 export class Copy<C> {
   readonly users: Items<C, CopiedUser>;
   readonly groups: Groups<C>;
+  /** Only `Members` records who has left. */
+  readonly departures?: Departures<C>;
   readonly #memberships: Memberships<C>;
   /** Under the customer's name, when the copied directory was created. */
   readonly #directory: Items<C, { created: string }>;
@@ -45,6 +48,7 @@ export class Copy<C> {
   ) {
     this.users = new Items(store, 'user');
     this.groups = new Groups(store, callbacks, (id) => this.#touch(id), isConnected);
+    if (callbacks.app.listMembers) this.departures = new Departures(store);
     this.#memberships = new Memberships(store);
     this.#directory = new Items(store, 'directory');
     this.allowance = new Allowance(callbacks.app.provision ? UNNAMED_PER_TRANSACTION : Infinity);
@@ -102,6 +106,8 @@ export class Copy<C> {
   }
 
   async deleteUser(id: string): Promise<void> {
+    const old = this.departures && (await this.users.get(id));
+    if (old) this.departures?.add(old);
     await this.users.delete(id);
     await this.#memberships.removeMember(id);
   }
@@ -125,6 +131,7 @@ export class Copy<C> {
   async clear(): Promise<void> {
     await this.#directory.clear();
     await this.users.clear();
+    await this.departures?.items.clear();
     await this.#memberships.clear();
     await this.stale.clear();
     await this.unprovided.clear();
@@ -150,6 +157,7 @@ export class Copy<C> {
   async flush(): Promise<void> {
     await this.#expandStaleGroups();
     for (const part of [this.users, this.groups, this.#memberships]) await part.flush();
+    await this.departures?.items.flush();
     for (const backlog of [this.stale, this.unprovided, this.declined]) await backlog.flush();
   }
 
@@ -159,6 +167,7 @@ export class Copy<C> {
     // The older events of an erased user have only its id.
     if (user.active === undefined) return this.deleteUser(user.id);
     const old = await this.users.get(user.id);
+    if (old?.user.active && !user.active) this.departures?.add(old);
     this.users.put(user.id, {
       user,
       sequence,
@@ -202,7 +211,8 @@ export class Copy<C> {
   }
 
   async #deleteOlder(sequence: number): Promise<void> {
-    await this.users.deleteWhere((item) => item.sequence < sequence);
+    const missing = await this.users.deleteWhere((item) => item.sequence < sequence);
+    for (const person of missing) this.departures?.add(person);
     for (const member of await this.#memberships.removeOlder(sequence)) {
       if (isGroupId(member)) this.#staleGroups.add(member);
       else this.stale.add(member);

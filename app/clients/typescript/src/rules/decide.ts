@@ -11,7 +11,7 @@ import { add, bind, erase } from './members.js';
 import { provide } from './provisioning.js';
 import type { Account, Customer } from './records.js';
 import { remove } from './removal.js';
-import { match, restore, spare } from './roster.js';
+import { leave, match, restore, spare } from './roster.js';
 import { admit } from './sign-ins.js';
 import { accepted, type Outcome, type Step, type Verdict } from './steps.js';
 
@@ -65,6 +65,9 @@ function take(draft: Draft, step: Step): Verdict {
       return DONE;
     case 'note':
       note(draft, step);
+      return DONE;
+    case 'leave':
+      leave(draft, step);
       return DONE;
     case 'message':
       receive(draft, step);

@@ -11,6 +11,7 @@ import { deleteDirectory, loseDirectory, settle } from './customers.js';
 import type { Draft } from './draft.js';
 import { suspendUnassigned } from './forgotten.js';
 import { rememberDeletedUser, watchGuests } from './guests.js';
+import { noteUserName } from './logins.js';
 import { erase } from './members.js';
 import { hasSubject } from './issuers.js';
 import type { Found, Message, User, UserEvent } from './messages.js';
@@ -130,6 +131,7 @@ export function follow(draft: Draft, person: Found, evidence: Evidence): void {
   const user = withPresentKey(draft.customer, person.user, sequence);
   const account = findAccount(draft, user);
   watchGuests(draft, user, sequence, account);
+  noteUserName(draft, user);
   if (!account) return;
 
   if (sequence >= Math.max(account.stamp, draft.boundTo(user)?.stamp ?? 0)) {

@@ -1,7 +1,10 @@
 // What `Members` knows of the application's logins, whose emails need not be the provider's.
 import { createHash } from 'node:crypto';
+import { awaitsUser } from './binding.js';
 import type { Draft } from './draft.js';
-import { fold } from './identity.js';
+import { fold, sameAddress } from './identity.js';
+import type { User } from './messages.js';
+import type { Account } from './records.js';
 import type { Listed } from './steps.js';
 
 /** A hash recognises an email that comes again, and leaves none to read after an erasure. */
@@ -17,4 +20,18 @@ export function note(draft: Draft, step: Listed): void {
   if (step.email) account.login_hash = hashEmail(account.customer, step.email);
   if (step.keep) account.keep = true;
   else delete account.keep;
+}
+
+/** Returns true if only the email can say whose login this member is. */
+export function isKnownOnlyByEmail(account: Account): boolean {
+  const hasKey = account.user_key || account.entered_key;
+  return awaitsUser(account) && !hasKey && !account.guest && !account.removed;
+}
+
+/** No index finds a user by its userName, so a login with that email remembers the user. */
+export function noteUserName(draft: Draft, user: User): void {
+  if (!draft.features.members || !user.active || sameAddress(user.userName, user.email)) return;
+  for (const account of draft.accounts.filter(isKnownOnlyByEmail)) {
+    if (sameAddress(account.email, user.userName)) account.user_name_of = user.id;
+  }
 }

@@ -52,6 +52,7 @@ function addKey(draft: Draft, account: Account, details: Details): void {
 
 /** Nothing would bind a second account of a member, until a new person gets that email. */
 function invitesMember(draft: Draft, id: string, details: Details): boolean {
+  if (draft.features.members) return false; // `Members` closes it when that member leaves.
   if (!draft.features.provision || !draft.customer.live) return false;
   if (!isNewInvitation(draft.withId(id), details)) return false;
   const members = draft.accounts.filter((account) => account.open && account.user_id);

@@ -66,6 +66,8 @@ type History = {
   login_hash?: string;
   /** With `Members`, the member's row had `keep` at the last comparison. */
   keep?: boolean;
+  /** With `Members`, the id of the last active user whose userName was this login's email. */
+  user_name_of?: string;
 };
 
 /** Optional members are stored only while a feature uses them, since 0.7.0 cannot read them. */

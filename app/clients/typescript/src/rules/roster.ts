@@ -4,6 +4,7 @@ import { attach, awaitsUser, hasNameOf, isInvitation, setUserId, update } from '
 import type { Draft } from './draft.js';
 import { follow } from './events.js';
 import { sameAddress } from './identity.js';
+import { isKnownOnlyByEmail, noteUserName } from './logins.js';
 import type { Found } from './messages.js';
 import { provide } from './provisioning.js';
 import type { Account } from './records.js';
@@ -45,6 +46,7 @@ export function match(draft: Draft, step: Listed): void {
   const account = draft.withId(step.account);
   if (!account || !isInvitation(account) || account.stamp) return;
   const holders = holdersOfEmail(draft, step).filter(({ user }) => hasNameOf(account, user));
+  for (const { user } of holders) noteUserName(draft, user);
   const waiting = holders.find((person) => isWaiting(draft, person));
   const haveAllLeft = holders.length > 0 && holders.every(({ user }) => !user.active);
   if (waiting && draft.customer.live) {
@@ -63,11 +65,26 @@ export function spare(draft: Draft, step: Listed): void {
   if (own && !own.user.externalId) setUserId(account, null);
 }
 
+/** A person with this member's email has left. The member leaves too, unless it may be another's. */
+export function leave(draft: Draft, step: Listed): void {
+  const account = draft.withId(step.account);
+  if (!account || !isKnownOnlyByEmail(account) || step.keep) return;
+  if (holdersOfEmail(draft, step).some(({ user }) => user.active)) return;
+  closeSecondLogin(draft, account);
+}
+
+/** No erasure would find this account, so it keeps neither name nor email. */
+function closeSecondLogin(draft: Draft, account: Account): void {
+  draft.close(account);
+  account.name = null;
+  account.email = null;
+}
+
 /** A leaver who had another login keeps that one, and returns with it. */
 function closeAsLeaver(draft: Draft, account: Account, leaver: Found): void {
   const bound = draft.boundTo(leaver.user);
   if (bound && !bound.removed) {
-    draft.close(account);
+    closeSecondLogin(draft, account);
   } else {
     attach(draft, account, leaver.user);
     update(draft, account, leaver, 'state');

@@ -64,7 +64,7 @@ export type Step = { answers?: Answers } & Features &
     | { do: 'exempt'; account: string }
     | { do: 'erase'; account: string }
     | { do: 'remove'; account: string }
-    | ({ do: 'restore' | 'match' | 'spare' | 'note' } & Listed)
+    | ({ do: 'restore' | 'match' | 'spare' | 'note' | 'leave' } & Listed)
     | { do: 'provide'; person: Found }
     | ({ do: 'message' } & Message)
     | ({ do: 'connect' } & Connect)

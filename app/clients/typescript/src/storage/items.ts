@@ -50,23 +50,26 @@ export class Items<C, T> {
     await this.store.sql.run(`DELETE ${OF_KIND} AND id = ?`, this.store.name, this.kind, id);
   }
 
-  /** Deletes the items that match. If they are many, writing the others anew takes fewer statements. */
-  async deleteWhere(matches: (item: T) => boolean): Promise<void> {
+  /** Returns the deleted items. If many match, writing the others anew takes fewer statements. */
+  async deleteWhere(matches: (item: T) => boolean): Promise<T[]> {
     await this.flush();
     const rows = await this.store.sql.rows(
       `SELECT id, data ${OF_KIND}`,
       this.store.name,
       this.kind,
     );
-    const ids = new Set(rows.filter((row) => matches(JSON.parse(row.data))).map((row) => row.id));
+    const matching = rows.filter((row) => matches(JSON.parse(row.data)));
+    const deleted = matching.map((row) => JSON.parse(row.data));
+    const ids = new Set(matching.map((row) => row.id));
     if (ids.size <= DELETED_SINGLY_MAX) {
       for (const id of ids) await this.delete(id);
-      return;
+      return deleted;
     }
     await this.clear();
     for (const { id, data } of rows) {
       if (!ids.has(id)) this.put(id, JSON.parse(data));
     }
+    return deleted;
   }
 
   async clear(): Promise<void> {

@@ -35,6 +35,7 @@ export async function loadScope<C>(
     case 'erase':
     case 'remove':
     case 'note':
+    case 'leave':
       return store.accounts([['id', step.account], ...answered]);
     case 'restore':
     case 'match':
