@@ -13,8 +13,8 @@ export function survivesFailures<C>(app: Options<C>, origin: Origin): boolean {
 }
 
 export class Callbacks<C> {
-  /** True once an error has gone to `failed`. */
-  hasFailed = false;
+  /** The number of errors that have gone to `failed`. */
+  failures = 0;
   readonly connection: C;
   readonly sql: Sql<C>;
   /** A batch has no savepoints, and reports no error. Its repetition does both. */
@@ -55,7 +55,7 @@ export class Callbacks<C> {
   /** Passes the error of a callback to `failed`, or throws it. */
   async report(error: unknown, subject: Account | Group): Promise<void> {
     if (!this.#isolates) throw error;
-    this.hasFailed = true;
+    this.failures += 1;
     await this.app.failed?.(error, subject);
   }
 }

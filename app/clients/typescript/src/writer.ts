@@ -248,7 +248,7 @@ export class Writer<C> {
       this.#stored = await this.store.customer();
       if (isUnchanged) this.customer = this.#stored;
     }
-    this.survey.isRequested ||= this.#callbacks.hasFailed;
+    this.survey.isRequested ||= this.#callbacks.failures > 0;
     this.customer = { ...this.customer, survey: this.survey.applyTo(this.#stored, this.customer) };
   }
 

@@ -5,6 +5,7 @@ import type { CopiedUser } from '../provisioning/copy.js';
 import type { Account, Provider } from '../records.js';
 import { hashEmail } from '../rules/logins.js';
 import type { User } from '../rules/messages.js';
+import { waitingIds } from '../storage/backlog.js';
 import { Items } from '../storage/items.js';
 import type { Store } from '../storage/store.js';
 import { readRows } from './rows.js';
@@ -21,12 +22,16 @@ export type Waiting = {
   removed: boolean;
 };
 
+type Outside = [userId: string, person: Waiting];
+
 export type MembersStatus = {
   state: 'off' | 'rehearsal' | 'live';
   provider: Provider | null;
   /** Messages for the customer's administrators. */
   warnings: string[];
   waiting: Waiting[];
+  /** The people for whom `create` has failed or was postponed. They need no invitation. */
+  pending: Waiting[];
   /** The ids of members whom the provider has not assigned, including people's second logins. */
   unmanaged: string[];
   /** The ids of members for whom `changed` has failed or was postponed. */
@@ -36,7 +41,15 @@ export type MembersStatus = {
 export async function readStatus<C>(app: Options<C>, store: Store<C>): Promise<MembersStatus> {
   const { connected, live, provider, warnings } = await store.customer();
   if (!connected) {
-    return { state: 'off', provider: null, warnings: [], waiting: [], unmanaged: [], failing: [] };
+    return {
+      state: 'off',
+      provider: null,
+      warnings: [],
+      waiting: [],
+      pending: [],
+      unmanaged: [],
+      failing: [],
+    };
   }
   const accounts = await store.allAccounts();
   const people = await new Items<C, CopiedUser>(store, 'user').all();
@@ -48,21 +61,36 @@ export async function readStatus<C>(app: Options<C>, store: Store<C>): Promise<M
   delete warnings.delivery; // Only the vendor can mend its endpoint.
   const hasOwner = [...rows.values()].some((row) => row.keep);
   if (!hasOwner && accounts.some((one) => one.keep && one.leaver)) warnings.no_owner = NO_OWNER;
+  const outside = live ? findOutside(store.name, users, accounts) : [];
+  const unanswered = await findUnanswered(store, people);
+  const isPending = ([id, { removed }]: Outside): boolean => unanswered.has(id) && !removed;
   return {
     state: live ? 'live' : 'rehearsal',
     provider,
     warnings: Object.values(warnings),
-    waiting: live ? findWaiting(store.name, users, accounts) : [],
+    waiting: outside.filter((one) => !isPending(one)).map(([, person]) => person),
+    pending: outside.filter(isPending).map(([, person]) => person),
     unmanaged: [...rows.keys()].filter((id) => !managed.has(id)),
     failing: accounts.filter((one) => one.owed).map((one) => one.id),
   };
 }
 
-function findWaiting(
+/** Returns the ids of the users for whom `create` has failed, or has yet to be called. */
+async function findUnanswered<C>(store: Store<C>, people: CopiedUser[]): Promise<Set<string>> {
+  const ids = new Set(await waitingIds(store, 'unprovided'));
+  for (const { user, obstacle } of people) {
+    if (obstacle === 'failed') ids.add(user.id);
+    if (obstacle === 'declined') ids.delete(user.id);
+  }
+  return ids;
+}
+
+/** Returns the assigned people who are no members. */
+function findOutside(
   customer: string,
   users: Map<string | null, User>,
   accounts: Account[],
-): Waiting[] {
+): Outside[] {
   const served = new Set(
     accounts.filter((one) => one.open && !one.removed).map((one) => one.user_id),
   );
@@ -83,10 +111,13 @@ function findWaiting(
   return [...users.values()]
     .filter((user) => user.active && user.externalId && !served.has(user.id))
     .sort((one, other) => Number(one.id) - Number(other.id))
-    .map((user) => ({
-      name: user.name ?? null,
-      email: user.email ?? null,
-      former: formerOf(user)?.id ?? null,
-      removed: withheld.has(user.id),
-    }));
+    .map((user) => [
+      user.id,
+      {
+        name: user.name ?? null,
+        email: user.email ?? null,
+        former: formerOf(user)?.id ?? null,
+        removed: withheld.has(user.id),
+      },
+    ]);
 }

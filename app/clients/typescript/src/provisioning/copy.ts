@@ -18,7 +18,13 @@ const CREATED_PER_TRANSACTION = 100;
 const REFRESHED_PER_TRANSACTION = 1000;
 export const LISTED_PER_TRANSACTION = 1000;
 
-export type CopiedUser = Found & { profile: Profile | null };
+export type Obstacle = 'declined' | 'failed';
+
+export type CopiedUser = Found & {
+  profile: Profile | null;
+  /** With `Members`, why `create` has given no account since the user's last event. */
+  obstacle?: Obstacle;
+};
 
 export class Copy<C> {
   readonly users: Items<C, CopiedUser>;

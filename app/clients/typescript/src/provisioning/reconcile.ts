@@ -5,7 +5,7 @@ import { isDueAnAccount } from '../rules/provisioning.js';
 import { Backlog } from '../storage/backlog.js';
 import { matchesOf } from '../storage/scope.js';
 import type { Writer } from '../writer.js';
-import type { CopiedUser, Copy } from './copy.js';
+import type { CopiedUser, Copy, Obstacle } from './copy.js';
 
 /** Works on the copy's backlogs. Returns true if nothing is left for a later transaction. */
 export async function reconcile<C>(writer: Writer<C>, copy: Copy<C>): Promise<boolean> {
@@ -67,13 +67,24 @@ async function provide<C>(writer: Writer<C>, copy: Copy<C>, userIds: string[]): 
   const people = await knownUsers(copy, userIds);
   await writer.store.preload(people.flatMap(({ user }) => matchesOf(user)));
   for (const person of people) {
-    const { kind, customer, accounts } = await writer.take({ do: 'provide', person });
-    if (kind === 'refused') {
-      copy.declined.add(person.user.id);
-    } else if (withoutAccount(customer, [person], accounts).length > 0) {
-      writer.survey.hasWaiting = true;
+    const obstacle = await provideOne(writer, copy, person);
+    if (obstacle) copy.declined.add(person.user.id);
+    if (writer.app.listMembers && obstacle !== person.obstacle) {
+      copy.users.put(person.user.id, { ...person, obstacle });
     }
   }
+}
+
+async function provideOne<C>(
+  writer: Writer<C>,
+  { callbacks }: Copy<C>,
+  person: CopiedUser,
+): Promise<Obstacle | undefined> {
+  const { failures } = callbacks;
+  const { kind, customer, accounts } = await writer.take({ do: 'provide', person });
+  if (kind === 'refused') return callbacks.failures > failures ? 'failed' : 'declined';
+  if (withoutAccount(customer, [person], accounts).length > 0) writer.survey.hasWaiting = true;
+  return undefined;
 }
 
 export async function knownUsers<C>(copy: Copy<C>, userIds: string[]): Promise<CopiedUser[]> {

@@ -16,7 +16,7 @@ const STATES = {
 
 export default async function Settings({ params }: PageProps<'/customers/[customer]/settings'>) {
   const { id, name } = await requireAdmin((await params).customer);
-  const { state, warnings, waiting, unmanaged } = await members.status(id);
+  const { state, warnings, waiting, pending, unmanaged } = await members.status(id);
   return (
     <>
       <h1>Settings of {name}</h1>
@@ -34,6 +34,7 @@ export default async function Settings({ params }: PageProps<'/customers/[custom
           <button>Disconnect, and keep all members</button>
         </form>
       )}
+      {pending.length > 0 && <p>People who are still being added: {pending.length}</p>}
       {waiting.length > 0 && <WaitingPeople customerId={id} people={waiting} />}
       {state === 'live' && unmanaged.length > 0 && <UnmanagedMembers ids={unmanaged} />}
     </>
