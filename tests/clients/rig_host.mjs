@@ -117,8 +117,9 @@ function openMembers(pool) {
 }
 
 /** Posts a webhook to the handler of the Fetch API or of Node.js, and returns the status. */
-async function post(members, handler, body, headers) {
-    const init = { method: 'POST', body, headers };
+async function post(members, handler, text, headers, ends = true) {
+    const body = ends ? text : new ReadableStream({ start: stream => stream.enqueue(Buffer.from(text)) });
+    const init = { method: 'POST', body, headers, duplex: 'half' };
     if (handler === 'webhook') return (await members.webhook(new Request('http://127.0.0.1', init))).status;
     const server = createServer(members.nodeWebhook).listen(0, '127.0.0.1');
     await once(server, 'listening');

@@ -6,17 +6,22 @@ const BODY_BYTES_MAX = 4 << 20;
 
 export type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 export type NodeRequest = Chunks & { headers: HeaderList; readableEnded?: boolean; body?: unknown };
-export type NodeResponse = { statusCode: number; end(): unknown };
+export type NodeResponse = {
+  statusCode: number;
+  setHeader?(name: string, value: string): unknown;
+  end(): unknown;
+};
 
-/** Returns null if the body is too long. It is read to its end, or Node.js would send no answer. */
+/** Returns null if the body is too long. The rest is not read. */
 export async function readBody(body: Chunks): Promise<Uint8Array | null> {
   const chunks = [];
   let bytes = 0;
   for await (const chunk of body) {
     bytes += chunk.length;
-    if (bytes <= BODY_BYTES_MAX) chunks.push(chunk);
+    if (bytes > BODY_BYTES_MAX) return null;
+    chunks.push(chunk);
   }
-  return bytes <= BODY_BYTES_MAX ? Buffer.concat(chunks) : null;
+  return Buffer.concat(chunks);
 }
 
 export async function readNodeBody(request: NodeRequest): Promise<Uint8Array | null> {

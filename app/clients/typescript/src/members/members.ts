@@ -102,6 +102,8 @@ export class Members<C> {
   /** Answers a webhook in Express or Node.js. No parser of JSON may come before it. */
   readonly nodeWebhook = async (request: NodeRequest, response: NodeResponse): Promise<void> => {
     response.statusCode = await this.#answer(readNodeBody(request), request.headers);
+    // The unread rest of a body makes the connection useless.
+    if (response.statusCode === 413) response.setHeader?.('Connection', 'close');
     response.end();
   };
 
