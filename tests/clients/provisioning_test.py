@@ -79,6 +79,20 @@ def a_declined_person_gets_an_account_later(app, customer):
     same(calls("create", "user_id"), [bob, ann])
 
 
+def declined_people_cause_a_limited_number_of_warnings(_, customer):
+    def messages():
+        told = zip(calls("warning", "kind"), calls("warning", "message"))
+        return [message for kind, message in told if kind.startswith("declined:")]
+
+    app = Application(records=True, **PROVISIONING | {"callbacks": ["failed", "warning"]})
+    with creating(None):
+        _provide(app, customer, *(f"person{number}" for number in range(22)))
+        app.call("catch_up", customer.name)
+    same(["@x.example" in message for message in messages()], [True] * 20)
+    app.call("catch_up", customer.name)
+    same(messages()[20:], [None] * 20)
+
+
 def an_id_in_use_is_a_failure(app, customer):
     with creating(7):
         [ann] = _provide(app, customer, "ann")

@@ -1,5 +1,6 @@
 """Which users get an account before their first sign-in."""
 from .binding import Evidence, attach, awaits_user, has_name_of, update
+from .declined import end_declined_warning
 from .draft import Draft
 from .events import find_account, follow
 from .forgotten import warn_of_second_account
@@ -20,6 +21,8 @@ def is_due_an_account(customer: Customer, person: Found) -> bool:
 
 def provide(draft: Draft, person: Found) -> None:
     """Gives the person an account, unless one exists or may exist."""
+    # If `create` declines again, this decision is dropped, and the warning stays.
+    end_declined_warning(draft, person.user.id)
     if not is_due_an_account(draft.customer, person):
         return
     known = find_account(draft, person.user)

@@ -69,6 +69,7 @@ async function provide<C>(writer: Writer<C>, copy: Copy<C>, userIds: string[]): 
   for (const person of people) {
     const obstacle = await provideOne(writer, copy, person);
     if (obstacle) copy.declined.add(person.user.id);
+    if (obstacle === 'declined' && writer.app.warning) await writer.take({ do: 'decline', person });
     if (writer.app.listMembers && obstacle !== person.obstacle) {
       copy.users.put(person.user.id, { ...person, obstacle });
     }

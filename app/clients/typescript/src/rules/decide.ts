@@ -2,6 +2,7 @@
 // database, the network or a clock.
 import { check } from './checks.js';
 import { connect, disconnect, settle } from './customers.js';
+import { warnOfDeclined } from './declined.js';
 import { Draft, Unanswered } from './draft.js';
 import { offer, receive } from './events.js';
 import { endSettledWarnings } from './forgotten.js';
@@ -74,6 +75,9 @@ function take(draft: Draft, step: Step): Verdict {
       return DONE;
     case 'provide':
       provide(draft, step.person);
+      return DONE;
+    case 'decline':
+      warnOfDeclined(draft, step.person.user);
       return DONE;
     case 'connect':
       connect(draft, step);

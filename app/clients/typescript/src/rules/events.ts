@@ -8,6 +8,7 @@ import {
   type Evidence,
 } from './binding.js';
 import { deleteDirectory, loseDirectory, settle } from './customers.js';
+import { endDeclinedWarning } from './declined.js';
 import type { Draft } from './draft.js';
 import { suspendUnassigned } from './forgotten.js';
 import { rememberDeletedUser, watchGuests } from './guests.js';
@@ -132,6 +133,7 @@ export function follow(draft: Draft, person: Found, evidence: Evidence): void {
   const account = findAccount(draft, user);
   watchGuests(draft, user, sequence, account);
   noteUserName(draft, user);
+  if (!user.active) endDeclinedWarning(draft, user.id);
   if (!account) return;
 
   if (sequence >= Math.max(account.stamp, draft.boundTo(user)?.stamp ?? 0)) {
@@ -244,6 +246,7 @@ function closeMissing(draft: Draft, syncStart: number): void {
 function eraseUser(draft: Draft, user: User, sequence: number): void {
   const { customer } = draft;
   customer.deleted = customer.deleted.filter((deleted) => deleted.id !== user.id);
+  endDeclinedWarning(draft, user.id);
   const bound = draft.boundTo(user);
   watchGuests(draft, user, sequence, bound);
   const account = bound ?? draft.find((one) => one.former_ids.includes(user.id) && !isInUse(one));

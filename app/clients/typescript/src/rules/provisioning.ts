@@ -1,5 +1,6 @@
 // Which users get an account before their first sign-in.
 import { attach, awaitsUser, hasNameOf, update } from './binding.js';
+import { endDeclinedWarning } from './declined.js';
 import type { Draft } from './draft.js';
 import { findAccount, follow } from './events.js';
 import { warnOfSecondAccount } from './forgotten.js';
@@ -20,6 +21,8 @@ export function isDueAnAccount(customer: Customer, person: Found): boolean {
 
 /** Gives the person an account, unless one exists or may exist. */
 export function provide(draft: Draft, person: Found): void {
+  // If `create` declines again, this decision is dropped, and the warning stays.
+  endDeclinedWarning(draft, person.user.id);
   if (!isDueAnAccount(draft.customer, person)) return;
   const known = findAccount(draft, person.user);
   if (!known) {

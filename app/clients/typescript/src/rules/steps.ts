@@ -65,7 +65,7 @@ export type Step = { answers?: Answers } & Features &
     | { do: 'erase'; account: string }
     | { do: 'remove'; account: string }
     | ({ do: 'restore' | 'match' | 'spare' | 'note' | 'leave' } & Listed)
-    | { do: 'provide'; person: Found }
+    | { do: 'provide' | 'decline'; person: Found }
     | ({ do: 'message' } & Message)
     | ({ do: 'connect' } & Connect)
     | { do: 'offer'; account: string; by: Parameter; value: string }

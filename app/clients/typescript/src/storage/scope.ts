@@ -46,6 +46,8 @@ export async function loadScope<C>(
       ]);
     case 'provide':
       return store.accounts(matchesOf(step.person.user));
+    case 'decline':
+      return [];
     case 'message':
       return isOutdated(customer, step) ? [] : loadScopeOfMessage(store, step);
     case 'settle':
