@@ -12,6 +12,7 @@ import subprocess
 import sys
 from contextlib import ExitStack, closing
 from http.client import HTTPConnection
+from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
@@ -79,6 +80,14 @@ def _deploy_django() -> list[str]:
     return ["python", "manage.py", "runserver", "--noreload", f"127.0.0.1:{PORT}"]
 
 
+class _NotYetRunning(BaseHTTPRequestHandler):
+    """Gives the endpoint a long backoff, as it has while the reader writes the application."""
+
+    def do_POST(self) -> None:
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.wfile.write(b"HTTP/1.0 503 Unavailable\r\nRetry-After: 3600\r\n\r\n")
+
+
 def _is_listening() -> bool:
     assert server.poll() is None
     with socket.socket() as probe:
@@ -108,6 +117,10 @@ def _members() -> dict[str, str]:
     [endpoint] = ask(200, "GET", "/webhooks")
     wait_until(lambda: ask(200, "GET", f"/webhooks/{endpoint['id']}")["waiting"] == 0)
     same(Path("errors").read_text(), "")
+    return _roles()
+
+
+def _roles() -> dict[str, str]:
     return dict(query("SELECT ARRAY[email, role] FROM memberships JOIN logins ON id = login "
                       "WHERE org = 'maple'"))
 
@@ -125,7 +138,7 @@ def the_commands_take_a_customer_live() -> None:
     _login("bob@maple.example", maple="admin")
     _login("forgotten@maple.example", maple="member")
     _login("unverified@maple.example", verified=False, maple="member")
-    before = _members()
+    before = _roles()
     assert "/setup/#" in _request("POST", "/orgs/maple/provisioning", "provider=okta")
     same(ask(200, "GET", "/directories/maple")["display_name"], "Maple Ltd")
     _type(ASSIGN + "okta join bob bob@maple.example")
@@ -193,7 +206,9 @@ with TemporaryDirectory() as folder, postgres(), ExitStack() as stack:
     install("python" if KIND == "django" else "typescript", "new")
     os.chdir("new")
     os.environ["PYTHONPATH"] = ""
-    _type(PREPARE)
+    with HTTPServer(("127.0.0.1", PORT), _NotYetRunning) as placeholder:
+        _type(PREPARE)
+        placeholder.handle_request()
     command = _deploy_django() if KIND == "django" else _deploy_express()
     errors = stack.enter_context(open("errors", "w"))
     stack.callback(lambda: print(Path("errors").read_text(), end=""))
