@@ -81,11 +81,11 @@ def _deploy_django() -> list[str]:
 
 
 class _NotYetRunning(BaseHTTPRequestHandler):
-    """Gives the endpoint a long backoff, as it has while the reader writes the application."""
+    """Pauses the endpoint. That stands for the backoff while the reader writes the application."""
 
     def do_POST(self) -> None:
         self.rfile.read(int(self.headers["Content-Length"]))
-        self.wfile.write(b"HTTP/1.0 503 Unavailable\r\nRetry-After: 3600\r\n\r\n")
+        self.wfile.write(b"HTTP/1.0 410 Gone\r\n\r\n")
 
 
 def _is_listening() -> bool:
@@ -141,6 +141,7 @@ def the_commands_take_a_customer_live() -> None:
     before = _roles()
     assert "/setup/#" in _request("POST", "/orgs/maple/provisioning", "provider=okta")
     same(ask(200, "GET", "/directories/maple")["display_name"], "Maple Ltd")
+    wait_until(lambda: ask(200, "GET", "/webhooks")[0]["paused"])
     _type(ASSIGN + "okta join bob bob@maple.example")
     same(_members(), before)
 
