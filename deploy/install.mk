@@ -75,4 +75,5 @@ ENGINE ?= $(shell for engine in docker podman; do $$engine info >/dev/null 2>&1 
 IMAGE  ?= rollcall
 image: ## a container image, with Docker or podman: ENGINE=, IMAGE=, BASE=
 	BUILDAH_FORMAT=docker $(or $(ENGINE),$(error neither `docker info` nor `podman info` succeeds: install or start one)) \
-	  build -f deploy/container/Dockerfile -t $(IMAGE) $(if $(BASE),--build-arg BASE=$(BASE)) .
+	  build -f deploy/container/Dockerfile -t $(IMAGE) --build-arg PACKAGES_AS_OF=$$(date +%s) \
+	  $(if $(BASE),--build-arg BASE=$(BASE)) .

@@ -17,8 +17,11 @@ RUN make install DESTDIR=/out CFLAGS='-g0 -fno-fat-lto-objects' && \
 
 FROM $BASE
 COPY --from=build /out/packages /out/libraries /tmp/
+# `make image` passes the time, so that the engine's cache never keeps security updates out. The base may be old too.
+ARG PACKAGES_AS_OF
 # A new volume takes the mode of its mount point, so any user can create its private folder there.
-RUN apt-get update && /tmp/packages run && xargs apt-get install -y --no-install-recommends age rclone </tmp/libraries && \
+RUN apt-get update && DEBIAN_FRONTEND=noninteractive apt-get upgrade -y && \
+    /tmp/packages run && xargs apt-get install -y --no-install-recommends age rclone </tmp/libraries && \
     apt-get clean && rm -rf /tmp/* /var/lib/apt/lists/* && \
     groupadd --gid 10001 rollcall && useradd --uid 10001 --gid rollcall --home-dir /data rollcall && \
     install -d -m 1777 /data /backups /nodes/1 /nodes/2 /nodes/3 /nodes/4 /nodes/5
