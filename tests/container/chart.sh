@@ -1,7 +1,7 @@
 # The steps of `make test-chart`, which types the commands of docs/operate/kubernetes.md. tests/container/run sources this in
 # a network namespace of its own. Kubernetes' own controllers create and replace the pods, and pod.py runs them.
 # shellcheck shell=bash disable=SC2154,SC2034,SC2317
-page=$root/docs/operate/kubernetes.md
+page=$(cat "$root/docs/operate/kubernetes.md" && section restore 'Restore on Kubernetes')
 image=registry.example.org/rollcall
 unset "${!HELM_@}" "${!KUBERNETES_@}" "${!ETCD_@}"
 export KUBECONFIG=$work/kubeconfig HOME=$work

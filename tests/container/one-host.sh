@@ -1,7 +1,7 @@
 # The steps of `make test-one-host`, which types the commands of docs/operate/one-host.md. tests/container/run sources this in
 # a network namespace of its own, after `make image`. pebble stands for Let's Encrypt, and Caddy's image is made here.
 # shellcheck shell=bash disable=SC2154,SC2034,SC2317
-page=$root/docs/operate/one-host.md
+page=$(<"$root/docs/operate/one-host.md")
 PATH=$services:$PATH
 domain=scim.rollcall.test
 container=rollcall-rollcall-1

@@ -23,27 +23,38 @@ operator_gets_a_token() {
     expect 'which revokes it' within 10 status_is 401 1 /metrics
 }
 
+# A folder stands for the bucket. The key is that of `backups_are_taken`.
+backups_are_verified() {
+    expect 'rclone takes the place of the copy command' at 1 'apt install rclone && install -d -o rollcall /bucket &&
+        echo RCLONE_CONFIG_VAULT_TYPE=local >/etc/rollcall/backup-copy.env &&
+        sed -i /^ROLLCALL_BACKUP_COPY=/d /etc/rollcall/rollcall.conf'
+    expect 'the bucket is named' typed 1 backup vault:BUCKET BUCKET /bucket
+    expect 'root verifies a backup' typed 1 backup --verify --verify '--verify <backup.key'
+    expect 'which is in the bucket' at 1 'ls /bucket/rollcall/*.age'
+    expect 'another key fails' eval '! typed 1 backup --verify --verify "--verify < <(age-keygen)"'
+    expect 'no file of root is left' at 1 '! find /bucket /home/vault /var/lib/rollcall/wal -user root | grep .'
+}
+
 # Host one has lost its majority: two is an empty machine, and three has the data of a removed member.
-# The backup is the encrypted one of `backups_are_taken`.
+# The backup is the last one of `backups_are_verified`.
 cluster_is_restored() {
     local host
     expect 'the last host serves nobody' within 30 status_is 503 1 /readyz
     expect 'a new machine gets the package' typed 2 upgrade 'apt install ./'
-    expect 'a scheduled backup is decrypted' typed 1 backup 'age -d' FILE '/home/vault/*'
-    expect 'and checked' typed 1 backup 'check rollcall.backup'
+    expect 'a scheduled backup is decrypted' typed 1 restore 'age -d' FILE.age '$(ls /bucket/rollcall/*.age | tail -n 1)'
+    expect 'and checked' typed 1 restore 'check rollcall.backup'
     for host in 1 3; do
-        expect "host $host sets its data aside" typed $host backup wal.old
+        expect "host $host sets its data aside" typed $host restore wal.old
     done
-    expect 'a new cluster is set up' typed 1 backup 'setup --hosts'
+    expect 'the backup is restored, and a new cluster is set up' typed 1 restore 'setup --hosts'
     for host in 2 3; do
-        expect "host $host loads its file" typed $host backup 'setup --join' host-2 host-$host
+        expect "host $host loads its file" typed $host restore 'setup --join' host-2 host-$host
     done
-    expect 'the backup is restored' typed 1 backup runuser
     expect 'HTTPS is set up again' at 1 'rollcallctl setup --certificate certificate.pem --key key.pem'
     for host in 1 2 3; do
-        expect "host $host starts" typed $host backup 'enable --now'
+        expect "host $host starts" typed $host restore 'enable --now'
     done
-    expect 'the new cluster has a leader' within 30 typed 1 backup 'member list'
+    expect 'the new cluster has a leader' within 30 typed 1 restore 'member list'
     for host in 1 2 3; do
         expect "host $host has the users of the backup, and takes the old token" within 30 has $host Alice
     done

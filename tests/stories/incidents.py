@@ -348,7 +348,7 @@ class Story:
         wait_until("the sync ends", lambda: not self.world.api("GET", "/webhooks/1")["syncing"])
 
     def recover(self):
-        """Follows docs/operate/backup.md#after-a-restore."""
+        """Follows docs/operate/restore.md#after-a-restore."""
         self.live = False  # The restore has undone removals.
         for person in self.people:
             person.present = person.dismissed = False

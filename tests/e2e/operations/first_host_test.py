@@ -62,7 +62,8 @@ def gets_a_standby_that_lacks_the_copy_script():
         conf.write(f"ROLLCALL_BACKUP_DIR={STACK}\nROLLCALL_BACKUP_COPY={STACK}/copy\n")
     typed(1, block("backup", "setup host"))
     with ThreadPoolExecutor() as pool:
-        joining = pool.submit(typed, 4, "exec 2>&1;" + block("backup", "--join rollcall-host-4"))
+        join = block("backup", "setup --join") + block("backup", "enable --now")
+        joining = pool.submit(typed, 4, "exec 2>&1;" + join)
         typed(1, block("backup", "member add 4"))
     assert "backup-copy.env" in joining.result()
     assert f"needs {STACK}/copy" in typed(4, "rollcallctl setup --check 2>&1")

@@ -1,20 +1,19 @@
 #!/usr/bin/python3 -B
 # test: standby/takes_over_by_its_guide_when_all_voters_are_lost nodes=0 ROLLCALL_WORKERS=1
-"""Types the steps for a standby in docs/operate/backup.md."""
-import os
+"""Types the steps for a standby in docs/operate/backup.md and docs/operate/restore.md."""
 import re
 from concurrent.futures import ThreadPoolExecutor
 from itertools import count
-from pathlib import Path
 
 from harness import STACK, draw_token, shell
-from hosts import HOSTS, HTTP, RAFT, STOP, typed
+from hosts import HOSTS, HTTP, RAFT, STOP, block, typed
 from scim import same, wait_until
 from web import connections, send
 
-PAGE = Path(os.environ["ROOT"], "docs/operate/backup.md").read_text()
-SECTION = PAGE.split("## Keep a standby in another site\n")[1].split("\n## ")[0]
-PREPARE, JOIN, ADD, *TAKE_OVER = re.findall(r"(?:^ {7}.*\n)+", SECTION, re.M)
+PREPARE = block("backup", "setup host")
+JOIN = block("backup", "setup --join") + block("backup", "enable --now")
+ADD = block("backup", "member add")
+TAKE_OVER = [block("restore", text) for text in ("rollcallctl recover", "wal.old", "10.1.0.4")]
 acknowledged, headers = [], {}
 
 

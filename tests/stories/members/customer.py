@@ -306,7 +306,7 @@ class Customer:
             self.counts["unreachable_erasures"] += 1
 
     def recover_directory(self) -> None:
-        """Follows docs/operate/backup.md#after-a-restore."""
+        """Follows docs/operate/restore.md#after-a-restore."""
         self.oracle.doubt_invitations(self.given_up)
         self.memory.withheld.clear()
         self.is_behind = True
