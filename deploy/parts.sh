@@ -328,12 +328,16 @@ find_peer_tls() {
 # `rollcallctl restore` leaves the files `restore` and `lock` in its --dir. If that was not the folder of a log, a
 # first start would serve an empty directory and issue the old ids again. Looks in, below and just above `dir`.
 check_restore_place() { # 1 at a first start, the folders of logs…
-    local fresh=$1 file text
+    local fresh=$1 file files record text
     shift
     for file in "${dir%/*}"/{,wal/}restore "$dir"/{,*/,*/*/,*/*/*/}restore; do
         [ -f "$file" ] && [ -f "${file%/*}/lock" ] && [[ " $* " != *" ${file%/*} "* ]] || continue
         text="$file was restored into a folder that no node reads"
-        [ "$fresh" -eq 0 ] || fail "$text: mkdir -p $1 && mv $file $1/, or delete it to start without users"
+        files=$file
+        for record in "${file%/*}"/{restored,trial}; do
+            [ ! -f "$record" ] || files="$record $files"
+        done
+        [ "$fresh" -eq 0 ] || fail "$text: mkdir -p $1 && mv $files $1/, or delete it to start without users"
         say "warning: $text, and is ignored: $dir has a log already"
     done
 }

@@ -29,6 +29,8 @@ const struct setting ctl_options[CTL_OPTIONS] = {
                  "compare a backup's rows with each other only as far as a fixed memory allows"},
     [IGNORE_CLOCK] = {"ignore-clock", NULL, NULL, NULL, SETTING_YES_NO, AT(ignore_clock), 0, 0,
                       "accept a backup that is ahead of this host's clock"},
+    [TRIAL] = {"trial", NULL, "ROLLCALL_RESTORE_TRIAL", NULL, SETTING_YES_NO, AT(trial), 0, 0,
+               "a single node without webhooks, sources or copies of backups"},
     [ROLE] = {"role", "ROLE", NULL, NULL, SETTING_TEXT, AT(role), 0, 4000, NULL},
     [LEARNER] = {"learner", NULL, NULL, NULL, SETTING_YES_NO, AT(learner), 0, 0,
                  "the new node never votes; it only serves reads"},

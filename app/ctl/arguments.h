@@ -16,6 +16,7 @@ enum option_row {
     WITHOUT_LOG,
     BOUNDED,
     IGNORE_CLOCK,
+    TRIAL,
     ROLE,
     LEARNER,
     NO_WAIT,

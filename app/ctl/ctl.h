@@ -36,7 +36,7 @@ struct ctl_arguments {
     bool has_directory;                     /* --directory was given */
     uint32_t match;                         /* an enum admin_match, if `has_match` */
     bool has_match, rehearse, leavers_lose_groups, leavers_keep_groups, revoke_tokens;
-    bool accept_loss, ignore_clock;
+    bool accept_loss, ignore_clock, trial;
     bool bounded;     /* check */
     bool without_log; /* recover: the snapshot alone */
     bool learner;     /* member add: it stays one */

@@ -50,6 +50,24 @@ static const struct remedy {
          "/etc/rollcall/backup-copy.env, and run `systemctl start rollcall-backup-copy`.",
          "Run `rollcall-container backup` in this container, and correct what it reports, such as "
          "the key of the bucket."},
+    [DOCTOR_BACKUP_FOREIGN] =
+        {"If this host began empty by mistake, restore the other cluster's backup: see "
+         "docs/operate/restore.md. Otherwise move or delete the named files, and run `systemctl "
+         "start rollcall-backup-copy`.",
+         "If this volume began empty by mistake, restore the other cluster's backup: see "
+         "docs/operate/restore.md. Otherwise move or delete the named files, and run "
+         "`rollcall-container backup` in this container."},
+    [DOCTOR_CLUSTER_REPLACED] =
+        {"If the restored cluster serves your customers, run `systemctl disable --now "
+         "rollcall.target` on the hosts of this one. If you have given the restored cluster up, "
+         "stop it, delete the named files, and run `systemctl start rollcall-backup-copy`.",
+         "If the restored cluster serves your customers, stop and remove this container. If you "
+         "have given the restored cluster up, stop it, delete the named files, and run "
+         "`rollcall-container backup` in this container."},
+    [DOCTOR_RESTORE_KEY] =
+        {"Remove ROLLCALL_RESTORE_KEY from the node's settings, and start the node again.",
+         "Remove ROLLCALL_RESTORE_KEY and ROLLCALL_RESTORE from the settings, and create the "
+         "container again, as with `docker compose up -d`."},
     [DOCTOR_SENDER] =
         {"Correct what `journalctl -u rollcall-sender` names, and run `systemctl restart "
          "rollcall-sender`.",
@@ -58,7 +76,7 @@ static const struct remedy {
                               "in GET /webhooks. Repair its receiver, resume it, or delete it.",
                               NULL},
     [DOCTOR_WEBHOOKS_PAUSED] =
-        {"Unless this is a trial, follow \"After a restore\" in docs/operate/backup.md, which "
+        {"Follow \"After a restore\" in docs/operate/restore.md, which "
          "resumes each endpoint by PATCH /webhooks/ID with {\"paused\":false}.",
          NULL},
 };

@@ -1,7 +1,7 @@
 /*
- * restore FILE: makes the directory of a node's log, with nothing in it but the backup under the
- * name that a node looks for at its first start. The new cluster has a name of its own, so that no
- * node of the old one, with all that it remembers, can ever take part in it.
+ * restore FILE: makes the directory of a node's log, with the backup under the name that a node
+ * looks for at its first start, and the records of node/backup.h. The new cluster has a name of its
+ * own, so that no node of the old one, with all that it remembers, can ever take part in it.
  *
  * A restore overwrites nothing, and reads the backups of every earlier release. Existing users keep
  * their ids and ETags, and a repeated request gets its first answer. New ids, ETags and indexes
@@ -10,9 +10,12 @@
  */
 #include "app/ctl/ctl.h"
 
+#include "app/ctl/progress.h"
+#include "app/ctl/restore_report.h"
 #include "app/ctl/target.h"
 #include "raft/node/backup.h"
 #include "raft/sys/clock.h"
+#include "raft/sys/file.h"
 #include "raft/sys/log.h"
 #include "raft/directory/admin/query.h"
 #include "raft/directory/fsm.h"
@@ -20,6 +23,7 @@
 #include "raft/directory/store/search.h"
 #include "raft/legacy/legacy.h"
 #include "raft/wal/disk_posix.h"
+#include "raft/wire/record.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -28,6 +32,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 /* The clocks of two hosts may differ by this much, although both are synchronised. */
 #define CLOCK_SLACK_MS 2000u
@@ -122,6 +127,58 @@ static int find_anything(const char *path, char *ret_name, size_t size)
     return 0;
 }
 
+static int put_records(int directory, const struct backup_head *head, bool is_trial)
+{
+    char text[128], id[CLUSTER_ID_TEXT_BYTES];
+    time_t now = (time_t)(clock_wall_ms() / 1000);
+    struct tm utc;
+    struct members members;
+    if (gmtime_r(&now, &utc) == NULL)
+        return -EOVERFLOW;
+    size_t len = strftime(text, sizeof(text), "time=%Y%m%dT%H%M%SZ\n", &utc);
+    if (members_decode(head->members, &members) == 0 && cluster_id_known(members.cluster)) {
+        record_cluster_id_print(members.cluster, id);
+        snprintf(text + len, sizeof(text) - len, "predecessor=%s\n", id);
+    }
+    int result = file_replace_at(directory, BACKUP_RESTORED_NAME, bytes_of_text(text));
+    if (result == 0 && is_trial)
+        result = file_replace_at(directory, BACKUP_TRIAL_NAME, bytes_of_text(""));
+    return result;
+}
+
+/* Empties the folder after a failure. The backup goes first, so that it never lacks its records. */
+static void remove_files(int directory)
+{
+    static const char *const names[] = {BACKUP_RESTORE_NAME, BACKUP_TRIAL_NAME,
+                                        BACKUP_TRIAL_NAME ".tmp", BACKUP_RESTORED_NAME,
+                                        BACKUP_RESTORED_NAME ".tmp"};
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        if (unlinkat(directory, names[i], 0) != 0 && errno != ENOENT)
+            return;
+    }
+}
+
+/* A file whose reading or writing shows its progress. */
+struct counted_file {
+    int file;
+    struct progress progress;
+};
+
+static int64_t read_counted(void *context, uint8_t *buffer, size_t len)
+{
+    struct counted_file *counted = context;
+    int64_t got = backup_read_file(&counted->file, buffer, len);
+    progress_add(&counted->progress, got > 0 ? (uint64_t)got : 0);
+    return got;
+}
+
+static int write_counted(void *context, struct bytes bytes)
+{
+    struct counted_file *counted = context;
+    progress_add(&counted->progress, bytes.len);
+    return file_write(counted->file, bytes);
+}
+
 /* The file is written from the loaded state, because a pipe cannot be read twice. */
 static int put_restore(const struct ctl_arguments *arguments, struct fsm *fsm,
                        struct backup_head head)
@@ -134,49 +191,12 @@ static int put_restore(const struct ctl_arguments *arguments, struct fsm *fsm,
     int result = target_open(&target, path);
     if (result != 0)
         return result;
-    struct backup_writer writer = {.write = target_write, .context = &target};
+    struct counted_file output = {target.file, progress_begin("Writing the restored data")};
+    struct backup_writer writer = {.write = write_counted, .context = &output};
     head.cluster = bytes_of_text(arguments->cluster);
-    return target_finish(&target, backup_save(&writer, fsm, &head));
-}
-
-static void list_tokens(const struct state_view *view)
-{
-    struct row row = {.table = TABLE_TOKENS};
-    struct map_range all = view_range(view, &row, 0);
-    struct map_cursor cursor;
-    for (map_seek(&cursor, &view->rows, all); view_next(&cursor, &row);) {
-        const struct token_row *token = &row.token;
-        struct bytes directory = token->directory.len > 0 ? token->directory : bytes_of_text("*");
-        log_event("restore_token", "id=%" PRIu64 " name=%.*s role=%s directory=%.*s", token->id,
-                  (int)token->name.len, (const char *)token->name.at,
-                  token_role_text((enum token_role)token->role), (int)directory.len,
-                  (const char *)directory.at);
-    }
-    if (all.end > all.first)
-        log_event("restore_tokens",
-                  "count=%" PRIu64 " text=\"these tokens are valid again, even those that were "
-                  "revoked after the backup: revoke them again with DELETE /tokens/ID\"",
-                  all.end - all.first);
-}
-
-static void list_rehearsals(const struct state_view *view)
-{
-    struct row row = {.table = TABLE_DIRECTORIES};
-    struct map_cursor cursor;
-    uint64_t count = 0;
-    for (map_seek(&cursor, &view->rows, view_range(view, &row, 0)); view_next(&cursor, &row);) {
-        if (directory_profile(view, row.directory.number).rehearses == 0)
-            continue;
-        log_event("restore_rehearsal", "directory=%.*s", (int)row.directory.name.len,
-                  (const char *)row.directory.name.at);
-        count++;
-    }
-    if (count > 0)
-        log_event("restore_rehearsals",
-                  "count=%" PRIu64 " text=\"these directories rehearse, so unclaimed users can "
-                  "sign in. If one went live after the backup, have its provider send everybody, "
-                  "and then run `directory go-live NAME`\"",
-                  count);
+    result = target_finish(&target, backup_save(&writer, fsm, &head));
+    progress_end(&output.progress);
+    return result;
 }
 
 static enum ctl_exit restore(const struct ctl_arguments *arguments, struct fsm *fsm,
@@ -190,7 +210,7 @@ static enum ctl_exit restore(const struct ctl_arguments *arguments, struct fsm *
                        "has its log could join the new cluster; choose a new --cluster");
     const struct state_view *view = state_view(state_of(fsm));
     const char *why = ctl_check_clock(arguments, head->made_ms, highest_sequence(view));
-    if (why != NULL)
+    if (why != NULL && !arguments->trial) /* No receiver gets the events of a trial. */
         return refused(arguments, why);
     int result = find_anything(arguments->dir, name, sizeof(name));
     if (result == 0 && name[0] != '\0') {
@@ -205,29 +225,42 @@ static enum ctl_exit restore(const struct ctl_arguments *arguments, struct fsm *
         return refused(arguments, "a node is running in this directory");
     if (result != 0)
         return refused(arguments, strerror(-result));
-    result = put_restore(arguments, fsm, *head);
+    result = put_records(disk.directory, head, arguments->trial);
+    if (result == 0)
+        result = put_restore(arguments, fsm, *head);
+    if (result != 0)
+        remove_files(disk.directory);
     disk_posix_close(&disk);
     if (result != 0)
         return refused(arguments, strerror(-result));
-    list_tokens(view);
-    list_rehearsals(view);
-    ctl_log_last_write(view);
-    log_event("restore_ready",
-              "dir=%s cluster=%s index=%" PRIu64 " users=%" PRIu64
-              " text=\"start this node, and the other nodes of the new cluster with empty folders, "
-              "all with ROLLCALL_CLUSTER=%s; they fetch the users from this one\"",
-              arguments->dir, arguments->cluster, head->index, directory_count_users(view),
-              arguments->cluster);
+    restore_report(arguments, view, head->index);
     return CTL_DONE;
+}
+
+/* After -EBADMSG, the reader's text says what is wrong with the backup. */
+static int load(const char *path, struct backup_reader *reader, struct fsm *fsm)
+{
+    int file = strcmp(path, "-") == 0 ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC);
+    if (file < 0)
+        return -errno;
+    struct counted_file input = {file, progress_begin("Reading the backup")};
+    int result = backup_open(reader, read_counted, &input);
+    if (result == 0)
+        result = backup_load(reader, fsm);
+    progress_end(&input.progress);
+    backup_done(reader);
+    close(file);
+    return result;
 }
 
 enum ctl_exit ctl_restore(const struct ctl_arguments *arguments)
 {
     struct fsm *fsm = state_fsm(state_new(STATE_ANSWERS_MAX), &legacy_ops);
-    struct backup_reader reader;
-    int result = backup_load_file(&reader, AT_FDCWD, arguments->path, fsm);
+    struct backup_reader reader = {0};
+    int result = load(arguments->path, &reader, fsm);
+    const char *why = result == -EBADMSG ? reader.text : strerror(-result);
     enum ctl_exit code =
-        result == 0 ? restore(arguments, fsm, &reader.head) : refused(arguments, reader.text);
+        result == 0 ? restore(arguments, fsm, &reader.head) : refused(arguments, why);
     fsm_destroy(fsm);
     return result == -EBADMSG ? CTL_DAMAGED : code;
 }

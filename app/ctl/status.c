@@ -17,11 +17,12 @@ static void print_status(const struct call_status_response *is)
 {
     printf("node=%" PRIu64 " cluster=%.*s ready=%u role=%s term=%" PRIu64 " leader=%" PRIu64
            " commit=%" PRIu64 " applied=%" PRIu64 " last=%" PRIu64 " users=%" PRIu64
-           " snapshot_index=%" PRIu64 " snapshot_state=%s wal_full=%u\n",
+           " snapshot_index=%" PRIu64 " snapshot_state=%s wal_full=%u%s\n",
            is->node, (int)is->cluster.len, (const char *)is->cluster.at, is->ready,
            text_or_none(call_role_text(is->role)), is->term, is->leader, is->commit, is->applied,
            is->last, is->users, is->snapshot_index,
-           text_or_none(call_snapshot_text(is->snapshot_state)), is->wal_full & CALL_WAL_FULL);
+           text_or_none(call_snapshot_text(is->snapshot_state)), is->wal_full & CALL_WAL_FULL,
+           call_findings_show_trial(is->findings) ? " trial=1" : "");
     struct reader members = reader_of(is->members);
     while (reader_left(&members) > 0) {
         struct call_member member = call_member_read(&members);
@@ -59,6 +60,8 @@ static void print_json(const struct call_status_response *is)
                     bytes_of_text(text_or_none(call_snapshot_text(is->snapshot_state))));
     json_add_bool(&out, "wal_full", (is->wal_full & CALL_WAL_FULL) != 0);
     json_add_string(&out, "cluster_id", is->cluster_id);
+    if (call_findings_show_trial(is->findings))
+        json_add_bool(&out, "trial", true);
     json_begin(&out, "members", '[');
     for (struct reader members = reader_of(is->members); reader_left(&members) > 0;) {
         struct call_member member = call_member_read(&members);
@@ -79,7 +82,7 @@ static void print_json(const struct call_status_response *is)
 enum ctl_exit ctl_status(const struct ctl_arguments *arguments)
 {
     struct caller caller;
-    struct call call = {.kind = CALL_STATUS, .status = {.call = 1}};
+    struct call call = {.kind = CALL_STATUS, .status = {.call = CALL_WANTS_FINDINGS}};
     int result = caller_open(&caller, arguments->socket);
     if (result == 0)
         result = caller_ask(&caller, call, CALL_STATUS_RESPONSE, &call);

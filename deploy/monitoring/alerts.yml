@@ -44,7 +44,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: the cluster's id has changed"
           description: "Hosts that lose their volumes found a new, empty cluster. It is ready, but refuses every provider."
-          action: "Mount the old volumes, or [restore](docs/operate/backup.md) a backup with the old id in its name. After a restore,
+          action: "Mount the old volumes, or [restore](docs/operate/restore.md) a backup with the old id in its name. After a restore,
             silence this alert for a day."
       - alert: RollcallErrors
         expr: |

@@ -63,6 +63,13 @@ int64_t backup_read_file(void *context, uint8_t *buffer, size_t len);
  * begins with (boot_restore.c); `rollcallctl restore` puts it there, and the node removes it.
  */
 #define BACKUP_RESTORE_NAME "restore"
+/*
+ * Two records are written before that file, and stay. The first has the lines `time=` and
+ * `predecessor=`, from which deploy/backup learns which cluster this one replaces. The second is
+ * empty, and makes the node a trial (calls/workers.h).
+ */
+#define BACKUP_RESTORED_NAME "restored"
+#define BACKUP_TRIAL_NAME    "trial"
 
 /*
  * Opens and loads a file or pipe by its path; `-` is standard input. The reader is done afterwards,

@@ -9,7 +9,10 @@
  * - peer_certificate: the certificate for other nodes is invalid, or expires within 21 days.
  * - backups_off: a single host takes no scheduled backups.
  * - backup_late: a backup is 10 minutes overdue. The first is due at the node's start.
- * - backup_uncopied: backups have waited 30 minutes for their copy.
+ * - backup_uncopied: the first copy has failed, or backups have waited 30 minutes for theirs.
+ * - backup_foreign: this cluster's folder of the remote has backups with another cluster id.
+ * - cluster_replaced: the remote has a cluster that was restored to replace this one.
+ * - restore_key: the container still has ROLLCALL_RESTORE_KEY.
  * - sender: there are endpoints, and the sender is down or hangs.
  * - webhooks_late: an event has waited 15 minutes, also at a paused endpoint.
  * - webhooks_paused: a restore has paused an endpoint.
@@ -170,15 +173,43 @@ static void check_backup_late(struct exam *exam)
     }
 }
 
+/* Without scheduled backups no copy runs, so nothing would ever end the last copy's findings. */
+static void report_copy_finding(struct exam *exam, const char *sentence)
+{
+    if (exam->now->host.backup_interval_s != 0)
+        report(exam, "%s", sentence);
+}
+
 static void check_backup_uncopied(struct exam *exam)
 {
     const struct doctor_host *host = &exam->now->host;
     uint64_t since_s = host->uncopied_since_s;
+    if (host->copy.uncopied[0] != '\0') {
+        report_copy_finding(exam, host->copy.uncopied);
+        return;
+    }
     if (host->backup_interval_s == 0 || since_s == 0)
         return;
     uint64_t waited_s = host->now_s > since_s ? host->now_s - since_s : since_s - host->now_s;
     report(exam, "Backups have waited %" PRIu64 " minutes for their copy.", waited_s / 60);
     exam->is_early = waited_s <= DOCTOR_UNCOPIED_S;
+}
+
+static void check_backup_foreign(struct exam *exam)
+{
+    report_copy_finding(exam, exam->now->host.copy.foreign);
+}
+
+static void check_cluster_replaced(struct exam *exam)
+{
+    report_copy_finding(exam, exam->now->host.copy.replaced);
+}
+
+static void check_restore_key(struct exam *exam)
+{
+    if (exam->now->host.has_restore_key)
+        report(exam, "ROLLCALL_RESTORE_KEY is still set, so whoever reads this host's settings can "
+                     "decrypt the backups.");
 }
 
 /* --- webhooks --------------------------------------------------------------------------------- */
@@ -213,25 +244,33 @@ static void check_webhooks_paused(struct exam *exam)
 static const struct check {
     const char *name;
     void (*run)(struct exam *exam);
+    bool not_in_trial; /* It checks something that a trial leaves out on purpose. */
 } checks[] = {
-    [DOCTOR_LEADER] = {"leader", check_leader},
-    [DOCTOR_MEMBER] = {"member", check_member},
-    [DOCTOR_DISK] = {"disk", check_disk},
-    [DOCTOR_LOG] = {"log", check_log},
-    [DOCTOR_REDIS] = {"redis", check_redis},
-    [DOCTOR_PEER_CERTIFICATE] = {"peer_certificate", check_peer_certificate},
-    [DOCTOR_BACKUPS_OFF] = {"backups_off", check_backups_off},
-    [DOCTOR_BACKUP_LATE] = {"backup_late", check_backup_late},
-    [DOCTOR_BACKUP_UNCOPIED] = {"backup_uncopied", check_backup_uncopied},
-    [DOCTOR_SENDER] = {"sender", check_sender},
-    [DOCTOR_WEBHOOKS_LATE] = {"webhooks_late", check_webhooks_late},
-    [DOCTOR_WEBHOOKS_PAUSED] = {"webhooks_paused", check_webhooks_paused},
-    [DOCTOR_SETTINGS] = {"settings", NULL},
-    [DOCTOR_TOKENS] = {"tokens", NULL},
-    [DOCTOR_HTTPS_CERTIFICATE] = {"https_certificate", NULL},
+    [DOCTOR_LEADER] = {"leader", .run = check_leader},
+    [DOCTOR_MEMBER] = {"member", .run = check_member},
+    [DOCTOR_DISK] = {"disk", .run = check_disk},
+    [DOCTOR_LOG] = {"log", .run = check_log},
+    [DOCTOR_REDIS] = {"redis", .run = check_redis},
+    [DOCTOR_PEER_CERTIFICATE] = {"peer_certificate", .run = check_peer_certificate},
+    [DOCTOR_BACKUPS_OFF] = {"backups_off", .run = check_backups_off, .not_in_trial = true},
+    [DOCTOR_BACKUP_LATE] = {"backup_late", .run = check_backup_late},
+    [DOCTOR_BACKUP_UNCOPIED] = {"backup_uncopied", .run = check_backup_uncopied,
+                                .not_in_trial = true},
+    [DOCTOR_BACKUP_FOREIGN] = {"backup_foreign", .run = check_backup_foreign, .not_in_trial = true},
+    [DOCTOR_CLUSTER_REPLACED] = {"cluster_replaced", .run = check_cluster_replaced,
+                                 .not_in_trial = true},
+    [DOCTOR_RESTORE_KEY] = {"restore_key", .run = check_restore_key},
+    [DOCTOR_SENDER] = {"sender", .run = check_sender, .not_in_trial = true},
+    [DOCTOR_WEBHOOKS_LATE] = {"webhooks_late", .run = check_webhooks_late, .not_in_trial = true},
+    [DOCTOR_WEBHOOKS_PAUSED] = {"webhooks_paused", .run = check_webhooks_paused,
+                                .not_in_trial = true},
+    [DOCTOR_SETTINGS] = {"settings", .run = NULL},
+    [DOCTOR_TOKENS] = {"tokens", .run = NULL},
+    [DOCTOR_HTTPS_CERTIFICATE] = {"https_certificate", .run = NULL},
 };
 _Static_assert(ARRAY_LEN(checks) == DOCTOR_KINDS, "each kind has its row");
-_Static_assert((DOCTOR_CAUSE_BYTES + 32) * DOCTOR_SETTINGS <= CALL_FINDINGS_BYTES_MAX, "all fit");
+_Static_assert((DOCTOR_CAUSE_BYTES + 32) * (DOCTOR_SETTINGS + 1) <= CALL_FINDINGS_BYTES_MAX,
+               "all fit");
 
 const char *doctor_kind_name(enum doctor_kind kind)
 {
@@ -267,7 +306,8 @@ void doctor_examine(struct doctor *doctor, const struct doctor_facts *facts)
     for (unsigned kind = 0; kind < DOCTOR_KINDS; kind++) {
         struct doctor_finding *finding = &doctor->finding[kind];
         struct exam exam = {.now = facts, .before = &doctor->before, .cause = finding->cause};
-        bool is_ignored = (doctor->ignored & 1u << kind) != 0;
+        bool is_ignored =
+            (doctor->ignored & 1u << kind) != 0 || (facts->is_trial && checks[kind].not_in_trial);
         bool was_seen = finding->cause[0] != '\0';
         finding->cause[0] = '\0';
         if (!is_ignored && checks[kind].run != NULL)
@@ -283,11 +323,11 @@ void doctor_examine(struct doctor *doctor, const struct doctor_facts *facts)
 
 void doctor_review(struct doctor *doctor, const struct doctor_facts *facts)
 {
-    struct doctor trial = *doctor;
-    doctor_examine(&trial, facts);
+    struct doctor next = *doctor;
+    doctor_examine(&next, facts);
     for (unsigned kind = 0; kind < DOCTOR_KINDS; kind++) {
-        if (trial.finding[kind].cause[0] == '\0')
-            doctor->finding[kind] = trial.finding[kind];
+        if (next.finding[kind].cause[0] == '\0')
+            doctor->finding[kind] = next.finding[kind];
     }
     for (uint32_t i = 0; i < doctor->before.members; i++) {
         if (!is_unreachable(facts, doctor->before.unreachable[i]))
@@ -304,8 +344,14 @@ bool doctor_has_faults(const struct doctor *doctor)
     return false;
 }
 
-void doctor_put_findings(const struct doctor *doctor, struct writer *out)
+void doctor_put_findings(const struct doctor *doctor, bool is_trial, struct writer *out)
 {
+    if (is_trial) {
+        struct call_finding notice = {.kind = bytes_of_text(CALL_FINDING_TRIAL),
+                                      .state = CALL_FINDING_OK,
+                                      .cause = bytes_of_text(DOCTOR_TRIAL_TEXT)};
+        call_finding_encode(out, &notice);
+    }
     for (unsigned kind = 0; kind < DOCTOR_SETTINGS; kind++) {
         struct call_finding finding = {.kind = bytes_of_text(checks[kind].name),
                                        .state = (uint8_t)doctor->finding[kind].state,

@@ -10,6 +10,7 @@
 #ifndef ROLLCALL_NODE_DOCTOR_H
 #define ROLLCALL_NODE_DOCTOR_H
 
+#include "raft/node/copy_findings.h"
 #include "raft/wire/call.h"
 
 /* A test compares these thresholds with deploy/monitoring/alerts.yml. */
@@ -19,7 +20,11 @@
 #define DOCTOR_UNCOPIED_S        1800u
 #define DOCTOR_WEBHOOK_WAIT_S    900u
 
-#define DOCTOR_CAUSE_BYTES       256u
+#define DOCTOR_CAUSE_BYTES       (COPY_FINDING_BYTES_MAX + 1)
+
+#define DOCTOR_TRIAL_TEXT                                                                         \
+    "This cluster is a trial of a restore. It takes no further nodes, delivers no webhook, runs " \
+    "no source, and copies no backup."
 
 enum doctor_kind {
     DOCTOR_LEADER,
@@ -31,6 +36,9 @@ enum doctor_kind {
     DOCTOR_BACKUPS_OFF,
     DOCTOR_BACKUP_LATE,
     DOCTOR_BACKUP_UNCOPIED,
+    DOCTOR_BACKUP_FOREIGN,
+    DOCTOR_CLUSTER_REPLACED,
+    DOCTOR_RESTORE_KEY,
     DOCTOR_SENDER,
     DOCTOR_WEBHOOKS_LATE,
     DOCTOR_WEBHOOKS_PAUSED,
@@ -49,10 +57,13 @@ struct doctor_host {
     bool certificate_refused;
     uint32_t backup_interval_s;
     uint64_t backed_up_s, uncopied_since_s;
+    struct copy_findings copy;
+    bool has_restore_key;
 };
 
 struct doctor_facts {
     struct doctor_host host;
+    bool is_trial;
     bool has_leader, is_ready, majority_empty;
     uint32_t members;
     uint64_t unreachable[CALL_MEMBERS_MAX]; /* for each node: its id if unreachable, else 0 */
@@ -92,6 +103,6 @@ void doctor_examine(struct doctor *doctor, const struct doctor_facts *facts);
 void doctor_review(struct doctor *doctor, const struct doctor_facts *facts);
 bool doctor_has_faults(const struct doctor *doctor);
 /* Writes a call_finding for each check of the node: at most CALL_FINDINGS_BYTES_MAX. */
-void doctor_put_findings(const struct doctor *doctor, struct writer *out);
+void doctor_put_findings(const struct doctor *doctor, bool is_trial, struct writer *out);
 
 #endif

@@ -388,6 +388,8 @@ static int open_log(struct node *node)
 static struct doctor_host host_facts(void *context)
 {
     const struct node *node = context;
+    /* The container's entry passes on only this fact, and not the key. */
+    const char *key_is_set = getenv("DEPLOY_RESTORE_KEY_IS_SET");
     struct statvfs disk;
     if (fstatvfs(node->disk.directory, &disk) != 0)
         disk = (struct statvfs){0};
@@ -402,6 +404,8 @@ static struct doctor_host host_facts(void *context)
             node->config.backup_dir[0] != '\0' ? node->config.backup_interval_s : 0,
         .backed_up_s = backup_last_success_s(node->disk.directory),
         .uncopied_since_s = backup_uncopied_since_s(node->disk.directory),
+        .copy = copy_findings_read(node->disk.directory),
+        .has_restore_key = key_is_set != NULL && strcmp(key_is_set, "yes") == 0,
     };
 }
 
@@ -491,6 +495,7 @@ static int start_rest(struct node *node)
         .host_facts = host_facts,
         .doctor_interval_ms = node->config.doctor_interval_ms,
         .doctor_ignored = node->config.doctor_ignored,
+        .is_trial = node->is_trial,
         .context = node,
     };
     if (getrandom(&workers.random, sizeof(workers.random), 0) < 0)

@@ -66,6 +66,7 @@ struct node {
     struct wal_recovered recovered;
     struct fsm *loading;
     struct restore restore;
+    bool is_trial;
     bool load_asked;
     uint64_t load_ms;  /* when to ask again a Redis that refused */
     char refusal[300]; /* what was said last of a Redis that is waited for, or saves nothing */

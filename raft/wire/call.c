@@ -324,6 +324,16 @@ bool call_finding_next(struct reader *in, struct call_finding *ret_finding)
     return !in->bad;
 }
 
+bool call_findings_show_trial(struct bytes findings)
+{
+    struct reader in = reader_of(findings);
+    for (struct call_finding finding; call_finding_next(&in, &finding);) {
+        if (bytes_equal(finding.kind, bytes_of_text(CALL_FINDING_TRIAL)))
+            return true;
+    }
+    return false;
+}
+
 void call_print(struct writer *out, const struct call *value)
 {
     switch (value->kind) {

@@ -263,7 +263,9 @@
 
 /* The result of one check of node/doctor.h. `state`: enum call_finding_state. */
 #define CALL_FINDING_FIELDS(F) F(bytes, kind) F(u8, state) F(bytes, cause)
-#define CALL_FINDINGS_BYTES_MAX 4096u
+#define CALL_FINDINGS_BYTES_MAX 6144u
+/* A trial adds a finding of this kind, which is no problem. Released programs can read that. */
+#define CALL_FINDING_TRIAL "trial"
 
 #define CALL_ROLES(R) \
     R(CALL_FOLLOWER, 1, "follower") R(CALL_CANDIDATE, 2, "candidate") R(CALL_LEADER, 3, "leader")
@@ -347,6 +349,7 @@ struct call_member call_member_read(struct reader *in);
 /* The same for findings. The reader returns false at the end, or if it becomes bad. */
 void call_finding_encode(struct writer *out, const struct call_finding *finding);
 bool call_finding_next(struct reader *in, struct call_finding *ret_finding);
+bool call_findings_show_trial(struct bytes findings);
 
 /* One line for people. */
 void call_print(struct writer *out, const struct call *value);

@@ -21,7 +21,8 @@
     R(CALL_FROZEN,   11, "this directory is frozen, so it takes no writes for now") \
     R(CALL_REMOVED,  12, "this node was removed from the cluster") \
     R(CALL_DISK_STALLED, 13, "the disk of the node is too slow or hangs") \
-    R(CALL_LOG_BUSY, 14, "the cluster is busy with other writes")
+    R(CALL_LOG_BUSY, 14, "the cluster is busy with other writes") \
+    R(CALL_TRIAL,    15, "this cluster is a trial of a restore, so it runs no source")
 /* clang-format on */
 
 #define CALL_ENUM_VALUE(name, number, text) name = number,

@@ -16,7 +16,7 @@ tests:
             exp_annotations:
               summary: "emptied: the cluster's id has changed"
               description: "Hosts that lose their volumes found a new, empty cluster. It is ready, but refuses every provider."
-              action: "Mount the old volumes, or [restore](docs/operate/backup.md) a backup with the old id in its name. After a restore,
+              action: "Mount the old volumes, or [restore](docs/operate/restore.md) a backup with the old id in its name. After a restore,
                 silence this alert for a day."
       - {eval_time: 25h, alertname: RollcallClusterIdChanged}
   - name: a monitor that gets 503 from /doctor is no failing client

@@ -156,6 +156,8 @@ function show(answers) {
   setText($('cluster-name'), view.cluster);
   const [mood, text] = sentence(view);
   const reasons = problems();
+  if (view.trial)
+    reasons.unshift('This is a trial of a restore. It delivers no webhook, runs no source, and copies no backup.');
   tell(mood === 'good' && reasons.length > 0 ? 'warn' : mood, text, reasons);
   showNodes(view);
   from($('nodes'), answer);

@@ -224,6 +224,8 @@ static void answer_cluster(struct exchange *x, const struct call_status_response
     json_add_u64(&out, "index", s->snapshot_index);
     json_add_string(&out, "state", bytes_of_text(snapshot != NULL ? snapshot : "unknown"));
     json_end(&out, '}');
+    if (call_findings_show_trial(s->findings))
+        json_add_bool(&out, "trial", true);
     bool problems_good = add_problems(&out, s->findings);
     bool members_good = add_members(&out, s->members);
     json_end(&out, '}');

@@ -222,6 +222,10 @@ void respond_denial(struct exchange *x, uint64_t index, uint8_t denial)
 
 void respond_refusal(struct exchange *x, struct node_refusal refusal)
 {
+    if (refusal.reason == CALL_TRIAL) { /* Another try would not help. */
+        respond_problem(x, PROBLEM_CONFLICT, refusal.why);
+        return;
+    }
     char detail[256];
     snprintf(detail, sizeof(detail), "%s; nothing was executed, try again", refusal.why);
     bool limited = refusal.reason == CALL_LIMIT || refusal.reason == CALL_FROZEN ||

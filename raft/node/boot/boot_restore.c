@@ -90,7 +90,8 @@ static int refuse_misplaced(const struct node *node)
             continue;
         fprintf(stderr,
                 "rollcall-node: %s/%s/" BACKUP_RESTORE_NAME
-                " was restored into the wrong folder: move it into %s, or delete it to start "
+                " was restored into the wrong folder: move it into %s, with the files `restored` "
+                "and `trial` if they are beside it, or delete it to start "
                 "without users\n",
                 node->config.dir, folders[i], node->config.dir);
         return -EBADMSG;
@@ -98,18 +99,56 @@ static int refuse_misplaced(const struct node *node)
     return 0;
 }
 
+/* After an interrupted restore, an empty cluster would pass for the successor of the backup's. */
+static int refuse_interrupted(const struct node *node)
+{
+    if (exists(node, ".", HARD_STATE_FILE) || !exists(node, ".", BACKUP_RESTORED_NAME))
+        return 0;
+    fprintf(stderr,
+            "rollcall-node: %s/" BACKUP_RESTORED_NAME
+            " records a restore whose data is missing: if `rollcallctl restore` was interrupted, "
+            "repeat it with an empty folder; otherwise delete that file\n",
+            node->config.dir);
+    return -EBADMSG;
+}
+
+/* Only this node's folder has the marker, so any other node of a trial would deliver webhooks. */
+static int find_trial(struct node *node)
+{
+    if (faccessat(node->disk.directory, BACKUP_TRIAL_NAME, F_OK, 0) != 0 && errno == ENOENT)
+        return 0;
+    if (node->config.member_count > 1 || node->config.join[0] != '\0') {
+        fprintf(stderr,
+                "rollcall-node: %s holds a trial, which runs on one node: start it without other "
+                "nodes in --members (ROLLCALL_MEMBERS) or --join (ROLLCALL_JOIN), or restore "
+                "without --trial\n",
+                node->config.dir);
+        return -EINVAL;
+    }
+    node->is_trial = true;
+    log_event("trial", "text=\"%s\"", DOCTOR_TRIAL_TEXT);
+    return 0;
+}
+
 int boot_restore_find(struct node *node)
 {
     struct restore *restore = &node->restore;
     struct backup_reader reader;
-    if (faccessat(node->disk.directory, BACKUP_RESTORE_NAME, F_OK, 0) != 0)
-        return errno == ENOENT ? refuse_misplaced(node) : complain(node, -errno, strerror(errno));
+    int result = find_trial(node);
+    if (result != 0)
+        return result;
+    if (faccessat(node->disk.directory, BACKUP_RESTORE_NAME, F_OK, 0) != 0) {
+        if (errno != ENOENT)
+            return complain(node, -errno, strerror(errno));
+        result = refuse_misplaced(node);
+        return result != 0 ? result : refuse_interrupted(node);
+    }
     if (node->config.join[0] != '\0')
         return complain(node, -EINVAL,
                         "a restored node begins a new cluster, so it cannot --join another one");
     struct state *state = state_new(STATE_ANSWERS_MAX);
     struct fsm *fsm = state_fsm(state, &legacy_ops);
-    int result = backup_load_file(&reader, node->disk.directory, BACKUP_RESTORE_NAME, fsm);
+    result = backup_load_file(&reader, node->disk.directory, BACKUP_RESTORE_NAME, fsm);
     if (result == 0 && strcmp(reader.name, node->config.cluster) != 0) {
         snprintf(reader.text, sizeof(reader.text),
                  "it is for cluster '%s': start with this ROLLCALL_CLUSTER", reader.name);

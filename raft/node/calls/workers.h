@@ -50,6 +50,12 @@ struct workers_options {
     /* For the doctor, which never examines if this is NULL. */
     struct doctor_host (*host_facts)(void *context);
     uint32_t doctor_interval_ms, doctor_ignored;
+    /*
+     * A trial is a restored copy that runs beside the real cluster, and must not act in its place.
+     * Its sender gets no events, no run of a source begins, and no node is added. The replicated
+     * state does not know of this, so a trial's backup restores like any other.
+     */
+    bool is_trial;
     void *context;
 };
 

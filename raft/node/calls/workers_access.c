@@ -102,6 +102,14 @@ static bool is_frozen(const struct state_view *view, const struct open_call *ope
            !state_answered(state_of(fsm), &open->write.request, NULL, &answer);
 }
 
+static bool begins_run_in_trial(const struct open_call *open)
+{
+    struct users_command command;
+    return open->connection->workers->options.is_trial && open->kind == OPEN_WRITE &&
+           users_command_decode(open->write.command, &command) == 0 &&
+           command.kind == USERS_ADMIN && command.admin.verb == ADMIN_BEGIN_RUN;
+}
+
 static void await_state(struct open_call *open, bool stale, uint64_t min_index)
 {
     struct workers *workers = open->connection->workers;
@@ -312,6 +320,8 @@ void workers_advance(struct open_call *open)
         await_state(open, false, 0);
     } else if (denial != DENIAL_NONE && !(lenient && denial == DENIAL_DIRECTORY)) {
         deny(open, view->index, denial, &grant);
+    } else if (begins_run_in_trial(open)) {
+        workers_refuse_call(open, CALL_TRIAL);
     } else if (frozen) {
         workers_refuse_call(open, CALL_FROZEN);
     } else if (open->pinned && is_leaderless(open)) {
@@ -507,7 +517,7 @@ bool workers_open_call(struct worker_connection *connection, struct frame frame)
     uint64_t number = open->number;
     open->connection = connection;
     if (open->kind == OPEN_WRITE && scope_is_empty(open->scope) && !open->write.shows &&
-        !awaits_format(replica, open)) {
+        !awaits_format(replica, open) && !begins_run_in_trial(open)) {
         propose(replica, workers_client(connection, number), open->write);
         free(open);
     } else if (!workers_add_call(open, bytes_of_text(FAIR_UNCHECKED))) {

@@ -82,7 +82,7 @@ static void on_status(struct worker_connection *connection, const struct call_st
     uint8_t store[CALL_FINDINGS_BYTES_MAX];
     struct writer findings = writer_of(store, sizeof(store));
     if ((asked->call & CALL_WANTS_FINDINGS) != 0)
-        doctor_put_findings(&connection->workers->doctor, &findings);
+        doctor_put_findings(&connection->workers->doctor, options->is_trial, &findings);
     assert(!out.bad && !findings.bad);
     unsigned wal = (status.wal_full ? CALL_WAL_FULL : 0) |
                    (status.wal_stalled ? CALL_WAL_STALLED : 0) |
@@ -111,11 +111,25 @@ static void on_status(struct worker_connection *connection, const struct call_st
                             .findings = writer_bytes(&findings)},
     };
     const struct worker_connection *sender = connection->workers->sender;
-    if (connection->wants_to_send && sender != NULL && sender != connection)
-        call.status_response.role = CALL_FOLLOWER; /* A second sender stands by. */
+    bool is_second = sender != NULL && sender != connection;
+    if (connection->wants_to_send && (is_second || options->is_trial))
+        call.status_response.role = CALL_FOLLOWER; /* This makes the sender stand by. */
     size_t variable_bytes =
         sizeof(id) + strlen(options->cluster) + strlen(options->address) + writer_len(&out);
     workers_send(connection, &call, variable_bytes + writer_len(&findings));
+}
+
+static void refuse_member_of_trial(struct worker_connection *connection, uint64_t call)
+{
+    uint8_t encoded[CHANGE_RESPONSE_BYTES_MAX];
+    struct writer out = writer_of(encoded, sizeof(encoded));
+    struct change_response response = {
+        .outcome = CHANGE_REFUSED,
+        .text = bytes_of_text("this cluster is a trial, which takes no further nodes; to keep its "
+                              "data, take a backup, and restore that without --trial"),
+    };
+    change_response_encode(&out, &response);
+    workers_changed(connection->workers, workers_client(connection, call), writer_bytes(&out));
 }
 
 /* False for what is no command. */
@@ -124,6 +138,11 @@ static bool on_change(struct worker_connection *connection, const struct call_ch
     struct change change;
     if (change_decode(asked->change, &change) != 0)
         return false;
+    bool adds_node = change.kind == CHANGE_ADD || change.kind == CHANGE_REPLACE;
+    if (adds_node && connection->workers->options.is_trial) {
+        refuse_member_of_trial(connection, asked->call);
+        return true;
+    }
     replica_change(connection->workers->options.replica, workers_client(connection, asked->call),
                    &change);
     return true;

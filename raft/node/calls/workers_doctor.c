@@ -25,6 +25,7 @@ static struct doctor_facts gather(const struct workers *workers)
     struct replica_status status = replica_status(options->replica);
     struct doctor_facts facts = {
         .host = options->host_facts(options->context),
+        .is_trial = options->is_trial,
         .has_leader = status.raft.leader_known,
         .is_ready = status.ready,
         .majority_empty = status.majority_empty,

@@ -122,7 +122,7 @@ static bool is_outdated(struct worker_connection *connection, const struct call_
         return false;
     connection->wants_to_send = true;
     workers->sender = workers->sender != NULL ? workers->sender : connection;
-    return workers->sender != connection ||
+    return workers->options.is_trial || workers->sender != connection ||
            replica_view(replica)->counters.webhooks_changed > ask->events.revision ||
            replica_status(replica).raft.role != RAFT_LEADER;
 }
