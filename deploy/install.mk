@@ -16,7 +16,8 @@ install: all ## into DESTDIR and PREFIX
 	install -D -m 755 -t $(DESTDIR)$(PREFIX)/bin $(PROGRAMS)
 	install -D -m 755 -t $(SHARE)/deploy deploy/local deploy/node deploy/edge deploy/pause deploy/rotate deploy/certbot-hook \
 	  deploy/packages deploy/backup
-	install -D -m 644 -t $(SHARE)/deploy $(addprefix deploy/,parts.sh remote.sh logrotate.conf redis.conf rollcall.conf)
+	install -D -m 644 -t $(SHARE)/deploy $(addprefix deploy/,parts.sh logrotate.conf redis.conf rollcall.conf)
+	install -D -m 644 -t $(SHARE)/deploy/backups $(wildcard deploy/backups/*.sh)
 	install -D -m 755 -t $(DESTDIR)$(PREFIX)/share/doc/rollcall/examples $(wildcard deploy/examples/*.py) deploy/examples/from-polis
 	install -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/rollcall/examples deploy/examples/clusters.conf
 	for file in $(EXAMPLE_SOURCE:deploy/%=%); do \

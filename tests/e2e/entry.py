@@ -75,10 +75,11 @@ def refused(variables: Variables, *texts: str) -> str:
     return log
 
 
-def execute(variables: Variables, *arguments: str) -> str:
-    done = subprocess.run([*ENTRY, *arguments], env=BASE | variables, text=True,
+def execute(variables: Variables, *arguments: str, text: str = "", code: int = 0) -> str:
+    """Runs a verb with `text` as its input, and requires the exit code."""
+    done = subprocess.run([*ENTRY, *arguments], env=BASE | variables, text=True, input=text,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-    assert done.returncode == 0, done.stdout
+    assert done.returncode == code, done.stdout
     return done.stdout
 
 

@@ -73,7 +73,7 @@ def silent() -> None:
 
 
 def wrong_settings() -> None:
-    advice = newer.name, "ROLLCALL_RESTORE=rollcall ROLLCALL_CLUSTER=rollcall-2"
+    advice = newer.name, "ROLLCALL_RESTORE=rollcall\n    ROLLCALL_CLUSTER=rollcall-2"
     assert older.name not in refused(HOST | {"ROLLCALL_ADMIN_TOKEN": ""}, *advice)
     refused(HOST | {"ROLLCALL_CLUSTER": "new"}, *advice)
     refused(RESTORE | {"ROLLCALL_CLUSTER": "rollcall"}, "a name without backups", *advice)
@@ -95,7 +95,7 @@ def cluster_folder() -> None:
                 "outside a cluster's folder", newer.name)
     # Copies from before the remote was set do not prevent a restore.
     shell(f"cp {older} far")
-    refused(HOST, "ROLLCALL_RESTORE=rollcall ")
+    refused(HOST, "ROLLCALL_RESTORE=rollcall\n")
 
 
 def line_ends() -> None:
@@ -116,7 +116,7 @@ def interrupted() -> None:
     os.killpg(entry.pid, signal.SIGKILL)
     entry.wait()
     shell("flock data/node/.container true")
-    # A later kill would have left this.
+    # A later kill of release 0.8.0 would have left this.
     shell(f"cd data/node && install -d -o {USER} restoring && touch restoring/{{lock,restore}}")
     refused(HOST, "has backups")
     assert restores_ann(RESTORE)
@@ -131,18 +131,19 @@ def trial() -> None:
     shell("diff -r original far/rollcall")
     lose_volumes()
     assert restores_ann(RESTORE)
-    assert "another cluster has a later backup: trial/" in LOG.read_text()
+    assert "rollcall had been replaced by trial" in LOG.read_text()
 
 
 def left_set() -> None:
     with serving(RESTORE, until="backup: copied"):
         add("Bob")
-        assert "AGE-SECRET" not in shell("cat /proc/$(cat data/node/raft.pid)/environ entry.log")
+        seen = shell("cat /proc/$(cat data/node/raft.pid)/environ entry.log")
+        assert "AGE-SECRET" not in seen and "DEPLOY_RESTORE_KEY_IS_SET=yes" in seen
     # A volume with data starts without the remote.
     with serving(RESTORE | {"RCLONE_CONFIG_VAULT_TYPE": "broken"}, until="KEY is still set"):
         assert has("Bob")
     lose_volumes()
-    refused(RESTORE, "ROLLCALL_RESTORE=rollcall-2 ROLLCALL_CLUSTER=rollcall-3")
+    refused(RESTORE, "ROLLCALL_RESTORE=rollcall-2\n    ROLLCALL_CLUSTER=rollcall-3")
 
 
 def member() -> None:

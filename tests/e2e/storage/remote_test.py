@@ -2,12 +2,16 @@
 # test: remote/thinning_never_removes_the_newest_backup own_series by_days lost_folder wrong_clock
 # test: remote/a_failed_copy_removes_and_hides_nothing
 #   settings interrupted failed_deletion another_cluster
+# test: remote/copies_are_verified_and_leave_their_findings
+#   first_copy successor record verify lost_without_remote refused_acl
 """deploy/backup with rclone and a folder as remote. The arguments name the functions to run."""
 import os
 import shlex
 import subprocess
 import sys
+import threading
 import time
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 from harness import STACK, shell
@@ -30,6 +34,11 @@ def back_up(variables: str = "", option: str = "--and-copy", code: int = 0) -> s
 
 def serials(folder: Path = FAR) -> list[int]:
     return sorted(int(path.name.split("-")[3]) for path in folder.glob("rollcall-*"))
+
+
+def findings() -> dict[str, str]:
+    lines = shell("cat node-1/wal/copy-findings 2>/dev/null || true").splitlines()
+    return dict(line.split(" ", 1) for line in lines)
 
 
 def plant(serial: int, days_ago: int) -> Path:
@@ -117,11 +126,112 @@ def another_cluster() -> None:
     for folder in NEAR, FAR:
         folder.mkdir(parents=True)
         (folder / FOREIGN).touch()
-    same(back_up().count(f"another cluster, up to {FOREIGN}"), 2)
+    same(back_up().count(f"another cluster, up to {FOREIGN}"), 1)
     assert "warning" not in back_up(option="")
+    deleting_ends("backup_foreign")
+
+
+def deleting_ends(kind: str) -> None:
+    back_up(option="--copy")
+    shell("rm far/" + findings()[kind].split()[-1].rstrip("."))
+    back_up(option="--copy")
+    same(findings(), {})
+
+
+def first_copy() -> None:
+    broken = "ROLLCALL_BACKUP_KEEP=1 RCLONE_CONFIG_VAULT_TYPE=broken"
+    back_up(broken, code=1)
+    same(list(findings()), ["backup_uncopied"])
+    back_up(option="--copy")
+    back_up(broken, code=1)  # This also removes the only receipt.
+    same(findings(), {})
+    back_up("ROLLCALL_BACKUP_REMOTE=typo:far", "--copy", code=1)
+    same(list(findings()), ["backup_uncopied"])
+
+
+def successor() -> None:
+    back_up()
+    own = next(NEAR.glob("rollcall-*")).name.split("-")[1]
+    for name, predecessor in ("unrelated", "a" * 12), ("next", own):
+        path = f"{name}/rollcall-{'b' * 12}-1.restored"
+        shell(f"mkdir far/{name} && echo {path} 20200101T000000Z {predecessor} end >far/{path}")
+    deleting_ends("cluster_replaced")
+
+
+def record() -> None:
+    (WAL / "restored").write_text(f"time=20200101T000000Z\npredecessor={'a' * 32}\n")
+    for _ in range(2):
+        back_up()
+        [path] = FAR.glob("*.restored")
+        same(path.read_text().split()[1:], ["20200101T000000Z", "a" * 12, "end"])
+        path.unlink()
+
+
+def verify() -> None:
+    shell("age-keygen -o other && age-keygen -o key && sed 's/$/\r/' key | iconv -t UTF-16 >saved")
+    keyed = "ROLLCALL_BACKUP_RECIPIENTS=" + shell("age-keygen -y key").strip()
+    assert "came back from" in back_up(keyed, "--verify <saved")
+    assert "does not decrypt" in back_up(keyed, "--verify <other", code=1)
+    assert "would be lost" in back_up("ROLLCALL_BACKUP_REMOTE=", "--verify", code=1)
+    assert "cannot be fetched" in back_up("RCLONE_DRY_RUN=true", "--verify", code=1)
+    assert not list(NEAR.glob(".*.fetched"))
+
+
+def lost_without_remote() -> None:
+    shell("mkdir far")
+    moving = "ROLLCALL_BACKUP_REMOTE= ROLLCALL_BACKUP_COPY='mv -t far'"
+    back_up(moving, "")
+    for lost in "near/*", "near node-1/wal/backup-serial":  # Release 0.8.0 had no such file.
+        shell(f"rm -r {lost} && mkdir -p near")
+        back_up(moving, "--copy")
+        assert (WAL / "uncopied").exists() and "saved" in back_up(moving, "--if-due")
+    back_up(moving, "--copy")
+    assert not (WAL / "uncopied").exists() and not back_up(moving, "--if-due")
+
+
+class Bucket(BaseHTTPRequestHandler):
+    """An S3 bucket that accepts one ACL, and may not be listed."""
+    protocol_version = "HTTP/1.1"
+    acl = ""
+
+    def answer(self, status: int, error: str = "") -> None:
+        body = f"<Error><Code>{error}</Code></Error>" if error else ""
+        self.send_response_only(status)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body.encode())
+
+    def do_HEAD(self) -> None:
+        self.answer(404)
+
+    def do_GET(self) -> None:
+        self.answer(403, "AccessDenied")
+
+    def do_PUT(self) -> None:
+        self.rfile.read(int(self.headers["Content-Length"]))
+        if self.headers.get("X-Amz-Acl", "private") == self.acl:
+            self.answer(200)
+        else:
+            self.answer(400, "AccessControlListNotSupported")
+
+
+def refused_acl() -> None:
+    server = ThreadingHTTPServer(("127.0.0.1", 0), Bucket)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    config = STACK / "rclone.conf"
+    config.write_text("[aws]\ntype = s3\nprovider = Other\nno_head = true\n"
+                      f"endpoint = http://127.0.0.1:{server.server_port}\n"
+                      "access_key_id = test\nsecret_access_key = test\n")
+    bucket = f"AWS_CA_BUNDLE= RCLONE_CONFIG={config} ROLLCALL_BACKUP_REMOTE=aws:bucket"
+    for acl in "private", "bucket-owner-full-control":
+        Bucket.acl = acl
+        back_up(bucket)
+        same(findings(), {})
+    shell("echo 'acl = private' >>rclone.conf")
+    assert "AccessControlListNotSupported" in back_up(bucket, code=1)
 
 
 for case in sys.argv[1:]:
-    shell("rm -rf near far node-1/wal/backup-serial")
+    shell("rm -rf near far node-1/wal/{backup-serial,copied-to,copy-findings,restored}")
     globals()[case]()
 print("passed")

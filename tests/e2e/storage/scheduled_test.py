@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -B
 # test: scheduled/backups_are_pruned_only_after_a_success
-#   settings mistyped_key pruning clock failures loop
+#   settings mistyped_key pruning clock failures loop sleeps early_signal
 # test: scheduled/backups_pause_after_a_failure_and_need_less_memory_than_their_size pauses memory
 # test: scheduled/backups_are_thinned_and_copied thinning copies no_tmp hanging_copy
 # test: scheduled/backups_survive_a_full_disk needs=mounts full_disk full_log shared_disk
@@ -210,6 +210,28 @@ def loop():
         process.terminate()
         process.communicate()
     same(process.returncode, 0)
+
+
+def sleeps() -> None:
+    """The loop's pauses double at once here, because its `sleep` only notes them."""
+    run()
+    make_older(STAMP, 60)
+    Path("slept").touch()
+    Path("instant").write_text("sleep() { echo $1 >>slept; }")
+    process = start(f"BASH_ENV=./instant exec {SCRIPT} --loop", interval_s=300)
+    try:
+        wait_until(lambda: len(Path("slept").read_text().split()) >= 8)
+    finally:
+        process.terminate()
+        process.communicate()
+    assert 128 < int(Path("slept").read_text().split()[7]) <= 240
+
+
+def early_signal() -> None:
+    """The signal comes before the copy has started anything in the background."""
+    run()
+    Path("signal").write_text("cksum() { kill $$; }")
+    same(run(f"BASH_ENV=./signal {SCRIPT} --copy", copy="true"), "")
 
 
 def thinning():

@@ -1,0 +1,77 @@
+# Downloads, decrypts and checks one backup, for a restore or for `verify`.
+#
+# The secret key stays in the variable `secret_key`, which is not exported, and leaves the shell only through pipes.
+# It must never be an argument of a program or part of a message, nor stand in a here-string, which may become a file.
+# shellcheck shell=bash disable=SC2154,SC2034 # the sourcing scripts share the variables
+
+# Reads a key file, and prints its keys. Editors add quotes, line ends, a byte order mark, or UTF-16.
+extract_keys() {
+    head -c 65536 | tr -d '\0' | tr '[:lower:]' '[:upper:]' | LC_ALL=C grep -aoE 'AGE-SECRET-KEY-1[A-Z0-9]+'
+}
+
+# Sets `secret_key` from standard input. Somebody at a terminal may paste the whole key file, with its comments.
+read_secret_key() {
+    local typed='' prompt='Secret key (AGE-SECRET-KEY-1…, not shown): '
+    if [ -t 0 ]; then
+        while [[ -z $typed || $typed == '#'* ]] && read -rsp "$prompt" typed; do prompt=''; done
+        echo >&2
+        secret_key=$(printf %s "$typed" | extract_keys)
+    else
+        secret_key=$(extract_keys)
+    fi
+    [ -n "$secret_key" ] || fail 'the backup is encrypted, but the input has no line AGE-SECRET-KEY-1…:' \
+        'type that line at a terminal, or give the key file as standard input'
+}
+
+# Prints what a command says on both outputs. Meanwhile a terminal shows for how long it has run.
+with_progress() { # what it does, command…
+    local began=$SECONDS text code
+    "${@:2}" 2>&1 | while :; do
+        IFS= read -rd '' -t 2 text
+        code=$?
+        printf %s "$text"
+        [ ! -t 2 ] || printf '\r\033[K' >&2
+        ((code != 1)) || break
+        [ ! -t 2 ] || printf '%s: %d s' "$1" $((SECONDS - began)) >&2
+    done
+    return "${PIPESTATUS[0]}"
+}
+
+download() { # CLUSTER/FILE, the file to write
+    local progress=()
+    [ ! -t 2 ] || progress=(--progress --stats-one-line)
+    say "fetching $1"
+    rm -rf -- "$2"
+    "${RCLONE[@]}" copyto "${progress[@]}" "$remote_top$1" "$2" </dev/null >&2 || return
+    [ ! -t 2 ] || echo >&2
+    [ -f "$2" ]
+}
+
+# Runs a command with a backup's plaintext as its input.
+with_plaintext() { # the backup's name, its file, command…
+    local -
+    set -o pipefail
+    if [[ $1 == *.age ]]; then
+        age --decrypt --identity <(echo "$secret_key") <"$2" | "${@:3}"
+    else
+        "${@:3}" <"$2"
+    fi
+}
+
+# Sets `index`, the last entry of the log that a backup holds, and `users`. After a failure, `fault` has the reason.
+check_backup() { # the backup's name, its file
+    local said
+    if said=$(with_progress 'checking the backup' with_plaintext "$1" "$2" rollcallctl check - --bounded) &&
+        [[ $said =~ \ index=([0-9]+).*\ users=([0-9]+) ]]; then
+        index=${BASH_REMATCH[1]} users=${BASH_REMATCH[2]}
+        return 0
+    fi
+    # What age says about a mistyped key may quote it.
+    if [[ $said == *@(no identity matched|malformed secret key|error at line)* ]]; then
+        fault="the key does not decrypt $1: give the secret key of one of its recipients"
+    else
+        echo "$said" >&2
+        fault="$1 is damaged, or from a newer release"
+    fi
+    return 1
+}

@@ -1,0 +1,78 @@
+# `deploy/backup --verify` proves the way back: it takes a backup, copies it, fetches that file from the remote,
+# decrypts it with the key from standard input, and checks it.
+#
+# Only a remote can be read back. With a copy command, or a folder on another disk, the local file is checked, and the
+# last line says so. Backups that stay on the log's disk fail.
+# shellcheck shell=bash disable=SC2154 # deploy/backup sets the variables
+
+# Exports the lines NAME=VALUE of a unit's EnvironmentFile. A value may be quoted, and is never run.
+export_settings() { # file
+    local line name value
+    [ -e "$1" ] || return 0
+    [ -r "$1" ] || fail "cannot read $1: run this as root"
+    while read -r line || [ -n "$line" ]; do
+        [[ $line =~ ^([A-Za-z_][A-Za-z0-9_]*)[[:blank:]]*=[[:blank:]]*(.*[^[:space:]])? ]] || continue
+        name=${BASH_REMATCH[1]} value=${BASH_REMATCH[2]}
+        case $value in
+        \'*\') value=${value:1:-1} ;;
+        \"*\") value=$(printf %s "${value:1:-1}" | sed -E 's/\\(["\\`$])/\1/g') ;;
+        *\\*) value=$(printf %s "$value" | sed -E 's/\\(.)/\1/g') ;;
+        esac
+        export "$name=$value"
+    done <"$1"
+}
+
+# On an installed host, the script starts again with the settings and the user of rollcall-backup-copy.service.
+enter_service() {
+    local owner group
+    if [ -z "$folder" ]; then
+        export_settings /etc/rollcall/rollcall.conf
+        export_settings /etc/rollcall/backup-copy.env
+        [[ ${ROLLCALL_BACKUP_DIR-} != /* ]] || exec "$here/backup" --verify
+    elif [[ $EUID -eq 0 && -d $log && ! -O $log ]]; then
+        read -r owner group < <(stat -Lc '%u %g' -- "$log")
+        exec env -C / -u XDG_CONFIG_HOME "HOME=$(getent passwd "$owner" | cut -d: -f6)" \
+            setpriv --reuid "$owner" --regid "$group" --init-groups -- "$here/backup" --verify
+    fi
+}
+
+# A set-up ends with this command, so the node may still be starting.
+await_node() {
+    local end=$((SECONDS + 20))
+    until (find_series) 2>/dev/null || ((SECONDS >= end)); do sleep 0.5; done
+}
+
+verify_remote() { # name
+    copy 1 || exit
+    fetched=$folder/.$series.fetched # The lock of copies is still held, and protects this file.
+    trap 'rm -f -- "$fetched"' EXIT
+    download "$cluster/$1" "$fetched" || fail "$1 was copied, but cannot be fetched: let the key of $remote_label read"
+    check_backup "$1" "$fetched" || fail "$fault"
+    ! has_rival || fail "the backup is readable, but \`rollcallctl doctor\` has a problem. $(cut -d' ' -f2- "$findings")"
+    say "verified $cluster/$1: it came back from $remote_label, and is readable (users: $users)"
+}
+
+verify_local() { # name
+    check_backup "$1" "$folder/$1" || fail "$fault"
+    if is_copying_on; then
+        copy 1 || exit
+    elif is_on_disk_of_log; then
+        fail "$folder/$1 is readable, but would be lost with the node's disk: set ROLLCALL_BACKUP_REMOTE"
+    fi
+    say "verified only the local file $folder/$1 (users: $users). Without ROLLCALL_BACKUP_REMOTE, fetch and check" \
+        'the copy at your other site yourself'
+}
+
+verify() {
+    ! is_trial || fail 'this node is a trial, which copies no backups: verify the real cluster'
+    if [ ${#recipients[@]} -gt 0 ]; then
+        read_secret_key
+    else
+        say "warning: the backups are not encrypted, because ROLLCALL_BACKUP_RECIPIENTS is empty"
+    fi
+    await_node
+    take_lock --wait 3600
+    take </dev/null
+    trap - EXIT # The copy releases the lock, and the next backup has the same partial file.
+    if [ -n "$remote" ]; then verify_remote "$taken"; else verify_local "$taken"; fi
+}
