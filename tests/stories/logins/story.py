@@ -129,14 +129,29 @@ class SecondLoginStory(Story):
             customer.delete(employee)
             customer.compare()
 
-    def _hire_with_two_logins(self, customer: Customer) -> Employee:
+        renamed = self._hire_with_two_logins(customer)
+        customer.compare()
+        customer.rename(renamed)
+        customer.leave(renamed)
+
+        # A person without a member has no second login, so a late invitation stays unmanaged.
+        waiting = self._hire(customer)
+        customer.delete(waiting)
+        customer.add_member(waiting.email, "member")
+        customer.compare()
+
+    def _hire(self, customer: Customer) -> Employee:
         name = f"consultant{next(self.numbers)}"
         employee = Employee(customer.provider.person(name, f"{name}@mail.example"))
         customer.model.staff.append(employee)
         customer.provider.join(employee.person)
         customer.deliver()
+        return employee
+
+    def _hire_with_two_logins(self, customer: Customer) -> Employee:
+        employee = self._hire(customer)
         customer.add_member(employee.email, "member")
-        customer.provider.rename(employee.person, f"{name}-renamed@mail.example")
+        customer.provider.rename(employee.person, f"renamed-{employee.email}")
         customer.deliver()
         customer.add_member(employee.email, "member")
         return employee

@@ -1,4 +1,6 @@
 """A user has one account, but further members may have that person's email or userName."""
+from collections.abc import Iterable
+
 from ..provisioning.copy import Copy
 from ..rules import Account
 from ..rules.identity import fold, same_address
@@ -24,7 +26,10 @@ def decide_second_logins(
     writer: Writer, copy: Copy, user: User, step: type[Leave] | type[Match]
 ) -> None:
     """Takes a step for each known second login of this user. All lookups use an index."""
-    names = [user.email, user.user_name]
+    own = writer.store.accounts([("user_id", user.id)])
+    noted = writer.store.accounts([("id", one) for one in second_logins_of(own)])
+    emails = [one.email for one in noted if is_known_only_by_email(one)]
+    names = [user.email, user.user_name, *emails]
     accounts = writer.store.accounts([("address", fold(name)) for name in names])
     logins = [account for account in accounts if is_known_only_by_email(account)]
     if not logins:
@@ -36,6 +41,10 @@ def decide_second_logins(
         row = rows.get(login.id)
         if row and same_address(row.email, login.email):
             writer.take(step(login.id, login.email, people, row.keep))
+
+
+def second_logins_of(accounts: Iterable[Account]) -> set[str]:
+    return {login for account in accounts for login in account.second_logins or []}
 
 
 def _try_read_rows(writer: Writer, copy: Copy, accounts: list[Account]) -> dict[str, Row]:

@@ -28,6 +28,8 @@ const LOSES_EMAIL = ['user.updated', 'user.deactivated', 'user.deleted'];
 export class Comparison<C> {
   /** The ids of the copied users under each email and userName. They are read on demand. */
   readonly #holders = new Map<string | null, string[]>();
+  /** The ids of the users for whose messages `compareFor` has compared all members. */
+  #fullyCompared = new Set<string>();
 
   private constructor(
     readonly engine: Engine<C>,
@@ -59,27 +61,42 @@ export class Comparison<C> {
     const served = new Set(accounts.filter((one) => !one.removed).map((one) => one.user_id));
     // A person without a member may have accepted an invitation, under an id that is not known yet.
     const losing = messages.filter(({ type }) => LOSES_EMAIL.includes(type)).flatMap(usersOf);
-    const needsAll = !this.customer.live || losing.some((user) => !served.has(user.id));
+    let needsAll = !this.customer.live || losing.some((user) => !served.has(user.id));
     let pairs = await this.#readPairs(needsAll ? null : [...ids]);
     // So may a person whose member the application has only just removed.
     const removed = pairs.filter((pair) => changeOf(this.customer, pair) === 'removed');
     const unserved = new Set(removed.map(({ account }) => account?.user_id));
-    if (!needsAll && losing.some(({ id }) => unserved.has(id))) pairs = await this.#readPairs(null);
+    if (!needsAll && losing.some(({ id }) => unserved.has(id))) {
+      needsAll = true;
+      pairs = await this.#readPairs(null);
+    }
     const changed = await this.#findChanged(pairs);
 
     const named = new Set(users.map((user) => user.id));
     const isUrgent = (pair: Pair): boolean =>
       ids.has(pair.id) || this.#userIdsOf(pair).some((id) => named.has(id));
-    const others = changed.filter((pair) => !isUrgent(pair)).slice(0, COMPARED_PER_TRANSACTION);
-    await this.#apply([...changed.filter(isUrgent), ...others]);
+    const others = changed.filter((pair) => !isUrgent(pair));
+    await this.#apply([...changed.filter(isUrgent), ...others.slice(0, COMPARED_PER_TRANSACTION)]);
+    if (needsAll && others.length <= COMPARED_PER_TRANSACTION) {
+      this.#fullyCompared = new Set(losing.map(({ id }) => id));
+    }
+  }
+
+  /** Call this after the messages. If no member is unseen, their departures end at once. */
+  async finish(): Promise<void> {
+    if (this.#fullyCompared.size === 0) return;
+    const departures = await this.#read((store) => new Departures(store).items.all());
+    const due = departures.filter(({ user_id }) => this.#fullyCompared.has(user_id));
+    if (due.length > 0) await this.#settleDepartures(due, await this.#readPairs(null));
   }
 
   /** Returns the ids of those members who should get a user, or get their former one back. */
   findUnlisted(members: Pair[]): string[] {
+    const seconds = secondLoginsOf(members);
     const isDue = ({ row, account }: Pair): boolean => {
       if (!row || !account || !needsUser(this.customer, account)) return false;
       const wasManaged = account.user_key && account.former_ids.length > 0;
-      return Boolean(wasManaged || (row.email && !row.keep));
+      return Boolean(wasManaged || (row.email && !row.keep && !seconds.has(account.id)));
     };
     return members.filter(isDue).map(({ id }) => id);
   }
@@ -102,9 +119,13 @@ export class Comparison<C> {
     const { name, released } = this.customer;
     const current = departures.filter(({ sequence }) => sequence > released);
     const hashes = new Set(current.flatMap((departure) => departure.hashes));
+    const userIds = new Set<string | null>(current.map((departure) => departure.user_id));
+    const seconds = secondLoginsOf(
+      pairs.filter(({ account }) => account && !account.open && userIds.has(account.user_id)),
+    );
     const isDue = ({ row, account }: Pair): boolean => {
-      if (!row?.email || !account || !isKnownOnlyByEmail(account)) return false;
-      return hashes.has(hashEmail(name, row.email));
+      if (!row || !account || !isKnownOnlyByEmail(account)) return false;
+      return seconds.has(account.id) || hashes.has(hashEmail(name, row.email ?? ''));
     };
     const ids = pairs.filter(isDue).map(({ id }) => id);
     if (ids.length > 0) await this.#readHolders();
@@ -189,6 +210,10 @@ export class Comparison<C> {
   #read<T>(work: (store: Store<C>) => Promise<T>): Promise<T> {
     return this.engine.read(this.customer.name, work);
   }
+}
+
+function secondLoginsOf(pairs: Pair[]): Set<string> {
+  return new Set(pairs.flatMap(({ account }) => account?.second_logins ?? []));
 }
 
 /** If the person has a second login, that one takes the removed member's place. */

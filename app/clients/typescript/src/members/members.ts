@@ -112,13 +112,16 @@ export class Members<C> {
     const engine = this.#engine;
     const webhook = verify(engine.options.secret ?? '', body, headers) as Webhook;
     const messages = await unpack(engine, webhook);
+    const comparisons: Comparison<C>[] = [];
     for (const customer of new Set(messages.flatMap((message) => message.directory ?? []))) {
       await this.#attempt(customer, async () => {
         const comparison = await Comparison.begin(engine, customer);
         await comparison.compareFor(messages.filter((message) => message.directory === customer));
+        comparisons.push(comparison);
       });
     }
     await receive(engine, webhook);
+    for (const one of comparisons) await this.#attempt(one.customer.name, () => one.finish());
   };
 
   /**

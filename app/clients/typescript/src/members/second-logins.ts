@@ -29,8 +29,12 @@ export async function decideSecondLogins<C>(
   user: User,
   step: 'leave' | 'match',
 ): Promise<void> {
-  const names = [user.email, user.userName];
-  const accounts = await writer.store.accounts(names.map((name) => ['address', fold(name)]));
+  const { store } = writer;
+  const [own] = await store.accounts([['user_id', user.id]]);
+  const noted = await store.accounts((own?.second_logins ?? []).map((id) => ['id', id]));
+  const emails = noted.filter(isKnownOnlyByEmail).map(({ email }) => email);
+  const names = [user.email, user.userName, ...emails];
+  const accounts = await store.accounts(names.map((name) => ['address', fold(name)]));
   const logins = accounts.filter(isKnownOnlyByEmail);
   if (logins.length === 0) return;
   const holders = accounts.flatMap((one) => one.user_id ?? one.user_name_of ?? []);

@@ -78,6 +78,10 @@ export function setUserId(account: Account, userId: string | null): void {
   account.namesake = null;
 }
 
+export function addSecondLogins(account: Account, ids: string[]): void {
+  account.second_logins = [...new Set([...(account.second_logins ?? []), ...ids])];
+}
+
 /** Binds the account. The user's former account closes, since no deactivation would reach it. */
 export function attach(draft: Draft, account: Account, user: User): void {
   const displaced = draft.boundTo(user);
@@ -85,6 +89,8 @@ export function attach(draft: Draft, account: Account, user: User): void {
     displaced.user_id = null;
     displaced.user_key = null;
     draft.close(displaced);
+    if (displaced.second_logins) addSecondLogins(account, displaced.second_logins);
+    delete displaced.second_logins;
   }
   const hadThisUser = account.user_id === user.id || account.former_ids.includes(user.id);
   if (!hadThisUser) account.leaver = null;

@@ -12,7 +12,7 @@ import { endDeclinedWarning } from './declined.js';
 import type { Draft } from './draft.js';
 import { suspendUnassigned } from './forgotten.js';
 import { rememberDeletedUser, watchGuests } from './guests.js';
-import { noteUserName } from './logins.js';
+import { noteSecondLogins } from './logins.js';
 import { erase } from './members.js';
 import { hasSubject } from './issuers.js';
 import type { Found, Message, User, UserEvent } from './messages.js';
@@ -132,7 +132,6 @@ export function follow(draft: Draft, person: Found, evidence: Evidence): void {
   const user = withPresentKey(draft.customer, person.user, sequence);
   const account = findAccount(draft, user);
   watchGuests(draft, user, sequence, account);
-  noteUserName(draft, user);
   if (!user.active) endDeclinedWarning(draft, user.id);
   if (!account) return;
 
@@ -146,6 +145,7 @@ export function follow(draft: Draft, person: Found, evidence: Evidence): void {
     // A sign-in has already shown that the person is back, but older sessions must still end.
     draft.endSessions(account);
   }
+  noteSecondLogins(draft, user);
 }
 
 /** A former provider's key may be another person's key at the present provider. */

@@ -1,6 +1,6 @@
 // What `Members` knows of the application's logins, whose emails need not be the provider's.
 import { createHash } from 'node:crypto';
-import { awaitsUser } from './binding.js';
+import { addSecondLogins, awaitsUser, hasNameOf } from './binding.js';
 import type { Draft } from './draft.js';
 import { fold, sameAddress } from './identity.js';
 import type { User } from './messages.js';
@@ -28,10 +28,14 @@ export function isKnownOnlyByEmail(account: Account): boolean {
   return awaitsUser(account) && !hasKey && !account.guest && !account.removed;
 }
 
-/** No index finds a user by its userName, so a login with that email remembers the user. */
-export function noteUserName(draft: Draft, user: User): void {
-  if (!draft.features.members || !user.active || sameAddress(user.userName, user.email)) return;
-  for (const account of draft.accounts.filter(isKnownOnlyByEmail)) {
-    if (sameAddress(account.email, user.userName)) account.user_name_of = user.id;
+/** A provider may rename a person before leaving, so the account remembers the second logins. */
+export function noteSecondLogins(draft: Draft, user: User): void {
+  if (!draft.features.members || !user.active) return;
+  const own = draft.boundTo(user);
+  for (const login of draft.accounts.filter(isKnownOnlyByEmail)) {
+    if (!hasNameOf(login, user)) continue;
+    if (own && user.externalId) addSecondLogins(own, [login.id]);
+    // No index finds a user by its userName.
+    if (!sameAddress(login.email, user.email)) login.user_name_of = user.id;
   }
 }

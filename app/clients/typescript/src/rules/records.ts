@@ -68,6 +68,8 @@ type History = {
   keep?: boolean;
   /** With `Members`, the id of the last active user whose userName was this login's email. */
   user_name_of?: string;
+  /** With `Members`, the ids of further members that have had this person's email or userName. */
+  second_logins?: string[];
 };
 
 /** Optional members are stored only while a feature uses them, since 0.7.0 cannot read them. */

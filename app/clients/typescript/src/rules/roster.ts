@@ -4,7 +4,7 @@ import { attach, awaitsUser, hasNameOf, isInvitation, setUserId, update } from '
 import type { Draft } from './draft.js';
 import { follow } from './events.js';
 import { sameAddress } from './identity.js';
-import { isKnownOnlyByEmail, noteUserName } from './logins.js';
+import { isKnownOnlyByEmail, noteSecondLogins } from './logins.js';
 import type { Found } from './messages.js';
 import { provide } from './provisioning.js';
 import type { Account } from './records.js';
@@ -46,7 +46,6 @@ export function match(draft: Draft, step: Listed): void {
   const account = draft.withId(step.account);
   if (!account || !isInvitation(account) || account.stamp) return;
   const holders = holdersOfEmail(draft, step).filter(({ user }) => hasNameOf(account, user));
-  for (const { user } of holders) noteUserName(draft, user);
   const waiting = holders.find((person) => isWaiting(draft, person));
   const haveAllLeft = holders.length > 0 && holders.every(({ user }) => !user.active);
   if (waiting && draft.customer.live) {
@@ -56,6 +55,7 @@ export function match(draft: Draft, step: Listed): void {
   } else if (haveAllLeft && !step.keep && !account.guest) {
     closeAsLeaver(draft, account, holders[0]);
   }
+  for (const { user } of holders) noteSecondLogins(draft, user);
 }
 
 /** Going live deactivates each user without a key, so a member with `keep` gives such a user up. */
@@ -65,7 +65,7 @@ export function spare(draft: Draft, step: Listed): void {
   if (own && !own.user.externalId) setUserId(account, null);
 }
 
-/** A person with this member's email has left. The member leaves too, unless it may be another's. */
+/** The person of this second login has left. The member leaves too, unless it may be another's. */
 export function leave(draft: Draft, step: Listed): void {
   const account = draft.withId(step.account);
   if (!account || !isKnownOnlyByEmail(account) || step.keep) return;
@@ -94,6 +94,7 @@ function closeAsLeaver(draft: Draft, account: Account, leaver: Found): void {
 /** A member who was merely forgotten at going live has never had a key, and may be invited again. */
 function isManaged(account: Account, own?: Found): boolean {
   if (account.open) return account.user_id !== null;
+  if (account.erased) return true; // The erasure has taken the key.
   return Boolean(account.leaver && (account.user_key || own?.user.externalId));
 }
 
