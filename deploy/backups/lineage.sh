@@ -13,9 +13,10 @@
 #    took a backup after it was replaced.
 #
 # A record is one line, which begins with the path of its own file in the remote. It names all known ancestors, so that
-# the folders between them may be deleted. Its last word shows that it is complete:
+# the folders between them may be deleted. If the cluster's name overrides a ROLLCALL_CLUSTER, it has that setting too.
+# Its last word shows that it is complete:
 #
-#     CLUSTER/rollcall-ID-NODE.restored TIME PREDECESSOR-ID… end
+#     CLUSTER/rollcall-ID-NODE.restored TIME PREDECESSOR-ID… [overrides=NAME] end
 #
 # Whatever comes from a remote is untrusted, and is used only if it matches one of these patterns.
 # shellcheck shell=bash disable=SC2034
@@ -23,7 +24,7 @@
 CLUSTER_NAME='[A-Za-z0-9._-]{1,64}'
 BACKUP_NAME='rollcall-[0-9a-f]{12}-[0-9]+-[0-9]{8}-[0-9]{8}T[0-9]{6}Z\.backup(\.age)?'
 RECORD_PATH="$CLUSTER_NAME/rollcall-[0-9a-f]{12}-[0-9]+\.restored"
-RECORD="$RECORD_PATH [0-9]{8}T[0-9]{6}Z( [0-9a-f]{12})* end"
+RECORD="$RECORD_PATH [0-9]{8}T[0-9]{6}Z( [0-9a-f]{12})*( overrides=$CLUSTER_NAME)? end"
 
 # Prints the lines that match as a whole, except paths that would leave the remote.
 matching() { LC_ALL=C sed -nE "\,^\.\.?/,d; \#^($1)\$#p"; } # pattern
@@ -79,7 +80,13 @@ predecessors_of_log() { # the log's folder
 }
 
 record_of_log() { # the log's folder, CLUSTER/SERIES
-    echo "$2.restored $(sed -n 's/^time=//p' "$1/restored") $(predecessors_of_log "$1" | tr '\n' ' ')end"
+    {
+        echo "$2.restored"
+        sed -n 's/^time=//p' "$1/restored"
+        predecessors_of_log "$1"
+        [ ! -e "$1/chosen-name" ] || sed -nE "2s/^$CLUSTER_NAME\$/overrides=&/p" "$1/chosen-name"
+        echo end
+    } | paste -sd' '
 }
 
 # Each of these reads records. The second prints those of the clusters that have replaced this one.

@@ -3,17 +3,18 @@
 #
 # - A node with ROLLCALL_MEMBERS or ROLLCALL_JOIN skips all this. Any other exits without a listing within 30 s.
 # - ROLLCALL_CLUSTER must be a name without backups, so that settings left from an earlier restore bring back nothing
-#   old.
+#   old. A name that `restore --from-remote` has overridden gets no backups, and counts as used all the same.
 # - Only backups of the remote are chosen, by the rules of choice.sh.
 # - A refusal changes nothing, so the container may restart in a loop.
 # shellcheck shell=bash disable=SC2154,SC2034,SC2013 # the entry's files share the variables, and names have no blanks
 
 has_backups() { is_choice "$1" && [ -n "$(in_folder "$1" <<<"$backups")" ]; } # a cluster's name
+is_used() { has_backups "$1" || [[ $records == *" overrides=$1 "* ]]; }
 
 unused_name() { # a cluster's name
     local stem=${1:0:56} number=2
     [[ ! $stem =~ ^(.+)-[0-9]+$ ]] || stem=${BASH_REMATCH[1]}
-    while has_backups "$stem-$number"; do number=$((number + 1)); done
+    while is_used "$stem-$number"; do number=$((number + 1)); done
     echo "$stem-$number"
 }
 
@@ -57,8 +58,8 @@ restore_by_settings() {
     local name=${ROLLCALL_CLUSTER:-rollcall} secret_key='' options=() file path
     [ -n "$backups" ] || fail "ROLLCALL_RESTORE is set, but $remote_label has no backups: correct ROLLCALL_BACKUP_REMOTE"
     [[ $wanted != *=* ]] || refuse_with_clusters 'ROLLCALL_RESTORE holds several settings: give each a line of its own'
-    ! has_backups "$name" ||
-        refuse_with_clusters "the volume is empty, and ROLLCALL_CLUSTER must be a name without backups, but $name has some"
+    ! is_used "$name" ||
+        refuse_with_clusters "the volume is empty, and ROLLCALL_CLUSTER must be a name without backups, but $name was in use"
     if ! is_choice "$wanted" || ! has_backups "${wanted%/*}"; then
         refuse_with_clusters "ROLLCALL_RESTORE: $remote_label has no backups of that cluster"
     fi
