@@ -39,7 +39,6 @@ assert "docker exec" in remedies()["node"]
 
 variables["ROLLCALL_BACKUP_COPY"] = "cp -t /far"
 with serving(variables, until="the next run tries again"):
-    shell("touch -d '-31 minutes' data/node/wal/uncopied")
     verb = advice("backup_uncopied", r"`rollcall-container (\w+)`")
     shell(f"chown {USER} far")
     execute(variables, verb)

@@ -92,6 +92,10 @@ def backups() -> None:
 
     os.environ["ROLLCALL_BACKUP_COPY"] = f"cp -t {STACK}/far"
     shell(f"{BACKUP} --copy", 1)
+    all_report("backup_uncopied", "first copy", "systemctl start rollcall-backup-copy")
+    shell(f"mkdir far && {BACKUP} --copy")
+    recovers()
+    shell(f"rm -r far && {BACKUP} --and-copy", 1)
     wait_until(lambda: "backup_uncopied" in checks("pending"))
     shell("touch -d '-31 minutes' $N/wal/uncopied")
     all_report("backup_uncopied", "for their copy", "systemctl start rollcall-backup-copy")

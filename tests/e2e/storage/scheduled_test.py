@@ -129,7 +129,8 @@ def clock():
     for year in ("2999", "1999", "2030"):
         run(keep=2)
         newest = max(folder.glob("*.backup"))
-        newest.rename(folder / re.sub(r"\d{4}(?=\d{4}T)", year, newest.name))
+        renamed = newest.rename(folder / re.sub(r"\d{4}(?=\d{4}T)", year, newest.name))
+        STAMP.with_name("backup-serial").write_text(renamed.name)
     same(serials(), [2, 3])
     for age_s, kept in [(80000, [2, 3]), (86400, [3, 4]), (10**9, [4, 5]), (-10**8, [5, 6])]:
         os.utime(STAMP, (time.time() - age_s,) * 2)

@@ -1,0 +1,335 @@
+#!/usr/bin/python3 -B
+# test: restore/a_leaver_stays_out_after_the_old_host_returns nodes=0 needs=namespaces
+#   lost_host package
+# test: restore/one_host_is_taken_back_again_and_again nodes=0 needs=namespaces same_host trial
+# test: restore/nothing_is_chosen_on_a_guess nodes=0 needs=namespaces
+#   succession damaged local_backups mistyped_prefix refusals secrecy
+# test: restore/a_kill_leaves_all_the_old_data_or_all_the_new nodes=0 needs=namespaces kills
+"""`restore --from-remote` and `verify` of the container. The arguments name the functions to run.
+
+Each begins with the stopped cluster `rollcall-2` and its two backups. Only the newer has Ann.
+"""
+import itertools
+import os
+import pty
+import re
+import subprocess
+import sys
+import termios
+from pathlib import Path
+
+from entry import BASE, ENTRY, LOG, PORT, USER, Variables
+from entry import execute, lose_volumes, make_root, refused, serving
+from harness import STACK, shell
+from scim import same
+from web import CLOSE, bearer, send
+
+KEY = shell("age-keygen | tee key")
+SECRET = KEY.split()[-1]
+TOKEN = "the-administrators-token"
+NODE, FAR = STACK / "data/node", STACK / "far"
+HOST = {
+    "ROLLCALL_ADMIN_TOKEN": TOKEN,
+    "ROLLCALL_CLUSTER": "rollcall-2",
+    "ROLLCALL_BACKUP_REMOTE": "vault:/far",
+    "ROLLCALL_BACKUP_RECIPIENTS": shell("age-keygen -y key"),
+    "RCLONE_CONFIG_VAULT_TYPE": "local",
+}
+UNREACHABLE = HOST | {"RCLONE_CONFIG_VAULT_TYPE": "broken"}
+WRAPPED = HOST | {"PATH": "/backups:" + BASE["PATH"]}
+
+
+def restore(*arguments: str, variables: Variables = HOST, key: str = KEY, code: int = 0) -> str:
+    return execute(variables, "restore", "--from-remote", *arguments, text=key, code=code)
+
+
+def data(folder: Path = NODE) -> dict[Path, bytes]:
+    paths = [*folder.glob("wal/*"), *folder.glob("redis/**/*"), folder / "cluster",
+             folder / "restore-report"]
+    return {path.relative_to(folder): path.read_bytes() for path in paths if path.is_file()}
+
+
+def declines(reason: str, *arguments: str, variables: Variables = HOST, key: str = KEY) -> str:
+    before = data()
+    said = restore(*arguments, variables=variables, key=key, code=1)
+    assert reason in said and data() == before, said
+    return said
+
+
+def names() -> list[str]:
+    body = send(PORT, "GET", "/users", headers=bearer(TOKEN) | CLOSE).body
+    return re.findall(r'"name":\s*"(\w+)"', body.decode())
+
+
+def add(name: str) -> None:
+    same(send(PORT, "POST", "/users", {"name": name}, bearer(TOKEN) | CLOSE).status, 201)
+
+
+def cluster() -> str:
+    return (NODE / "cluster").read_text().strip()
+
+
+def own_id() -> str:
+    return (NODE / "wal/backup-serial").read_text().split("-")[1]
+
+
+def predecessors() -> set[str]:
+    return set(re.findall(r"predecessor=(\w{12})", (NODE / "wal/restored").read_text()))
+
+
+def bring_back(*volumes: str) -> None:
+    for volume in volumes:
+        shell(f"find {volume} -mindepth 1 -delete && cp -a saved/{volume}/. {volume}")
+
+
+def wrap(programs: str, lines: str) -> None:
+    """With the variables WRAPPED, these lines run before each of the programs."""
+    for program in programs.split():
+        path = STACK / "backups" / program
+        real = f'$(PATH={BASE["PATH"]} command -v {program})'
+        path.write_text(f'#!/bin/sh\n{lines}\nexec {real} "$@"\n')
+        path.chmod(0o755)
+
+
+def lost_host() -> None:
+    left_set = HOST | {"ROLLCALL_RESTORE": "rollcall"}
+    lose_volumes()
+    log = refused(left_set)
+    assert log.index("restore --from-remote") < log.index("ROLLCALL_RESTORE=")
+    restore(variables=left_set)
+    lose_volumes()  # The second loss comes before the first copy.
+    said = restore(variables=left_set)
+    with serving(left_set):
+        same(names(), ["Ann"])
+        same(send(PORT, "DELETE", "/users/1", headers=bearer(TOKEN) | CLOSE).status, 204)
+        add("Dee")
+        assert "verified" in execute(HOST, "verify", text=KEY)
+    second, report = cluster(), (NODE / "restore-report").read_text()
+    assert re.fullmatch(r"rollcall-2-[0-9a-f]{8}", second) and report in said
+    for text in newer, "last_write", "\n4. ", f"vault:/far/rollcall-2/rollcall-{first_id}-*":
+        assert text in report, report
+    lose_volumes()
+    # The files that the report names are gone, but the setting still names an even older cluster.
+    shell("mv far/rollcall-2 far/rollcall")
+    refused(left_set | {"ROLLCALL_RESTORE_KEY": KEY}, "rollcall-2 was in use")
+    shell("mv far/rollcall far/rollcall-2")
+    assert f"restored {second}/" in restore()
+
+    bring_back("data")
+    with serving(HOST, until="A restore has replaced this cluster"):
+        assert second in execute(HOST, "verify", text=KEY, code=1)
+    lose_volumes()
+    assert f"was replaced by {second}" in declines("after it was replaced")
+    restore(second)
+    assert first_id in predecessors()
+    with serving(HOST):
+        same(names(), ["Dee"])
+
+
+def package() -> None:
+    """Root types `deploy/backup --verify`, without any variable of Rollcall."""
+    shell("umask 022 && mkdir -p etc/rollcall && cp -a top/etc/{alternatives,passwd} etc")
+    (STACK / "etc/rollcall/rollcall.conf").write_text(
+        "ROLLCALL_DIR=/data/node/wal\nROLLCALL_SOCKET=/data/node/raft.sock\n"
+        "ROLLCALL_BACKUP_DIR=/data/node/backups\n#ROLLCALL_BACKUP_COPY=false\n"
+        "ROLLCALL_BACKUP_REMOTE=other:/far\n")
+    shell("""umask 077 && echo 'RCLONE_CONFIG_OTHER_TYPE="local"' >etc/rollcall/backup-copy.env""")
+    with serving({"ROLLCALL_ADMIN_TOKEN": TOKEN}):
+        shell("mount --bind etc top/etc")
+        assert "came back from other:/far" in execute({}, "/source/deploy/backup", "--verify")
+        shell("umount top/etc")
+    same(shell(f"find data far -mindepth 1 ! -uid {USER}"), "")
+
+
+def same_host() -> None:
+    assert older in declines("the volume has data")
+    restore(older)
+    with serving(UNREACHABLE | {"ROLLCALL_ADMIN_TOKEN": ""}, until="backup: saved"):
+        same(names(), [])
+    assert "another cluster" not in LOG.read_text()
+    second, second_id = cluster(), own_id()
+    for name in second, "rollcall-2":
+        assert "needs a new name" in execute({"ROLLCALL_CLUSTER": name}, "restore", "-", code=1)
+
+    # The second cluster has copied nothing, and the next two never start.
+    restore("rollcall-2")
+    assert f"restored {second}/" in restore(second)
+    shell(f"age -d -i key far/{newer} >backups/plain")
+    execute({"ROLLCALL_CLUSTER": "named"}, "restore", "/backups/plain")
+    assert predecessors() == {first_id, second_id}
+    with serving(HOST | {"ROLLCALL_CLUSTER": "named"}, until="backup: copied"):
+        same([names(), cluster()], [["Ann"], "named"])
+    same(len(list(NODE.glob("backups/rollcall-*"))), 4)
+    lose_volumes()
+    assert "restored named/" in restore()
+
+
+def trial() -> None:
+    declines("needs an empty volume", newer, "--trial")
+    lose_volumes()
+    declines("yes or no", variables=HOST | {"ROLLCALL_RESTORE_TRIAL": "true"})
+    assert "delete the old" not in restore("--trial")
+    with serving(HOST):
+        add("Tom")
+        execute(HOST, "backup")
+        assert "is a trial" in execute(HOST, "verify", text=KEY, code=1)
+    shell("diff -r saved/far far && test ! -e data/node/wal/uncopied")
+    tried, tried_id = cluster(), own_id()
+    restore(tried)
+    assert predecessors() == {first_id, tried_id} and not (NODE / "wal/trial").exists()
+    shell("rm -r data/node/wal data/node/.before-*")  # Only the trial's backups are left.
+    assert f"restored {newer}" in restore()
+
+
+def plant(name: str, digit: str, year: int, record: str = "") -> None:
+    """Adds a cluster with one backup from this year."""
+    series = f"{name}/rollcall-{digit * 12}-1"
+    shell(f"install -D -m 644 far/{newer} 'far/{series}-00000001-{year}0101T000000Z.backup.age'")
+    if record:
+        (FAR / f"{series}.restored").write_text(f"\n{series}.restored {record}\n")
+        (FAR / f"{series}.restored").chmod(0o644)
+
+
+def succession() -> None:
+    lose_volumes()
+    plant("next", "b", 1999)
+    plant("$(touch hit)\x1b[2J", "d", 1999)
+    assert "hit" not in declines("2 clusters have no successor")
+    plant("next", "b", 1999, f"29990101T000000Z {first_id}")
+    declines("is damaged or cannot be read")
+    plant("next", "b", 1999, f"19980101T000000Z {first_id} end")
+    declines("after it was replaced")
+    plant("next", "b", 1999, f"29990101T000000Z {first_id} end")
+    plant("sibling", "c", 2001, f"29990101T000000Z {first_id} end")
+    declines("2 clusters have no successor")
+    shell("rm -r far/sibling")
+    assert "restored next/" in restore()  # although its clock was behind
+    lose_volumes()
+    shell("rm far/next/*.age")
+    declines("has no backup in vault:/far")
+    assert "had been replaced by next" in restore("rollcall-2")
+
+
+def damaged() -> None:
+    shell(f"truncate -s -1 data/node/backups/{Path(newer).name}")
+    assert f"fetching {newer}" in restore("rollcall-2")
+    shell(f"truncate -s -1 far/{newer}")
+    assert older in declines(f"{newer} is damaged", "rollcall-2")
+
+
+def local_backups() -> None:
+    shell(f"rm far/{newer} && truncate -s 100 data/node/wal/hardstate")
+    assert newer in declines("cannot be listed", "rollcall-2", variables=UNREACHABLE)
+    restore(newer, variables=UNREACHABLE)
+    assert f"restored {newer}" in restore("rollcall-2")
+    lose_volumes()
+    wrap("rclone", '[ "$1" != lsf ] || exit 1')
+    restore(older, variables=WRAPPED)
+
+
+def mistyped_prefix() -> None:
+    lose_volumes()
+    shell(f"chown {USER} backups")
+    with serving(HOST | {"ROLLCALL_BACKUP_REMOTE": "vault:/backups"}, until="backup: copied"):
+        empty_id = own_id()
+    declines("several clusters have used the name", "rollcall-2")
+    restore(newer)
+    assert predecessors() == {first_id, empty_id}
+
+
+def refusals() -> None:
+    declines("larger cluster", newer, variables=HOST | {"ROLLCALL_JOIN": f"127.0.0.1:{PORT}"})
+    declines("peer certificates", newer, variables=HOST | {"ROLLCALL_PEER_TLS": "require"})
+    for argument in "../x", "--trail", "a/b/c":
+        declines("usage:", argument)
+    declines("has no line AGE-SECRET-KEY-1", newer, key="")
+
+
+def read_until(screen: int, text: str) -> str:
+    shown = b""
+    while text.encode() not in shown:
+        try:
+            shown += os.read(screen, 65536)
+        except OSError:
+            raise AssertionError(f"the command ended without {text!r}: {shown!r}") from None
+    return shown.decode(errors="replace")
+
+
+def secrecy() -> None:
+    shell("install -m 666 /dev/null backups/seen")
+    wrap("age rclone rollcallctl readlink setpriv tr", '{ echo "$@"; env; } >>/backups/seen')
+    watched = WRAPPED | {"ROLLCALL_RESTORE_KEY": SECRET}
+    said = declines("is no argument", SECRET)
+    said += declines("does not decrypt", newer, variables=watched, key=SECRET[:-1])
+
+    # At a terminal the whole key file is pasted, and the restore lasts until it shows its progress.
+    shell("rm -r data/node/backups")
+    wrap("rollcallctl", '[ "$1" != restore ] || until [ -e /backups/go ]; do sleep 0.1; done')
+    screen, terminal = pty.openpty()
+    termios.tcsetwinsize(terminal, (24, 80))
+    typed = subprocess.Popen([*ENTRY, "restore", "--from-remote", newer], env=BASE | watched,
+                             stdin=terminal, stdout=terminal, stderr=terminal)
+    os.close(terminal)
+    said += read_until(screen, "not shown")
+    os.write(screen, KEY.encode())
+    said += read_until(screen, "restoring the backup: ")
+    (STACK / "backups/go").touch()
+    said += read_until(screen, "is restored")
+    assert "100%" in said, said
+    same(typed.wait(), 0)
+    assert "--decrypt" in (STACK / "backups/seen").read_text()
+    shell(f"grep -r {SECRET[20:40]} data far backups", 1)
+    lose_volumes()
+    said += refused(HOST | {"ROLLCALL_RESTORE": f"rollcall-2/x ROLLCALL_RESTORE_KEY={SECRET}"},
+                    "a line of its own")
+    assert SECRET[20:40] not in said
+
+
+def kills() -> None:
+    """Root restores, and is killed before each change in turn. The volume's owner comes next."""
+    shell(f"age -d -i key far/{older} >backups/plain")
+    wrap("mkdir mv rm sync",
+         'echo >>/backups/steps; [ $(wc -l </backups/steps) != $STEP ] || kill -9 0')
+    old, outcomes = data(), ""
+    for step in itertools.count(1):
+        bring_back("data")
+        (STACK / "backups/steps").write_text("")
+        variables = BASE | WRAPPED | {"STEP": str(step), "ROLLCALL_CLUSTER": "new"}
+        done = subprocess.run([*ENTRY, "restore", "/backups/plain"], env=variables,
+                              capture_output=True, start_new_session=True)
+        if done.returncode == 0:
+            break
+        same(done.returncode, -9)
+        shell("flock data/node/.container true")
+        is_halfway = not (NODE / "wal").exists()
+        if is_halfway and "h" not in outcomes:
+            with serving(HOST | {"ROLLCALL_CLUSTER": "new"}):
+                same(names(), [])
+        else:
+            # This start ends once it has taken the volume, so that the files can be compared.
+            assert "a token has" in execute({"ROLLCALL_ADMIN_TOKEN": "short"}, "serve", code=1)
+            assert data() == old or {path.parts[0] for path in data()} == {"wal", "restore-report"}
+        asides = [data(folder) for folder in STACK.glob("data/before-*")]
+        if data() == old:
+            outcomes += "o"
+            assert not any(asides)
+        else:
+            outcomes += "h" if is_halfway else "n"
+            assert asides == [old] and (NODE / "restore-report").exists()
+        assert not list(NODE.glob(".restor*"))
+        shell("diff -r {saved/,}data/node/tokens && test -e data/node/backups/" + Path(newer).name)
+    assert re.fullmatch("o+n+h+n+", outcomes), outcomes
+
+
+make_root()
+os.chown(FAR, USER, USER)
+with serving(HOST, until="backup: copied"):
+    add("Ann")
+    execute(HOST, "backup")
+older, newer = sorted(str(path.relative_to(FAR)) for path in FAR.glob("*/*"))
+first_id = own_id()
+shell("mkdir saved && cp -a data far backups saved")
+for case in sys.argv[1:]:
+    bring_back("data", "far", "backups")
+    globals()[case]()
+print("passed")
