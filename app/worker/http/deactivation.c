@@ -73,12 +73,22 @@ static bool operation_deactivates(struct bytes operation)
     return names_active(path) && !is_true(value);
 }
 
+static bool mentions_active(struct bytes body)
+{
+    static const char word[] = "active";
+    for (size_t i = 0; i + strlen(word) <= body.len; i++) {
+        /* The word's rarest letter is compared first, because a body may have megabytes. */
+        uint8_t letter = body.at[i + strlen("acti")];
+        if ((letter == 'v' || letter == 'V') && equals(bytes_of(body.at + i, strlen(word)), word))
+            return true;
+    }
+    return false;
+}
+
 bool deactivation_is_in(struct bytes body)
 {
     struct json_error error;
-    if (body.len == 0 || /* A body that lacks the word "active" is not parsed. */
-        (memmem(body.at, body.len, "ctiv", 4) == NULL &&
-         memmem(body.at, body.len, "CTIV", 4) == NULL))
+    if (!mentions_active(body)) /* Such a body need not be parsed. */
         return false;
     if (bytes_begin(body, BYTE_ORDER_MARK))
         body = bytes_from(body, strlen(BYTE_ORDER_MARK));

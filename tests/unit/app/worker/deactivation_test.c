@@ -24,6 +24,8 @@ Test(deactivation, is_recognised_in_the_forms_of_providers)
         {PATCH("{\"path\":\"active\",\"value\":[{\"value\":\"True\"}]}"), false},
         {PATCH("{\"op\":\"replace\",\"path\":\"active\"}"), true},
         {"{\"ACTIVE\":\"no\"}", true},
+        {"{\"acTive\":false}", true},
+        {PATCH("{\"path\":\"actiVe\",\"value\":false}"), true},
         {"{\"title\":\"active\"}", false},
         {"false", false},
         {"", false},
