@@ -3,6 +3,7 @@
 
 #include "app/ctl/setup/issue.h"
 #include "app/ctl/setup/setup_address.h"
+#include "app/ctl/setup/setup_container.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -263,8 +264,12 @@ static enum ctl_exit write_for(unsigned id, const char *raft, struct setup_files
     const char *why = setup_files_pack(files, path);
     if (why != NULL)
         return refuse(path, why);
-    printf("    scp %s %.*s:\n", path, (int)(strrchr(raft, ':') - raft), raft);
     return CTL_DONE;
+}
+
+static void show_scp(unsigned id, const char *raft)
+{
+    printf("    scp rollcall-host-%u %.*s:\n", id, (int)(strrchr(raft, ':') - raft), raft);
 }
 
 /* --- found ------------------------------------------------------------------------------------ */
@@ -274,9 +279,6 @@ static enum ctl_exit write_for_others(const struct setup_cluster *cluster,
                                       const struct setup_files *own)
 {
     static struct setup_files files;
-    if (cluster->count == 1)
-        return CTL_DONE;
-    printf("Copy these secret files to the other hosts. Whoever has one can act as that host:\n");
     for (unsigned id = 1; id <= cluster->count; id++) {
         if (id == cluster->self)
             continue;
@@ -287,9 +289,6 @@ static enum ctl_exit write_for_others(const struct setup_cluster *cluster,
             write_for(id, cluster->address[id - 1], &files) != CTL_DONE)
             return CTL_FAILED;
     }
-    printf("On each of these hosts, load its own file:\n    rollcallctl setup --join "
-           "rollcall-host-%u\n",
-           cluster->self == 1 ? 2u : 1u);
     return CTL_DONE;
 }
 
@@ -301,6 +300,31 @@ static enum ctl_exit certify_all(const struct setup_cluster *cluster, const char
         return CTL_FAILED;
     enum ctl_exit code = write_for_others(cluster, &authority, files);
     return code == CTL_DONE ? certify(&authority, cluster->self, files) : code;
+}
+
+static void show_steps_for_others(const struct setup_cluster *cluster)
+{
+    printf("Copy these secret files to the other hosts. Whoever has one can act as that host:\n");
+    for (unsigned id = 1; id <= cluster->count; id++) {
+        if (id != cluster->self)
+            show_scp(id, cluster->address[id - 1]);
+    }
+    printf("On each of these hosts, load its own file:\n    rollcallctl setup --join "
+           "rollcall-host-%u\n",
+           cluster->self == 1 ? 2u : 1u);
+}
+
+static enum ctl_exit show_token(const struct issued_token *token)
+{
+    printf("Clients send this token (Authorization: Bearer …). It is stored nowhere, so keep "
+           "it:\n    %s\n",
+           token->shown);
+    if (fflush(stdout) == 0)
+        return CTL_DONE;
+    return ctl_report(CTL_FAILED,
+                      "standard output: %s; the settings were written, but the new token is lost: "
+                      "repeat the command with --token",
+                      strerror(errno));
 }
 
 /* A host by itself, or the first one of a cluster; or some settings are to be others. */
@@ -331,20 +355,18 @@ static enum ctl_exit found(const struct ctl_arguments *a, const char *path,
         code = see_to_tokens(a, files, &token);
     if (code == CTL_DONE && !setup_validate(conf, path))
         code = CTL_FAILED;
-    if (code == CTL_DONE && token.shown[0] != '\0')
-        printf("Clients send this token (Authorization: Bearer …). It is stored nowhere, so keep "
-               "it:\n    %s\n",
-               token.shown);
-    if (code == CTL_DONE && fflush(stdout) != 0) /* nobody else would know the token */
-        code = refuse("standard output", strerror(errno));
     if (code == CTL_DONE && a->hosts != NULL)
         code = certify_all(&cluster, path, files);
     if (token.shown[0] == '\0') /* a file that is there stays as it is, where it is */
         files->file[SETUP_TOKENS].len = 0;
     if (code == CTL_DONE && !setup_files_install(files, path))
         code = CTL_FAILED;
+    if (code == CTL_DONE && token.shown[0] != '\0')
+        code = show_token(&token);
     if (code != CTL_DONE)
         return code;
+    if (a->hosts != NULL && cluster.count > 1)
+        show_steps_for_others(&cluster);
     setup_warn(conf, path);
     printf(a->hosts != NULL && cluster.count > 1 ? "Then on every host, in any order:\n    %s\n"
                                                  : "Next:\n    %s\n",
@@ -535,13 +557,15 @@ enum ctl_exit ctl_setup_host(const struct ctl_arguments *arguments)
         return code;
     printf("Copy this secret file to host %u. Whoever has it can act as that host:\n", id);
     code = write_for(id, raft, &files);
-    if (code == CTL_DONE)
-        printf("On that host:\n    rollcallctl setup --join rollcall-host-%u\n    " START
-               "\nA new host then waits until you run one of these here:\n    rollcallctl member "
-               "add %u %s            # an additional host\n    rollcallctl member replace OLD %u "
-               "%s    # replaces host OLD\n"
-               "    rollcallctl member add %u %s --learner  # a standby, which does not vote\n",
-               id, id, raft, id, raft, id, raft);
+    if (code != CTL_DONE)
+        return code;
+    show_scp(id, raft);
+    printf("On that host:\n    rollcallctl setup --join rollcall-host-%u\n    " START
+           "\nA new host then waits until you run one of these here:\n    rollcallctl member "
+           "add %u %s            # an additional host\n    rollcallctl member replace OLD %u "
+           "%s    # replaces host OLD\n"
+           "    rollcallctl member add %u %s --learner  # a standby, which does not vote\n",
+           id, id, raft, id, raft, id, raft);
     return code;
 }
 
@@ -557,6 +581,9 @@ enum ctl_exit ctl_setup(const struct ctl_arguments *arguments)
         return setup_check(path);
     if (arguments->check_start)
         return setup_check_start(path);
+    if (arguments->token && strcmp(path, CTL_CONFIG) == 0 && setup_in_container())
+        return refuse_words("--token", "a container takes a new token from ROLLCALL_ADMIN_TOKEN: "
+                                       "set that, and create the container again");
     bool nothing_said = answers.hosts == NULL && answers.join == NULL && answers.id == NULL &&
                         answers.http == NULL && answers.certificate == NULL &&
                         answers.cluster == NULL && !answers.token;

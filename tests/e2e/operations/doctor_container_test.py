@@ -34,6 +34,8 @@ def advice(kind: str, pattern: str) -> str:
 make_root()
 with serving(variables):
     assert send(PORT, "GET", "/cluster", headers=CLOSE).status == 401
+    said = execute(variables, "sh", "-c", "! rollcallctl setup --token 2>&1")
+    assert "ROLLCALL_ADMIN_TOKEN" in said and "rc_" not in said, said
     variables["ROLLCALL_BACKUP_DIR"] = advice("backups_off", r"ROLLCALL_BACKUP_DIR=([\w/]+)")
 assert "docker exec" in remedies()["node"]
 
