@@ -161,6 +161,8 @@ static void examine_settings(struct doctor_report *report, const char *path, enu
         ignored = 0;
     for (unsigned i = 0; i < SETUP_TOPICS; i++) {
         const struct setup_finding *finding = &findings[i];
+        if (finding->is_unused && report->json == NULL)
+            continue;
         struct doctor_line line = {bytes_of_text(finding->kind), verdicts[finding->state],
                                    bytes_of_text(finding->cause), finding->remedy};
         if ((ignored & 1u << doctor_kind_of(line.kind)) != 0)

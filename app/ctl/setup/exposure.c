@@ -102,6 +102,7 @@ void exposure_check_https(const struct edge *edge, const char *conf, struct setu
     char path[SETUP_PATH_BYTES], end[CTL_TIME_BYTES];
     if (edge->https[0] == '\0') {
         set_unchecked(finding, "HTTPS is off here; let an uptime monitor watch that of a proxy");
+        finding->is_unused = true;
         return;
     }
     if (!setup_beside(conf, "tls/certificate.pem", path) || conf_read(&pem, path) != 0 ||

@@ -11,6 +11,7 @@ struct setup_finding {
     enum { SETUP_UNCHECKED, SETUP_OK, SETUP_PROBLEM } state;
     char cause[1024];   /* one line: the problem, or why nothing was checked */
     const char *remedy; /* how the operator can fix it; set only for SETUP_PROBLEM */
+    bool is_unused; /* The host does not use what this checks, so only the JSON report has it. */
 };
 
 /* Checks the settings in the file `path`, or a container's variables, and prints nothing. It loads
