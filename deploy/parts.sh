@@ -214,7 +214,7 @@ read_proxies() {
         check_network ROLLCALL_PROXIES "$proxy"
         lines+="set_real_ip_from $proxy;\\n"
     done
-    proxy_edits=${lines:+"s|^# real_ip_header|${lines}real_ip_header|; /^map .remote_addr .front /s|remote|realip_remote|"}
+    proxy_edits=${lines:+"s|^# real_ip_header|${lines}real_ip_recursive on;\\nreal_ip_header|; /^map .remote_addr .front /s|remote|realip_remote|"}
 }
 
 check_network() { # setting, value

@@ -381,3 +381,16 @@ Test(front, keeps_the_429_of_a_second_try_unless_the_first_may_have_been_execute
     operator_does(&stack, 0, NULL, OVERLOAD "second_tries $((P + 50))");
     stop(&stack);
 }
+
+Test(front, lets_no_client_choose_its_address_at_a_node, .timeout = 120)
+{
+    int ports[FRONTS];
+
+    setenv("ROLLCALL_PROXIES", "127.0.0.8/29", 1); /* It covers the front and the client. */
+    struct stack stack = start(ports);
+    operator_does(&stack, 0, "\"client\":\"127.0.0.10\"",
+                  "curl -s --interface 127.0.0.10 -H 'X-Forwarded-For: 192.0.2.1' -d name=A "
+                  "127.0.0.1:$((P + 50))/users && "
+                  "until grep -h POST $D/node-*/log/access.log; do sleep 0.1; done");
+    stop(&stack);
+}

@@ -21,7 +21,7 @@ Test(proxy, gives_each_client_its_own_limits_by_the_last_forwarded_address, .tim
 {
     struct stack stack;
 
-    setenv("ROLLCALL_PROXIES", "2001:db8::5 127.0.0.8/31", 1);
+    setenv("ROLLCALL_PROXIES", "2001:db8::5 127.0.0.8/31 198.51.100.0/24", 1);
     setenv("ROLLCALL_FRONTS", "127.0.0.9", 1);
     stack = stack_start();
     /* All but 127.0.0.1 get one request a minute. */
@@ -38,6 +38,16 @@ Test(proxy, gives_each_client_its_own_limits_by_the_last_forwarded_address, .tim
     expect_status(&stack, "127.0.0.8", "127.0.0.1, 192.0.2.1", "429");
     expect_status(&stack, "127.0.0.2", "192.0.2.3", "200");
     expect_status(&stack, "127.0.0.2", "192.0.2.4", "429");
+
+    /* A platform may append its own address. Listed addresses are skipped, and no others. */
+    expect_status(&stack, "127.0.0.8", "192.0.2.5, 2001:db8::5", "200");
+    expect_status(&stack, "127.0.0.8", "192.0.2.6, 2001:db8::5", "200");
+    expect_status(&stack, "127.0.0.8", "127.0.0.1, 192.0.2.6, 2001:db8::5", "429");
+
+    /* Caddy replaces the header, so a client in a listed network keeps its own address. */
+    expect_status(&stack, "127.0.0.8", "198.51.100.1", "200");
+    expect_status(&stack, "127.0.0.8", "198.51.100.2", "200");
+    expect_status(&stack, "127.0.0.8", "198.51.100.1", "429");
 
     /* A front is not limited, and no header makes or unmakes one. */
     expect_status(&stack, "127.0.0.9", "192.0.2.1", "200");
