@@ -523,6 +523,26 @@ wait_for_end() { # command, seconds
     done
 }
 
+# A job can miss a signal, so the signal is repeated.
+end_job() { # pid
+    trap '' INT TERM HUP
+    while lives "$1" && kill "$1" 2>/dev/null; do sleep 0.1; done
+}
+
+# Bash 5.2 can drop a trapped signal that arrives during a command substitution. So a job does the work, and this
+# process only waits.
+interruptibly() { # function
+    trap 'end_job $!; exit 130' INT TERM HUP
+    "$1" &
+    wait $!
+}
+
+# A job's handler of signals. It ignores further ones, which would cut its EXIT trap short.
+exit_interrupted() {
+    trap '' INT TERM HUP
+    exit 130
+}
+
 # A Google source can be connected once the node has the key's client id. That takes a leader with the same key, and
 # a cluster whose nodes all know sources, so the wait is short and its failure is only a warning.
 await_google() { # the folders of nodes…

@@ -261,8 +261,9 @@ Test(deploy, run_stops_all_of_it_on_ctrl_c_and_finds_the_users_again, .timeout =
         struct client *client;
         struct answer answer;
 
+        setenv("INHERITED", round == 3 ? "ignore" : "default", 1);
         stack_shell(&stack,
-                    "env --default-signal=INT setsid " LOCAL
+                    "env --$INHERITED-signal=INT setsid " LOCAL
                     "run --nodes $NODES --dir $D --port $P >$D/run.out 2>&1 </dev/null & echo $! "
                     ">$D/run.pid",
                     NULL, 0);
@@ -289,7 +290,7 @@ Test(deploy, run_stops_all_of_it_on_ctrl_c_and_finds_the_users_again, .timeout =
  * Bash drops a SIGINT while it waits for a command substitution whose output has ended. This `stat`
  * sends one at that moment, when the start measures the proxy's log.
  */
-Test(deploy, run_stops_on_ctrl_c_during_a_command_substitution, .timeout = 60)
+Test(deploy, starts_stop_on_ctrl_c_during_a_command_substitution, .timeout = 120)
 {
     struct stack stack = stack_prepare();
 
@@ -303,6 +304,10 @@ Test(deploy, run_stops_on_ctrl_c_during_a_command_substitution, .timeout = 60)
                 "END\n"
                 "chmod +x $D/bin/stat",
                 NULL, 0);
+    operator_does(&stack, 130, NULL,
+                  "PATH=$D/bin:$PATH env --default-signal=INT " LOCAL
+                  "up --nodes $NODES --dir $D --port $P & echo $! >$D/run.pid; wait $!");
+    expect_nothing_runs(&stack);
     stack_shell(&stack,
                 "PATH=$D/bin:$PATH env --default-signal=INT " LOCAL
                 "run --nodes $NODES --dir $D --port $P >$D/run.out 2>&1 </dev/null & "
