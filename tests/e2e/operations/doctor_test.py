@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 # test: doctor/follows_backups nodes=0 backups
+# test: doctor/follows_findings_of_copies_and_the_restore_key nodes=0 findings
 # test: doctor/follows_the_parts_of_a_host nodes=0 parts
 # test: doctor/follows_webhooks nodes=0 webhooks
 # test: doctor/follows_a_restore nodes=0 restore
@@ -103,6 +104,20 @@ def backups() -> None:
     recovers()
 
 
+def findings() -> None:
+    os.environ["ROLLCALL_BACKUP_DIR"] = str(STACK / "backups")
+    up("DEPLOY_RESTORE_KEY_IS_SET=yes")
+    all_report("restore_key", "still set", "Remove ROLLCALL_RESTORE_KEY")
+    kill("raft")
+    up()
+    shell(BACKUP)
+    for kind in "backup_uncopied", "backup_foreign", "cluster_replaced":
+        (NODE / "wal/copy-findings").write_bytes(kind.encode() + b' See "a/\xff\x1b".\n')
+        all_report(kind, 'See "a/??".', "systemctl start rollcall-backup-copy")
+    (NODE / "wal/copy-findings").unlink()
+    recovers()
+
+
 def parts() -> None:
     up()
     recovers()
@@ -195,6 +210,7 @@ def settings() -> None:
     recovers()
     CONF.write_text("")
     command_reports("tokens", "token", "setup --token")
+    assert shell(f"'{CTL}' setup --token --config $D/missing/rollcall.conf", 1) == ""
     shell(f"'{CTL}' setup --token --config {CONF}")
     command_reports("tokens", "running workers", "restart rollcall-app")
     kill("app-master")
@@ -209,6 +225,7 @@ def https() -> None:
               "-subj /CN=localhost -keyout web.key -out web.pem")
         shell(f"'{CTL}' setup --certificate web.pem --key web.key --config {CONF}")
 
+    assert "https_certificate" in checks("unchecked") and "https" not in doctor().stdout
     install("-85d")
     command_reports("https_certificate", "expires", "setup --certificate")
     install("-1d")

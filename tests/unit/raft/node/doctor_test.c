@@ -125,6 +125,32 @@ Test(doctor, knows_the_rare_causes_too)
         cr_expect(is_problem(&facts, kinds[i]) && is_problem(&others, kinds[i]), "%zu", i);
 }
 
+Test(doctor, reports_a_failed_first_copy_without_waiting)
+{
+    struct doctor_facts facts = healthy;
+    facts.host.uncopied_since_s = NOW_S;
+    facts.host.copy = (struct copy_findings){.uncopied = "It failed."};
+    cr_expect(is_problem(&facts, DOCTOR_BACKUP_UNCOPIED));
+    facts.host.backup_interval_s = 0;
+    cr_expect_not(is_problem(&facts, DOCTOR_BACKUP_UNCOPIED));
+}
+
+Test(doctor, omits_only_what_a_trial_leaves_out)
+{
+    struct doctor_facts real = healthy;
+    real.host.copy = (struct copy_findings){"Uncopied.", "Foreign.", "Replaced."};
+    real.endpoints = real.paused_by_restore = real.oldest_event_s = 1;
+    real.host.has_restore_key = real.wal_full = true;
+    struct doctor_facts trial = real;
+    trial.is_trial = true;
+    const enum doctor_kind omitted[] = {DOCTOR_BACKUP_UNCOPIED,  DOCTOR_BACKUP_FOREIGN,
+                                        DOCTOR_CLUSTER_REPLACED, DOCTOR_SENDER,
+                                        DOCTOR_WEBHOOKS_LATE,    DOCTOR_WEBHOOKS_PAUSED};
+    for (size_t i = 0; i < ARRAY_LEN(omitted); i++)
+        cr_expect(is_problem(&real, omitted[i]) && !is_problem(&trial, omitted[i]), "%zu", i);
+    cr_expect(is_problem(&trial, DOCTOR_RESTORE_KEY) && is_problem(&trial, DOCTOR_DISK));
+}
+
 Test(doctor, reads_only_whole_names)
 {
     uint32_t kinds;
