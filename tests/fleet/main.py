@@ -25,6 +25,7 @@ from fleet import ROLES, Actor, Fleet, at_once, operations  # noqa: E402
 from origins import Google, Slapd  # noqa: E402
 from restore import restore  # noqa: E402
 from stack import NODES, Stack  # noqa: E402
+from trial import try_backup  # noqa: E402
 
 # Each of the operator's checks waits for the sender to save its positions. So a shorter run has
 # only the moves of restore.py.
@@ -64,10 +65,12 @@ def run(stacks: list[Stack], application: Application, google: Google, slapd: Sl
             Actor(seed, fleet, "operator").run(time.monotonic() + share * seconds)
             fleet.check()
 
-    fleet = Fleet(*stacks, application, google, slapd)
+    first, second, trial = stacks
+    fleet = Fleet(first, second, application, google, slapd)
     act(fleet, str(seed), 0.5 * seconds)
     remains.check(fleet.stack, fleet.honest + fleet.careless)
     await_health(fleet.stack)
+    try_backup(fleet, trial)
     restores = 1 + seconds // 300
     operate(str(seed), 0.1)
     for number in range(restores):
@@ -98,10 +101,11 @@ def main(google: Google, slapd: Slapd) -> int:
         signal.signal(number, signal.default_int_handler)
 
     began = time.monotonic()
-    first, second = stacks = [Stack(google.environment, nodes) for nodes in (NODES, NODES[:1])]
+    stacks = [Stack(google.environment, nodes) for nodes in (NODES, NODES[:1], NODES[:1])]
+    first, second, trial = stacks
     application = Application(second.folder)
     with journal.reporting():
-        at_once(Stack.up, stacks)
+        at_once(Stack.up, [first, second])
         thread = start("main", run, stacks, application, google, slapd, options.seed,
                        options.seconds)
         while thread.is_alive() and not journal.failures:
@@ -119,7 +123,8 @@ def main(google: Google, slapd: Slapd) -> int:
     if journal.failures:
         (first.folder / "journal").write_text("\n".join(list(journal.lines)) + "\n")
         print(f"fleet failed with {outcome}; its journal, logs and data are in {first.folder}, "
-              f"those of the second cluster and of 0.5.0's receiver in {second.folder}")
+              f"those of the second cluster and of 0.5.0's receiver in {second.folder}, "
+              f"and those of the trial in {trial.folder}")
         print(journal.failures[0].replace("[FAIL] fleet", f"[FAIL] fleet SEED={options.seed}"))
         print("0 passed, 1 failed")
         return 1

@@ -117,8 +117,11 @@ class Stack:
         for node in self.nodes:
             shutil.rmtree(self.folder / node / "wal")
             shutil.rmtree(self.folder / node / "redis")
+        self.start_from(backup)
+
+    def start_from(self, backup: Path, *options: str) -> None:
         done = subprocess.run([CTL, "restore", backup, "--dir", self.folder / NODES[0] / "wal",
-                               "--cluster", f"restored-{os.urandom(4).hex()}"],
+                               "--cluster", f"restored-{os.urandom(4).hex()}", *options],
                               env=ENVIRONMENT, capture_output=True, text=True, timeout=PATIENCE_S)
         assert done.returncode == 0, f"rollcallctl restore: {done.stderr[-2000:]}"
         self.up()
@@ -167,7 +170,7 @@ class Stack:
 
     def check(self) -> None:
         """Fails if a part or a worker has died, or a sanitizer has reported something."""
-        for path in [self.folder / "log/nginx.log", *self.folder.glob("node-*/log/*.log")]:
+        for path in [*self.folder.glob("log/nginx.log"), *self.folder.glob("node-*/log/*.log")]:
             with path.open("rb") as log:
                 start = log.seek(self.read_bytes.get(path, 0))
                 text = log.read().decode("latin-1").rpartition("\n")[0]

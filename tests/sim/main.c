@@ -156,13 +156,16 @@ static uint64_t run_once(uint64_t seed, const struct options *options, bool *ret
         *ret_passed = majority_lose(world);
     if (world->net.heard != NULL)
         fclose(world->net.heard);
-    bool restores = options->service
-                        ? seed % SERVICE_RESTORES_EVERY == 0 && world->counts.waived == 0
-                        : options->members && seed % NEMESIS_RESTORES_EVERY == 0;
+    bool is_trial = options->service && seed % SERVICE_TRIALS_EVERY == 1;
+    bool restores = options->service ? (is_trial || seed % SERVICE_RESTORES_EVERY == 0) &&
+                                           world->counts.waived == 0
+                                     : options->members && seed % NEMESIS_RESTORES_EVERY == 0;
     struct machine *source = *ret_passed && restores ? restores_source(world) : NULL;
     if (source != NULL) {
         struct world *old = world;
         world = draw_world(~seed, options);
+        if (is_trial)
+            service_make_trial(world);
         restores_begin(world, source);
         end_world(old);
         *ret_passed = faults_run(world);

@@ -310,6 +310,7 @@ struct delivery deliveries_begin(const char *url, struct bytes body)
     const struct deliveries *all = world_now->service->deliveries;
     struct delivery delivery = {SERVICE_ENDPOINTS, world_now->service->acting->session,
                                 .name = SERVICE_NAMES};
+    RULE(world_now, !world_now->service->is_trial, "a trial posts a webhook to %s", url);
     while (delivery.endpoint > 0 &&
            all->endpoint[delivery.endpoint].url != number_in(bytes_of_text(url)))
         delivery.endpoint--;

@@ -69,6 +69,7 @@ static bool step(struct runs_model *m, const struct users_command *command)
         return old.type != SOURCE_NONE && m->by_key &&
                (wanted->approved.len == 0 || bytes_equal(wanted->approved, old.held));
     case ADMIN_BEGIN_RUN:
+        RULE(world_now, !world_now->service->is_trial, "a trial begins a run");
         become(m, old.type != SOURCE_NONE ? old.type : SOURCE_LDAP);
         now->running = 1;
         return m->by_key && !m->is_paused && now->type == wanted->type &&

@@ -223,6 +223,7 @@ void service_start(struct machine *machine)
                                       .put_metrics = put_metrics,
                                       .host_facts = host_facts,
                                       .doctor_interval_ms = 5000,
+                                      .is_trial = machine->world->service->is_trial,
                                       .context = machine};
     machine->workers = workers_new(&options);
     assert(machine->workers != NULL);
@@ -458,6 +459,11 @@ void service_applied(struct world *world, const struct state_view *view,
     world->service->before = view_pin(view);
 }
 
+void service_make_trial(struct world *world)
+{
+    world->service->is_trial = true;
+}
+
 void service_back_up(struct world *world, struct world *old)
 {
     deliveries_inherit(world->service->deliveries, old->service->deliveries);
@@ -501,14 +507,15 @@ void service_finish(struct world *world)
     world->clients.quiet = false;
     for (unsigned i = 0; i < 48 && !world->broken; i++) {
         world_run(world, world->now_us + DELIVERIES_CHECK_US);
-        deliveries_check_service();
+        if (!service->is_trial)
+            deliveries_check_service();
     }
     check_doctors(world);
     TELL(world, 0, "the receivers take all");
     world->clients.quiet = service->is_ending = true;
     for (unsigned left = 120; !world->broken; left--) {
         world_run(world, world->now_us + SECOND_US);
-        if (deliveries_are_complete(left == 0))
+        if (service->is_trial || deliveries_are_complete(left == 0))
             return;
     }
 }

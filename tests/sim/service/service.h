@@ -19,7 +19,8 @@
 
 #include "raft/node/calls/workers.h"
 
-#define SERVICE_RESTORES_EVERY 6u /* seeds */
+#define SERVICE_RESTORES_EVERY 6u  /* seeds */
+#define SERVICE_TRIALS_EVERY   24u /* seeds */
 
 struct world;
 struct machine;
@@ -39,6 +40,8 @@ void service_applied(struct world *world, const struct state_view *view,
                      const struct users_request *request, const struct users_answer *answer);
 /* Runs the phases after the faults. */
 void service_finish(struct world *world);
+/* Makes each node of a restored world a trial, which must post no webhook and begin no run. */
+void service_make_trial(struct world *world);
 
 /* `world` will begin with a backup of `old`. The first call comes when that is taken, and the
  * second when `old` has gone on for a while. Its receivers keep their rows. */

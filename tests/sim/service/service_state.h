@@ -26,9 +26,10 @@ struct service {
     struct service_host host[2 * SIM_NODES + 1];
     struct service_host *acting; /* whose sender runs now */
     uint64_t sessions;
-    uint64_t audited;  /* the last audit record that was checked */
-    uint64_t calm_us;  /* Since then one sender serves a healthy cluster; UINT64_MAX: not yet. */
-    bool is_ending;    /* The receivers take all. */
+    uint64_t audited; /* the last audit record that was checked */
+    uint64_t calm_us; /* Since then one sender serves a healthy cluster; UINT64_MAX: not yet. */
+    bool is_ending;   /* The receivers take all. */
+    bool is_trial;
     bool is_doomed;    /* The backup is taken, so what happens now will be lost. */
     bool had_format_6; /* In that format a new user without roles has no user.roles_changed. */
     struct state_view before; /* a pin of the state after the last entry, if `index` is not 0 */
