@@ -101,6 +101,7 @@ test-chart: ## the Helm chart at a real kube-apiserver, and its pods under podma
 .PHONY: test-one-host
 test-one-host: ## one host with Caddy and a bucket: set up, lost, restored; needs root
 	@deploy/packages container || true
+	@UPGRADE_FROM=last tests/upgrade/build
 	@tests/container/run one-host
 
 .PHONY: test-portable

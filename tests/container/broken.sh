@@ -85,7 +85,7 @@ start_prometheus() {
     {
         echo 'global: {scrape_interval: 2s, evaluation_interval: 2s}'
         echo 'rule_files: [deploy/monitoring/alerts.yml]'
-        sed -n '/^    scrape_configs:/,/^$/s/^    //p' "$page" |
+        sed -n '/^    scrape_configs:/,/^$/s/^    //p' <<<"$page" |
             sed "s/people/broken/; s|- role: pod|&\n        kubeconfig_file: $KUBECONFIG|"
     } >prometheus.yml
     prometheus --web.listen-address 127.0.0.1:9090 --storage.tsdb.path "$(mktemp -d -p /dev/shm)" >prometheus.log 2>&1 &

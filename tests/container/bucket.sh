@@ -1,4 +1,4 @@
-# An S3 server for chart.sh and one-host.sh: SeaweedFS with the buckets `backups` and `others`, and a key for the first.
+# An S3 server for chart.sh and one-host.sh: SeaweedFS with the buckets `backups` and `others`, and keys for the first.
 # shellcheck shell=bash disable=SC2154,SC2317
 
 # Containers reach the test's servers at this address. Their network namespace has no route to anything else.
@@ -30,7 +30,9 @@ start_bucket() {
 {"identities": [
   {"name": "owner", "credentials": [{"accessKey": "owner", "secretKey": "secret-of-owner"}], "actions": ["Admin"]},
   {"name": "rollcall", "credentials": [{"accessKey": "rollcall", "secretKey": "secret-of-rollcall"}],
-   "actions": ["List:backups", "Read:backups", "Write:backups"]}
+   "actions": ["List:backups", "Read:backups", "Write:backups"]},
+  {"name": "reader", "credentials": [{"accessKey": "reader", "secretKey": "secret-of-reader"}],
+   "actions": ["List:backups", "Read:backups"]}
 ]}
 END
     run_seaweedfs >"$work/s3.log" 2>&1 &
