@@ -92,8 +92,7 @@ thin_remote() { # the newest name that was just copied, the listing of the clust
 
 tend_remote() { # the newest name that was just copied, or nothing
     local answer
-    ask_rclone lsf --files-only "$there" 2>/dev/null || answer=''
-    find_foreign_backups "$answer"
+    if inspect_remote lsf --files-only "$there"; then find_foreign_backups "$answer"; else answer=''; fi
     find_successors
     [ -z "$1" ] || thin_remote "$1" "$answer" ||
         say "warning: old backups were not removed from $remote_label: let the key list and delete, or let the bucket expire them"

@@ -5,7 +5,7 @@
 #     cluster_replaced   the record of a restore names this cluster as a predecessor
 #
 # A run without a new backup looks at the remote too, so that deleting the named files ends a finding. What the key may
-# not list or read is no finding.
+# not list or read is no finding. An outage of the remote leaves the findings as they are.
 # shellcheck shell=bash disable=SC2154 # deploy/backup sets the variables
 
 set_finding() { # kind, a sentence or nothing
@@ -24,6 +24,12 @@ has_rival() { grep -qsE '^(backup_foreign|cluster_replaced) ' "$findings"; }
 # Joins the first lines of its input. The node shows only 300 bytes of a sentence.
 first_few() { awk 'NR <= 2 { printf "%s%s", (NR > 1 ? ", " : ""), $0 } NR == 3 { printf " and more" }'; }
 
+# Puts rclone's output and errors into `answer`. It also succeeds if the folder is missing (code 3) or forbidden.
+inspect_remote() { # arguments of rclone…
+    ask_rclone "$@" --log-file /dev/stdout 2>/dev/null
+    [[ $? == [03] || ${answer,,} == *@(denied|forbidden|unauthorized|not authorized)* ]]
+}
+
 find_foreign_backups() { # the listing of this cluster's folder
     local files id
     id=$(cluster_ids <<<"$series")
@@ -34,7 +40,7 @@ find_foreign_backups() { # the listing of this cluster's folder
 find_successors() {
     local answer files id
     id=$(cluster_ids <<<"$series")
-    ask_rclone "${PRINT_RECORDS[@]}" 2>/dev/null
+    inspect_remote "${PRINT_RECORDS[@]}" || [[ $answer == *" $id "* ]] || return 0
     files=$(echo "$answer" | matching "$RECORD" | successors_of "$id" | cut -d' ' -f1 | sort | first_few)
     set_finding cluster_replaced "${files:+A restore has replaced this cluster, as the remote records in $files.}"
 }
