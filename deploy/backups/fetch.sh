@@ -9,12 +9,23 @@ extract_keys() {
     head -c 65536 | tr -d '\0' | tr '[:lower:]' '[:upper:]' | LC_ALL=C grep -aoE 'AGE-SECRET-KEY-1[A-Z0-9]+'
 }
 
-# Sets `secret_key` from standard input. Somebody at a terminal may paste the whole key file, with its comments.
-read_secret_key() {
-    local typed='' prompt='Secret key (AGE-SECRET-KEY-1…, not shown): '
-    if [ -t 0 ]; then
-        while [[ -z $typed || $typed == '#'* ]] && read -rsp "$prompt" typed; do prompt=''; done
+# Sets `typed`. A whole key file may be pasted, and a line that stayed unread would reach the history of the shell.
+ask_for_key() {
+    local line rest
+    while read -rsp 'Secret key (AGE-SECRET-KEY-1…, not shown): ' line; do
+        read -rs -N 65536 -t 0.5 rest
+        typed+=$line$'\n'$rest
         echo >&2
+        if [[ $typed == *$'\n' ]] && printf %s "$typed" | grep -q '^[^#]'; then return; fi
+    done
+    echo >&2
+}
+
+# Sets `secret_key` from standard input.
+read_secret_key() {
+    local typed=''
+    if [ -t 0 ]; then
+        ask_for_key
         secret_key=$(printf %s "$typed" | extract_keys)
     else
         secret_key=$(extract_keys)
@@ -58,6 +69,9 @@ with_plaintext() { # the backup's name, its file, command…
     fi
 }
 
+# What age says about a mistyped key may quote it, and must not be shown.
+blames_key() { [[ $1 == *@(no identity matched|malformed secret key|error at line)* ]]; } # what age said
+
 # Sets `index`, the last entry of the log that a backup holds, and `users`. After a failure, `fault` has the reason.
 check_backup() { # the backup's name, its file
     local said
@@ -66,8 +80,7 @@ check_backup() { # the backup's name, its file
         index=${BASH_REMATCH[1]} users=${BASH_REMATCH[2]}
         return 0
     fi
-    # What age says about a mistyped key may quote it.
-    if [[ $said == *@(no identity matched|malformed secret key|error at line)* ]]; then
+    if blames_key "$said"; then
         fault="the key does not decrypt $1: give the secret key of one of its recipients"
     else
         echo "$said" >&2

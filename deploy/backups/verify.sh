@@ -63,10 +63,18 @@ verify_local() { # name
         'the copy at your other site yourself'
 }
 
+# Each backup pushes an older one out, so an attempt with a wrong key takes none.
+check_key() {
+    local said
+    said=$(with_plaintext probe.age <(age "${recipients[@]/#/--recipient=}" </dev/null) cat 2>&1)
+    ! blames_key "$said" || fail 'the key does not decrypt the backups: give the secret key of one of ROLLCALL_BACKUP_RECIPIENTS'
+}
+
 verify() {
     ! is_trial || fail 'this node is a trial, which copies no backups: verify the real cluster'
     if [ ${#recipients[@]} -gt 0 ]; then
         read_secret_key
+        check_key
     else
         say "warning: the backups are not encrypted, because ROLLCALL_BACKUP_RECIPIENTS is empty"
     fi
