@@ -77,13 +77,14 @@ without_trials() {
 }
 
 add_local_backups() {
-    local id name clusters
+    local id name clusters known
     clusters=$(local_clusters)
+    known=$(local_records | without_trials)
     for id in $(local_files | cluster_ids); do
         name=$(printf '%s\n' "$remote_backups" "$records" | with_id "$id" | sed -n '1s,/.*,,p')
         [ -n "$name" ] || name=$(grep -m 1 "^$id " <<<"$clusters" | cut -d' ' -f2)
         backups+=$'\n'$(local_files | with_id "$id" | sed "s,^,${name:-$id}/,")
-        records+=$'\n'$(local_records | with_id "$id" | without_trials)
+        records+=$'\n'$(with_id "$id" <<<"$known")
     done
     backups=$(sort_by_time <<<"$backups")
 }
