@@ -68,7 +68,7 @@ restore_by_settings() {
     choose_backup "$wanted"
     stage_choice "$name" "${options[@]}"
     rm -f "$downloaded"
-    commit_restore
+    commit_restore print_events
     say 'remove ROLLCALL_RESTORE and ROLLCALL_RESTORE_KEY, and keep ROLLCALL_CLUSTER'
 }
 

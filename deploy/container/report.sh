@@ -10,6 +10,9 @@ readable_events() {
         s/ text="(.*)"$/: \1/'
 }
 
+# Scripts read these events of `restore FILE` and ROLLCALL_RESTORE.
+print_events() { sed '/event=restore_step /d; /event=restore_ready /s/ text=.*//' <<<"$events" >&2; }
+
 # The operator has named this backup, but perhaps by a setting that is left from an earlier loss.
 report_later_backups() { # CLUSTER/FILE
     local id successors latest

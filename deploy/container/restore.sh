@@ -95,10 +95,11 @@ restore_file() { # file, options…
     take_volume "$in_use"
     check_trial "$@"
     if [ -z "$name" ] || grep -qsFx -- "$name" "$dir/cluster" "$dir/wal/chosen-name"; then
+        [ -z "$remote" ] || say "for a backup in $remote_label, use \`restore --from-remote\`, and change no setting"
         fail 'a restored cluster needs a new name: set ROLLCALL_CLUSTER, or in Kubernetes the value "cluster"'
     fi
     stage_restore "$name" 'a backup file' rollcallctl restore "$@"
-    commit_restore
+    commit_restore print_events
     say "node ${ROLLCALL_ID:-1} is restored"
 }
 

@@ -70,9 +70,9 @@ add_predecessors() {
     sort -u <<<"$ids" | sed "/^$source\$/d; /^\$/d; s/^/predecessor=/" >>"$staged/wal/restored"
 }
 
-# Step 1. The command is a `rollcallctl restore`, which gets its folder and name here.
+# Step 1. The command is a `rollcallctl restore`, which gets its folder and name here. Its output is kept in `events`.
 stage_restore() { # the new cluster's name, what the report calls the backup, command…
-    local events code aside=''
+    local code aside=''
     # If root is killed here, the volume's owner must be able to discard the folders.
     mkdir "$staged" && give_back && mkdir "$staged/wal" && give_back || exit 1
     events=$(with_progress 'restoring the backup' "${@:3}" --dir "$staged/wal" --cluster "$1")
@@ -88,8 +88,9 @@ stage_restore() { # the new cluster's name, what the report calls the backup, co
 }
 
 # Steps 2 and 3.
-commit_restore() {
+commit_restore() { # a command to run once the restore is certain, if any
     give_back
     sync -f "$dir" && mv -T "$staged" "$committed" && sync -f "$dir" || exit 1
+    "$@"
     settle_restore
 }
