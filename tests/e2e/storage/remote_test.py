@@ -4,6 +4,8 @@
 #   settings interrupted failed_deletion another_cluster
 # test: remote/copies_are_verified_and_leave_their_findings
 #   first_copy successor record verify lost_without_remote refused_acl
+# test: remote/an_outage_ends_no_finding outage
+# test: remote/a_job_that_moves_backups_causes_few_more moved_away
 """deploy/backup with rclone and a folder as remote. The arguments name the functions to run."""
 import os
 import shlex
@@ -149,13 +151,28 @@ def first_copy() -> None:
     same(list(findings()), ["backup_uncopied"])
 
 
-def successor() -> None:
+def plant_successor() -> None:
     back_up()
     own = next(NEAR.glob("rollcall-*")).name.split("-")[1]
     for name, predecessor in ("unrelated", "a" * 12), ("next", own):
         path = f"{name}/rollcall-{'b' * 12}-1.restored"
         shell(f"mkdir far/{name} && echo {path} 20200101T000000Z {predecessor} end >far/{path}")
+
+
+def successor() -> None:
+    plant_successor()
     deleting_ends("cluster_replaced")
+
+
+def outage() -> None:
+    plant_successor()
+    (FAR / FOREIGN).touch()
+    for variables in "", "RCLONE_CONFIG_VAULT_TYPE=broken":
+        back_up(variables, "--copy")
+        same(sorted(findings()), ["backup_foreign", "cluster_replaced"])
+    shell("rm -r far")
+    back_up(option="--copy")
+    same(findings(), {})
 
 
 def record() -> None:
@@ -172,6 +189,7 @@ def verify() -> None:
     keyed = "ROLLCALL_BACKUP_RECIPIENTS=" + shell("age-keygen -y key").strip()
     assert "came back from" in back_up(keyed, "--verify <saved")
     assert "does not decrypt" in back_up(keyed, "--verify <other", code=1)
+    same(serials(), [1])
     assert "would be lost" in back_up("ROLLCALL_BACKUP_REMOTE=", "--verify", code=1)
     assert "cannot be fetched" in back_up("RCLONE_DRY_RUN=true", "--verify", code=1)
     assert not list(NEAR.glob(".*.fetched"))
@@ -187,6 +205,18 @@ def lost_without_remote() -> None:
         assert (WAL / "uncopied").exists() and "saved" in back_up(moving, "--if-due")
     back_up(moving, "--copy")
     assert not (WAL / "uncopied").exists() and not back_up(moving, "--if-due")
+
+
+def moved_away() -> None:
+    def is_taken_again() -> bool:
+        shell("rm -f near/*")
+        return "saved" in back_up("ROLLCALL_BACKUP_REMOTE=", "--if-due")
+
+    back_up("ROLLCALL_BACKUP_REMOTE=", "")
+    same([is_taken_again() for _ in range(4)], [True, True, True, False])
+    assert (WAL / "backed-up").exists()
+    shell("touch -d '2 days ago' node-1/wal/backup-losses")
+    assert is_taken_again()
 
 
 class Bucket(BaseHTTPRequestHandler):
@@ -225,6 +255,7 @@ def refused_acl() -> None:
     bucket = f"AWS_CA_BUNDLE= RCLONE_CONFIG={config} ROLLCALL_BACKUP_REMOTE=aws:bucket"
     for acl in "private", "bucket-owner-full-control":
         Bucket.acl = acl
+        (WAL / "copy-findings").write_text("backup_foreign Earlier.\ncluster_replaced Earlier.\n")
         back_up(bucket)
         same(findings(), {})
     shell("echo 'acl = private' >>rclone.conf")
@@ -232,6 +263,6 @@ def refused_acl() -> None:
 
 
 for case in sys.argv[1:]:
-    shell("rm -rf near far node-1/wal/{backup-serial,copied-to,copy-findings,restored}")
+    shell("rm -rf near far node-1/wal/{backup-*,copied-to,copy-findings,restored}")
     globals()[case]()
 print("passed")

@@ -5,6 +5,8 @@
 # test: restore/nothing_is_chosen_on_a_guess nodes=0 needs=namespaces
 #   succession damaged local_backups mistyped_prefix refusals secrecy
 # test: restore/a_kill_leaves_all_the_old_data_or_all_the_new nodes=0 needs=namespaces kills
+# test: restore/scripts_of_earlier_releases_work nodes=0 needs=namespaces released_scripts
+# test: restore/a_terminal_keeps_no_key nodes=0 needs=namespaces pasted_keys
 """`restore --from-remote` and `verify` of the container. The arguments name the functions to run.
 
 Each begins with the stopped cluster `rollcall-2` and its two backups. Only the newer has Ann.
@@ -13,6 +15,7 @@ import itertools
 import os
 import pty
 import re
+import select
 import subprocess
 import sys
 import termios
@@ -21,7 +24,7 @@ from pathlib import Path
 from entry import BASE, ENTRY, LOG, PORT, USER, Variables
 from entry import execute, lose_volumes, make_root, refused, serving
 from harness import STACK, shell
-from scim import same
+from scim import same, wait_until
 from web import CLOSE, bearer, send
 
 KEY = shell("age-keygen | tee key")
@@ -243,6 +246,16 @@ def refusals() -> None:
     for argument in "../x", "--trail", "a/b/c":
         declines("usage:", argument)
     declines("has no line AGE-SECRET-KEY-1", newer, key="")
+    assert "--from-remote" in execute(HOST, "restore", newer, code=1)
+
+
+def released_scripts() -> None:
+    """They read the events of a restore, and may start the entry through a command of their own."""
+    shell(f"age -d -i key far/{newer} >backups/plain")
+    said = execute({"ROLLCALL_CLUSTER": "named"}, "restore", "/backups/plain")
+    assert "event=last_write at=" in said and re.search("event=restore_ready .* users=1", said)
+    settings = {"ROLLCALL_RESTORE": "rollcall", "ROLLCALL_RESTORE_KEY": SECRET}
+    same(execute(settings, "printenv", *settings).split(), list(settings.values()))
 
 
 def read_until(screen: int, text: str) -> str:
@@ -253,6 +266,26 @@ def read_until(screen: int, text: str) -> str:
         except OSError:
             raise AssertionError(f"the command ended without {text!r}: {shown!r}") from None
     return shown.decode(errors="replace")
+
+
+def pasted_keys() -> None:
+    """Whatever the command leaves unread goes to the operator's shell, and into its history."""
+    two_keys = "Public key: age1\n" + shell("age-keygen") + KEY
+    in_foreground = "env", "--default-signal=INT", "setsid", "--ctty"
+    for text, code in ("\x03", 1), ("age1public\n", 1), (two_keys, 0):
+        screen, terminal = pty.openpty()
+        typed = subprocess.Popen([*in_foreground, *ENTRY, "restore", "--from-remote", newer],
+                                 env=BASE | HOST, stdin=terminal, stdout=terminal, stderr=terminal)
+        read_until(screen, "not shown")
+        # Bash can miss a signal between its prompt and its sleep in `read`.
+        wait_until(lambda: ") S " in Path(f"/proc/{typed.pid}/stat").read_text())
+        os.write(screen, text.encode())
+        wait_until(lambda: typed.poll() is not None)
+        assert not select.select([terminal], [], [], 0)[0], "input is left for the shell"
+        assert termios.tcgetattr(terminal)[3] & termios.ECHO, "the echo stays off"
+        os.write(terminal, b"the end")
+        assert SECRET not in read_until(screen, "the end")
+        same(typed.returncode, code)
 
 
 def secrecy() -> None:
