@@ -18,10 +18,10 @@ set_up_released() {
 }
 has_format() { podman exec "$container" rollcallctl member list | grep -x "format $1"; } # number
 
-# Nothing can be built or pulled without a network, so a tag stands for the new image. `get_image` checks a rebuild.
+# Nothing can be built or pulled without a network, so a tag stands for the new image.
 upgrade() {
     local page
-    page=$(section one-host Upgrade) && typed 'make -C' SOURCE "$root --dry-run ENGINE=podman" &&
+    page=$(section one-host Upgrade) && typed 'make -C' SOURCE "$root --dry-run ENGINE=podman" | grep PACKAGES_AS_OF= &&
         podman tag rollcall on-the-host && IMAGE=on-the-host typed 'container backup' && is_serving
 }
 
