@@ -3,10 +3,12 @@
  * TLS; access_log_test.c looks at what they log. A stranger here is a client from 127.0.0.2, which
  * is trusted no more once guard.conf trusts 127.0.0.1 alone.
  */
+#include "raft/sys/clock.h"
 #include "tests/e2e/http.h"
 #include "tests/e2e/operator.h"
 
 #include <criterion/criterion.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -239,6 +241,14 @@ Test(guard, clients_that_are_slow_shut_out_nobody_else, .timeout = 60)
     stack_stop(&stack);
 }
 
+static size_t count_closed(const int *fds, size_t count)
+{
+    size_t closed = 0;
+    for (size_t i = 0; i < count; i++)
+        closed += poll(&(struct pollfd){.fd = fds[i], .events = POLLIN}, 1, 0) > 0;
+    return closed;
+}
+
 /* Before its head is there, nobody knows whose a connection is: there are enough of them. */
 Test(guard, thousands_of_heads_that_do_not_end_shut_out_nobody_else, .timeout = 60)
 {
@@ -249,6 +259,7 @@ Test(guard, thousands_of_heads_that_do_not_end_shut_out_nobody_else, .timeout = 
     estrange(&stack);
     for (int port = stack.port; port <= stack.port + 1; port++) {
         struct answer answer;
+        uint64_t began_ms = clock_ms();
 
         for (size_t i = 0; i < ARRAY_LEN(fds); i++) {
             fds[i] = http_connect_from(STRANGER, port);
@@ -258,6 +269,9 @@ Test(guard, thousands_of_heads_that_do_not_end_shut_out_nobody_else, .timeout = 
         answer = http_raw_from("127.0.0.9", port, bytes_of_text(GET("/users")));
         cr_expect_eq(answer.status, 200, "%ld at port %d", answer.status, port);
         answer_done(&answer);
+        /* A full nginx closes connections to make room. After 5 s, it closes these anyway. */
+        size_t closed = count_closed(fds, ARRAY_LEN(fds));
+        cr_expect(closed == 0 || clock_ms() - began_ms > 4000, "%zu were closed early", closed);
         let_go(fds, ARRAY_LEN(fds));
     }
     operator_does(&stack, 0, NULL, "! grep -r 'worker_connections are not' $D --include='*.log'");
