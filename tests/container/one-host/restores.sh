@@ -69,7 +69,10 @@ second_loss() {
 }
 
 delete_first_cluster() {
-    under "Delete the old cluster's data" typed 'rclone delete' BUCKET/CLUSTER backups/rollcall &&
+    local id
+    id=$(newest_file rollcall | cut -d- -f2)
+    under "Delete the old cluster's data" typed 'rclone delete' \
+        "BUCKET/CLUSTER --include 'rollcall-ID" "backups/rollcall --include 'rollcall-$id" &&
         sed -i '\,^rollcall/,d' "$work/seen" && ! newest_file rollcall && no_backup_is_lost
 }
 
