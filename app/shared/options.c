@@ -26,6 +26,8 @@ static const struct setting rows[] = {
      OPTIONS_URL_BYTES_MAX, "the URL under which clients reach Rollcall through a proxy"},
     {"brand", "NAME", "ROLLCALL_BRAND", NULL, SETTING_TEXT, AT(brand), 1, OPTIONS_BRAND_BYTES_MAX,
      "the name of your product, which heads the set-up page"},
+    {"logo", "URL", "ROLLCALL_LOGO", NULL, SETTING_TEXT, AT(logo), 1, OPTIONS_LOGO_BYTES_MAX,
+     "the https URL of your logo, for the set-up page"},
 };
 
 const struct settings options_settings = {
@@ -61,6 +63,19 @@ const char *options_url_path(const char *url)
     return url + group[PATH].rm_so;
 }
 
+/* The set-up page may load images only by HTTPS (deploy/nginx/console.conf). */
+static bool is_logo_url(const char *url)
+{
+    static const char pattern[] =
+        "^https://([a-z0-9][a-z0-9.-]*|\\[[0-9a-f:.]+\\])(:[1-9][0-9]{0,4})?/[[:graph:]]+$";
+    regex_t regex;
+    if (regcomp(&regex, pattern, REG_EXTENDED | REG_ICASE | REG_NOSUB) != 0)
+        return false;
+    bool matches = regexec(&regex, url, 0, NULL, 0) == 0;
+    regfree(&regex);
+    return matches;
+}
+
 enum settings_result options_read(int argc, char **argv, struct options *ret_options)
 {
     struct options options = {.node = NULL};
@@ -81,6 +96,13 @@ enum settings_result options_read(int argc, char **argv, struct options *ret_opt
     if (result == SETTINGS_RUN && options.brand != NULL &&
         !json_utf8_valid(bytes_of_text(options.brand))) {
         fprintf(stderr, "rollcall-app: --brand (ROLLCALL_BRAND) must be UTF-8\n");
+        return SETTINGS_REFUSED;
+    }
+    if (result == SETTINGS_RUN && options.logo != NULL && !is_logo_url(options.logo)) {
+        fprintf(stderr,
+                "rollcall-app: --logo (ROLLCALL_LOGO) must be an image's https URL such as "
+                "https://example.org/logo.svg, percent-encoded and without user, not \"%s\"\n",
+                options.logo);
         return SETTINGS_REFUSED;
     }
     if (result == SETTINGS_RUN)

@@ -10,6 +10,7 @@
 /* Maximum length of the public URL, and of an origin; deploy/parts.sh has the same. */
 #define OPTIONS_URL_BYTES_MAX   200u
 #define OPTIONS_BRAND_BYTES_MAX 100u
+#define OPTIONS_LOGO_BYTES_MAX  500u
 
 struct options {
     const char *node;       /* the node's unix socket */
@@ -18,6 +19,7 @@ struct options {
     bool open_access;       /* anybody may ask, from anywhere, without a token */
     const char *public_url; /* public_url.h; NULL: none */
     const char *brand;      /* brand.h; NULL: none */
+    const char *logo;       /* brand.h; NULL: none */
     uint32_t deadline_ms;
     uint32_t workers; /* 0: this process is the worker, without a supervisor */
 };

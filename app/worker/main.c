@@ -215,7 +215,7 @@ int main(int argc, char **argv)
                         "spawn-fcgi (see --help)\n");
         return 2;
     }
-    brand_set(options.brand);
+    brand_set(options.brand, options.logo);
     public_url_set(options.public_url);
     access_init(&who_may, options.tokens, options.open_access);
     who_may.proxied = options.public_url != NULL;

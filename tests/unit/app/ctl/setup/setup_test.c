@@ -448,6 +448,10 @@ Test(setup, check_names_the_line_that_is_wrong)
         {"ROLLCALL_PUBLIC_URL=a.test/users\n", "or fragment, not \"a.test/users\""},
         {"ROLLCALL_PUBLIC_URL=http://a.test/?b\n", "or fragment, not \"http://a.test/?b\""},
         {"ROLLCALL_BRAND=Caf\xe9\n", "must be UTF-8"},
+        {"ROLLCALL_LOGO=/etc/logo.svg\n", "without user, not \"/etc/logo.svg\""},
+        {"ROLLCALL_LOGO=http://a.test/l\n", "without user, not \"http://a.test/l\""},
+        {"ROLLCALL_LOGO=https://u@a.test/l\n", "without user, not \"https://u@a.test/l\""},
+        {"ROLLCALL_LOGO=https://a.test/l 2\n", "without user, not \"https://a.test/l 2\""},
         {"ROLLCALL_WATCHERS=10.1\n", "'10.1' is not an address or"},
         {"ROLLCALL_PROXIES=10.0.0.0/8 caddy\n", "'caddy' is not an address or"},
         {"ROLLCALL_FRONTS=front.example.org\n", "'front.example.org' is not an address"},
@@ -467,6 +471,7 @@ Test(setup, check_names_the_line_that_is_wrong)
     write_text("ROLLCALL_NAMES=a.example.org b-2\nROLLCALL_WATCHERS=10.0.0.0/8 ::1 2001:db8::/32\n"
                "ROLLCALL_ORIGINS=https://A.test http://[::1]:443\n"
                "ROLLCALL_BRAND=Café & Notes\n"
+               "ROLLCALL_LOGO=https://a.test/logo@2x.png?v=1&w=2\n"
                "ROLLCALL_PUBLIC_URL=https://a.test:8443/People/v1/\n"
                "ROLLCALL_FRONTS=10.0.0.5 2001:db8::5\nROLLCALL_FRONT_OF=10.0.0.1:8080\n");
     cr_expect(eq(int, setup_check(path), CTL_DONE));
