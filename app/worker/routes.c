@@ -72,8 +72,10 @@ static const struct routes_path paths[] = {
         ON(POST,   WRITE, true,  NO_LINK,   api_users_post,        "", 0)}},
     {"/changes", &directory, {
         ON(GET,    READ,  true,  NO_LINK,   feed_get,              FEED " view", 0)}},
-    {"/events", &directory, {
-        ON(GET,    READ,  true,  NO_LINK,   feed_get_events,       EVENTS, 0)}},
+    {"/events", &directory, { /* A set-up link needs `may_map` and ?order=desc. */
+        ON(GET,    READ,  true,  SOME_LINK, feed_get_events,       EVENTS, 0)}},
+    {"/delivery", &directory, {
+        ON(GET,    READ,  true,  ANY_LINK,  webhooks_get_delivery, READING, 0)}},
     {"/refusals", &directory, {
         ON(GET,    READ,  true,  OWN_LINK,  refusals_get,          READING, 0)}},
     {"/sign-ins", &directory, {

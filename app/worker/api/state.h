@@ -10,6 +10,7 @@ union handler_state {
     struct listing listing;
     struct feed feed;
     struct webhooks_request webhooks;
+    struct webhooks_delivery delivery;
 };
 
 #endif

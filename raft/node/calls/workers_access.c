@@ -342,8 +342,17 @@ void workers_advance(struct open_call *open)
 
 /* --- new calls -------------------------------------------------------------------------------- */
 
+/* With `count`, a list of webhook endpoints has only the lanes of the scope's directory. The worker
+ * reveals nothing but their sum, so a customer may ask. */
+static bool is_of_delivery(const struct call_list *ask)
+{
+    return ask->by == CALL_BY_WEBHOOKS && ask->count != 0;
+}
+
 static struct need need_of_list(const struct call_list *ask)
 {
+    if (is_of_delivery(ask))
+        return (struct need){OR_ANY_LINK | TOKEN_READ, false};
     if (ask->by == CALL_BY_LOGIN || ask->by == CALL_BY_GROUPS || ask->by == CALL_BY_SIGN_INS ||
         ask->by == CALL_BY_ACCESS || ask->by == CALL_BY_VALUES ||
         (ask->by <= CALL_BY_BEGINNING &&
@@ -408,6 +417,8 @@ static bool describe_list(struct open_call *open, const struct call_list *ask)
                                                .wall_ms = clock_wall_ms(),
                                                .since = get_u64(&since),
                                                .directory = ask->text};
+        if (is_of_delivery(ask))
+            open->webhooks.directory = workers_account(ask->scope.directory);
     } else if (ask->by == CALL_BY_REFUSALS) {
         open->kind = OPEN_REFUSALS;
         open->refusals.rank = 0;
@@ -449,6 +460,8 @@ static bool describe_follow(struct open_call *open, const struct call_follow *as
                                .min_index = least > ask->min_index ? least : ask->min_index,
                                .kind = OPEN_FOLLOW,
                                .follow = *ask};
+    if (ask->events.order == EVENTS_DESCENDING && !open->need.global)
+        open->need.role |= OR_MAPPING_LINK;
     if (ask->events.revision != 0) /* The sender may follow a deleted directory. */
         open->need = (struct need){TOKEN_ADMIN, true};
     return ask->wait_ms <= WAIT_MS_MAX;

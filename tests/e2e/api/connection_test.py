@@ -104,7 +104,8 @@ def _may(role: str, home: str | None, method: str, path: str, body: Any) -> bool
         return {home: method in ("GET", "HEAD") or (method, body) == ("PATCH", LINK_SETTING),
                 "/tokens": method in ("GET", "HEAD", "POST"),
                 "/tokens/9999": method in ("GET", "HEAD", "DELETE")}.get(
-            path, method in ("GET", "HEAD") and path in ("/whoami", f"{home}/refusals"))
+            path, method in ("GET", "HEAD")
+            and path in ("/whoami", f"{home}/refusals", f"{home}/delivery"))
     if re.fullmatch("/metrics|/directories(/[^/]*)?", path) and home is None:
         return method in ("GET", "HEAD")
     if re.match("/tokens|/webhooks|/audit|/cluster|/metrics|/directories(/[^/]*)?$|.*/warnings/",

@@ -131,6 +131,7 @@ ROWS = [
     ("headEvents", "/events?since=0123456789abcdef-7", {}, None, 410),
 
     ("getBrand", "/brand", {}, None, 200),
+    ("getDelivery", "/delivery", {}, None, 200),
     ("getSignIns", "/sign-ins", {}, None, 200),
     ("getRefusals", "/refusals", {}, None, 200),
 
@@ -362,7 +363,7 @@ def bound_elsewhere(operation: Operation, answer: Answer) -> int:
         return 403 if operation.path.startswith("/roles") else 404
     if operation.role == "admin" or "/-/" in operation.path or operation.path == "/directories":
         return 403
-    contents = "/users|/access|/attribute-values|/groups|/changes|/events|/refusals|/sign-ins"
+    contents = "/(users|access|attribute-values|groups|changes|events|refusals|sign-ins|delivery)"
     return 404 if re.search(contents, operation.path) else answer.status
 
 

@@ -23,6 +23,15 @@ struct webhooks_request {
     uint64_t waiting, oldest_ms, failing, syncing;
 };
 
+/* The state of one /delivery request: the sum of the delivery queues that have been read so far. */
+struct webhooks_delivery {
+    /* The endpoint that is being read is bound to a deleted directory of the same name. */
+    bool is_of_predecessor;
+    bool is_waiting, is_failing;
+    uint64_t oldest_ms;
+};
+
+void webhooks_get_delivery(struct exchange *x);
 void webhooks_get(struct exchange *x); /* Returns one endpoint, or lists all endpoints. */
 void webhooks_post(struct exchange *x);
 void webhooks_patch(struct exchange *x);

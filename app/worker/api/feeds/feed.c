@@ -138,6 +138,8 @@ static const char *read_choice(struct exchange *x)
     int descends = reading_choice(&x->request, "order", "asc", "desc");
     x->state->feed.view = VIEW_EVENTS;
     choice->order = descends > 0 ? EVENTS_DESCENDING : EVENTS_ASCENDING;
+    if (descends > 0 && !scope_is_all(x->target))
+        x->request.route.links = OR_MAPPING_LINK;
     if (descends < 0)
         return "`order` must be `asc` or `desc`, given once";
     if (descends > 0 && (x->state->feed.is_stream || x->state->feed.wait_s > 0))

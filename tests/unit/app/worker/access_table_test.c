@@ -59,6 +59,8 @@ static const struct row rows[] = {
     {"/attribute-values", "rrwwwwrww", "hhxxxxoxx"},
     {"/directories/acme/access-list", "RRWWWWRWW", "hhxxxxoxx"},
     {"/directories/acme/attribute-values", "RRWWWWRWW", "hhxxxxoxx"},
+    {"/delivery", "rrwwwwrww", "hhxxxxoxx"},
+    {"/directories/acme/delivery", "RRWWWWRWW", "hhxxxxoxx"},
     {"/sign-ins", "rrwwwwrww", "hhxxxxoxx"},
     {"/directories/acme/access", "RRWWWWRWW", "hhxxxxoxx"},
     {"/directories/acme/sign-ins", "RRWWWWRWW", "hhxxxxoxx"},
