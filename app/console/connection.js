@@ -8,7 +8,9 @@ import {kindOf, warningsOf} from './warnings.js';
  *   last_used: string | null, token?: string, url?: string, token_days?: number, may_map?: boolean, return_url?: string, contact?: string}} Token
  * @typedef {{time: string, count: number, method: string, path: string, status: number, scimType: string | null,
  *   detail: string, token: string, subject: string | null, changed_since?: boolean}} Refusal
- * @typedef {{info: any, tokens?: Token[], refusals?: Refusal[], source?: import('./source.js').Source}} Facts are those of one directory.
+ * @typedef {{oldest_waiting: string | null, failing: boolean}} Delivery
+ * @typedef {{info: any, tokens?: Token[], refusals?: Refusal[], source?: import('./source.js').Source, delivery?: Delivery}} Facts
+ *   are those of one directory.
  * @typedef {{kind: string, mark: string, headline: string, remark: string}} Finding `mark` is for lists, and may be empty.
  */
 
@@ -18,6 +20,8 @@ const RECENT_MS = 3 * DAY_MS;
 const SOON_MS = 14 * DAY_MS;
 /** A token's last use is exact to this. */
 const USE_MS = 300e3;
+/** An event that waits for longer is held up, even if no delivery has failed. */
+const DELIVERY_MS = 60e3;
 
 /** Returns 0 for no time. @param {string | null} [time] */
 const msOf = time => Date.parse(time ?? '') || 0;
@@ -96,6 +100,10 @@ export function hasSentPeople({info, tokens = [], source}) {
   return Boolean(info.last_request) && arrivedOf(info) > 0 && !(info.live === false && !source && isUnchanged);
 }
 
+/** Counts what the provider has sent, without the older accounts that it has not provisioned. @param {any} info */
+const totalsOf = info =>
+  `${usersOf({users: info.users - unclaimedOf(info), active_users: arrivedOf(info)})}, ${counted(info.groups, 'group')}`;
+
 /** A connector reports its own failures, unless it cannot sign in. @param {Facts} facts */
 export const refusalsOf = ({refusals, source}) => source ? refusals?.filter(it => source.type === 'ldap' && isLockout(it)) : refusals;
 
@@ -115,11 +123,11 @@ const SOURCE_STATES = {
  * @param {Facts} facts @param {number} now @returns {Finding[]}
  */
 export function stateOf(facts, now) {
-  const {info, source} = facts, refusals = refusalsOf(facts), textOf = (/** @type {string | undefined} */ time) => (when(time) || null)?.textContent;
+  const {info, source, delivery} = facts, refusals = refusalsOf(facts), textOf = (/** @type {string | undefined} */ time) => (when(time) || null)?.textContent;
   const needsToken = source?.type !== 'google';
   // The provider has the token that was used last, or else the one that lasts longest.
   const tokens = (facts.tokens ?? []).filter(({role}) => needsToken && role === 'write').sort((a, b) => msOf(b.last_used) - msOf(a.last_used) || endOf(b) - endOf(a));
-  const valid = tokens.find(token => !hasExpired(token, now)), totals = `${usersOf(info)}, ${counted(info.groups, 'group')}`;
+  const valid = tokens.find(token => !hasExpired(token, now)), totals = totalsOf(info);
   const open = (refusals ?? []).filter(it => it.status >= 400 && isOpen(it, facts, now)), block = open.find(it => blocks(it, facts, now));
   const names = [...new Set(open.filter(isChange).flatMap(({subject}) => subject ? `“\u2068${subject}\u2069”` : []))];
   /** @type {Finding[]} */
@@ -159,10 +167,14 @@ export function stateOf(facts, now) {
   const warnings = warningsOf(info).filter(({kind}) => kind !== 'cut_off' && (kind !== 'token' || !tellsOfToken));
   for (const {mark, state} of warnings.map(({kind}) => kindOf(kind)))
     add('warn', mark, `Connected, but ${state}`, `Now: ${totals}. The notice on this page says what to do.`);
+  if (delivery?.oldest_waiting && (delivery.failing || msOf(delivery.oldest_waiting) < now - DELIVERY_MS))
+    add('warn', '', `Connected, but ${kindOf('delivery').state}`, `Changes since ${textOf(delivery.oldest_waiting)} have not reached the application, ` +
+      'so people who left may still have access. Your provider is not the cause. If this lasts, tell support.');
+  const connected = hasSentPeople(facts) ? `Connected: ${totals}` : 'Connected';
   if (valid && expiresSoon(valid, now))
-    add('warn', 'token expires soon', `Connected: ${totals}`, `Your token expires on ${textOf(valid.expires)}. Rotate it under “Tokens” before then.`);
-  add('good', '', `Connected: ${totals}`, info.users + info.groups > unclaimed
-    ? `${unclaimed > 0 ? `Your provider has not provisioned ${count(unclaimed)} of these users. ` : ''}The last change was on ${textOf(info.modified)}.`
+    add('warn', 'token expires soon', connected, `Your token expires on ${textOf(valid.expires)}. Rotate it under “Tokens” before then.`);
+  add('good', '', connected, info.users + info.groups > unclaimed
+    ? `${unclaimed > 0 ? `Your provider has not provisioned ${counted(unclaimed, 'older account')}. ` : ''}The last change was on ${textOf(info.modified)}.`
     : source ? 'The last run found nobody. Check which people are selected.' : 'Your provider has used its token. Now assign people to the application. If its test failed, check the URL.');
   return found;
 }
@@ -207,7 +219,7 @@ export function inPlainWords(refusal) {
     return {what: `${failed}: it does not exist here`, advice: 'It may have been deleted. If it should exist, provision it again.'};
   if (status === 409 && /inactive user has none/.test(detail))
     return {what: `${failed}: an older account is deactivated`,
-      advice: 'If it is the same person, ask support to activate the account, and provision the person again. If not, ask support to delete it, and assign the person anew.'};
+      advice: 'If it is the same person, ask support to reactivate the account, and provision the person again. If not, ask support to delete it, and assign the person anew.'};
   if (status === 409 && kind === 'user' && /externalId/.test(detail))
     return {what: `${failed}: the provider’s ID does not fit`, isTechnical: true,
       advice: 'Each person needs an externalId that is unique and never changes. Compare its mapping with the steps. ' +

@@ -63,11 +63,13 @@ const OPTIONS = [['url', 'Server', 'ldaps://dc.example.org'], ['base', 'Base DN'
   ['ca', 'CA file (optional)'], ['user-filter', 'User filter (optional)'], ['group-filter', 'Group filter (optional)'],
 ].map(([flag, label, placeholder]) => ({flag, label, input: make('input', {...VERBATIM, placeholder, required: Boolean(placeholder)})}));
 
-/** @param {HTMLElement} token shows a new token, or creates one. @param {boolean} checksSignIns */
-export const ldapSteps = (token, checksSignIns) => make('ol', {class: 'steps'},
-  step('Ask support for the connector’s package or image, and install it on a Linux host that reaches your server. It needs no open port.'),
-  step('Create an account that may read users and groups. Save its password in a file named *password*, and this token in a file named *token*. ' +
+/** @param {HTMLElement} token shows a new token, or creates one. @param {boolean} checksSignIns @param {import('./page.js').Child} contact */
+export const ldapSteps = (token, checksSignIns, contact) => make('ol', {class: 'steps'},
+  step('Choose a Linux host that reaches your server. A small program there, the connector, will send your people here. It needs no open port.'),
+  step('Create an account that may read users and groups. On that host, save its password in a file named *password*, and this token in a file named *token*. ' +
     'Let nobody else read these files.', labelledValue('Token', token, 'secret')),
+  make('li', null, make('p', null,
+    'Install the connector’s Debian package or container image. If neither came with your link, you get them from ', contact, '.')),
   checksSignIns && step('Have your sign-in send *objectGUID*, *entryUUID*, *ipaUniqueID* or *nsUniqueId*: in SAML, as an attribute named *externalId*.'),
   step('Continue to get the connector’s command.'));
 

@@ -8,9 +8,10 @@ import {checksSignIns} from './warnings.js';
 
 /**
  * @typedef {import('./providers.js').Provider} Provider
- * @typedef {{time: string, count: number, key: string, user: string, reason?: string, person?: any}} Miss
+ * @typedef {{time: string, count: number, key: string, user: string, reason?: string, person?: any, isDeleted?: boolean}} Miss
  *   A report has a `reason` in place of a key. `person` is the user, once it has been read.
- * @typedef {{newest: Miss[], recent: number}} Misses has the newest of each reason, and the number of recent sign-ins.
+ * @typedef {{newest: Miss[], recent: number, last?: Miss}} Misses has the newest of each reason, and the number and the
+ *   last of the recent ones that are not mended.
  */
 
 const SHOWN_PER_REASON = 3, RECENT_MS = 7 * 86400e3;
@@ -19,6 +20,8 @@ export const NO_MISSES = {newest: [], recent: 0};
 
 /** @param {Miss} miss */
 const isRecent = ({time}) => Date.parse(time) > serverNow() - RECENT_MS;
+/** A miss no longer matters if its person has left, or has since been provisioned with that key. @param {Miss} miss */
+const isObsolete = ({key, person, isDeleted}) => isDeleted || Boolean(person) && (!person.active || person.externalId === key);
 
 /** Returns null after a failure. @param {any} info @returns {Promise<Misses | null>} */
 export async function askMisses(info) {
@@ -31,10 +34,16 @@ export async function askMisses(info) {
   /** @type {Miss[]} */
   const all = answer.body;
   const shown = all.filter(miss => all.filter(({reason}) => reason === miss.reason).indexOf(miss) < SHOWN_PER_REASON);
-  await Promise.all(shown.filter(({user}) => user).map(async miss => {
-    miss.person = (await ask(`/directories/${directory}/access?id=${miss.user}`)).body?.user;
-  }));
-  return {newest: shown, recent: all.filter(isRecent).reduce((sum, miss) => sum + miss.count, 0)};
+  const sinceSuccess = all.filter(miss => isRecent(miss) && miss.time > (sign_ins.last_found ?? ''));
+  const answers = new Map();
+  for (const miss of [...shown, ...sinceSuccess].filter(({user}) => user)) {
+    if (!answers.has(miss.user))
+      answers.set(miss.user, await ask(`/directories/${directory}/access?id=${miss.user}`));
+    const {status, body} = answers.get(miss.user);
+    Object.assign(miss, {person: body?.user, isDeleted: status === 404});
+  }
+  const open = sinceSuccess.filter(miss => !isObsolete(miss));
+  return {newest: shown, recent: open.reduce((sum, miss) => sum + miss.count, 0), last: open[0]};
 }
 
 /** Returns the reports that no sign-in with a key has followed. @param {Miss[]} misses @param {any} info */
@@ -52,20 +61,35 @@ export const timesOf = miss => make('small', null, when(miss.time), miss.count >
 /** @param {Miss} miss */
 const nameOf = ({person}) => person ? named(person.name || person.userName) : 'An unknown person';
 
-/** Counts the recent misses, also if somebody else has signed in since. @param {Misses | null} misses */
+/** Counts the recent misses that are not mended. @param {Misses | null} misses */
 export function recentInWords(misses) {
   if (!misses)
     return make('p', {class: 'marked'}, 'The missed sign-ins cannot be counted at the moment.');
-  const [last] = misses.newest;
-  return misses.recent > 0 && make('p', {class: 'marked'}, make('b', null, `${counted(misses.recent, 'recent sign-in')} matched nobody.`),
+  const {last} = misses;
+  return last && make('p', {class: 'marked'}, make('b', null, `${counted(misses.recent, 'recent sign-in')} matched nobody.`),
     ' The last was on ', when(last.time), ...last.person ? [', by ', nameOf(last)] : [], '. Once live, such sign-ins are refused.');
+}
+
+/** @param {Miss[]} misses */
+const missList = misses => make('ul', {class: 'plain people', 'aria-label': 'Missed sign-ins'},
+  ...misses.map(miss => make('li', null, nameOf(miss), timesOf(miss))));
+
+/**
+ * The server records when a sign-in last succeeded, but not whose. So the misses before it stop counting, but stay within reach.
+ * @param {Miss[]} misses @param {any} info @param {Provider} [provider]
+ */
+export function earlierInWords(misses, info, provider) {
+  const open = openReports(misses, info), reports = misses.filter(miss => miss.reason && !open.includes(miss));
+  const ofKeys = misses.filter(miss => !miss.reason && !isObsolete(miss) && miss.time <= (info.sign_ins.last_found ?? ''));
+  return reports.length + ofKeys.length > 0 && make('details', null, make('summary', null, 'Earlier missed sign-ins'),
+    make('p', null, 'If these people have not signed in since, ask them to try again.'),
+    ofKeys.length > 0 && missList(ofKeys), ...reportsInWords(reports, provider));
 }
 
 /** Returns the cause, the people and the remedy of each reason. @param {Miss[]} reports @param {Provider} [provider] */
 export const reportsInWords = (reports, provider) => reasonsIn(reports).flatMap(reason => [
   causeInWords(reason),
-  make('ul', {class: 'plain people', 'aria-label': 'Missed sign-ins'}, ...reports
-    .filter(report => report.reason === reason).map(report => make('li', null, nameOf(report), timesOf(report)))),
+  missList(reports.filter(report => report.reason === reason)),
   ...remedyFor(reasonOf(reason), provider),
 ]);
 
@@ -75,5 +99,5 @@ export function wrongKeyInWords(misses) {
   if (!sent || sent === miss.key)
     return false;
   return make('p', null, make('b', null, nameOf(miss)), ' signed in with the ID “', named(miss.key),
-    '”, but the provider has sent “', named(sent), '”. To change the IDs that it has sent, you must start again.');
+    '”, but the provider has sent “', named(sent), '”. The two must be equal.');
 }

@@ -45,7 +45,7 @@ function notice(host, kind) {
     async show(warning, info, provider) {
       people.hidden = Boolean(provider?.isSource);
       update(how, [provider?.id, warning.reason, checksSignIns(info)], () => remedyFor(remedyOf(warning, info), provider));
-      update(actions, [warning.since, info.was_live], () => host.actions?.(warning) ?? []);
+      update(actions, [warning.since, warning.cause, info.was_live, checksSignIns(info)], () => host.actions?.(warning) ?? []);
       const roles = warning.roles && host.mayList
         ? await (catalogue ??= askTitles(host.directory, warning.roles)) : [];
       update(cause, warning, () => what(warning, role => titleOf(roles, role)));

@@ -11,6 +11,7 @@ import {rolesOf, sourcesOf} from './review.js';
 /**
  * @typedef {import('./mappings.js').Choices} Choices
  * @typedef {import('./people/access.js').Access} Access
+ * @typedef {import('./path.js').Progress} Progress
  */
 
 const GROUPS_SHOWN = 10;
@@ -41,12 +42,13 @@ function prospectOf(info, hasArrived) {
   return `${state}, and can sign in${info.live === false ? ' after you go live' : ''}.`;
 }
 
-/** @param {Access} access @param {Choices} choices @param {boolean} hasArrived */
-function verdict(access, choices, hasArrived) {
+/** @param {Access} access @param {Choices} choices @param {Progress} progress */
+function verdict(access, choices, {hasArrived, delivery}) {
   const {user, allowed, groups, more_groups} = access, {match, live = true} = choices.info;
   const isUnclaimed = match === 'externalId' && !user.externalId, enters = allowed && !isUnclaimed;
+  const effect = delivery?.oldest_waiting ? 'but the application may not know that yet' : 'and cannot sign in';
   const text = enters ? prospectOf(choices.info, hasArrived)
-    : !allowed ? `is deactivated, and cannot sign in.${isUnclaimed ? ' Ask support to activate the account, and then assign the person in your provider.' : ''}`
+    : !allowed ? `is deactivated, ${effect}.${isUnclaimed ? ' Ask support to reactivate the account, and then assign the person in your provider.' : ''}`
       : `has an account that your provider has not provisioned${live ? '' : ', and would lose access'}. Assign the person there.`;
   const names = groups.slice(0, GROUPS_SHOWN).map(({displayName}) => `\u2068${displayName}\u2069`).join(', ');
   return [make('p', {class: !enters && 'marked'}, make('b', null, named(user.name || `${user.userName}`)), ` ${text}`),
@@ -58,9 +60,9 @@ function verdict(access, choices, hasArrived) {
 /**
  * Returns the form, its field, and a function that checks a person, by default the last one.
  * @param {import('./mappings.js').Host} host
- * @param {() => boolean} hasArrived returns true if the provider has sent anybody.
+ * @param {() => Progress} progress
  */
-export function personCheck({directory, explain}, hasArrived) {
+export function personCheck({directory, explain}, progress) {
   const input = make('input', {maxlength: 256, autocapitalize: 'none', spellcheck: 'false'}), result = make('div', {role: 'status'});
   const askBy = (/** @type {string} */ key) => ask(`/directories/${directory}/access?${key}=${encodeURIComponent(asked)}`);
   let asked = '', checks = 0;
@@ -78,7 +80,7 @@ export function personCheck({directory, explain}, hasArrived) {
       return;
     if ('ok' in choices || !answer.ok)
       return void fill(result, make('p', {class: 'marked'}, 'ok' in choices ? explain(choices) : NOT_FOUND[answer.status] ?? explain(answer)));
-    const next = make('div', null, ...verdict(answer.body, choices, hasArrived()));
+    const next = make('div', null, ...verdict(answer.body, choices, progress()));
     if (!next.isEqualNode(result.firstChild))   // Otherwise a screen reader would repeat it.
       fill(result, next);
   }

@@ -26,7 +26,7 @@ function reasonOf({explain}, answer) {
 /** Explains a hold that another selection has caused. @param {Held} held */
 const scopeNotice = ({id}) => id.startsWith('scope-') && make('p', null,
   'The selection has changed, and the new one leaves these out. Until you approve it or go back to the earlier one, ' +
-  'no change arrives except that disabled people are deactivated.');
+  'no change arrives except the deactivations in your provider.');
 
 /** @param {Host} host @param {Omit<import('./dialog.js').Write, 'done'>} write @param {string} success */
 export const sourceDialog = (host, write, success) => writeDialog({

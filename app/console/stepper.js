@@ -14,7 +14,7 @@ import {$, button, make, setText, update} from './page.js';
  */
 
 /** @param {string} id */
-const titleIn = id => $(id).querySelectorAll('h2')[0];
+export const titleIn = id => $(id).querySelectorAll('h2')[0];
 /** @param {Section} section */
 const isStep = ({isDone}) => isDone !== undefined;
 /** Once the connection runs, an overview precedes the steps. @param {Section[]} sections */
@@ -55,7 +55,7 @@ function showPanel(sections, current, open) {
   const steps = sections.filter(isStep), index = steps.findIndex(({id}) => id === current);
   const overview = overviewOf(sections);
   const previous = steps[index - 1];
-  const next = index >= 0 ? steps[index + 1] ?? overview : !overview && steps.find(({isDone}) => !isDone);
+  const next = index >= 0 ? steps[index + 1] ?? overview : steps.find(({isDone}) => !isDone);
   for (const section of $('panel').querySelectorAll(':scope > section'))
     section.toggleAttribute('hidden', section.id !== current);
   setText($('position'), index < 0 ? '' : `Step ${index + 1} of ${steps.length}`);

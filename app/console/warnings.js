@@ -70,8 +70,8 @@ const SEND_IDS = {
   pingone: 'map *User ID* to *externalId* in the rule.',
   scim: 'map *externalId* to a permanent id.',
 };
-const START_AGAIN = 'An ID that has arrived cannot be replaced. So if you change externalId, choose “Start again”, or ask ' +
-  'support if that button is missing.';
+const START_AGAIN = 'Only if you have changed externalId, choose “Start again”, because an ID that has arrived cannot be ' +
+  'replaced. Ask support if that button is missing.';
 
 /** The most urgent kind comes first. @type {Record<string, Kind>} */
 const KINDS = {

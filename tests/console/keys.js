@@ -5,7 +5,7 @@ import {
   act, button, copy, dialog, field, get, has, isAccessible, lacks, link, lookUp, openLink, provider, send, shell,
 } from './browser.js';
 import {isForCustomers} from './connection.js';
-import {askToGoLive, choose, isDone, openStep, stages, ticks} from './steps.js';
+import {askToGoLive, choose, highlighted, isDone, openStep, stages, ticks} from './steps.js';
 import {openAs} from './warnings.js';
 
 const ACME = '/directories/acme', NAMES = ['ann', 'bob', 'cy'];
@@ -109,6 +109,7 @@ export async function uncheckedSignIns() {
   await button(page, 'Check').click();
   await has(page.locator('#person'), 'has arrived, but the IDs look wrong');
   await openStep(page, 'Go live');
+  assert.deepEqual(await highlighted(page), ['Check the mapping']);
   await isForCustomers(page, 'keys-unchecked');
   await askToGoLive(page);
   await has(dialog(page), 'You cannot go live yet');
@@ -133,6 +134,8 @@ export async function uncheckedSignIns() {
   await has(dialog(page), 'Nobody is deactivated');
   await asksForNoSignIn(body);
   await button(dialog(page), 'Go live').click();
+  await has(page, 'the step “Give roles” is still open');
+  await send('PUT', `${ACME}/mappings/g1`, {roles: ['admin']});
   await has(page, 'You are done');
   await asksForNoSignIn(body);
 

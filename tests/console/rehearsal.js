@@ -116,7 +116,7 @@ export async function path() {
   await has(page, /eve.” could not be added: externalId is missing/);
   await has(page, 'could not be changed: the provider’s ID does not fit');
   await assert.rejects(scim('PATCH', '/Users/4', replace('externalId', 'dee')));
-  await has(page, 'If it is the same person, ask support to activate the account');
+  await has(page, 'If it is the same person, ask support to reactivate the account');
 }
 
 export async function otherLinks() {

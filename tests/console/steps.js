@@ -6,6 +6,7 @@ const entries = page => page.getByRole('navigation', {name: 'Steps'});
 export const entry = (page, title) => entries(page).getByRole('button').filter({hasText: title});
 export const stages = page => entries(page).locator('li span').allTextContents();
 export const ticks = page => entries(page).locator('.done span').allTextContents();
+export const highlighted = page => page.locator('.primary:visible').allTextContents();
 export const isAt = (page, title) => has(entries(page).locator('[aria-current]'), title);
 export const isDone = (page, title) => entry(page, title).getByRole('img', {name: 'Done'}).waitFor();
 // A click could miss, because entries appear as people arrive.

@@ -12,6 +12,7 @@ import * as faults from './faults.js';
 import * as guide from './guide.js';
 import * as history from './history.js';
 import * as keys from './keys.js';
+import * as outcome from './outcome.js';
 import {manyDirectories} from './overview.js';
 import * as people from './people.js';
 import * as proxy from './proxy.js';
@@ -24,4 +25,4 @@ import * as warnings from './warnings.js';
 import * as webhooks from './webhooks.js';
 
 await run({audit, manyDirectories, rules, sources, ...administration, ...connection, ...faults, ...guide, ...history,
-  ...keys, ...people, ...proxy, ...rehearsal, ...reports, ...roles, ...warnings, ...webhooks}[process.argv[2]]);
+  ...keys, ...outcome, ...people, ...proxy, ...rehearsal, ...reports, ...roles, ...warnings, ...webhooks}[process.argv[2]]);

@@ -186,6 +186,23 @@ Test(console, shows_a_live_directory_its_warnings_until_they_are_repaired, .time
     tell_of(1, "cutOff");
 }
 
+Test(console, highlights_the_harmless_remedy_and_forgets_a_mended_miss, .timeout = 300)
+{
+    tell_of(1, "mendedSignIn");
+}
+
+Test(console, is_not_done_while_a_step_is_open_or_a_leaver_is_stuck, .timeout = 300)
+{
+    tell_of(1, "offboarding");
+}
+
+Test(console, shows_the_logo_of_the_vendor_if_it_loads, .timeout = 300)
+{
+    struct stack stack = prepare(1);
+
+    tell(&stack, "logo"); /* starts the stack, because the setting names its port */
+}
+
 Test(console, tells_of_a_missing_saml_attribute_before_going_live, .timeout = 300)
 {
     tell_of(1, "missingAttribute");

@@ -1,0 +1,100 @@
+// The set-up page's lists of recent leavers and changes, in which an administrator confirms an offboarding.
+
+import {ask, askPages} from './api.js';
+import {keepLoaded} from './feed.js';
+import {badge, button, make, named, setText, update, when} from './page.js';
+
+/** @typedef {import('./events/event.js').Event} Event */
+
+const SHOWN_FIRST = 5, EVENTS_MAX = 50, PAGES_MAX = 5, POLL_MS = 15000;
+/** @type {Record<string, string>} */
+const VERBS = {
+  'user.created': 'was added',
+  'user.updated': 'was changed',
+  'user.deactivated': 'was deactivated',
+  'user.reactivated': 'was reactivated',
+  'user.deleted': 'was deleted',
+  'user.roles_changed': 'had a change of roles',
+  'group.created': 'was added',
+  'group.updated': 'was changed',
+  'group.deleted': 'was deleted',
+  'group.member_added': 'joined',
+  'group.member_removed': 'left',
+};
+
+/** Returns the newest events of these types, or null after a failure. @param {string} directory @param {string[]} types */
+async function askEvents(directory, types) {
+  /** @type {Event[]} */
+  const events = [];
+  let pages = 0;
+  const {ok} = await askPages(`/directories/${directory}/events?order=desc&limit=${EVENTS_MAX}&type=${types}`, page => {
+    events.push(...page.events);
+    return events.length < EVENTS_MAX && ++pages < PAGES_MAX;
+  });
+  return ok ? events.filter(({type}) => types.includes(type)) : null;
+}
+
+/** Returns the last event of each person who has left and has not returned. @param {string} directory */
+async function askLeavers(directory) {
+  const events = await askEvents(directory, ['user.deactivated', 'user.deleted', 'user.reactivated']);
+  const isLast = (/** @type {Event} */ event) => event === events?.find(({data}) => data.user?.id === event.data.user?.id);
+  return events && events.filter(event => isLast(event) && event.type !== 'user.reactivated');
+}
+
+/** @param {Event} event @param {string | null} waitingSince */
+function eventItem({type, timestamp, data: {user, member, group}}, waitingSince) {
+  const subject = user ?? member ?? group;
+  const name = subject?.name || subject?.displayName || subject?.userName || 'An erased person';
+  const login = user?.email || user?.userName;
+  return make('li', null,
+    make('div', null, !user && 'The group ', named(name), ` ${VERBS[type]} `, group !== subject && named(group?.displayName ?? '')),
+    make('small', null, when(timestamp), ...login && login !== name ? [' · ', named(login)] : []),
+    waitingSince && timestamp >= waitingSince && badge('not yet in the application'));
+}
+
+/** Adds a list to `parent`, and returns a function that fills it. @param {HTMLElement} parent @param {string} noun */
+function eventList(parent, noun) {
+  const items = make('ul', {class: 'plain', 'aria-label': `Recent ${noun}`, tabindex: -1});
+  const note = make('p', {class: 'quiet'}, 'Reading …');
+  let most = SHOWN_FIRST;
+  const more = button(`Show more ${noun}`, () => {
+    most = Infinity;
+    shorten();
+    items.focus();
+  }, {class: 'small', hidden: true});
+  function shorten() {
+    items.querySelectorAll('li').forEach((item, i) => item.toggleAttribute('hidden', i >= most));
+    more.hidden = items.children.length <= most;
+  }
+  parent.append(make('div', null, make('h2', null, `Recent ${noun}`), items, note, more));
+  return (/** @type {Event[] | null} */ events, /** @type {string | null} */ waitingSince) => {
+    const shown = events ?? [];
+    update(items, [shown.map(({id, data}) => [id, data.user]), waitingSince], () => shown.map(event => eventItem(event, waitingSince)));
+    shorten();
+    setText(note, events ? `No recent ${noun} were found.` : `The ${noun} cannot be listed at the moment.`);
+    note.hidden = shown.length > 0;
+  };
+}
+
+/**
+ * Keeps both lists up to date while `parent` is shown. Returns a function that reads them at once if its argument is new.
+ * @param {HTMLElement} parent @param {import('./mappings.js').Host} host
+ */
+export function recentIn(parent, {directory, signal}) {
+  const showLeavers = eventList(parent, 'leavers'), showChanges = eventList(parent, 'changes');
+  const reload = keepLoaded(signal, async () => {
+    if (parent.hidden)
+      return;
+    const [leavers, changes] = await Promise.all([askLeavers(directory), askEvents(directory, Object.keys(VERBS))]);
+    // The delivery is read after the events, so that a new event is never taken for a delivered one.
+    const {ok, body} = await ask(`/directories/${directory}/delivery`);
+    showLeavers(ok ? leavers : null, body.oldest_waiting);
+    showChanges(ok ? changes : null, body.oldest_waiting);
+  }, POLL_MS);
+  let known = '';
+  return (/** @type {string} */ version) => {
+    if (version !== known)
+      reload();
+    known = version;
+  };
+}
