@@ -11,6 +11,7 @@ import {failure} from './list.js';
 import {$, age, fill, heading, href, link, make} from './page.js';
 import {mappingsPage, rolesPage} from './admin/roles.js';
 import {askForToken, hasScim, identify, isAdmin, maySupport, seesCluster, seesDirectories, who} from './session.js';
+import {showTabs} from './admin/tabs.js';
 import {tokensPage} from './admin/tokens.js';
 import {userPage, usersPage} from './people/users.js';
 import {warningsOf} from './warnings.js';
@@ -26,31 +27,36 @@ function clusterPage({root}) {
 
 const always = () => true;
 
-/** The URL after `#/`, where * is a directory and + an id; the page; its name in the menu; who is offered it. */
+/** The URL after `#/`, where * is a directory and + an id; the page; its name in the menu or the tabs; who is offered it. */
 const ROUTES = /** @type {[string, Page, string, () => boolean][]} */ ([
   ['directories', directoriesPage, 'Directories', () => !who.directory],
-  ['directories/*', directoryPage, 'Directories', always],
+  ['directories/*', directoryPage, 'Overview', always],
   ['directories/*/users', usersPage, 'Users', always],
   ['directories/*/users/+', userPage, 'Users', always],
   ['directories/*/groups', groupsPage, 'Groups', hasScim],
   ['directories/*/groups/+', groupPage, 'Groups', hasScim],
-  ['roles', rolesPage, 'Roles', maySupport],
   ['directories/*/roles', mappingsPage, 'Roles', maySupport],
-  ['tokens', tokensPage, 'Tokens', maySupport],
   ['directories/*/history', historyPage, 'History', always],
+  ['roles', rolesPage, 'Catalogue', maySupport],
+  ['tokens', tokensPage, 'Tokens', maySupport],
   ['webhooks', webhooksPage, 'Webhooks', maySupport],
   ['audit', auditPage, 'Audit', isAdmin],
   ['cluster', clusterPage, 'Cluster', seesCluster],
 ]);
 
-let directory = 'default';   // the one that was opened last
 let leave = new AbortController();
 
-/** @param {string} [current] */
-function showMenu(current) {
-  const entries = ROUTES.filter(([, , name, isOffered], i) => ROUTES[i - 1]?.[2] !== name && isOffered());
-  fill($('pages'), ...entries.map(([url, , name]) =>
-    make('a', {href: `#/${url.replace('*', directory)}`, 'aria-current': name === current && 'page'}, name)));
+/** Returns the directory that a URL means if it names none. */
+const homeDirectory = () => who.directory ?? 'default';
+
+/** @param {string} [current] is the name of the open page. @param {string} [directory] is the one that its URL names. */
+function showMenus(current, directory = '') {
+  /** @param {string} url @param {string} name @param {boolean} isCurrent */
+  const entry = (url, name, isCurrent) => make('a', {href: url, 'aria-current': isCurrent && 'true'}, name);
+  const entries = (/** @type {RegExp} */ shape) => ROUTES.filter(([url, , , isOffered]) => shape.test(url) && isOffered())
+    .map(([url, , name]) => entry(`#/${url.replace('*', directory)}`, name, name === current || url === 'directories' && directory !== ''));
+  fill($('pages'), who.directory && entry(href(who.directory, 'users'), 'Directory', directory !== ''), ...entries(/^\w+$/));
+  showTabs(directory === ALL ? '' : directory, entries(/\*(\/\w+)?$/));
 }
 
 /** Ends the page that is open, and returns the container for the next one. */
@@ -70,7 +76,7 @@ async function goHome() {
   const {signal} = leave, answer = seesDirectories() && await ask('/directories?limit=2');
   const lists = answer && answer.ok && (answer.body.length > 1 || answer.body.flatMap(warningsOf).length > 0);
   if (!signal.aborted)
-    location.replace(lists ? '#/directories' : href(directory, 'users'));
+    location.replace(lists ? '#/directories' : href(homeDirectory(), 'users'));
 }
 
 function route() {
@@ -80,17 +86,15 @@ function route() {
   if (!path)
     return void goHome();
   if (['users', 'groups', 'history', 'changes'].includes(parts[0]))
-    return location.replace(`${href(directory)}/${location.hash.slice(2)}`);
+    return location.replace(`${href(homeDirectory())}/${location.hash.slice(2)}`);
   if (parts[2] === 'changes')   // This was the URL of History in release 0.3.0.
     return location.replace(`#/${parts.with(2, 'history').join('/')}`);
-  const [, name = directory, , id = ''] = parts;
+  const [, name = homeDirectory(), , id = ''] = parts;
   const shape = parts.map((part, i) => i === 1 ? '*' : i === 3 ? '+' : part).join('/');
   const [, page, title, isOffered] = ROUTES.find(([url]) => url === shape) ?? [];
   const exists = page && /^\w*$/.test(id) && (name === ALL ? page === historyPage : /^[a-z0-9][a-z0-9-]*$/.test(name));
   const isAllowed = exists && isOffered?.() && (!who.directory || name === who.directory);
-  if (isAllowed && name !== ALL)
-    directory = name;
-  showMenu(isAllowed ? title : undefined);
+  showMenus(...isAllowed ? [title, parts[1]] : []);
   follow(!isAllowed ? '' : page === directoriesPage ? isAdmin() ? ALL : '' : parts[1] ?? feed.directory);
   if (isAllowed)
     page({root, directory: name, id, query: new URLSearchParams(query), signal: leave.signal});
@@ -106,8 +110,8 @@ async function start() {
   const answer = await identify();
   if (signal.aborted)
     return;
-  directory = who.directory ?? directory;
   fill($('pages'));
+  showTabs('');
   if (!answer.ok)
     fill(root, heading('Rollcall', []), make('div', {class: 'notice', role: 'alert'}, ...failure(answer, start)));
   route();

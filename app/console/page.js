@@ -70,11 +70,11 @@ export function toast(...children) {
 }
 
 /**
- * Returns a page's heading, below the links that lead to it.
+ * Returns a page's heading, below a line that explains the page.
  * @param {string} title @param {Child[]} above @param {...Child} actions
  */
 export function heading(title, above, ...actions) {
-  document.title = `${title} · Rollcall`;
+  document.title = [title, $('directory')?.dataset.name, 'Rollcall'].filter(Boolean).join(' · ');
   return make('div', {class: 'heading'},
     make('div', null, make('p', {class: 'above'}, ...above), make('h1', {tabindex: -1}, title)),
     make('div', {class: 'actions'}, ...actions));

@@ -11,8 +11,8 @@ export async function empty() {
   const page = await open();
   await titled(page, 'Users');
   const pages = {
-    Users: 'There are no users yet.', Groups: 'There are no groups yet.', Directories: '1 in all', Tokens: 'console-session',
-    History: 'There are no events yet.', Webhooks: 'There are no endpoints yet.', Cluster: 'leader',
+    Users: 'The directory default has no users yet.', Groups: 'no groups yet.', History: 'There are no events yet.',
+    Directories: '1 in all', Tokens: 'console-session', Webhooks: 'There are no endpoints yet.', Cluster: 'leader',
   };
   for (const [name, text] of Object.entries(pages)) {
     await go(page, name);
@@ -161,16 +161,18 @@ export async function token() {
   await has(dialog(page), 'This cluster does not know that token.');
   await type(read, false);
   await titled(page, 'Directories');
-  assert.deepEqual(await menu(page), ['Directories', 'Users', 'Groups', 'History']);
+  assert.deepEqual(await menu(page), ['Directories']);
   await link(page, 'acme').click();
-  await titled(page, 'acme');
+  await titled(page, 'Overview');
   await go(page, 'Users');
   await onlyReads();
 
   await type((await bound('read')).token);
   await has(page, 'Token acme-read: read in acme');
   await onlyReads();
-  assert.deepEqual(await menu(page), ['Users', 'Groups', 'History']);
+  await link(page, 'Directory').click();
+  await titled(page, 'Users');
+  assert.deepEqual(await menu(page), ['Directory', 'Overview', 'Users', 'Groups', 'History']);
 
   const writer = await bound('write');
   await type(writer.token);
@@ -185,6 +187,6 @@ export async function token() {
 
   await type(admin, false);
   await has(page, 'Serving, on one host alone.');
-  assert.equal((await menu(page)).length, 9);
+  assert.equal((await menu(page)).length, 11);
   assert.deepEqual(await page.evaluate(() => [document.cookie, localStorage.length, sessionStorage.length]), ['', 0, 0]);
 }

@@ -66,6 +66,15 @@ export async function go(page, name) {
   await titled(page, name);
 }
 
+export const isIn = (page, directory) => has(page.locator('#directory-name'), directory);
+
+// Opens a directory from the list, and then one of its tabs.
+export async function goInto(page, directory, tab) {
+  await go(page, 'Directories');
+  await link(rows(page), directory).click();
+  await go(page, tab);
+}
+
 // Presses a button of the page, fills the fields of its dialog, and presses the dialog's own button.
 export async function act(page, opener, fields, closer) {
   await button(page.locator('#view'), opener).click();

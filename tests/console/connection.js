@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import {
-  act, at, button, copy, dialog, field, get, go, has, isAccessible, lacks, link, open, openLink, provider, rows, search, send, shell, titled,
+  act, at, button, copy, dialog, field, get, go, has, isAccessible, isIn, lacks, link, open, openLink, provider, rows, search, send, shell, titled,
 } from './browser.js';
 import {choose, isAt, openStep} from './steps.js';
 
@@ -193,7 +193,7 @@ export async function credentials() {
 export async function annIsMissing() {
   const page = await open({hash: 'directories'}), row = name => rows(page).getByRole('row').filter({hasText: name});
   await act(page, 'Create directory', {Name: 'acme', 'Display name': 'Acme Mills', 'Customer id': 'org_17'}, 'Create the directory');
-  await titled(page, 'Acme Mills');
+  await isIn(page, 'Acme Mills');
   const url = await copy(page, 'the SCIM URL'), token = await copy(page, 'the token');
   await act(page, 'Create set-up link', {}, 'Create the link');
   await has(await openLink(await copy(page, 'the link')), 'Acme Mills');

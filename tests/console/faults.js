@@ -1,7 +1,7 @@
 // Stories in which answers are late, lost or refused, and nodes die.
 
 import assert from 'node:assert/strict';
-import {act, add, at, button, dialog, field, get, go, has, isAccessible, lacks, open, rows, search, shell, titled} from './browser.js';
+import {act, add, at, button, dialog, field, get, go, goInto, has, isAccessible, lacks, open, rows, search, shell, titled} from './browser.js';
 
 const PROBLEM = {contentType: 'application/problem+json', body: '{}'};
 const names = async () => (await get('/users')).map(user => user.name);
@@ -57,7 +57,7 @@ export async function leader() {
   await isAccessible(page, 'cluster');
   const pages = {Directories: '1 in all', Groups: 'no groups yet', Tokens: 'console-session', History: 'Ann was created', Users: 'Ann'};
   for (const [name, text] of Object.entries(pages)) {
-    await go(page, name);
+    await (['Groups', 'History'].includes(name) ? goInto(page, 'default', name) : go(page, name));
     await has(page, text);
     await has(page, 'Serving. No further host may fail.');
   }
@@ -100,7 +100,7 @@ export async function limits() {
   await has(page, 'ROLLCALL_WATCHERS');
   await has(page, 'Serving.');
   await lacks(page, 'Disk free');
-  await go(page, 'Users');
+  await goInto(page, 'default', 'Users');
   await page.route('**/Users', route => route.fulfill({status: 429, ...PROBLEM}), {times: 1});
   await act(page, 'Add user', {'User name': 'ann'}, 'Save');
   await has(dialog(page), 'too many requests');

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import {readFileSync, writeFileSync} from 'node:fs';
 import {
-  act, add, button, dialog, field, get, go, has, isAccessible, lacks, link, open, provider, replace, rows, search, send, shell, titled,
+  act, add, button, dialog, field, get, go, goInto, has, isAccessible, lacks, link, open, provider, replace, rows, search, send, shell, titled,
 } from './browser.js';
 
 const MARKUP = '<img src=x onerror=alert(1)> "\\ &amp;';
@@ -192,7 +192,7 @@ export async function many() {
   await has(rows(page), shown);
 
   // The page History holds one page of a flood, and goes on.
-  await go(page, 'History');
+  await goInto(page, 'default', 'History');
   await has(page, 'was added to Everybody');
   await scim('PATCH', '/Groups/g1', {Operations: [{op: 'remove', path: 'members'}]});
   await has(page, 'was removed from Everybody');
@@ -230,7 +230,7 @@ export async function conflict() {
   await button(two, 'Delete the user').click();
   await has(dialog(two), 'so nothing was deleted');
   await button(two, 'Delete the user').click();
-  await has(two, 'There are no users yet.');
+  await has(two, 'has no users yet.');
   await field(one, 'Title').fill('Chef');
   await button(one, 'Save').click();
   await has(dialog(one), /There is no .*user/i);

@@ -54,7 +54,8 @@ async function useConsole(base, hasScim) {
   await button(page, 'Last').click();
   await has(page, '26 to 26 of 26');
   await has(rows(page), '2nd floor');
-  assert.equal((await menu(page)).join(), hasScim ? 'Directories,Users,Groups,Roles,Tokens,History,Webhooks,Audit,Cluster' : 'Users,History,Cluster');
+  assert.equal((await menu(page)).join(), hasScim
+    ? 'Directories,Catalogue,Tokens,Webhooks,Audit,Cluster,Overview,Users,Groups,Roles,History' : 'Directory,Cluster,Overview,Users,History');
   await page.getByLabel('Which users').selectOption('Disabled users');
   await has(page, 'Nothing is found with this filter');
   await page.getByLabel('Which users').selectOption('All users');

@@ -182,7 +182,7 @@ export async function forgotten() {
   await field(page, 'Name').fill('acme');
   await isAccessible(page, 'dialog-create-directory');
   await button(page, 'Create the directory').click();
-  await titled(page, 'acme');
+  await titled(page, 'Overview');
   assert.deepEqual(await settings(), ['externalId', false, false]);
   await button(page, 'Matching').click();
   await page.getByLabel('Leavers lose their groups').check();
@@ -222,7 +222,7 @@ export async function forgotten() {
   await act(page, 'Enable', {}, 'Enable the user');
   await has(page, 'Enabled Bob Ray');
   assert.equal((await scim('POST', '/Users', person('Bob Ray'))).id, '2');
-  await link(page, 'acme').click();
+  await go(page, 'Overview');
   await act(page, 'Rehearse', {}, 'Go back');
   await has(page, 'The directory was taken back to a rehearsal');
   assert.deepEqual(await settings(), ['externalId', false, true]);

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import {setTimeout} from 'node:timers/promises';
 import {
-  act, button, copy, dialog, get, go, has, isAccessible, lacks, link, open, openLink, provider, replace, rows, send, titled,
+  act, button, copy, dialog, get, go, goInto, has, isAccessible, lacks, link, open, openLink, provider, replace, rows, send, titled,
 } from './browser.js';
 import {isForCustomers} from './connection.js';
 import {openStep, stages} from './steps.js';
@@ -67,7 +67,7 @@ export async function roles() {
   await hears('ann: admin', 'bob: admin', 'cy: ');
   await button(page, 'Change roles of Engineering').and(page.locator(':focus')).waitFor();
 
-  await link(support.locator('#view'), 'Roles').click();
+  await go(support, 'Roles');
   await button(support, 'Default role').click();
   await support.getByRole('radio', {name: 'Member'}).check();
   await save(support);
@@ -75,14 +75,14 @@ export async function roles() {
   await has(page, /Everybody else has the role “.Member.”/);
   await isForCustomers(page, 'setup-roles');
   await isAccessible(support, 'mappings');
-  await go(support, 'Roles');
+  await go(support, 'Catalogue');
   await act(support, 'Delete notes:read', {}, 'Delete the role');
   await has(support, '2 in all');
   await act(support, 'Delete admin', {}, 'Delete the role');
   await has(dialog(support), 'Not done');
   await button(support, 'Cancel').click();
   for (const [name, text] of [['Cy Fox', 'Member, by default'], ['Ann Lee', 'Admin, through Platform in Engineering']]) {
-    await go(support, 'Users');
+    await goInto(support, 'Acme Mills', 'Users');
     await link(support, name).click();
     await has(support, text);
   }

@@ -46,7 +46,7 @@ export async function rolesLost() {
 
   const support = await openAs('support');
   await has(rows(support).getByRole('row').first(), 'roles lost');
-  assert.deepEqual(await menu(support), ['Directories', 'Users', 'Groups', 'Roles', 'Tokens', 'History', 'Webhooks']);
+  assert.deepEqual(await menu(support), ['Directories', 'Catalogue', 'Tokens', 'Webhooks']);
   await isAccessible(support, 'support-first-page');
   await link(support, 'Zeta Works').click();
   await has(support, /No group is left that gives anybody “.Administrator.”/);
@@ -88,7 +88,7 @@ export async function rolesLost() {
   assert.equal((await get(ZETA)).leavers_lose_groups, false, 'a look at Okta’s steps changes no working connection');
 
   await button(support, 'Done').click();
-  await link(support.locator('#view'), 'Roles').click();
+  await go(support, 'Roles');
   await has(support.getByRole('list', {name: 'Groups with roles'}), 'Administrator');
   assert.deepEqual(await offered(support), ['Download access review', 'Create role']);
   await scim('DELETE', '/Groups/g3');

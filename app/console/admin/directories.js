@@ -3,7 +3,7 @@
 import {ask, askAll, base, explain, serverNow} from '../api.js';
 import {stateOf, usersOf} from '../connection.js';
 import {labelled, writeDialog} from '../dialog.js';
-import {keepLoaded} from '../feed.js';
+import {ALL, keepLoaded} from '../feed.js';
 import {eventList} from '../events/history.js';
 import {hasIdentity, identityFields, identitySection} from './identity.js';
 import {asksForSignIn} from '../keys.js';
@@ -15,6 +15,7 @@ import {missList, refusalList} from './refusals.js';
 import {hasScim, isAdmin, maySupport, seesDirectories} from '../session.js';
 import {sourceIn, sourcePath} from '../source.js';
 import {askWebhooks, heldUp, heldUpNotes, stuckEvents} from '../events/stuck.js';
+import {showName} from './tabs.js';
 import {SHOWN_ONCE, tokenList} from './tokens.js';
 import {kindOf, warningsOf} from '../warnings.js';
 
@@ -188,7 +189,7 @@ export function directoriesPage(view) {
     ...Object.entries(SELECTIONS).map(([value, [text]]) => make('option', {value, selected: value === view.query.get('show')}, text)));
   const find = findInOverview('/directories', (...page) => findInAllDirectories(filter.value, ...page), () => SELECTIONS[filter.value][1]);
   fill(view.root,
-    heading('Directories', ['One for each customer. Those with warnings come first.'],
+    heading('Directories', ['One for each customer. Those with warnings come first.'], link(href(ALL, 'history'), 'History of all'),
       maySupport() && button('Create directory', () => create(view), {class: 'primary'})),
     list(view, {
       name: 'Directories', search: 'Any part of a name, customer id or warning', find, filter, empty: [], everyMs: 5000,
@@ -247,7 +248,7 @@ function showHealth(element, info, {finding: {kind, headline}, provider}) {
 
 /** @param {any} info */
 const directoryFacts = info => facts([
-  ['Name', info.display_name && info.name], ['Customer id', info.customer_id], ['Default role', info.default_role],
+  ['Customer id', info.customer_id], ['Default role', info.default_role],
   ['Last refusal', when(info.last_refusal)],
   ['Sign-in found', asksForSignIn(info) && (when(info.sign_ins.last_found) || 'never')],
   ['Sign-in missed', asksForSignIn(info) && when(info.sign_ins.last_missed)],
@@ -282,8 +283,7 @@ export function directoryPage(view) {
   const body = make('div', {hidden: seesDirectories()}, health, frozen, warnings, held, isSearch && refusals, connect, columns,
     !isSearch && refusals, misses,
     tokens && make('section', null, make('div', {class: 'pager'}, make('h2', null, 'Tokens'), tokens.add), tokens.element));
-  fill(root, heading(directory, [seesDirectories() ? link('#/directories', 'Directories') : 'Directory'],
-    maySupport() && link(href(directory, 'roles'), 'Roles'), tokens && tokens.addLink), notice, body);
+  fill(root, heading('Overview', [], tokens && tokens.addLink), notice, body);
   if (!seesDirectories())
     return void fill(connect, ...connection({scim_url: `${base}/directories/${directory}/scim/v2`}));
 
@@ -307,7 +307,7 @@ export function directoryPage(view) {
       if (!connect.open)
         columns.after(connect);
     }
-    setText(root.querySelectorAll('h1')[0], info.display_name ?? directory);
+    showName(info);
     frozen.hidden = !info.frozen;
     setText(freeze, info.frozen ? 'Thaw' : 'Freeze');
     update(identity, [info.live, info.match, info.leavers_lose_groups, info.unclaimed_users, info.users > 0,

@@ -1,11 +1,11 @@
-// The pages Roles, which has the catalogue, and the roles of one directory.
+// The pages for the catalogue of roles, and for the roles of one directory.
 
 import {ask, askAll, explain} from '../api.js';
 import {rolePicker} from '../catalogue.js';
 import {labelled, writeDialog} from '../dialog.js';
 import {findInAll, list} from '../list.js';
 import {mappingEditor, REHEARSAL} from '../mappings.js';
-import {button, fill, heading, href, link, make, named, toast} from '../page.js';
+import {button, fill, heading, make, named, toast} from '../page.js';
 import {reviewButton} from '../review.js';
 import {ruleEditor} from '../rules.js';
 import {isAdmin} from '../session.js';
@@ -94,8 +94,7 @@ function roleList(view, path, empty, onChange) {
 export function rolesPage(view) {
   const {element, create} = roleList(view, COMMON,
     'There are no roles yet. Create those of your application, so that customers can give them to their groups.');
-  fill(view.root, heading('Roles', ['One catalogue for all customers'],
-    link(href(view.directory, 'roles'), `Roles in ${view.directory}`), create), element);
+  fill(view.root, heading('Catalogue of roles', ['Every customer can give these roles'], create), element);
 }
 
 /** @param {View} view @param {() => void} reload */
@@ -136,7 +135,7 @@ export function mappingsPage(view) {
       element);
   });
   fill(root,
-    heading(`Roles in ${directory}`, [link(href(directory), directory)], link('#/roles', 'Catalogue'), review,
+    heading('Roles', [], review,
       isAdmin() && button('Default role', () => chooseDefault(view, groups.reload))),
     make('section', null, make('h2', null, 'Groups'), groups.element), rules.element, own);
 }

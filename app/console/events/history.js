@@ -6,8 +6,7 @@ import {labelled} from '../dialog.js';
 import {eventRow, moment, TYPES} from './event.js';
 import {ALL, keepLoaded} from '../feed.js';
 import {failure, keepInUrl, TYPING_MS} from '../list.js';
-import {button, count, curlFooter, fill, heading, href, link, make, setText, showCurl} from '../page.js';
-import {who} from '../session.js';
+import {button, count, curlFooter, fill, heading, make, setText, showCurl} from '../page.js';
 import {REMOVALS} from '../warnings.js';
 
 /**
@@ -156,7 +155,7 @@ function timeField(text) {
 
 /** @param {View} view */
 export function historyPage(view) {
-  const {root, directory, query, signal} = view, isAll = directory === ALL;
+  const {root, directory, query, signal} = view;
   const input = make('input', {type: 'search', maxlength: 256, value: query.get('q'),
     'aria-label': 'Find a deleted user', placeholder: 'A deleted user’s name, email or external id'});
   const select = make('select', {'aria-label': 'Type of event'}, make('option', {value: ''}, 'All events'),
@@ -183,8 +182,7 @@ export function historyPage(view) {
     events.choose(chosen());
   };
   fill(root,
-    heading('History', [isAll ? 'All directories' : link(href(directory), directory)],
-      !isAll && !who.directory && link(href(ALL, 'history'), 'All directories')),
+    heading('History', [directory === ALL && 'All directories']),
     make('div', {role: 'search', class: 'filters'}, input, select),
     make('details', {open: [actor, from, until].some(({value}) => value)}, make('summary', {class: 'quiet'}, 'Select by time or token'),
       make('div', {class: 'fields'}, labelled('From', from), labelled('Until', until), labelled('Name of the token', actor))),

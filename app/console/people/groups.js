@@ -36,11 +36,11 @@ export function groupsPage(view) {
     return cell;
   }
   fill(view.root,
-    heading('Groups', [link(href(directory), directory)], button('Export', () => exportDialog(directory)),
+    heading('Groups', [], button('Export', () => exportDialog(directory)),
       mayWrite() && button('Add group', () => edit(directory, 'Groups'), {class: 'primary'})),
     list(view, {
-      name: 'Groups', search: 'Any part of a name', find: findResources(directory, 'Groups'), empty: ['There are no groups yet.'],
-      notFound: searchRefusals(directory),
+      name: 'Groups', search: 'Any part of a name', find: findResources(directory, 'Groups'),
+      empty: [`The directory ${directory} has no groups yet.`], notFound: searchRefusals(directory),
       columns: [
         {title: 'Name', cell: group => link(href(directory, 'groups', group.id), group.displayName)},
         {title: 'External id', cell: group => group.externalId, kind: 'wide'},

@@ -5,7 +5,7 @@ import {edit, erase, remove} from './editor.js';
 import {keepLoaded} from '../feed.js';
 import {askPast, eventList} from '../events/history.js';
 import {failure} from '../list.js';
-import {badge, button, curlFooter, facts, fill, heading, href, link, make, showCurl, when} from '../page.js';
+import {badge, button, curlFooter, facts, fill, heading, make, showCurl, when} from '../page.js';
 import {askResource, ENTERPRISE, nameOf, resourceOf} from './resources.js';
 import {mayWrite} from '../session.js';
 
@@ -46,8 +46,7 @@ function attributesOf(resource) {
  */
 export function resourcePage(view, type, {action, section, show}) {
   const {root, directory, id, signal} = view, title = `${type.slice(0, -1)} ${id}`;
-  const above = () => [link(href(directory), directory), link(href(directory, type.toLowerCase()), type)];
-  const head = make('div', null, heading(title, above()));
+  const head = make('div', null, heading(title, []));
   const notice = make('div', {class: 'notice', role: 'alert'}), attributes = make('section'), raw = make('pre', {tabindex: 0});
   const footer = curlFooter(), details = make('details', {class: 'raw'}, make('summary', null, 'Raw JSON'), raw, footer);
   const timeline = eventList(view, {most: 25, none: 'No event is kept.'});
@@ -65,7 +64,7 @@ export function resourcePage(view, type, {action, section, show}) {
   /** @param {any} resource is missing if the user was erased. @param {boolean} isDeleted */
   function showResource(resource, isDeleted) {
     const focused = [...head.querySelectorAll('h1, button')].findIndex(e => e.matches(':focus'));
-    fill(head, heading(resource ? nameOf(resource) : title, above(), ...resource && mayWrite() ? actions(resource, isDeleted) : []));
+    fill(head, heading(resource ? nameOf(resource) : title, [], ...resource && mayWrite() ? actions(resource, isDeleted) : []));
     /** @type {HTMLElement | undefined} */ (head.querySelectorAll('h1, button')[focused])?.focus();
     fill(attributes, ...resource ? [make('h2', null, isDeleted ? 'Last attributes' : 'Attributes'), attributesOf(resource)]
       : [make('p', {class: 'quiet'}, 'This user was erased. Its events have only its id.')]);

@@ -34,13 +34,13 @@ export function usersPage(view) {
     ([value, [text]]) => make('option', {value, selected: value === query.get('show')}, text)));
   const holders = hasScim() ? roleHolders(view, filter) : null;
   fill(view.root,
-    heading('Users', [link(href(directory), directory)], holders?.review,
+    heading('Users', [], holders?.review,
       button('Export', () => exportDialog(directory)),
       mayWrite() && button('Add user', () => edit(directory, 'Users'), {class: 'primary'})),
     list(view, {
       name: 'Users', search: userSearch(), filter, notFound: searchRefusals(directory),
       find: holders?.find ?? ((...page) => findUsers(directory, filter.value)(...page)),
-      empty: ['There are no users yet. ', maySupport() && link(href(directory), 'Connect a provider')],
+      empty: [`The directory ${directory} has no users yet. `, maySupport() && link(href(directory), 'Connect a provider')],
       columns: [
         {title: 'Name', cell: user => userCell(directory, user)},
         ...holders ? [...JOB, holders.column] : [],
