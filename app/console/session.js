@@ -20,6 +20,7 @@ export async function identify() {
   const answer = await ask('/whoami');
   Object.assign(who, answer.ok ? answer.body : {name: null, role: '', directory: null});
   setText($('who'), who.name === null ? '' : `Token ${who.name}: ${who.role}${who.directory ? ` in ${who.directory}` : ''}`);
+  setText($('token-open'), hasToken() ? 'Change sign-in' : 'Sign in');
   return answer;
 }
 
@@ -42,5 +43,5 @@ export function askForToken(why, then) {
     event.preventDefault();
     take(input.value);
   };
-  const dialog = openDialog(['Token'], form);
+  const dialog = openDialog(['Sign in to the console'], form);
 }

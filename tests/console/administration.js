@@ -130,7 +130,7 @@ export async function token() {
   const page = await open(), offered = () => page.locator('#view button:visible').allTextContents();
   const type = async (text, opens = true) => {
     if (opens)
-      await button(page, 'Token').click();
+      await button(page, 'Change sign-in').click();
     await field(page, 'Token').fill(text);
     await page.keyboard.press('Enter');
   };

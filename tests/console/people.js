@@ -78,8 +78,8 @@ export async function users() {
   await field(page, 'Email').fill('emile@work.example');
   await page.keyboard.press('Enter');
   await has(page.locator('dl'), 'emile@work.example');
-  await act(page, 'Disable', {}, 'Disable the user');
-  await has(page.locator('h1'), 'disabled');
+  await act(page, 'Deactivate', {}, 'Deactivate the user');
+  await has(page.locator('h1'), 'deactivated');
   before.emails[1].value = 'emile@work.example';
   assert.deepEqual({...await scim('GET', '/Users/2'), meta: null}, {...before, active: false, meta: null});
 

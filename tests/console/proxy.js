@@ -43,7 +43,7 @@ async function behindProxy(directives, story) {
 }
 
 /**
- * Adds 26 users, and uses the console to page, find, add, edit, disable, enable and delete.
+ * Adds 26 users, and uses the console to page, find, add, edit, deactivate, reactivate and delete.
  * @param {string} base @param {boolean} hasScim is false where the console can get no token.
  */
 async function useConsole(base, hasScim) {
@@ -56,7 +56,7 @@ async function useConsole(base, hasScim) {
   await has(rows(page), '2nd floor');
   assert.equal((await menu(page)).join(), hasScim
     ? 'Directories,Catalogue,Tokens,Webhooks,Audit,Cluster,Overview,Users,Groups,Roles,History' : 'Directory,Cluster,Overview,Users,History');
-  await page.getByLabel('Which users').selectOption('Disabled users');
+  await page.getByLabel('Which users').selectOption('Deactivated users');
   await has(page, 'Nothing is found with this filter');
   await page.getByLabel('Which users').selectOption('All users');
   await search(page, '2nd f');
@@ -71,10 +71,10 @@ async function useConsole(base, hasScim) {
   assert.equal((await get('/users/27')).email, 'ann@example.org');
   await act(page, 'Edit', {Email: ''}, 'Save');
   await lacks(page.locator('dl'), 'ann@example.org');
-  await act(page, 'Disable', {}, 'Disable the user');
-  await has(page.locator('h1'), 'disabled');
-  await act(page, 'Enable', {}, 'Enable the user');
-  await lacks(page.locator('h1'), 'disabled');
+  await act(page, 'Deactivate', {}, 'Deactivate the user');
+  await has(page.locator('h1'), 'deactivated');
+  await act(page, 'Reactivate', {}, 'Reactivate the user');
+  await lacks(page.locator('h1'), 'deactivated');
   assert.deepEqual(await get('/users/27'), {id: 27, name: 'Ann'});
   await act(page, 'Delete', {}, 'Delete the user');
   await has(page, 'of 26 in all');

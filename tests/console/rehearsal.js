@@ -216,11 +216,11 @@ export async function forgotten() {
   await has(dialog(page), 'Bob Ray');
   await confirm(page, '1 account', {hasSignedIn: false});
   await has(page, 'The directory was taken live');
-  await link(page, 'Find a disabled account to enable').click();
+  await link(page, 'Find a user to reactivate').click();
   await has(page, '1 found');
   await link(page, 'Bob Ray').click();
-  await act(page, 'Enable', {}, 'Enable the user');
-  await has(page, 'Enabled Bob Ray');
+  await act(page, 'Reactivate', {}, 'Reactivate the user');
+  await has(page, 'Reactivated Bob Ray');
   assert.equal((await scim('POST', '/Users', person('Bob Ray'))).id, '2');
   await go(page, 'Overview');
   await act(page, 'Rehearse', {}, 'Go back');

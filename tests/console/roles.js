@@ -154,7 +154,7 @@ export async function massRemoval() {
   const support = await open({hash: 'directories'}), events = support.getByRole('list', {name: 'Events'}).getByRole('listitem');
   await link(rows(support), '12').click();
   await has(support, '12 found');
-  await support.getByLabel('Which users').selectOption('Disabled users');
+  await support.getByLabel('Which users').selectOption('Deactivated users');
   await has(support, /^2 found/);
   await support.reload();
   await has(support, /^2 found/);

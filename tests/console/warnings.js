@@ -22,7 +22,7 @@ async function zeta() {
 // Opens the first page with a new token. From then on, a request that the token may not make fails the story.
 export async function openAs(role) {
   const {token} = await send('POST', '/tokens', {name: 'sam', role}), page = await open({hash: 'nowhere'});
-  await button(page, 'Token').click();
+  await button(page, 'Sign in').click();
   await field(page, 'Token').fill(token);
   await page.keyboard.press('Enter');
   await has(page, `Token sam: ${role}`);

@@ -75,7 +75,7 @@ export function identitySection({directory, signal}, info, reload) {
   facts([['Matched by', match], ['Leavers', `${info.leavers_lose_groups ? 'lose' : 'keep'} their groups`],
     ['Unmatched', byKey && link(`${users}?show=unclaimed`, counted(unclaimedOf(info), 'account'))],
     ['Forgotten?', byKey && live && mayWrite() &&
-      link(`${users}?show=forgotten`, 'Find a disabled account to enable')]]),
+      link(`${users}?show=forgotten`, 'Find a user to reactivate')]]),
   mayRelease && make('p', null,
     button('Release keys', () => startAgain({directory, signal, explain}, reload), {class: 'small warns'}))];
 }

@@ -61,7 +61,7 @@ export function userRoles({directory, id, signal}) {
     update(container, [access, roles], () => access && !access.roles ? [] : [make('h2', null, answer.body.roles === null ? 'Roles after going live' : 'Roles'),
       !access?.roles ? quiet('The roles cannot be read at the moment.')
         : access.roles.length === 0
-          ? quiet(access.allowed ? 'No group or rule gives the user a role.' : 'A disabled user has no role.')
+          ? quiet(access.allowed ? 'No group or rule gives the user a role.' : 'A deactivated user has no role.')
           : make('ul', {class: 'plain'}, ...access.roles.map(role => make('li', null,
             make('span', null, make('b', null, named(titleOf(roles, role))), ...reasonFor(directory, access, role)))))]);
   }, 5000);

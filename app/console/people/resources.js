@@ -58,9 +58,9 @@ export const findResources = (directory, type, within) => !hasScim() ? findPlain
 export const SELECTIONS = new Map([
   ['', ['All users', '', {}]],
   ['active', ['Active users', 'active eq true', {active: 'true'}]],
-  ['disabled', ['Disabled users', 'active eq false', {active: 'false'}]],
+  ['disabled', ['Deactivated users', 'active eq false', {active: 'false'}]],
   ['unclaimed', ['Active, unmatched', 'active eq true and not (externalId pr)']],
-  ['forgotten', ['Disabled, never matched', 'active eq false and not (externalId pr)']],
+  ['forgotten', ['Deactivated, never matched', 'active eq false and not (externalId pr)']],
 ]);
 
 /** @param {string} directory @param {string} selection @returns {Find} */

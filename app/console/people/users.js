@@ -24,7 +24,7 @@ export const userSearch = () => hasScim() ? 'Any part of a name, user name or em
 
 /** @param {string} directory @param {any} user */
 export const userCell = (directory, user) => make('div', {class: 'two'},
-  make('div', null, link(href(directory, 'users', user.id), nameOf(user)), user.active === false && badge('disabled')),
+  make('div', null, link(href(directory, 'users', user.id), nameOf(user)), user.active === false && badge('deactivated')),
   make('small', null, [...new Set([user.userName, emailOf(user)])].filter(Boolean).join(' · ')));
 
 /** @param {View} view */
@@ -49,12 +49,12 @@ export function usersPage(view) {
     }).element);
 }
 
-/** Asks before it disables or enables a user. @param {string} directory @param {any} user @param {() => void} reload */
+/** Asks before it deactivates or reactivates a user. @param {string} directory @param {any} user @param {() => void} reload */
 function toggle(directory, user, reload) {
-  const active = user.active === false, verb = active ? 'Enable' : 'Disable';
+  const active = user.active === false, verb = active ? 'Reactivate' : 'Deactivate';
   return button(verb, () => writeDialog({
     title: [`${verb} `, named(nameOf(user)), '?'], action: `${verb} the user`,
-    content: [make('p', null, `Applications see the user as ${active ? 'active' : 'inactive'}. `,
+    content: [make('p', null, `Applications see the user as ${active ? 'active' : 'deactivated'}. `,
       !active && 'Its groups stay, unless leavers lose them in this directory. ',
       active && !user.externalId ? 'It has no externalId, so it may be matched to the next person provisioned with its user name or email.'
         : 'A connected provider may change this back.')],
@@ -79,7 +79,7 @@ export function userPage(view) {
       /** @type {{value: string, display: string}[]} */
       const groups = user.groups ?? [];
       if (user.active === false)
-        view.root.querySelector('h1')?.append(badge('disabled'));
+        view.root.querySelector('h1')?.append(badge('deactivated'));
       fill(memberships, make('h2', null, 'Groups'), groups.length === 0 ? make('p', {class: 'quiet'}, 'The user is in no group.')
         : make('ul', {class: 'chips'}, ...groups.map(({value, display}) => make('li', null, link(href(directory, 'groups', value), display)))));
     },
