@@ -61,6 +61,20 @@ export function update(element, data, build) {
     fill(element, ...build()).dataset.key = key;
 }
 
+let lookups = Promise.resolve();
+/**
+ * Returns a placeholder for a text that needs a request. Such requests run one at a time, and only for what is still shown.
+ * @param {() => Promise<string>} load
+ */
+export function later(load) {
+  const element = named('…');
+  lookups = lookups.then(async () => {
+    if (element.isConnected)
+      setText(element, await load());
+  }).catch(reportError);
+  return element;
+}
+
 let toastTimer = 0;
 /** Reports a finished action. @param {...Child} children */
 export function toast(...children) {
@@ -98,6 +112,8 @@ export function size(bytes) {
 /** Returns a time in the browser's zone, or nothing if the API has none. @param {string} [time] */
 export const when = (time = '') => Date.parse(time) > 0 && make('time', {datetime: time},
   new Date(time).toLocaleString('en-GB', {dateStyle: 'medium', timeStyle: 'short'}));
+/** Returns the time of a last request or use, which the API notes only every five minutes. @param {string} [time] */
+export const about = time => when(time) && make('span', {title: 'Or up to five minutes later'}, 'about ', when(time));
 
 // --- where data is from, and how old it is ---
 

@@ -241,6 +241,6 @@ export async function annIsMissing() {
   await has(page, 'It may not be provisioned');
   await search(page, 'lee');
   await has(page, /A.Lee@acme.example.” could not be added: the name is taken/);
-  await link(page, 'Open user 1').click();
+  await link(page, 'Open Adam Lee').click();
   await titled(page, 'Adam Lee');
 }

@@ -158,10 +158,10 @@ export async function importedKeys() {
     await signIn(name);
   const support = await openAs('support');
   await link(support, 'Acme Mills').click();
-  await has(support.getByRole('list', {name: 'Missed sign-ins'}), `User 1 was looked up as “${objectId('ann')}”`);
+  await has(support.getByRole('list', {name: 'Missed sign-ins'}), `ann was looked up as “${objectId('ann')}”`);
   await has(support, 'The warning “keys” began');
   await isAccessible(support, 'support-keys');
-  await link(support, 'User 1').click();
+  await link(support.getByRole('list', {name: 'Missed sign-ins'}), 'ann').click();
   await has(support, 'old-0');
   await support.goBack();
   await button(support, 'Release keys').waitFor();

@@ -90,7 +90,7 @@ export async function otherIssuer() {
   const support = await openAs('support');
   await link(support, 'acme').click();
   await has(support.getByRole('region', {name: 'People cannot sign in'}), 'In Okta, copy');
-  for (const who of ['User 1', 'An unknown person'])
+  for (const who of ['ann', 'An unknown person'])
     await has(support.getByRole('list', {name: 'Missed sign-ins'}), `${who} was reported with other_issuer`);
   await isAccessible(support, 'support-other-issuer');
   await support.close();

@@ -5,17 +5,24 @@ import {inPlainWords} from '../connection.js';
 import {hasWords, list} from '../list.js';
 import {reasonsIn, timesOf} from '../misses.js';
 import {remedyFor} from '../notices.js';
-import {count, href, link, make, named, when} from '../page.js';
+import {count, href, later, link, make, named, when} from '../page.js';
 import {reasonOf} from '../reports.js';
 
 /** @typedef {import('../misses.js').Miss} Miss */
+
+/** Refusals and missed sign-ins have only a user's id. @param {string} directory @param {string} id */
+const nameOfUser = (directory, id) => later(async () => {
+  const {ok, status, body} = await ask(`${pathOf(directory)}/users/${id}`);
+  return ok ? body.name : `${status === 404 ? 'Deleted user' : 'User'} ${id}`;
+});
 
 /** @param {string} directory @param {import('../connection.js').Refusal} refusal */
 function refusalCell(directory, refusal) {
   const {method, path, status, scimType, detail, token, time} = refusal;
   const [, kind, id] = /the (user|group) (g?\d+) has it already/.exec(detail) ?? [];
   return make('div', {class: 'refusal'}, make('b', null, inPlainWords(refusal).what),
-    make('p', null, detail, id && ' · ', id && link(href(directory, `${kind}s`, id), `Open ${kind} ${id}`)),
+    make('p', null, detail, id && ' · ',
+      id && link(href(directory, `${kind}s`, id), 'Open ', kind === 'user' ? nameOfUser(directory, id) : 'that group')),
     make('small', null, when(time), refusal.count > 1 && `, ${count(refusal.count)} times`,
       ` · ${method} ${path.replace(/^.*?\/scim\/v2(?=\/)/, '')} · ${status} ${scimType ?? ''} · token ${token}`));
 }
@@ -36,7 +43,7 @@ export const refusalList = view => list(view, {
 
 /** @param {string} directory @param {Miss} miss */
 const missItem = (directory, miss) => make('li', null, make('span', null,
-  miss.user ? link(href(directory, 'users', miss.user), `User ${miss.user}`) : 'An unknown person',
+  miss.user ? link(href(directory, 'users', miss.user), nameOfUser(directory, miss.user)) : 'An unknown person',
   ...miss.reason ? [` was reported with ${miss.reason} `] : [' was looked up as “', named(miss.key), '” ']), timesOf(miss));
 
 /** @param {string} directory @param {Miss[]} all @param {import('../providers.js').Provider} [provider] */

@@ -6,7 +6,7 @@ import {edit, patch} from './editor.js';
 import {exportDialog} from './export.js';
 import {keepLoaded} from '../feed.js';
 import {list} from '../list.js';
-import {button, count, fill, heading, href, link, make, named, toast} from '../page.js';
+import {button, count, fill, heading, href, later, link, make, named, toast} from '../page.js';
 import {searchRefusals} from '../admin/refusals.js';
 import {resourcePage} from './resource.js';
 import {findResources, nameOf, resourcePath} from './resources.js';
@@ -25,16 +25,11 @@ const findMembers = (directory, id) => findResources(directory, 'Users', `groups
 /** @param {View} view */
 export function groupsPage(view) {
   const {directory} = view;
-  let counting = Promise.resolve();
-  /** Counts one group after the other. A row is made again only when the group's version changes. @param {any} group */
-  function members(group) {
-    const cell = make('span', null, '…');
-    counting = counting.then(async () => {
-      const found = cell.isConnected && await findMembers(directory, group.id)('', 0, 0);
-      fill(cell, found && found.answer.ok ? count(found.total) : '–');
-    });
-    return cell;
-  }
+  /** A row is made again only when the group's version changes. @param {any} group */
+  const members = group => later(async () => {
+    const {answer, total} = await findMembers(directory, group.id)('', 0, 0);
+    return answer.ok ? count(total) : '–';
+  });
   fill(view.root,
     heading('Groups', [], button('Export', () => exportDialog(directory)),
       mayWrite() && button('Add group', () => edit(directory, 'Groups'), {class: 'primary'})),
