@@ -43,7 +43,7 @@ async function browse(page) {
   await go(page, 'Directories');
   await has(page, '1 to 25 of 60 in all');
   await has(rows(page), 'no token');
-  const first = await rows(page).locator('.wraps').allTextContents(), filter = page.getByLabel('Which directories');
+  const first = await rows(page).locator('.two, .state').allTextContents(), filter = page.getByLabel('Which directories');
   assert.deepEqual(await rows(page).getByRole('row').first().locator('.badge').allTextContents(),
     ['events held up', 'frozen', 'no request yet', 'nearly full', 'token expires soon']);
   await button(page, 'Last').click();

@@ -9,7 +9,7 @@ import {hasIdentity, identityFields, identitySection} from './identity.js';
 import {asksForSignIn} from '../keys.js';
 import {failure, findInOverview, hasWords, list} from '../list.js';
 import {noticesIn} from '../notices.js';
-import {badge, button, copyable, count, counted, facts, fill, heading, href, link, make, setText, size, toast, update, when} from '../page.js';
+import {about, badge, button, copyable, count, counted, facts, fill, heading, href, later, link, make, setText, size, toast, update, when} from '../page.js';
 import {providerNamed, providerOf, PROVIDERS, stepsOf} from '../providers.js';
 import {missList, refusalList} from './refusals.js';
 import {hasScim, isAdmin, maySupport, seesDirectories} from '../session.js';
@@ -179,9 +179,40 @@ async function findInAllDirectories(show, text, skip, limit) {
 }
 
 /** @param {any} info */
-const directoryCell = ({name, display_name, customer_id, marks, live}) => make('div', {class: 'two'},
-  make('div', {class: 'wraps'}, link(href(name), display_name ?? name), ...marks.map((/** @type {string} */ mark) => badge(mark.replaceAll('_', ' ')))),
-  make('small', null, [display_name && name, customer_id, phaseOf({live})].filter(Boolean).join(' · ')));
+const directoryCell = ({name, display_name, customer_id}) => make('div', {class: 'two'},
+  make('div', null, link(href(name), display_name ?? name)),
+  make('small', null, [display_name && name, customer_id].filter(Boolean).join(' · ')));
+
+/** @param {any} info */
+const stateCell = info => make('div', {class: 'wraps'}, info.live === false ? 'Rehearsal' : 'Live',
+  ...info.marks.map((/** @type {string} */ mark) => badge(mark.replaceAll('_', ' '))));
+
+/** A directory's `provider` is only a preselection. Its source or its tokens show what the customer chose. @param {any} info */
+async function askProviderName({name, provider: preselected}) {
+  const [source, tokens] = await Promise.all([ask(sourcePath(name)), maySupport() ? askAll(`/tokens?directory=${name}`) : null]);
+  const own = tokens?.ok ? tokens.body.filter((/** @type {Token} */ {directory}) => directory === name) : [];
+  const provider = providerOf(own, source.body) ?? providerNamed(preselected);
+  return provider && provider.id !== 'scim' ? provider.name : 'SCIM';
+}
+
+/** A busy directory's row changes often, so its provider is read again only with a new `last_request`. */
+function providerColumn() {
+  /** @type {Map<string, {time: string, text: string}>} */
+  const known = new Map();
+  function cell(/** @type {any} */ info) {
+    const {name, last_request: time} = info, old = known.get(name);
+    if (!time)
+      return make('span', {class: 'quiet'}, 'none yet');
+    if (old && old.time === time)
+      return old.text;
+    return later(async () => {
+      const text = await askProviderName(info);
+      known.set(name, {time, text});
+      return text;
+    });
+  }
+  return {title: 'Provider', cell, kind: 'wide'};
+}
 
 /** @param {View} view */
 export function directoriesPage(view) {
@@ -195,14 +226,13 @@ export function directoriesPage(view) {
       name: 'Directories', search: 'Any part of a name, customer id or warning', find, filter, empty: [], everyMs: 5000,
       columns: [
         {title: 'Name', cell: directoryCell},
-        {title: 'Users', cell: ({name, users}) => link(href(name, 'users'), count(users)), kind: 'number'},
+        providerColumn(),
+        {title: 'State', cell: stateCell, kind: 'state'},
+        {title: 'Users', cell: ({name, users}) => link(href(name, 'users'), count(users)), kind: 'number wide'},
         {title: 'Active', kind: 'number',
           cell: ({name, active_users}) => Number.isInteger(active_users) && link(`${href(name, 'users')}?show=active`, count(active_users))},
-        {title: 'Groups', cell: ({name, groups}) => link(href(name, 'groups'), count(groups)), kind: 'number wide'},
-        {title: 'Size', cell: ({bytes}) => size(bytes), kind: 'number wide'},
-        {title: 'History', cell: info => size(info.history_bytes), kind: 'number wider'},
-        {title: 'Last request', cell: info => when(info.last_request) || 'never', kind: 'number wide'},
-        {title: 'Last change', cell: ({modified}) => when(modified), kind: 'number wider'},
+        {title: 'Groups', cell: ({name, groups}) => link(href(name, 'groups'), count(groups)), kind: 'number wider'},
+        {title: 'Last request', cell: info => about(info.last_request) || 'never', kind: 'number wider'},
       ],
     }).element);
 }
@@ -243,7 +273,7 @@ function showHealth(element, info, {finding: {kind, headline}, provider}) {
   element.className = `health ${kind}`;
   update(element, [title, provider?.id, info.live, info.last_request], () => [make('h2', null, title),
     make('p', null, provider && provider.id !== 'scim' && `${provider.name} · `, info.live === false ? 'Rehearsal' : 'Live',
-      ' · Last request: ', when(info.last_request) || 'never')]);
+      ' · Last request: ', about(info.last_request) || 'never')]);
 }
 
 /** @param {any} info */

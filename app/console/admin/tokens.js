@@ -4,7 +4,7 @@ import {OWN_TOKEN, serverNow} from '../api.js';
 import {DAY_MS, expiresSoon, hasExpired, renewedExpiry} from '../connection.js';
 import {labelled, openDialog, writeDialog} from '../dialog.js';
 import {findInAll, findInOverview, list} from '../list.js';
-import {badge, button, copyable, fill, heading, make, toast, when} from '../page.js';
+import {about, badge, button, copyable, fill, heading, make, toast, when} from '../page.js';
 import {isAdmin} from '../session.js';
 
 /** @typedef {import('../connection.js').Token} Token */
@@ -109,7 +109,7 @@ export function tokenList(view, directory) {
         make('small', null, token.name === OWN_TOKEN ? 'lets a console without a token use SCIM'
           : `${token.role} in ${token.directory ?? 'all directories'}${token.may_map ? ', may give roles and go live' : ''}`))},
       {title: 'Created', cell: token => when(token.created), kind: 'number wider'},
-      {title: 'Last used', cell: token => when(token.last_used) || 'never', kind: 'number wide'},
+      {title: 'Last used', cell: token => about(token.last_used) || 'never', kind: 'number wide'},
       {title: 'Expires', cell: token => when(token.expires) || 'never', kind: 'number wide'},
       {title: 'Id', cell: token => `${token.id}`, kind: 'number'},
       {title: 'Actions', kind: 'buttons', cell: token => (isAdmin() || token.role === 'setup') && make('div', null,
