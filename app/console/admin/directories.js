@@ -5,7 +5,7 @@ import {stateOf, usersOf} from '../connection.js';
 import {labelled, writeDialog} from '../dialog.js';
 import {ALL, keepLoaded} from '../feed.js';
 import {eventList} from '../events/history.js';
-import {hasIdentity, identityFields, identitySection} from './identity.js';
+import {hasIdentity, identityFields, identitySection, userNameNotice} from './identity.js';
 import {asksForSignIn} from '../keys.js';
 import {failure, findInOverview, hasWords, list} from '../list.js';
 import {noticesIn} from '../notices.js';
@@ -185,7 +185,8 @@ const directoryCell = ({name, display_name, customer_id}) => make('div', {class:
 
 /** @param {any} info */
 const stateCell = info => make('div', {class: 'wraps'}, info.live === false ? 'Rehearsal' : 'Live',
-  ...info.marks.map((/** @type {string} */ mark) => badge(mark.replaceAll('_', ' '))));
+  ...info.marks.map((/** @type {string} */ mark) => badge(mark.replaceAll('_', ' '))),
+  info.match === 'userName' && info.last_request && make('span', {class: 'quiet'}, 'by userName'));
 
 /** A directory's `provider` is only a preselection. Its source or its tokens show what the customer chose. @param {any} info */
 async function askProviderName({name, provider: preselected}) {
@@ -264,7 +265,8 @@ async function askConnection(info, source) {
     return {finding: stateOf({info, source}, serverNow())[0], provider: providerOf([], source) ?? providerNamed(info.provider)};
   const tokens = all.body.filter((/** @type {Token} */ {directory}) => directory === info.name);
   const [finding] = stateOf({info, tokens, refusals: refusals.body, source}, serverNow());
-  return {finding, provider: providerOf(tokens, source) ?? providerNamed(info.provider)};
+  const hasWriteToken = tokens.some((/** @type {Token} */ {role}) => role === 'write');
+  return {finding, provider: providerOf(tokens, source) ?? providerNamed(info.provider), hasWriteToken};
 }
 
 /** @param {HTMLElement} element @param {any} info @param {Awaited<ReturnType<askConnection>>} connection */
@@ -297,7 +299,7 @@ export function directoryPage(view) {
   const users = link(href(directory, 'users'), 'Users'), groups = link(href(directory, 'groups'), 'Groups');
   const tokens = maySupport() && tokenList(view, directory);
   const refusals = make('section', null, make('h2', null, 'Refusals'), refusalList(view)), isSearch = view.query.has('q');
-  const misses = make('section', {hidden: true});
+  const misses = make('section', {hidden: true}), byUserName = userNameNotice(directory);
   const frozen = make('p', {class: 'marked', hidden: true}, 'This directory is frozen: it refuses every write until it is thawed.');
   const freeze = button('Freeze', () => info && toggleFrozen(info, reload));
   const warnings = make('div'), held = make('div'), identity = make('div', {class: 'identity'}), stuck = stuckEvents();
@@ -310,7 +312,7 @@ export function directoryPage(view) {
     make('section', null, make('h2', null, 'People'), make('p', {class: 'totals'}, users, hasScim() && groups),
       eventList(view, {most: 5, none: 'New users and groups appear here as they arrive.', isBrief: true}).element),
     make('section', null, card, identity, used, settings));
-  const body = make('div', {hidden: seesDirectories()}, health, frozen, warnings, held, isSearch && refusals, connect, columns,
+  const body = make('div', {hidden: seesDirectories()}, health, frozen, warnings, held, isSearch && refusals, byUserName, connect, columns,
     !isSearch && refusals, misses,
     tokens && make('section', null, make('div', {class: 'pager'}, make('h2', null, 'Tokens'), tokens.add), tokens.element));
   fill(root, heading('Overview', [], tokens && tokens.addLink), notice, body);
@@ -329,7 +331,7 @@ export function directoryPage(view) {
     if (!answer.ok)
       return;
     info = answer.body;
-    const {finding, provider} = await askConnection(info, source);
+    const {finding, provider, hasWriteToken} = await askConnection(info, source);
     body.hidden = false;
     if (!connect.firstChild) {
       fill(connect, ...connection(info, token));
@@ -338,6 +340,7 @@ export function directoryPage(view) {
         columns.after(connect);
     }
     showName(info);
+    byUserName.hidden = info.match !== 'userName' || !(hasWriteToken || source || info.last_request);
     frozen.hidden = !info.frozen;
     setText(freeze, info.frozen ? 'Thaw' : 'Freeze');
     update(identity, [info.live, info.match, info.leavers_lose_groups, info.unclaimed_users, info.users > 0,

@@ -44,7 +44,7 @@ function edit(info, reload) {
   writeDialog({
     title: [`Matching in ${info.name}`], action: 'Save',
     content: [element, info.match !== 'externalId' && info.users > 0 && make('p', {class: 'marked'},
-      'Before you match by externalId, have the provider send its stable key for everybody. Afterwards it cannot replace a key.')],
+      'Once you match by externalId, the provider cannot replace a key that it has sent, until you release the keys.')],
     call: () => read().length === 0 ? 'Nothing is changed.' : {path: `/directories/${info.name}`, method: 'PATCH', body: Object.fromEntries(read())},
     done() {
       toast('Saved.');
@@ -61,6 +61,25 @@ const goBack = ({name}, reload) => writeDialog({
   call: () => ({path: `/directories/${name}`, method: 'PATCH', body: {live: false}}),
   done: reload,
 });
+
+/** Returns the notice for a directory whose provider's people are matched by userName. @param {string} directory */
+export function userNameNotice(directory) {
+  const title = 'People are matched by userName';
+  const steps = [
+    ['Have the customer confirm that each ', link(`${href(directory, 'history')}?type=user.reactivated`, 'reactivated user'),
+      ' was the same person. Delete those who were not, and have them provisioned again.'],
+    ['If the directory is live, choose “Rehearse”. Under “Matching”, tick “Match people by externalId”.'],
+    ['If the provider sends a reusable externalId, such as Entra ID’s mailNickname, have the customer map a permanent one, ' +
+      'such as objectId. Then choose “Release keys”, and send a new set-up link.'],
+    ['After the provider’s next full cycle, review the accounts under “Unmatched”. Everybody who should stay needs an externalId.'],
+    ['Make your sign-in look people up by externalId. Then choose “Go live”, which deactivates those who are still unmatched.'],
+  ];
+  return make('section', {class: 'warning', 'aria-label': title, hidden: true}, make('h2', null, title),
+    make('p', null, 'A newcomer who gets a leaver’s user name can inherit the leaver’s account and groups. ' +
+      'Matching by the provider’s key (externalId) prevents that.'),
+    make('details', null, make('summary', null, 'How to move to keys'), !isAdmin() && make('p', null, 'These steps need an admin token.'),
+      make('ol', {class: 'steps'}, ...steps.map(step => make('li', null, make('p', null, ...step))))));
+}
 
 /** Returns the section of a directory's page. @param {import('../page.js').View} view @param {any} info @param {() => void} reload */
 export function identitySection({directory, signal}, info, reload) {
