@@ -9,9 +9,11 @@ import {button, curlFooter, fill, make, showCurl, toast} from './page.js';
  * @typedef {import('./page.js').Child} Child
  */
 
+let opened = 0;
+
 /** Opens a dialog, which is removed when it is closed. @param {Child[]} title @param {...Child} children */
 export function openDialog(title, ...children) {
-  const id = `dialog-${document.querySelectorAll('dialog').length}`;
+  const id = `dialog-${++opened}`;
   const dialog = make('dialog', {'aria-labelledby': id, onclose: () => dialog.remove()},
     make('h2', {id}, ...title), ...children);
   document.body.append(dialog);

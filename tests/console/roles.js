@@ -49,8 +49,8 @@ export async function roles() {
   await box(support, 'give them roles').check();
   await button(support, 'Create the link').click();
   await button(support, 'Done').click();
-  await support.getByRole('button', {name: /^Rotate token \d+, setup-link/}).click();
-  await button(support, 'Create the new token').click();
+  await support.getByRole('button', {name: /^Rotate link \d+, setup-link/}).click();
+  await button(support, 'Create the new link').click();
   const page = await openLink(await copy(support, 'the link'));
   await button(support, 'Done').click();
 

@@ -63,8 +63,8 @@ export async function rolesLost() {
   await support.getByLabel('give them roles').check();
   await button(support, 'Create the link').click();
   await button(support, 'Done').click();
-  await support.getByRole('button', {name: /^Rotate token/}).click();
-  await button(support, 'Create the new token').click();
+  await support.getByRole('button', {name: /^Rotate link/}).click();
+  await button(support, 'Create the new link').click();
 
   const page = await openLink(await copy(support, 'the link'));
   await has(page, 'Connected, but roles were lost');

@@ -4,23 +4,68 @@ import {OWN_TOKEN, serverNow} from '../api.js';
 import {DAY_MS, expiresSoon, hasExpired, renewedExpiry} from '../connection.js';
 import {labelled, openDialog, writeDialog} from '../dialog.js';
 import {findInAll, findInOverview, list} from '../list.js';
-import {about, badge, button, copyable, fill, heading, make, toast, when} from '../page.js';
+import {about, badge, button, copyable, fill, heading, link, make, toast, when} from '../page.js';
 import {isAdmin} from '../session.js';
 
 /** @typedef {import('../connection.js').Token} Token */
 
 export const SHOWN_ONCE = 'Copy the token now. It is stored nowhere, and cannot be shown again.';
 
+/** @param {Token} token */
+const nounOf = ({role}) => role === 'setup' ? 'link' : 'token';
+/** @param {Token} token */
+const titleOf = token => `${nounOf(token)} ${token.id}, ${token.name}`;
+
+/** @param {string} verb @param {Token} token @param {() => void} action */
+const tokenButton = (verb, token, action) => button(verb, action, {class: 'small', 'aria-label': `${verb} ${titleOf(token)}`});
+
 /** @param {Token} token @param {() => void} reload */
-const revoke = ({id, name}, reload) => writeDialog({
-  title: [`Revoke token ${id}, ${name}?`], action: 'Revoke the token', danger: true,
-  content: [make('p', null, 'Whoever uses it is refused from now on. This cannot be undone.')],
-  call: () => ({path: `/tokens/${id}`, method: 'DELETE'}),
-  done() {
-    toast(`Revoked token ${id}, ${name}.`);
+function revoke(token, reload) {
+  const isLink = token.role === 'setup';
+  writeDialog({
+    title: [`Revoke ${titleOf(token)}?`], action: `Revoke the ${nounOf(token)}`, danger: true,
+    content: [make('p', null, 'Whoever uses it is refused from now on. This cannot be undone.',
+      isLink && ' The tokens that it may have created are listed next.')],
+    call: () => ({path: `/tokens/${token.id}`, method: 'DELETE'}),
+    done() {
+      toast(`Revoked ${titleOf(token)}.`);
+      reload();
+      if (isLink)
+        offerTokensOf(token, reload);
+    },
+  });
+}
+
+/**
+ * Tokens do not record their creator, so this lists the directory's write tokens that are newer than the link.
+ * The link must be revoked already, or it could create another one after the list is read.
+ * @param {Token} revoked @param {() => void} reload
+ */
+function offerTokensOf({id, name, directory = '', may_map}, reload) {
+  const root = make('div'), closed = new AbortController();
+  const isNewer = (/** @type {Token} */ token) => token.directory === directory && token.role === 'write' && token.id > id;
+  const tokens = list({root, directory, id: '', query: new URLSearchParams(), signal: closed.signal}, {
+    name: 'Newer write tokens', empty: ['No token is left that the link may have created.'],
+    find: findInAll(`/tokens?directory=${directory}`, token => token.name, isNewer),
+    columns: [
+      {title: 'Tokens that it may have created', cell: token => make('div', {class: 'two'}, make('div', null, token.name),
+        make('small', null, 'Created ', when(token.created)),
+        make('small', null, token.last_used ? 'Used ' : 'Never used', about(token.last_used)))},
+      {title: 'Actions', kind: 'buttons', cell: token => isAdmin() && tokenButton('Revoke', token, () => revoke(token, tokens.reload))},
+    ],
+  });
+  const dialog = openDialog(['The link is revoked'], fill(root,
+    make('p', null, `Its tokens go on working. If the link has leaked, ${isAdmin() ? 'revoke' : 'ask an administrator to revoke'} them too. ` +
+      'Otherwise keep them: without its token, the provider cannot deactivate leavers.'),
+    tokens.element,
+    make('p', null, `The link could also change the source${may_map ? ', give roles to groups and by rules, and go live' : ''}. `,
+      isAdmin() && link(`#/audit?${new URLSearchParams({directory, q: name})}`, 'See what it did')),
+    make('div', {class: 'actions'}, button('Done', () => dialog.close(), {class: 'primary', autofocus: true}))));
+  dialog.addEventListener('close', () => {
+    closed.abort();
     reload();
-  },
-});
+  });
+}
 
 /** Shows a new secret. @param {Token} token @param {() => void} reload @param {Token} [old] is the token that it replaces. */
 function showSecret({name, token = '', url}, reload, old) {
@@ -28,9 +73,9 @@ function showSecret({name, token = '', url}, reload, old) {
   const dialog = openDialog([url ? 'The new set-up link' : `The new token “${name}”`],
     make('p', null, url ? 'Copy the link now, and send it to the customer’s administrator. It cannot be shown again.' : SHOWN_ONCE),
     url ? copyable(url, 'the link') : copyable(token, 'the token'),
-    old && make('p', null, `Token ${old.id} works until you revoke it. Do that when the new one is in use.`),
+    old && make('p', null, `The old ${nounOf(old)} works until you revoke it. Do that when the new one is in use.`),
     make('div', {class: 'actions'},
-      old && button('Revoke the old token', () => revoke(old, reload), {class: 'warns aside'}),
+      old && button(`Revoke the old ${nounOf(old)}`, () => revoke(old, reload), {class: 'warns aside'}),
       button('Done', () => dialog.close(), {class: 'primary'})));
 }
 
@@ -39,8 +84,8 @@ function rotate(old, reload) {
   const {name, role, directory, token_days, may_map, return_url, contact} = old;
   const body = {name, role, directory, token_days, may_map: may_map || undefined, return_url, contact, expires: renewedExpiry(old, serverNow())};
   writeDialog({
-    title: [`Rotate token ${old.id}, ${name}?`], action: 'Create the new token',
-    content: [make('p', null, 'This creates a second token with the same rights. Both work until you revoke the old one.')],
+    title: [`Rotate ${titleOf(old)}?`], action: `Create the new ${nounOf(old)}`,
+    content: [make('p', null, `This creates a second ${nounOf(old)} with the same rights. Both work until you revoke the old one.`)],
     call: () => ({path: '/tokens', method: 'POST', body}),
     done: answer => showSecret(answer.body, reload, old),
   });
@@ -96,8 +141,7 @@ export function tokenList(view, directory) {
   const find = directory ? findInAll(`/tokens?directory=${directory}`, token => token.name, token => token.directory === directory)
     : findInOverview('/tokens', findInAll('/tokens', token => `${token.name} ${token.directory ?? ''}`));
   /** @param {string} verb @param {typeof rotate} action @param {Token} token */
-  const act = (verb, action, token) =>
-    button(verb, () => action(token, tokens.reload), {class: 'small', 'aria-label': `${verb} token ${token.id}, ${token.name}`});
+  const act = (verb, action, token) => tokenButton(verb, token, () => action(token, tokens.reload));
   // On a directory's page, the search in the URL is that of the refusals.
   const tokens = list(directory ? {...view, query: new URLSearchParams()} : view, {
     name: 'Tokens', search: directory ? undefined : 'Any part of a name or directory', find, empty: ['There are no tokens yet.'],
