@@ -8,6 +8,7 @@ import * as administration from './administration.js';
 import {audit} from './audit.js';
 import {run} from './browser.js';
 import * as connection from './connection.js';
+import * as customers from './customers.js';
 import * as faults from './faults.js';
 import * as guide from './guide.js';
 import * as history from './history.js';
@@ -24,5 +25,5 @@ import {sources} from './sources.js';
 import * as warnings from './warnings.js';
 import * as webhooks from './webhooks.js';
 
-await run({audit, manyDirectories, rules, sources, ...administration, ...connection, ...faults, ...guide, ...history,
-  ...keys, ...outcome, ...people, ...proxy, ...rehearsal, ...reports, ...roles, ...warnings, ...webhooks}[process.argv[2]]);
+await run({audit, manyDirectories, rules, sources, ...administration, ...connection, ...customers, ...faults, ...guide,
+  ...history, ...keys, ...outcome, ...people, ...proxy, ...rehearsal, ...reports, ...roles, ...warnings, ...webhooks}[process.argv[2]]);

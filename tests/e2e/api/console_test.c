@@ -43,6 +43,21 @@ Test(console, shows_each_page_of_an_empty_cluster_at_its_own_url, .timeout = 300
     tell_of(1, "empty");
 }
 
+Test(console, keeps_the_customer_in_sight_and_opens_released_links, .timeout = 300)
+{
+    tell_of(1, "tabs");
+}
+
+Test(console, leads_from_matching_by_user_name_to_keys, .timeout = 300)
+{
+    tell_of(1, "byUserName");
+}
+
+Test(console, offers_to_revoke_the_tokens_of_a_revoked_link, .timeout = 300)
+{
+    tell_of(1, "leakedLink");
+}
+
 Test(console, connects_a_provider_and_rotates_and_revokes_its_token, .timeout = 300)
 {
     tell_of(1, "connect");
