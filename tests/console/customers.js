@@ -84,6 +84,7 @@ export async function byUserName() {
   await page.getByLabel('Match people by externalId').check();
   await button(page, 'Save').click();
   await notice.waitFor({state: 'hidden'});
+  await has(page.locator('.identity'), 'How to move to keys');
   await button(page, 'Release keys').waitFor();
 }
 

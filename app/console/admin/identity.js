@@ -62,9 +62,8 @@ const goBack = ({name}, reload) => writeDialog({
   done: reload,
 });
 
-/** Returns the notice for a directory whose provider's people are matched by userName. @param {string} directory */
-export function userNameNotice(directory) {
-  const title = 'People are matched by userName';
+/** @param {string} directory */
+function wayToKeys(directory) {
   const steps = [
     ['Have the customer confirm that each ', link(`${href(directory, 'history')}?type=user.reactivated`, 'reactivated user'),
       ' was the same person. Delete those who were not, and have them provisioned again.'],
@@ -74,11 +73,17 @@ export function userNameNotice(directory) {
     ['After the provider’s next full cycle, review the accounts under “Unmatched”. Everybody who should stay needs an externalId.'],
     ['Make your sign-in look people up by externalId. Then choose “Go live”, which deactivates those who are still unmatched.'],
   ];
+  return make('details', null, make('summary', null, 'How to move to keys'), !isAdmin() && make('p', null, 'These steps need an admin token.'),
+    make('ol', {class: 'steps'}, ...steps.map(step => make('li', null, make('p', null, ...step)))));
+}
+
+/** Returns the notice for a directory whose provider's people are matched by userName. @param {string} directory */
+export function userNameNotice(directory) {
+  const title = 'People are matched by userName';
   return make('section', {class: 'warning', 'aria-label': title, hidden: true}, make('h2', null, title),
     make('p', null, 'A newcomer who gets a leaver’s user name can inherit the leaver’s account and groups. ' +
       'Matching by the provider’s key (externalId) prevents that.'),
-    make('details', null, make('summary', null, 'How to move to keys'), !isAdmin() && make('p', null, 'These steps need an admin token.'),
-      make('ol', {class: 'steps'}, ...steps.map(step => make('li', null, make('p', null, ...step))))));
+    wayToKeys(directory));
 }
 
 /** Returns the section of a directory's page. @param {import('../page.js').View} view @param {any} info @param {() => void} reload */
@@ -86,6 +91,7 @@ export function identitySection({directory, signal}, info, reload) {
   if (!hasIdentity(info))
     return [];
   const {live, match} = info, byKey = match === 'externalId', users = href(directory, 'users');
+  const isMoving = byKey && !live && info.was_live;   // The notice about userName ends before its last steps.
   const mayRelease = isAdmin() ? notesSignIns(info) : maySupport() && mayStartAgain(info);
   return [make('div', {class: 'pager'}, make('h2', null, live ? 'Live' : 'Rehearsal'), isAdmin() && make('div', {class: 'actions'},
     button('Matching', () => edit(info, reload), {class: 'small'}),
@@ -95,6 +101,7 @@ export function identitySection({directory, signal}, info, reload) {
     ['Unmatched', byKey && link(`${users}?show=unclaimed`, counted(unclaimedOf(info), 'account'))],
     ['Forgotten?', byKey && live && mayWrite() &&
       link(`${users}?show=forgotten`, 'Find a user to reactivate')]]),
+  isMoving && wayToKeys(directory),
   mayRelease && make('p', null,
     button('Release keys', () => startAgain({directory, signal, explain}, reload), {class: 'small warns'}))];
 }
