@@ -1,4 +1,5 @@
 // Makes the pictures of the README and the guides, from a new cluster with invented companies: `make screenshot`.
+// Arguments choose among the functions below.
 
 import {once} from 'node:events';
 import {createServer} from 'node:http';
@@ -14,8 +15,10 @@ async function newCustomer(name, display_name) {
 
 async function users() {
   shell(`deploy/examples/companies.py ${at}`);
+  await send('PATCH', '/directories/alder-mills', {display_name: 'Alder Mills'});
   const page = await open({hash: 'directories/alder-mills/users'});
-  await page.setViewportSize({width: 1100, height: 548});
+  await page.setViewportSize({width: 1100, height: 580});
+  await has(page, 'Alder Mills');
   await has(page, 'of 180 in all');
   await has(page, 'Serving. One host may fail.');
   await save(page, 'console');
@@ -46,8 +49,11 @@ async function goLive() {
 async function webhooks() {
   const receiver = createServer((_request, response) => response.writeHead(500).end('no such team'));
   await once(receiver.listen(0, '127.0.0.1').unref(), 'listening');
+  await newCustomer('cedar', 'Cedar');
+  const scim = await provider('cedar');
+  await scim('POST', '/Users', {userName: 'ann@cedar.example', displayName: 'Ann Lee', externalId: '00u1'});
   await send('POST', '/webhooks', {url: `http://127.0.0.1:${receiver.address().port}/`});
-  await (await provider('birch'))('PATCH', '/Users/1', replace('active', false));
+  await scim('PATCH', '/Users/1', replace('active', false));
   const page = await open({hash: 'webhooks'});
   await page.setViewportSize({width: 1100, height: 548});
   await has(page, 'no such team');
@@ -59,7 +65,8 @@ await run(async function screenshot() {
     local('up');
     await send('POST', '/roles', {name: 'billing', description: 'Pays'});
     for (const picture of [users, setup, goLive, webhooks])
-      await picture();
+      if (process.argv.length === 2 || process.argv.includes(picture.name))
+        await picture();
   } finally {
     local('down');
     shell('rm -rf build/screenshot');
