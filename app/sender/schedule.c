@@ -432,7 +432,7 @@ static void fail(struct schedule *s, struct flow *flow, const struct attempt_out
 
 /* Advances the lane's position past the delivered events, and clears its recorded failure.
  *
- * If it was a sync page that failed, delivering events does not resolve the failure, so it stays
+ * If a sync page has failed and is still failing, delivering events leaves that failure
  * recorded. Its response text is dropped, because it may quote a user who has since been erased. A
  * failure with 410 or Retry-After is always cleared, because saving it again would renew the pause
  * that the receiver asked for. */

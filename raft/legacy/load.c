@@ -1,6 +1,6 @@
 /*
- * Converts the packed state of an earlier release to the rows of the directory `default`. Replaying
- * the same log produces the same rows, and so the same digest.
+ * Converts the packed state of an earlier release to the rows of the directory `default`. Another
+ * node may reach this state by replaying that release's log, so both ways must give the same rows.
  *
  * The packed state has three kinds of record, with these fields:
  *

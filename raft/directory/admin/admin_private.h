@@ -18,7 +18,8 @@ void directory_begin(const struct applying *entry, struct directory_row *directo
 void directory_settle_roles(const struct state_view *view, struct profile_row *profile);
 struct users_answer directory_prepare(struct applying *entry, struct admin_change *change);
 /* Prepares for a new identity provider: removes the externalId of every user and group, and starts
- * a rehearsal, during which the directory is not live. */
+ * a rehearsal, during which the directory is not live. Unless the change has `is_of_ctl`, it also
+ * revokes the directory's `write` tokens. */
 struct users_answer directory_release(struct applying *entry, struct admin_change *change);
 struct users_answer directory_sweep(struct applying *entry);
 

@@ -41,7 +41,7 @@ void sign_ins_dismiss_reports(struct state_view *view, uint64_t directory);
  * externalId, and would still be missed by the same lookup. */
 uint64_t sign_ins_count_missed(const struct state_view *view, const struct profile_row *profile);
 /* Counts the active users for whom the application has reported a failed sign-in since the last
- * successful sign-in. Dismissed reports are not counted. */
+ * successful sign-in of anybody in the directory. Dismissed reports are not counted. */
 struct sign_ins_reports sign_ins_count_reports(const struct state_view *view,
                                                const struct profile_row *profile);
 /* Packs all misses (put_sign_in), newest first. */

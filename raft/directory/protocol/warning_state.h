@@ -24,7 +24,7 @@ struct warning_values {
         uint64_t expires_ms;      /* token: when the token expires */
         uint64_t is_refused;      /* delivery: 1 if a receiver refuses an event */
         uint64_t has_old_cause;   /* roles_kept: 1 if it began before FORMAT_CAUSES */
-        uint64_t from_ms;         /* cut_off: when the cause takes effect */
+        uint64_t from_ms;         /* cut_off: when the warning begins (admin/cut_off.h) */
         uint64_t announced_large; /* roles_lost: 1 if its last event announced a large loss */
         uint64_t announced_cause; /* source: the `cause` that its last event announced */
     };

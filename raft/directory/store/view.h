@@ -119,8 +119,8 @@ enum view_index {
     /* 0, the name of a directory → the start and the end of the period in which the directory has
      * no active warning */
     INDEX_WARNED,
-    /* length of the directory's name, the name, UINT64_MAX - used_ms, UINT64_MAX - id: of bound
-     * `write` tokens that were used */
+    /* The bound `write` tokens that were used, the most recently used first. The key is the length
+     * of the directory's name, the name, UINT64_MAX - used_ms and UINT64_MAX - id. */
     INDEX_USED_TOKENS,
     INDEX_HOLDERS,    /* directory, slot of a role → the number of users with that role */
     INDEX_OWN_SLOTS,  /* directory, slot → the name of the custom role */

@@ -73,9 +73,9 @@ bool backlog_find_seek(const struct state_view *view, uint64_t rank, struct map_
 
 /*
  * Packs a lane's next events, as events_next does. `reader->choice.webhook` is the endpoint's id.
- * The sender may pass its own position in the `step` of the reader's cursor; `begin` is then the
- * log index at which it read that position. Returns false if the endpoint does not exist, or does
- * not have this lane.
+ * The sender may have delivered more than the lane has stored. It then passes its position in
+ * `reader->cursor.step`, and in `reader->begin` the log index at which it read that position.
+ * Returns false if the endpoint does not exist, or does not have this lane.
  */
 NODISCARD bool backlog_read(const struct state_view *view, struct bytes name,
                             struct events_reader *reader, struct writer *out);
