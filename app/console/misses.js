@@ -10,13 +10,16 @@ import {checksSignIns} from './warnings.js';
  * @typedef {import('./providers.js').Provider} Provider
  * @typedef {{time: string, count: number, key: string, user: string, reason?: string, person?: any, isDeleted?: boolean}} Miss
  *   A report has a `reason` in place of a key. `person` is the user, once it has been read.
- * @typedef {{newest: Miss[], recent: number, last?: Miss}} Misses has the newest of each reason, and the number and the
- *   last of the recent ones that are not mended.
+ * @typedef {object} Misses
+ * @property {Miss[]} newest has the newest of each reason.
+ * @property {number} recent counts the recent ones that no successful sign-in has followed.
+ * @property {Miss} [last] is the last of those.
+ * @property {Miss[]} atRisk has the last recent miss of each person, whoever has signed in since.
  */
 
 const SHOWN_PER_REASON = 3, RECENT_MS = 7 * 86400e3;
 /** @type {Misses} */
-export const NO_MISSES = {newest: [], recent: 0};
+export const NO_MISSES = {newest: [], recent: 0, atRisk: []};
 
 /** @param {Miss} miss */
 const isRecent = ({time}) => Date.parse(time) > serverNow() - RECENT_MS;
@@ -34,16 +37,18 @@ export async function askMisses(info) {
   /** @type {Miss[]} */
   const all = answer.body;
   const shown = all.filter(miss => all.filter(({reason}) => reason === miss.reason).indexOf(miss) < SHOWN_PER_REASON);
-  const sinceSuccess = all.filter(miss => isRecent(miss) && miss.time > (sign_ins.last_found ?? ''));
+  const recent = all.filter(isRecent);
   const answers = new Map();
-  for (const miss of [...shown, ...sinceSuccess].filter(({user}) => user)) {
+  for (const miss of [...shown, ...recent].filter(({user}) => user)) {
     if (!answers.has(miss.user))
       answers.set(miss.user, await ask(`/directories/${directory}/access?id=${miss.user}`));
     const {status, body} = answers.get(miss.user);
     Object.assign(miss, {person: body?.user, isDeleted: status === 404});
   }
-  const open = sinceSuccess.filter(miss => !isObsolete(miss));
-  return {newest: shown, recent: open.reduce((sum, miss) => sum + miss.count, 0), last: open[0]};
+  const relevant = recent.filter(miss => !isObsolete(miss));
+  const open = relevant.filter(({time}) => time > (sign_ins.last_found ?? ''));
+  const atRisk = relevant.filter(miss => miss === relevant.find(({user}) => user === miss.user));
+  return {newest: shown, recent: open.reduce((sum, miss) => sum + miss.count, 0), last: open[0], atRisk};
 }
 
 /** Returns the reports that no sign-in with a key has followed. @param {Miss[]} misses @param {any} info */
@@ -75,7 +80,16 @@ const missList = misses => make('ul', {class: 'plain people', 'aria-label': 'Mis
   ...misses.map(miss => make('li', null, nameOf(miss), timesOf(miss))));
 
 /**
- * The server records when a sign-in last succeeded, but not whose. So the misses before it stop counting, but stay within reach.
+ * The server records when a sign-in last succeeded, but not whose. So going live names everybody who has had a miss.
+ * @param {Misses} misses
+ */
+export const atRiskInWords = ({atRisk}) => atRisk.length > 0 && make('div', null,
+  make('p', null, make('b', null, 'Check these people first.'),
+    ' A sign-in of each has failed to match. Unless its cause is corrected, going live locks that person out.'),
+  missList(atRisk));
+
+/**
+ * The misses before the last successful sign-in stop counting, but stay within reach.
  * @param {Miss[]} misses @param {any} info @param {Provider} [provider]
  */
 export function earlierInWords(misses, info, provider) {
