@@ -168,7 +168,7 @@ export function stateOf(facts, now) {
   for (const {mark, state} of warnings.map(({kind}) => kindOf(kind)))
     add('warn', mark, `Connected, but ${state}`, `Now: ${totals}. The notice on this page says what to do.`);
   if (delivery?.oldest_waiting && (delivery.failing || msOf(delivery.oldest_waiting) < now - DELIVERY_MS))
-    add('warn', '', `Connected, but ${kindOf('delivery').state}`, `Changes since ${textOf(delivery.oldest_waiting)} have not reached the application, ` +
+    add('warn', '', `Connected, but ${kindOf('delivery').state}`, `Changes since ${textOf(delivery.oldest_waiting)} may not have reached the application, ` +
       'so people who left may still have access. Your provider is not the cause. If this lasts, tell support.');
   const connected = hasSentPeople(facts) ? `Connected: ${totals}` : 'Connected';
   if (valid && expiresSoon(valid, now))

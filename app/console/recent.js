@@ -49,7 +49,7 @@ function eventItem({type, timestamp, data: {user, member, group}}, waitingSince)
   return make('li', null,
     make('div', null, !user && 'The group ', named(name), ` ${VERBS[type]} `, group !== subject && named(group?.displayName ?? '')),
     make('small', null, when(timestamp), ...login && login !== name ? [' · ', named(login)] : []),
-    waitingSince && timestamp >= waitingSince && badge('not yet in the application'));
+    waitingSince && timestamp >= waitingSince && badge('may not be in the application yet'));
 }
 
 /** Adds a list to `parent`, and returns a function that fills it. @param {HTMLElement} parent @param {string} noun */
@@ -71,8 +71,9 @@ function eventList(parent, noun) {
     const shown = events ?? [];
     update(items, [shown.map(({id, data}) => [id, data.user]), waitingSince], () => shown.map(event => eventItem(event, waitingSince)));
     shorten();
-    setText(note, events ? `No recent ${noun} were found.` : `The ${noun} cannot be listed at the moment.`);
-    note.hidden = shown.length > 0;
+    const extent = shown.length > 0 ? `Only the newest ${noun} are listed.` : `No recent ${noun} were found.`;
+    setText(note, events ? extent : `The ${noun} cannot be listed at the moment.`);
+    note.hidden = shown.length > 0 && shown.length <= SHOWN_FIRST;
   };
 }
 

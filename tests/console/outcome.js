@@ -46,10 +46,33 @@ export async function mendedSignIn() {
   await has(page, 'Missed sign-ins 1');
   await scim('POST', '/Users', person('Bob'));
   await has(page, 'Missed sign-ins 0');
+  await namesWhoMayBeLockedOut(page, scim);
+}
+
+// Ann's success says nothing about the IDs of the others.
+async function namesWhoMayBeLockedOut(page, scim) {
+  const others = ['Dee', 'Eve', 'Fay', 'Gus'];
+  for (const name of others) {
+    await scim('POST', '/Users', person(name));
+    await signIn(name, `wrong-${name}`);
+  }
+  await has(page, 'Missed sign-ins 4');
+  await signIn('Ann');
+  await has(page, 'Missed sign-ins 0');
   await askToGoLive(page);
-  await has(dialog(page), 'Earlier missed sign-ins');
-  assert.doesNotMatch(await dialog(page).innerText(), /matched nobody|Ann|Bob/);
+  const text = await dialog(page).innerText();
+  assert.deepEqual(others.filter(name => text.includes(name)), others);
+  assert.doesNotMatch(text, /matched nobody|Bob/);
   await isForCustomers(page, 'outcome-dialog');
+}
+
+// During an upgrade, some requests reach a node of 0.8.0, which lacks the route.
+async function staysHeldUpAtAnOlderNode(page) {
+  await page.route('**/delivery', route => route.fulfill({status: 403}));
+  await page.waitForRequest('**/refusals');
+  await page.waitForRequest('**/refusals');   // The page has shown the first poll's result.
+  assert.match(await page.locator('#headline').textContent(), /held up/);
+  await page.unroute('**/delivery');
 }
 
 async function linksReadOnlyTheirOwn() {
@@ -96,7 +119,7 @@ export async function offboarding() {
   await has(leavers, 'Cy was deleted');
   const {id} = await send('POST', '/webhooks', {url: `http://127.0.0.1:${receiver.address().port}/`, paused: true});
   await scim('PATCH', '/Users/2', replace('active', false));
-  await has(leavers, /Bob was deactivated.*not yet in the application/);
+  await has(leavers, /Bob was deactivated.*may not be in the application/);
   await has(page, 'People 2');
   assert.doesNotMatch(await page.locator('#verdict').textContent(), /done/);
   await field(page, 'User name or email').fill(emailOf('Bob'));
@@ -109,11 +132,12 @@ export async function offboarding() {
   assert.deepEqual((await get(ACME)).warnings, []);
   assert.deepEqual(await get('/delivery'), {oldest_waiting: null, failing: false});
   await isForCustomers(page, 'outcome-stuck');
+  await staysHeldUpAtAnOlderNode(page);
 
   status = 204;
   await send('PATCH', `/webhooks/${id}`, {paused: false});
   await has(page, 'You are done');
-  await lacks(page, 'not yet in the application');
+  await lacks(page, 'may not be in the application');
   await has(page, 'Bob is deactivated, and cannot sign in');
   await isForCustomers(page, 'outcome-done');
   await scim('PATCH', '/Users/2', replace('active', true));
@@ -121,6 +145,7 @@ export async function offboarding() {
   await lacks(leavers, 'Bob');
   await button(page, 'Show more changes').click();
   await has(page, 'Ann joined <b>Owners</b>');
+  await has(page, 'Only the newest changes are listed');
 
   // A frozen directory refuses deactivations, and has no warning.
   await has(page, 'You are done');
