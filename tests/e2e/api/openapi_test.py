@@ -154,7 +154,7 @@ TEXT = {"Content-Type": "text/plain"}
 ROWS += [
     ("createDirectory", "/directories", JSON, '{"name":"acme"}', 201),
     *[(name + "InDirectory", ACME + path, *rest) for name, path, *rest in ROWS
-      if path.startswith(("/users", "/changes", "/events", "/refusals", "/sign-ins"))],
+      if path.startswith(("/users", "/changes", "/events", "/refusals", "/sign-ins", "/delivery"))],
     ("getChangesInDirectory", ACME + "/changes?view=scim", {}, None, 200),
     ("patchDirectory", ACME, MERGE, '{"display_name":"Acme","customer_id":"c-1"}', 200),
     ("patchDirectory", "/directories/default", MERGE, '{"customer_id":"c-1"}', 409),

@@ -95,6 +95,8 @@ def refuse_during_deploy(a: Actor, r: Receiver, d: Directory) -> None:
         toggle_user(a, d)
         wait_until(is_saved, f"a failure of {d.name} at receiver {r.name}")
         assert "delivery" not in (shown := d.warnings()), f"{d.name}: {shown}"
+        wait_until(lambda: d.ask("GET", "/delivery", token=d.token["token"]).json["failing"],
+                   f"that failure in /delivery of {d.name}")
     r.ask("PATCH", "", {})
     r.await_events(d)
 

@@ -5,6 +5,7 @@ import costly
 from directory import Directory
 from fleet import Actor, Skip, at_once, operation
 from journal import check_marks
+from operations.roles import link_of
 from operations.writes import toggle_user
 from scim import path_of
 
@@ -48,7 +49,24 @@ def read_lists(a: Actor, d: Directory) -> None:
     read(a, d, a.choice(["/users", "/users?prefix=firm&consistency=stale", "/scim/v2/Groups",
                          "/refusals", "/events?order=desc", "/changes?view=scim", "/groups",
                          "/users?active=false", "/access?id=1", "/roles", "/access-list",
-                         "/attribute-values?attribute=roles.value"]))
+                         "/attribute-values?attribute=roles.value", "/delivery"]))
+
+
+@operation("provider")
+def confirm_change_by_link(a: Actor, d: Directory) -> None:
+    """A link reads the past of its own directory, and only with `may_map`."""
+    toggle_user(a, d)
+    other = a.choice([one for one in a.fleet.honest if one is not d])
+    with link_of(d) as link:
+        events = d.ask("GET", "/events?order=desc", token=link).json["events"]
+        assert events[0]["sequence"] >= d.last, f"a link of {d.name} misses event {d.last}"
+        for path, status in [(d.root + "/events", 403), ("/directories/-/events?order=desc", 403),
+                             (other.root + "/events?order=desc", 404),
+                             (other.root + "/delivery", 404)]:
+            d.client.ask("GET", path, None, (status,), owner=d.name, token=link)
+    with link_of(d, may_map=False) as link:
+        d.ask("GET", "/events?order=desc", None, (403,), token=link)
+        d.ask("GET", "/delivery", token=link)
 
 
 @operation("reader")
