@@ -197,8 +197,23 @@ void customer_import_user(struct customer *c)
         c, COMMAND(USERS_RESERVE, .reserve = {ref_of(ITEM_USER, c->directory.last_id + 3)}));
 }
 
+/* A link may read only past events, so it counts as an intruder if it follows new ones. */
+static void read_events_by_link(struct customer *c, const struct users_answer *answer)
+{
+    (void)answer;
+    struct call_follow follow = {.consistency = CALL_LINEARIZABLE, .scim = true, .scope = c->scope};
+    c->is_intruder = CHANCE(3);
+    follow.events.order = c->is_intruder ? EVENTS_ASCENDING : EVENTS_DESCENDING;
+    customer_ask(c, (struct call){CALL_FOLLOW, .follow = follow});
+}
+
 void customer_read_directory(struct customer *c)
 {
+    if (CHANCE(20)) {
+        c->then = read_events_by_link;
+        customer_add_link(c, true);
+        return;
+    }
     uint8_t consistency = CHANCE(2) ? CALL_STALE : CALL_LINEARIZABLE;
     bool scim = !CHANCE(3);
     const struct call calls[] = {
@@ -229,6 +244,9 @@ void customer_read_directory(struct customer *c)
                              .after = UINT64_MAX,
                              .text = service_name(c->name),
                              .scope = c->scope}},
+        {CALL_LIST, /* GET /delivery */
+         .list =
+             {.consistency = consistency, .by = CALL_BY_WEBHOOKS, .count = 1, .scope = c->scope}},
         {CALL_AUTHORIZE, .authorize = {.role = TOKEN_READ, .scope = c->scope}}};
     customer_ask(c, calls[service_below(ARRAY_LEN(calls))]);
 }
