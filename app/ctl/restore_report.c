@@ -13,10 +13,57 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 /* A step names only as many things as fit here. The lines before the steps list them all. */
 #define NAMES_BYTES    480u
 #define SENTENCE_BYTES (NAMES_BYTES + 256u)
+
+const char *ctl_format_time(uint64_t time_ms, char text[static CTL_TIME_BYTES])
+{
+    time_t seconds = (time_t)(time_ms / 1000);
+    struct tm utc;
+    if (time_ms == 0 || gmtime_r(&seconds, &utc) == NULL ||
+        strftime(text, CTL_TIME_BYTES, "%FT%TZ", &utc) == 0)
+        snprintf(text, CTL_TIME_BYTES, "unknown");
+    return text;
+}
+
+/* Replaces the row with the last one that shares the first `keys` fields of its key. */
+static bool find_last(const struct state_view *view, struct row *row, uint32_t keys)
+{
+    struct map_cursor cursor;
+    struct map_range range = view_range(view, row, keys);
+    if (range.first == range.end)
+        return false;
+    range.first = range.end - 1;
+    return view_first_row(view, range, &cursor, row);
+}
+
+/* The log's clock lags after a time in which no node ran. Events and audit records have the time of
+ * the wall clock, also in the backups of earlier releases. */
+uint64_t ctl_last_write_ms(const struct state_view *view)
+{
+    struct row row = {.table = TABLE_DIRECTORIES}, last = {.table = TABLE_AUDIT};
+    struct map_cursor cursor;
+    uint64_t time_ms = view->counters.time_ms;
+    if (find_last(view, &last, 0) && last.audit.time_ms > time_ms)
+        time_ms = last.audit.time_ms;
+    for (map_seek(&cursor, &view->rows, view_range(view, &row, 0)); view_next(&cursor, &row);) {
+        last = (struct row){.table = TABLE_EVENTS, .event = {.directory = row.directory.number}};
+        if (find_last(view, &last, 1) && last.event.time_ms > time_ms)
+            time_ms = last.event.time_ms;
+    }
+    return time_ms;
+}
+
+void ctl_log_last_write(const struct state_view *view)
+{
+    char time[CTL_TIME_BYTES];
+    log_event("last_write",
+              "at=%s text=\"The last write that was kept has this time. Any later one is lost\"",
+              ctl_format_time(ctl_last_write_ms(view), time));
+}
 
 struct name_list {
     char text[NAMES_BYTES];
