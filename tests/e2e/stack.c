@@ -228,17 +228,17 @@ static bool is_free(int port)
     return bound;
 }
 
-/* The first of a block for which the kernel says that all which deploy/local takes are free. */
-static int free_ports(int nodes)
+/* Returns the first port of a block that is wholly free, because tests add their own listeners. */
+static int free_ports(void)
 {
     unsigned seed = (unsigned)getpid() ^ (unsigned)now_ms();
 
     for (int i = 0; i < 1000; i++) {
         int block = rand_r(&seed) % PORTS_BLOCKS, port = PORTS_FIRST + block * PORTS_EACH;
-        bool all = take_block(block) && is_free(port);
+        bool all = take_block(block);
 
-        for (int node = 1; node <= nodes && all; node++)
-            all = is_free(port + node) && (nodes == 1 || is_free(port + 100 + node));
+        for (int offset = 0; offset < PORTS_EACH && all; offset++)
+            all = is_free(port + offset);
         if (all)
             return port;
     }
@@ -279,7 +279,7 @@ struct stack stack_prepare_nodes(int nodes)
 
     cr_assert_not_null(mkdtemp(stack.dir), "mkdtemp: %s", strerror(errno));
     snprintf(stack.node_dir, sizeof stack.node_dir, "%s/node-1", stack.dir);
-    stack.port = free_ports(nodes);
+    stack.port = free_ports();
     root();
     snprintf(test, sizeof test, "%s/%s", criterion_current_test->category,
              criterion_current_test->name);
