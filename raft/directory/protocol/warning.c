@@ -47,8 +47,8 @@ static const struct warning_traits table[] = {
     [MARK_KEYS]            = {"keys", "keys", WARNING_KEYS, "users", "cause",
         .cases = {
             [KEYS_MISSED] = {"sign_ins", "People are not recognised when they sign in, because "
-                             "your identity provider sent another key for them; correct its "
-                             "mapping of externalId, and start again as the set-up page says."},
+                             "your identity provider sent another key for them; follow the steps "
+                             "on the set-up page."},
             [KEYS_ARE_NAMES] = {"names", "Your identity provider sends names as keys, so sign-ins "
                                 "can fail and a newcomer can get a leaver's account; correct its "
                                 "mapping of externalId, and start again as the set-up page "
