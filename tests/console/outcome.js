@@ -75,6 +75,15 @@ async function staysHeldUpAtAnOlderNode(page) {
   await page.unroute('**/delivery');
 }
 
+// A real change is on its way for a minute at most, which a busy machine may miss.
+async function isNotDoneDuringADelivery(page) {
+  await page.route('**/delivery', route => route.fulfill({json: {oldest_waiting: new Date().toISOString(), failing: false}}));
+  await has(page, 'on their way to the application');
+  await isForCustomers(page, 'outcome-on-the-way');
+  await page.unroute('**/delivery');
+  await has(page, 'You are done');
+}
+
 async function linksReadOnlyTheirOwn() {
   const [mapping, plain] = [await newLink(), await newLink({may_map: false})];
   for (const [{token}, path, status] of [
@@ -109,8 +118,10 @@ export async function offboarding() {
   await givesRoles(page);
   await scim('PATCH', '/Users/1', replace('active', false));
   await has(page, 'nobody has a role');
+  await isForCustomers(page, 'outcome-no-role');
   await scim('PATCH', '/Users/1', replace('active', true));
   await has(page, 'You are done');
+  await isNotDoneDuringADelivery(page);
 
   let status = 500;
   const receiver = createServer((_request, response) => response.writeHead(status, {Connection: 'close'}).end());
