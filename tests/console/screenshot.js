@@ -8,8 +8,8 @@ import {at, has, lookUp, open, openLink, provider, replace, run, send, shell} fr
 const local = command => shell(`deploy/local ${command} --dir build/screenshot --port $P`);
 const save = (page, name, options) => page.screenshot({path: `docs/pictures/${name}.png`, ...options});
 
-async function newCustomer(name, display_name) {
-  await send('POST', '/directories', {name, display_name, match: 'externalId', live: false});
+async function newCustomer(name, display_name, more) {
+  await send('POST', '/directories', {name, display_name, match: 'externalId', live: false, ...more});
   return (await send('POST', '/tokens', {name: 'it', role: 'setup', directory: name, may_map: true})).url;
 }
 
@@ -25,7 +25,7 @@ async function users() {
 }
 
 async function setup() {
-  const page = await openLink(await newCustomer('acme', 'Acme'));
+  const page = await openLink(await newCustomer('acme', 'Acme', {checks_sign_ins: false}));
   await page.setViewportSize({width: 1100, height: 520});
   await has(page, 'Which identity provider');
   await save(page, 'setup');
