@@ -122,7 +122,7 @@ export async function uncheckedSignIns() {
   await button(dialog(admin), 'Go live').click();
   await has(dialog(admin), 'Correct the IDs first');
   await asksForNoSignIn(dialog(admin));
-  await asksForNoSignIn(admin.locator('.warning'));
+  await asksForNoSignIn(admin.locator('.warning:visible'));
   await lacks(admin, 'Sign-in found');
   await admin.close();
 
