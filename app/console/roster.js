@@ -39,7 +39,7 @@ export async function askPeople(info, isWanted) {
 
 /**
  * Returns a function that reads the people, unless it has read that version or is pausing.
- * @param {AbortSignal} signal @param {(people: Person[] | null) => void} onRead
+ * @param {AbortSignal} signal @param {(people: Person[] | null, version: string) => void} onRead
  */
 export function peopleReader(signal, onRead) {
   let known = '', restUntil = 0;
@@ -50,7 +50,7 @@ export function peopleReader(signal, onRead) {
     restUntil = Infinity;
     const people = await askPeople(info, () => !signal.aborted);
     known = people ? version : '';
-    onRead(people);
+    onRead(people, known);
     restUntil = Date.now() + REST * (Date.now() - began);
   };
 }

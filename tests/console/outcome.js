@@ -84,6 +84,19 @@ async function isNotDoneDuringADelivery(page) {
   await has(page, 'You are done');
 }
 
+// The page learns of a change before it has read the people again. The older list must decide nothing.
+async function awaitsThePeople(page, scim) {
+  let release;
+  const released = new Promise(resolve => { release = resolve; });
+  await page.route('**/access-list?*', route => released.then(() => route.continue()));
+  await scim('PATCH', '/Users/4', replace('active', false));
+  await has(page, 'People 3');
+  assert.match(await page.locator('#verdict').textContent(), /still reading/);
+  release();
+  await has(page, 'You are done');
+  await scim('PATCH', '/Users/4', replace('active', true));
+}
+
 async function linksReadOnlyTheirOwn() {
   const [mapping, plain] = [await newLink(), await newLink({may_map: false})];
   for (const [{token}, path, status] of [
@@ -116,6 +129,7 @@ export async function offboarding() {
   await scim('POST', '/Groups', {displayName: '<b>Owners</b>', members: [{value: '1'}]});
   const page = await openLink((await newLink()).url), leavers = page.getByRole('list', {name: 'Recent leavers'});
   await givesRoles(page);
+  await awaitsThePeople(page, scim);
   await scim('PATCH', '/Users/1', replace('active', false));
   await has(page, 'nobody has a role');
   await isForCustomers(page, 'outcome-no-role');
