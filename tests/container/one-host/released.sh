@@ -1,4 +1,4 @@
-# A host of release 0.8.0, with that release's folder and .env: its backups are restored, and it is upgraded.
+# A host of release 0.8.0, with that release's folder and .env: its backups are restored, and it is upgraded and goes back.
 # Its programs and scripts come from tests/upgrade/build, and are laid over this release's image.
 # shellcheck shell=bash disable=SC2154,SC2034,SC2317
 
@@ -9,7 +9,7 @@ make_released_image() {
     install -D -t "$work/released/bin" "$released"/build/debug/rollcall{ctl,-node,-app,-sender,-connector} &&
         mkdir -p "$share" && cp -r "$released"/{deploy,nginx.conf} "$share" && chmod -R a+rX "$work/released" &&
         printf 'FROM localhost/rollcall\nCOPY . /usr/local\n' >"$work/released/Dockerfile" &&
-        podman build --pull-never --layers=false --format docker -t on-the-host "$work/released"
+        podman build --pull-never --layers=false --format docker -t released -t on-the-host "$work/released"
 }
 
 set_up_released() {
@@ -22,7 +22,11 @@ has_format() { podman exec "$container" rollcallctl member list | grep -x "forma
 upgrade() {
     local page
     page=$(section one-host Upgrade) && typed 'make -C' SOURCE "$root --dry-run ENGINE=podman" | grep PACKAGES_AS_OF= &&
-        podman tag rollcall on-the-host && IMAGE=on-the-host typed 'container backup' && is_serving
+        typed 'mv backup.new' && podman tag rollcall on-the-host && IMAGE=on-the-host typed 'container backup' && is_serving
+}
+
+go_back() {
+    podman tag released on-the-host && typed ROLLCALL_CLUSTER= && IMAGE=on-the-host typed '<before-upgrade.backup' && is_serving
 }
 
 add_restore_settings() {
@@ -40,6 +44,9 @@ released_host() {
     step "the page's commands upgrade the host" upgrade
     step 'it has its data in the new format' eval 'within 60 has_format 10 && is_up_to_date'
     step 'verify works with its settings' with_key typed 'container verify'
+    step "the page's commands take it back to 0.8.0" go_back
+    step 'it has its data in the old format, and copies it' eval 'within 60 has_format 9 && is_up_to_date && note_cluster'
+    cp "$work/saved.env" .env
     step 'it is lost, with all but the backup of 0.8.0' eval "lose_host && as_owner rclone delete vault:backups --exclude /$backup"
     step 'one command restores that' eval 'restore_unnamed && start_new_host && is_up_to_date && lose_host'
     step 'so do the three settings of 0.8.0' eval 'add_restore_settings && start_new_host && is_up_to_date'
