@@ -54,7 +54,7 @@ export async function askMisses(info) {
 /** Returns the reports that no sign-in with a key has followed. @param {Miss[]} misses @param {any} info */
 export function openReports(misses, info) {
   const found = info.sign_ins?.last_found ?? '', lookedUp = misses.find(({reason}) => !reason)?.time ?? '';
-  return misses.filter(({reason, time}) => reason && time > found && time > lookedUp);
+  return misses.filter(miss => miss.reason && !isObsolete(miss) && miss.time > found && miss.time > lookedUp);
 }
 
 /** @param {Miss[]} misses */
@@ -80,10 +80,11 @@ const missList = misses => make('ul', {class: 'plain people', 'aria-label': 'Mis
   ...misses.map(miss => make('li', null, nameOf(miss), timesOf(miss))));
 
 /**
- * The server records when a sign-in last succeeded, but not whose. So going live names everybody who has had a miss.
+ * The server records when a sign-in last succeeded, but not whose. So going live names everybody with a recent miss.
+ * The exception is a single person whose miss a success has followed: that is how a set-up is usually corrected.
  * @param {Misses} misses
  */
-export const atRiskInWords = ({atRisk}) => atRisk.length > 0 && make('div', null,
+export const atRiskInWords = ({recent, atRisk}) => (recent > 0 || atRisk.length > 1) && make('div', null,
   make('p', null, make('b', null, 'Check these people first.'),
     ' A sign-in of each has failed to match. Unless its cause is corrected, going live locks that person out.'),
   missList(atRisk));
@@ -93,7 +94,7 @@ export const atRiskInWords = ({atRisk}) => atRisk.length > 0 && make('div', null
  * @param {Miss[]} misses @param {any} info @param {Provider} [provider]
  */
 export function earlierInWords(misses, info, provider) {
-  const open = openReports(misses, info), reports = misses.filter(miss => miss.reason && !open.includes(miss));
+  const open = openReports(misses, info), reports = misses.filter(miss => miss.reason && !isObsolete(miss) && !open.includes(miss));
   const ofKeys = misses.filter(miss => !miss.reason && !isObsolete(miss) && miss.time <= (info.sign_ins.last_found ?? ''));
   return reports.length + ofKeys.length > 0 && make('details', null, make('summary', null, 'Earlier missed sign-ins'),
     make('p', null, 'If these people have not signed in since, ask them to try again.'),

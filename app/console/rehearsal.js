@@ -6,7 +6,7 @@ import {arrivedOf, unclaimedOf} from './connection.js';
 import {openDialog, writeDialog} from './dialog.js';
 import {asksForSignIn, hasWrongKeys, lacksEvidence} from './keys.js';
 import {askChoices, gapsOf, givesRoles} from './mappings.js';
-import {askMisses, atRiskInWords, causeInWords, openReports, reasonsIn, recentInWords} from './misses.js';
+import {askMisses, atRiskInWords, causeInWords, earlierInWords, openReports, reasonsIn, recentInWords} from './misses.js';
 import {button, count, counted, fill, make, toast} from './page.js';
 import {askPeople} from './roster.js';
 
@@ -90,7 +90,7 @@ export async function goLive(host, then, warning) {
       isForCustomer ? 'You cannot undo this here.' : 'Going back activates nobody again.'), ...losses, roleless,
     ...[...warningsOf(choices), warning].map(text => text && make('p', {class: 'marked'}, text)),
     recentInWords(misses), ...reasonsIn(openReports(misses?.newest ?? [], choices.info)).map(causeInWords),
-    misses && atRiskInWords(misses),
+    misses && (atRiskInWords(misses) || earlierInWords(misses.newest, choices.info)),
     isUnproven && make('p', {class: 'marked'}, make('b', null, doubt.finding),
       ` If they are wrong, going live can ${doubt.harm}.`),
     isUnproven && make('label', null, risks, doubt.consent),

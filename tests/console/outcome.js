@@ -40,6 +40,11 @@ export async function mendedSignIn() {
   assert.deepEqual(await highlighted(page), ['Sign in again']);
   await signIn('Ann');
   await has(page, 'Missed sign-ins 0');
+  await askToGoLive(page);
+  await has(dialog(page), 'Earlier missed sign-ins');
+  assert.doesNotMatch(await dialog(page).innerText(), /Ann|matched nobody|Check these people/);
+  await isForCustomers(page, 'outcome-mended');
+  await button(dialog(page), 'Cancel').click();
 
   // Bob's sign-in is mended by provisioning him.
   await signIn('Bob');
@@ -64,6 +69,38 @@ async function namesWhoMayBeLockedOut(page, scim) {
   assert.deepEqual(others.filter(name => text.includes(name)), others);
   assert.doesNotMatch(text, /matched nobody|Bob/);
   await isForCustomers(page, 'outcome-dialog');
+}
+
+// The server raises no warning for one person in a directory whose sign-ins have worked.
+export async function lockedOut() {
+  await newCustomer();
+  const scim = await provider('acme');
+  for (const name of ['Ann', 'Bob', 'Cy'])
+    await scim('POST', '/Users', person(name));
+  await signIn('Ann');
+  const page = await openLink((await newLink()).url);
+  await has(page, 'You are done');
+  await page.route('**/sign-ins', route => route.fulfill({status: 503}));
+  await signIn('Bob', 'wrong');
+  await has(page, 'has not yet read');
+  await page.unroute('**/sign-ins');
+  await has(page, 'A recent sign-in failed');
+  await openStep(page, 'Sign in once');
+  await has(page, 'Bob signed in with the ID “wrong”');
+  await isForCustomers(page, 'outcome-locked-out');
+
+  await openStep(page, 'People and roles');
+  await scim('PATCH', '/Users/2', replace('active', false));
+  await has(page, 'You are done');
+  await lookUp('acme', {missed: 'no_claim', hint: emailOf('Cy')});
+  await has(page, 'A recent sign-in failed');
+  await scim('PATCH', '/Users/3', replace('active', false));
+  await has(page, 'You are done');
+
+  await page.route('**/delivery', route => route.fulfill({status: 403}));
+  await page.reload();
+  await has(page, '1 of 1');
+  await has(page, 'has not yet read');
 }
 
 // During an upgrade, some requests reach a node of 0.8.0, which lacks the route.
@@ -91,7 +128,7 @@ async function awaitsThePeople(page, scim) {
   await page.route('**/access-list?*', route => released.then(() => route.continue()));
   await scim('PATCH', '/Users/4', replace('active', false));
   await has(page, 'People 3');
-  assert.match(await page.locator('#verdict').textContent(), /still reading/);
+  assert.match(await page.locator('#verdict').textContent(), /has not yet read/);
   release();
   await has(page, 'You are done');
   await scim('PATCH', '/Users/4', replace('active', true));

@@ -35,6 +35,7 @@ export async function provider(directory = 'default', admin) {
 export async function lookUp(directory, query) {
   const {token} = await send('POST', '/tokens', {name: 'app', role: 'read'});
   const url = `${at}/directories/${directory}/access?${new URLSearchParams(query)}`;
-  return (await fetch(url, {headers: {Authorization: `Bearer ${token}`}})).json();
+  const response = await fetch(url, {headers: {Authorization: `Bearer ${token}`}});
+  return response.status === 204 ? null : response.json();
 }
 export const replace = (path, value) => ({Operations: [{op: 'replace', path, value}]});

@@ -211,6 +211,11 @@ Test(console, is_not_done_while_a_step_is_open_or_a_leaver_is_stuck, .timeout = 
     tell_of(1, "offboarding");
 }
 
+Test(console, is_not_done_while_a_person_is_locked_out, .timeout = 300)
+{
+    tell_of(1, "lockedOut");
+}
+
 Test(console, shows_the_logo_of_the_vendor_if_it_loads, .timeout = 300)
 {
     struct stack stack = prepare(1);
@@ -340,7 +345,7 @@ Test(console, is_files_that_nginx_serves, .timeout = 60)
         "sum=$((sum + $(sed -n 's/^Content-Length: //p' <<<\"$said\"))); "
         "grep \"^Content-Security-Policy: default-src 'self'\" <<<\"$said\" && "
         "head $url/$file -H \"If-None-Match: $tag\" | grep -x 'HTTP/1.1 304 .*' || exit; "
-        "done; echo $sum bytes; [ $sum -le 447488 ] || exit; done";
+        "done; echo $sum bytes; [ $sum -le 448512 ] || exit; done";
     struct stack stack = stack_start();
 
     operator_does(&stack, 0, " bytes", command);
