@@ -2,13 +2,16 @@
 import http.client
 import json
 import threading
+import time
 from email.message import Message
 from typing import Any, Iterator, NamedTuple
 
 PATIENCE_S = 300
-CLOSE = {"Connection": "close"}  # for callers that may pause until nginx closes the connection
+IDLE_S = 30  # nginx closes an idle connection after 75 s, so this client does it first.
+CLOSE = {"Connection": "close"}
 BROKEN = (ConnectionError, http.client.HTTPException)
 connections = threading.local()
+last_uses = threading.local()
 
 
 class Answer(NamedTuple):
@@ -32,6 +35,9 @@ def send(port: int, method: str, path: str, body: Any = None,
         body = json.dumps(body, ensure_ascii=False).encode()
     connection = vars(connections).setdefault(
         str(port), http.client.HTTPConnection("127.0.0.1", port, timeout=timeout_s))
+    if time.monotonic() - vars(last_uses).get(str(port), 0) > IDLE_S:
+        connection.close()
+    vars(last_uses)[str(port)] = time.monotonic()
     content = {} if body is None else {"Content-Type": "application/json"}
     try:
         connection.request(method, path, body, content | (headers or {}))
