@@ -141,6 +141,8 @@ export async function keyboard() {
   await goLive(page);
 
   await page.reload();
+  await has(page, 'A recent sign-in failed');
+  await signIn('Gus Diaz');
   await has(page, 'You are done');
   await has(people(page), /Ann Lee.*Admin/);
   await shows(page, 'People and roles', 'live');
