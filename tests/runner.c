@@ -23,6 +23,7 @@
 #endif
 
 int __lsan_is_turned_off(void);
+int mbedtls_x509_crt_parse_file(void *chain, const char *path);
 
 /*
  * Criterion's own process, which only starts the tests' processes and counts, leaks a few bytes
@@ -33,6 +34,16 @@ int __lsan_is_turned_off(void);
 int __lsan_is_turned_off(void)
 {
     return strcmp(program_invocation_short_name, "boxfort-worker") != 0;
+}
+
+/* Criterion starts libgit2 in each test's process, only to show how two values differ. libgit2 then
+ * parses all trusted certificates with this function, which takes longer than most tests. Rollcall
+ * uses OpenSSL, so it is not affected. */
+int mbedtls_x509_crt_parse_file(void *chain, const char *path)
+{
+    (void)chain;
+    (void)path;
+    return 0;
 }
 
 /* Criterion has no hooks in a test's own process, so the next two functions wrap the first and the
