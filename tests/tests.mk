@@ -57,6 +57,11 @@ NOT_CRITERIONS := -Wno-conversion -Wno-shadow -Wno-pedantic -Wno-missing-prototy
 $(B)/obj/tests/%.o: CFLAGS_FILE := $(NOT_CRITERIONS) $(NO_LTO)
 # Optimising the test cases themselves takes longer than running them.
 $(B)/obj/tests/%_test.o: CFLAGS_FILE := $(NOT_CRITERIONS) $(NO_LTO) -O0 -U_FORTIFY_SOURCE
+# gcc compiles Criterion's macros faster if it does not record the origin of each token.
+# It then takes their unused values for ours.
+ifeq ($(COMPILER),gcc)
+$(B)/obj/tests/%_test.o: CFLAGS_FILE += -ftrack-macro-expansion=0 -Wno-unused-value
+endif
 
 # --- running them --------------------------------------------------------------------------------
 
