@@ -58,7 +58,7 @@ $(B)/obj/tests/%.o: CFLAGS_FILE := $(NOT_CRITERIONS) $(NO_LTO)
 # Optimising the test cases themselves takes longer than running them.
 $(B)/obj/tests/%_test.o: CFLAGS_FILE := $(NOT_CRITERIONS) $(NO_LTO) -O0 -U_FORTIFY_SOURCE
 # gcc compiles Criterion's macros faster if it does not record the origin of each token.
-# It then takes their unused values for ours.
+# It then warns of unused values inside those macros, so that warning is left to `make check-clang`.
 ifeq ($(COMPILER),gcc)
 $(B)/obj/tests/%_test.o: CFLAGS_FILE += -ftrack-macro-expansion=0 -Wno-unused-value
 endif
