@@ -22,7 +22,7 @@ def deploy(*words: str) -> None:
 
 try:
     deploy("up", "--nodes", "1", "--port", os.environ["P"])
-    for script in ("sign_ins_test.py", "members_test.py"):
+    for script in ("sign_ins_test.py", "tickets_test.py"):
         subprocess.run([HERE / script, LANGUAGE], check=True, env=os.environ | VARIABLES)
 finally:
     deploy("down")

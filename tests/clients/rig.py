@@ -109,7 +109,7 @@ class Application(Caller):
     The hosts list the drivers. With `swallows`, callbacks ignore errors of SQL.
     `callbacks` names those beside `create`. With `records`, they also write to the table `calls`.
     With `nests`, `changed` calls the library: it "reads" its account, or "writes" by removing it.
-    With `members`, the calls are those of `Members`, whose callbacks are in roster.sql.
+    With `members`, the calls are those of `Members`, whose callbacks are in members.sql.
     The call `failures` returns what `failed` has got since the last such call.
     """
 

@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -B
-# test: database/tickets_and_members_in_python needs=clients python
-# test: database/tickets_and_members_in_typescript needs=clients typescript
+# test: database/tickets_and_invitations_in_python needs=clients python
+# test: database/tickets_and_invitations_in_typescript needs=clients typescript
 """Tickets, outages, invitations and removals, in an application without `provision`."""
 from http.server import BaseHTTPRequestHandler
 

@@ -1,4 +1,4 @@
--- The application of roster_test.py. Its callbacks are SQL, so that both languages run the same.
+-- The application of company.py. Its callbacks are SQL, so that both languages run the same.
 CREATE TABLE logins (id SERIAL PRIMARY KEY, email TEXT UNIQUE, verified BOOLEAN DEFAULT true);
 CREATE TABLE members (
     org TEXT, login INT, role TEXT, groups JSONB DEFAULT '[]', serial SERIAL,

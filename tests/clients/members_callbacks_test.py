@@ -1,0 +1,104 @@
+#!/usr/bin/python3 -B
+# test: database/members_callbacks_in_python needs=clients python
+# test: database/members_callbacks_in_typescript needs=clients typescript
+"""How `Members` answers webhooks, and when and how often it calls the application back."""
+import os
+import time
+from concurrent.futures import wait
+
+from company import Company, run, sql
+from rig import Application, calls, failing
+from scim import same
+from staff import Staff
+
+PEOPLE = int(os.environ.get("PEOPLE", 300))
+
+
+def in_python_and_django_the_view_answers(app, company):
+    company.app = Application(members=True, driver="django")
+    _assert_answers(company, "django_webhook")
+
+
+def in_typescript_and_node_the_handler_answers(app, company):
+    _assert_answers(company, "node_webhook")
+    for handler in "webhook", "node_webhook":
+        same(app.call(handler, " " * (4 << 20), {}), 401)
+        for ends in True, False:
+            same(app.call(handler, " " * ((4 << 20) + 1), {}, ends), 413)
+
+
+def the_handler_answers(app, company):
+    _assert_answers(company, "webhook")
+
+
+def in_python_too_long_a_body_is_refused(app, company):
+    same([app.call("webhook", " " * ((4 << 20) + excess), {}) for excess in (0, 1)], [401, 413])
+
+
+def _assert_answers(company, handler):
+    app = company.app
+    company.begin()
+    company.assign("ann")
+    body, headers = company.webhook()
+    same(app.call(handler, body + " ", headers), 401)
+    sql("ALTER TABLE rollcall_items RENAME TO hidden")
+    same([app.call(handler, body, headers), len(app.call("failures"))], [503, 1])
+    sql("ALTER TABLE hidden RENAME TO rollcall_items")
+    same([app.call(handler, body, headers), list(company.members())], [204, ["ann"]])
+
+
+def a_failed_callback_is_rolled_back_alone_and_repeated(app, company):
+    for user in company.begin("ann", "bob"):
+        company.deactivate(user)
+    ann = company.login("ann")
+    with failing("changed", id=ann):
+        app.receive(company)
+    same([one["id"] for one in app.call("failures")], [ann])
+    same([list(company.members()), company.call("status")["failing"]], [["ann"], [ann]])
+    app.call("catch_up")
+    same([company.members(), company.call("status")["failing"]], [{}, []])
+
+
+def a_failing_or_malformed_list_holds_up_no_leaver(app, company):
+    ann, bob = company.begin("ann", "bob")
+    company.group(bob)
+    company.deactivate(ann)
+    with failing("list"):
+        app.receive(company)
+    assert app.call("failures")
+    sql("""CREATE OR REPLACE FUNCTION on_list(asked JSONB) RETURNS JSON LANGUAGE sql
+           AS $$ SELECT '[{"login": 2}]'::JSON $$""")
+    app.call("catch_up")
+    assert "each with an `id`" in app.call("failures")[0]["error"]
+    same(list(company.members()), ["bob"])
+
+
+def going_live_is_batched_and_a_leaver_reads_few_rows(app, _):
+    small, large = [_costs(app, count) for count in (PEOPLE // 2, PEOPLE)]
+    # Each person needs one statement for `create`, and one for `changed`.
+    assert large["live"]["statements"] <= 2.4 * PEOPLE + 100, large
+    assert large["live"]["rows"] <= 2.3 * small["live"]["rows"], (small, large)
+    assert large["leaver"]["rows"] <= 30, large
+
+
+def _costs(app, count):
+    sql("TRUNCATE rollcall_accounts, rollcall_items, logins, members")
+    company = Company(app)
+    company.connect()
+    staff = Staff(app, company, count)
+    staff.assign()
+    with app.counting() as live:
+        start = time.monotonic()
+        staff.go_live()
+        wait([app.start("catch_up", company.name)])  # Unlike `result`, this has no time limit.
+        live["seconds"] = round(time.monotonic() - start, 2)
+    login = company.login(staff.ids[0])
+    sql("TRUNCATE calls")
+    with app.counting() as leaver:
+        staff.deactivate(staff.ids[0])
+    print(f"{count} people, going live: {live}, a leaver: {leaver}", flush=True)
+    same([calls("list", "ids"), len(company.members())], [[[login]], count - 1])
+    return {"live": live, "leaver": leaver}
+
+
+run(globals())

@@ -1,0 +1,216 @@
+#!/usr/bin/python3 -B
+# test: database/members_logins_in_python needs=clients python
+# test: database/members_logins_in_typescript needs=clients typescript
+"""What `Members` does with the logins of leavers, of people who return, and with second logins."""
+import itertools
+
+from company import rows_with, run, sql
+from rig import calls, claims, failing, numbers
+from scim import same
+
+
+def a_former_members_login_passes_on_only_by_invitation(app, company):
+    users = company.begin("ann", "bob", "outsider")
+    ann, bob = map(company.login, ["ann", "bob"])
+    company.expel("bob")
+    for user, person in zip(users, ["ann", "bob"]):
+        company.deactivate(user)
+        company.assign(person, externalId=f"another-{person}")
+    same([company.deliver(), company.catch_up()], [[], []])
+    same(company.waiting(), [["outsider", None, False], ["ann", ann, False], ["bob", bob, False]])
+    company.invite("ann")
+    company.invite("outsider")
+    sql("UPDATE logins SET email = NULL WHERE id = %s", bob)
+    same(company.catch_up(), ["ann", "bob", "outsider"])
+    assert company.login("ann") == ann and company.login("bob") != bob
+    same([company.waiting(), company.call("status")["unmanaged"]], [[], []])
+
+
+def an_invited_leaver_leaves_again_and_returns_with_the_same_id(app, company):
+    [ann] = company.begin("ann")
+    login = company.login("ann")
+    company.deactivate(ann)
+    same(company.deliver(), [])
+    company.invite("ann")
+    app.call("catch_up")
+    same(company.members(), {})
+    company.reactivate(ann)
+    company.deliver()
+    same(company.login("ann"), login)
+
+
+def an_invitation_that_nobody_has_noticed_keeps_no_leaver(app, company):
+    early, late = company.begin("outsider1", "outsider2")
+    company.invite("outsider1")
+    company.delete(early)
+    company.deactivate(late)
+    same(company.deliver(), [])
+    company.invite("outsider2")
+    same(company.catch_up(), [])
+
+
+def whoever_accepts_after_being_deleted_stays_unmanaged(app, company):
+    deleted, erased, unseen = company.begin("outsider1", "outsider2", "outsider3")
+    company.delete(deleted)
+    company.erase(erased)
+    company.deliver()
+    logins = [company.invite("outsider1"), company.invite("outsider2")]
+    company.invite("outsider3")
+    company.delete(unseen)
+    with failing("list"):
+        app.receive(company)
+    assert app.call("failures")
+    same(company.catch_up(), ["outsider1", "outsider2"])
+    same(sorted(company.call("status")["unmanaged"]), logins)
+
+
+def a_login_stays_out_after_an_erasure_until_somebody_is_assigned(app, company):
+    [zelda] = company.begin("zelda")
+    company.erase(zelda)
+    same([company.deliver(), company.catch_up()], [[], []])
+    company.invite("zelda")
+    same([company.catch_up(), rows_with("zelda")], [[], []])
+    company.assign("zelda", externalId="another")
+    company.deliver()
+    company.invite("zelda")
+    same([company.catch_up(), company.call("status")["unmanaged"]], [["zelda"], []])
+
+
+def a_former_member_is_known_by_the_email_of_the_login(app, company):
+    renamed, erased, moved = company.begin("renamed", "zelda", "ann")
+    company.invite("unassigned")
+    company.catch_up()
+    sql("UPDATE logins SET email = 'moved@x.example' WHERE id = %s", company.login("ann"))
+    logins = {person: company.login(person) for person in company.members()}
+    company.expel("unassigned")
+    company.rename(renamed, "other")
+    company.deactivate(renamed)
+    company.deactivate(moved)
+    company.erase(erased)
+    same([company.deliver(), company.catch_up(), rows_with("zelda")], [[], [], []])
+    for person in logins:
+        company.assign(person, externalId=f"another-{person}")
+    company.deliver()
+    same(company.waiting(), [[person, login, False] for person, login in logins.items()])
+
+
+def a_second_login_leaves_with_its_person(app, company):
+    company.begin()
+    ways = [company.deactivate, company.delete, company.erase]
+    for leave, is_compared in itertools.product(ways, [True, False]):
+        first, second, third = (f"zelda{next(numbers)}x" for _ in range(3))
+        user = company.assign(first)
+        company.deliver()
+        company.rename(user, second)
+        company.patch(user, ("replace", "userName", claims(third)["email"]))
+        company.deliver()
+        company.invite(second)
+        company.invite(third)
+        if is_compared:
+            same(len(company.catch_up()), 3)
+        leave(user)
+        same(company.deliver(), [] if is_compared else sorted([second, third]))
+        same(company.catch_up(), [])
+        if leave == company.erase:
+            same(rows_with(f"{first}|{second}|{third}"), [])
+    same(sql("SELECT id FROM rollcall_items WHERE kind = 'departure'"), [])
+
+
+def a_second_login_leaves_after_a_rename(app, company):
+    ways = [company.deactivate, company.delete, company.erase]
+    for prepare, leave in itertools.product([company.connect, company.begin], ways):
+        prepare()
+        first, second, third, last = (f"zelda{next(numbers)}x" for _ in range(4))
+        company.invite(first)
+        user = company.assign(first)
+        company.rename(user, second)
+        company.patch(user, ("replace", "userName", claims(third)["email"]))
+        company.deliver()
+        company.invite(second)
+        company.invite(third)
+        company.catch_up()
+        company.rename(user, last)
+        company.deliver()
+        same(len(company.catch_up()), 3)
+        leave(user)
+        same([company.deliver(), rows_with(f"{second}|{third}")], [[], []])
+
+
+def a_second_login_leaves_after_losing_its_email(app, company):
+    [ann] = company.begin("ann")
+    company.rename(ann, "anna")
+    company.deliver()
+    login = company.invite("anna")
+    company.catch_up()
+    sql("UPDATE logins SET verified = false WHERE id = %s", login)
+    company.deactivate(ann)
+    company.deliver()
+    same(company.catch_up(), [])
+
+
+def a_second_login_of_the_rehearsal_leaves_even_if_list_fails(app, company):
+    company.invite("ann")
+    company.connect()
+    ann = company.assign("ann")
+    company.rename(ann, "anna")
+    company.deliver()
+    company.invite("anna")
+    company.catch_up()
+    company.deactivate(ann)
+    with failing("list"):
+        app.receive(company)
+    assert app.call("failures")
+    same([list(company.members()), company.catch_up()], [["anna"], []])
+
+
+def a_second_login_stays_if_it_is_kept_or_may_be_anothers(app, company):
+    *leavers, heir = company.begin("ann", "bob", "kim", "heir")
+    for user, person in zip(leavers, ["owner", "shared", "passed"]):
+        company.patch(user, ("replace", "emails", [{"value": claims(person)["email"]}]))
+        company.invite(person)
+    company.patch(heir, ("replace", "userName", "shared@x.example"))
+    company.deliver()
+    company.catch_up()
+    company.rename(leavers[2], "kim")
+    company.patch(heir, ("replace", "emails", [{"value": "passed@x.example"}]))
+    company.deliver()
+    sql("UPDATE members SET role = 'owner' WHERE login = %s", company.login("owner"))
+    for user in leavers:
+        company.erase(user)
+    same([company.deliver(), company.catch_up()], [["heir", "owner", "passed", "shared"]] * 2)
+
+
+def a_leaver_with_a_second_login_reads_few_rows(app, company):
+    [ann] = company.begin("ann")
+    for number in range(60):
+        company.assign(f"colleague{number}")
+    company.rename(ann, "anna")
+    company.deliver()
+    company.invite("anna")
+    company.catch_up()
+    company.delete(ann)
+    sql("TRUNCATE calls")
+    with app.counting() as cost:
+        same(len(company.deliver()), 60)
+    assert cost["rows"] <= 30 and None not in calls("list", "ids"), cost
+
+
+def a_removed_member_stays_out_until_invited_or_reactivated(app, company):
+    ann, bob = company.begin("ann", "bob")
+    login = company.login("bob")
+    inner = company.group(bob)
+    company.deliver()
+    company.expel("ann")
+    company.expel("bob")
+    company.patch(ann, ("replace", "displayName", "Anna"))
+    company.group(inner, name="outer")
+    same([company.deliver(), company.catch_up()], [[], []])
+    same(company.waiting(), [["ann", None, True], ["bob", None, True]])
+    company.invite("ann")
+    company.deactivate(bob)
+    company.reactivate(bob)
+    company.deliver()
+    same([company.catch_up(), company.login("bob"), company.waiting()], [["ann", "bob"], login, []])
+
+
+run(globals())
