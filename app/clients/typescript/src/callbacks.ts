@@ -17,8 +17,7 @@ export class Callbacks<C> {
   failures = 0;
   readonly connection: C;
   readonly sql: Sql<C>;
-  /** A batch has no savepoints, and reports no error. Its repetition does both. */
-  readonly #isBatch: boolean;
+  /** A batch reports no error, because its repetition does. */
   readonly #isolates: boolean;
 
   constructor(
@@ -28,7 +27,6 @@ export class Callbacks<C> {
   ) {
     this.connection = sql.connection;
     this.sql = sql;
-    this.#isBatch = isBatch;
     this.#isolates = !isBatch && survivesFailures(app, origin);
   }
 
@@ -44,7 +42,6 @@ export class Callbacks<C> {
   }
 
   async savepoint<T>(work: () => T | Promise<T>): Promise<T> {
-    if (this.#isBatch) return work();
     return this.sql.savepoint(async () => {
       const result = await work();
       if (this.#isolates) await this.sql.checkConstraints();

@@ -4,10 +4,16 @@ import { keepsCopy, type Options } from './options.js';
 import { LISTED_PER_TRANSACTION, type CopiedUser, type Copy } from './provisioning/copy.js';
 import { isOwed, type CopiedGroup } from './provisioning/groups.js';
 import { reconcile, refreshByIds, withoutAccount } from './provisioning/reconcile.js';
-import { pendingBacklogs, waitingIds, type BacklogKind } from './storage/backlog.js';
-import { Items } from './storage/items.js';
+import {
+  pendingBacklogs,
+  unfinishedCustomers,
+  unmarkIfFinished,
+  waitingIds,
+  type BacklogKind,
+} from './storage/backlog.js';
+import { Items, NO_CUSTOMER } from './storage/items.js';
 import { chunks } from './storage/sql.js';
-import { customerNames, type Store } from './storage/store.js';
+import { customerNames, Store } from './storage/store.js';
 import { surveyOf } from './survey.js';
 import type { Writer } from './writer.js';
 
@@ -17,11 +23,18 @@ const REPEATED_PER_TRANSACTION = 100;
 type Arrears = { groups: string[]; accounts: string[]; users: string[] };
 
 /** With nothing to do, this takes no lock, and reads one row. */
-export async function catchUp<C>(engine: Engine<C>, customer: string): Promise<void> {
+export async function catchUp<C>(
+  engine: Engine<C>,
+  customer: string,
+  { asksDeclined = true } = {},
+): Promise<void> {
   const pending = await engine.read(customer, (store) => findPending(store, engine.options));
   if (pending.length === 0) return;
   if (pending.includes('survey')) await survey(engine, customer);
-  if (pending.includes('declined')) await inPortions(engine, customer, requeueDeclined);
+  // Another call may be emptying the queue, and would never end if this one filled it again.
+  if (asksDeclined && pending.includes('declined') && !pending.includes('unprovided')) {
+    await inPortions(engine, customer, requeueDeclined);
+  }
   if (keepsCopy(engine.options)) await inPortions(engine, customer, reconcile);
 }
 
@@ -38,6 +51,19 @@ export async function catchUpAll<C>(engine: Engine<C>): Promise<void> {
 export async function finishPostponed<C>(engine: Engine<C>, customer: string): Promise<void> {
   const pending = await engine.read(customer, (store) => pendingBacklogs(store, ['postponed']));
   if (pending.length > 0) await inPortions(engine, customer, reconcile);
+}
+
+/**
+ * Runs the postponed removals of all customers, if no ticket has ended those people's access. An
+ * application may call `catchUp` only for its present customers, and so never for one whose
+ * directory was deleted.
+ */
+export async function finishRemovals<C>(engine: Engine<C>): Promise<void> {
+  if (engine.options.tickets || !engine.options.provision) return;
+  for (const customer of await engine.read(NO_CUSTOMER, unfinishedCustomers)) {
+    await finishPostponed(engine, customer);
+    await engine.transaction((sql) => unmarkIfFinished(new Store(sql, customer)));
+  }
 }
 
 /** Returns the kinds of the backlogs that have work, and `survey` if one is requested. */
@@ -94,7 +120,8 @@ async function survey<C>(engine: Engine<C>, customer: string): Promise<void> {
 async function findArrears<C>(store: Store<C>, hasCopy: boolean): Promise<Arrears> {
   const accounts = await store.allAccounts();
   const groups = hasCopy ? await new Items<C, CopiedGroup>(store, 'group').all() : [];
-  const users = hasCopy ? await new Items<C, CopiedUser>(store, 'user').all() : [];
+  const copied = hasCopy ? await new Items<C, CopiedUser>(store, 'user').all() : [];
+  const users = copied.filter((one) => one.obstacle !== 'declined'); // Those have their own backlog.
   // `reconcile` calls back for these accounts, and `failed` must not hear of them twice.
   const postponed = new Set(hasCopy ? await waitingIds(store, 'postponed') : []);
   return {

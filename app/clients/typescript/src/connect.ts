@@ -1,8 +1,9 @@
 // Connects a customer: prepares its directory, and gives each open account a user.
-import { pathOf, unlessMissing, type Api } from './api.js';
+import { pathOf, unlessMissing, validateName, type Api } from './api.js';
 import { catchUp, finishPostponed } from './catch-up.js';
 import type { Engine } from './engine.js';
 import { Enrolment } from './enrolment.js';
+import { ApiError } from './errors.js';
 import { keepsCopy } from './options.js';
 import type { Account, Connect, Customer, Provider, Status } from './records.js';
 import { NOBODY } from './rules/checks.js';
@@ -31,7 +32,14 @@ export type ConnectOptions = SignIn & {
 };
 
 type DirectoryOptions = Pick<ConnectOptions, 'provider' | 'release' | 'settings'>;
-type Directory = Status & { match: string; created: string; provider?: string };
+export type Directory = Status & {
+  match: string;
+  created: string;
+  users: number;
+  provider?: string;
+  was_live?: boolean;
+  checks_sign_ins?: boolean;
+};
 
 export function validateProvider(provider: Provider): void {
   if (!Object.hasOwn(CLAIMS, provider)) {
@@ -106,12 +114,12 @@ async function prepareDirectory<C>(
   options: DirectoryOptions,
 ): Promise<{ step: Connect; directory: Directory }> {
   const { api } = engine;
-  const path = pathOf(customer);
+  validateName(customer);
   const step = { ...signIn };
   const known = await engine.read(customer, (store) => store.customer());
   const newest = newestSequence(known, await engine.read(customer, (store) => store.allAccounts()));
 
-  let directory = await api.request<Directory>('GET', path).catch(unlessMissing);
+  let directory = await findDirectory(api, customer);
   const release = options.release ?? releasesByDefault(known, step, !directory);
   if (!directory) {
     directory = await createDirectory(api, customer, options);
@@ -122,8 +130,7 @@ async function prepareDirectory<C>(
   } else if (directory.match !== 'externalId') {
     throw new Error(`The directory ${customer} must match by externalId.`);
   } else if (release) {
-    const body = { source: 'disconnect' };
-    directory = await api.request<Directory>('POST', `${path}/release-keys`, body);
+    directory = await releaseKeys(api, customer, directory);
     step.released = await sequenceOf(api, customer);
   }
 
@@ -133,8 +140,35 @@ async function prepareDirectory<C>(
   return { step, directory };
 }
 
+export function findDirectory(api: Api, customer: string): Promise<Directory | null> {
+  return api.request<Directory>('GET', pathOf(customer)).catch(unlessMissing);
+}
+
+/** Once a directory has been live, a `support` token relies on staff to release its keys. */
+async function releaseKeys(api: Api, customer: string, directory: Directory): Promise<Directory> {
+  try {
+    return await api.request('POST', `${pathOf(customer)}/release-keys`, { source: 'disconnect' });
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.status !== 403 || !directory.was_live) throw error;
+    if (await isReleased(api, customer, directory)) return directory;
+    const detail = `${customer} has been live with its provider. ${askStaff(customer)}`;
+    throw new ApiError(403, { ...error.problem, detail });
+  }
+}
+
+/** Returns true if the directory rehearses, and none of its users has a key. */
+export async function isReleased(api: Api, customer: string, { live }: Status): Promise<boolean> {
+  const path = `${pathOf(customer)}/scim/v2/Users?count=0&filter=externalId%20pr`;
+  return !live && (await api.request<{ totalResults: number }>('GET', path)).totalResults === 0;
+}
+
+export function askStaff(customer: string): string {
+  const command = `rollcallctl directory release-keys ${customer} --revoke-tokens`;
+  return `To begin a new rehearsal, have staff run \`${command}\`, and connect again.`;
+}
+
 /** A release revokes the provider's token, so another spelling of the issuer must not cause one. */
-function releasesByDefault(known: Customer, step: Connect, isNew: boolean): boolean {
+export function releasesByDefault(known: Customer, step: Connect, isNew: boolean): boolean {
   // Behind a broker, another provider has the same issuer. A new directory has no token to lose.
   if (isNew && known.provider && known.provider !== step.provider) return true;
   if (!known.provider) return false;
@@ -159,7 +193,7 @@ function createDirectory(api: Api, name: string, options: DirectoryOptions): Pro
   });
 }
 
-async function sequenceOf(api: Api, customer: string): Promise<number | undefined> {
+export async function sequenceOf(api: Api, customer: string): Promise<number | undefined> {
   const answer = await api.access(customer, { id: NOBODY });
   return answer.sequence;
 }

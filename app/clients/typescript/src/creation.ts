@@ -6,6 +6,7 @@ import { mayTakeLogin } from './rules/roster.js';
 import type { Store } from './storage/store.js';
 
 const VACATED = 'removed:';
+const IDS_PER_BLOCK = 32;
 
 /** The id from `create`, and whether a record has this id already. */
 type Created = { id: string; isTaken: boolean };
@@ -19,10 +20,11 @@ export async function create<C>(
   store: Store<C>,
   account: Account,
 ): Promise<Created | null> {
+  // A batch expects no decline, and is repeated after one. With `Members`, declines are ordinary.
+  if (store.isBatch && !callbacks.app.listMembers) return callCreate(callbacks, store, account);
   try {
     return await callbacks.savepoint(() => callCreate(callbacks, store, account));
   } catch (error) {
-    if (store.isBatch) throw error;
     if (!(error instanceof Declined)) await callbacks.report(error, account);
     return null;
   }
@@ -39,6 +41,7 @@ async function callCreate<C>(
   if (!id) throw new TypeError('`create` must return the id of the new account, or null.');
 
   // A `create` that finds accounts by email would give a leaver's account to a new person.
+  if (app.listMembers) await store.preload(blockOf(id).map((one) => ['id', one]));
   const occupant = await store.occupant(id);
   if (app.listMembers && occupant && !mayTakeLogin(account, occupant)) throw new Declined();
   if (app.provision && occupant && !occupant.removed) {
@@ -48,6 +51,13 @@ async function callCreate<C>(
     );
   }
   return { id, isTaken: occupant !== undefined };
+}
+
+/** New logins mostly get consecutive numbers, so one read also checks the next joiners' ids. */
+function blockOf(id: string): string[] {
+  if (!/^[1-9][0-9]{0,14}$/.test(id)) return [id];
+  const first = Number(id) - (Number(id) % IDS_PER_BLOCK);
+  return Array.from({ length: IDS_PER_BLOCK }, (_, offset) => String(first + offset));
 }
 
 /** Returns true if `vacate` has given the record an id that the application does not know. */

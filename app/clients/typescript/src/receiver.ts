@@ -1,7 +1,6 @@
 // Applies the messages of a verified webhook.
 import type { Engine } from './engine.js';
 import { isUnknown } from './forget.js';
-import { closeSecondLogins } from './members/second-logins.js';
 import type { Copy } from './provisioning/copy.js';
 import {
   closeLeavers,
@@ -30,6 +29,7 @@ export type Webhook =
 
 /** Each customer is locked, read and saved once, however many messages a batch has. */
 export async function receive<C>(engine: Engine<C>, webhook: Webhook): Promise<void> {
+  const began = performance.now();
   const messages = await unpack(engine, webhook);
   const { api, options } = engine;
   const customers = new Set(messages.flatMap((message) => message.directory ?? []));
@@ -41,6 +41,7 @@ export async function receive<C>(engine: Engine<C>, webhook: Webhook): Promise<v
       // `Members` ignores an unknown customer, to whom taking the lock has just given a row.
       if (options.listMembers && isUnknown(writer.customer)) return writer.store.deleteCustomer();
       writer.copy?.allowance.divide(customers.size);
+      if (writer.copy) writer.copy.allowance.began = began;
       putLeaversFirst(writer, own, leavers);
       await apply(writer, own);
       await closeLeavers(writer, leavers);
@@ -70,9 +71,7 @@ async function apply<C>(writer: Writer<C>, messages: Message[]): Promise<void> {
     if (isOutdated(writer.customer, message)) continue;
     await copy?.apply(message);
     for (const part of split(message)) await writer.take({ ...part, do: 'message' });
-    if (!copy) continue;
-    await closeSecondLogins(writer, copy, message);
-    await followUp(writer, copy, message);
+    if (copy) await followUp(writer, copy, message);
   }
   if (copy) await reconcile(writer, copy);
 }

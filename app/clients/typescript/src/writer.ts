@@ -2,19 +2,27 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Callbacks, type Origin } from './callbacks.js';
 import { create, vacate } from './creation.js';
+import { isMember, readPairs, type Pair } from './members/rows.js';
 import { keepsCopy, type Options } from './options.js';
 import { Copy } from './provisioning/copy.js';
 import type { Account, Customer, Outcome, Step } from './records.js';
 import { decide } from './rules/decide.js';
+import { newAccount } from './rules/records.js';
+import { markUnfinished } from './storage/backlog.js';
 import { concernsEverybody, loadScope } from './storage/scope.js';
 import type { Store } from './storage/store.js';
 import { SurveyNotes, isFromOlderRelease } from './survey.js';
 import { newTicket } from './tickets.js';
 
+/** Without tickets only callbacks end access, so a webhook postpones none before this time. */
+const REMOVING_MS = 10_000;
+
 export class Writer<C> {
   /** The copy of the directory, if the options need one. */
   readonly copy?: Copy<C>;
   readonly survey = new SurveyNotes();
+  /** With `Members`, the ids of the leavers and returning people who await `checkRows`. */
+  readonly unchecked = new Set<string>();
   readonly #callbacks: Callbacks<C>;
   /** The customer as the table has it. */
   #stored: Customer;
@@ -43,6 +51,7 @@ export class Writer<C> {
     const writer = new Writer(app, store, await store.lockCustomer(willSave), origin);
     if (isFromOlderRelease(writer.customer)) await writer.copy?.groups.keys.clear();
     const result = await work(writer);
+    await writer.checkRows();
     await writer.copy?.flush();
     await writer.#saveCustomer(willSave);
     return result;
@@ -75,8 +84,10 @@ export class Writer<C> {
       await this.#write(old, account, ended.has(account.id), isAdmitted);
     };
 
-    const isLarge = provision && step.do === 'message' && concernsEverybody(step);
-    const due = isLarge ? await this.#postponeExcess(before, outcome) : outcome.accounts;
+    let due = outcome.accounts;
+    if (provision && step.do === 'message' && concernsEverybody(step)) {
+      due = await this.#postponeExcess(before, outcome, await this.#writeUrgent(due, write));
+    }
     // A removed account keeps its user if `create` declines to replace it, so it is written later.
     const present = due.filter((account) => account.id && !account.removed);
     const removed = due.filter((account) => account.removed);
@@ -107,15 +118,67 @@ export class Writer<C> {
     await this.#write(old, account, false, !this.#failed.has(account.id));
   }
 
+  /** Asks `list` whether `changed` has removed each leaver, and taken each return back. */
+  async checkRows(): Promise<void> {
+    const ids = [...this.unchecked].sort();
+    if (ids.length === 0) return;
+    this.unchecked.clear();
+    let pairs: Pair[] = [];
+    const isRead = await this.#callbacks.attempt(newAccount(this.store.name, ids[0]), async () => {
+      pairs = await readPairs(this.app, this.store, ids);
+    });
+    if (!isRead) {
+      const unknown = await this.store.accounts(ids.map((id) => ['id', id]));
+      for (const account of unknown) await this.#oweChanged(account);
+    }
+    for (const { row, account } of pairs) {
+      if (!account || account.removed || account.owed) continue;
+      if (row && !isMember(account)) {
+        // Otherwise the row would pass for an invitation of the next person with its email.
+        await this.#oweChanged(account);
+      } else if (!row && account.open && account.user_id) {
+        await this.take({ do: 'remove', account: account.id, withholds: false });
+        this.copy?.unprovided.addNamed(account.user_id);
+      }
+    }
+  }
+
+  async #oweChanged(account: Account): Promise<void> {
+    if (!account.removed) await this.store.save({ ...account, owed: true });
+    this.survey.isRequested = true;
+  }
+
+  /** Without tickets, writes accounts for as long as a webhook may take. Returns the rest. */
+  async #writeUrgent(
+    accounts: Account[],
+    write: (account: Account) => Promise<void>,
+  ): Promise<Account[]> {
+    if (this.app.tickets || !this.copy) return accounts;
+    const ordered = inOrderOfWriting(accounts);
+    for (const [done, account] of ordered.entries()) {
+      if (this.copy.allowance.elapsedMs > REMOVING_MS) {
+        this.copy.allowance.left = 0;
+        await markUnfinished(this.store);
+        return ordered.slice(done);
+      }
+      await write(account);
+    }
+    return [];
+  }
+
   /**
    * Returns the accounts whose callbacks the allowance covers. The others are saved here, which voids
    * their tickets at once, and later transactions run their callbacks.
    */
-  async #postponeExcess(before: Map<string, Account>, outcome: Outcome): Promise<Account[]> {
+  async #postponeExcess(
+    before: Map<string, Account>,
+    outcome: Outcome,
+    accounts: Account[],
+  ): Promise<Account[]> {
     const ended = new Set(outcome.ended);
     const due = [];
     const unsaved = [];
-    for (const account of outcome.accounts) {
+    for (const account of accounts) {
       const old = before.get(account.id);
       if (this.#needsDescribing(old, account)) await this.#describe(account, outcome.customer);
       const marked = { ...account };
@@ -175,6 +238,8 @@ export class Writer<C> {
       account.owed = true;
       delete account.ticket;
       await this.store.save(account);
+    } else if (tells && this.app.listMembers && this.app.changed && leavesOrReturns(old, account)) {
+      this.unchecked.add(account.id);
     }
     if ((endsSessions || endsOwed || hasFailed) && !old?.removed) await this.#endSessions(account);
   }
@@ -265,6 +330,11 @@ function inOrderOfWriting(accounts: Account[]): Account[] {
   const unbound = accounts.filter((account) => !account.user_id);
   const bound = accounts.filter((account) => account.user_id);
   return [...unbound, ...bound];
+}
+
+/** An owed callback may be that of a return. */
+function leavesOrReturns(old: Account | undefined, account: Account): boolean {
+  return old !== undefined && (old.owed || !old.open || !account.open);
 }
 
 function isOwedCallback(account: Account): boolean {

@@ -1,4 +1,4 @@
-"""Each `catch_up` compares only some customers.
+"""Each `catch_up` serves only some customers.
 
 The turn is stored, because each call may run in a new process.
 """
@@ -6,14 +6,11 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from ..rules.messages import Json
-from ..storage.items import Items
+from ..storage.items import NO_CUSTOMER, Items
 from ..storage.sql import Sql
 from ..storage.store import Store
 
-_MEMBERS_PER_CALL = 5000
 _CALLS_PER_ROUND = 10
-#: The turn belongs to no customer, and no directory has this name.
-_NOBODY = ""
 
 
 @dataclass(frozen=True)
@@ -24,18 +21,18 @@ class _Turn:
         return {"after": self.after}
 
 
-def compare_in_turn(sql: Sql, customers: list[str], compare: Callable[[str], int]) -> None:
-    """`compare` compares one of the sorted customers, and returns the number of its members."""
-    items = Items(Store(sql, _NOBODY), "turn", lambda data: _Turn(data["after"]))
+def serve_in_turn(sql: Sql, task: str, customers: list[str], serve: Callable[[str], float]) -> None:
+    """`serve` serves one of the sorted customers, and returns the share of a call that it took."""
+    items = Items(Store(sql, NO_CUSTOMER), "turn", lambda data: _Turn(data["after"]))
     with sql.committing():
-        turn = items.get("last") or _Turn("")
-    members = 0
+        turn = items.get(task) or _Turn("")
+    spent = 0.0
     for count, customer in enumerate(sorted(customers, key=lambda name: name <= turn.after), 1):
-        members += compare(customer)
-        if members < _MEMBERS_PER_CALL:
+        spent += serve(customer)
+        if spent < 1:
             continue
         with sql.committing():
-            items.put("last", _Turn(customer))
+            items.put(task, _Turn(customer))
             items.flush()
         if count * _CALLS_PER_ROUND >= len(customers):
             return

@@ -26,6 +26,8 @@ def provide(draft: Draft, person: Found) -> None:
     if not is_due_an_account(draft.customer, person):
         return
     known = find_account(draft, person.user)
+    if known and not known.user_id and draft.features.members:
+        follow(draft, person, Evidence.STATE)  # The user's last event may have come in a pause.
     if not known:
         if not _may_have_account(draft, person.user):
             account = draft.create()

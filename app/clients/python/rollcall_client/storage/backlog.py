@@ -1,10 +1,12 @@
 """The work that is left for later transactions, as rows of `rollcall_items`."""
 import sys
-from dataclasses import dataclass
+import time
+from dataclasses import dataclass, field
 from itertools import islice
 from typing import Literal
 
-from .items import OF_KIND, UPSERT
+from .items import NO_CUSTOMER, OF_KIND, UPSERT
+from .sql import Sql
 from .store import Store
 
 BacklogKind = Literal["postponed", "stale", "closing", "unprovided", "declined"]
@@ -28,6 +30,20 @@ def waiting_ids(store: Store, kind: BacklogKind) -> list[str]:
     return store.sql.column(f"SELECT id {OF_KIND}", store.name, kind)
 
 
+def mark_unfinished(store: Store) -> None:
+    """Notes that the customer has postponed removals, so that one lookup finds all such."""
+    store.sql.insert_each(UPSERT, "(?, 'unfinished', ?, '{}')", [[NO_CUSTOMER, store.name]])
+
+
+def unmark_if_finished(store: Store) -> None:
+    statement = f"DELETE {OF_KIND} AND id = ? AND NOT EXISTS (SELECT 1 {OF_KIND})"
+    store.sql.run(statement, NO_CUSTOMER, "unfinished", store.name, store.name, "postponed")
+
+
+def unfinished_customers(sql: Sql) -> list[str]:
+    return sql.column(f"SELECT id {OF_KIND}", NO_CUSTOMER, "unfinished")
+
+
 @dataclass
 class Allowance:
     """The number of accounts that a transaction may still work on, beyond those that it names."""
@@ -35,6 +51,12 @@ class Allowance:
     left: int = sys.maxsize
     #: False if the transaction leaves the stored backlogs alone, so that it commits sooner.
     covers_stored: bool = True
+    #: When the transaction, or its webhook, began.
+    began: float = field(default_factory=time.monotonic)
+
+    @property
+    def elapsed_s(self) -> float:
+        return time.monotonic() - self.began
 
     def divide(self, customers: int) -> None:
         """The customers of one webhook share its allowance."""

@@ -6,6 +6,8 @@ from typing import Generic, Protocol, TypeVar
 from ..rules.messages import Json
 from .store import Store, rows_by_ids
 
+#: The items that belong to no customer stand under this name, which no directory has.
+NO_CUSTOMER = ""
 OF_KIND = "FROM rollcall_items WHERE customer = ? AND kind = ?"
 UPSERT = """
     INSERT INTO rollcall_items (customer, kind, id, data) VALUES {rows}
@@ -60,22 +62,20 @@ class Items(Generic[_T]):
         self._unsaved.pop(item_id, None)
         self._sql.run(f"DELETE {OF_KIND} AND id = ?", *self._key, item_id)
 
-    def delete_where(self, matches: Callable[[_T], bool]) -> list[_T]:
-        """Returns the deleted items. If many match, writing the others anew is cheaper."""
+    def delete_where(self, matches: Callable[[_T], bool]) -> None:
+        """If many items match, writing the others anew is cheaper."""
         self.flush()
         rows = self._sql.rows(f"SELECT id, data {OF_KIND}", *self._key)
         items = {item_id: self._from_json(json.loads(data)) for item_id, data in rows}
         ids = {item_id for item_id, item in items.items() if matches(item)}
-        deleted = [items[item_id] for item_id in ids]
         if len(ids) <= _DELETED_SINGLY_MAX:
             for item_id in ids:
                 self.delete(item_id)
-            return deleted
+            return
         self.clear()
         for item_id, item in items.items():
             if item_id not in ids:
                 self.put(item_id, item)
-        return deleted
 
     def clear(self) -> None:
         self._cache.clear()

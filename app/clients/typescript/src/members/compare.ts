@@ -1,25 +1,21 @@
 // Finds the members that the application has added or removed by itself, and tells the rules.
 // The search takes no lock. Each difference is read again under the lock, in portions.
-import { pathOf, unlessMissing } from '../api.js';
 import { isVacated } from '../creation.js';
 import type { Engine } from '../engine.js';
-import { Enrolment } from '../enrolment.js';
 import type { CopiedUser, Copy } from '../provisioning/copy.js';
 import { knownUsers } from '../provisioning/reconcile.js';
 import { usersOf } from '../receiver.js';
-import type { Customer, Message, Status } from '../records.js';
+import type { Customer, Message } from '../records.js';
 import { needsUser } from '../rules/events.js';
 import { fold } from '../rules/identity.js';
-import { hashEmail, isKnownOnlyByEmail } from '../rules/logins.js';
+import { secondLoginsOf } from '../rules/logins.js';
 import type { Listed } from '../rules/steps.js';
 import { Items } from '../storage/items.js';
 import { matchesOf } from '../storage/scope.js';
 import { chunks } from '../storage/sql.js';
 import type { Store } from '../storage/store.js';
 import type { Writer } from '../writer.js';
-import { Departures, type Departure } from './departures.js';
 import { changeOf, isMember, readPairs, type Pair } from './rows.js';
-import { decideSecondLogins } from './second-logins.js';
 
 const COMPARED_PER_TRANSACTION = 100;
 /** After one of these events, its user's former email may no longer find an invited member. */
@@ -28,8 +24,6 @@ const LOSES_EMAIL = ['user.updated', 'user.deactivated', 'user.deleted'];
 export class Comparison<C> {
   /** The ids of the copied users under each email and userName. They are read on demand. */
   readonly #holders = new Map<string | null, string[]>();
-  /** The ids of the users for whose messages `compareFor` has compared all members. */
-  #fullyCompared = new Set<string>();
 
   private constructor(
     readonly engine: Engine<C>,
@@ -43,12 +37,10 @@ export class Comparison<C> {
   /** Compares the whole customer, and returns its members. */
   async compareAll(): Promise<Pair[]> {
     if (!this.customer.connected) return [];
-    const departures = await this.#read((store) => new Departures(store).items.all());
     let pairs = await this.#readPairs(null);
     const changed = await this.#findChanged(pairs);
     await this.#apply(changed);
     if (changed.length > 0) pairs = await this.#readPairs(null);
-    if (departures.length > 0) await this.#settleDepartures(departures, pairs);
     return pairs.filter(({ row }) => row);
   }
 
@@ -58,16 +50,16 @@ export class Comparison<C> {
     const users = messages.flatMap(usersOf);
     const accounts = await this.#read((store) => store.accounts(users.flatMap(matchesOf)));
     const ids = new Set(accounts.filter((one) => !isVacated(one)).map((one) => one.id));
+    for (const id of secondLoginsOf(accounts)) ids.add(id);
     const served = new Set(accounts.filter((one) => !one.removed).map((one) => one.user_id));
     // A person without a member may have accepted an invitation, under an id that is not known yet.
     const losing = messages.filter(({ type }) => LOSES_EMAIL.includes(type)).flatMap(usersOf);
-    let needsAll = !this.customer.live || losing.some((user) => !served.has(user.id));
+    const needsAll = !this.customer.live || losing.some((user) => !served.has(user.id));
     let pairs = await this.#readPairs(needsAll ? null : [...ids]);
     // So may a person whose member the application has only just removed.
     const removed = pairs.filter((pair) => changeOf(this.customer, pair) === 'removed');
     const unserved = new Set(removed.map(({ account }) => account?.user_id));
     if (!needsAll && losing.some(({ id }) => unserved.has(id))) {
-      needsAll = true;
       pairs = await this.#readPairs(null);
     }
     const changed = await this.#findChanged(pairs);
@@ -77,22 +69,11 @@ export class Comparison<C> {
       ids.has(pair.id) || this.#userIdsOf(pair).some((id) => named.has(id));
     const others = changed.filter((pair) => !isUrgent(pair));
     await this.#apply([...changed.filter(isUrgent), ...others.slice(0, COMPARED_PER_TRANSACTION)]);
-    if (needsAll && others.length <= COMPARED_PER_TRANSACTION) {
-      this.#fullyCompared = new Set(losing.map(({ id }) => id));
-    }
-  }
-
-  /** Call this after the messages. If no member is unseen, their departures end at once. */
-  async finish(): Promise<void> {
-    if (this.#fullyCompared.size === 0) return;
-    const departures = await this.#read((store) => new Departures(store).items.all());
-    const due = departures.filter(({ user_id }) => this.#fullyCompared.has(user_id));
-    if (due.length > 0) await this.#settleDepartures(due, await this.#readPairs(null));
   }
 
   /** Returns the ids of those members who should get a user, or get their former one back. */
   findUnlisted(members: Pair[]): string[] {
-    const seconds = secondLoginsOf(members);
+    const seconds = secondLoginsOf(members.flatMap(({ account }) => account ?? []));
     const isDue = ({ row, account }: Pair): boolean => {
       if (!row || !account || !needsUser(this.customer, account)) return false;
       const wasManaged = account.user_key && account.former_ids.length > 0;
@@ -101,50 +82,10 @@ export class Comparison<C> {
     return members.filter(isDue).map(({ id }) => id);
   }
 
-  /** In a rehearsal, puts new members on the set-up page. */
-  async enrol(members: Pair[]): Promise<void> {
-    const { name, live } = this.customer;
-    const ids = live ? [] : this.findUnlisted(members);
-    if (ids.length === 0) return;
-    const directory = await this.engine.api
-      .request<Status>('GET', pathOf(name))
-      .catch(unlessMissing);
-    if (!directory || directory.live) return;
-    const enrolment = new Enrolment(this.engine, name, false);
-    for (const id of ids) await enrolment.enrol(id);
-  }
-
-  /** Closes the second logins that the leavers' webhooks have not found. */
-  async #settleDepartures(departures: Departure[], pairs: Pair[]): Promise<void> {
-    const { name, released } = this.customer;
-    const current = departures.filter(({ sequence }) => sequence > released);
-    const hashes = new Set(current.flatMap((departure) => departure.hashes));
-    const userIds = new Set<string | null>(current.map((departure) => departure.user_id));
-    const seconds = secondLoginsOf(
-      pairs.filter(({ account }) => account && !account.open && userIds.has(account.user_id)),
-    );
-    const isDue = ({ row, account }: Pair): boolean => {
-      if (!row || !account || !isKnownOnlyByEmail(account)) return false;
-      return seconds.has(account.id) || hashes.has(hashEmail(name, row.email ?? ''));
-    };
-    const ids = pairs.filter(isDue).map(({ id }) => id);
-    if (ids.length > 0) await this.#readHolders();
-    for (const portion of chunks(ids, COMPARED_PER_TRANSACTION)) {
-      await this.#write(async (writer) => {
-        const { app, store, copy, customer } = writer;
-        if (!copy || !customer.connected) return;
-        for (const pair of (await readPairs(app, store, portion)).filter(isDue)) {
-          await writer.take({ do: 'leave', ...(await this.#listed(copy, pair)) });
-        }
-      });
-    }
-    await this.#write(async ({ copy }) => copy?.departures?.delete(departures));
-  }
-
   async #findChanged(pairs: Pair[]): Promise<Pair[]> {
     const changed = pairs.filter((pair) => changeOf(this.customer, pair));
-    if (changed.some((pair) => changeOf(this.customer, pair) === 'added'))
-      await this.#readHolders();
+    const changes = changed.map((pair) => changeOf(this.customer, pair));
+    if (changes.includes('added') || changes.includes('spared')) await this.#readHolders();
     return changed;
   }
 
@@ -187,8 +128,8 @@ export class Comparison<C> {
       // A change since the search waits for the next one, which reads the users that it needs.
       if (change !== changeOf(this.customer, portion[index])) continue;
       const listed = await this.#listed(copy, pair);
-      if (change === 'removed') await remove(writer, copy, listed);
-      else if (change === 'kept') await writer.take({ do: 'spare', ...listed });
+      if (change === 'removed') await remove(writer, listed);
+      else if (change === 'spared') await spare(writer, pair, listed);
       else if (change === 'added') await add(writer, pair, listed);
       if (pair.row) await writer.take({ do: 'note', ...listed });
     }
@@ -212,14 +153,20 @@ export class Comparison<C> {
   }
 }
 
-function secondLoginsOf(pairs: Pair[]): Set<string> {
-  return new Set(pairs.flatMap(({ account }) => account?.second_logins ?? []));
+/** If the person has a second login, that one takes the removed member's place. */
+async function remove<C>(writer: Writer<C>, { account, people }: Listed): Promise<void> {
+  const seconds = secondLoginsOf((await writer.take({ do: 'remove', account })).accounts);
+  for (const { id, row } of await readPairs(writer.app, writer.store, [...seconds].sort())) {
+    if (!row) continue;
+    await writer.take({ do: 'match', account: id, email: row.email, keep: row.keep, people });
+  }
 }
 
-/** If the person has a second login, that one takes the removed member's place. */
-async function remove<C>(writer: Writer<C>, copy: Copy<C>, listed: Listed): Promise<void> {
-  await writer.take({ do: 'remove', account: listed.account });
-  for (const { user } of listed.people) await decideSecondLogins(writer, copy, user, 'match');
+/** A member who has given up its user is matched anew. */
+async function spare<C>(writer: Writer<C>, pair: Pair, listed: Listed): Promise<void> {
+  const { accounts } = await writer.take({ do: 'spare', ...listed });
+  if (accounts.some(({ id, user_id }) => id === pair.id && !user_id))
+    await add(writer, pair, listed);
 }
 
 async function add<C>(

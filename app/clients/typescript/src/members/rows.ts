@@ -2,7 +2,7 @@
 import type { Id, Options } from '../options.js';
 import type { Account, Customer } from '../records.js';
 import { fold } from '../rules/identity.js';
-import { hashEmail } from '../rules/logins.js';
+import { hasMoved, hashEmail } from '../rules/logins.js';
 import type { Store } from '../storage/store.js';
 
 /** A member, as the application's table has it. */
@@ -59,15 +59,19 @@ export async function readPairs<C>(
 export function changeOf(
   customer: Customer,
   { row, account }: Pair,
-): 'added' | 'removed' | 'kept' | 'edited' | null {
+): 'added' | 'removed' | 'spared' | 'edited' | null {
   // While `changed` is owed, the table is merely behind the account.
   if (account?.owed) return null;
   if (!account || account.removed || !isMember(account)) return row ? 'added' : null;
   if (!row) return 'removed';
+  if (!customer.live && givesUpUser(account, row)) return 'spared';
   if (!account.user_id && fold(account.email) !== fold(row.email)) return 'added';
-  const hasUnmatchedUser = account.user_id && !account.user_key;
-  if (row.keep && !customer.live && hasUnmatchedUser) return 'kept';
   return isNoted(account, row) ? null : 'edited';
+}
+
+function givesUpUser(account: Account, { email, keep }: Row): boolean {
+  if (account.user_key) return false;
+  return hasMoved(account, email) || Boolean(keep && account.user_id);
 }
 
 function isNoted(account: Account, { email, keep }: Row): boolean {

@@ -1,16 +1,20 @@
 // What a customer's administrators should see.
+import { isDeepStrictEqual } from 'node:util';
 import { isVacated } from '../creation.js';
+import type { Engine } from '../engine.js';
 import type { Options } from '../options.js';
 import type { CopiedUser } from '../provisioning/copy.js';
-import type { Account, Provider } from '../records.js';
-import { hashEmail } from '../rules/logins.js';
-import type { User } from '../rules/messages.js';
+import type { Account, Customer, Provider } from '../records.js';
+import { fold } from '../rules/identity.js';
+import { hashEmail, isOwner } from '../rules/logins.js';
+import type { Found, User } from '../rules/messages.js';
 import { waitingIds } from '../storage/backlog.js';
 import { Items } from '../storage/items.js';
 import type { Store } from '../storage/store.js';
-import { readRows } from './rows.js';
+import type { DirectoryReader, Listing } from './directory.js';
+import { changeOf, isMember, readPairs, type Pair } from './rows.js';
 
-const NO_OWNER = 'Your identity provider has removed the last owner. Ask support to name another.';
+const NO_OWNER = 'The last owner is gone. Ask support to name another.';
 
 /** An assigned person who is no member. */
 export type Waiting = {
@@ -22,102 +26,156 @@ export type Waiting = {
   removed: boolean;
 };
 
-type Outside = [userId: string, person: Waiting];
-
+/** `status` sets every field. Two are optional, so that older code can still build this type. */
 export type MembersStatus = {
   state: 'off' | 'rehearsal' | 'live';
   provider: Provider | null;
   /** Messages for the customer's administrators. */
   warnings: string[];
   waiting: Waiting[];
-  /** The people for whom `create` has failed or was postponed. They need no invitation. */
+  /** The people whose webhook or callback is late, or has failed. They need no invitation. */
   pending: Waiting[];
   /** The ids of members whom the provider has not assigned, including people's second logins. */
   unmanaged: string[];
-  /** The ids of members for whom `changed` has failed or was postponed. */
+  /** The ids of members who should have left or have other roles, or whose `changed` is owed. */
   failing: string[];
+  /** By member's id, the provider's email, if the login has neither that nor the userName. */
+  differing?: Record<string, string | null>;
+  /** False if the directory could not be read. The other fields then say what webhooks have told. */
+  checked?: boolean;
 };
 
-export async function readStatus<C>(app: Options<C>, store: Store<C>): Promise<MembersStatus> {
-  const { connected, live, provider, warnings } = await store.customer();
-  if (!connected) {
-    return {
-      state: 'off',
-      provider: null,
-      warnings: [],
-      waiting: [],
-      pending: [],
-      unmanaged: [],
-      failing: [],
-    };
-  }
-  const accounts = await store.allAccounts();
-  const people = await new Items<C, CopiedUser>(store, 'user').all();
-  const users = new Map<string | null, User>(people.map(({ user }) => [user.id, user]));
-  const managed = new Set(
-    accounts.filter((one) => users.get(one.user_id)?.externalId).map((one) => one.id),
-  );
-  const rows = await readRows(app, store, null);
-  delete warnings.delivery; // Only the vendor can mend its endpoint.
-  const hasOwner = [...rows.values()].some((row) => row.keep);
-  if (!hasOwner && accounts.some((one) => one.keep && one.leaver)) warnings.no_owner = NO_OWNER;
-  const outside = live ? findOutside(store.name, users, accounts) : [];
-  const unanswered = await findUnanswered(store, people);
-  const isPending = ([id, { removed }]: Outside): boolean => unanswered.has(id) && !removed;
-  return {
-    state: live ? 'live' : 'rehearsal',
-    provider,
-    warnings: Object.values(warnings),
-    waiting: outside.filter((one) => !isPending(one)).map(([, person]) => person),
-    pending: outside.filter(isPending).map(([, person]) => person),
-    unmanaged: [...rows.keys()].filter((id) => !managed.has(id)),
-    failing: accounts.filter((one) => one.owed).map((one) => one.id),
+type Tables = { copied: CopiedUser[]; pairs: Pair[]; queued: string[] };
+
+export async function readStatus<C>(
+  engine: Engine<C>,
+  name: string,
+  reader: DirectoryReader,
+): Promise<MembersStatus> {
+  const status: Required<MembersStatus> = {
+    state: 'off',
+    provider: null,
+    warnings: [],
+    waiting: [],
+    pending: [],
+    unmanaged: [],
+    failing: [],
+    differing: {},
+    checked: false,
   };
+  const customer = await engine.read(name, (store) => store.customer());
+  if (!customer.connected) return status;
+  // The tables are read first. Otherwise a joiner would look like a member without a user.
+  const tables = await engine.read(name, (store) => readTables(engine.options, store, customer));
+  const listing = await reader.read(engine, name);
+  const told = tables.copied.filter(({ user }) => user.active);
+  const directory = listing ?? {
+    ...customer,
+    people: new Map(told.map((one) => [one.user.id, one])),
+  };
+
+  status.state = customer.live ? 'live' : 'rehearsal';
+  status.provider = customer.provider;
+  status.checked = listing !== null;
+  status.warnings = warningsOf(customer, directory, tables);
+  for (const pair of tables.pairs) addMember(status, pair, directory);
+  if (!directory.live) return status;
+  const decided = findDecided(customer, tables);
+  for (const [user, person] of findOutside(customer, directory, tables)) {
+    const needsInvitation = person.removed || isDeepStrictEqual(decided.get(user.id), user);
+    (needsInvitation ? status.waiting : status.pending).push(person);
+  }
+  return status;
 }
 
-/** Returns the ids of the users for whom `create` has failed, or has yet to be called. */
-async function findUnanswered<C>(store: Store<C>, people: CopiedUser[]): Promise<Set<string>> {
-  const ids = new Set(await waitingIds(store, 'unprovided'));
-  for (const { user, obstacle } of people) {
-    if (obstacle === 'failed') ids.add(user.id);
-    if (obstacle === 'declined') ids.delete(user.id);
+async function readTables<C>(
+  app: Options<C>,
+  store: Store<C>,
+  customer: Customer,
+): Promise<Tables> {
+  const queued = await waitingIds(store, 'unprovided');
+  const copied = await new Items<C, CopiedUser>(store, 'user').all();
+  const first = await readPairs(app, store, null);
+  // Somebody who joins between the two reads of a pair seems removed, and so is read again.
+  const ids = first.filter((pair) => changeOf(customer, pair) === 'removed').map(({ id }) => id);
+  const again = await readPairs(app, store, ids);
+  const pairs = new Map([...first, ...again].map((pair) => [pair.id, pair]));
+  return { queued, copied, pairs: [...pairs.values()] };
+}
+
+function warningsOf(customer: Customer, directory: Listing, { pairs }: Tables): string[] {
+  const warnings = { ...directory.warnings };
+  delete warnings.delivery; // Only the vendor can mend its endpoint.
+  const hadOwner = customer.had_owner || pairs.some(({ account }) => account && isOwner(account));
+  if (hadOwner && !pairs.some(({ row }) => row?.keep)) warnings.no_owner = NO_OWNER;
+  return Object.values(warnings);
+}
+
+function addMember(status: Required<MembersStatus>, pair: Pair, { people }: Listing): void {
+  const { id, row, account } = pair;
+  const person = people.get(account?.user_id ?? '');
+  const user = person?.user.externalId ? person.user : null;
+  if (account && (account.owed || (row && isBehind(account, person, status.checked)))) {
+    status.failing.push(id);
+  } else if (row && !user) {
+    status.unmanaged.push(id);
   }
-  return ids;
+  if (row?.email && user && ![fold(user.email), fold(user.userName)].includes(fold(row.email))) {
+    status.differing[id] = user.email ?? null;
+  }
+}
+
+/** Returns true if a member should have left, or should have other roles. */
+function isBehind(account: Account, person: Found | undefined, isChecked: boolean): boolean {
+  if (!isMember(account)) return true;
+  if (!isChecked || !account.user_id) return false;
+  return !person || !isDeepStrictEqual(person.roles ?? account.roles, account.roles);
+}
+
+/** Returns the users for whom no callback is due, as webhooks have described them. */
+function findDecided(customer: Customer, { copied, pairs, queued }: Tables): Map<string, User> {
+  const decided = new Map<string, User>();
+  if (!customer.live) return decided;
+  const due = new Set(queued);
+  for (const { user, obstacle } of copied) {
+    if (obstacle ? obstacle === 'declined' : !due.has(user.id)) decided.set(user.id, user);
+  }
+  for (const { user_id, owed, stamp } of pairs.flatMap(({ account }) => account ?? [])) {
+    if (user_id && (owed || stamp > customer.sequence)) decided.delete(user_id);
+  }
+  return decided;
 }
 
 /** Returns the assigned people who are no members. */
-function findOutside(
-  customer: string,
-  users: Map<string | null, User>,
-  accounts: Account[],
-): Outside[] {
-  const served = new Set(
-    accounts.filter((one) => one.open && !one.removed).map((one) => one.user_id),
-  );
-  const withheld = new Set(accounts.filter((one) => one.withheld).map((one) => one.user_id));
-  const holders = new Map<string, Account[]>();
-  for (const account of accounts.filter((one) => !isVacated(one))) {
+function findOutside(customer: Customer, { people }: Listing, tables: Tables): [User, Waiting][] {
+  const emails = new Map(tables.copied.map(({ user }) => [user.id, user.email]));
+  const served = new Set<string | null>();
+  const withheld = new Set<string>();
+  /** By the hash of each email, the ids of its logins, with the user of each removed one. */
+  const holders = new Map<string, { id: string; own: string | null }[]>();
+  for (const pair of tables.pairs) {
+    const { id, row, account } = pair;
+    if (!account) continue;
+    const userId = account.user_id ?? account.former_ids.at(-1) ?? '';
+    const isJustRemoved = changeOf(customer, pair) === 'removed';
+    if (row) served.add(account.user_id);
+    else if (account.withheld || isJustRemoved) withheld.add(userId);
+    if (isVacated(account)) continue;
     // A removed account has no email of its own.
-    const email = account.email ?? users.get(account.user_id)?.email;
-    for (const hash of new Set([account.login_hash, email && hashEmail(customer, email)])) {
-      if (hash) holders.set(hash, [...(holders.get(hash) ?? []), account]);
+    const email = account.email ?? emails.get(userId);
+    const own = account.removed || isJustRemoved ? userId : null;
+    for (const hash of new Set([account.login_hash, email && hashEmail(customer.name, email)])) {
+      if (hash) holders.set(hash, [...(holders.get(hash) ?? []), { id, own }]);
     }
   }
-  const formerOf = (user: User): Account | undefined => {
-    const found = user.email ? holders.get(hashEmail(customer, user.email)) : [];
-    return found?.find((one) => !one.removed || one.user_id !== user.id);
+  const describe = ({ id, name = null, email = null }: User): Waiting => {
+    const found = (email && holders.get(hashEmail(customer.name, email))) || [];
+    const formers = found.filter(({ own }) => own !== id).map((login) => login.id);
+    return { name, email, former: formers.sort()[0] ?? null, removed: withheld.has(id) };
   };
 
-  return [...users.values()]
-    .filter((user) => user.active && user.externalId && !served.has(user.id))
-    .sort((one, other) => Number(one.id) - Number(other.id))
-    .map((user) => [
-      user.id,
-      {
-        name: user.name ?? null,
-        email: user.email ?? null,
-        former: formerOf(user)?.id ?? null,
-        removed: withheld.has(user.id),
-      },
-    ]);
+  return [...people.values()]
+    .filter(({ user }) => user.externalId && !served.has(user.id))
+    .sort((one, other) => Number(one.user.id) - Number(other.user.id))
+    .map(({ user }) => [user, describe(user)]);
 }

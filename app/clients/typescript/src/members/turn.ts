@@ -1,41 +1,41 @@
-// Each `catchUp` compares only some customers. The turn is stored, because each call may run in a
+// Each `catchUp` serves only some customers. The turn is stored, because each call may run in a
 // new process.
 import type { Engine } from '../engine.js';
-import { Items } from '../storage/items.js';
+import { Items, NO_CUSTOMER } from '../storage/items.js';
 import { Store } from '../storage/store.js';
 
-const MEMBERS_PER_CALL = 5000;
 const CALLS_PER_ROUND = 10;
-/** The turn belongs to no customer, and no directory has this name. */
-const NOBODY = '';
 
 type Turn = { after: string };
 
-/** @param compare Compares one of the sorted customers, and returns the number of its members. */
-export async function compareInTurn<C>(
+/** @param serve Serves one of the sorted customers, and returns the share of a call that it took. */
+export async function serveInTurn<C>(
   engine: Engine<C>,
+  task: string,
   customers: string[],
-  compare: (customer: string) => Promise<number>,
+  serve: (customer: string) => Promise<number>,
 ): Promise<void> {
-  const turn = await engine.read(NOBODY, (store) => new Items<C, Turn>(store, 'turn').get('last'));
+  const turn = await engine.read(NO_CUSTOMER, (store) =>
+    new Items<C, Turn>(store, 'turn').get(task),
+  );
   const after = turn?.after ?? '';
   const ordered = [
     ...customers.filter((name) => name > after),
     ...customers.filter((name) => name <= after),
   ];
-  let members = 0;
+  let spent = 0;
   for (const [index, customer] of ordered.entries()) {
-    members += await compare(customer);
-    if (members < MEMBERS_PER_CALL) continue;
-    await saveTurn(engine, { after: customer });
+    spent += await serve(customer);
+    if (spent < 1) continue;
+    await saveTurn(engine, task, { after: customer });
     if ((index + 1) * CALLS_PER_ROUND >= customers.length) return;
   }
 }
 
-function saveTurn<C>(engine: Engine<C>, turn: Turn): Promise<void> {
+function saveTurn<C>(engine: Engine<C>, task: string, turn: Turn): Promise<void> {
   return engine.transaction((sql) => {
-    const items = new Items<C, Turn>(new Store(sql, NOBODY), 'turn');
-    items.put('last', turn);
+    const items = new Items<C, Turn>(new Store(sql, NO_CUSTOMER), 'turn');
+    items.put(task, turn);
     return items.flush();
   });
 }

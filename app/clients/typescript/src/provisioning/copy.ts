@@ -1,12 +1,11 @@
 // The library's copy of a customer's directory, from which accounts get their groups and profiles.
 // Each item has the sequence number of its last message, and a sync deletes what it has not named.
 import type { Callbacks } from '../callbacks.js';
-import { Departures } from '../members/departures.js';
 import type { Account, Message, Profile } from '../records.js';
 import { evidenceOf } from '../rules/events.js';
 import type { Found, MembershipEvent, Page, Person } from '../rules/messages.js';
 import { newAccount } from '../rules/records.js';
-import { Allowance, Backlog } from '../storage/backlog.js';
+import { Allowance, Backlog, unmarkIfFinished } from '../storage/backlog.js';
 import { Items } from '../storage/items.js';
 import { Memberships, isGroupId } from '../storage/memberships.js';
 import type { Store } from '../storage/store.js';
@@ -26,11 +25,15 @@ export type CopiedUser = Found & {
   obstacle?: Obstacle;
 };
 
+/** Returns false for another directory of the same name, whose ids are other people's. */
+export async function isCopyOf<C>(store: Store<C>, created: string): Promise<boolean> {
+  const copied = await new Items<C, { created: string }>(store, 'directory').get(store.name);
+  return !copied || copied.created === created;
+}
+
 export class Copy<C> {
   readonly users: Items<C, CopiedUser>;
   readonly groups: Groups<C>;
-  /** Only `Members` records who has left. */
-  readonly departures?: Departures<C>;
   readonly #memberships: Memberships<C>;
   /** Under the customer's name, when the copied directory was created. */
   readonly #directory: Items<C, { created: string }>;
@@ -54,7 +57,6 @@ export class Copy<C> {
   ) {
     this.users = new Items(store, 'user');
     this.groups = new Groups(store, callbacks, (id) => this.#touch(id), isConnected);
-    if (callbacks.app.listMembers) this.departures = new Departures(store);
     this.#memberships = new Memberships(store);
     this.#directory = new Items(store, 'directory');
     this.allowance = new Allowance(callbacks.app.provision ? UNNAMED_PER_TRANSACTION : Infinity);
@@ -112,8 +114,6 @@ export class Copy<C> {
   }
 
   async deleteUser(id: string): Promise<void> {
-    const old = this.departures && (await this.users.get(id));
-    if (old) this.departures?.add(old);
     await this.users.delete(id);
     await this.#memberships.removeMember(id);
   }
@@ -123,8 +123,7 @@ export class Copy<C> {
    * otherwise provision people whom the directory no longer has. Returns true if it was emptied.
    */
   async connect(created: string, isOutdated: boolean): Promise<boolean> {
-    const copied = await this.#directory.get(this.store.name);
-    const mustClear = isOutdated || (copied !== null && copied.created !== created);
+    const mustClear = isOutdated || !(await isCopyOf(this.store, created));
     if (mustClear) {
       await this.groups.retireAll();
       await this.clear();
@@ -137,7 +136,6 @@ export class Copy<C> {
   async clear(): Promise<void> {
     await this.#directory.clear();
     await this.users.clear();
-    await this.departures?.items.clear();
     await this.#memberships.clear();
     await this.stale.clear();
     await this.unprovided.clear();
@@ -152,6 +150,7 @@ export class Copy<C> {
     await this.groups.closeFormer();
     await this.#memberships.clear();
     await this.store.sql.run('DELETE FROM rollcall_items WHERE customer = ?', this.store.name);
+    await unmarkIfFinished(this.store);
   }
 
   /** Removes and returns as many stale users as one transaction may refresh. */
@@ -163,7 +162,6 @@ export class Copy<C> {
   async flush(): Promise<void> {
     await this.#expandStaleGroups();
     for (const part of [this.users, this.groups, this.#memberships]) await part.flush();
-    await this.departures?.items.flush();
     for (const backlog of [this.stale, this.unprovided, this.declined]) await backlog.flush();
   }
 
@@ -173,7 +171,6 @@ export class Copy<C> {
     // The older events of an erased user have only its id.
     if (user.active === undefined) return this.deleteUser(user.id);
     const old = await this.users.get(user.id);
-    if (old?.user.active && !user.active) this.departures?.add(old);
     this.users.put(user.id, {
       user,
       sequence,
@@ -217,8 +214,7 @@ export class Copy<C> {
   }
 
   async #deleteOlder(sequence: number): Promise<void> {
-    const missing = await this.users.deleteWhere((item) => item.sequence < sequence);
-    for (const person of missing) this.departures?.add(person);
+    await this.users.deleteWhere((item) => item.sequence < sequence);
     for (const member of await this.#memberships.removeOlder(sequence)) {
       if (isGroupId(member)) this.#staleGroups.add(member);
       else this.stale.add(member);

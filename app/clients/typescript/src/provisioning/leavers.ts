@@ -6,7 +6,7 @@ import type { Found, UserEvent } from '../rules/messages.js';
 import { concernsEverybody } from '../storage/scope.js';
 import type { Writer } from '../writer.js';
 
-const NEWEST_LEAVERS = 'events?type=user.deactivated,user.deleted&order=desc&limit=100';
+export const NEWEST_LEAVERS = 'events?type=user.deactivated,user.deleted&order=desc&limit=100';
 
 /** The sender fills a batch this far only when events come faster than it delivers them. */
 const LONG_BATCH = 50;
@@ -35,9 +35,14 @@ export async function fetchLeavers(
 ): Promise<Found[]> {
   const path = `${pathOf(customer)}/${NEWEST_LEAVERS}`;
   const page = await api.tryRequest<{ events?: UserEvent[] }>('GET', path);
-  const last = messages[messages.length - 1];
-  const events = (page?.events ?? []).filter(({ sequence }) => sequence > last.sequence);
-  return events.map(({ data, sequence }) => ({ user: { ...data.user, active: false }, sequence }));
+  return leaversAfter(messages[messages.length - 1].sequence, page?.events ?? []);
+}
+
+/** A page may also have `events.lost`, which names nobody. */
+export function leaversAfter(applied: number, events: UserEvent[]): Found[] {
+  return events
+    .filter((event) => event.sequence > applied && isLeaving(event))
+    .map(({ data, sequence }) => ({ user: { ...data.user, active: false }, sequence }));
 }
 
 /** A webhook that closes a leaver leaves older work to the next webhook, or to `catchUp`. */
@@ -57,13 +62,8 @@ function needsBacklogs(message: Message): boolean {
   return message.type === 'group.deleted' || concernsEverybody(message);
 }
 
-/** Closes their accounts as a `check` would, which also ignores what is outdated. */
+/** Closes their accounts ahead of their webhooks. The newest events come first. */
 export async function closeLeavers<C>(writer: Writer<C>, leavers: Found[]): Promise<void> {
-  const ahead = leavers.filter(({ sequence }) => sequence > writer.customer.sequence);
-  for (const account of await writer.store.accountsOfUsers(ahead.map(({ user }) => user.id))) {
-    const leaver = ahead.find(({ user }) => user.id === account.user_id);
-    if (!leaver || !account.open) continue;
-    const answers = { [`id=${leaver.user.id}`]: leaver };
-    await writer.take({ do: 'check', account: account.id, answers });
-  }
+  await writer.store.preload(leavers.map(({ user }) => ['user_id', user.id]));
+  for (const person of leavers) await writer.take({ do: 'leave', person });
 }

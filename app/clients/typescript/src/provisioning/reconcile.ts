@@ -7,13 +7,18 @@ import { matchesOf } from '../storage/scope.js';
 import type { Writer } from '../writer.js';
 import type { CopiedUser, Copy, Obstacle } from './copy.js';
 
+/** After this time, a transaction of `Members` commits, and leaves further joiners to the next. */
+const JOINING_MS = 3000;
+
 /** Works on the copy's backlogs. Returns true if nothing is left for a later transaction. */
 export async function reconcile<C>(writer: Writer<C>, copy: Copy<C>): Promise<boolean> {
   const backlogs = [copy.postponed, copy.stale, copy.groups.closing, copy.unprovided];
   if (copy.allowance.coversStored) await Backlog.probe(writer.store, backlogs);
   await refreshTeams(writer, copy);
   await copy.groups.reopenByKey();
+  await writer.checkRows();
   await provide(writer, copy, await copy.unprovided.take());
+  await writer.checkRows();
   return backlogs.every((backlog) => backlog.isEmpty);
 }
 
@@ -53,7 +58,7 @@ async function findRemoved<C>(writer: Writer<C>, accounts: Account[]): Promise<S
   const ids = due.map((account) => account.id);
   await copy?.callbacks.attempt(due[0], async () => {
     const rows = await readRows(app, store, ids);
-    for (const account of due) {
+    for (const account of due.filter(({ id }) => !writer.unchecked.has(id))) {
       const pair = { id: account.id, row: rows.get(account.id), account };
       if (changeOf(customer, pair) === 'removed') removed.add(account);
     }
@@ -66,7 +71,11 @@ async function provide<C>(writer: Writer<C>, copy: Copy<C>, userIds: string[]): 
   await copy.load(userIds);
   const people = await knownUsers(copy, userIds);
   await writer.store.preload(people.flatMap(({ user }) => matchesOf(user)));
-  for (const person of people) {
+  for (const [done, person] of people.entries()) {
+    if (done > 0 && writer.app.listMembers && copy.allowance.elapsedMs > JOINING_MS) {
+      copy.unprovided.add(person.user.id);
+      continue;
+    }
     const obstacle = await provideOne(writer, copy, person);
     if (obstacle) copy.declined.add(person.user.id);
     if (obstacle === 'declined' && writer.app.warning) await writer.take({ do: 'decline', person });

@@ -4,15 +4,15 @@ import { check } from './checks.js';
 import { connect, disconnect, settle } from './customers.js';
 import { warnOfDeclined } from './declined.js';
 import { Draft, Unanswered } from './draft.js';
-import { offer, receive } from './events.js';
+import { leave, offer, receive } from './events.js';
 import { endSettledWarnings } from './forgotten.js';
 import { exempt } from './guests.js';
-import { note } from './logins.js';
+import { closeSecondLogins, isOwner, note } from './logins.js';
 import { add, bind, erase } from './members.js';
 import { provide } from './provisioning.js';
 import type { Account, Customer } from './records.js';
 import { remove } from './removal.js';
-import { leave, match, restore, spare } from './roster.js';
+import { match, restore, spare } from './roster.js';
 import { admit } from './sign-ins.js';
 import { accepted, type Outcome, type Step, type Verdict } from './steps.js';
 
@@ -23,6 +23,8 @@ export function decide(customer: Customer, accounts: Account[], step: Step): Out
   const draft = new Draft(customer, accounts, step.answers ?? {}, step);
   try {
     const verdict = take(draft, step);
+    closeSecondLogins(draft, accounts);
+    if (accounts.some(isOwner)) draft.customer.had_owner = true;
     endSettledWarnings(draft);
     const ended = [...draft.ended].sort();
     return {
@@ -53,7 +55,7 @@ function take(draft: Draft, step: Step): Verdict {
     case 'erase':
       return accepted(erase(draft, draft.findOrCreate(step.account)));
     case 'remove':
-      return accepted(remove(draft, draft.findOrCreate(step.account)));
+      return accepted(remove(draft, draft.findOrCreate(step.account), step.withholds));
     case 'offer':
       return accepted(offer(draft, draft.findOrCreate(step.account), step.by, step.value));
     case 'restore':
@@ -68,7 +70,7 @@ function take(draft: Draft, step: Step): Verdict {
       note(draft, step);
       return DONE;
     case 'leave':
-      leave(draft, step);
+      leave(draft, step.person);
       return DONE;
     case 'message':
       receive(draft, step);

@@ -148,6 +148,14 @@ export function follow(draft: Draft, person: Found, evidence: Evidence): void {
   noteSecondLogins(draft, user);
 }
 
+/** Closes a leaver ahead of the webhook. With the event's number, later events still apply. */
+export function leave(draft: Draft, person: Found): void {
+  const account = draft.boundTo(person.user);
+  if (!account?.open || person.sequence <= Math.max(account.stamp, draft.customer.sequence)) return;
+  const user = withPresentKey(draft.customer, person.user, person.sequence);
+  update(draft, account, { ...person, user }, 'state');
+}
+
 /** A former provider's key may be another person's key at the present provider. */
 function withPresentKey(customer: Customer, user: User, sequence: number): User {
   return sequence > customer.released ? user : { ...user, externalId: null };
@@ -213,11 +221,18 @@ export function offer(draft: Draft, account: Account, by: Parameter, value: stri
   }
 
   const { user } = answer;
-  const isFree = !user.externalId && !draft.boundTo(user);
-  const mayBeItsOwn = by === 'id' || user.active;
-  if (isFree && mayBeItsOwn) attach(draft, account, user);
+  // While webhooks are due, the name may have passed from this member to a new person.
+  const isAhead = answer.sequence > draft.customer.sequence;
+  if (draft.features.members && by !== 'id' && user.externalId && isAhead) return account;
+  if (!findAccount(draft, user) && mayBeItsOwn(draft, user, by)) attach(draft, account, user);
   follow(draft, answer, 'state');
   return account;
+}
+
+/** With `Members`, a user that going live has deactivated would remove a member who was kept. */
+function mayBeItsOwn({ features }: Draft, { externalId, active }: User, by: Parameter): boolean {
+  if (features.members) return externalId ? by === 'id' : Boolean(active);
+  return !externalId && (by === 'id' || Boolean(active));
 }
 
 /** `Members` sees no sign-in that it could refuse, so a member whose user is gone must close. */

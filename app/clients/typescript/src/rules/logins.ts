@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { addSecondLogins, awaitsUser, hasNameOf } from './binding.js';
 import type { Draft } from './draft.js';
-import { fold, sameAddress } from './identity.js';
+import { fold } from './identity.js';
 import type { User } from './messages.js';
 import type { Account } from './records.js';
 import type { Listed } from './steps.js';
@@ -11,6 +11,17 @@ import type { Listed } from './steps.js';
 export function hashEmail(customer: string, email: string): string {
   const text = `${customer} ${fold(email)}`;
   return createHash('sha256').update(text).digest('hex');
+}
+
+/** Returns true if the application has given the login another email, or unverified it. */
+export function hasMoved(account: Account, email: string | null): boolean {
+  const isNoted = email && account.login_hash === hashEmail(account.customer, email);
+  return !isNoted && fold(account.email) !== fold(email);
+}
+
+/** A member with `keep` whom the provider has never sent may be only a contractor. */
+export function isOwner(account: Account): boolean {
+  return Boolean(account.keep && (account.user_id || account.user_key));
 }
 
 /** Remembers a member's row, because `list` no longer returns it once the member has left. */
@@ -30,12 +41,37 @@ export function isKnownOnlyByEmail(account: Account): boolean {
 
 /** A provider may rename a person before leaving, so the account remembers the second logins. */
 export function noteSecondLogins(draft: Draft, user: User): void {
-  if (!draft.features.members || !user.active) return;
-  const own = draft.boundTo(user);
+  const own = user.active && user.externalId && draft.boundTo(user);
+  if (!draft.features.members || !own) return;
   for (const login of draft.accounts.filter(isKnownOnlyByEmail)) {
     if (!hasNameOf(login, user)) continue;
-    if (own && user.externalId) addSecondLogins(own, [login.id]);
-    // No index finds a user by its userName.
-    if (!sameAddress(login.email, user.email)) login.user_name_of = user.id;
+    addSecondLogins(own, [login.id]);
+    login.user_name_of = user.id;
   }
+}
+
+export function secondLoginsOf(accounts: Account[]): Set<string> {
+  return new Set(accounts.flatMap((account) => account.second_logins ?? []));
+}
+
+/** Second logins leave with their person, unless they have `keep` or the email has passed on. */
+export function closeSecondLogins(draft: Draft, before: Account[]): void {
+  for (const [index, old] of before.entries()) {
+    const own = draft.accounts[index];
+    // The timer may have closed the account before late webhooks showed a second login.
+    const isLeaving = own.leaver && (old.open || own.stamp === draft.customer.sequence);
+    if (!isLeaving || !own.second_logins) continue;
+    for (const login of own.second_logins.flatMap((id) => draft.withId(id) ?? [])) {
+      const isOwn = [undefined, own.user_id, ...own.former_ids].includes(login.user_name_of);
+      if (isOwn && isKnownOnlyByEmail(login) && !login.keep) closeSecondLogin(draft, login);
+    }
+    delete own.second_logins;
+  }
+}
+
+/** No erasure would find this account, so it keeps neither name nor email. */
+export function closeSecondLogin(draft: Draft, account: Account): void {
+  draft.close(account);
+  account.name = null;
+  account.email = null;
 }

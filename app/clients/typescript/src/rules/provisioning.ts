@@ -25,6 +25,8 @@ export function provide(draft: Draft, person: Found): void {
   endDeclinedWarning(draft, person.user.id);
   if (!isDueAnAccount(draft.customer, person)) return;
   const known = findAccount(draft, person.user);
+  // The user's last event may have come in a pause.
+  if (known && !known.user_id && draft.features.members) follow(draft, person, 'state');
   if (!known) {
     if (mayHaveAccount(draft, person.user)) return;
     const account = draft.create();

@@ -66,7 +66,9 @@ type History = {
   login_hash?: string;
   /** With `Members`, the member's row had `keep` at the last comparison. */
   keep?: boolean;
-  /** With `Members`, the id of the last active user whose userName was this login's email. */
+  /** With `Members`, the login was matched by a userName that is not its user's email. */
+  by_user_name?: boolean;
+  /** With `Members`, the id of the last active user who had this second login's email. */
   user_name_of?: string;
   /** With `Members`, the ids of further members that have had this person's email or userName. */
   second_logins?: string[];
@@ -97,6 +99,8 @@ export type Customer = {
   /** The sequence numbers of the warnings that were applied since the last other message. */
   trailing_warnings?: { first: number; last: number };
   survey?: Survey;
+  /** With `Members`, a provisioned member has had `keep`. */
+  had_owner?: boolean;
 };
 
 /** Says whether `catchUp` must read all of a customer's records to find its work. */

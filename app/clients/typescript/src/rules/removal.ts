@@ -1,19 +1,26 @@
 // The application may remove a member whom the provider still assigns. The record stays and follows
 // its user, so that a restore of Rollcall admits no removed leaver, and an erasure finds the user.
-import { attach, enteredWithAnotherKey, forgetIdentity, invitationFor } from './binding.js';
+import {
+  attach,
+  enteredWithAnotherKey,
+  forgetIdentity,
+  invitationFor,
+  wasUnlinked,
+} from './binding.js';
 import type { Draft } from './draft.js';
 import { stopWatching } from './guests.js';
 import { hasSubject, withoutMark } from './issuers.js';
 import type { User } from './messages.js';
 import type { Account } from './records.js';
 
-export function remove(draft: Draft, account: Account): Account {
+export function remove(draft: Draft, account: Account, withholds = true): Account {
   if (account.removed) return account;
   draft.endSessions(account);
   account.removed = true;
   account.previous_id = account.id;
   // Without this, the user's next event would bring the member back.
-  if (account.open && account.user_id) account.withheld = true;
+  const hasUser = account.user_id || wasUnlinked(draft, account);
+  if (withholds && account.open && hasUser) account.withheld = true;
   account.name = null;
   account.email = null;
   if (account.guest) stopWatching(account);

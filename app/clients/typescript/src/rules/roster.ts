@@ -4,7 +4,7 @@ import { attach, awaitsUser, hasNameOf, isInvitation, setUserId, update } from '
 import type { Draft } from './draft.js';
 import { follow } from './events.js';
 import { sameAddress } from './identity.js';
-import { isKnownOnlyByEmail, noteSecondLogins } from './logins.js';
+import { closeSecondLogin, hasMoved, noteSecondLogins } from './logins.js';
 import type { Found } from './messages.js';
 import { provide } from './provisioning.js';
 import type { Account } from './records.js';
@@ -35,7 +35,8 @@ export function restore(draft: Draft, step: Listed): Verdict {
   delete account.previous_id;
   if (!account.erased) {
     account.name ??= own?.user.name ?? null;
-    account.email ??= own?.user.email ?? step.email;
+    const sent = account.by_user_name ? null : own?.user.email;
+    account.email ??= sent ?? step.email;
   }
   account.owed = true;
   return accepted(account);
@@ -58,26 +59,16 @@ export function match(draft: Draft, step: Listed): void {
   for (const { user } of holders) noteSecondLogins(draft, user);
 }
 
-/** Going live deactivates each user without a key, so a member with `keep` gives such a user up. */
+/**
+ * A member who gets `keep` or another email gives up a user without a key. Going live would
+ * deactivate that user, and whoever gets the former email would take it.
+ */
 export function spare(draft: Draft, step: Listed): void {
   const account = draft.withId(step.account);
-  const own = account && ownPerson(account, step);
-  if (own && !own.user.externalId) setUserId(account, null);
-}
-
-/** The person of this second login has left. The member leaves too, unless it may be another's. */
-export function leave(draft: Draft, step: Listed): void {
-  const account = draft.withId(step.account);
-  if (!account || !isKnownOnlyByEmail(account) || step.keep) return;
-  if (holdersOfEmail(draft, step).some(({ user }) => user.active)) return;
-  closeSecondLogin(draft, account);
-}
-
-/** No erasure would find this account, so it keeps neither name nor email. */
-function closeSecondLogin(draft: Draft, account: Account): void {
-  draft.close(account);
-  account.name = null;
-  account.email = null;
+  if (!account || ownPerson(account, step)?.user.externalId) return;
+  setUserId(account, null);
+  account.stamp = 0;
+  if (hasMoved(account, step.email)) account.former_ids = [];
 }
 
 /** A leaver who had another login keeps that one, and returns with it. */

@@ -63,9 +63,10 @@ export type Step = { answers?: Answers } & Features &
     | { do: 'bind'; account: string; user_id: string }
     | { do: 'exempt'; account: string }
     | { do: 'erase'; account: string }
-    | { do: 'remove'; account: string }
-    | ({ do: 'restore' | 'match' | 'spare' | 'note' | 'leave' } & Listed)
-    | { do: 'provide' | 'decline'; person: Found }
+    /** `withholds` is false if the application has not decided this, but no longer has the login. */
+    | { do: 'remove'; account: string; withholds?: boolean }
+    | ({ do: 'restore' | 'match' | 'spare' | 'note' } & Listed)
+    | { do: 'provide' | 'decline' | 'leave'; person: Found }
     | ({ do: 'message' } & Message)
     | ({ do: 'connect' } & Connect)
     | { do: 'offer'; account: string; by: Parameter; value: string }

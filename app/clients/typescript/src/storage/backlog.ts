@@ -1,5 +1,5 @@
 // The work that is left for later transactions, as rows of `rollcall_items`.
-import { OF_KIND, UPSERT } from './items.js';
+import { NO_CUSTOMER, OF_KIND, UPSERT } from './items.js';
 import type { Store } from './store.js';
 
 export type BacklogKind = 'postponed' | 'stale' | 'closing' | 'unprovided' | 'declined';
@@ -23,12 +23,32 @@ export function waitingIds<C>(store: Store<C>, kind: BacklogKind): Promise<strin
   return store.sql.column(`SELECT id ${OF_KIND}`, store.name, kind);
 }
 
+/** Notes that the customer has postponed removals, so that one lookup finds all such. */
+export function markUnfinished<C>({ sql, name }: Store<C>): Promise<void> {
+  return sql.insertEach(UPSERT, "(?, 'unfinished', ?, '{}')", [[NO_CUSTOMER, name]]);
+}
+
+export function unmarkIfFinished<C>({ sql, name }: Store<C>): Promise<void> {
+  const statement = `DELETE ${OF_KIND} AND id = ? AND NOT EXISTS (SELECT 1 ${OF_KIND})`;
+  return sql.run(statement, NO_CUSTOMER, 'unfinished', name, name, 'postponed');
+}
+
+export function unfinishedCustomers<C>({ sql }: Store<C>): Promise<string[]> {
+  return sql.column(`SELECT id ${OF_KIND}`, NO_CUSTOMER, 'unfinished');
+}
+
 /** The number of accounts that a transaction may still work on, beyond those that it names. */
 export class Allowance {
   /** False if the transaction leaves the stored backlogs alone, so that it commits sooner. */
   coversStored = true;
+  /** When the transaction, or its webhook, began. */
+  began = performance.now();
 
   constructor(public left = Infinity) {}
+
+  get elapsedMs(): number {
+    return performance.now() - this.began;
+  }
 
   /** The customers of one webhook share its allowance. */
   divide(customers: number): void {

@@ -1,6 +1,8 @@
 // The table `rollcall_items`: a customer's users and groups.
 import { rowsByIds, type Store } from './store.js';
 
+/** The items that belong to no customer stand under this name, which no directory has. */
+export const NO_CUSTOMER = '';
 export const OF_KIND = 'FROM rollcall_items WHERE customer = ? AND kind = ?';
 export const UPSERT = `
   INSERT INTO rollcall_items (customer, kind, id, data) VALUES {rows}
@@ -50,8 +52,8 @@ export class Items<C, T> {
     await this.store.sql.run(`DELETE ${OF_KIND} AND id = ?`, this.store.name, this.kind, id);
   }
 
-  /** Returns the deleted items. If many match, writing the others anew takes fewer statements. */
-  async deleteWhere(matches: (item: T) => boolean): Promise<T[]> {
+  /** If many items match, writing the others anew takes fewer statements. */
+  async deleteWhere(matches: (item: T) => boolean): Promise<void> {
     await this.flush();
     const rows = await this.store.sql.rows(
       `SELECT id, data ${OF_KIND}`,
@@ -59,17 +61,15 @@ export class Items<C, T> {
       this.kind,
     );
     const matching = rows.filter((row) => matches(JSON.parse(row.data)));
-    const deleted = matching.map((row) => JSON.parse(row.data));
     const ids = new Set(matching.map((row) => row.id));
     if (ids.size <= DELETED_SINGLY_MAX) {
       for (const id of ids) await this.delete(id);
-      return deleted;
+      return;
     }
     await this.clear();
     for (const { id, data } of rows) {
       if (!ids.has(id)) this.put(id, JSON.parse(data));
     }
-    return deleted;
   }
 
   async clear(): Promise<void> {

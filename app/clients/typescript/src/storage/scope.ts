@@ -2,6 +2,7 @@
 import type { Account, Customer, Message, Step } from '../records.js';
 import { isOutdated } from '../rules/events.js';
 import { fold, identify, sameAddress } from '../rules/identity.js';
+import { secondLoginsOf } from '../rules/logins.js';
 import type { User } from '../rules/messages.js';
 import type { Match, Store } from './store.js';
 
@@ -10,6 +11,13 @@ export async function loadScope<C>(
   customer: Customer,
   step: Step,
 ): Promise<Account[]> {
+  const accounts = await loadNamed(store, customer, step);
+  const missing = secondLoginsOf(accounts);
+  for (const { id } of accounts) missing.delete(id);
+  return [...accounts, ...(await store.accounts([...missing].map((id) => ['id', id])))];
+}
+
+async function loadNamed<C>(store: Store<C>, customer: Customer, step: Step): Promise<Account[]> {
   const answered = Object.values(step.answers ?? {}).flatMap(({ user }) => matchesOf(user));
   switch (step.do) {
     case 'admit': {
@@ -35,7 +43,6 @@ export async function loadScope<C>(
     case 'erase':
     case 'remove':
     case 'note':
-    case 'leave':
       return store.accounts([['id', step.account], ...answered]);
     case 'restore':
     case 'match':
@@ -46,6 +53,8 @@ export async function loadScope<C>(
       ]);
     case 'provide':
       return store.accounts(matchesOf(step.person.user));
+    case 'leave':
+      return store.accounts([['user_id', step.person.user.id]]);
     case 'decline':
       return [];
     case 'message':

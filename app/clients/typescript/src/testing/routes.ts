@@ -1,7 +1,7 @@
 // Answers the library's requests, with those members of Rollcall's responses that it reads.
 import type { Role } from '../roles.js';
 import { Directory, type Lookup, type Settings } from './directory.js';
-import { summaryOf } from './users.js';
+import { summaryOf, type StoredUser } from './users.js';
 
 type Request = { method: string; url: URL; body: Record<string, unknown> };
 export type Reply = [status: number, body: object];
@@ -20,6 +20,7 @@ const ROUTES: [method: string, path: RegExp, handler: Handler][] = [
   ['GET', /^$/, (directory) => [200, describe(directory)]],
   ['PATCH', /^$/, changeSetting],
   ['GET', /^access$/, access],
+  ['GET', /^access-list$/, accessList],
   ['GET', /^scim\/v2\/Users$/, search],
   ['GET', /^events$/, newestEvents],
   ['POST', /^users$/, addUser],
@@ -38,6 +39,13 @@ export function respond(directories: Map<string, Directory>, request: Request): 
   if (method === 'POST' && url.pathname === '/tokens') {
     if (!directories.has(String(body.directory))) return NO_DIRECTORY;
     return [201, { url: `${url.origin}/setup#${body.directory}` }];
+  }
+  if (method === 'GET' && url.pathname === '/webhooks') {
+    return [200, [{ id: '1', sync: true, directory: null }]];
+  }
+  if (method === 'POST' && url.pathname === '/webhooks/1/sync') {
+    directories.get(String(body.directory))?.sync();
+    return [200, {}];
   }
 
   const [, root, name, ...rest] = url.pathname.split('/');
@@ -74,8 +82,8 @@ function changeSetting(directory: Directory, request: Request): Reply {
   return [200, describe(directory)];
 }
 
-function describe({ settings, live, created }: Directory): object {
-  return { ...settings, live, created, warnings: [] };
+function describe({ settings, live, created, users }: Directory): object {
+  return { ...settings, live, was_live: live, created, users: users.size, warnings: [] };
 }
 
 function access(directory: Directory, request: Request): Reply {
@@ -89,12 +97,26 @@ function access(directory: Directory, request: Request): Reply {
   if (users.length === 0) return [404, { ...state, reason: 'no_user' }];
   const user = users.length === 1 ? users[0] : users.find((one) => one.active && one.externalId);
   if (!user) return [409, { detail: 'Several users have this email.' }];
-  const roles = directory.roles.get(user.id) ?? null;
-  return [200, { ...state, user: summaryOf(user), allowed: user.active, roles, confirmed: true }];
+  return [200, answerOf(directory, user)];
+}
+
+function accessList(directory: Directory): Reply {
+  const active = [...directory.users.values()].filter((user) => user.active);
+  return [200, { users: active.map((user) => answerOf(directory, user)), more: false }];
+}
+
+function answerOf({ events, live, roles }: Directory, user: StoredUser): object {
+  const person = { user: summaryOf(user), roles: roles.get(user.id) ?? null, confirmed: true };
+  return { ...person, allowed: user.active, sequence: events.length, live };
 }
 
 function search(directory: Directory, request: Request): Reply {
-  const match = FILTER.exec(request.url.searchParams.get('filter') ?? '');
+  const filter = request.url.searchParams.get('filter') ?? '';
+  if (filter === 'externalId pr') {
+    const keyed = [...directory.users.values()].filter((user) => user.externalId);
+    return [200, { totalResults: keyed.length }];
+  }
+  const match = FILTER.exec(filter);
   if (!match) return unsupported(request);
   const value = JSON.parse(match[2]);
   const users =
@@ -105,10 +127,12 @@ function search(directory: Directory, request: Request): Reply {
 }
 
 function newestEvents(directory: Directory, request: Request): Reply {
-  const { type, order, limit } = Object.fromEntries(request.url.searchParams);
+  const { type, order, limit, since = '0' } = Object.fromEntries(request.url.searchParams);
   if (!limit || order !== 'desc') return unsupported(request);
   const events = directory.events.filter((event) => !type || type.split(',').includes(event.type));
-  return [200, { events: events.reverse().slice(0, Number(limit)) }];
+  const end = Number(since) + Number(limit);
+  const page = events.reverse().slice(Number(since), end);
+  return [200, { events: page, next: String(end), more: end < events.length }];
 }
 
 function addUser(directory: Directory, { body }: Request): Reply {

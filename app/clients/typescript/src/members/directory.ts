@@ -1,0 +1,66 @@
+// Reads the directory as it is now, whatever webhooks have said.
+import { pathOf, type Api } from '../api.js';
+import type { Directory } from '../connect.js';
+import type { Engine } from '../engine.js';
+import { Unavailable } from '../errors.js';
+import { isCopyOf } from '../provisioning/copy.js';
+import type { Answer, Found } from '../rules/messages.js';
+
+const WAIT_MS = 5000;
+const BACKOFF_MS = 30_000;
+
+export type Listing = {
+  live?: boolean;
+  /** The message of each standing warning, by its kind. */
+  warnings: Record<string, string>;
+  /** The active people, by the ids of their users. */
+  people: Map<string, Found>;
+};
+
+/** A job may call `status` for every customer, so the calls after an outage do not wait. */
+export class DirectoryReader {
+  #backoffUntil = 0;
+
+  /** Returns null unless Rollcall lists the customer's own directory in time. */
+  async read<C>(engine: Engine<C>, customer: string): Promise<Listing | null> {
+    if (performance.now() < this.#backoffUntil) return null;
+    const deadline = performance.now() + WAIT_MS;
+    const people = new Map<string, Found>();
+    const get = <T>(path: string): Promise<T> =>
+      engine.api.within(deadline - performance.now()).request('GET', pathOf(customer) + path);
+
+    try {
+      const { live, created, warnings: standing = [] } = await get<Directory>('');
+      const warnings = Object.fromEntries(standing.map((one) => [one.kind, one.message]));
+      // A restored directory may lack joiners, and show leavers as active.
+      if (warnings.restored) return null;
+      if (!(await engine.read(customer, (store) => isCopyOf(store, created)))) return null;
+      let page = { users: [] as Found[], next: '0', more: true };
+      while (page.more) {
+        page = await get(`/access-list?since=${page.next}`);
+        for (const person of page.users) people.set(person.user.id, person);
+      }
+      return { live, warnings, people };
+    } catch (error) {
+      // One customer's long list is no outage for the others.
+      const isOutage = error instanceof Unavailable && people.size === 0;
+      if (isOutage) this.#backoffUntil = performance.now() + BACKOFF_MS;
+      return null;
+    }
+  }
+}
+
+/** A person whose user was deleted may be back, as a new user with the same key. */
+export async function findPerson(
+  api: Api,
+  customer: string,
+  id: string,
+  key: string | null,
+): Promise<Answer> {
+  const answer = await api.access(customer, { id });
+  return key && answer.reason === 'no_user' ? api.search(customer, 'externalId', key) : answer;
+}
+
+export function hasLeft(answer: Answer): boolean {
+  return answer.user ? !answer.user.active : answer.reason === 'no_user';
+}

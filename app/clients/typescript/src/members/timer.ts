@@ -1,0 +1,129 @@
+// One call of `Members.catchUp`. It asks Rollcall last, so that an outage delays no callback.
+//
+// Of all that late webhooks will bring, it takes only the leavers. Binding or reopening an account
+// ahead of its events would make those look outdated.
+import { pathOf } from '../api.js';
+import { catchUp, finishRemovals } from '../catch-up.js';
+import { findDirectory, sequenceOf } from '../connect.js';
+import type { Engine } from '../engine.js';
+import { Enrolment } from '../enrolment.js';
+import { ApiError } from '../errors.js';
+import { isCopyOf } from '../provisioning/copy.js';
+import { NEWEST_LEAVERS, closeLeavers, leaversAfter } from '../provisioning/leavers.js';
+import type { Found, UserEvent } from '../rules/messages.js';
+import { customerNames } from '../storage/store.js';
+import { Comparison } from './compare.js';
+import { findPerson, hasLeft } from './directory.js';
+import { serveInTurn } from './turn.js';
+
+const COMPARED_MEMBERS_PER_CALL = 5000;
+const ASKED_CUSTOMERS_PER_CALL = 100;
+const ASKING_MS_PER_CALL = 30_000;
+
+type EventPage = { events: UserEvent[]; next: string; more: boolean };
+
+export class Timer<C> {
+  /** For each customer that this call has compared, the ids of the members who need a user. */
+  readonly #unlisted = new Map<string, string[]>();
+  #wasRefused = false;
+
+  constructor(
+    readonly engine: Engine<C>,
+    readonly report: (error: unknown, customer: string) => Promise<void>,
+  ) {}
+
+  serveAll(): Promise<void> {
+    const { engine } = this;
+    return this.#attempt('', async () => {
+      const customers = await engine.transaction(customerNames);
+      await serveInTurn(engine, 'last', customers, (name) => this.#compare(name));
+      for (const name of customers) await this.#attempt(name, () => catchUp(engine, name));
+      await serveInTurn(engine, 'asked', customers, (name) => this.#ask(name));
+    });
+  }
+
+  /** This follows each accepted invitation, so it asks about no declined person again. */
+  async serve(name: string): Promise<void> {
+    await this.#compare(name);
+    await this.#attempt(name, async () => {
+      await catchUp(this.engine, name, { asksDeclined: false });
+      await finishRemovals(this.engine);
+    });
+    await this.#ask(name);
+  }
+
+  async #compare(name: string): Promise<number> {
+    let count = 0;
+    this.#unlisted.set(name, []);
+    await this.#attempt(name, async () => {
+      const comparison = await Comparison.begin(this.engine, name);
+      const members = await comparison.compareAll();
+      this.#unlisted.set(name, comparison.findUnlisted(members));
+      count = members.length;
+    });
+    return count / COMPARED_MEMBERS_PER_CALL;
+  }
+
+  async #ask(name: string): Promise<number> {
+    const began = performance.now();
+    await this.#attempt(name, () => this.#followDirectory(name));
+    return Math.max(1 / ASKED_CUSTOMERS_PER_CALL, (performance.now() - began) / ASKING_MS_PER_CALL);
+  }
+
+  async #followDirectory(name: string): Promise<void> {
+    const { engine } = this;
+    const { connected, live, sequence } = await engine.read(name, (store) => store.customer());
+    if (!connected) return;
+    const hasDueWebhooks = ((await sequenceOf(engine.api.hasty(), name)) ?? 0) > sequence;
+    if (live && !hasDueWebhooks) return;
+    // A member may have got `keep` or another email since the customer's last turn.
+    if (!this.#unlisted.has(name)) await this.#compare(name);
+    const unlisted = live ? [] : (this.#unlisted.get(name) ?? []);
+    if (!hasDueWebhooks && unlisted.length === 0) return;
+    const directory = await findDirectory(engine.api, name);
+    if (!directory) return;
+    if (!(await engine.read(name, (store) => isCopyOf(store, directory.created)))) return;
+
+    if (hasDueWebhooks) await this.#closeLeaversAfter(name, sequence);
+    if (directory.live) return;
+    // This puts the new members of a rehearsal on the set-up page.
+    const enrolment = new Enrolment(engine, name, false);
+    for (const id of unlisted) await enrolment.enrol(id);
+  }
+
+  async #closeLeaversAfter(name: string, applied: number): Promise<void> {
+    const first = `${pathOf(name)}/${NEWEST_LEAVERS}`;
+    let page = await this.engine.api.request<EventPage>('GET', first);
+    for (;;) {
+      const leavers = await this.#confirm(name, leaversAfter(applied, page.events));
+      if (leavers.length > 0) {
+        await this.engine.write(name, (writer) => closeLeavers(writer, leavers), 'catch_up');
+      }
+      if (!page.more || page.events.some(({ sequence }) => sequence <= applied)) return;
+      page = await this.engine.api.request('GET', `${first}&since=${page.next}`);
+    }
+  }
+
+  /** Returns those who have an open account, and have not returned since their events. */
+  async #confirm(name: string, leavers: Found[]): Promise<Found[]> {
+    const ids = new Set(leavers.map(({ user }) => user.id));
+    const accounts = await this.engine.read(name, (store) => store.accountsOfUsers([...ids]));
+    const gone = new Set<string>();
+    for (const { open, user_id, user_key } of accounts) {
+      if (!open || !user_id) continue;
+      if (hasLeft(await findPerson(this.engine.api, name, user_id, user_key))) gone.add(user_id);
+    }
+    return leavers.filter(({ user }) => gone.has(user.id));
+  }
+
+  /** A token that Rollcall refuses fails for every customer, and is reported only once. */
+  async #attempt(name: string, work: () => Promise<void>): Promise<void> {
+    try {
+      await work();
+    } catch (error) {
+      const isRefusal = error instanceof ApiError && [401, 403].includes(error.status);
+      if (!isRefusal || !this.#wasRefused) await this.report(error, name);
+      this.#wasRefused ||= isRefusal;
+    }
+  }
+}
