@@ -13,6 +13,10 @@
 #   needs=0.8.0 RELEASE=0.8.0 django mixed
 # test: clients/processes_of_express_share_the_tables_with_0_8_0 needs=clients
 #   needs=0.8.0 RELEASE=0.8.0 express mixed
+# test: clients/processes_of_django_share_the_tables_with_0_9_0 needs=clients
+#   needs=0.9.0 RELEASE=0.9.0 django mixed
+# test: clients/processes_of_express_share_the_tables_with_0_9_0 needs=clients
+#   needs=0.9.0 RELEASE=0.9.0 express mixed
 """Installs a package of `make clients` outside the checkout, and runs its guide's code on
 PostgreSQL. The cases follow one customer, so their order matters.
 
@@ -33,7 +37,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from harness import cases_of, down, passes, report
-from packages import RELEASE, RELEASE_TREE, RELEASED, admit_guide, install
+from packages import RELEASE, RELEASE_TREE, RELEASED, admit_guide, install, record_tables
 from postgres import postgres, query
 from scim import FRONT, patch_body, same, wait_until
 from vendor import ask, bearer
@@ -65,8 +69,8 @@ ACCOUNTS, TEAMS, TEAM_MEMBERS = {
     "express": ("accounts", "teams", "SELECT account FROM team_members WHERE team"),
 }[KIND]
 MEMBERSHIPS = {"django": "shop_member_teams (member_id, team_id)", "express": "team_members"}[KIND]
-if TREE == ROOT:
-    GUIDE = admit_guide(KIND.title())
+if Path(TREE, "docs/guides/admit.md").exists():
+    GUIDE = admit_guide(KIND.title(), Path(TREE))
 else:
     GUIDE = Path(TREE, f"docs/guides/{KIND}.md").read_text()
 FILES = dict(re.findall(r"```\w+\n\S+ (\S+)\n(.*?)```", GUIDE, re.S))
@@ -421,9 +425,7 @@ def _record():
     ask(204, "DELETE", users["erased"].replace("scim/v2/Users", "users") + "?erase=true")
     a_warning_becomes_a_notice()
     endpoint.drain()
-    dump = subprocess.check_output(["pg_dump", "--inserts", "-O", "-t", "rollcall_*"], text=True)
-    statements = re.findall(r"^(?:CREATE|INSERT|ALTER) .*?;\n", dump, re.M | re.S)
-    (RELEASED / f"{LANGUAGE}.sql").write_text("".join(statements))
+    record_tables(LANGUAGE)
 
 
 with TemporaryDirectory() as folder, postgres(), ExitStack() as processes:

@@ -1,6 +1,7 @@
 """Installs a library outside the checkout."""
 
 import os
+import re
 import subprocess
 from pathlib import Path
 
@@ -42,10 +43,17 @@ TYPESCRIPT = """
     test -e node_modules/rollcall-client/dist/index.d.ts"""
 
 
-def admit_guide(framework: str) -> str:
+def admit_guide(framework: str, tree: Path = RELEASED.parents[3]) -> str:
     """Returns a framework's section of the guide for `admit`."""
-    page = (RELEASED.parents[3] / "docs/guides/admit.md").read_text()
+    page = (tree / "docs/guides/admit.md").read_text()
     return page.split(f"\n## {framework}\n")[1].split("\n## ")[0]
+
+
+def record_tables(language: str) -> None:
+    """Stores the library's tables among the release's files."""
+    dump = subprocess.check_output(["pg_dump", "--inserts", "-O", "-t", "rollcall_*"], text=True)
+    statements = re.findall(r"^(?:CREATE|INSERT|ALTER) .*?;\n", dump, re.M | re.S)
+    (RELEASED / f"{language}.sql").write_text("".join(statements))
 
 
 def install(language, library):

@@ -5,6 +5,10 @@
 #   needs=0.8.0 RELEASE=0.8.0 python
 # test: clients/typescript_keeps_the_rows_and_exports_of_0_8_0 nodes=0 needs=clients
 #   needs=0.8.0 RELEASE=0.8.0 typescript
+# test: clients/python_keeps_the_rows_and_exports_of_0_9_0 nodes=0 needs=clients
+#   needs=0.9.0 RELEASE=0.9.0 python
+# test: clients/typescript_keeps_the_rows_and_exports_of_0_9_0 nodes=0 needs=clients
+#   needs=0.9.0 RELEASE=0.9.0 typescript
 """Compares a package of `make clients` with a release, on the databases of that release."""
 
 import json
@@ -27,6 +31,7 @@ SUFFIX = "py" if LANGUAGE == "python" else "mjs"
 HOST = Path(__file__).resolve().with_name(f"released_host.{SUFFIX}")
 TOOLS = HOST.parents[2] / "deploy/examples/app/node_modules"
 PROVISIONS = RELEASE != "0.7.0"
+HAS_MEMBERS = RELEASE not in ("0.7.0", "0.8.0")
 TABLES = ["customers", "accounts"] + (["items", "memberships"] if PROVISIONS else [])
 # This compiles if the new types accept what an application passed, and give what it received.
 TYPES = """
@@ -34,7 +39,7 @@ TYPES = """
     import type * as New from './new/node_modules/rollcall-client/dist/index.js';
     type Fits<Given extends Wanted, Wanted> = Given;
     type Db = { connection: true };
-    type Values = Exclude<keyof typeof Old, 'Rollcall'>;
+    type Values = Exclude<keyof typeof Old, 'Rollcall' | 'Members'>;
     export type Checks = [
         Fits<Old.Options<Db>, New.Options<Db>>,
         Fits<Old.Database<Db>, New.Database<Db>>,
@@ -54,11 +59,20 @@ EXACT_TYPES = """
     Account AdmitOptions Claims ConnectOptions Database<Db> Detail Details Group MemberReason
     Options<Db> PrismaTransaction<Db> Profile Provider Reason Resource Role SamlProfile SignIn
     WarningKind""".split()
+MEMBERS_TYPES = """
+    export type MembersChecks = [
+        Fits<Old.MembersOptions<Db>, New.MembersOptions<Db>>,
+        Fits<Old.MembersConnectOptions, New.MembersConnectOptions>,
+        Fits<New.Members<Db>, Omit<Old.Members<Db>, 'rollcall'>>,
+    ];"""
+if HAS_MEMBERS:
+    TYPES += MEMBERS_TYPES
+    EXACT_TYPES += "MembersStatus PolisOptions PolisProfile Row Waiting".split()
 AROUND_CASTS = """
     declare const signIn: New.SignIn, options: New.Options<Db>, db: Db, account: New.Account;"""
 LATER_FIELDS = """
     ticket groups profile provided previous_id removed withheld owed owed_ending
-    login_hash keep user_name_of second_logins""".split()
+    login_hash keep user_name_of second_logins by_user_name""".split()
 
 
 def _without_unused_fields(account):
@@ -81,9 +95,10 @@ def _tables():
     return [_rows(table) for table in TABLES]
 
 
-def _without_secrets(value):
-    """New tickets are random."""
-    return json.loads(re.sub(r'"ticket": "[^"]+"', '"ticket": true', json.dumps(value)))
+def _comparable(value):
+    """New tickets are random, and no release up to 0.9.0 writes `had_owner`."""
+    text = re.sub(r'"ticket": "[^"]+"', '"ticket": true', json.dumps(value))
+    return json.loads(text, object_hook=lambda record: record | {"had_owner": None})
 
 
 def _compile(*files):
@@ -129,13 +144,13 @@ def both_libraries_rewrite_the_stored_rows_alike():
     outcomes = []
     for library in "new", "old":
         accounts = _restore(LANGUAGE)
-        if PROVISIONS:  # 0.8.0 wrongly emptied `groups` at this step, so both begin after it.
+        if RELEASE == "0.8.0":  # It wrongly emptied `groups` at this step, so both begin after it.
             _run("old", ["disconnect", "birch"])
         calls = [["disconnect", "birch"], ["add", "cedar", "1"]]
         calls += _for_each(accounts, "check") + _for_each(accounts, "exempt")
         results = _run(library, *calls)
         read_by_old = _run("old", *_for_each(accounts, "check"))
-        outcomes.append(_without_secrets([results, read_by_old, *_tables()]))
+        outcomes.append(_comparable([results, read_by_old, *_tables()]))
     for new, old in zip(*outcomes):
         same(new, old)
 

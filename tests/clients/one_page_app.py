@@ -1,0 +1,170 @@
+"""The application of a guide for `Members`, on PostgreSQL.
+
+The test's first argument names the guide. If RELEASE is set, the guide is that release's."""
+import json
+import os
+import re
+import shutil
+import socket
+import subprocess
+import sys
+from collections.abc import Iterator
+from contextlib import ExitStack, chdir, closing, contextmanager
+from http.client import HTTPConnection
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import Any
+
+from packages import RELEASE_TREE, install
+from postgres import postgres, query
+from scim import FRONT, same, wait_until
+from vendor import ask
+from webhooks import ROOT
+
+KIND = sys.argv[1]
+PORT = FRONT + 50
+LANGUAGE, *SERVE = {
+    "django": ["python", "venv/bin/python", "manage.py", "runserver", "--noreload", str(PORT)],
+    "express": ["typescript", "node", "server.js"],
+}[KIND]
+TREE = RELEASE_TREE if "RELEASE" in os.environ else ROOT
+PAGE = Path(TREE, f"docs/guides/{KIND}.md").read_text()
+BLOCKS = re.findall(r"```\w+\n\S+ (\S+)\n(.*?)```", PAGE, re.S)
+COMMANDS = re.findall(r"(?:^    .*\n)+", re.sub(r"```.*?```", "", PAGE, flags=re.S), re.M)
+_, PREPARE, *MIGRATE, ASSIGN, GO_LIVE, LEAVE = COMMANDS
+HOSTS = Path(TREE, "tests/clients/one_page")
+DJANGO_MODELS = """
+from django.contrib.auth.base_user import AbstractBaseUser
+from django.db import models
+class Invited(models.Model):
+    org = models.SlugField()
+    email = models.EmailField()
+"""
+# This route answers as the Express guide's does.
+DJANGO_STATUS = """
+from dataclasses import asdict
+from django.http import JsonResponse
+urlpatterns += [path("<org>", lambda _, org: JsonResponse(asdict(members.status(connection, org))))]
+"""
+# The cases use the names of the Express guide's tables.
+DJANGO_VIEWS = """
+    ALTER TABLE shop_login ALTER password SET DEFAULT '';
+    CREATE VIEW logins AS SELECT * FROM shop_login;
+    CREATE VIEW memberships AS SELECT org, login_id AS login, role FROM shop_membership;
+    CREATE VIEW domains AS SELECT domain, org FROM shop_domain"""
+
+
+def shell(commands: str) -> None:
+    """Runs commands as in one terminal, which keeps its variables and functions."""
+    commands = re.sub(r":[38]000\b", f":{PORT}", commands).replace(":8080", f":{FRONT}")
+    script = f"{{ {commands.replace('../rollcall', str(ROOT))}\n}} >/dev/null; env -0"
+    variables = subprocess.check_output(["bash", "-aec", script], text=True)
+    os.environ.update(line.split("=", 1) for line in variables.split("\0") if line)
+
+
+def _write(before: dict[str, str], after: dict[str, str]) -> None:
+    for name, text in [*before.items(), *BLOCKS, *after.items()]:
+        Path(name).parent.mkdir(exist_ok=True)
+        with open(name, "a") as file:
+            print(text, file=file)
+
+
+def _deploy_express(creates_tables: bool) -> None:
+    shutil.copy(HOSTS / "host.js", ".")
+    _write({"db.js": "import pg from 'pg'; export const pool = new pg.Pool();",
+            "server.js": "import { app, requireOwner } from './host.js';"},
+           {"server.js": f"app.listen({PORT}, '127.0.0.1');",
+            "schema.sql": re.findall(r"`(CREATE TABLE invited .*?)`", PAGE)[0]})
+    if creates_tables:
+        query(Path("schema.sql").read_text())
+    Path("schema.sql").write_text("")  # The host runs this file at each start.
+
+
+def _deploy_django(creates_tables: bool) -> None:
+    shutil.copy(HOSTS / "manage.py", ".")
+    _write({"shop/__init__.py": "", "shop/models.py": DJANGO_MODELS,
+            "urls.py": "from __main__ import owned_org, path, urlpatterns"},
+           {"urls.py": DJANGO_STATUS})
+    if not creates_tables:
+        return
+    shell(". venv/bin/activate; python manage.py migrate --run-syncdb")
+    shell(*MIGRATE)
+    query(DJANGO_VIEWS)
+
+
+class _NotYetRunning(BaseHTTPRequestHandler):
+    """Pauses the endpoint. That stands for the backoff while the reader writes the application."""
+
+    def do_POST(self) -> None:
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.wfile.write(b"HTTP/1.0 410 Gone\r\n\r\n")
+
+
+def _is_listening(server: subprocess.Popen[bytes]) -> bool:
+    assert server.poll() is None
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", PORT)) == 0
+
+
+def request(method: str, path: str, form: str | None = None) -> Any:
+    """Returns the target of a redirect, or else the JSON."""
+    with closing(HTTPConnection("127.0.0.1", PORT, timeout=120)) as link:
+        link.request(method, path, form, {"Content-Type": "application/x-www-form-urlencoded"})
+        answer = link.getresponse()
+        body = answer.read()
+        assert answer.status < 400, body[:1000]
+        return answer.getheader("Location") or json.loads(body)
+
+
+def status(org: str) -> Any:
+    return request("GET", f"/{org}" if KIND == "django" else f"/orgs/{org}/provisioning")
+
+
+def add_login(email: str, verified: bool = True, **roles: str) -> int:
+    sql = "INSERT INTO logins (email, name, verified) VALUES (%s, 'Old', %s) RETURNING id"
+    [login] = query(sql, email, verified)
+    for org, role in roles.items():
+        query("INSERT INTO memberships VALUES (%s, %s, %s)", org, login, role)
+    return login
+
+
+def members(org: str = "maple") -> dict[str, str]:
+    """Awaits the webhooks, and returns the roles by email. No callback may have failed."""
+    [endpoint] = ask(200, "GET", "/webhooks")
+    wait_until(lambda: ask(200, "GET", f"/webhooks/{endpoint['id']}")["waiting"] == 0)
+    same(Path("errors").read_text(), "")
+    return roles(org)
+
+
+def roles(org: str = "maple") -> dict[str, str]:
+    return dict(query("SELECT ARRAY[email, role] FROM memberships JOIN logins ON id = login "
+                      "WHERE org = %s", org))
+
+
+@contextmanager
+def deployed(*libraries: str) -> Iterator[None]:
+    """Gives each library a folder with the application. The first one creates the tables."""
+    with TemporaryDirectory() as folder, chdir(folder), postgres():
+        os.environ["PYTHONPATH"] = ""
+        with HTTPServer(("127.0.0.1", PORT), _NotYetRunning) as placeholder:
+            shell(PREPARE)
+            placeholder.handle_request()
+        deploy = _deploy_django if KIND == "django" else _deploy_express
+        for library in libraries:
+            install(LANGUAGE, library)
+            with chdir(library):
+                deploy(creates_tables=library == libraries[0])
+        yield
+
+
+@contextmanager
+def serving(library: str) -> Iterator[None]:
+    with ExitStack() as stack:
+        errors = stack.enter_context(open("errors", "w"))
+        stack.callback(lambda: print(Path("errors").read_text(), end=""))
+        server = subprocess.Popen(SERVE, cwd=library, stdout=subprocess.DEVNULL, stderr=errors)
+        stack.enter_context(server)
+        stack.callback(server.kill)
+        wait_until(lambda: _is_listening(server))
+        yield

@@ -1,0 +1,18 @@
+INSERT INTO logins (id, email, name, verified) VALUES (1, 'owner@birch.example', 'Old', true);
+INSERT INTO logins (id, email, name, verified) VALUES (10, 'cy2@birch.example', 'Old', true);
+INSERT INTO logins (id, email, name, verified) VALUES (11, 'dee2@birch.example', 'Old', true);
+INSERT INTO logins (id, email, name, verified) VALUES (12, 'eve2@birch.example', 'Old', true);
+INSERT INTO logins (id, email, name, verified) VALUES (2, 'ann@birch.example', 'Old', true);
+INSERT INTO logins (id, email, name, verified) VALUES (3, 'bob@birch.example', 'Old', true);
+INSERT INTO logins (id, email, name, verified) VALUES (4, 'forgotten@birch.example', 'Old', true);
+INSERT INTO logins (id, email, name, verified) VALUES (6, 'joiner@birch.example', 'joiner@birch.example', true);
+INSERT INTO logins (id, email, name, verified) VALUES (7, 'cy@birch.example', 'cy2@birch.example', true);
+INSERT INTO logins (id, email, name, verified) VALUES (8, 'dee@birch.example', 'dee2@birch.example', true);
+INSERT INTO logins (id, email, name, verified) VALUES (9, 'eve@birch.example', 'eve2@birch.example', true);
+INSERT INTO memberships VALUES ('birch', 1, 'owner');
+INSERT INTO memberships VALUES ('birch', 10, 'member');
+INSERT INTO memberships VALUES ('birch', 11, 'member');
+INSERT INTO memberships VALUES ('birch', 12, 'member');
+INSERT INTO memberships VALUES ('birch', 2, 'admin');
+INSERT INTO memberships VALUES ('birch', 6, 'member');
+INSERT INTO memberships VALUES ('birch', 7, 'member');
