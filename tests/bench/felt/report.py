@@ -43,11 +43,14 @@ def ratios(ours: Round, polis: Round) -> dict[str, float]:
         our_ms = sum(ours[work].wall_ms for work in works)
         return our_ms / sum(polis[work].wall_ms for work in works)
 
-    return {
+    found = {
         "speed of a first sync": 1 / relative_time(ACCOUNT, MEMBER),
+        "speed of its accounts alone": 1 / relative_time(ACCOUNT),
         "time of a deactivation": relative_time(DEACTIVATION),
-        "time of a request's check": relative_time(CHECK),
     }
+    if CHECK in ours:
+        found["time of a request's check"] = relative_time(CHECK)
+    return found
 
 
 def print_ratios(results: Results) -> None:

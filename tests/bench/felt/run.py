@@ -9,20 +9,14 @@ import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
-from functools import partial
 from typing import Any
-from urllib.parse import quote
 
+import okta
 import report
-from client import Client
 from meter import Meter
-from stack import CUSTOMER, ISSUER, ROOT, Stack
+from stack import CUSTOMER, ROOT, Stack
 
 SIDES = {"typescript": "TypeScript", "python": "Python", "polis": "Polis"}
-CORE = "urn:ietf:params:scim:schemas:core:2.0"
-PATCH_OP = "urn:ietf:params:scim:api:messages:2.0:PatchOp"
-CONNECTIONS = 16
-MEMBERS_PER_PATCH = 100
 SESSIONS = 100
 CHECKS_PER_SESSION = 20
 LEAVERS = 50
@@ -38,31 +32,6 @@ COPY_ROWS = """
       unnest(ARRAY[CAST(replace(fields, %s, other) AS {table})]) copied"""
 
 
-def claims_of(number: int) -> dict[str, str]:
-    return {"iss": ISSUER, "sub": f"00u{number}", "email": f"p{number}@birch.example"}
-
-
-def patch(scim: Client, resource: str, **operation: object) -> None:
-    scim.ask("PATCH", resource, {"schemas": [PATCH_OP], "Operations": [operation]})
-
-
-def assign(scim: Client, number: int) -> str:
-    """Searches for a user and then creates it, as Okta does. Returns its id."""
-    claims = claims_of(number)
-    email = claims["email"]
-    found = scim.ask("GET", "/Users?filter=" + quote(f'userName eq "{email}"'))
-    assert found["totalResults"] == 0, found
-    user = {
-        "schemas": [f"{CORE}:User"],
-        "userName": email,
-        "externalId": claims["sub"],
-        "active": True,
-        "name": {"givenName": "Person", "familyName": f"Number {number}"},
-        "emails": [{"type": "work", "primary": True, "value": email}],
-    }
-    return scim.ask("POST", "/Users", user)["id"]
-
-
 def await_rows(stack: Stack, table: str, rows: int) -> None:
     count = f"SELECT count(*) FROM {table}"
     stack.wait_until(table, lambda: stack.query(count) == [(rows,)], 60 + rows / 10)
@@ -71,22 +40,17 @@ def await_rows(stack: Stack, table: str, rows: int) -> None:
 def first_sync(stack: Stack, meter: Meter, people: int) -> list[str]:
     """Returns the users' ids."""
     with meter.measure(report.ACCOUNT, people):
-        with ThreadPoolExecutor(CONNECTIONS) as threads:
-            users = list(threads.map(partial(assign, stack.scim), range(people)))
+        users = okta.assign_all(stack.scim, people)
         await_rows(stack, "accounts", people)
     with meter.measure(report.MEMBER, people):
-        group = {"schemas": [f"{CORE}:Group"], "displayName": "Staff", "members": []}
-        path = "/Groups/" + stack.scim.ask("POST", "/Groups", group)["id"]
-        for start in range(0, people, MEMBERS_PER_PATCH):
-            members = [{"value": user} for user in users[start : start + MEMBERS_PER_PATCH]]
-            patch(stack.scim, path, op="add", path="members", value=members)
+        okta.fill_group(stack.scim, okta.create_group(stack.scim), users)
         await_rows(stack, "team_members", people)
     return users
 
 
 def sign_in(stack: Stack, meter: Meter) -> list[Any]:
     """Signs the first people in twice, and returns their sessions."""
-    claims = [claims_of(number) for number in range(SESSIONS)]
+    claims = [okta.claims_of(number) for number in range(SESSIONS)]
     stack.app.ask("POST", "/admit", claims)
     with meter.measure(report.SIGN_IN, SESSIONS):
         return stack.app.ask("POST", "/admit", claims)
@@ -95,7 +59,7 @@ def sign_in(stack: Stack, meter: Meter) -> list[Any]:
 def check(stack: Stack, meter: Meter, sessions: list[Any]) -> None:
     ids = dict(stack.query("SELECT email, id FROM accounts WHERE roles = '{editor}'"))
     for number, account in enumerate(stack.app.ask("POST", "/accountOf", sessions)):
-        email = claims_of(number)["email"]
+        email = okta.claims_of(number)["email"]
         expected = {"id": ids[email], "customer": CUSTOMER, "email": email, "roles": ["editor"]}
         assert account == expected, account
     requests = sessions * CHECKS_PER_SESSION
@@ -105,14 +69,10 @@ def check(stack: Stack, meter: Meter, sessions: list[Any]) -> None:
 
 def deactivate(stack: Stack, meter: Meter, users: list[str], sessions: list[Any]) -> None:
     """Polis answers only after its webhook, so the checks must not wait for the SCIM response."""
-
-    def send(user: str) -> None:
-        patch(stack.scim, f"/Users/{user}", op="replace", value={"active": False})
-
     statements_per_check = round(meter.costs[report.CHECK].statements)
     with ThreadPoolExecutor(1) as provider, meter.measure(report.DEACTIVATION, LEAVERS) as excluded:
         for user, session in zip(users[:LEAVERS], sessions):
-            response = provider.submit(send, user)
+            response = provider.submit(okta.deactivate, stack.scim, user)
             [checks] = stack.app.ask("POST", "/awaitRefusal", [session])
             refused = time.monotonic()
             response.result()
@@ -128,7 +88,7 @@ def add_small_customers(stack: Stack, count: int) -> list[str]:
     scim = stack.connect(SMALL_CUSTOMER)
     [(accounts,)] = stack.query("SELECT count(*) FROM accounts")
     for number in range(SMALL_CUSTOMER_PEOPLE):
-        assign(scim, number)
+        okta.assign(scim, number)
     await_rows(stack, "accounts", accounts + SMALL_CUSTOMER_PEOPLE)
     stack.app.ask("POST", "/catchUp", [SMALL_CUSTOMER])
     copies = [f"copy-{number}" for number in range(1, count)]
@@ -148,7 +108,8 @@ def catch_up(stack: Stack, meter: Meter, count: int) -> None:
 
 def run_side(side: str, options: argparse.Namespace) -> report.Round:
     with ExitStack() as cleanup:
-        stack = Stack(cleanup, side, options.batch)
+        stack = Stack(cleanup)
+        stack.start(side, options.batch)
         meter = Meter(stack, SIDES[side], options.profile)
         users = first_sync(stack, meter, options.people)
         sessions = sign_in(stack, meter)

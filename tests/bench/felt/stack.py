@@ -42,10 +42,16 @@ def free_ports() -> range:
             return ports
 
 
+def files_of(tree: Path, guide: str, languages: str) -> dict[str, str]:
+    """Returns the first block of code for each file that a guide names."""
+    page = (tree / f"docs/guides/{guide}.md").read_text()
+    return dict(reversed(re.findall(rf"```(?:{languages})\n\S+ (\S+)\n(.*?)```", page, re.S)))
+
+
 class Stack:
     """`cleanup` stops everything. `pids` has the topmost processes of each part."""
 
-    def __init__(self, cleanup: ExitStack, side: str, batch: int) -> None:
+    def __init__(self, cleanup: ExitStack) -> None:
         self.cleanup = cleanup
         self.processes: list[subprocess.Popen[bytes]] = []
         self.pids: dict[str, list[int]] = {}
@@ -64,8 +70,12 @@ class Stack:
             "PYTHONPATH": str(ROOT / "app/clients/python"),
         }
         self.admin = Client(self.node_port)
-        self.app_folder = self._install_guide()
         self._start_postgres(pg_port)
+
+    def start(self, side: str, batch: int = 100) -> None:
+        """Starts Rollcall or Polis, and the application of the guide for `admit`."""
+        self.app_folder = self._install_guide(ROOT, "admit")
+        self.query((self.app_folder / "schema.sql").read_text())
         self.scim = self._start_polis() if side == "polis" else self._start_rollcall(side, batch)
 
     def query(self, statement: str, *values: object) -> list[Any]:
@@ -90,24 +100,29 @@ class Stack:
         """Connects a customer to Rollcall, takes it live, and returns its SCIM client."""
         options = {"issuer": ISSUER, "provider": "okta", "settings": {"default_role": "editor"}}
         self.app.ask("POST", "/connect", [{"customer": customer, "options": options}])
+        self.go_live(customer)
+        return self.provider_of(customer)
+
+    def go_live(self, customer: str) -> None:
         self.admin.ask("PATCH", f"/directories/{customer}", {"live": True})
         live = "SELECT 1 FROM rollcall_customers WHERE CAST(data AS jsonb) -> 'live' = 'true'"
         self.wait_until("going live", lambda: self.query(f"{live} AND name = %s", customer))
+
+    def provider_of(self, customer: str) -> Client:
         request = {"name": customer, "role": "write", "directory": customer}
         token = self.admin.ask("POST", "/tokens", request)["token"]
         return Client(self.node_port, f"/directories/{customer}/scim/v2", token)
 
-    def _install_guide(self) -> Path:
-        """Returns a folder with the Express guide's files, their packages and the application."""
+    def _install_guide(self, tree: Path, guide: str) -> Path:
+        """Returns a folder with a guide's files for Express, their packages and the application."""
         folder = self._folder()
-        page = (ROOT / "docs/guides/admit.md").read_text()
-        for name, code in re.findall(r"```(?:js|sql)\n\S+ (\S+)\n(.*?)```", page, re.S):
+        for name, code in files_of(tree, guide, "js|sql").items():
             (folder / name).write_text(code)
         for file in HERE.glob("*.mjs"):
             shutil.copy(file, folder)
         (folder / "package.json").write_text('{"type":"module"}')
         packages = folder / "node_modules"
-        [tarball] = ROOT.glob("build/clients/*.tgz")
+        [tarball] = tree.glob("build/clients/*.tgz")
         shutil.unpack_archive(tarball, packages)
         (packages / "package").rename(packages / "rollcall-client")
         for name in ("express", "pg"):
@@ -120,12 +135,14 @@ class Stack:
         return Path(self.cleanup.enter_context(folder))
 
     def _serve(self, part: str, command: list[Any], port: int, **options: Any) -> None:
-        process = subprocess.Popen([*command, str(port)], env=self.environment, **options)
+        """Starts a server. "{port}" in the command's last word stands for its port."""
+        command = [*command[:-1], command[-1].format(port=port)]
+        process = subprocess.Popen(command, env=self.environment, **options)
         self.cleanup.enter_context(process)
-        stop = signal.SIGQUIT if part == "database" else signal.SIGKILL
+        stop = signal.SIGQUIT if part == "database" else signal.SIGTERM
         self.cleanup.callback(process.send_signal, stop)
         self.processes.append(process)
-        self.pids[part] = [process.pid]
+        self.pids.setdefault(part, []).append(process.pid)
 
         def listens() -> bool:
             with socket.socket() as probe:
@@ -148,21 +165,20 @@ class Stack:
             "--shared_preload_libraries=pg_stat_statements",
             "--pg_stat_statements.track_planning=on",
         ]
-        self._serve("database", [*command, *settings, "-p"], port, **options)
+        self._serve("database", [*command, *settings, "-p{port}"], port, **options)
         self.wait_until("PostgreSQL", lambda: "ready" in (folder / "postmaster.pid").read_text())
         self.monitor = psycopg2.connect(host="127.0.0.1", port=port, user="postgres")
         self.cleanup.callback(self.monitor.close)
         self.monitor.autocommit = True
         self.query("CREATE EXTENSION pg_stat_statements")
         self.query("SET pg_stat_statements.track = 'none'")
-        self.query((self.app_folder / "schema.sql").read_text())
 
     def _start_polis(self) -> Client:
         self.query("CREATE DATABASE polis")
         self.query((HERE / "with-polis.sql").read_text())
         self.environment["WEBHOOK_SECRET"] = "secret"
-        self._serve("server", ["node", HERE / "polis.mjs"], self.polis_port)
-        command = ["node", self.app_folder / "app.mjs", "./with-polis.mjs"]
+        self._serve("server", ["node", HERE / "polis.mjs", "{port}"], self.polis_port)
+        command = ["node", self.app_folder / "app.mjs", "./with-polis.mjs", "{port}"]
         self._serve("application", command, self.app_port)
         directory = {
             "name": CUSTOMER,
@@ -187,21 +203,27 @@ class Stack:
         local("up", "--nodes", "1", "--port", str(self.front_port))
         self.pids["server"] = [int(file.read_text().split()[0]) for file in folder.rglob("*.pid")]
 
-    def _start_rollcall(self, language: str, batch: int) -> Client:
+    def _prepare_rollcall(self, roles: list[str], batch: int) -> None:
+        """Starts a node with these roles and a paused endpoint."""
         self._start_node()
         ask = self.admin.ask
-        ask("POST", "/roles", {"name": "editor"})
+        for role in roles:
+            ask("POST", "/roles", {"name": role})
         settings = {"url": self.webhook_url, "sync": True, "batch": batch, "paused": True}
         endpoint = ask("POST", "/webhooks", settings)
+        self.endpoint = f"/webhooks/{endpoint['id']}"
         self.environment |= {
             "ROLLCALL_URL": f"http://127.0.0.1:{self.node_port}",
             "ROLLCALL_TOKEN": ask("POST", "/tokens", {"name": "app", "role": "support"})["token"],
             "WEBHOOK_SECRET": endpoint["secret"],
         }
+
+    def _start_rollcall(self, language: str, batch: int) -> Client:
+        self._prepare_rollcall(["editor"], batch)
         commands = {
             "python": [sys.executable, "-B", HERE / "app.py"],
             "typescript": ["node", self.app_folder / "app.mjs", "./with-rollcall.mjs"],
         }
-        self._serve("application", commands[language], self.app_port)
-        ask("PATCH", f"/webhooks/{endpoint['id']}", {"paused": False})
+        self._serve("application", [*commands[language], "{port}"], self.app_port)
+        self.admin.ask("PATCH", self.endpoint, {"paused": False})
         return self.connect(CUSTOMER)

@@ -1,0 +1,15 @@
+// Calls the code of docs/guides/express.md, which stack.py extracts as members.js.
+import { members } from './members.js';
+
+export const webhook = members.nodeWebhook;
+
+await members.migrate();
+
+/** @param {string} customer */
+export function connect(customer) {
+  return members.connect(customer, { provider: 'okta', settings: { default_role: 'member' } });
+}
+
+export function catchUp() {
+  return members.catchUp();
+}
