@@ -1,4 +1,5 @@
 // Does the work that webhooks have left, in short transactions.
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Engine } from './engine.js';
 import { keepsCopy, type Options } from './options.js';
 import { LISTED_PER_TRANSACTION, type CopiedUser, type Copy } from './provisioning/copy.js';
@@ -18,6 +19,9 @@ import { surveyOf } from './survey.js';
 import type { Writer } from './writer.js';
 
 const REPEATED_PER_TRANSACTION = 100;
+/** After a long transaction comes a pause, in which a waiting webhook gets the lock. */
+const LONG_TRANSACTION_MS = 1000;
+const PAUSE_MS = 150;
 
 /** The ids of groups and accounts whose callbacks have failed, and of users without an account. */
 type Arrears = { groups: string[]; accounts: string[]; users: string[] };
@@ -82,10 +86,16 @@ async function inPortions<C>(
   customer: string,
   work: (writer: Writer<C>, copy: Copy<C>) => Promise<boolean>,
 ): Promise<void> {
-  const portion = async (writer: Writer<C>): Promise<boolean> =>
-    !writer.copy || work(writer, writer.copy);
-  let isFinished = false;
-  while (!isFinished) isFinished = await engine.write(customer, portion, 'catch_up');
+  for (;;) {
+    const began = performance.now();
+    const portion = async (writer: Writer<C>): Promise<boolean> => {
+      if (!writer.copy) return true;
+      writer.copy.allowance.began = began; // So overlapping calls share the time.
+      return work(writer, writer.copy);
+    };
+    if (await engine.write(customer, portion, 'catch_up')) return;
+    if (performance.now() - began > LONG_TRANSACTION_MS) await sleep(PAUSE_MS);
+  }
 }
 
 async function requeueDeclined<C>(_: Writer<C>, copy: Copy<C>): Promise<boolean> {

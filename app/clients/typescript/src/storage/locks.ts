@@ -47,9 +47,10 @@ async function waitForCustomer<C>(sql: Sql<C>, name: string): Promise<Record<str
   try {
     return await withLockTimeout(sql, async () => {
       for (;;) {
-        await sql.run(INSERT, name);
+        // The lock comes first, because an INSERT would wait without a place in its queue.
         const [row] = await sql.rows(LOCK, name);
-        if (row) return row; // Otherwise the lock's last holder has deleted the row.
+        if (row) return row;
+        await sql.run(INSERT, name);
       }
     });
   } catch (cause) {
