@@ -6,7 +6,7 @@ import type { Options } from '../options.js';
 import type { CopiedUser } from '../provisioning/copy.js';
 import type { Account, Customer, Provider } from '../records.js';
 import { fold } from '../rules/identity.js';
-import { hashEmail, isOwner } from '../rules/logins.js';
+import { hasMoved, hashEmail, isOwner } from '../rules/logins.js';
 import type { Found, User } from '../rules/messages.js';
 import { waitingIds } from '../storage/backlog.js';
 import { Items } from '../storage/items.js';
@@ -114,7 +114,11 @@ function warningsOf(customer: Customer, directory: Listing, { pairs }: Tables): 
 function addMember(status: Required<MembersStatus>, pair: Pair, { people }: Listing): void {
   const { id, row, account } = pair;
   const person = people.get(account?.user_id ?? '');
-  const user = person?.user.externalId ? person.user : null;
+  let user = person?.user.externalId ? person.user : null;
+  if (row && account && status.state === 'rehearsal' && !account.user_key) {
+    // The next comparison ends a match whose email the login has given up.
+    if (hasMoved(account, row.email)) user = null;
+  }
   if (account && (account.owed || (row && isBehind(account, person, status.checked)))) {
     status.failing.push(id);
   } else if (row && !user) {
