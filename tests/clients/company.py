@@ -3,11 +3,14 @@
 The application has a `support` token, as in the guides.
 """
 import os
+import subprocess
+from contextlib import suppress
+from http.server import BaseHTTPRequestHandler
 
 import rig
-from rig import HERE, LANGUAGE, Customer, claims, numbers
-from scim import request, same
-from web import connections
+from rig import HERE, LANGUAGE, Application, Customer, after, claims, numbers, serve
+from scim import Directory, request, same
+from web import CLOSE, connections
 
 SUPPORT = request("POST", "/tokens", {"name": "members", "role": "support"}).json["token"]
 
@@ -23,13 +26,60 @@ def rows_with(text):
                   UNION SELECT data FROM rollcall_items WHERE data ~ %s""", text, text)
 
 
+def attempts(kind):
+    """Returns and resets the number of "creations" or "admissions", with those rolled back."""
+    return sql("SELECT nextval(%s) - 1, setval(%s, 1, false)", kind, kind)[0][0]
+
+
+def renaming():
+    """Meanwhile, `changed` renames as the guides do: never an owner, nor to a taken email."""
+    return after("changed", """
+        UPDATE logins SET email = account ->> 'email' FROM members
+        WHERE id = (account ->> 'id')::INT AND login = id AND role <> 'owner'
+        AND NOT EXISTS (SELECT FROM logins WHERE email = account ->> 'email')""")
+
+
+def ctl(*words, input=None):
+    command = [os.environ["ROLLCALL_BIN"] + "/rollcallctl", *words,
+               "--socket", os.environ["N"] + "/raft.sock"]
+    return subprocess.run(command, input=input, check=True, capture_output=True).stdout
+
+
+class Gateway:
+    """Stands between the node and `app`, which is another process of the application.
+
+    `before(path)` runs before the node is asked. If it returns a status, that is the answer.
+    `after(path)` runs before the answer is passed on. `route(path)` is what the node is asked for.
+    """
+
+    def __init__(self, before=lambda path: None, after=lambda path: None, route=lambda path: path):
+        self.paths = paths = []
+
+        class Handler(BaseHTTPRequestHandler):
+            def do_GET(self):
+                paths.append(self.path)
+                body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                status, content = before(self.path), b"{}"
+                if not status:
+                    headers = {name: self.headers[name] for name in ("Authorization", "Accept")}
+                    answer = request(self.command, route(self.path), body or None, headers | CLOSE)
+                    status, content = answer.status, answer.body
+                after(self.path)
+                with suppress(ConnectionError):
+                    self.wfile.write(f"HTTP/1.0 {status} X\r\n\r\n".encode() + content)
+
+            do_POST = do_PATCH = do_GET
+
+        self.app = Application(members=True, token=SUPPORT, url=serve(Handler))
+
+
 class Company(Customer):
-    """Its directory exists only after `connect`."""
+    """Its directory exists only after `connect`. Names sort in the order of creation."""
 
     def __init__(self, app):
         vars(connections).clear()  # nginx may have closed an idle connection meanwhile.
         self.app = app
-        self.name = f"{LANGUAGE}{os.getpid()}-{next(numbers)}"
+        self.name = f"{LANGUAGE}{os.getpid()}-{next(numbers):05}"
         self.root = f"/directories/{self.name}"
         self.cursor = ""
         self.bearer = None
@@ -46,8 +96,11 @@ class Company(Customer):
         return link
 
     def begin(self, *people, **options):
-        """Goes live with these people, and returns their users."""
         self.connect(**options)
+        return self.go_live_with(*people)
+
+    def go_live_with(self, *people):
+        """Returns the users of these people."""
         users = [self.assign(person) for person in people]
         self.go_live()
         self.deliver()
@@ -62,6 +115,44 @@ class Company(Customer):
         self.call("catch_up")
         same(self.app.call("failures"), [])
         return list(self.members())
+
+    def run_timer(self):
+        """Unlike `catch_up`, this is the call for all customers."""
+        self.app.call("catch_up")
+        same(self.app.call("failures"), [])
+        return list(self.members())
+
+    def reports(self, **fields):
+        """These fields of `status` must have these values."""
+        status = self.call("status")
+        same({name: status.get(name) for name in fields}, fields)
+
+    def assert_clean(self):
+        self.reports(failing=[], unmanaged=[], waiting=[], pending=[])
+
+    def map_bakers(self, *users):
+        group = self.group(*users)
+        assert request("PUT", f"{self.root}/mappings/{group}", {"roles": ["baker"]}).status < 300
+        return group
+
+    def release_keys(self):
+        """This is the staff's step. The next `connect` makes a new token for the provider."""
+        ctl("directory", "release-keys", self.name, "--revoke-tokens")
+        self.bearer = None
+
+    def delete_directory(self):
+        same(request("DELETE", f"{self.root}?confirm={self.name}").status, 204)
+
+    def replace_directory(self):
+        """Somebody else gets the name, and the application hears nothing of it."""
+        self.delete_directory()
+        Directory.__init__(self, self.name, match="externalId")
+
+    def set_email(self, login, person):
+        sql("UPDATE logins SET email = %s WHERE id = %s", claims(person)["email"], login)
+
+    def set_role(self, person, role):
+        sql("UPDATE members SET role = %s WHERE login = %s", role, self.login(person))
 
     def invite(self, person, role="member", verified=True):
         [[login]] = sql("""
@@ -89,6 +180,15 @@ class Company(Customer):
     def waiting(self):
         return [[one["email"].split("@")[0], one["former"], one["removed"]]
                 for one in self.call("status")["waiting"]]
+
+    def pending(self):
+        return [one["email"].split("@")[0] for one in self.call("status")["pending"]]
+
+    def snapshot(self):
+        """Returns the members, and all that the library has stored about them."""
+        tables = ["customers WHERE name", "accounts WHERE customer", "items WHERE customer"]
+        stored = [sorted(sql(f"SELECT * FROM rollcall_{one} = %s", self.name)) for one in tables]
+        return [self.members(), stored]
 
     def library_rows(self):
         return sql("""

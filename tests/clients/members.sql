@@ -4,6 +4,10 @@ CREATE TABLE members (
     org TEXT, login INT, role TEXT, groups JSONB DEFAULT '[]', serial SERIAL,
     PRIMARY KEY (login, org));
 
+-- No rollback resets a sequence, so these also count the callbacks that were undone.
+CREATE SEQUENCE creations;
+CREATE SEQUENCE admissions;
+
 CREATE FUNCTION on_list(asked JSONB) RETURNS JSON LANGUAGE plpgsql AS $$
 DECLARE ids INT[];
 BEGIN
@@ -21,6 +25,7 @@ END $$;
 
 CREATE FUNCTION on_create(account JSONB) RETURNS INT LANGUAGE plpgsql AS $$
 BEGIN
+    PERFORM nextval('creations');
     IF account ->> 'email' ~ '^outsider' THEN RETURN NULL; END IF;
     INSERT INTO calls (callback, subject) VALUES ('create', account);
     INSERT INTO logins (email) VALUES (account ->> 'email') ON CONFLICT DO NOTHING;
@@ -30,9 +35,11 @@ END $$;
 CREATE FUNCTION on_changed(account JSONB) RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
     IF account -> 'open' THEN
-        INSERT INTO members VALUES (
-            account ->> 'customer', (account ->> 'id')::INT,
-            coalesce(account -> 'roles' ->> 0, 'member'), account -> 'groups')
+        PERFORM nextval('admissions');
+        INSERT INTO members SELECT
+            account ->> 'customer', id,
+            coalesce(account -> 'roles' ->> 0, 'member'), account -> 'groups'
+        FROM logins WHERE id = (account ->> 'id')::INT
         ON CONFLICT (login, org) DO UPDATE
         SET role = coalesce(account -> 'roles' ->> 0, members.role), groups = excluded.groups;
     ELSE

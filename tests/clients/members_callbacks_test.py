@@ -6,8 +6,8 @@ import os
 import time
 from concurrent.futures import wait
 
-from company import Company, run, sql
-from rig import Application, calls, failing
+from company import Company, attempts, run, sql
+from rig import Application, after, calls, failing
 from scim import same
 from staff import Staff
 
@@ -75,8 +75,8 @@ def a_failing_or_malformed_list_holds_up_no_leaver(app, company):
 
 def going_live_is_batched_and_a_leaver_reads_few_rows(app, _):
     small, large = [_costs(app, count) for count in (PEOPLE // 2, PEOPLE)]
-    # Each person needs one statement for `create`, and one for `changed`.
-    assert large["live"]["statements"] <= 2.4 * PEOPLE + 100, large
+    # Each person needs a statement for `create`, one for `changed`, and two for the savepoint.
+    assert large["live"]["statements"] <= 4.4 * PEOPLE + 100, large
     assert large["live"]["rows"] <= 2.3 * small["live"]["rows"], (small, large)
     assert large["leaver"]["rows"] <= 30, large
 
@@ -97,8 +97,68 @@ def _costs(app, count):
     with app.counting() as leaver:
         staff.deactivate(staff.ids[0])
     print(f"{count} people, going live: {live}, a leaver: {leaver}", flush=True)
-    same([calls("list", "ids"), len(company.members())], [[[login]], count - 1])
+    same([calls("list", "ids"), len(company.members())], [[[login]] * 2, count - 1])
     return {"live": live, "leaver": leaver}
+
+
+def slow_joiners_are_left_to_later_transactions_and_hold_up_no_leaver(app, company):
+    """The first `create` alone uses up the time of its transaction."""
+    company.invite("ann")
+    company.connect()
+    ann, *_ = map(company.assign, ["ann", "bob", "eve", "kim"])
+    company.deliver()
+    company.go_live()
+    with after("create", "PERFORM pg_sleep(3.1) WHERE currval('creations') = 1"):
+        same([len(company.deliver()), len(company.pending())], [2, 2])
+    company.deactivate(ann)
+    assert "ann" not in company.deliver()
+    same([company.run_timer(), attempts("creations")], [["bob", "eve", "kim"], 3])
+
+
+def slow_joiners_of_a_live_customer_hold_up_no_leaver_in_their_batch(app, company):
+    [ann] = company.begin("ann")
+    for person in "bob", "eve", "kim":
+        company.assign(person)
+    company.deactivate(ann)
+    with after("create", "PERFORM pg_sleep(3.1) WHERE currval('creations') = 2"):
+        same([company.deliver(), company.pending()], [["bob"], ["eve", "kim"]])
+    same(company.catch_up(), ["bob", "eve", "kim"])
+
+
+def a_decline_repeats_nobodys_callback(app, company):
+    company.begin("ann", "outsider1", "bob", "outsider2")
+    same([attempts("creations"), attempts("admissions")], [4, 2])
+    for person in "eve", "outsider3", "kim":
+        company.assign(person)
+    same(company.deliver(), ["ann", "bob", "eve", "kim"])
+    same([attempts("creations"), attempts("admissions")], [3, 2])
+
+
+def what_a_declining_create_has_written_is_undone(app, company):
+    sql("INSERT INTO logins (email, verified) VALUES ('bob@x.example', false)")
+    company.begin("ann", "bob", "kim")
+    same(calls("create", "email"), ["ann@x.example", "kim@x.example"])
+
+
+def changed_never_admits_a_leaver_whose_login_create_returns(app, company):
+    [ann] = company.begin("ann")
+    login = company.login("ann")
+    company.rename(ann, "gone")
+    company.deactivate(ann)
+    company.deliver()
+    attempts("admissions")
+    company.assign("bob")
+    company.assign("ann", externalId="another")
+    same([company.deliver(), company.run_timer(), attempts("admissions")], [["bob"], ["bob"], 1])
+    same(company.waiting(), [["ann", login, False]])
+
+
+def two_joiners_of_one_batch_cannot_share_a_login(app, company):
+    sql("""INSERT INTO logins (email) VALUES ('shared@x.example');
+           CREATE OR REPLACE FUNCTION on_create(account JSONB) RETURNS INT LANGUAGE sql
+           AS 'SELECT id FROM logins'""")
+    company.begin("ann", "bob")
+    same([attempts("admissions"), company.waiting()], [1, [["bob", None, False]]])
 
 
 run(globals())

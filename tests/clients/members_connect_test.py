@@ -2,16 +2,18 @@
 # test: database/members_connect_in_python needs=clients python
 # test: database/members_connect_in_typescript needs=clients typescript
 """How `Members` connects a customer: after a pause, without its rows, or to another provider."""
+import itertools
 from http.server import BaseHTTPRequestHandler
 
-from company import run, sql
+from company import Company, run, sql
 from rig import OKTA, Application, calls, claims, serve
+from rig_sender import Endpoint
 from scim import request, same
 from web import CLOSE
 
 
 def connecting_again_removes_a_member_who_was_deleted_meanwhile(app, company):
-    ann, bob, kim = company.begin("ann", "bob", "kim")
+    ann, bob, kim, _ = company.begin("ann", "bob", "kim", "lee")
     company.call("disconnect")
     company.delete(kim)
     company.assign("kim")
@@ -21,11 +23,11 @@ def connecting_again_removes_a_member_who_was_deleted_meanwhile(app, company):
     sql("UPDATE logins SET verified = false WHERE id <> %s", company.login("ann"))
     company.connect()
     company.deliver()
-    same([company.catch_up(), company.call("status")["unmanaged"]], [["kim"], []])
+    same([company.catch_up(), company.call("status")["unmanaged"]], [["kim", "lee"], []])
 
 
 def disconnecting_changes_nobody_and_connecting_again_finds_leavers(app, company):
-    ann, bob = company.begin("ann", "bob", settings={"default_role": "baker"})
+    ann, bob, *_ = company.begin("ann", "bob", "lee", "max", settings={"default_role": "baker"})
     company.group(ann)
     company.deactivate(bob)
     company.deliver()
@@ -40,7 +42,7 @@ def disconnecting_changes_nobody_and_connecting_again_finds_leavers(app, company
     same([company.members(), company.call("status")["state"]], [before, "off"])
     same(calls("group", "open"), [True])
     company.connect()
-    same(list(company.members()), ["kim"])
+    same(list(company.members()), ["kim", "lee", "max"])
 
 
 def a_forgotten_customer_keeps_its_members_and_is_ignored(app, company):
@@ -53,7 +55,7 @@ def a_forgotten_customer_keeps_its_members_and_is_ignored(app, company):
     company.deliver()
     company.catch_up()
     same([company.members(), company.library_rows()], [before, []])
-    assert "Delete it first" in app.fails("connect", company.name, provider="okta").message
+    _assert_refused(company)
     same(Application(members=True).call("forget", company.name), True)
     company.connect()
     same(list(company.members()), ["ann"])
@@ -106,6 +108,243 @@ def connecting_goes_on_if_the_cluster_refuses_the_setting(app, company):
     company.app = Application(members=True, url=serve(OlderCluster))
     assert company.connect() and company.connect()
     same(refusals, [])
+
+
+def _assert_refused(company, provider="okta"):
+    before = company.snapshot()
+    message = company.app.fails("connect", company.name, provider=provider).message
+    assert f"rollcallctl directory release-keys {company.name} --revoke-tokens" in message, message
+    same(company.snapshot(), before)
+
+
+def _assert_starts_anew(company, provider="okta"):
+    """After the staff's step, everybody stays, and is matched with the provider's new keys."""
+    before = company.members()
+    company.release_keys()
+    for _ in range(2):  # The second call only asks for a new link.
+        company.connect(provider=provider)
+        company.deliver()
+        company.run_timer()
+        same(company.members(), before)
+    company.reports(state="rehearsal", provider=provider, failing=[])
+    users = [company.assign(person, externalId=f"new-{person}") for person in before]
+    company.go_live()
+    company.deliver()
+    same(company.members(), before)
+    company.assert_clean()
+    company.deactivate(users[0])
+    same(company.deliver(), list(before)[1:])
+
+
+def a_customer_that_gave_up_is_refused_until_staff_releases_the_keys(app, _):
+    ways = itertools.product([Company.deactivate, Company.delete], [True, False])
+    for leave, is_delivered in ways:
+        company = Company(app)
+        company.invite("owner", "owner")
+        users = company.begin("owner", "ann", "bob")
+        company.call("disconnect")
+        for user in users:
+            leave(company, user)
+        if is_delivered:
+            company.deliver()
+        _assert_refused(company)
+        same(company.run_timer(), ["ann", "bob", "owner"])
+        company.reports(state="off")
+        _assert_starts_anew(company)
+
+
+def a_pause_may_cost_half_of_the_members_with_a_key_but_no_more(app, _):
+    """The owner counts. Unmanaged members, earlier leavers and people who wait do not."""
+    for keyed, leavers in (1, 1), (2, 1), (2, 2), (3, 2), (4, 2):
+        company = Company(app)
+        people = ["ann", "bob", "eve", "kim"][:keyed]
+        company.invite("ann", "owner")
+        *users, former, _ = company.begin(*people, "former", "outsider")
+        company.deactivate(former)
+        company.deliver()
+        for person in "visitor1", "visitor2":
+            company.invite(person)
+        company.run_timer()
+        company.call("disconnect")
+        for user in users[:leavers]:
+            company.deactivate(user)
+        company.deliver()
+        if 2 * leavers > keyed:
+            _assert_refused(company)
+        else:
+            company.connect()
+            same(list(company.members()), [*people[leavers:], "visitor1", "visitor2"])
+
+
+def members_whom_the_application_removed_in_the_pause_do_not_count(app, company):
+    ann, *_ = company.begin("ann", "bob", "kim")
+    company.call("disconnect")
+    company.expel("bob")
+    company.expel("kim")
+    company.deactivate(ann)
+    _assert_refused(company)
+
+
+def a_refusal_ends_when_the_provider_assigns_the_people_again(app, company):
+    ann, bob, kim = company.begin("ann", "bob", "kim")
+    company.call("disconnect")
+    company.deactivate(ann)
+    company.delete(bob)
+    company.delete(kim)
+    _assert_refused(company)
+    company.reactivate(ann)
+    company.assign("bob")
+    company.deliver()
+    company.connect()
+    same(company.run_timer(), ["ann", "bob"])
+
+
+def without_a_pause_many_leavers_refuse_no_link(app, company):
+    for user in company.begin("ann", "bob"):
+        company.deactivate(user)
+    assert company.connect()
+    same(company.deliver(), [])
+
+
+def the_login_of_an_owner_who_left_in_a_pause_does_not_pass_on(app, _):
+    for leave in Company.deactivate, Company.delete:
+        company = Company(app)
+        login = company.invite("ann", "owner")
+        ann, *_ = company.begin("ann", "bob", "kim")
+        company.call("disconnect")
+        leave(company, ann)
+        company.assign("ann", externalId="another")
+        company.deliver()
+        company.connect()
+        same([company.run_timer(), company.waiting()], [["bob", "kim"], [["ann", login, False]]])
+
+
+def whoever_the_application_removed_in_a_pause_stays_out(app, company):
+    company.begin("ann", "bob")
+    company.call("disconnect")
+    company.expel("ann")
+    company.connect()
+    same([company.deliver(), company.run_timer()], [["bob"], ["bob"]])
+    [[_, former, removed]] = company.waiting()
+    assert former or removed, "the guides would invite her"
+
+
+def _lose_rows(company):
+    sql("TRUNCATE rollcall_customers, rollcall_accounts, rollcall_items, rollcall_memberships")
+
+
+def _forget(company):
+    company.call("forget")
+
+
+def a_live_customer_without_rows_needs_the_staffs_step(app, _):
+    for lose in _forget, _lose_rows:
+        company = Company(app)
+        company.invite("owner", "owner")
+        company.begin("ann", "bob", "owner", "removed")
+        lose(company)
+        company.expel("removed")
+        _assert_refused(company)
+        _assert_starts_anew(company)
+
+
+def a_live_customers_new_provider_needs_the_staffs_step(app, company):
+    company.invite("owner", "owner")
+    ann, *_ = company.begin("ann", "bob", "owner")
+    _assert_refused(company, "entra")
+    company.shows(ann, externalId="key-ann")
+    _assert_starts_anew(company, "entra")
+
+
+def going_back_to_the_rehearsal_does_not_replace_the_staffs_step(app, company):
+    company.begin("ann", "bob")
+    same(request("PATCH", company.root, {"live": False}).status, 200)
+    company.deliver()
+    _assert_refused(company, "entra")
+
+
+def a_rehearsal_changes_its_provider_without_staff(app, company):
+    company.invite("ann")
+    company.connect()
+    company.assign("ann")
+    company.deliver()
+    company.connect(provider="entra")
+    company.send(401, "GET", "/Users")
+    same(company.deliver(), ["ann"])
+
+
+def a_rehearsal_without_rows_is_taken_over_with_a_sync(app, company):
+    """Only the sync can tell the application of Kim and her group."""
+    company.invite("ann")
+    company.connect()
+    ann, kim = map(company.assign, ["ann", "kim"])
+    group = company.group(kim)
+    endpoint = Endpoint(company, members=True)
+    _lose_rows(company)
+    endpoint.deliveries.clear()
+    company.connect()
+    endpoint.wait_for("sync.finished")
+    same(list(company.members()), ["ann"])
+    company.go_live()
+    company.deactivate(ann)
+    endpoint.wait_for("user.deactivated", ann)
+    same([company.run_timer(), company.members()["kim"]["groups"]], [["kim"], [group]])
+
+
+def taking_over_a_rehearsal_empties_no_customer(app, company):
+    company.invite("ann", "owner")
+    company.invite("bob")
+    company.connect()
+    users = [company.assign(person) for person in ("ann", "bob")]
+    company.deliver()
+    _forget(company)
+    for user in users:
+        company.deactivate(user)
+    endpoint = Endpoint(company, members=True)
+    endpoint.deliveries.clear()
+    company.connect()
+    endpoint.wait_for("sync.finished")
+    same(company.run_timer(), ["ann", "bob"])
+    company.connect()
+    same(company.run_timer(), ["ann", "bob"])
+
+
+def going_live_in_a_pause_with_nobody_assigned_empties_no_customer(app, _):
+    for is_delivered in True, False:
+        company = Company(app)
+        company.invite("ann")
+        company.connect()
+        company.deliver()
+        company.call("disconnect")
+        company.go_live()
+        if is_delivered:
+            company.deliver()
+        company.connect()
+        same([company.deliver(), company.run_timer()], [["ann"], ["ann"]])
+
+
+def a_directory_that_was_deleted_in_a_pause_empties_no_customer(app, company):
+    company.deactivate(*company.begin("ann"))
+    company.call("disconnect")
+    company.deliver()
+    company.delete_directory()
+    company.connect()
+    same(company.run_timer(), ["ann"])
+    company.reports(state="rehearsal", checked=True, failing=[])
+
+
+def a_rehearsal_that_was_given_up_empties_no_customer(app, company):
+    company.invite("ann", "owner")
+    company.invite("bob")
+    company.connect()
+    users = [company.assign(person) for person in ("ann", "bob")]
+    company.deliver()
+    company.call("disconnect")
+    for user in users:
+        company.deactivate(user)
+    company.deliver()
+    _assert_refused(company)
+    _assert_starts_anew(company)
 
 
 run(globals())

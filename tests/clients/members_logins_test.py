@@ -4,8 +4,8 @@
 """What `Members` does with the logins of leavers, of people who return, and with second logins."""
 import itertools
 
-from company import rows_with, run, sql
-from rig import calls, claims, failing, numbers
+from company import attempts, rows_with, run, sql
+from rig import after, calls, claims, failing, numbers
 from scim import same
 
 
@@ -21,7 +21,7 @@ def a_former_members_login_passes_on_only_by_invitation(app, company):
     company.invite("ann")
     company.invite("outsider")
     sql("UPDATE logins SET email = NULL WHERE id = %s", bob)
-    same(company.catch_up(), ["ann", "bob", "outsider"])
+    same(company.run_timer(), ["ann", "bob", "outsider"])
     assert company.login("ann") == ann and company.login("bob") != bob
     same([company.waiting(), company.call("status")["unmanaged"]], [[], []])
 
@@ -54,13 +54,13 @@ def whoever_accepts_after_being_deleted_stays_unmanaged(app, company):
     company.delete(deleted)
     company.erase(erased)
     company.deliver()
-    logins = [company.invite("outsider1"), company.invite("outsider2")]
-    company.invite("outsider3")
+    people = ["outsider1", "outsider2", "outsider3"]
+    logins = [company.invite(person) for person in people]
     company.delete(unseen)
     with failing("list"):
         app.receive(company)
     assert app.call("failures")
-    same(company.catch_up(), ["outsider1", "outsider2"])
+    same(company.catch_up(), people)
     same(sorted(company.call("status")["unmanaged"]), logins)
 
 
@@ -110,10 +110,12 @@ def a_second_login_leaves_with_its_person(app, company):
             same(len(company.catch_up()), 3)
         leave(user)
         same(company.deliver(), [] if is_compared else sorted([second, third]))
-        same(company.catch_up(), [])
         if leave == company.erase:
             same(rows_with(f"{first}|{second}|{third}"), [])
-    same(sql("SELECT id FROM rollcall_items WHERE kind = 'departure'"), [])
+        # Nothing ties a login that no comparison has seen to a person who is deleted.
+        unseen = [] if is_compared or leave == company.deactivate else sorted([second, third])
+        same([company.catch_up(), len(company.call("status")["unmanaged"])], [unseen, len(unseen)])
+        sql("DELETE FROM members")
 
 
 def a_second_login_leaves_after_a_rename(app, company):
@@ -160,7 +162,7 @@ def a_second_login_of_the_rehearsal_leaves_even_if_list_fails(app, company):
     with failing("list"):
         app.receive(company)
     assert app.call("failures")
-    same([list(company.members()), company.catch_up()], [["anna"], []])
+    same([list(company.members()), company.catch_up()], [[], []])
 
 
 def a_second_login_stays_if_it_is_kept_or_may_be_anothers(app, company):
@@ -211,6 +213,70 @@ def a_removed_member_stays_out_until_invited_or_reactivated(app, company):
     company.reactivate(bob)
     company.deliver()
     same([company.catch_up(), company.login("bob"), company.waiting()], [["ann", "bob"], login, []])
+
+
+def a_person_whose_login_was_deleted_returns_as_a_joiner(app, company):
+    [ron] = company.begin("ron")
+    for leave, is_compared in itertools.product([company.deactivate, company.delete],
+                                                [False, True]):
+        login = company.login("ron")
+        leave(ron)
+        company.deliver()
+        sql("DELETE FROM logins")
+        if is_compared:
+            company.run_timer()
+        if leave == company.delete:
+            ron = company.assign("ron")
+        else:
+            company.reactivate(ron)
+        same([company.deliver(), company.run_timer()], [["ron"], ["ron"]])
+        assert company.login("ron") != login
+        company.assert_clean()
+
+
+def a_return_whose_callback_failed_is_checked_when_it_is_repeated(app, company):
+    [ron] = company.begin("ron")
+    for callback in "changed", "list", "create":
+        company.deactivate(ron)
+        company.deliver()
+        sql("DELETE FROM logins")
+        company.reactivate(ron)
+        with failing(callback):
+            app.receive(company)
+        assert app.call("failures")
+        same([callback, company.run_timer()], [callback, ["ron"]])
+
+
+def a_return_goes_to_the_old_login_without_create(app, company):
+    company.invite("outsider")
+    users = company.begin("ann", "outsider")
+    for user in users:
+        company.deactivate(user)
+    company.deliver()
+    company.rename(users[0], "anna")
+    for user in users:
+        company.reactivate(user)
+    attempts("creations")
+    same([company.deliver(), attempts("creations")], [["ann", "outsider"], 0])
+
+
+def a_return_waits_for_a_seat_that_both_callbacks_refuse(app, company):
+    ann, bob = company.begin("ann", "bob")
+    login = company.login("ann")
+    company.deactivate(ann)
+    company.assign("kim")
+    company.deliver()
+    sql("""CREATE OR REPLACE FUNCTION on_create(account JSONB) RETURNS INT LANGUAGE sql AS $$
+           SELECT id FROM logins
+           WHERE email = account ->> 'email' AND (SELECT count(*) FROM members) < 2 $$""")
+    with after("changed", """DELETE FROM members WHERE serial IN (
+                                 SELECT serial FROM members ORDER BY serial OFFSET 2)"""):
+        company.reactivate(ann)
+        same([company.deliver(), company.run_timer()], [["bob", "kim"]] * 2)
+        same(company.waiting(), [["ann", None, False]])
+        company.deactivate(bob)
+        company.deliver()
+        same([company.run_timer(), company.login("ann")], [["ann", "kim"], login])
 
 
 run(globals())

@@ -2,9 +2,12 @@
 # test: database/members_timer_in_python needs=clients python
 # test: database/members_timer_in_typescript needs=clients typescript
 """`Members.catch_up` reaches every customer, and closes leavers whose webhooks are late."""
-from company import run, sql
-from rig import Application, calls
-from scim import same
+import itertools
+
+from company import Company, Gateway, attempts, ctl, renaming, rows_with, run, sql
+from rig import Application, calls, failing, numbers
+from scim import same, wait_until
+from staff import Staff
 
 
 def catching_up_compares_in_a_stored_turn(app, company):
@@ -21,6 +24,278 @@ def catching_up_compares_in_a_stored_turn(app, company):
     same(calls("list", "customer"), names[:2])
     Application(members=True).call("catch_up")
     same(calls("list", "customer"), names + names[:1])
+
+
+def without_webhooks_all_leavers_go_and_one_who_returned_stays(app, company):
+    _, returned, *leavers = company.begin("ann", "returned", *range(130))
+    same(len(company.run_timer()), 132)
+    row = company.members()["returned"]
+    company.deactivate(returned)
+    ways = itertools.cycle([company.deactivate, company.delete, company.erase])
+    for leave, user in zip(ways, leavers):
+        leave(user)
+    company.reactivate(returned)
+    same([company.run_timer(), company.members()["returned"]], [["ann", "returned"], row])
+    company.assert_clean()
+    same(company.deliver(), ["ann", "returned"])
+
+
+def a_leaver_of_the_rehearsal_goes_with_a_second_login(app, company):
+    company.invite("ann")
+    company.connect()
+    ann = company.assign("ann")
+    company.rename(ann, "anna")
+    company.deliver()
+    company.invite("anna")
+    company.run_timer()
+    company.deactivate(ann)
+    same(company.run_timer(), [])
+
+
+def late_webhooks_readmit_no_leaver_until_the_return(app, company):
+    [ann] = company.begin("ann")
+    login = company.login("ann")
+    company.patch(ann, ("replace", "displayName", "Anna"))
+    earlier = company.webhook()
+    company.deactivate(ann)
+    same(company.catch_up(), [])
+    app.call("receive", *earlier)
+    company.reactivate(ann)
+    same([company.run_timer(), company.deliver(), company.login("ann")], [[], ["ann"], login])
+
+
+def nothing_but_leaving_is_taken_from_the_directory(app, company):
+    company.invite("ann")
+    company.connect(settings={"default_role": "baker"})
+    company.deliver()
+    company.run_timer()
+    before = company.snapshot()
+    company.assign("ann")
+    company.assign("bob")
+    company.go_live()
+    company.run_timer()
+    same(company.snapshot(), before)
+
+
+def a_paused_customer_and_a_missing_directory_are_left_alone(app, company):
+    paused = Company(app)
+    [bob] = paused.begin("bob")
+    paused.call("disconnect")
+    paused.deactivate(bob)
+    company.begin("ann")
+    company.delete_directory()
+    same([company.run_timer(), list(paused.members())], [["ann"], ["bob"]])
+
+
+def a_directory_with_another_time_of_creation_is_left_alone(app, company):
+    """The URL leads to another cluster, where the same name and id belong to somebody else."""
+    [ann] = company.begin("ann")
+    other = Company(app)
+    assert ann in other.begin(*range(5))
+    other.deactivate(ann)
+    misled = Gateway(route=lambda path: path.replace(company.name, other.name)).app
+    misled.call("catch_up", company.name)
+    same([list(company.members()), misled.call("status", company.name)["failing"]], [["ann"], []])
+
+
+def an_owners_login_does_not_pass_on_while_webhooks_are_late(app, company):
+    login = company.invite("ann", "owner")
+    company.begin()
+    company.delete(company.assign("ann"))
+    company.assign("ann", externalId="another")
+    company.run_timer()
+    same([company.deliver(), company.waiting()], [[], [["ann", login, False]]])
+
+
+def _run_timer_around(company, part, change):
+    """Makes the change while the answer for a path with this part is under way, or else later."""
+    def interfere(path):
+        if part in path and changes:
+            changes.pop()()
+
+    changes = [change]
+    timer = Gateway(after=interfere).app
+    timer.call("catch_up", company.name)
+    same(timer.call("failures"), [])
+    interfere(part)
+
+
+def a_person_who_is_erased_during_the_timer_stays_erased(app, company):
+    def erase():
+        company.erase(zelda)
+        company.deliver()
+
+    company.begin()
+    for part, returns in itertools.product(["/events", "/access"], [False, True]):
+        zelda = company.assign(f"zelda{next(numbers)}")
+        company.deliver()
+        company.deactivate(zelda)
+        if returns:
+            company.reactivate(zelda)
+        _run_timer_around(company, part, erase)
+        same([company.members(), rows_with("zelda")], [{}, []])
+
+
+def a_person_who_returns_during_the_timer_gets_in(app, company):
+    def come_back():
+        nonlocal ann
+        if leave == company.delete:
+            ann = company.assign("ann")
+        else:
+            company.reactivate(ann)
+        if is_delivered:
+            company.deliver()
+
+    [ann] = company.begin("ann")
+    for leave, (part, is_delivered) in itertools.product(
+            [company.delete, company.deactivate],
+            [("/events", False), ("/access", False), ("/access", True)]):
+        leave(ann)
+        _run_timer_around(company, part, come_back)
+        same([company.deliver(), company.run_timer()], [["ann"], ["ann"]])
+
+
+def a_rehearsal_that_the_timer_overtakes_admits_only_the_right_people(app, company):
+    company.connect()
+    ann = company.assign("ann", externalId="wrong")
+    ctl("directory", "release-keys", company.name)
+    company.patch(ann, ("replace", "externalId", "key-ann"))
+    company.delete(company.assign("tester"))
+    company.go_live()
+    same([company.run_timer(), company.deliver()], [[], ["ann"]])
+    same(calls("create", "user_key"), ["key-ann"])
+
+
+def a_return_brings_no_former_team_back(app, company):
+    [ann] = company.begin("ann")
+    company.group(ann)
+    company.deliver()
+    company.deactivate(ann)
+    company.run_timer()
+    sql("TRUNCATE calls")
+    company.reactivate(ann)
+    company.run_timer()
+    same(calls("changed", "open"), [])
+    company.deliver()
+    same(company.members()["ann"]["groups"], [])
+
+
+def renames_that_the_timer_overtakes_keep_their_order(app, company):
+    bob, ann = company.begin("bob", "ann")
+    logins = [company.login("ann"), company.login("bob")]
+    with renaming():
+        company.rename(ann, "anna")
+        company.rename(bob, "ann")
+        company.run_timer()
+        company.deliver()
+    same([company.login("anna"), company.login("ann")], logins)
+
+
+def _with_leavers(app, count):
+    """Returns companies whose only member has left, without a webhook."""
+    companies = [Company(app) for _ in range(count)]
+    for company in companies:
+        company.deactivate(*company.begin("ann"))
+    return companies
+
+
+def _fail_to_remove(company):
+    with failing("changed"):
+        company.app.receive(company)
+    assert company.app.call("failures") and company.members()
+
+
+def _is_empty_within_ten_calls(start_timer, companies):
+    for _ in range(10):
+        start_timer().call("catch_up")
+        if not any(company.members() for company in companies):
+            return True
+    return False
+
+
+def ten_calls_in_new_processes_reach_every_customer(app, _):
+    assert _is_empty_within_ten_calls(lambda: Application(members=True), _with_leavers(app, 12))
+
+
+def unanswered_customers_keep_the_timer_from_no_other(app, _):
+    def refuse(path):
+        return None if any(one.name in path for one in answered) else 502
+
+    answered = _with_leavers(app, 8)[3::4]
+    assert _is_empty_within_ten_calls(lambda: Gateway(refuse).app, answered)
+
+
+def failed_callbacks_are_repeated_before_any_request(app, _):
+    *_, last = _with_leavers(app, 3)
+    _fail_to_remove(last)
+    seen = []
+    Gateway(lambda path: seen.append(last.members())).app.call("catch_up")
+    same(seen[:1], [{}])
+
+
+def a_refused_token_is_reported_once_and_stops_no_callback(app, _):
+    for status in 401, 403:
+        *_, last = _with_leavers(app, 3)
+        _fail_to_remove(last)
+        timer = Gateway(lambda path: status).app
+        timer.call("catch_up")
+        same([len(timer.call("failures")), last.members()], [1, {}])
+
+
+def declined_people_are_asked_again_only_by_a_timer_with_an_empty_queue(app, company):
+    """The webhook of going live leaves some of these people in the queue."""
+    company.connect()
+    for number in range(120):
+        company.assign(f"outsider{number}")
+    company.deliver()
+    company.go_live_with()
+    queued = len(company.pending())
+    assert 0 < queued < 120, queued
+    attempts("creations")
+    asked = []
+    for step in company.run_timer, company.catch_up, company.run_timer:
+        step()
+        asked.append(attempts("creations"))
+    same(asked, [queued, 0, 120])
+
+
+def overlapping_timers_reach_a_later_customers_leaver(app, company):
+    """Another timer starts whenever `create` has declined a quarter of the people."""
+    company.connect()
+    staff = Staff(app, company, 800)
+    sql("""CREATE OR REPLACE FUNCTION on_create(account JSONB) RETURNS INT LANGUAGE sql
+           AS $$ SELECT nextval('creations'), pg_sleep(0.0001); SELECT NULL::INT $$""")
+    staff.provision()
+    later = Company(app)
+    later.invite("ann")
+    later.deactivate(*later.begin("ann"))
+    _fail_to_remove(later)
+    attempts("creations")
+    timers = []
+    while later.members():
+        assert len(timers) < 10, "no timer has reached the leaver"
+        timers.append(app.start("catch_up"))
+        wait_until(lambda: timers[-1].done() or not later.members()
+                   or sql("SELECT last_value FROM creations")[0][0] >= 200 * len(timers))
+    for timer in timers:
+        timer.result()
+
+
+def a_leaver_whose_callback_fails_holds_up_no_other(app, company):
+    for user in company.begin("ann", "bob"):
+        company.deactivate(user)
+    with failing("changed", id=company.login("ann")):
+        app.call("catch_up")
+    same([len(app.call("failures")), list(company.members())], [1, ["ann"]])
+    same(company.run_timer(), [])
+
+
+def a_person_who_was_sent_again_stays_until_leaving_again(app, company):
+    company.delete(*company.begin("ann"))
+    ann = company.assign("ann")
+    same(company.run_timer(), ["ann"])
+    company.deactivate(ann)
+    same([company.run_timer(), company.deliver()], [[], []])
 
 
 run(globals())

@@ -263,6 +263,19 @@ def failing(callback, **fields):
 
 
 @contextmanager
+def after(callback, statement):
+    """Meanwhile, this recorded callback also runs PL/pgSQL, in which `account` is its argument."""
+    query(f"""
+        CREATE FUNCTION after_{callback}() RETURNS TRIGGER LANGUAGE plpgsql AS $$
+            DECLARE account JSONB = NEW.subject;
+            BEGIN {statement}; RETURN NULL; END $$;
+        CREATE TRIGGER after_{callback} AFTER INSERT ON calls FOR EACH ROW
+        WHEN (NEW.callback = '{callback}') EXECUTE FUNCTION after_{callback}()""")
+    yield
+    query(f"DROP FUNCTION after_{callback} CASCADE")
+
+
+@contextmanager
 def creating(account_id):
     """Meanwhile, `create` inserts and returns this id. With None, it declines."""
     query("ALTER TABLE accounts ALTER id DROP NOT NULL, ALTER id SET DEFAULT %s", account_id)
