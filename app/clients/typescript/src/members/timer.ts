@@ -10,6 +10,7 @@ import { Enrolment } from '../enrolment.js';
 import { ApiError } from '../errors.js';
 import { isCopyOf } from '../provisioning/copy.js';
 import { NEWEST_LEAVERS, closeLeavers, leaversAfter } from '../provisioning/leavers.js';
+import { keyOf } from '../rules/binding.js';
 import type { Found, UserEvent } from '../rules/messages.js';
 import { customerNames } from '../storage/store.js';
 import { Comparison } from './compare.js';
@@ -106,12 +107,15 @@ export class Timer<C> {
 
   /** Returns those who have an open account, and have not returned since their events. */
   async #confirm(name: string, leavers: Found[]): Promise<Found[]> {
-    const ids = new Set(leavers.map(({ user }) => user.id));
-    const accounts = await this.engine.read(name, (store) => store.accountsOfUsers([...ids]));
+    const keys = new Map(leavers.map(({ user }) => [user.id, keyOf(user)]));
+    const accounts = await this.engine.read(name, (store) =>
+      store.accountsOfUsers([...keys.keys()]),
+    );
     const gone = new Set<string>();
-    for (const { open, user_id, user_key } of accounts) {
+    for (const { open, user_id } of accounts) {
       if (!open || !user_id) continue;
-      if (hasLeft(await findPerson(this.engine.api, name, user_id, user_key))) gone.add(user_id);
+      const key = keys.get(user_id) ?? null;
+      if (hasLeft(await findPerson(this.engine.api, name, user_id, key))) gone.add(user_id);
     }
     return leavers.filter(({ user }) => gone.has(user.id));
   }
