@@ -23,11 +23,12 @@ def provide(draft: Draft, person: Found) -> None:
     """Gives the person an account, unless one exists or may exist."""
     # If `create` declines again, this decision is dropped, and the warning stays.
     end_declined_warning(draft, person.user.id)
+    known = find_account(draft, person.user)
+    is_followed = draft.features.members and draft.customer.connected and person.user.active
+    if is_followed and known and not known.user_id:
+        follow(draft, person, Evidence.STATE)  # The user's last event may have come in a pause.
     if not is_due_an_account(draft.customer, person):
         return
-    known = find_account(draft, person.user)
-    if known and not known.user_id and draft.features.members:
-        follow(draft, person, Evidence.STATE)  # The user's last event may have come in a pause.
     if not known:
         if not _may_have_account(draft, person.user):
             account = draft.create()

@@ -23,10 +23,11 @@ export function isDueAnAccount(customer: Customer, person: Found): boolean {
 export function provide(draft: Draft, person: Found): void {
   // If `create` declines again, this decision is dropped, and the warning stays.
   endDeclinedWarning(draft, person.user.id);
-  if (!isDueAnAccount(draft.customer, person)) return;
   const known = findAccount(draft, person.user);
   // The user's last event may have come in a pause.
-  if (known && !known.user_id && draft.features.members) follow(draft, person, 'state');
+  const isFollowed = draft.features.members && draft.customer.connected && person.user.active;
+  if (isFollowed && known && !known.user_id) follow(draft, person, 'state');
+  if (!isDueAnAccount(draft.customer, person)) return;
   if (!known) {
     if (mayHaveAccount(draft, person.user)) return;
     const account = draft.create();

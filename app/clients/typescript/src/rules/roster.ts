@@ -68,6 +68,7 @@ export function spare(draft: Draft, step: Listed): void {
   if (!account || ownPerson(account, step)?.user.externalId) return;
   setUserId(account, null);
   account.stamp = 0;
+  account.roles = null;
   if (hasMoved(account, step.email)) account.former_ids = [];
 }
 
