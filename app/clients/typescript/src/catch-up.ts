@@ -76,7 +76,10 @@ async function findPending<C>(store: Store<C>, options: Options<C>): Promise<str
   if (keepsCopy(options)) kinds.push('postponed', 'stale', 'closing', 'unprovided');
   if (options.provision) kinds.push('declined');
   const pending = await pendingBacklogs(store, kinds);
-  const { requested, done } = surveyOf(await store.customer());
+  const customer = await store.customer();
+  // A pause of `Members` removes no member, so failed callbacks wait for `connect`.
+  if (options.listMembers && !customer.connected) return pending;
+  const { requested, done } = surveyOf(customer);
   return requested > done ? [...pending, 'survey'] : pending;
 }
 

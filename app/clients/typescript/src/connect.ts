@@ -85,10 +85,22 @@ export async function connect<C>(
   // The customer may have gone live meanwhile. Under the lock, no webhook overtakes this answer.
   await engine.write(customer, async (writer) => {
     const { live, warnings } = await engine.api.request<Directory>('GET', pathOf(customer));
+    if (live && (await awaitsGoingLive(engine, writer.customer))) return;
     await writer.take({ do: 'settle', live, warnings });
   });
   if (keepsCopy(engine.options)) await catchUp(engine, customer);
   return leftOut;
+}
+
+/** Ahead of that webhook, `Members` would create logins for the wrong keys of a rehearsal. */
+async function awaitsGoingLive<C>(
+  { api, options }: Engine<C>,
+  customer: Customer,
+): Promise<boolean> {
+  if (!options.listMembers || customer.live) return false;
+  const path = `${pathOf(customer.name)}/events?type=directory.live&order=desc&limit=1`;
+  const { events } = await api.request<{ events: { sequence: number }[] }>('GET', path);
+  return events.some(({ sequence }) => sequence > customer.sequence);
 }
 
 /** Stores the connection, and returns the customer's accounts. */

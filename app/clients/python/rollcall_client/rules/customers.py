@@ -69,6 +69,9 @@ def _forget_keys(draft: Draft) -> None:
     for account in draft.accounts:
         account.entered_key = None
         account.user_key = None
+        # An owner whom `changed` would not remove gets a new start with the new provider.
+        if account.keep and not account.open:
+            account.owed = False
 
 
 def settle(draft: Draft, status: Status) -> None:

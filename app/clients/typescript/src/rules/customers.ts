@@ -65,6 +65,8 @@ function forgetKeys({ customer, accounts }: Draft): void {
   for (const account of accounts) {
     account.entered_key = null;
     account.user_key = null;
+    // An owner whom `changed` would not remove gets a new start with the new provider.
+    if (account.keep && !account.open) delete account.owed;
   }
 }
 

@@ -4,6 +4,7 @@ import {
   awaitsUser,
   enteredWithAnotherKey,
   invitationFor,
+  setUserId,
   update,
   type Evidence,
 } from './binding.js';
@@ -15,7 +16,7 @@ import { rememberDeletedUser, watchGuests } from './guests.js';
 import { noteSecondLogins } from './logins.js';
 import { erase } from './members.js';
 import { hasSubject } from './issuers.js';
-import type { Found, Message, User, UserEvent } from './messages.js';
+import type { Answer, Found, Message, User, UserEvent } from './messages.js';
 import type { Account, Customer } from './records.js';
 import { currentAccountOf, replaceRemoved, successorOf } from './removal.js';
 import type { Parameter } from './steps.js';
@@ -136,6 +137,7 @@ export function follow(draft: Draft, person: Found, evidence: Evidence): void {
   if (!account) return;
 
   if (sequence >= Math.max(account.stamp, draft.boundTo(user)?.stamp ?? 0)) {
+    if (spareIfKept(account, person)) return;
     attach(draft, account, user);
     update(draft, account, { ...person, user }, evidence);
     if (isInvitedAgain(draft, account, user)) {
@@ -152,8 +154,20 @@ export function follow(draft: Draft, person: Found, evidence: Evidence): void {
 export function leave(draft: Draft, person: Found): void {
   const account = draft.boundTo(person.user);
   if (!account?.open || person.sequence <= Math.max(account.stamp, draft.customer.sequence)) return;
+  if (spareIfKept(account, person)) return;
   const user = withPresentKey(draft.customer, person.user, person.sequence);
   update(draft, account, { ...person, user }, 'state');
+}
+
+/** Going live may follow a release of keys before any comparison has spared an owner. */
+function spareIfKept(account: Account, { user, sequence }: Found): boolean {
+  const isUnassigned = user.userName && !user.externalId && !user.active;
+  if (!isUnassigned || !account.keep || !account.open) return false;
+  setUserId(account, null);
+  account.user_key = null;
+  account.roles = null;
+  account.stamp = sequence;
+  return true;
 }
 
 /** A former provider's key may be another person's key at the present provider. */
@@ -216,7 +230,7 @@ export function offer(draft: Draft, account: Account, by: Parameter, value: stri
   // The application may have closed, erased or exempted the account since `connect` began.
   if (!needsUser(draft.customer, account)) return account;
   if (!answer.user) {
-    if (by === 'id') closeIfDeleted(draft, account);
+    if (by === 'id') closeIfDeleted(draft, account, answer.sequence);
     return account;
   }
 
@@ -229,22 +243,34 @@ export function offer(draft: Draft, account: Account, by: Parameter, value: stri
   return account;
 }
 
-/** With `Members`, a user that going live has deactivated would remove a member who was kept. */
+/**
+ * An id leads to the account's former or new user, but a name may lead to a leaver. `Members` takes
+ * no deactivated user without a key, which would remove a member who was kept.
+ */
 function mayBeItsOwn({ features }: Draft, { externalId, active }: User, by: Parameter): boolean {
   if (features.members) return externalId ? by === 'id' : Boolean(active);
   return !externalId && (by === 'id' || Boolean(active));
 }
 
 /** `Members` sees no sign-in that it could refuse, so a member whose user is gone must close. */
-function closeIfDeleted(draft: Draft, account: Account): void {
-  if (!draft.features.members || !account.user_key) return;
-  const answer = draft.ask('externalId', account.user_key);
+function closeIfDeleted(draft: Draft, account: Account, sequence = 0): void {
+  if (!draft.features.members || !wasFollowed(draft.customer, account)) return;
+  // The person may be back as a new user. A key that was a name is not stored.
+  let answer: Answer = { reason: 'no_user' };
+  if (account.user_key) answer = draft.ask('externalId', account.user_key);
+  else if (account.email) answer = draft.ask('userName', account.email);
   if (answer.user) {
     follow(draft, answer, 'state');
   } else if (answer.reason === 'no_user') {
     draft.close(account);
     account.leaver = 'left';
+    account.stamp = Math.max(account.stamp, sequence);
   }
+}
+
+/** Returns true if an unlinked account has followed a user of the present provider. */
+export function wasFollowed(customer: Customer, account: Account): boolean {
+  return Boolean(account.user_key) || account.stamp > customer.released;
 }
 
 /** A user whom a whole sync has not mentioned was deleted while events were lost. */

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { addSecondLogins, awaitsUser, hasNameOf } from './binding.js';
 import type { Draft } from './draft.js';
-import { fold } from './identity.js';
+import { fold, sameAddress } from './identity.js';
 import type { User } from './messages.js';
 import type { Account } from './records.js';
 import type { Listed } from './steps.js';
@@ -62,11 +62,17 @@ export function closeSecondLogins(draft: Draft, before: Account[]): void {
     const isLeaving = own.leaver && (old.open || own.stamp === draft.customer.sequence);
     if (!isLeaving || !own.second_logins) continue;
     for (const login of own.second_logins.flatMap((id) => draft.withId(id) ?? [])) {
-      const isOwn = [undefined, own.user_id, ...own.former_ids].includes(login.user_name_of);
+      const isOwn = belongsTo(draft, login, own);
       if (isOwn && isKnownOnlyByEmail(login) && !login.keep) closeSecondLogin(draft, login);
     }
     delete own.second_logins;
   }
+}
+
+/** Release 0.9.0 noted only a userName, so without a note the members' emails decide. */
+function belongsTo({ accounts }: Draft, login: Account, own: Account): boolean {
+  if (login.user_name_of) return [own.user_id, ...own.former_ids].includes(login.user_name_of);
+  return !accounts.some((one) => one.open && one.user_id && sameAddress(one.email, login.email));
 }
 
 /** No erasure would find this account, so it keeps neither name nor email. */

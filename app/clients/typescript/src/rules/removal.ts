@@ -1,12 +1,6 @@
 // The application may remove a member whom the provider still assigns. The record stays and follows
 // its user, so that a restore of Rollcall admits no removed leaver, and an erasure finds the user.
-import {
-  attach,
-  enteredWithAnotherKey,
-  forgetIdentity,
-  invitationFor,
-  wasUnlinked,
-} from './binding.js';
+import { attach, enteredWithAnotherKey, forgetIdentity, invitationFor } from './binding.js';
 import type { Draft } from './draft.js';
 import { stopWatching } from './guests.js';
 import { hasSubject, withoutMark } from './issuers.js';
@@ -19,7 +13,8 @@ export function remove(draft: Draft, account: Account, withholds = true): Accoun
   account.removed = true;
   account.previous_id = account.id;
   // Without this, the user's next event would bring the member back.
-  const hasUser = account.user_id || wasUnlinked(draft, account);
+  const isPaused = draft.features.members && account.former_ids.length > 0 && account.stamp;
+  const hasUser = account.user_id || isPaused;
   if (withholds && account.open && hasUser) account.withheld = true;
   account.name = null;
   account.email = null;

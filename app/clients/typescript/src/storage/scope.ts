@@ -4,7 +4,7 @@ import { isOutdated } from '../rules/events.js';
 import { fold, identify, sameAddress } from '../rules/identity.js';
 import { secondLoginsOf } from '../rules/logins.js';
 import type { User } from '../rules/messages.js';
-import type { Match, Store } from './store.js';
+import { inOrder, type Match, type Store } from './store.js';
 
 export async function loadScope<C>(
   store: Store<C>,
@@ -12,9 +12,12 @@ export async function loadScope<C>(
   step: Step,
 ): Promise<Account[]> {
   const accounts = await loadNamed(store, customer, step);
-  const missing = secondLoginsOf(accounts);
-  for (const { id } of accounts) missing.delete(id);
-  return [...accounts, ...(await store.accounts([...missing].map((id) => ['id', id])))];
+  const ids = [...secondLoginsOf(accounts)];
+  if (ids.length === 0) return accounts;
+  const logins = await store.accounts(ids.map((id) => ['id', id]));
+  const unnoted = logins.filter((login) => !login.user_name_of);
+  const holders = await store.accounts(unnoted.map(({ email }) => ['address', fold(email)]));
+  return inOrder([...accounts, ...logins, ...holders]);
 }
 
 async function loadNamed<C>(store: Store<C>, customer: Customer, step: Step): Promise<Account[]> {

@@ -1,0 +1,94 @@
+#!/usr/bin/python3 -B
+# test: database/members_resume_in_python needs=clients python
+# test: database/members_resume_in_typescript needs=clients typescript
+"""`connect` and pauses while other work is unfinished: late webhooks, or an owed `changed`."""
+from company import Company, Gateway, run, sql
+from rig import failing
+from scim import same
+
+
+def an_owed_removal_rests_in_a_pause_and_ends_with_a_release(app, company):
+    login = company.invite("ann", "owner")
+    [ann] = company.begin("ann")
+    company.deactivate(ann)
+    with failing("changed"):
+        app.receive(company)
+    assert app.call("failures")
+    company.call("disconnect")
+    same(company.run_timer(), ["ann"])
+    company.release_keys()
+    company.begin("ann")
+    same([company.run_timer(), company.login("ann")], [["ann"], login])
+    company.assert_clean()
+
+
+def going_live_after_a_release_keeps_the_owner_although_webhooks_are_late(app, _):
+    for first in Company.run_timer, Company.deliver:
+        company = Company(app)
+        login = company.invite("ann", "owner")
+        company.begin("ann", "bob")
+        company.release_keys()
+        company.connect()
+        company.assign("bob")
+        company.go_live()
+        same([first(company), company.deliver(), company.run_timer()], [["ann", "bob"]] * 3)
+        company.reports(unmanaged=[login], failing=[])
+
+
+def members_who_were_invited_in_the_pause_count_for_the_refusal(app, company):
+    _, *users = company.begin("ann", "outsider1", "outsider2")
+    company.call("disconnect")
+    for number, user in enumerate(users, 1):
+        company.deactivate(user)
+        company.invite(f"outsider{number}")
+    company.deliver()
+    assert "2 of its 3" in app.fails("connect", company.name, provider="okta").message
+
+
+def a_person_who_was_deleted_in_the_pause_stays_out_although_the_webhook_is_late(app, company):
+    ann, *_ = company.begin("ann", "bob", "kim")
+    company.call("disconnect")
+    company.delete(ann)
+    company.connect()
+    same(list(company.members()), ["bob", "kim"])
+
+
+def a_new_link_does_not_go_live_ahead_of_the_webhooks(app, company):
+    company.connect()
+    wrong = company.assign("ann", externalId="wrong")
+    company.deliver()
+    company.delete(wrong)
+    company.assign("ann")
+    company.go_live()
+    company.connect()
+    same([company.members(), company.deliver()], [{}, ["ann"]])
+
+
+def a_pause_loses_nothing_if_the_keys_are_names(app, company):
+    company.connect()
+    bob, *_ = [company.assign(one, externalId=one) for one in ("bob", "ann", "kim", "lee")]
+    company.go_live_with()
+    company.call("disconnect")
+    company.delete(bob)
+    company.expel("ann")
+    company.deliver()
+    company.connect()
+    same([company.run_timer(), company.waiting()], [["kim", "lee"], [["ann", None, True]]])
+
+
+def a_repeated_takeover_still_requests_its_sync(app, company):
+    company.connect()
+    company.assign("ann")
+    company.deliver()
+    company.call("forget")
+    broken = Gateway(before=lambda path: path == "/webhooks" and 500)
+    broken.app.fails("connect", company.name, provider="okta")
+    company.assign("bob")
+    company.deliver()
+    same(len(sql("SELECT id FROM rollcall_items WHERE kind = 'user'")), 1)
+    gateway = Gateway()
+    gateway.app.call("connect", company.name, provider="okta")
+    assert "/webhooks" in gateway.paths
+
+
+run(globals())
