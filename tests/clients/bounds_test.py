@@ -3,7 +3,7 @@
 # test: database/work_is_bounded_in_typescript needs=clients typescript
 """A large customer delays no leaver, and makes no webhook or idle `catch_up` larger."""
 from postgres import query
-from rig import (OKTA, PROVISIONING, Application, Customer, calls, claims, creating, failing,
+from rig import (OKTA, PROVISIONING, Application, Customer, after, calls, claims, creating, failing,
                  is_blocked, run, sessions, signed)
 from scim import events, request, same
 from staff import Staff
@@ -77,6 +77,31 @@ def without_provision_one_webhook_ends_all_sessions(app, customer):
     staff.app = Application()
     staff.send(("directory.deleted", {}))
     same(sessions(), [])
+
+
+def _without_tickets():
+    return Application(records=True, **PROVISIONING | {"tickets": False})
+
+
+def without_tickets_one_webhook_ends_all_sessions(app, _):
+    for close in lambda: staff.send(("directory.deleted", {})), lambda: staff.sync([]):
+        staff = _signed_in(app, Customer(app))
+        staff.app = _without_tickets()
+        close()
+        same([len(sessions()), _called()], [0, 150])
+
+
+def without_tickets_any_catch_up_ends_the_sessions_that_a_slow_webhook_left(app, customer):
+    """An application may catch up only with its present customers."""
+    other = Customer(app)
+    staff = _signed_in(app, customer)
+    staff.app = _without_tickets()
+    query("CREATE SEQUENCE endings")
+    with after("end_sessions", "PERFORM pg_sleep(10.1) WHERE nextval('endings') = 1"):
+        staff.send(("directory.deleted", {}))
+    assert sessions()
+    _without_tickets().call("catch_up", other.name)
+    same([len(sessions()), _called()], [0, 150])
 
 
 def a_postponed_ending_spares_a_later_session(app, customer):
