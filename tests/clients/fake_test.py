@@ -39,6 +39,7 @@ def _body(body: Any, warnings: list[int]) -> Any:
         return [_body(one, warnings) for one in body]
     return {name: body[name] for name in MEMBERS if name in body} | {
         "sequence": _sequence(body.get("sequence", -1), warnings),
+        "users": _body(body.get("users", []), warnings) if "more" in body else [],
         "Resources": _body(body.get("Resources", []), warnings),
         "events": [_event(event, warnings) for event in body.get("events", [])]}
 

@@ -78,11 +78,11 @@ class Application:
         client = library.AsyncRollcall if self.is_async else library.Rollcall
         self.rollcall = client(**usual | options)
 
-    def members(self, list_members: Callable) -> Any:
+    def members(self, list_members: Callable, url: str = f"http://127.0.0.1:{FRONT}") -> Any:
         client = library.AsyncMembers if self.is_async else library.Members
         callbacks = {name: self.callback(partial(self._record, name))
                      for name in ("create", "changed")}
-        return client(f"http://127.0.0.1:{FRONT}", TOKEN, secret=SECRET, timeout=PATIENCE_S,
+        return client(url, TOKEN, secret=SECRET, timeout=PATIENCE_S,
                       list=self.callback(list_members), **callbacks,
                       failed=lambda error, _: self.failures.append(type(error).__name__))
 

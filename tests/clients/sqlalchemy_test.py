@@ -90,6 +90,26 @@ def members_commit_by_themselves(app: Application, customer: Customer) -> None:
     same(app.failures, ["IntegrityError"])
 
 
+def members_find_a_leaver_without_a_webhook(app: Application, customer: Customer) -> None:
+    """Each request to Rollcall is answered only once the event loop, if any, has had a turn."""
+    def await_loop(path: str) -> None:
+        if IS_ASYNC:
+            asyncio.run_coroutine_threadsafe(asyncio.sleep(0), loop).result(PATIENCE_S)
+
+    query = text("SELECT DISTINCT person AS id FROM calls WHERE callback = 'changed'")
+    members = app.members(lambda db, *_: db.execute(query).all(), relay(await_loop))
+    customer.go_live()
+    ann = customer.assign("ann")
+    body, headers = customer.webhook()
+    wait(members.receive(app.db, body.encode(), headers))
+    customer.deactivate(ann)
+    status = wait(members.status(app.db, customer.name))
+    same([status.failing, status.checked], [["ann"], True])
+    wait(members.catch_up(app.db, customer.name))
+    same(wait(members.rollcall.get(app.db, customer.name, "ann")).open, False)
+    same(app.failures, [])
+
+
 def an_engine_is_refused(app: Application, customer: Customer) -> None:
     with raises(TypeError, r"`db` must be .*Session.*, not \w*Engine"):
         wait(app.rollcall.get(app.engine, customer.name, "ann"))

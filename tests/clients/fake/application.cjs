@@ -66,7 +66,7 @@ test('a password finds its user before the webhook', async () => {
     assert.equal((await rollcall.check('acme', 'invited')).user_id, bob.id);
 });
 
-test('members come and go', async () => {
+async function startMembers() {
     const fake = new FakeServer();
     const emails = new Set(['forgotten@acme.example']);
     const members = new Members({
@@ -81,11 +81,40 @@ test('members come and go', async () => {
     const ann = fake.customer('acme').join({ email: 'ann@acme.example' });
     fake.customer('acme').goLive();
     await fake.deliver(members.receive);
+    return { fake, members, emails, ann };
+}
+
+test('members come and go', async () => {
+    const { fake, members, emails, ann } = await startMembers();
     assert.deepEqual([...emails], ['ann@acme.example']);
     ann.leave();
     await fake.deliver(members.receive);
     assert.equal(emails.size, 0);
     assert.ok(await members.forget('acme'));
+});
+
+test('status and the timer need no webhook', async () => {
+    const { fake, members, emails, ann } = await startMembers();
+    ann.change({ email: 'anna@acme.example' });
+    fake.customer('acme').join({ email: 'bob@acme.example' });
+    const { checked, failing, differing, pending } = await members.status('acme');
+    assert.deepEqual([checked, ...failing], [true]);
+    assert.deepEqual({ ...differing }, { 'ann@acme.example': 'anna@acme.example' });
+    assert.deepEqual([...pending].map(one => one.email), ['bob@acme.example']);
+    ann.leave();
+    assert.deepEqual([...(await members.status('acme')).failing], ['ann@acme.example']);
+    await members.catchUp();
+    assert.equal(emails.size, 0);
+    fake.down = true;
+    assert.equal((await members.status('acme')).checked, false);
+});
+
+test('connecting again empties no customer', async () => {
+    const { members, emails, ann } = await startMembers();
+    await members.disconnect('acme');
+    ann.leave();
+    await assert.rejects(members.connect('acme', { provider: 'okta' }), /release-keys acme --revoke-tokens/);
+    assert.deepEqual([...emails], ['ann@acme.example']);
 });
 
 test('the fake explains what it cannot do', async () => {

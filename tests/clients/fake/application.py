@@ -60,7 +60,7 @@ class Application(unittest.TestCase):
         bob = self.acme.join(email="bob@acme.example")
         self.assertEqual(self.rollcall.check(self.db, "acme", "invited").user_id, bob.id)
 
-    def test_members_come_and_go(self) -> None:
+    def start_members(self) -> tuple:
         fake = FakeServer()
         db = sqlite3.connect(":memory:", isolation_level=None)
         emails = {"forgotten@acme.example"}
@@ -73,11 +73,38 @@ class Application(unittest.TestCase):
         ann = fake.customer("acme").join(email="ann@acme.example")
         fake.customer("acme").go_live()
         fake.deliver(partial(members.receive, db))
+        return fake, db, members, emails, ann
+
+    def test_members_come_and_go(self) -> None:
+        fake, db, members, emails, ann = self.start_members()
         self.assertEqual(emails, {"ann@acme.example"})
         ann.leave()
         fake.deliver(partial(members.receive, db))
         self.assertEqual(emails, set())
         self.assertTrue(members.forget(db, "acme"))
+
+    def test_status_and_the_timer_need_no_webhook(self) -> None:
+        fake, db, members, emails, ann = self.start_members()
+        ann.change(email="anna@acme.example")
+        fake.customer("acme").join(email="bob@acme.example")
+        status = members.status(db, "acme")
+        self.assertEqual([status.checked, status.failing], [True, []])
+        self.assertEqual(status.differing, {"ann@acme.example": "anna@acme.example"})
+        self.assertEqual([one.email for one in status.pending], ["bob@acme.example"])
+        ann.leave()
+        self.assertEqual(members.status(db, "acme").failing, ["ann@acme.example"])
+        members.catch_up(db)
+        self.assertEqual(emails, set())
+        fake.down = True
+        self.assertFalse(members.status(db, "acme").checked)
+
+    def test_connecting_again_empties_no_customer(self) -> None:
+        _, db, members, emails, ann = self.start_members()
+        members.disconnect(db, "acme")
+        ann.leave()
+        with self.assertRaisesRegex(Exception, "release-keys acme --revoke-tokens"):
+            members.connect(db, "acme", provider="okta")
+        self.assertEqual(emails, {"ann@acme.example"})
 
     def test_the_fake_explains_what_it_cannot_do(self) -> None:
         self.assertRegex(self.rollcall.link("acme"), "^https://rollcall.invalid/")

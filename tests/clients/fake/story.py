@@ -60,6 +60,7 @@ class Story:
                 request("PATCH", self.root, {"live": True})
                 self.record(None, "go_live")
             self.ask("GET", self.root)
+            self.ask("GET", f"{self.root}/access-list")
 
     def ask(self, method: str, path: str, body: Object | None = None) -> None:
         answer = request(method, path, body, self.application)
