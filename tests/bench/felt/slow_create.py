@@ -18,7 +18,6 @@ from members_stack import MembersStack, Side, in_shell, prepare
 from stack import CUSTOMER
 
 FIRST_TIMER_S = 30
-TIMER_S = 60
 LEAVERS_MAX = 100
 POLL_S = 0.1
 INVITE = """
@@ -65,7 +64,7 @@ class GoingLive:
         began = time.monotonic()
         while True:
             now_s = time.monotonic() - began
-            if now_s >= FIRST_TIMER_S + TIMER_S * len(self.timers):
+            if now_s >= FIRST_TIMER_S + self.options.timer * len(self.timers):
                 self.timers.append(self._start_timer())
             count = len(self.leavers)
             if self.missing and count < LEAVERS_MAX and now_s >= count * self.options.every:
@@ -114,6 +113,7 @@ def main() -> None:
     parser.add_argument("--people", type=int, default=300, help="joiners; default: %(default)s")
     parser.add_argument("--create", type=float, default=0.4, help="seconds; default: %(default)s")
     parser.add_argument("--every", type=float, default=5, help="seconds between two leavers")
+    parser.add_argument("--timer", type=float, default=60, help="seconds between two timers")
     parser.add_argument("--limit", type=float, default=400, help="seconds until the run gives up")
     parser.add_argument("--live-first", action="store_true", help="assign after going live")
     parser.add_argument("--released", action="store_true", help="use the last release's library")
