@@ -1,11 +1,55 @@
 """Runs the guide's members.py. express_host.js is the same in JavaScript."""
 import logging
 from dataclasses import asdict
-from typing import Any
+from functools import partial
+from queue import SimpleQueue
+from threading import Semaphore, Thread, current_thread
+from typing import Any, Callable
+from unittest.mock import patch
 
 import django
 from django.conf import settings
 from django.db import connection
+from rollcall_client import ApiError, HttpTransport, Members
+
+
+class SlowTimer(HttpTransport):
+    """A timer that stops before it gets each answer of Rollcall, until the story advances it."""
+
+    def __init__(self, catch_up: Callable[[], None]) -> None:
+        super().__init__()
+        self.catch_up = catch_up
+        self.thread: Thread | None = None
+        self.stops, self.proceed = SimpleQueue(), Semaphore(0)
+
+    def send(self, *request: Any) -> Any:
+        response = super().send(*request)
+        if current_thread() is self.thread:
+            self.stops.put(True)
+            self.proceed.acquire()
+        return response
+
+    def advance(self) -> bool:
+        """Starts or continues the timer. Returns False once it has ended."""
+        if self.thread:
+            self.proceed.release()
+        else:
+            self.thread = Thread(target=self._run, daemon=True)
+            self.thread.start()
+        return self.stops.get()
+
+    def finish(self) -> None:
+        while self.thread:
+            self.advance()
+
+    def _run(self) -> None:
+        try:
+            self.catch_up()
+        except Exception:
+            logging.getLogger("rollcall_client").exception("The timer has raised an error.")
+        connection.close()
+        self.thread = None
+        self.stops.put(False)
 
 
 class DjangoHost(logging.Handler):
@@ -16,7 +60,9 @@ class DjangoHost(logging.Handler):
         django.setup()
         logging.getLogger("rollcall_client").addHandler(self)
         module = {"__package__": __package__}
-        exec(source, module)
+        self.timer = SlowTimer(lambda: self.members.catch_up(connection))
+        with patch("rollcall_client.Members", partial(Members, transport=self.timer)):
+            exec(source, module)
         self.members = module["members"]
         self.errors: list[str] = []
 
@@ -29,6 +75,12 @@ class DjangoHost(logging.Handler):
         match command:
             case "connect", org, options:
                 value = self.members.connect(connection, org, **options)
+            case "try_connect", org, options:
+                value = self._try_connect(org, options)
+            case ["advance_timer"]:
+                value = self.timer.advance()
+            case ["finish_timer"]:
+                value = self.timer.finish()
             case "receive", body, headers:
                 value = self.members.receive(connection, body.encode(), headers)
             case "status", org:
@@ -36,3 +88,11 @@ class DjangoHost(logging.Handler):
             case name, *parameters:
                 value = getattr(self.members, name)(connection, *parameters)
         return value, self.errors
+
+    def _try_connect(self, org: str, options: dict) -> str | None:
+        """Returns the message of a refusal."""
+        try:
+            self.members.connect(connection, org, **options)
+        except (ApiError, ValueError) as error:
+            return str(error)
+        return None

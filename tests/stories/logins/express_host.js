@@ -1,22 +1,62 @@
 // Runs the guide's members.js, whose text is the argument. django_host.py is the same in Python.
 // A line of the input has a number and a command. Its answer has the value and the logged errors.
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { createInterface } from 'node:readline';
 import { format } from 'node:util';
 import { plainFetch } from '../thrift.js';
 
 const errors = [];
 console.error = (...parts) => errors.push(format(...parts));
-globalThis.fetch = plainFetch;
 
+// A slow timer stops before it gets each answer of Rollcall, until the story advances it.
+const slowTimer = new AsyncLocalStorage();
+let reportStop = null;
+let proceed = null;
+
+globalThis.fetch = async (...request) => {
+    const response = await plainFetch(...request);
+    if (slowTimer.getStore()) {
+        await new Promise(resolve => {
+            proceed = resolve;
+            reportStop(true);
+        });
+    }
+    return response;
+};
+
+async function runTimer() {
+    await members.catchUp().catch(console.error);
+    proceed = null;
+    reportStop(false);
+}
+
+/** Starts or continues the slow timer. Resolves to false once it has ended. */
+function advanceTimer() {
+    return new Promise(resolve => {
+        reportStop = resolve;
+        if (proceed) proceed();
+        else slowTimer.run(true, runTimer);
+    });
+}
+
+async function finishTimer() {
+    while (proceed) await advanceTimer();
+}
+
+const copy = process.env.LIBRARIES;
+const library = copy ? `${copy}/typescript/dist` : '../../../deploy/examples/app/dist/rollcall-client';
 const locate = path => JSON.stringify(new URL(path, import.meta.url));
 const source = process.argv[2]
-    .replace("'rollcall-client'", locate('../../../deploy/examples/app/dist/rollcall-client/index.js'))
+    .replace("'rollcall-client'", locate(`${library}/index.js`))
     .replace("'./db.js'", locate('db.js'));
 const { members } = await import(`data:text/javascript,${encodeURIComponent(source)}`);
 
 const commands = {
     migrate: () => members.migrate(),
     connect: (org, options) => members.connect(org, options),
+    try_connect: (org, options) => members.connect(org, options).then(() => null, String),
+    advance_timer: advanceTimer,
+    finish_timer: finishTimer,
     receive: members.receive,
     catch_up: members.catchUp,
     status: org => members.status(org),

@@ -1,36 +1,23 @@
-"""The plot: two customers of one application connect, go live, and disconnect."""
-import itertools
-import traceback
+"""The plain stories: two customers of one application connect, go live, and disconnect."""
 from collections import Counter
-from random import Random
 
 from world import World
 
-from .application import Application, Tables
+from .application import Application
 from .customer import Customer
 from .model import Employee
+from .plot import Plot
 
 STEPS = 45
 STEPS_PER_TIMER = 15
 
 
-class Story:
+class Story(Plot):
     def __init__(self, world: World, app: Application, seed: int, counts: Counter) -> None:
-        self.world, self.app, self.seed, self.counts = world, app, seed, counts
-        self.rng, self.numbers = Random(seed), itertools.count(1)
-        self.log: list[str] = []
+        super().__init__(world, app, seed, counts)
         self.customers = [Customer(self, letter, self.rng.random() < .8) for letter in "ab"]
+        self.orgs = [customer.org for customer in self.customers]
         self.read_tables()
-
-    def tell(self) -> None:
-        try:
-            self._take_steps()
-        except Exception:
-            print("\n    ".join([f"[FAIL] story {self.seed}", *self.log, traceback.format_exc()]))
-            self.counts["failed"] += 1
-        for customer in self.customers:
-            self.app("forget", customer.org)
-        self.app.clear()
 
     def _take_steps(self) -> None:
         for customer in self.customers:
@@ -76,13 +63,6 @@ class Story:
         self.observe(compared)
         for customer in compared:
             customer.model.audit(self.app("status", customer.org))
-
-    def _log_changes(self, before: Tables, after: Tables) -> None:
-        for login, email in sorted(after.emails.items() - before.emails.items()):
-            self.log.append(f"     {login} has {email}")
-        for org, login in sorted(before.roles | after.roles):
-            if (role := after.roles.get((org, login))) != before.roles.get((org, login)):
-                self.log.append(f"     {login} is {role or 'out'} at {org[-1]}")
 
 
 class ConsultantStory(Story):
