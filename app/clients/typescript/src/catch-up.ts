@@ -19,7 +19,10 @@ import { surveyOf } from './survey.js';
 import type { Writer } from './writer.js';
 
 const REPEATED_PER_TRANSACTION = 100;
-/** After a long transaction comes a pause, in which a waiting webhook gets the lock. */
+/**
+ * After a long transaction comes a pause, in which a waiting webhook gets the lock. A call that had
+ * to wait pauses longer, or overlapping calls would pass the lock among themselves.
+ */
 const LONG_TRANSACTION_MS = 1000;
 const PAUSE_MS = 150;
 
@@ -91,13 +94,15 @@ async function inPortions<C>(
 ): Promise<void> {
   for (;;) {
     const began = performance.now();
+    let waitedMs = 0;
     const portion = async (writer: Writer<C>): Promise<boolean> => {
+      waitedMs = performance.now() - began;
       if (!writer.copy) return true;
       writer.copy.allowance.began = began; // So overlapping calls share the time.
       return work(writer, writer.copy);
     };
     if (await engine.write(customer, portion, 'catch_up')) return;
-    if (performance.now() - began > LONG_TRANSACTION_MS) await sleep(PAUSE_MS);
+    if (performance.now() - began > LONG_TRANSACTION_MS) await sleep(PAUSE_MS + waitedMs);
   }
 }
 
