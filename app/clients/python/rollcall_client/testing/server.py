@@ -10,7 +10,7 @@ from collections.abc import Awaitable, Callable, Iterator, Mapping
 from typing import TypedDict
 from urllib.parse import urlsplit
 
-from ..api import Json
+from ..api import CustomerId, Json, name_of
 from ..transport import Response, Transport
 from .customer import FakeCustomer
 from .directory import Directory
@@ -57,13 +57,14 @@ class FakeServer:
             transport=self,
         )
 
-    def customer(self, name: str, *, issuer: str = ISSUER) -> FakeCustomer:
+    def customer(self, name: CustomerId, *, issuer: str = ISSUER) -> FakeCustomer:
         """Returns a customer that the application has connected.
 
         Args:
             name: The name of the customer's directory.
             issuer: The `iss` of its people's claims, if `connect` got another than `sign_in`.
         """
+        name = name_of(name)
         if name not in self._directories:
             raise ValueError(
                 f"The fake has no customer {name}. Call the library's `connect` first."

@@ -1,0 +1,86 @@
+"""Shows the tables to `flush`, `dumpdata` and `loaddata`. Applications call `Members` instead."""
+# mypy: disable-error-code="import, misc"
+from typing import Any
+
+from django.db import models
+
+_Deleted = tuple[int, dict[str, int]]
+
+
+class _Rows(models.QuerySet):
+    def delete(self) -> _Deleted:
+        """If a signal has receivers, Django would delete by `pk`, and so at other customers too."""
+        self._for_write = True
+        count = self._raw_delete(self.db)
+        return count, {self.model._meta.label: count}
+
+
+class _CompositeRow(models.Model):
+    """A row whose key has several columns, which Django before 5.2 cannot declare.
+
+    One of them is declared as `pk`, and each write also filters by the others. So the tables need
+    no further column, and a fixture replaces exactly the rows whose keys it has.
+    """
+
+    key_columns: tuple[str, ...] = ()
+    customer = models.TextField()
+    objects = _Rows.as_manager()
+
+    class Meta:
+        abstract = True
+        default_permissions = ()
+
+    def delete(self, using: str | None = None, keep_parents: bool = False) -> _Deleted:
+        return self._find_in(_Rows(type(self), using=using)).delete()
+
+    def _do_update(self, base_qs: Any, *arguments: Any, **options: Any) -> Any:
+        """`loaddata` bypasses `save`, but both update the row through this method."""
+        return super()._do_update(self._find_in(base_qs), *arguments, **options)
+
+    def _find_in(self, rows: _Rows) -> _Rows:
+        found: _Rows = rows.filter(**{name: getattr(self, name) for name in self.key_columns})
+        return found
+
+
+# Django's shell imports every model by its name, so these names must not hide the application's.
+class RollcallCustomer(models.Model):
+    name = models.TextField(primary_key=True)
+    data = models.TextField()
+
+    class Meta:
+        db_table = "rollcall_customers"
+        default_permissions = ()
+
+
+class RollcallAccount(_CompositeRow):
+    key_columns = ("customer", "id")
+    id = models.TextField(primary_key=True)
+    user_id = models.TextField(null=True)
+    entered_key = models.TextField(null=True)
+    user_key = models.TextField(null=True)
+    subject = models.TextField(null=True)
+    address = models.TextField(null=True)
+    data = models.TextField()
+
+    class Meta(_CompositeRow.Meta):
+        db_table = "rollcall_accounts"
+
+
+class RollcallItem(_CompositeRow):
+    key_columns = ("customer", "kind", "id")
+    kind = models.TextField()
+    id = models.TextField(primary_key=True)
+    data = models.TextField()
+
+    class Meta(_CompositeRow.Meta):
+        db_table = "rollcall_items"
+
+
+class RollcallMembership(_CompositeRow):
+    key_columns = ("member_id", "customer", "group_id")
+    group_id = models.TextField()
+    member_id = models.TextField(primary_key=True)
+    stamp = models.BigIntegerField()
+
+    class Meta(_CompositeRow.Meta):
+        db_table = "rollcall_memberships"

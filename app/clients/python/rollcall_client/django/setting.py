@@ -1,0 +1,42 @@
+"""Reads and checks ROLLCALL_MEMBERS, the dotted path of the application's `Members` object."""
+# mypy: disable-error-code="import, misc"
+from django.conf import settings
+from django.core import checks
+from django.core.exceptions import ImproperlyConfigured
+from django.db import connections
+from django.utils.module_loading import import_string
+
+from ..members.members import Members
+from .tables import VENDORS
+
+_UNSET = 'Set ROLLCALL_MEMBERS to the path of your Members object, such as "shop.members.members".'
+
+
+def load_members() -> Members:
+    path = getattr(settings, "ROLLCALL_MEMBERS", None)
+    if not path:
+        raise ImproperlyConfigured(_UNSET)
+    try:
+        members = import_string(path)
+    except Exception as error:
+        raise ImproperlyConfigured(f"ROLLCALL_MEMBERS cannot import {path}: {error!r}") from error
+    if not isinstance(members, Members):
+        raise ImproperlyConfigured(f"ROLLCALL_MEMBERS names {path}, which is no Members object.")
+    return members
+
+
+def check_setting(**_: object) -> list[checks.CheckMessage]:
+    """Builds and tests run without Rollcall's variables, so a missing one is only a warning."""
+    if not getattr(settings, "ROLLCALL_MEMBERS", None):
+        return [checks.Warning(_UNSET, id="rollcall_client.W001")]
+    try:
+        missing = load_members()._missing_arguments
+    except ImproperlyConfigured as error:
+        return [checks.Error(str(error), id="rollcall_client.E001")]
+    if not any(db.vendor in VENDORS for db in connections.all()):
+        return [checks.Warning("Rollcall needs PostgreSQL or SQLite.", id="rollcall_client.W003")]
+    if missing:
+        message = f"{settings.ROLLCALL_MEMBERS} lacks these arguments: {', '.join(missing)}."
+        hint = "Set their environment variables wherever the application or its timer runs."
+        return [checks.Warning(message, hint=hint, id="rollcall_client.W002")]
+    return []

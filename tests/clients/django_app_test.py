@@ -1,0 +1,73 @@
+#!/usr/bin/python3 -B
+# test: clients/the_django_app_works_as_any_other nodes=0 needs=clients
+"""Runs the wheel's app in a project with the Django guide's code, including the guide's test.
+An argument names another interpreter, which has another Django."""
+import os
+import re
+import shutil
+import subprocess
+import sys
+from contextlib import chdir
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from harness import cases_of, passes, report
+from postgres import postgres
+
+ROOT = Path(__file__).resolve().parents[2]
+PYTHON = sys.argv[1] if sys.argv[1:] else sys.executable
+MODELS = """
+from django.contrib.auth.base_user import AbstractBaseUser
+from django.db import models
+class Invited(models.Model):
+    email = models.EmailField()
+"""
+
+
+def _write_project():
+    shutil.copytree(ROOT / "tests/clients/django_app", ".", dirs_exist_ok=True)
+    [wheel] = ROOT.glob("build/clients/*.whl")
+    shutil.unpack_archive(wheel, "site", "zip")
+    Path("shop").mkdir()
+    Path("shop/__init__.py").touch()
+    Path("shop/models.py").write_text(MODELS)
+    page = (ROOT / "docs/guides/django.md").read_text()
+    for name, code in re.findall(r"```python\n# (\S+)\n(.*?)```", page, re.S):
+        with open(name, "a") as file:
+            file.write(code)
+
+
+def _manage(*words, code=0, **variables):
+    """The command gets none of Rollcall's variables."""
+    variables |= {name: value for name, value in os.environ.items() if name.startswith("PG")}
+    variables |= {"ROOT": ROOT, "PYTHONPATH": "site", "DJANGO_SETTINGS_MODULE": "settings"}
+    done = subprocess.run([PYTHON, "-m", "django", *words], env=variables, text=True,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    if done.returncode != code:
+        print(done.stdout)
+    assert done.returncode == code
+    return done.stdout
+
+
+def the_tests_pass_on_sqlite():
+    assert "Ran 11 tests" in _manage("test")
+
+
+def the_tests_pass_on_postgresql():
+    with postgres():
+        assert "Ran 11 tests" in _manage("test", ENGINE="postgresql")
+
+
+def the_guides_test_passes_with_migrations_switched_off():
+    assert "Ran 1 test" in _manage("test", "shop", NO_MIGRATIONS="yes")
+
+
+def only_the_timer_fails_without_the_variables():
+    assert "lacks these arguments: url, token, secret." in _manage("check")
+    assert "0 static files" in _manage("collectstatic", "--no-input")
+    assert _manage("rollcall_catch_up", code=1) == "CommandError: Rollcall's URL is not set.\n"
+
+
+with TemporaryDirectory() as folder, chdir(folder):
+    _write_project()
+    report([passes(case, list) for case in cases_of(globals())])
