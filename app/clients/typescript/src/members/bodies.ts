@@ -5,7 +5,12 @@ import type { HeaderList } from '../webhook.js';
 const BODY_BYTES_MAX = 4 << 20;
 
 export type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
-export type NodeRequest = Chunks & { headers: HeaderList; readableEnded?: boolean; body?: unknown };
+export type NodeRequest = Chunks & {
+  headers: HeaderList;
+  readableEnded?: boolean;
+  body?: unknown;
+  rawBody?: unknown;
+};
 export type NodeResponse = {
   statusCode: number;
   setHeader?(name: string, value: string): unknown;
@@ -26,8 +31,15 @@ export async function readBody(body: Chunks): Promise<Uint8Array | null> {
 
 export async function readNodeBody(request: NodeRequest): Promise<Uint8Array | null> {
   if (Buffer.isBuffer(request.body)) return request.body;
+  // A host that parses every body, such as Firebase, keeps the signed bytes in `rawBody`.
+  const { rawBody } = request;
+  if (Buffer.isBuffer(rawBody)) return readBody([rawBody]);
+  if (typeof rawBody === 'string' && rawBody) return readBody([Buffer.from(rawBody)]);
   if (request.readableEnded) {
-    throw new TypeError('Put the webhook before any parser of bodies, such as `express.json()`.');
+    throw new TypeError(
+      'Put the webhook before any parser of bodies, such as `express.json()`, ' +
+        'or keep the bytes in `request.rawBody`.',
+    );
   }
   return readBody(request);
 }
