@@ -2,6 +2,7 @@
 import { createHmac } from 'node:crypto';
 import type { ApiOptions } from '../api.js';
 import type { SignIn } from '../connect.js';
+import type { Id } from '../options.js';
 import { FakeCustomer } from './customer.js';
 import type { Directory, Event } from './directory.js';
 import { respond, type Reply } from './routes.js';
@@ -40,8 +41,8 @@ export class FakeServer {
    * @param name The name of the customer's directory.
    * @param options.issuer The `iss` of its people's claims, if `connect` got another than `signIn`.
    */
-  customer(name: string, options: { issuer?: string } = {}): FakeCustomer {
-    const directory = this.#directories.get(name);
+  customer(name: Id, options: { issuer?: string } = {}): FakeCustomer {
+    const directory = this.#directories.get(String(name));
     if (!directory) {
       throw new Error(`The fake has no customer ${name}. Call the library's \`connect\` first.`);
     }
