@@ -1,0 +1,32 @@
+#!/usr/bin/python3 -B
+"""Installs the library with pip, from its wheel and from the last commit, and runs its app."""
+import os
+import subprocess
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+ROOT = Path(__file__).resolve().parents[3]
+[WHEEL] = ROOT.glob("build/clients/*.whl")
+SETTINGS = """
+from rollcall_client import Members
+SECRET_KEY = "test"
+DATABASES = {"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": "shop.db"}}
+INSTALLED_APPS = ["rollcall_client.django"]
+ROLLCALL_MEMBERS = "settings.members"
+from rollcall_client.testing import FakeServer
+members = Members(**FakeServer().options, list=print, create=print, changed=print)
+"""
+STEPS = """
+    /usr/bin/python3 -m venv --system-site-packages --without-pip venv
+    . venv/bin/activate
+    python -m pip install --quiet --no-index --no-build-isolation --no-cache-dir "$SOURCE"
+    python -m django migrate
+    python -m django rollcall_catch_up"""
+
+for source in WHEEL, f"git+file://{ROOT}#subdirectory=app/clients/python":
+    with TemporaryDirectory() as folder:
+        Path(folder, "settings.py").write_text(SETTINGS)
+        variables = {"SOURCE": source, "PYTHONPATH": "", "DJANGO_SETTINGS_MODULE": "settings"}
+        output = subprocess.check_output(["bash", "-ec", STEPS], cwd=folder, text=True,
+                                         env=os.environ | variables)
+        assert output.endswith("Applying rollcall_client.0001_initial... OK\n"), output

@@ -1,0 +1,9 @@
+#!/usr/bin/python3 -B
+"""Runs the cases of the installed app with the newest Django."""
+import subprocess
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[3]
+PYTHON = ROOT / "build/frameworks/django/bin/python"
+
+subprocess.run([ROOT / "tests/clients/django_app_test.py", PYTHON], check=True)
