@@ -84,6 +84,7 @@ def _deploy_express(creates_tables: bool) -> None:
 def _deploy_django(creates_tables: bool) -> None:
     shutil.copy(HOSTS / "manage.py", ".")
     _write({"shop/__init__.py": "", "shop/models.py": DJANGO_MODELS,
+            "settings.py": "INSTALLED_APPS = ['shop']",
             "urls.py": "from __main__ import owned_org, path, urlpatterns"},
            {"urls.py": DJANGO_STATUS})
     if not creates_tables:
@@ -94,11 +95,15 @@ def _deploy_django(creates_tables: bool) -> None:
 
 
 class _NotYetRunning(BaseHTTPRequestHandler):
-    """Pauses the endpoint. That stands for the backoff while the reader writes the application."""
+    """Refuses the first webhook, which comes while the reader still writes the application.
+
+    Its backoff outlasts the test, and must not delay a new customer. A released guide has a step
+    that wakes the endpoint, which is therefore paused."""
 
     def do_POST(self) -> None:
         self.rfile.read(int(self.headers["Content-Length"]))
-        self.wfile.write(b"HTTP/1.0 410 Gone\r\n\r\n")
+        answer = b"404 Not Found\r\nRetry-After: 3600" if TREE == ROOT else b"410 Gone"
+        self.wfile.write(b"HTTP/1.0 %s\r\n\r\n" % answer)
 
 
 def _is_listening(server: subprocess.Popen[bytes]) -> bool:

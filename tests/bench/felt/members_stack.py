@@ -123,5 +123,6 @@ def manage(*words: str) -> list[Any]:
 
 
 def in_shell(call: str) -> list[Any]:
-    """Returns the Django guide's command for a call of `Members`."""
-    return manage("shell", "-c", f"from shop.members import *; members.{call}(connection)")
+    """Returns a command that calls `Members`, also in a release without the installed app."""
+    imports = "from django.db import connection; from shop.members import members"
+    return manage("shell", "-c", f"{imports}; members.{call}(connection)")

@@ -3,15 +3,17 @@ from types import SimpleNamespace
 
 import django
 from django.conf import settings
-from django.core.management import execute_from_command_line
-from django.db import connection, transaction
+from django.core.management import call_command, execute_from_command_line
+from django.db import transaction
 from django.http import HttpRequest, JsonResponse
 from django.urls import path
+from settings import INSTALLED_APPS, ROLLCALL_MEMBERS
 
 TEMPLATES = {"provisioning.html": '{"state": "{{ status.state }}"}'}
 settings.configure(
     SECRET_KEY="test", ALLOWED_HOSTS=["*"], ROOT_URLCONF="urls", DEBUG_PROPAGATE_EXCEPTIONS=True,
-    DEFAULT_AUTO_FIELD="django.db.models.AutoField", INSTALLED_APPS=["shop"],
+    DEFAULT_AUTO_FIELD="django.db.models.AutoField",
+    INSTALLED_APPS=INSTALLED_APPS, ROLLCALL_MEMBERS=ROLLCALL_MEMBERS,
     DATABASES={"default": {"ENGINE": "django.db.backends.postgresql", "NAME": "postgres",
                            "ATOMIC_REQUESTS": True}},
     TEMPLATES=[{"BACKEND": "django.template.backends.django.DjangoTemplates",
@@ -28,7 +30,7 @@ def owned_org(request: HttpRequest, org: str) -> SimpleNamespace:
 
 @transaction.non_atomic_requests
 def timer(request: HttpRequest) -> JsonResponse:
-    guide.members.catch_up(connection)
+    call_command("rollcall_catch_up")
     return JsonResponse({})
 
 
