@@ -29,6 +29,7 @@ def start(stage: Stage) -> None:
         ask(201, "POST", "/roles", {"name": role})
     stage.variables.update(
         CHECKPOINT_DISABLE="1",
+        CRON_SECRET=secrets.token_hex(),
         NEXT_TELEMETRY_DISABLED="1",
         NEXTAUTH_SECRET=secrets.token_hex(),
         NEXTAUTH_URL=stage.url,
@@ -64,7 +65,8 @@ class Life:
             self.a_provider_cannot_attach_a_login_outside_its_domain,
             self.only_the_customers_administrators_use_its_settings,
             self.an_invited_person_is_managed_by_the_provider,
-            self.a_deleted_person_cannot_accept_an_invitation,
+            self.anybody_can_be_invited_for_a_week,
+            self.the_scheduled_route_removes_a_leaver_whose_webhook_is_late,
             self.a_provider_renames_only_logins_that_are_its_own,
             self.an_unverified_login_and_a_leavers_email_keep_people_waiting,
             self.people_sign_in_during_an_outage_of_rollcall,
@@ -99,6 +101,8 @@ class Life:
             [token] = re.findall(r'<a href="http[^"]*#([^"]+)"', page.text)
             link = ask(200, "GET", "/whoami", None, {"Authorization": f"Bearer {token}"})
             same([link["role"], link["directory"]], ["setup", customer])
+            same(link["return_url"], f"{self.stage.url}/customers/{customer}/settings")
+            same(link["contact"], "support@app.example")
 
     def going_live_keeps_the_owner_and_the_assigned_members(self) -> None:
         self.assign(person("bob"))
@@ -153,12 +157,33 @@ class Life:
         assert not guest.enters(BIRCH)
         self.set_active("guest", True)
 
-    def a_deleted_person_cannot_accept_an_invitation(self) -> None:
-        late = self.invite(Person("late", "late@agency.example", "k-late"))
-        self.birch.delete(self.users["late"])
-        self.stage.settle()
-        assert "no longer valid" in late.press("/", "Accept").text
-        assert not late.enters(BIRCH)
+    def anybody_can_be_invited_for_a_week(self) -> None:
+        kim = Visitor(self.stage, "kim@agency.example")
+        page = self.ann.press(BIRCH, "Invite", email="Kim@agency.example")
+        assert "kim@agency.example" in page.text
+        query("""UPDATE "Invitation" SET sent = sent - interval '8 days'""")
+        assert "no longer valid" in kim.press("/", "Accept").text
+        assert not kim.enters(BIRCH)
+        self.ann.press(BIRCH, "Invite", email="kim@agency.example")
+        kim.press("/", "Accept")
+        assert kim.enters(BIRCH)
+        assert "kim@agency.example" in self.section("unmanaged")
+
+    def the_scheduled_route_removes_a_leaver_whose_webhook_is_late(self) -> None:
+        def run_timer(**headers: str) -> int:
+            return Browser(self.stage.url).send("GET", "/timer", None, headers).status
+
+        self.stage.endpoint.patch(paused=True)
+        try:
+            self.birch.set_active(self.users["bob"], False)
+            same([run_timer(), run_timer(Authorization="Bearer wrong")], [401, 401])
+            assert "bob@birch.example" in self.section("failing")
+            same(run_timer(Authorization=f"Bearer {self.stage.variables['CRON_SECRET']}"), 204)
+            assert not self.bob.enters(BIRCH)
+            same(self.section("failing"), "")
+        finally:
+            self.stage.endpoint.patch(paused=False)
+        self.set_active("bob", True)
 
     def a_provider_renames_only_logins_that_are_its_own(self) -> None:
         before = members_of("birch")
@@ -167,6 +192,7 @@ class Life:
             self.rename(name, f"new-{name}@birch.example")
         self.rename("eve", "eve@notbirch.example")
         same(members_of("birch"), before)
+        assert "new-bob@birch.example" in self.section("differing")
         self.rename("eve", "eva@birch.example")
         before["eva@birch.example"] = before.pop("eve@birch.example")
         same(members_of("birch"), before)
@@ -184,9 +210,11 @@ class Life:
         assert "Another member has had this email" in row
 
     def people_sign_in_during_an_outage_of_rollcall(self) -> None:
+        assert self.ann.elements(SETTINGS, "p", "were just compared")
         down()
         try:
             assert Visitor(self.stage, "bob@birch.example").enters(BIRCH)
+            assert self.ann.elements(SETTINGS, "p", "could not be checked")
             assert "could not be created" in self.ann.press(SETTINGS, "set-up link").text
         finally:
             up("NODES=1;")

@@ -4,6 +4,5 @@ export async function register(): Promise<void> {
   if (process.env.NEXT_RUNTIME === 'nodejs') {
     const { members } = await import('./lib/members');
     await members.migrate();
-    setInterval(() => members.catchUp(), 60_000).unref();
   }
 }

@@ -10,6 +10,8 @@ import { sendMail } from '@/lib/mail';
 import { members } from '@/lib/members';
 import { setting } from '@/lib/settings';
 
+const INVITATION_LIFETIME_MS = 7 * 24 * 60 * 60 * 1000;
+
 type LinkResult = { link?: string; error?: string };
 
 export async function createLink(_previous: LinkResult, form: FormData): Promise<LinkResult> {
@@ -21,6 +23,8 @@ export async function createLink(_previous: LinkResult, form: FormData): Promise
       provider,
       name,
       settings: { default_role: 'member' },
+      return_url: new URL(`/customers/${id}/settings`, setting('NEXTAUTH_URL')).href,
+      contact: 'support@app.example',
     });
     revalidatePath(`/customers/${id}/settings`);
     return { link };
@@ -39,25 +43,27 @@ export async function disconnect(form: FormData): Promise<void> {
 export async function invite(form: FormData): Promise<void> {
   const { id, name } = await requireAdmin(String(form.get('customer')));
   const email = String(form.get('email')).toLowerCase();
-  if (await isWaiting(id, email)) {
-    await db.invitation.createMany({ data: { customerId: id, email }, skipDuplicates: true });
-    sendMail(email, `Join ${name} at ${setting('NEXTAUTH_URL')}`);
-  }
+  const invitation = { customerId: id, email };
+  await db.invitation.upsert({
+    where: { email_customerId: invitation },
+    create: invitation,
+    update: { sent: new Date() },
+  });
+  sendMail(email, `Join ${name} at ${setting('NEXTAUTH_URL')}`);
   revalidatePath(`/customers/${id}/settings`);
 }
 
 export async function accept(form: FormData): Promise<void> {
   const { id: userId, email } = await requireUser();
   const customerId = String(form.get('customer'));
-  const { count } = await db.invitation.deleteMany({ where: { customerId, email } });
-  // The provider may have deprovisioned the person since the invitation was sent.
-  if (count === 0 || !(await isWaiting(customerId, email))) redirect('/?invitation=void');
+  const sent = { gt: new Date(Date.now() - INVITATION_LIFETIME_MS) };
+  const { count } = await db.invitation.deleteMany({ where: { customerId, email, sent } });
+  if (count === 0) {
+    await db.invitation.deleteMany({ where: { customerId, email } });
+    redirect('/?invitation=void');
+  }
   await db.membership.createMany({ data: { customerId, userId }, skipDuplicates: true });
+  // This gives the provider's roles at once, and removes an invited leaver.
   await members.catchUp(customerId);
   redirect(`/customers/${customerId}`);
-}
-
-async function isWaiting(customerId: string, email: string): Promise<boolean> {
-  const { waiting } = await members.status(customerId);
-  return waiting.some((person) => person.email?.toLowerCase() === email);
 }

@@ -1,4 +1,5 @@
 import Link from 'next/link';
+import { invite } from '@/app/actions';
 import { requireMember } from '@/lib/auth';
 import { db } from '@/lib/db';
 
@@ -9,6 +10,7 @@ export default async function Workspace({ params }: PageProps<'/customers/[custo
     include: { user: true },
     orderBy: { user: { email: 'asc' } },
   });
+  const invitations = await db.invitation.findMany({ where: { customerId: customer.id } });
   return (
     <>
       <h1>Members of {customer.name}</h1>
@@ -18,8 +20,24 @@ export default async function Workspace({ params }: PageProps<'/customers/[custo
             {membership.user.email} <small>{membership.role}</small>
           </li>
         ))}
+        {invitations.map(({ email }) => (
+          <li key={email}>
+            {email} <small>invited</small>
+          </li>
+        ))}
       </ul>
-      {role !== 'member' && <Link href={`/customers/${customer.id}/settings`}>Settings</Link>}
+      {role !== 'member' && (
+        <>
+          <form action={invite}>
+            <input type="hidden" name="customer" value={customer.id} />
+            <label>
+              Email <input type="email" name="email" required />
+            </label>{' '}
+            <button>Invite</button>
+          </form>
+          <Link href={`/customers/${customer.id}/settings`}>Settings</Link>
+        </>
+      )}
     </>
   );
 }

@@ -16,7 +16,8 @@ const STATES = {
 
 export default async function Settings({ params }: PageProps<'/customers/[customer]/settings'>) {
   const { id, name } = await requireAdmin((await params).customer);
-  const { state, warnings, waiting, pending, unmanaged } = await members.status(id);
+  const status = await members.status(id);
+  const { state, checked, warnings, waiting, pending, unmanaged, failing, differing = {} } = status;
   return (
     <>
       <h1>Settings of {name}</h1>
@@ -27,6 +28,13 @@ export default async function Settings({ params }: PageProps<'/customers/[custom
       ))}
       <h2>Provisioning</h2>
       <p>{STATES[state]}</p>
+      {state !== 'off' && (
+        <p role={checked ? undefined : 'alert'}>
+          {checked
+            ? 'The members were just compared with what your identity provider has sent.'
+            : 'The members could not be checked just now, so this page may be outdated.'}
+        </p>
+      )}
       <LinkForm customer={id} isConnected={state !== 'off'} />
       {state !== 'off' && (
         <form action={disconnect}>
@@ -34,9 +42,34 @@ export default async function Settings({ params }: PageProps<'/customers/[custom
           <button>Disconnect, and keep all members</button>
         </form>
       )}
+      {failing.length > 0 && (
+        <section id="failing">
+          <h2>Members with outdated access</h2>
+          <p role="alert">
+            These members should have left, or should have another role. If this lasts, ask our
+            support.
+          </p>
+          <Logins ids={failing} />
+        </section>
+      )}
       {pending.length > 0 && <p>People who are still being added: {pending.length}</p>}
       {waiting.length > 0 && <WaitingPeople customerId={id} people={waiting} />}
-      {state === 'live' && unmanaged.length > 0 && <UnmanagedMembers ids={unmanaged} />}
+      {state === 'live' && unmanaged.length > 0 && (
+        <section id="unmanaged">
+          <h2>Unmanaged members</h2>
+          <p>Your identity provider cannot remove these members until you assign them there.</p>
+          <Logins ids={unmanaged} />
+        </section>
+      )}
+      {Object.keys(differing).length > 0 && (
+        <section id="differing">
+          <h2>Members with another email</h2>
+          <p>
+            These members sign in with an email that your identity provider does not have for them.
+          </p>
+          <Logins ids={Object.keys(differing)} providerEmails={differing} />
+        </section>
+      )}
     </>
   );
 }
@@ -78,17 +111,18 @@ function reasonOf({ email, former, removed }: Waiting[number]): string {
   return 'The email is outside your proved domain, or its login is not verified.';
 }
 
-async function UnmanagedMembers({ ids }: { ids: string[] }) {
+type LoginsProps = { ids: string[]; providerEmails?: MembersStatus['differing'] };
+
+async function Logins({ ids, providerEmails }: LoginsProps) {
   const users = await db.user.findMany({ where: { id: { in: ids } }, orderBy: { email: 'asc' } });
   return (
-    <section id="unmanaged">
-      <h2>Unmanaged members</h2>
-      <p>Your identity provider cannot remove these members until you assign them there.</p>
-      <ul>
-        {users.map(({ id, email }) => (
-          <li key={id}>{email}</li>
-        ))}
-      </ul>
-    </section>
+    <ul>
+      {users.map(({ id, email }) => (
+        <li key={id}>
+          {email}
+          {providerEmails && <small>Provider: {providerEmails[id] ?? 'no email'}</small>}
+        </li>
+      ))}
+    </ul>
   );
 }
