@@ -1,6 +1,9 @@
 // tarball_test.js compiles this as CommonJS and as an ES module, and runs both.
-import { Rollcall, type Database } from 'rollcall-client';
+import { Rollcall, drizzle, knex, kysely, type Database } from 'rollcall-client';
 import { FakeServer } from 'rollcall-client/testing';
+
+// The adapters compile and load although their packages are not installed.
+export const adapters = [drizzle.name, knex.name, kysely.name];
 
 const fake = new FakeServer();
 const database = {} as Database<unknown>;

@@ -1,0 +1,33 @@
+// Installs the library from a git URL, with the command of its README.
+import assert from 'node:assert/strict';
+import { execSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { test } from 'node:test';
+
+const { ROOT, D } = process.env;
+const README = readFileSync(`${ROOT}/app/clients/typescript/README.md`, 'utf8');
+const run = command => execSync(command, { encoding: 'utf8' }).trim();
+
+test('pnpm builds the committed library, for `import` and `require`', () => {
+    process.chdir(mkdtempSync(`${D}/application-`));
+    process.env.PATH = `${ROOT}/tests/frameworks/package/node_modules/.bin:${process.env.PATH}`;
+    writeFileSync('package.json', '{}');
+    const [documented] = README.match(/pnpm add .*/);
+    const add = `${documented.replace('https://HOST/rollcall.git', `file://${ROOT}`)} --store-dir store`;
+    assert.throws(() => run(add), ({ stdout }) => {
+        const permission = stdout.match(/^onlyBuiltDependencies:\n.*/m);
+        assert.ok(permission, stdout);
+        writeFileSync('pnpm-workspace.yaml', permission[0]);
+        return true;
+    });
+    run(add);
+
+    for (const [type, load] of [['module', 'await import'], ['commonjs', 'require']]) {
+        const program = `
+            const { Rollcall, knex } = ${load}('rollcall-client');
+            const { FakeServer } = ${load}('rollcall-client/testing');
+            new Rollcall({ ...new FakeServer().options, database: knex({}), tickets: true, create() {} })
+                .link('unknown').catch(error => console.log(error.name));`;
+        assert.equal(run(`node --input-type ${type} -e "${program}"`), 'ApiError');
+    }
+});
