@@ -115,10 +115,7 @@ function addMember(status: Required<MembersStatus>, pair: Pair, { people }: List
   const { id, row, account } = pair;
   const person = people.get(account?.user_id ?? '');
   let user = person?.user.externalId ? person.user : null;
-  if (row && account && status.state === 'rehearsal' && !account.user_key) {
-    // The next comparison ends a match whose email the login has given up.
-    if (hasMoved(account, row.email)) user = null;
-  }
+  if (status.state === 'rehearsal' && isStaleMatch(pair)) user = null;
   if (account && (account.owed || (row && isBehind(account, person, status.checked)))) {
     status.failing.push(id);
   } else if (row && !user) {
@@ -127,6 +124,11 @@ function addMember(status: Required<MembersStatus>, pair: Pair, { people }: List
   if (row?.email && user && ![fold(user.email), fold(user.userName)].includes(fold(row.email))) {
     status.differing[id] = user.email ?? null;
   }
+}
+
+/** In a rehearsal, the next comparison ends a match whose email the login has given up. */
+function isStaleMatch({ row, account }: Pair): boolean {
+  return Boolean(row && account && !account.user_key && hasMoved(account, row.email));
 }
 
 /** Returns true if a member should have left, or should have other roles. */
@@ -159,7 +161,7 @@ function findOutside(customer: Customer, { people }: Listing, tables: Tables): [
   const holders = new Map<string, { id: string; own: string | null }[]>();
   for (const pair of tables.pairs) {
     const { id, row, account } = pair;
-    if (!account) continue;
+    if (!account || (!customer.live && isStaleMatch(pair))) continue;
     const userId = account.user_id ?? account.former_ids.at(-1) ?? '';
     const isJustRemoved = changeOf(customer, pair) === 'removed';
     if (row) served.add(account.user_id);

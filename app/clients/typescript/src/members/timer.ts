@@ -117,7 +117,8 @@ export class Timer<C> {
       const key = keys.get(user_id) ?? null;
       if (hasLeft(await findPerson(this.engine.api, name, user_id, key))) gone.add(user_id);
     }
-    return leavers.filter(({ user }) => gone.has(user.id));
+    const confirmed = leavers.filter(({ user }) => gone.has(user.id));
+    return confirmed.map((one) => withLastDeparture(one, leavers));
   }
 
   /** A token that Rollcall refuses fails for every customer, and is reported only once. */
@@ -130,4 +131,11 @@ export class Timer<C> {
       this.#wasRefused ||= isRefusal;
     }
   }
+}
+
+/** A deleted person may have returned as a new user, and left again. The newest come first. */
+function withLastDeparture(leaver: Found, leavers: Found[]): Found {
+  const key = keyOf(leaver.user);
+  const last = leavers.find(({ user }) => key && keyOf(user) === key) ?? leaver;
+  return { ...leaver, sequence: last.sequence };
 }
