@@ -126,7 +126,7 @@ class Ledger:
             if human.withheld and not self.connected:  # Neither a user nor a key recalls it now.
                 human.withheld = False
                 self.grant("removal_forgotten_by_pause_and_release")
-            if self.logins_of(human) - self.members.keys():
+            if self.logins_of(human) - (self.members.keys() - self.overdue):
                 human.excuse = "left_before_the_release"
         for webhook in self.told, *self.due:
             webhook.gone.clear()

@@ -30,6 +30,8 @@ class Story(Plot):
             if step % STEPS_PER_TIMER == 0:
                 self.log.append("the timer runs")
                 self.app("catch_up")
+                for customer in self.customers:
+                    customer.model.declined.clear()
                 self.audit(self.customers)
         for customer in self.customers:
             customer.disconnect()
