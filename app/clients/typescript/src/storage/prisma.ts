@@ -16,12 +16,17 @@ export type PrismaTransaction<Client> = RawQueries &
 /** Prisma's defaults of 2 and 5 seconds are too short for a webhook that creates 100 accounts. */
 const LIMITS = { maxWait: 30_000, timeout: 120_000 };
 
-/** While nobody has chosen a search path, finds the tables in all schemas. */
+/**
+ * Finds the tables in all schemas, unless the application has chosen its search path. A host such as
+ * Supabase gives its role a path that leads to `public`. So such a path counts as chosen only if the
+ * connection has set it, or if it names nothing else.
+ */
 const PLACES = `
   SELECT CAST(schemaname AS TEXT) AS schema, schemaname = current_schema() AS "isCurrent",
     bool_or(indexname ~ '^rollcall_by_') AS "isMigrated"
   FROM pg_indexes, pg_settings
-  WHERE tablename = 'rollcall_accounts' AND name = 'search_path' AND source = 'default'
+  WHERE tablename = 'rollcall_accounts' AND name = 'search_path' AND (source = 'default' OR
+    current_schema() = 'public' AND setting <> 'public' AND source NOT IN ('client', 'session'))
   GROUP BY schemaname ORDER BY schemaname`;
 
 type Place = { schema: string; isCurrent: boolean; isMigrated: boolean };
@@ -71,7 +76,8 @@ async function checkSchema(connection: RawQueries): Promise<void> {
   const message =
     `rollcall_accounts is in the schema ${others.map((place) => place.schema).join(', ')}, ` +
     "which Prisma's raw queries do not search. " +
-    "Name this application's schema in the pool's settings: options: '-c search_path=SCHEMA'.";
+    "Name this application's schema, even if it is public, for a role of its own: " +
+    'ALTER ROLE name SET search_path = schema.';
   if (others.length === places.length) throw new Error(message);
   // An application that already runs on the second set must keep starting.
   if (others.some((place) => !place.isMigrated)) {
