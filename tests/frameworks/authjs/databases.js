@@ -1,4 +1,4 @@
-// `prisma(client)` and the adapters of docs/reference/libraries.md, which `setup` has compiled from that page.
+// The adapters for Prisma, Drizzle, Kysely and Knex, on the real packages.
 
 import assert from 'node:assert/strict';
 import {once} from 'node:events';
@@ -13,21 +13,21 @@ import knex from 'knex';
 import {CamelCasePlugin, Kysely, PostgresDialect} from 'kysely';
 import pg from 'pg';
 import {postgres, prisma, Rollcall, Unavailable} from 'rollcall-client';
-import {database as fromDrizzle} from '../../../build/authjs/dist/drizzle.js';
-import {database as fromKnex} from '../../../build/authjs/dist/knex.js';
-import {database as fromKysely} from '../../../build/authjs/dist/kysely.js';
 import {at, provider, replace, send} from '../../console/stack.js';
+import {adaptersOn} from './adapters.js';
 
 const ISSUER = 'https://idp.example';
 const ADAPTERS = {
   prisma: pool => prisma(new PrismaClient({adapter: new PrismaPg(pool)})),
-  drizzle: pool => fromDrizzle(drizzle(pool)),
-  kysely: pool => fromKysely(new Kysely({dialect: new PostgresDialect({pool}), plugins: [new CamelCasePlugin()]})),
-  knex(pool) {
-    const db = knex({client: 'pg', connection: {database: pool.options.database}});
-    after(() => db.destroy());
-    return fromKnex(db);
-  },
+  ...adaptersOn({
+    drizzle,
+    kysely: pool => new Kysely({dialect: new PostgresDialect({pool}), plugins: [new CamelCasePlugin()]}),
+    knex(pool) {
+      const db = knex({client: 'pg', connection: {database: pool.options.database}});
+      after(() => db.destroy());
+      return db;
+    },
+  }),
 };
 
 /** @param {string} database */
@@ -52,7 +52,7 @@ async function schemaOf(pool) {
 }
 
 const main = poolOf('postgres');
-for (const name of ['plain', 'drizzle', 'kysely', 'knex'])
+for (const name of ['plain', ...Object.keys(ADAPTERS)])
   await main.query(`CREATE DATABASE ${name}`);
 const {token} = await send('POST', '/tokens', {name: 'app', role: 'admin'});
 
@@ -137,6 +137,21 @@ for (const [customer, adapt] of Object.entries(ADAPTERS)) describe(customer, () 
   it('reports an SQL error that a callback has caught', async () => {
     const swallow = db => database.query(db, 'SELECT 1 / 0', []).catch(() => {});
     await assert.rejects(admit('ann', swallow), /caught an SQL error/);
+  });
+
+  it('reports a failed commit, and stores the next write', async test => {
+    // After a failed COMMIT, Prisma 6.19 never releases the connection, which would keep this process alive.
+    pool.on('acquire', client => test.after(() => client.unref()));
+    test.after(() => pool.removeAllListeners('acquire'));
+    await pool.query('CREATE TABLE seats (name text UNIQUE DEFERRABLE INITIALLY DEFERRED)');
+    const twice = db => database.query(db, 'INSERT INTO seats VALUES (?), (?)', ['ann', 'ann']);
+    const isViolation = error => /unique ?constraint/i.test(`${error} ${error.cause}`);
+    await assert.rejects(database.transaction(twice), isViolation);
+    await assert.rejects(admit('ann', twice), isViolation);
+    await database.borrow(db => database.query(db, 'INSERT INTO seats VALUES (?)', ['next']));
+    assert.deepEqual((await pool.query('TABLE seats')).rows, [{name: 'next'}]);
+    const open = "SELECT FROM pg_locks WHERE relation = 'seats'::regclass";
+    assert.equal((await pool.query(open)).rowCount, 0);
   });
 
   it('refuses `within` outside a transaction', async () => {

@@ -1,4 +1,4 @@
-// `prisma(client)` and the manual's adapters on pools with a timeout, or with a schema.
+// The adapters on pools with a timeout, or with a schema.
 
 import assert from 'node:assert/strict';
 import {it} from 'node:test';
@@ -10,20 +10,20 @@ import {Kysely, PostgresDialect} from 'kysely';
 import pg from 'pg';
 import {prisma, Rollcall, SCHEMA} from 'rollcall-client';
 import {FakeServer} from 'rollcall-client/testing';
-import {database as fromDrizzle} from '../../../build/authjs/dist/drizzle.js';
-import {database as fromKnex} from '../../../build/authjs/dist/knex.js';
-import {database as fromKysely} from '../../../build/authjs/dist/kysely.js';
 import {stallCases} from '../../clients/stalls.mjs';
+import {adaptersOn} from './adapters.js';
 
 const ADAPTERS = {
   prisma: (settings, options) => prisma(new PrismaClient({adapter: new PrismaPg(new pg.Pool(settings), options)})),
-  drizzle: settings => fromDrizzle(drizzle(new pg.Pool(settings))),
-  kysely: settings => fromKysely(new Kysely({dialect: new PostgresDialect({pool: new pg.Pool(settings)})})),
-  knex({Client, options}) {
-    const db = knex({client: 'pg', connection: {options}, pool: {min: 0, max: 1, idleTimeoutMillis: 1000}});
-    db.client.driver = {...pg, Client};
-    return fromKnex(db);
-  },
+  ...adaptersOn({
+    drizzle: settings => drizzle(new pg.Pool(settings)),
+    kysely: settings => new Kysely({dialect: new PostgresDialect({pool: new pg.Pool(settings)})}),
+    knex({Client, options}) {
+      const db = knex({client: 'pg', connection: {options}, pool: {min: 0, max: 1, idleTimeoutMillis: 1000}});
+      db.client.driver = {...pg, Client};
+      return db;
+    },
+  }),
 };
 
 for (const [name, adapt] of Object.entries(ADAPTERS))
@@ -49,4 +49,23 @@ it('creates no second set of tables beside those in the schema of Prisma', async
   const warn = test.mock.method(process, 'emitWarning', () => {});
   await open('wiki').migrate();
   assert.match(warn.mock.calls[0].arguments[0], /move its rows/);
+});
+
+it('checks a search path that the host has given the role, as Supabase does', async test => {
+  const settings = {database: 'hosted', allowExitOnIdle: true};
+  await new pg.Pool({allowExitOnIdle: true}).query('CREATE DATABASE hosted');
+  const pool = new pg.Pool(settings);
+  await pool.query('CREATE SCHEMA shop');
+  const warn = test.mock.method(process, 'emitWarning', () => {});
+  async function migrate(schema, path) {
+    await pool.query(`ALTER ROLE CURRENT_USER IN DATABASE hosted SET search_path = ${path}`);
+    await new Rollcall({...new FakeServer().options, database: ADAPTERS.prisma(settings, {schema})}).migrate();
+  }
+
+  const hosts = '"$user", public, extensions';
+  await migrate('shop', 'shop');
+  await assert.rejects(migrate('shop', hosts), /schema shop.*ALTER ROLE/);
+  await migrate('public', 'public');
+  await migrate('public', hosts);
+  assert.equal(warn.mock.callCount(), 0);
 });
