@@ -1,7 +1,7 @@
 #!/usr/bin/python3 -B
 # test: database/members_resume_in_python needs=clients python
 # test: database/members_resume_in_typescript needs=clients typescript
-"""`connect` and pauses while other work is unfinished: late webhooks, or an owed `changed`."""
+"""`Members` while other work is unfinished: late webhooks, or an owed `changed`."""
 from company import Company, Gateway, run, sql
 from rig import failing
 from scim import same
@@ -89,6 +89,26 @@ def a_repeated_takeover_still_requests_its_sync(app, company):
     gateway = Gateway()
     gateway.app.call("connect", company.name, provider="okta")
     assert "/webhooks" in gateway.paths
+
+
+def a_late_return_does_not_readmit_a_person_who_has_left_again(app, company):
+    [ann] = company.begin("ann")
+    company.delete(ann)
+    again = company.assign("ann")
+    late = company.webhook()
+    company.deactivate(again)
+    same(company.run_timer(), [])
+    app.call("receive", *late)
+    same(company.members(), {})
+
+
+def the_next_holder_of_a_changed_email_is_pending_before_any_webhook(app, company):
+    login = company.invite("ann")
+    company.connect()
+    company.set_email(login, "anna")
+    company.assign("ann")
+    company.go_live()
+    same([company.pending(), company.call("status")["unmanaged"]], [["ann"], [login]])
 
 
 run(globals())
