@@ -26,6 +26,12 @@ async function start(org) {
     return ann;
 }
 
+test('while no customer has a number, a number serves all customers', async () => {
+    (await start('named')).leave();
+    await members.catchUp(Date.now());
+    assert.equal(await count('named'), 0);
+});
+
 for (const org of [0, 7, 2n ** 60n, randomUUID()]) {
     test(`every call takes the customer ${org}`, async () => {
         const other = `beside-${org}`;

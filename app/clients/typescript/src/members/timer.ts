@@ -33,10 +33,12 @@ export class Timer<C> {
     readonly report: (error: unknown, customer: string) => Promise<void>,
   ) {}
 
-  serveAll(): Promise<void> {
+  /** @param number The only customer to serve. If no customer has a number, it is a timer's count. */
+  serveAll(number: string | null): Promise<void> {
     const { engine } = this;
     return this.#attempt('', async () => {
       const customers = await engine.transaction(customerNames);
+      if (number && customers.some((name) => /^\d+$/.test(name))) return this.serve(number);
       await serveInTurn(engine, 'last', customers, (name) => this.#compare(name));
       for (const name of customers) await this.#attempt(name, () => catchUp(engine, name));
       await serveInTurn(engine, 'asked', customers, (name) => this.#ask(name));
