@@ -100,7 +100,7 @@ build_all() {
     prepare packages deploy/packages build run test || finish
     # Downloads leave the processor to the compiler. Without Samba, `make test-long` skips a test.
     {
-        prepare tools deploy/packages check lint docs browser clients django || exit
+        prepare tools deploy/packages check lint docs browser clients django mirror || exit
         deploy/packages samba >/dev/null 2>&1
         prepare console tests/console/setup && cat "$work/console"
     } &

@@ -25,6 +25,8 @@ static const struct need {
      "tests/console/setup has not installed the npm packages", NULL},
     {"needs=clients", "tests/console/setup --check && deploy/packages --check clients django",
      "`make test-long` has not installed PostgreSQL, Django and the npm packages", NULL},
+    {"needs=mirror", "deploy/packages --check mirror",
+     "`deploy/packages mirror` has not installed Go, Ruby, PHP and the databases", NULL},
     {"needs=samba", "deploy/packages --check samba && command -v samba-tool",
      "`deploy/packages samba` has not installed Samba", NULL},
     {"needs=0.6.0", "test -e build/upgrade/0.6.0/commit",

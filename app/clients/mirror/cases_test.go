@@ -1,0 +1,65 @@
+package rollcall
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"testing"
+)
+
+type shortStep struct {
+	Action action
+	Login  string
+	Link   link
+	Email  string
+}
+
+// A shortPlan is a plan in the form of a case's "expect".
+type shortPlan struct {
+	Steps     []shortStep
+	Waiting   []string
+	Announce  []string
+	Unmanaged []string
+	Differing map[string]string
+}
+
+func shorten(p plan) shortPlan {
+	short := shortPlan{Announce: p.announce, Unmanaged: p.unmanaged, Differing: p.differing}
+	for _, s := range p.steps {
+		email := ""
+		if s.person != nil {
+			email = s.person.Email
+		}
+		short.Steps = append(short.Steps, shortStep{s.action, s.login, s.link, email})
+	}
+	for _, person := range p.waiting {
+		short.Waiting = append(short.Waiting, person.ID)
+	}
+	return short
+}
+
+func TestCases(t *testing.T) {
+	text, err := os.ReadFile("cases.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var cases []struct {
+		Name   string
+		Facts  facts
+		Expect shortPlan
+	}
+	if err := json.Unmarshal(text, &cases); err != nil {
+		t.Fatal(err)
+	}
+	passed := 0
+	for _, one := range cases {
+		// As text, a nil list equals an empty one.
+		got := fmt.Sprintf("%q", shorten(decide(one.Facts)))
+		if want := fmt.Sprintf("%q", one.Expect); got != want {
+			t.Errorf("%s: got %s, want %s", one.Name, got, want)
+			continue
+		}
+		passed++
+	}
+	t.Logf("%d of %d cases agree", passed, len(cases))
+}

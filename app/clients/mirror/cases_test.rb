@@ -1,0 +1,32 @@
+# frozen_string_literal: true
+
+# Runs cases.json against Rollcall.decide.
+require_relative 'rollcall'
+
+# @return [Rollcall::Facts]
+def facts_from(links:, members:, people:, leavers:, **flags)
+  Rollcall::Facts.new(
+    links: links.to_h { |login, link| [login.to_s, Rollcall::Link.new(*link.values_at(:id, :key, :state))] },
+    members: members.to_h { |login, member| [login.to_s, Rollcall::Member.new(**member)] },
+    people: people.map { |person| Rollcall::Person.new(**person) },
+    leavers: leavers.map { |leaver| Rollcall::Leaver.new(leaver[:id], leaver[:email]) },
+    **flags
+  )
+end
+
+# @return [Hash] the plan in the form of a case's "expect"
+def shorten(plan)
+  steps = plan.steps.map do |step|
+    { action: step.action.to_s, login: step.login, link: step.link.to_h, email: step.person&.email || '' }
+  end
+  plan.to_h.merge(steps:, waiting: plan.waiting.map(&:id), differing: plan.differing.transform_keys(&:to_sym))
+end
+
+cases = JSON.load_file(File.join(__dir__, 'cases.json'), symbolize_names: true)
+passed = cases.count do |one|
+  got = shorten(Rollcall.decide(facts_from(**one[:facts])))
+  puts "#{one[:name]}: got #{JSON.generate(got)}" unless got == one[:expect]
+  got == one[:expect]
+end
+puts "#{passed} of #{cases.size} cases agree"
+exit passed == cases.size

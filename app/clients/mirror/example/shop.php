@@ -1,0 +1,104 @@
+<?php
+
+declare(strict_types=1);
+
+namespace Example;
+
+use PDO;
+use PDOStatement;
+use Rollcall\App;
+use Rollcall\Member;
+use Rollcall\Mirror;
+use Rollcall\Person;
+
+/** The callbacks of docs/guides/mirror.md in PHP. Require rollcall.php first, and adapt them to your own tables. */
+final class Shop implements App
+{
+    /** Returns the mirror on which the application calls connect, catchUp and disconnect. */
+    public static function mirror(PDO $db): Mirror
+    {
+        return new Mirror(getenv('ROLLCALL_URL'), getenv('ROLLCALL_TOKEN'), $db, new self());
+    }
+
+    public function list(PDO $db, string $org): array
+    {
+        $sql = 'SELECT login_id, email, name, verified, role
+            FROM memberships JOIN logins ON logins.id = login_id WHERE org = ?';
+        $members = [];
+        foreach (query($db, $sql, $org) as $row) {
+            $email = $row['verified'] ? $row['email'] : null;
+            $keep = in_array($row['role'], ['owner', 'guest'], true);
+            $members[$row['login_id']] = new Member($email, $row['name'] ?? '', $keep);
+        }
+        return $members;
+    }
+
+    public function create(PDO $db, string $org, Person $person): ?string
+    {
+        if (!self::owns($db, $org, $person->email)) {
+            return null;
+        }
+        if (!self::isTaken($db, $person->email)) {
+            query($db, 'INSERT INTO logins (email, name, verified) VALUES (?, ?, true)', $person->email, $person->name);
+        }
+        return value($db, 'SELECT id FROM logins WHERE email = ? AND verified', $person->email);
+    }
+
+    /** The person is null for a leaver, and `roles` before going live. */
+    public function changed(PDO $db, string $org, string $login, ?Person $person): void
+    {
+        if ($person === null || value($db, 'SELECT id FROM logins WHERE id = ?', $login) === null) {
+            query($db, 'DELETE FROM memberships WHERE org = ? AND login_id = ?', $org, $login);
+            return;
+        }
+        $role = value($db, 'SELECT role FROM memberships WHERE org = ? AND login_id = ?', $org, $login);
+        if ($role === 'owner') {
+            return;
+        }
+        if ($role === null) {
+            query($db, "INSERT INTO memberships (org, login_id, role) VALUES (?, ?, 'member')", $org, $login);
+        }
+        if ($person->roles !== null) {
+            $role = in_array('admin', $person->roles, true) ? 'admin' : 'member';
+            query($db, 'UPDATE memberships SET role = ? WHERE org = ? AND login_id = ?', $role, $org, $login);
+        }
+        self::rename($db, $org, $login, $person->email);
+    }
+
+    /** Renames only within proved domains, and never another customer's member. */
+    private static function rename(PDO $db, string $org, string $login, string $email): void
+    {
+        $old = value($db, 'SELECT email FROM logins WHERE id = ?', $login);
+        if (self::isTaken($db, $email) || !self::owns($db, $org, $old) || !self::owns($db, $org, $email)) {
+            return;
+        }
+        if (value($db, 'SELECT org FROM memberships WHERE login_id = ? AND org <> ?', $login, $org) === null) {
+            query($db, 'UPDATE logins SET email = ? WHERE id = ?', $email, $login);
+        }
+    }
+
+    private static function owns(PDO $db, string $org, string $email): bool
+    {
+        $domain = explode('@', $email, 2)[1] ?? '';
+        return value($db, 'SELECT org FROM domains WHERE org = ? AND domain = ?', $org, $domain) !== null;
+    }
+
+    private static function isTaken(PDO $db, string $email): bool
+    {
+        return value($db, 'SELECT id FROM logins WHERE email = ?', $email) !== null;
+    }
+}
+
+function query(PDO $db, string $sql, string ...$values): PDOStatement
+{
+    $statement = $db->prepare($sql);
+    $statement->execute($values);
+    return $statement;
+}
+
+/** Returns the first row's only column, or null without a row. */
+function value(PDO $db, string $sql, string ...$values): ?string
+{
+    $value = query($db, $sql, ...$values)->fetchColumn();
+    return $value === false ? null : (string) $value;
+}

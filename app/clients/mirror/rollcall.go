@@ -1,0 +1,1091 @@
+// Package rollcall makes an application's memberships follow each customer's directory in Rollcall.
+//
+// Copy this file, implement App, and call CatchUp every minute for each customer.
+// Rollcall's docs/guides/mirror.md has the steps, and app/clients/mirror/README.md lists the rules.
+// The file has four parts: the decision, the job, the tables and the requests.
+package rollcall
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"database/sql"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log"
+	"net/http"
+	"net/url"
+	"sort"
+	"strings"
+	"time"
+)
+
+// App is the application's side. An org is a customer's id, and a login is an account's id.
+type App interface {
+	// List returns all of the customer's members, by login.
+	List(ctx context.Context, db *sql.DB, org string) (map[string]Member, error)
+	// Create returns a new member's login, or "" to decline.
+	Create(ctx context.Context, tx *sql.Tx, org string, person Person) (string, error)
+	// Changed writes the membership, or deletes it if person is nil. It may already be gone.
+	Changed(ctx context.Context, tx *sql.Tx, org, login string, person *Person) error
+}
+
+// A Member is a login that belongs to the customer.
+type Member struct {
+	Email string `json:"email"` // It is "" unless it is verified.
+	Name  string `json:"name"`
+	Keep  bool   `json:"keep"` // The member stays at going live, even without being assigned.
+}
+
+// A Person is an active user of the directory. One with a key is assigned.
+type Person struct {
+	ID        string   `json:"id"`
+	Key       string   `json:"key"` // The provider's externalId, whose case matters.
+	Name      string   `json:"name"`
+	Email     string   `json:"email"`
+	UserName  string   `json:"user_name"`
+	Roles     []string `json:"roles"`     // Nil leaves the roles alone, whereas empty means none.
+	Confirmed bool     `json:"confirmed"` // False after a restore, until the provider writes the user.
+	Version   string   `json:"version"`   // A hash of name, addresses and roles.
+}
+
+// Status is the result of a run.
+type Status struct {
+	State     string            `json:"state"`     // "off", "rehearsal" or "live".
+	Warnings  []string          `json:"warnings"`  // Messages for the customer's administrator.
+	Waiting   []Person          `json:"waiting"`   // Assigned people who need an invitation.
+	Pending   []Person          `json:"pending"`   // People whom the next run tries to add.
+	Unmanaged []string          `json:"unmanaged"` // Members whom the provider has not assigned.
+	Failing   []string          `json:"failing"`   // Members who should have left or changed.
+	Differing map[string]string `json:"differing"` // The provider's email, if the login has another.
+}
+
+// Part 1: the decision. It reads and writes nothing.
+//
+// cases.json is a list of {"name", "facts", "expect"}. "facts" has the JSON fields of the type
+// facts, none of which is ever left out. "expect" is the plan, with people shortened:
+//
+//	steps                a list of {"action", "login", "link", "email"}, in order, where
+//	                     "email" is that of the step's person, or "" without a person
+//	waiting              the people's ids, in order
+//	announce, unmanaged  logins, in order
+//	differing            an object from login to email
+
+// A link says whose a login is or was, and outlasts the membership. An empty link has three
+// empty strings. A link is open while it has a state, and is closed when its person leaves.
+// Rule 6 makes closed links that have only an id. Links are compared by value.
+type link struct {
+	ID    string `json:"id"`
+	Key   string `json:"key"`
+	State string `json:"state"` // The person's version that was last applied, or stateOut.
+}
+
+// stateOut marks an active person who must not become a member without an invitation.
+const stateOut = "out"
+
+func (l link) isOpen() bool { return l.State != "" }
+
+func (l link) closed() link { return link{l.ID, l.Key, ""} }
+
+func linkTo(person Person) link { return link{person.ID, person.Key, person.Version} }
+
+func isAssigned(person *Person) bool { return person != nil && person.Key != "" }
+
+// A leaver is a deactivated or deleted user.
+type leaver struct {
+	ID    string `json:"id"`
+	Email string `json:"email"`
+}
+
+// facts is all that a run has read. Addresses are in lower case, and a missing string is "".
+type facts struct {
+	Live     bool              `json:"live"`     // False in a rehearsal.
+	WasLive  bool              `json:"was_live"` // False until the directory first goes live.
+	Restored bool              `json:"restored"` // The directory has the warning "restored".
+	Links    map[string]link   `json:"links"`    // By login.
+	Members  map[string]Member `json:"members"`  // By login.
+	People   []Person          `json:"people"`
+	Leavers  []leaver          `json:"leavers"`
+}
+
+type action string
+
+const (
+	actionRemove action = "remove" // Calls Changed without a person.
+	actionChange action = "change" // Calls Changed.
+	actionCreate action = "create" // Calls Create, and then Changed. The step's login is "".
+	actionLink   action = "link"   // Calls nothing.
+)
+
+// A step is one transaction, which runs the action's callbacks and saves the link.
+type step struct {
+	action action
+	login  string
+	link   link
+	person *Person // It is nil unless the action is change or create.
+}
+
+type plan struct {
+	steps     []step
+	waiting   []Person
+	announce  []string // The logins to post as users without a key, for the set-up page's list.
+	unmanaged []string
+	differing map[string]string
+}
+
+// A decision is the working state of decide. Where two entries share a map's key, the later wins.
+type decision struct {
+	facts
+	plan
+	logins       []string           // All with a link or a member, sorted as text: "10" precedes "9".
+	personOf     map[string]*Person // By login.
+	memberKeys   map[string]bool    // The keys of the people who are members.
+	servedKeys   map[string]bool    // The keys of the people who need no new login.
+	activeEmails map[string]bool
+	linkedIDs    map[string]bool
+	leaverIDs    map[string]bool
+	leaverWith   map[string]string // A leaver's id, by email.
+}
+
+// decide applies the rules 3 to 9.
+func decide(f facts) plan {
+	d := newDecision(f)
+	d.matchByLink()
+	d.matchByAddress(func(person *Person) string { return person.Email })
+	d.matchByAddress(func(person *Person) string { return person.UserName })
+
+	// Rule 10: removals come first and creations last, so that no leaver waits for a joiner.
+	var changes []step
+	for _, login := range d.logins {
+		next := d.stepFor(login)
+		if next.action == actionRemove {
+			d.steps = append(d.steps, next)
+			continue
+		}
+		// A member without a link gets an empty one, so that rule 8 protects that login too.
+		// Each change alters its link's state, so only idle steps are dropped.
+		if stored, exists := d.Links[login]; !exists || stored != next.link {
+			changes = append(changes, next)
+		}
+		d.noteUnmanaged(login)
+	}
+	d.steps = append(d.steps, changes...)
+	if d.Live {
+		d.addJoiners()
+	}
+	return d.plan
+}
+
+func newDecision(f facts) *decision {
+	d := &decision{
+		facts:        f,
+		plan:         plan{differing: map[string]string{}},
+		personOf:     map[string]*Person{},
+		memberKeys:   map[string]bool{},
+		servedKeys:   map[string]bool{},
+		activeEmails: map[string]bool{},
+		linkedIDs:    map[string]bool{},
+		leaverIDs:    map[string]bool{},
+		leaverWith:   map[string]string{},
+	}
+	for login, stored := range f.Links {
+		d.linkedIDs[stored.ID] = true
+		d.logins = append(d.logins, login)
+	}
+	for login := range f.Members {
+		if !has(f.Links, login) {
+			d.logins = append(d.logins, login)
+		}
+	}
+	sort.Strings(d.logins)
+	for _, person := range f.People {
+		d.activeEmails[person.Email] = true
+	}
+	for _, one := range f.Leavers {
+		d.leaverIDs[one.ID] = true
+		d.leaverWith[one.Email] = one.ID
+	}
+	return d
+}
+
+func has[V any](entries map[string]V, key string) bool {
+	_, exists := entries[key]
+	return exists
+}
+
+// Rule 3: a link finds its person by id, which survives a change of provider, or else by key,
+// which survives a deletion. A missing link reads as an empty one, here and below.
+func (d *decision) matchByLink() {
+	byID := map[string]*Person{}
+	byKey := map[string]*Person{}
+	for i := range d.People {
+		person := &d.People[i]
+		byID[person.ID] = person
+		if isAssigned(person) {
+			byKey[person.Key] = person
+		}
+	}
+	for login, stored := range d.Links {
+		person := byID[stored.ID]
+		if person == nil {
+			person = byKey[stored.Key]
+		}
+		d.personOf[login] = person
+		if isAssigned(person) && has(d.Members, login) {
+			d.memberKeys[person.Key] = true
+		}
+	}
+}
+
+// Rule 4: an account may be older than provisioning, or come from an invitation. So an assigned
+// person who is no member takes the free member with that email, or else with that userName.
+func (d *decision) matchByAddress(addressOf func(*Person) string) {
+	free := map[string]string{}
+	for _, login := range d.logins {
+		if d.isFree(login) {
+			free[d.Members[login].Email] = login
+		}
+	}
+	for i := range d.People {
+		person := &d.People[i]
+		if !isAssigned(person) || d.memberKeys[person.Key] {
+			continue
+		}
+		address := addressOf(person)
+		if login, found := free[address]; found {
+			delete(free, address)
+			d.personOf[login] = person
+			d.memberKeys[person.Key] = true
+		}
+	}
+}
+
+// An open link without a person is a leaver's. A new person with that email must not take it.
+func (d *decision) isFree(login string) bool {
+	if member, isMember := d.Members[login]; !isMember || member.Email == "" {
+		return false
+	}
+	if person := d.personOf[login]; person != nil {
+		return !isAssigned(person)
+	}
+	return !d.Links[login].isOpen()
+}
+
+func (d *decision) stepFor(login string) step {
+	stored := d.Links[login]
+	person := d.personOf[login]
+	switch {
+	case person == nil:
+		return d.stepWithoutPerson(login, stored)
+	case has(d.Members, login):
+		return d.stepForMember(login, stored, *person)
+	default:
+		return d.stepForFormerMember(login, stored, *person)
+	}
+}
+
+func (d *decision) stepWithoutPerson(login string, stored link) step {
+	member, isMember := d.Members[login]
+	isRemovable := isMember && !member.Keep
+
+	// Rule 5: a restore loses those who joined after the backup. They have not left.
+	if d.Restored && stored.isOpen() && !d.leaverIDs[stored.ID] {
+		return step{actionLink, login, stored, nil}
+	}
+	// Rule 5: a leaver goes even with Keep, after each invitation, and if List has missed them.
+	if stored.Key != "" {
+		return removeIf(isMember || stored.isOpen(), login, stored.closed())
+	}
+	// Rule 6: a change of provider has released the keys, and the new one has not assigned this person.
+	if stored.isOpen() {
+		return removeIf(isRemovable, login, stored.closed())
+	}
+	// Rule 6: going live deactivates the announced users, so their members have a leaver's email.
+	// The link remembers that leaver, so that a member who is invited again stays.
+	if isMember && d.isUnlisted(member) {
+		if id, found := d.leaverWith[member.Email]; found && id != strings.TrimPrefix(stored.ID, "-") {
+			// If the leaver has another login, this may be a new person's. The "-" hides it from rule 3.
+			if d.linkedIDs[id] {
+				id = "-" + id
+			}
+			return removeIf(isRemovable, login, link{ID: id})
+		}
+	}
+	return step{actionLink, login, stored, nil}
+}
+
+func removeIf(leaves bool, login string, next link) step {
+	if leaves {
+		return step{actionRemove, login, next, nil}
+	}
+	return step{actionLink, login, next, nil}
+}
+
+// isUnlisted reports whether the member has an email that no active user has.
+func (d *decision) isUnlisted(member Member) bool {
+	return member.Email != "" && !d.activeEmails[member.Email]
+}
+
+// Rule 7: Changed is called only for a new version, so a role given by hand lasts until then.
+func (d *decision) stepForMember(login string, stored link, person Person) step {
+	d.servedKeys[person.Key] = true
+	// A restore may have brought back older roles, so a change waits until the person is confirmed.
+	if !person.Confirmed && stored.isOpen() && stored.State != stateOut {
+		return step{actionLink, login, link{person.ID, person.Key, stored.State}, nil}
+	}
+	email := d.Members[login].Email
+	// Somebody who signs in by userName would be locked out by a rename. The person is a copy.
+	if email != "" && email == person.UserName {
+		person.Email = email
+	}
+	if stored.State != person.Version {
+		return step{actionChange, login, linkTo(person), &person}
+	}
+	if email != "" && email != person.Email {
+		d.differing[login] = person.Email
+	}
+	return step{actionLink, login, linkTo(person), nil}
+}
+
+func (d *decision) stepForFormerMember(login string, stored link, person Person) step {
+	// Rule 4: the person has moved to another login, so this one forgets them.
+	if d.memberKeys[person.Key] {
+		return step{actionLink, login, link{}, nil}
+	}
+	d.servedKeys[person.Key] = true
+	// Rule 7: a leaver who is assigned again returns to the old login.
+	if !stored.isOpen() && person.Confirmed {
+		return step{actionChange, login, linkTo(person), &person}
+	}
+	// Rule 7: the application has removed this member, or a restore has revived a leaver.
+	if d.Live && isAssigned(&person) {
+		d.waiting = append(d.waiting, person)
+	}
+	return step{actionLink, login, link{person.ID, person.Key, stateOut}, nil}
+}
+
+// Rule 8: an assigned person without a login gets one. An unconfirmed person may be a leaver whom
+// a restore has revived. A person who was created again between two pages is listed twice.
+func (d *decision) addJoiners() {
+	for i := range d.People {
+		person := &d.People[i]
+		if !isAssigned(person) || d.servedKeys[person.Key] {
+			continue
+		}
+		d.servedKeys[person.Key] = true
+		if person.Confirmed {
+			d.steps = append(d.steps, step{actionCreate, "", linkTo(*person), person})
+		} else {
+			d.waiting = append(d.waiting, *person)
+		}
+	}
+}
+
+// Rule 9: other members stay, so that invitations keep working. The first rehearsal announces
+// them, so that the set-up page can show who would lose access.
+func (d *decision) noteUnmanaged(login string) {
+	member, isMember := d.Members[login]
+	if !isMember || isAssigned(d.personOf[login]) {
+		return
+	}
+	d.unmanaged = append(d.unmanaged, login)
+	if !d.WasLive && !member.Keep && d.isUnlisted(member) {
+		d.announce = append(d.announce, login)
+	}
+}
+
+// Part 2: the job.
+
+// A Mirror serves all customers, and is safe for concurrent use.
+type Mirror struct {
+	URL     string
+	Token   string  // Its role is "support".
+	DB      *sql.DB // The database that has the memberships.
+	Dialect Dialect
+	App     App
+	Timeout time.Duration // The limit for each request, 10 s by default.
+	Budget  time.Duration // After this time, 30 s by default, a run only removes members.
+}
+
+// Options describes a customer to Connect. Only Provider is required.
+type Options struct {
+	Provider  string         // For example "okta", "entra", "google" or "other".
+	Name      string         // The customer's name, for a new directory.
+	ReturnURL string         // Where the set-up page leads back to.
+	Contact   string         // Where the set-up page sends people for help.
+	Settings  map[string]any // Further fields of a new directory, such as "default_role".
+}
+
+var (
+	errForeign = errors.New("rollcall: this is not the directory that the customer is connected to; " +
+		"check Rollcall's URL, or delete the directory and connect again")
+	errIncomplete = errors.New("rollcall: an answer is incomplete or outdated; " +
+		"if the next run fails too, check Rollcall's URL and any proxy before it")
+	errDeclined  = errors.New("rollcall: the person gets no login")
+	errOvertaken = errors.New("rollcall: another job has changed the links")
+)
+
+// Connect begins a rehearsal, and returns a secret set-up link. It can be repeated, and changes
+// no member.
+func (m Mirror) Connect(ctx context.Context, org string, options Options) (string, error) {
+	if err := m.createDirectory(ctx, org, options); err != nil {
+		return "", err
+	}
+	if err := m.adoptDirectory(ctx, org); err != nil {
+		return "", err
+	}
+	return m.createSetupLink(ctx, org, options)
+}
+
+// Rule 1: ids mean nothing in another directory, and its leavers would remove members by email.
+// So a customer only begins with a directory that has no such past.
+func (m Mirror) adoptDirectory(ctx context.Context, org string) error {
+	known, err := m.readCustomer(ctx, org)
+	if err != nil {
+		return err
+	}
+	found, err := m.readDirectory(ctx, org)
+	if err != nil || found.Created == known.directory {
+		return err
+	}
+	leavers, err := m.readLeavers(ctx, org)
+	if err != nil {
+		return err
+	}
+	if found.WasLive || len(leavers) > 0 {
+		return errForeign
+	}
+	return m.follow(ctx, org, found.Created)
+}
+
+// Disconnect keeps the customer's members, and makes later runs do nothing.
+func (m Mirror) Disconnect(ctx context.Context, org string) error {
+	return m.follow(ctx, org, "")
+}
+
+// CatchUp compares one customer's directory with its members. Leavers stay while it returns an
+// error or Failing, so alert on both. Errors of single steps go to the standard logger.
+func (m Mirror) CatchUp(ctx context.Context, org string) (Status, error) {
+	known, err := m.readCustomer(ctx, org)
+	if err != nil {
+		return Status{}, err
+	}
+	if known.directory == "" {
+		return Status{State: "off"}, nil
+	}
+	r := run{Mirror: m, customer: known, org: org}
+	if err := r.read(ctx); err != nil {
+		return Status{}, err
+	}
+	if err := r.carryOut(ctx, decide(r.facts)); err != nil {
+		return Status{}, err
+	}
+	return r.status, nil
+}
+
+// A run is one call of CatchUp.
+type run struct {
+	Mirror
+	customer
+	facts
+	org         string
+	status      Status
+	deadline    time.Time
+	isOvertaken bool
+}
+
+// Rule 2: everything is read before anything changes. The people are read after the tables,
+// or somebody who joins meanwhile would look like a leaver.
+func (r *run) read(ctx context.Context) error {
+	err := r.readState(ctx)
+	if err != nil {
+		return err
+	}
+	if r.Links, err = r.readLinks(ctx, r.org); err != nil {
+		return err
+	}
+	if r.Members, err = r.listMembers(ctx); err != nil {
+		return err
+	}
+	if r.People, err = r.readPeople(ctx, r.org); err != nil {
+		return err
+	}
+	if r.Leavers, err = r.readLeavers(ctx, r.org); err != nil {
+		return err
+	}
+	// The directory may have been replaced or restored between the pages.
+	after, err := r.ownDirectory(ctx)
+	r.Restored = r.Restored || after.isRestored()
+	return err
+}
+
+func (r *run) readState(ctx context.Context) error {
+	found, err := r.ownDirectory(ctx)
+	if err != nil {
+		return err
+	}
+	r.Live = found.Live
+	r.WasLive = found.WasLive
+	r.Restored = found.isRestored()
+	r.status.State = "rehearsal"
+	if found.Live {
+		r.status.State = "live"
+	}
+	for _, warning := range found.Warnings {
+		r.status.Warnings = append(r.status.Warnings, warning.Message)
+	}
+	return nil
+}
+
+// Rule 1: a test cluster may have a directory of the same name, but not of the same age.
+func (r *run) ownDirectory(ctx context.Context) (directory, error) {
+	found, err := r.readDirectory(ctx, r.org)
+	if err == nil && found.Created != r.directory {
+		err = errForeign
+	}
+	return found, err
+}
+
+func (r *run) listMembers(ctx context.Context) (map[string]Member, error) {
+	listed, err := r.App.List(ctx, r.DB, r.org)
+	if err != nil {
+		return nil, fmt.Errorf("rollcall: List: %w", err)
+	}
+	members := make(map[string]Member, len(listed))
+	for login, member := range listed {
+		member.Email = lower(member.Email)
+		members[login] = member
+	}
+	return members, nil
+}
+
+func (r *run) carryOut(ctx context.Context, p plan) error {
+	r.status.Waiting = p.waiting
+	r.status.Unmanaged = p.unmanaged
+	r.status.Differing = p.differing
+	r.deadline = time.Now().Add(orDefault(r.Budget, 30*time.Second))
+
+	if err := r.removeLeavers(ctx, p.steps); err != nil {
+		return err
+	}
+	for _, next := range p.steps {
+		// Rule 10: a long run ends early, because the next leaver waits for it.
+		if next.action != actionRemove && (r.isLate() || !r.attempt(ctx, next)) {
+			r.noteUnfinished(next)
+		}
+	}
+	for _, login := range p.announce {
+		if r.isOvertaken || r.isLate() {
+			break
+		}
+		if err := r.announce(ctx, r.org, r.Members[login]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *run) removeLeavers(ctx context.Context, steps []step) error {
+	var reversals []step
+	for _, next := range steps {
+		if next.action != actionRemove {
+			continue
+		}
+		if err := r.confirmRemoval(ctx, next); err != nil {
+			return err
+		}
+		reversal := step{actionLink, next.login, r.Links[next.login], nil}
+		if r.attempt(ctx, next) {
+			reversals = append(reversals, reversal)
+		} else {
+			r.noteUnfinished(next)
+		}
+	}
+	return r.verifyRemovals(ctx, reversals)
+}
+
+func (r *run) isLate() bool { return time.Now().After(r.deadline) }
+
+// Rule 12: being absent from a list proves nothing, so Rollcall is asked about each leaver.
+// If it names an active user whom the list lacks, the whole plan is unsound.
+func (r *run) confirmRemoval(ctx context.Context, s step) error {
+	lookups := map[string]string{"id": s.link.ID, "externalId": s.link.Key}
+	if s.link.Key == "" {
+		lookups["email"] = r.Members[s.login].Email
+		lookups["userName"] = r.Members[s.login].Email
+	}
+	for field, value := range lookups {
+		active, err := r.findActive(ctx, r.org, field, value)
+		if err != nil {
+			return err
+		}
+		if active != nil && !r.isListed(*active) {
+			return errIncomplete
+		}
+	}
+	return nil
+}
+
+func (r *run) isListed(active user) bool {
+	for _, person := range r.People {
+		if person.ID == active.ID && person.Key == active.ExternalID {
+			return true
+		}
+	}
+	return false
+}
+
+// Rule 10: a failure holds up nobody else. The result is false if the step is left to the next run.
+func (r *run) attempt(ctx context.Context, s step) bool {
+	if r.isOvertaken {
+		return false
+	}
+	err := r.commit(ctx, s)
+	switch {
+	case errors.Is(err, errDeclined):
+		r.status.Waiting = append(r.status.Waiting, *s.person)
+		return true
+	case errors.Is(err, errOvertaken):
+		r.isOvertaken = true
+	case err != nil:
+		log.Printf("rollcall: %s: %s of login %q, user %q: %v", r.org, s.action, s.login, s.link.ID, err)
+	}
+	return err == nil
+}
+
+// Rule 10: callbacks and link commit together, so that a crash leaves both or neither.
+func (r *run) commit(ctx context.Context, s step) error {
+	tx, err := r.DB.BeginTx(ctx, nil)
+	if err != nil {
+		return err
+	}
+	defer tx.Rollback()
+	if err := r.advance(ctx, tx); err != nil {
+		return err
+	}
+	if s.action == actionCreate {
+		if s.login, err = r.newLogin(ctx, tx, *s.person); err != nil {
+			return err
+		}
+	}
+	if s.action != actionLink {
+		if err := r.App.Changed(ctx, tx, r.org, s.login, s.person); err != nil {
+			return err
+		}
+	}
+	if err := r.saveLink(ctx, tx, s.login, s.link); err != nil {
+		return err
+	}
+	if err := tx.Commit(); err != nil {
+		return err
+	}
+	r.revision++
+	r.Links[s.login] = s.link
+	return nil
+}
+
+// Rule 8: Create may find a login by its email. If that is or was a member, it is somebody else's.
+func (r *run) newLogin(ctx context.Context, tx *sql.Tx, person Person) (string, error) {
+	login, err := r.App.Create(ctx, tx, r.org, person)
+	if err != nil {
+		return "", err
+	}
+	if login == "" || has(r.Links, login) || has(r.Members, login) {
+		return "", errDeclined
+	}
+	return login, nil
+}
+
+func (r *run) noteUnfinished(s step) {
+	if s.person != nil && !has(r.Members, s.login) {
+		r.status.Pending = append(r.status.Pending, *s.person)
+	} else if s.action != actionLink {
+		r.status.Failing = append(r.status.Failing, s.login)
+	}
+}
+
+// Rule 11: a callback can silently do nothing, so a removal counts only if List agrees.
+// Otherwise the earlier link is put back, because rule 4 takes a member with a closed one for invited.
+func (r *run) verifyRemovals(ctx context.Context, reversals []step) error {
+	if len(reversals) == 0 {
+		return nil
+	}
+	members, err := r.listMembers(ctx)
+	if err != nil {
+		return err
+	}
+	for _, reversal := range reversals {
+		if has(members, reversal.login) {
+			r.status.Failing = append(r.status.Failing, reversal.login)
+			r.attempt(ctx, reversal)
+		}
+	}
+	return nil
+}
+
+func orDefault(value, fallback time.Duration) time.Duration {
+	if value == 0 {
+		return fallback
+	}
+	return value
+}
+
+// Part 3: the tables.
+
+// A Dialect is a kind of database.
+type Dialect int
+
+// The supported databases.
+const (
+	PostgreSQL Dialect = iota
+	MariaDB
+)
+
+// Bind turns each question mark of a query into the database's placeholder.
+func (d Dialect) Bind(query string) string {
+	for n := 1; d == PostgreSQL && strings.Contains(query, "?"); n++ {
+		query = strings.Replace(query, "?", fmt.Sprintf("$%d", n), 1)
+	}
+	return query
+}
+
+type customer struct {
+	directory string // When the connected directory was created, or "" without one.
+	revision  int64  // It rises with each change of the links.
+}
+
+func (m Mirror) readCustomer(ctx context.Context, org string) (customer, error) {
+	var known customer
+	query := m.Dialect.Bind("SELECT directory, revision FROM rollcall_directories WHERE customer = ?")
+	err := m.DB.QueryRowContext(ctx, query, org).Scan(&known.directory, &known.revision)
+	if err != nil && !errors.Is(err, sql.ErrNoRows) {
+		return known, fmt.Errorf("rollcall: check Dialect, and that the guide's tables exist: %w", err)
+	}
+	return known, nil
+}
+
+// follow binds the customer to a directory, or to none. The links are emptied and not deleted,
+// so that rule 8 still protects former members' logins.
+func (m Mirror) follow(ctx context.Context, org, created string) error {
+	onConflict := "ON CONFLICT (customer) DO UPDATE SET"
+	if m.Dialect == MariaDB {
+		onConflict = "ON DUPLICATE KEY UPDATE"
+	}
+	tx, err := m.DB.BeginTx(ctx, nil)
+	if err != nil {
+		return err
+	}
+	defer tx.Rollback()
+	query := "INSERT INTO rollcall_directories (customer, directory) VALUES (?, ?) " +
+		onConflict + " directory = ?, revision = rollcall_directories.revision + 1"
+	if _, err := tx.ExecContext(ctx, m.Dialect.Bind(query), org, created, created); err != nil {
+		return err
+	}
+	query = "UPDATE rollcall_links SET user_id = '', user_key = '', state = '' WHERE customer = ?"
+	if _, err := tx.ExecContext(ctx, m.Dialect.Bind(query), org); err != nil {
+		return err
+	}
+	return tx.Commit()
+}
+
+func (m Mirror) readLinks(ctx context.Context, org string) (map[string]link, error) {
+	query := "SELECT login, user_id, user_key, state FROM rollcall_links WHERE customer = ?"
+	rows, err := m.DB.QueryContext(ctx, m.Dialect.Bind(query), org)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	links := map[string]link{}
+	for rows.Next() {
+		var login string
+		var stored link
+		if err := rows.Scan(&login, &stored.ID, &stored.Key, &stored.State); err != nil {
+			return nil, err
+		}
+		links[login] = stored
+	}
+	return links, rows.Err()
+}
+
+// Rule 13: if another job has written since this one read, this plan could readmit a leaver.
+// The update notices that, and locks the customer until the commit.
+func (r *run) advance(ctx context.Context, tx *sql.Tx) error {
+	query := "UPDATE rollcall_directories SET revision = revision + 1 WHERE customer = ? AND revision = ?"
+	result, err := tx.ExecContext(ctx, r.Dialect.Bind(query), r.org, r.revision)
+	if err != nil {
+		return err
+	}
+	count, err := result.RowsAffected()
+	if err == nil && count == 0 {
+		return errOvertaken
+	}
+	return err
+}
+
+// An upsert would overwrite another login's link if the column ignored case. This insert fails.
+func (r *run) saveLink(ctx context.Context, tx *sql.Tx, login string, l link) error {
+	query := "INSERT INTO rollcall_links (user_id, user_key, state, customer, login) VALUES (?, ?, ?, ?, ?)"
+	if has(r.Links, login) {
+		query = "UPDATE rollcall_links SET user_id = ?, user_key = ?, state = ? WHERE customer = ? AND login = ?"
+	}
+	_, err := tx.ExecContext(ctx, r.Dialect.Bind(query), l.ID, l.Key, l.State, r.org, login)
+	return err
+}
+
+// Part 4: the requests.
+
+type directory struct {
+	Created  string
+	Live     bool
+	WasLive  bool `json:"was_live"`
+	Warnings []struct{ Kind, Message string }
+}
+
+func (d directory) isRestored() bool {
+	for _, warning := range d.Warnings {
+		if warning.Kind == "restored" {
+			return true
+		}
+	}
+	return false
+}
+
+type user struct{ ID, ExternalID, Name, Email, UserName string }
+
+// access is an answer of /access, or an item of /access-list.
+type access struct {
+	User      user
+	Roles     []string
+	Confirmed bool
+	Allowed   *bool
+	Reason    string // This and Status come with a refusal.
+	Status    int
+}
+
+func (a access) person() Person {
+	fields := []string{a.User.Name, a.User.Email, a.User.UserName}
+	if a.Roles != nil {
+		fields = append(fields, strings.Join(a.Roles, "\n"))
+	}
+	return Person{
+		ID:        a.User.ID,
+		Key:       a.User.ExternalID,
+		Name:      a.User.Name,
+		Email:     lower(a.User.Email),
+		UserName:  lower(a.User.UserName),
+		Roles:     a.Roles,
+		Confirmed: a.Confirmed,
+		Version:   fmt.Sprintf("%x", sha256.Sum256([]byte(strings.Join(fields, "\x00")))),
+	}
+}
+
+// strings.ToLower alone would turn the Turkish İ into i, and so equate two people's addresses.
+func lower(address string) string {
+	return strings.ToLower(strings.ReplaceAll(address, "\u0130", "i\u0307"))
+}
+
+func pathOf(org string) string { return "/directories/" + url.PathEscape(org) }
+
+func (m Mirror) createDirectory(ctx context.Context, org string, options Options) error {
+	body := map[string]any{"leavers_lose_groups": options.Provider == "okta"}
+	if options.Name != "" {
+		body["display_name"] = options.Name
+	}
+	for field, value := range options.Settings {
+		body[field] = value
+	}
+	body["name"] = org
+	body["provider"] = options.Provider
+	body["match"] = "externalId"
+	body["live"] = false
+	body["checks_sign_ins"] = false
+	return m.request(ctx, "POST", "/directories", body, new(any), http.StatusConflict)
+}
+
+func (m Mirror) createSetupLink(ctx context.Context, org string, options Options) (string, error) {
+	body := map[string]any{"name": "set-up", "role": "setup", "directory": org, "may_map": true}
+	if options.ReturnURL != "" {
+		body["return_url"] = options.ReturnURL
+	}
+	if options.Contact != "" {
+		body["contact"] = options.Contact
+	}
+	var token struct{ URL string }
+	err := m.request(ctx, "POST", "/tokens", body, &token)
+	return token.URL, err
+}
+
+// A member whose email Rollcall already has, or refuses, just stays unmanaged.
+func (m Mirror) announce(ctx context.Context, org string, member Member) error {
+	body := map[string]any{"name": member.Name, "email": member.Email}
+	if strings.TrimSpace(member.Name) == "" {
+		body["name"] = member.Email
+	}
+	return m.request(ctx, "POST", pathOf(org)+"/users", body, new(any),
+		http.StatusConflict, http.StatusUnprocessableEntity)
+}
+
+func (m Mirror) readDirectory(ctx context.Context, org string) (directory, error) {
+	var found directory
+	err := m.request(ctx, "GET", pathOf(org), nil, &found)
+	if err == nil && (found.Created == "" || found.Warnings == nil) {
+		err = errIncomplete
+	}
+	return found, err
+}
+
+func (m Mirror) readPeople(ctx context.Context, org string) ([]Person, error) {
+	answers, err := readPages[access](ctx, m, pathOf(org)+"/access-list?limit=1000", "users")
+	if err != nil {
+		return nil, err
+	}
+	var people []Person
+	for _, answer := range answers {
+		if answer.User.ID == "" {
+			return nil, errIncomplete
+		}
+		people = append(people, answer.person())
+	}
+	return people, nil
+}
+
+func (m Mirror) readLeavers(ctx context.Context, org string) ([]leaver, error) {
+	type event struct{ Data struct{ User *user } }
+	events, err := readPages[event](ctx, m, pathOf(org)+"/events?type=user.deleted", "events")
+	if err != nil {
+		return nil, err
+	}
+	var inactive []struct {
+		ID    json.Number
+		Email string
+	}
+	if err := m.request(ctx, "GET", pathOf(org)+"/users?active=false", nil, &inactive); err != nil {
+		return nil, err
+	}
+	var leavers []leaver
+	for _, one := range events {
+		// The notice that older events have expired has no user.
+		if deleted := one.Data.User; deleted != nil {
+			leavers = append(leavers, leaver{deleted.ID, lower(deleted.Email)})
+		}
+	}
+	for _, one := range inactive {
+		leavers = append(leavers, leaver{one.ID.String(), lower(one.Email)})
+	}
+	return leavers, nil
+}
+
+// findActive returns nil if Rollcall says that the value names no single active user.
+func (m Mirror) findActive(ctx context.Context, org, field, value string) (*user, error) {
+	if value == "" {
+		return nil, nil
+	}
+	var answer access
+	path := pathOf(org) + "/access?" + field + "=" + url.QueryEscape(value)
+	err := m.request(ctx, "GET", path, nil, &answer, http.StatusNotFound, http.StatusConflict)
+	switch {
+	case err != nil:
+		return nil, err
+	case answer.Reason == "no_user" || answer.Status == http.StatusConflict:
+		return nil, nil
+	case answer.Allowed == nil:
+		return nil, errIncomplete
+	case *answer.Allowed:
+		return &answer.User, nil
+	default:
+		return nil, nil
+	}
+}
+
+// A page may be short or empty, so only "more": false ends a list.
+func readPages[T any](ctx context.Context, m Mirror, path, field string) ([]T, error) {
+	var all []T
+	for since := ""; ; {
+		var page map[string]json.RawMessage
+		if err := m.request(ctx, "GET", path+since, nil, &page); err != nil {
+			return nil, err
+		}
+		var items []T
+		if json.Unmarshal(page[field], &items) != nil || items == nil {
+			return nil, errIncomplete
+		}
+		all = append(all, items...)
+		if string(page["more"]) == "false" {
+			return all, nil
+		}
+		var cursor string
+		if string(page["more"]) != "true" || json.Unmarshal(page["next"], &cursor) != nil {
+			return nil, errIncomplete
+		}
+		next := "&since=" + url.QueryEscape(cursor)
+		if next == since {
+			return nil, errIncomplete
+		}
+		since = next
+	}
+}
+
+// request decodes a successful answer, or one with a tolerated status, into result.
+func (m Mirror) request(ctx context.Context, method, path string, body map[string]any, result any, tolerated ...int) error {
+	route, _, _ := strings.Cut(path, "?") // The query may hold an email.
+	status, text, err := m.send(ctx, method, path, body)
+	if err != nil {
+		return fmt.Errorf("rollcall: %s %s: %w; %s", method, route, err, adviceFor(0))
+	}
+	isAccepted := status/100 == 2
+	for _, other := range tolerated {
+		isAccepted = isAccepted || status == other
+	}
+	if !isAccepted {
+		var problem struct{ Detail string }
+		_ = json.Unmarshal(text, &problem) // A proxy's page has no detail.
+		detail := strings.ReplaceAll(problem.Detail, m.Token, "")
+		return fmt.Errorf("rollcall: %s %s: status %d %s; %s", method, route, status, detail, adviceFor(status))
+	}
+	if json.Unmarshal(text, result) != nil {
+		return errIncomplete
+	}
+	return nil
+}
+
+func (m Mirror) send(ctx context.Context, method, path string, body map[string]any) (int, []byte, error) {
+	var content bytes.Buffer
+	if body != nil {
+		if err := json.NewEncoder(&content).Encode(body); err != nil {
+			return 0, nil, err
+		}
+	}
+	request, err := http.NewRequestWithContext(ctx, method, strings.TrimRight(m.URL, "/")+path, &content)
+	if err != nil {
+		return 0, nil, err
+	}
+	request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(m.Token))
+	request.Header.Set("Content-Type", "application/json")
+	client := http.Client{
+		Timeout: orDefault(m.Timeout, 10*time.Second),
+		// A redirect could carry the token elsewhere.
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+	response, err := client.Do(request)
+	if err != nil {
+		return 0, nil, errors.Unwrap(err) // The wrapper only adds the URL, with its query.
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	return response.StatusCode, text, err
+}
+
+func adviceFor(status int) string {
+	switch status {
+	case http.StatusUnauthorized, http.StatusForbidden:
+		return "check that the token is valid and has the role support"
+	case http.StatusNotFound:
+		return "check Rollcall's URL, or connect again if the directory was deleted"
+	case http.StatusBadRequest, http.StatusUnprocessableEntity:
+		return "correct the call's arguments"
+	default:
+		return "check Rollcall's URL and health, and try again"
+	}
+}

@@ -1,0 +1,1076 @@
+<?php
+
+/**
+ * Makes an application's memberships follow each customer's directory in Rollcall.
+ *
+ * Copy this file, implement App, and call Mirror::catchUp every minute for each customer.
+ * Rollcall's docs/guides/mirror.md has the steps, and app/clients/mirror/README.md lists the rules.
+ *
+ * PHP turns the array key "7" into an integer, and takes "1e3" == "1000" for true. So a login that
+ * comes from an array's key is cast to a string, and all comparisons are strict.
+ */
+
+declare(strict_types=1);
+
+namespace Rollcall;
+
+use CurlHandle;
+use PDO;
+use PDOStatement;
+use RuntimeException;
+use SensitiveParameter;
+use SensitiveParameterValue;
+use Throwable;
+
+const FOREIGN = 'Rollcall: this is not the directory that the customer is connected to; '
+    . "check Rollcall's URL, or delete the directory and connect again";
+const INCOMPLETE = 'Rollcall: an answer is incomplete or outdated; '
+    . "if the next run fails too, check Rollcall's URL and any proxy before it";
+
+/** The application's side. An org is a customer's id, and a login is an account's id. */
+interface App
+{
+    /** @return array<Member> all of the customer's members, by login */
+    public function list(PDO $db, string $org): array;
+
+    /** Returns a new member's login, or null to decline. */
+    public function create(PDO $db, string $org, Person $person): ?string;
+
+    /** Writes the membership, or deletes it if the person is null. It may already be gone. */
+    public function changed(PDO $db, string $org, string $login, ?Person $person): void;
+}
+
+/** A login that belongs to the customer. */
+final class Member
+{
+    public readonly string $email;
+
+    /**
+     * @param ?string $email only if it is verified
+     * @param bool $keep the member stays at going live, even without being assigned
+     */
+    public function __construct(?string $email, public readonly string $name = '', public readonly bool $keep = false)
+    {
+        $this->email = mb_strtolower($email ?? '');
+    }
+}
+
+/** An active user of the directory. Addresses are in lower case, and a missing string is ''. */
+final class Person
+{
+    /**
+     * @param string $key the provider's externalId, whose case matters
+     * @param ?list<string> $roles null leaves the roles alone, whereas empty means none
+     * @param bool $confirmed false after a restore, until the provider writes the user
+     * @param string $version a hash of name, addresses and roles
+     */
+    public function __construct(
+        public readonly string $id,
+        public readonly string $key,
+        public readonly string $name,
+        public readonly string $email,
+        public readonly string $userName,
+        public readonly ?array $roles,
+        public readonly bool $confirmed,
+        public readonly string $version,
+    ) {
+    }
+
+    public function isAssigned(): bool
+    {
+        return $this->key !== '';
+    }
+
+    public function link(): Link
+    {
+        return new Link($this->id, $this->key, $this->version);
+    }
+
+    public function withEmail(string $email): self
+    {
+        return new self(...['email' => $email] + get_object_vars($this));
+    }
+}
+
+/** The result of a run. */
+final class Status
+{
+    /** @var 'off'|'rehearsal'|'live' */
+    public string $state = 'off';
+    /** @var list<string> messages for the customer's administrator */
+    public array $warnings = [];
+    /** @var list<Person> assigned people who need an invitation */
+    public array $waiting = [];
+    /** @var list<Person> people whom the next run tries to add */
+    public array $pending = [];
+    /** @var list<string> members whom the provider has not assigned */
+    public array $unmanaged = [];
+    /** @var list<string> members who should have left or changed */
+    public array $failing = [];
+    /** @var array<string> by login, the provider's email, if the login has another */
+    public array $differing = [];
+}
+
+/** Says whose a login is or was, and outlasts the membership. It is closed when its person leaves. */
+final class Link
+{
+    /** The state of an active person who must not become a member without an invitation. */
+    public const OUT = 'out';
+
+    /** @param string $state the person's version that was last applied, or OUT, or '' if closed */
+    public function __construct(
+        public readonly string $id = '',
+        public readonly string $key = '',
+        public readonly string $state = '',
+    ) {
+    }
+
+    public function isOpen(): bool
+    {
+        return $this->state !== '';
+    }
+
+    public function closed(): self
+    {
+        return new self($this->id, $this->key);
+    }
+
+    public function equals(?self $other): bool
+    {
+        return (array) $this === (array) $other;
+    }
+}
+
+/** A deactivated or deleted user. */
+final class Leaver
+{
+    public function __construct(public readonly string $id, public readonly string $email)
+    {
+    }
+}
+
+/** All that a run has read. */
+final class Facts
+{
+    /**
+     * @param array<Link> $links by login
+     * @param array<Member> $members by login
+     * @param list<Person> $people
+     * @param list<Leaver> $leavers
+     */
+    public function __construct(
+        public readonly bool $live,
+        public readonly bool $wasLive,
+        public readonly bool $restored,
+        public readonly array $links,
+        public readonly array $members,
+        public readonly array $people,
+        public readonly array $leavers,
+    ) {
+    }
+
+    /** @return list<string> */
+    public function logins(): array
+    {
+        $logins = array_map(strval(...), array_keys($this->links + $this->members));
+        sort($logins, SORT_STRING);
+        return $logins;
+    }
+
+    public function linkOf(string $login): Link
+    {
+        return $this->links[$login] ?? new Link();
+    }
+}
+
+enum Action: string
+{
+    case Remove = 'remove';
+    case Change = 'change';
+    case Create = 'create';
+    /** Calls no callback. */
+    case Link = 'link';
+}
+
+/** One transaction, which runs the action's callbacks and saves the link. */
+final class Step
+{
+    public function __construct(
+        public readonly Action $action,
+        public readonly string $login,
+        public readonly Link $link,
+        public readonly ?Person $person = null,
+    ) {
+    }
+}
+
+final class Plan
+{
+    /** @var list<Step> */
+    public array $steps = [];
+    /** @var list<Person> */
+    public array $waiting = [];
+    /** @var list<string> the logins that the set-up page should list as unassigned */
+    public array $announce = [];
+    /** @var list<string> */
+    public array $unmanaged = [];
+    /** @var array<string> */
+    public array $differing = [];
+}
+
+/** Applies the rules 3 to 9. It reads and writes nothing. */
+function decide(Facts $facts): Plan
+{
+    return (new Decision($facts))->plan();
+}
+
+/** @internal Finds each login's person. */
+final class Matching
+{
+    /** @var array<Person> by login */
+    private array $people = [];
+    /** @var array<Person> those who are members, by key */
+    private array $members = [];
+
+    public function __construct(private readonly Facts $facts)
+    {
+        $this->matchByLink();
+        $this->matchByAddress(fn (Person $person): string => $person->email);
+        $this->matchByAddress(fn (Person $person): string => $person->userName);
+    }
+
+    public function personOf(string $login): ?Person
+    {
+        return $this->people[$login] ?? null;
+    }
+
+    public function isMember(Person $person): bool
+    {
+        return isset($this->members[$person->key]);
+    }
+
+    /**
+     * Rule 3: a link finds its person by id, which survives a change of provider, or else by key,
+     * which survives a deletion.
+     */
+    private function matchByLink(): void
+    {
+        $byId = array_column($this->facts->people, null, 'id');
+        $byKey = array_column($this->facts->people, null, 'key');
+        unset($byKey['']);
+        foreach ($this->facts->links as $login => $link) {
+            $person = $byId[$link->id] ?? $byKey[$link->key] ?? null;
+            if ($person !== null) {
+                $this->match((string) $login, $person);
+            }
+        }
+    }
+
+    /**
+     * Rule 4: an account may be older than provisioning, or come from an invitation. So an assigned
+     * person who is no member takes the free member with that email, or else with that userName.
+     *
+     * @param callable(Person): string $addressOf
+     */
+    private function matchByAddress(callable $addressOf): void
+    {
+        $free = [];
+        foreach (array_filter($this->facts->logins(), $this->isFree(...)) as $login) {
+            $free[$this->facts->members[$login]->email] = $login;
+        }
+        foreach ($this->facts->people as $person) {
+            if (!$person->isAssigned() || $this->isMember($person)) {
+                continue;
+            }
+            $address = $addressOf($person);
+            if (isset($free[$address])) {
+                $this->match($free[$address], $person);
+                unset($free[$address]);
+            }
+        }
+    }
+
+    private function match(string $login, Person $person): void
+    {
+        $this->people[$login] = $person;
+        if ($person->isAssigned() && isset($this->facts->members[$login])) {
+            $this->members[$person->key] = $person;
+        }
+    }
+
+    /** An open link without a person is a leaver's. A new person with that email must not take it. */
+    private function isFree(string $login): bool
+    {
+        $member = $this->facts->members[$login] ?? null;
+        if ($member === null || $member->email === '') {
+            return false;
+        }
+        $person = $this->personOf($login);
+        return $person === null ? !$this->facts->linkOf($login)->isOpen() : !$person->isAssigned();
+    }
+}
+
+/** @internal The working state of decide. */
+final class Decision
+{
+    private readonly Plan $plan;
+    private readonly Matching $matching;
+    /** @var array<Person> */
+    private readonly array $activeByEmail;
+    /** @var array<Link> */
+    private readonly array $linkById;
+    /** @var array<Leaver> */
+    private readonly array $leaverById;
+    /** @var array<Leaver> */
+    private readonly array $leaverByEmail;
+    /** @var array<Person> those who need no new login, by key */
+    private array $served = [];
+
+    public function __construct(private readonly Facts $facts)
+    {
+        $this->plan = new Plan();
+        $this->matching = new Matching($facts);
+        $this->activeByEmail = array_column($facts->people, null, 'email');
+        $this->linkById = array_column($facts->links, null, 'id');
+        $this->leaverById = array_column($facts->leavers, null, 'id');
+        $this->leaverByEmail = array_column($facts->leavers, null, 'email');
+    }
+
+    /** Rule 10: removals come first and creations last, so that no leaver waits for a joiner. */
+    public function plan(): Plan
+    {
+        $removals = [];
+        $changes = [];
+        foreach ($this->facts->logins() as $login) {
+            $step = $this->stepFor($login);
+            if ($step->action === Action::Remove) {
+                $removals[] = $step;
+                continue;
+            }
+            // A member without a link gets an empty one, so that rule 8 protects that login too.
+            if (!$step->link->equals($this->facts->links[$login] ?? null)) {
+                $changes[] = $step;
+            }
+            $this->noteUnmanaged($login);
+        }
+        $this->plan->steps = [...$removals, ...$changes];
+        if ($this->facts->live) {
+            $this->addJoiners();
+        }
+        return $this->plan;
+    }
+
+    private function stepFor(string $login): Step
+    {
+        $link = $this->facts->linkOf($login);
+        $member = $this->facts->members[$login] ?? null;
+        $person = $this->matching->personOf($login);
+        return match (true) {
+            $person === null => $this->stepWithoutPerson($login, $link, $member),
+            $member === null => $this->stepForFormerMember($login, $link, $person),
+            default => $this->stepForMember($login, $link, $member, $person),
+        };
+    }
+
+    private function stepWithoutPerson(string $login, Link $link, ?Member $member): Step
+    {
+        // Rule 5: a restore loses those who joined after the backup. They have not left.
+        if ($this->facts->restored && $link->isOpen() && !isset($this->leaverById[$link->id])) {
+            return new Step(Action::Link, $login, $link);
+        }
+        // Rule 5: a leaver goes even with `keep`, after each invitation, and if `list` has missed them.
+        if ($link->key !== '') {
+            return self::removeIf($member !== null || $link->isOpen(), $login, $link->closed());
+        }
+        // Rule 6: a change of provider has released the keys, and the new one has not assigned this person.
+        if ($link->isOpen()) {
+            return self::removeIf($member !== null && !$member->keep, $login, $link->closed());
+        }
+        // Rule 6: going live deactivates the announced users, so their members have a leaver's email.
+        // The link remembers that leaver, so that a member who is invited again stays.
+        if ($member !== null && $this->isUnlisted($member)) {
+            $leaver = $this->leaverByEmail[$member->email] ?? null;
+            if ($leaver !== null && $leaver->id !== ltrim($link->id, '-')) {
+                // If the leaver has another login, this may be a new person's. The "-" hides it from rule 3.
+                $id = isset($this->linkById[$leaver->id]) ? "-{$leaver->id}" : $leaver->id;
+                return self::removeIf(!$member->keep, $login, new Link($id));
+            }
+        }
+        return new Step(Action::Link, $login, $link);
+    }
+
+    private static function removeIf(bool $leaves, string $login, Link $link): Step
+    {
+        return new Step($leaves ? Action::Remove : Action::Link, $login, $link);
+    }
+
+    private function isUnlisted(Member $member): bool
+    {
+        return $member->email !== '' && !isset($this->activeByEmail[$member->email]);
+    }
+
+    /** Rule 7: `changed` is called only for a new version, so a role given by hand lasts until then. */
+    private function stepForMember(string $login, Link $link, Member $member, Person $person): Step
+    {
+        $this->served[$person->key] = $person;
+        // A restore may have brought back older roles, so a change waits until the person is confirmed.
+        if (!$person->confirmed && $link->isOpen() && $link->state !== Link::OUT) {
+            return new Step(Action::Link, $login, new Link($person->id, $person->key, $link->state));
+        }
+        // Somebody who signs in by userName would be locked out by a rename.
+        if ($member->email !== '' && $member->email === $person->userName) {
+            $person = $person->withEmail($member->email);
+        }
+        if ($link->state !== $person->version) {
+            return new Step(Action::Change, $login, $person->link(), $person);
+        }
+        if ($member->email !== '' && $member->email !== $person->email) {
+            $this->plan->differing[$login] = $person->email;
+        }
+        return new Step(Action::Link, $login, $person->link());
+    }
+
+    private function stepForFormerMember(string $login, Link $link, Person $person): Step
+    {
+        // Rule 4: the person has moved to another login, so this one forgets them.
+        if ($this->matching->isMember($person)) {
+            return new Step(Action::Link, $login, new Link());
+        }
+        $this->served[$person->key] = $person;
+        // Rule 7: a leaver who is assigned again returns to the old login.
+        if (!$link->isOpen() && $person->confirmed) {
+            return new Step(Action::Change, $login, $person->link(), $person);
+        }
+        // Rule 7: the application has removed this member, or a restore has revived a leaver.
+        if ($this->facts->live && $person->isAssigned()) {
+            $this->plan->waiting[] = $person;
+        }
+        return new Step(Action::Link, $login, new Link($person->id, $person->key, Link::OUT));
+    }
+
+    /**
+     * Rule 8: an assigned person without a login gets one. An unconfirmed person may be a leaver whom
+     * a restore has revived. A person who was created again between two pages is listed twice.
+     */
+    private function addJoiners(): void
+    {
+        foreach ($this->facts->people as $person) {
+            if (!$person->isAssigned() || isset($this->served[$person->key])) {
+                continue;
+            }
+            $this->served[$person->key] = $person;
+            if ($person->confirmed) {
+                $this->plan->steps[] = new Step(Action::Create, '', $person->link(), $person);
+            } else {
+                $this->plan->waiting[] = $person;
+            }
+        }
+    }
+
+    /**
+     * Rule 9: other members stay, so that invitations keep working. The first rehearsal announces
+     * them, so that the set-up page can show who would lose access.
+     */
+    private function noteUnmanaged(string $login): void
+    {
+        $member = $this->facts->members[$login] ?? null;
+        if ($member === null || $this->matching->personOf($login)?->isAssigned()) {
+            return;
+        }
+        $this->plan->unmanaged[] = $login;
+        if (!$this->facts->wasLive && !$member->keep && $this->isUnlisted($member)) {
+            $this->plan->announce[] = $login;
+        }
+    }
+}
+
+/** The application's entry. It serves all customers, and commits by itself. */
+final class Mirror
+{
+    private readonly Http $http;
+
+    /**
+     * @param string $token its role is `support`
+     * @param PDO $db the database that has the memberships
+     * @param float $timeout the limit for each request, in seconds
+     * @param float $budget after so many seconds, a run only removes members
+     */
+    public function __construct(
+        string $url,
+        #[SensitiveParameter] string $token,
+        private readonly PDO $db,
+        private readonly App $app,
+        float $timeout = 10,
+        private readonly float $budget = 30,
+    ) {
+        if ($db->getAttribute(PDO::ATTR_ERRMODE) !== PDO::ERRMODE_EXCEPTION) {
+            throw new RuntimeException('Rollcall: a failed query would go unnoticed; set PDO::ERRMODE_EXCEPTION');
+        }
+        $this->http = new Http(rtrim($url, '/'), new SensitiveParameterValue(trim($token)), $timeout);
+    }
+
+    /**
+     * Begins a rehearsal. It can be repeated, and changes no member.
+     *
+     * @param string $provider for example 'okta', 'entra', 'google' or 'other'
+     * @param array<string, mixed> $settings further fields of a new directory, such as `default_role`
+     * @return string a secret set-up link, whose page shows $name, $returnUrl and $contact
+     */
+    public function connect(
+        string $org,
+        string $provider,
+        ?string $name = null,
+        ?string $returnUrl = null,
+        ?string $contact = null,
+        array $settings = [],
+    ): string {
+        $directory = new Directory($this->http, $org);
+        $directory->create($provider, $settings + array_filter(['display_name' => $name]));
+        self::adopt($directory, new Store($this->db, $org));
+        return $directory->setupLink(array_filter(['return_url' => $returnUrl, 'contact' => $contact]));
+    }
+
+    /** Keeps the customer's members, and makes later runs do nothing. */
+    public function disconnect(string $org): void
+    {
+        (new Store($this->db, $org))->follow('');
+    }
+
+    /**
+     * Compares one customer's directory with its members. Leavers stay while it throws or returns
+     * `failing`, so alert on both. Errors of single steps go to error_log.
+     */
+    public function catchUp(string $org): Status
+    {
+        $store = new Store($this->db, $org);
+        if ($store->directory === '') {
+            return new Status();
+        }
+        $run = new Run($org, new Directory($this->http, $org), $store, $this->db, $this->app);
+        return $run->call($this->budget);
+    }
+
+    /**
+     * Rule 1: ids mean nothing in another directory, and its leavers would remove members by email.
+     * So a customer only begins with a directory that has no such past.
+     */
+    private static function adopt(Directory $directory, Store $store): void
+    {
+        $found = $directory->read();
+        if ($found['created'] === $store->directory) {
+            return;
+        }
+        if ($found['was_live'] || $directory->leavers() !== []) {
+            throw new RuntimeException(FOREIGN);
+        }
+        $store->follow($found['created']);
+    }
+}
+
+/** @internal The person gets no login. */
+final class Declined extends RuntimeException
+{
+}
+
+/** @internal Another job has changed the links. */
+final class Overtaken extends RuntimeException
+{
+}
+
+/** @internal One call of Mirror::catchUp. */
+final class Run
+{
+    private readonly Status $status;
+    private readonly Facts $facts;
+    private readonly float $deadlineNs;
+    private bool $isOvertaken = false;
+
+    public function __construct(
+        private readonly string $org,
+        private readonly Directory $directory,
+        private readonly Store $store,
+        private readonly PDO $db,
+        private readonly App $app,
+    ) {
+        $this->status = new Status();
+    }
+
+    public function call(float $budget): Status
+    {
+        $found = $this->ownDirectory();
+        $this->facts = $this->readFacts($found);
+        $plan = decide($this->facts);
+
+        $this->status->state = $found['live'] ? 'live' : 'rehearsal';
+        $this->status->warnings = array_column($found['warnings'], 'message');
+        $this->status->waiting = $plan->waiting;
+        $this->status->unmanaged = $plan->unmanaged;
+        $this->status->differing = $plan->differing;
+        $this->deadlineNs = hrtime(true) + $budget * 1e9;
+        $this->carryOut($plan);
+        return $this->status;
+    }
+
+    /**
+     * Rule 1: a test cluster may have a directory of the same name, but not of the same age.
+     *
+     * @return array<string, mixed>
+     */
+    private function ownDirectory(): array
+    {
+        $found = $this->directory->read();
+        if ($found['created'] !== $this->store->directory) {
+            throw new RuntimeException(FOREIGN);
+        }
+        return $found;
+    }
+
+    /**
+     * Rule 2: everything is read before anything changes. The people are read after the tables,
+     * or somebody who joins meanwhile would look like a leaver.
+     *
+     * @param array<string, mixed> $found
+     */
+    private function readFacts(array $found): Facts
+    {
+        $links = $this->store->readLinks();
+        $members = $this->app->list($this->db, $this->org);
+        $people = $this->directory->people();
+        $leavers = $this->directory->leavers();
+        // The directory may have been replaced or restored between the pages.
+        $warnings = [...$found['warnings'], ...$this->ownDirectory()['warnings']];
+        $restored = in_array('restored', array_column($warnings, 'kind'), true);
+        return new Facts($found['live'], $found['was_live'], $restored, $links, $members, $people, $leavers);
+    }
+
+    private function carryOut(Plan $plan): void
+    {
+        $removals = array_filter($plan->steps, fn (Step $step): bool => $step->action === Action::Remove);
+        $this->removeLeavers($removals);
+        foreach (array_diff_key($plan->steps, $removals) as $step) {
+            // Rule 10: a long run ends early, because the next leaver waits for it.
+            if ($this->isLate() || !$this->attempt($step)) {
+                $this->noteUnfinished($step);
+            }
+        }
+        foreach ($plan->announce as $login) {
+            if ($this->isOvertaken || $this->isLate()) {
+                break;
+            }
+            $this->directory->announce($this->facts->members[$login]);
+        }
+    }
+
+    private function isLate(): bool
+    {
+        return hrtime(true) > $this->deadlineNs;
+    }
+
+    /** @param array<Step> $steps */
+    private function removeLeavers(array $steps): void
+    {
+        $removed = [];
+        foreach ($steps as $step) {
+            $this->confirmRemoval($step);
+            if ($this->attempt($step)) {
+                $removed[] = $step->login;
+            } else {
+                $this->noteUnfinished($step);
+            }
+        }
+        $this->verifyRemovals($removed);
+    }
+
+    /**
+     * Rule 12: being absent from a list proves nothing, so Rollcall is asked about each leaver.
+     * If it names an active user whom the list lacks, the whole plan is unsound.
+     */
+    private function confirmRemoval(Step $step): void
+    {
+        $email = $step->link->key === '' ? $this->facts->members[$step->login]->email : '';
+        $lookups = ['id' => $step->link->id, 'externalId' => $step->link->key, 'email' => $email, 'userName' => $email];
+        foreach ($lookups as $field => $value) {
+            $active = $this->directory->findActive($field, $value);
+            if ($active !== null && !$this->isListed($active)) {
+                throw new RuntimeException(INCOMPLETE);
+            }
+        }
+    }
+
+    private function isListed(Person $active): bool
+    {
+        $keys = array_column($this->facts->people, 'key', 'id');
+        return ($keys[$active->id] ?? null) === $active->key;
+    }
+
+    /** Rule 10: a failure holds up nobody else. The result is false if the step is left to the next run. */
+    private function attempt(Step $step): bool
+    {
+        if ($this->isOvertaken) {
+            return false;
+        }
+        try {
+            $this->store->commit($step->link, fn (): string => $this->runCallbacks($step));
+            return true;
+        } catch (Declined) {
+            $this->status->waiting[] = $step->person;
+            return true;
+        } catch (Overtaken) {
+            $this->isOvertaken = true;
+            return false;
+        } catch (Throwable $error) {
+            $subject = "{$step->action->value} of login '{$step->login}', user '{$step->link->id}'";
+            error_log("Rollcall: {$this->org}: $subject: $error");
+            return false;
+        }
+    }
+
+    private function runCallbacks(Step $step): string
+    {
+        $login = $step->action === Action::Create ? $this->newLogin($step->person) : $step->login;
+        if ($step->action !== Action::Link) {
+            $this->app->changed($this->db, $this->org, $login, $step->person);
+        }
+        return $login;
+    }
+
+    /** Rule 8: `create` may find a login by its email. If that is or was a member, it is somebody else's. */
+    private function newLogin(Person $person): string
+    {
+        $login = $this->app->create($this->db, $this->org, $person) ?? '';
+        if ($login === '' || $this->store->hasLink($login) || isset($this->facts->members[$login])) {
+            throw new Declined();
+        }
+        return $login;
+    }
+
+    private function noteUnfinished(Step $step): void
+    {
+        if ($step->person !== null && !isset($this->facts->members[$step->login])) {
+            $this->status->pending[] = $step->person;
+        } elseif ($step->action !== Action::Link) {
+            $this->status->failing[] = $step->login;
+        }
+    }
+
+    /**
+     * Rule 11: a callback can silently do nothing, so a removal counts only if `list` agrees.
+     * Otherwise the earlier link is put back, because rule 4 takes a member with a closed one for invited.
+     *
+     * @param list<string> $removed
+     */
+    private function verifyRemovals(array $removed): void
+    {
+        if ($removed === []) {
+            return;
+        }
+        $members = $this->app->list($this->db, $this->org);
+        foreach ($removed as $login) {
+            if (isset($members[$login])) {
+                $this->status->failing[] = $login;
+                $this->attempt(new Step(Action::Link, $login, $this->facts->linkOf($login)));
+            }
+        }
+    }
+}
+
+/** @internal One customer's rows. */
+final class Store
+{
+    /** When the connected directory was created, or '' without one. */
+    public readonly string $directory;
+    /** It rises with each change of the links. */
+    private int $revision;
+    /** @var array<Link> by login */
+    private array $links = [];
+
+    public function __construct(private readonly PDO $db, private readonly string $org)
+    {
+        $found = $this->query('SELECT directory, revision FROM rollcall_directories WHERE customer = ?', $org);
+        [$directory, $revision] = $found->fetch(PDO::FETCH_NUM) ?: ['', 0];
+        $this->directory = $directory;
+        $this->revision = (int) $revision;
+    }
+
+    /** @return array<Link> by login */
+    public function readLinks(): array
+    {
+        $sql = 'SELECT login, user_id, user_key, state FROM rollcall_links WHERE customer = ?';
+        foreach ($this->query($sql, $this->org)->fetchAll(PDO::FETCH_NUM) as [$login, $id, $key, $state]) {
+            $this->links[$login] = new Link($id, $key, $state);
+        }
+        return $this->links;
+    }
+
+    public function hasLink(string $login): bool
+    {
+        return isset($this->links[$login]);
+    }
+
+    /**
+     * Binds the customer to a directory, or to none. The links are emptied and not deleted,
+     * so that rule 8 still protects former members' logins.
+     */
+    public function follow(string $created): void
+    {
+        $this->transaction(function () use ($created): void {
+            $isMariaDb = $this->db->getAttribute(PDO::ATTR_DRIVER_NAME) === 'mysql';
+            $onConflict = $isMariaDb ? 'ON DUPLICATE KEY UPDATE' : 'ON CONFLICT (customer) DO UPDATE SET';
+            $sql = "INSERT INTO rollcall_directories (customer, directory) VALUES (?, ?)
+                $onConflict directory = ?, revision = rollcall_directories.revision + 1";
+            $this->query($sql, $this->org, $created, $created);
+            $sql = "UPDATE rollcall_links SET user_id = '', user_key = '', state = '' WHERE customer = ?";
+            $this->query($sql, $this->org);
+        });
+    }
+
+    /**
+     * Rule 10: callbacks and link commit together, so that a crash leaves both or neither.
+     *
+     * @param callable(): string $callbacks returns the link's login
+     */
+    public function commit(Link $link, callable $callbacks): void
+    {
+        $login = $this->transaction(function () use ($link, $callbacks): string {
+            $this->advance();
+            $login = $callbacks();
+            $this->save($login, $link);
+            return $login;
+        });
+        $this->revision++;
+        $this->links[$login] = $link;
+    }
+
+    /**
+     * Rule 13: if another job has written since this one read, this plan could readmit a leaver.
+     * The update notices that, and locks the customer until the commit.
+     */
+    private function advance(): void
+    {
+        $sql = 'UPDATE rollcall_directories SET revision = revision + 1 WHERE customer = ? AND revision = ?';
+        if ($this->query($sql, $this->org, $this->revision)->rowCount() === 0) {
+            throw new Overtaken();
+        }
+    }
+
+    /** An upsert would overwrite another login's link if the column ignored case. This insert fails. */
+    private function save(string $login, Link $link): void
+    {
+        $sql = $this->hasLink($login)
+            ? 'UPDATE rollcall_links SET user_id = ?, user_key = ?, state = ? WHERE customer = ? AND login = ?'
+            : 'INSERT INTO rollcall_links (user_id, user_key, state, customer, login) VALUES (?, ?, ?, ?, ?)';
+        $this->query($sql, $link->id, $link->key, $link->state, $this->org, $login);
+    }
+
+    private function transaction(callable $work): mixed
+    {
+        $this->db->beginTransaction();
+        try {
+            $result = $work();
+            $this->db->commit();
+            return $result;
+        } finally {
+            if ($this->db->inTransaction()) {
+                $this->db->rollBack();
+            }
+        }
+    }
+
+    private function query(string $sql, string|int ...$values): PDOStatement
+    {
+        $statement = $this->db->prepare($sql);
+        $statement->execute($values);
+        return $statement;
+    }
+}
+
+/** @internal One customer's directory in Rollcall. */
+final class Directory
+{
+    private readonly string $path;
+
+    public function __construct(private readonly Http $http, private readonly string $org)
+    {
+        $this->path = '/directories/' . rawurlencode($org);
+    }
+
+    /** @param array<string, mixed> $settings */
+    public function create(string $provider, array $settings): void
+    {
+        $body = [
+            'leavers_lose_groups' => $provider === 'okta',
+            ...$settings,
+            'name' => $this->org,
+            'provider' => $provider,
+            'match' => 'externalId',
+            'live' => false,
+            'checks_sign_ins' => false,
+        ];
+        $this->http->request('POST', '/directories', $body, tolerated: [409]);
+    }
+
+    /** @param array<string, string> $shown */
+    public function setupLink(array $shown): string
+    {
+        $body = ['name' => 'set-up', 'role' => 'setup', 'directory' => $this->org, 'may_map' => true, ...$shown];
+        return $this->http->request('POST', '/tokens', $body)['url'];
+    }
+
+    /** A member whose email Rollcall already has, or refuses, just stays unmanaged. */
+    public function announce(Member $member): void
+    {
+        $body = ['name' => trim($member->name) === '' ? $member->email : $member->name, 'email' => $member->email];
+        $this->http->request('POST', "{$this->path}/users", $body, tolerated: [409, 422]);
+    }
+
+    /** @return array<string, mixed> */
+    public function read(): array
+    {
+        $found = $this->http->request('GET', $this->path);
+        self::expect(isset($found['created'], $found['warnings']));
+        return $found;
+    }
+
+    /** @return list<Person> */
+    public function people(): array
+    {
+        return $this->readPages("{$this->path}/access-list?limit=1000", 'users', self::personFrom(...));
+    }
+
+    /** @return list<Leaver> */
+    public function leavers(): array
+    {
+        // The notice that older events have expired has no user.
+        $userOf = fn (array $event): ?array => $event['data']['user'] ?? null;
+        $deleted = array_filter($this->readPages("{$this->path}/events?type=user.deleted", 'events', $userOf));
+        $inactive = $this->http->request('GET', "{$this->path}/users?active=false");
+        self::expect(array_is_list($inactive));
+        return array_map(
+            fn (array $user): Leaver => new Leaver((string) $user['id'], mb_strtolower($user['email'] ?? '')),
+            [...$deleted, ...$inactive],
+        );
+    }
+
+    /** Returns null if Rollcall says that the value names no single active user. */
+    public function findActive(string $field, string $value): ?Person
+    {
+        if ($value === '') {
+            return null;
+        }
+        $path = "{$this->path}/access?$field=" . rawurlencode($value);
+        $answer = $this->http->request('GET', $path, tolerated: [404, 409]);
+        if (($answer['reason'] ?? null) === 'no_user' || ($answer['status'] ?? null) === 409) {
+            return null;
+        }
+        self::expect(isset($answer['allowed']));
+        return $answer['allowed'] ? self::personFrom($answer) : null;
+    }
+
+    /** @param array<string, mixed> $answer */
+    private static function personFrom(array $answer): Person
+    {
+        self::expect(isset($answer['user']['id'], $answer['confirmed']));
+        $user = $answer['user'];
+        $fields = [$user['name'], $user['email'] ?? '', $user['userName']];
+        if ($answer['roles'] !== null) {
+            $fields[] = implode("\n", $answer['roles']);
+        }
+        return new Person(
+            id: $user['id'],
+            key: $user['externalId'] ?? '',
+            name: $user['name'],
+            email: mb_strtolower($user['email'] ?? ''),
+            userName: mb_strtolower($user['userName']),
+            roles: $answer['roles'],
+            confirmed: $answer['confirmed'],
+            version: hash('sha256', implode("\0", $fields)),
+        );
+    }
+
+    /**
+     * A page may be short or empty, so only `"more": false` ends a list.
+     *
+     * @template T
+     * @param callable(array<string, mixed>): T $convert runs page by page, which saves memory
+     * @return list<T>
+     */
+    private function readPages(string $path, string $field, callable $convert): array
+    {
+        $items = [];
+        $cursor = null;
+        while (true) {
+            $page = $this->http->request('GET', $cursor === null ? $path : "$path&since=" . rawurlencode($cursor));
+            self::expect(is_array($page[$field] ?? null) && is_bool($page['more'] ?? null));
+            array_push($items, ...array_map($convert, $page[$field]));
+            if (!$page['more']) {
+                return $items;
+            }
+            self::expect(is_string($page['next'] ?? null) && $page['next'] !== $cursor);
+            $cursor = $page['next'];
+        }
+    }
+
+    private static function expect(bool $isComplete): void
+    {
+        if (!$isComplete) {
+            throw new RuntimeException(INCOMPLETE);
+        }
+    }
+}
+
+/** @internal Sends requests, and keeps the token out of errors. */
+final class Http
+{
+    private readonly CurlHandle $curl;
+
+    public function __construct(
+        private readonly string $url,
+        private readonly SensitiveParameterValue $token,
+        float $timeout,
+    ) {
+        $this->curl = curl_init();
+        curl_setopt_array($this->curl, [
+            CURLOPT_HTTPHEADER => ['Authorization: Bearer ' . $token->getValue(), 'Content-Type: application/json'],
+            CURLOPT_RETURNTRANSFER => true,
+            CURLOPT_TIMEOUT_MS => (int) ceil($timeout * 1000),
+        ]);
+    }
+
+    /**
+     * @param 'GET'|'POST' $method
+     * @param array<string, mixed> $body
+     * @param list<int> $tolerated
+     * @return array<mixed> a successful answer, or one with a tolerated status
+     */
+    public function request(string $method, string $path, array $body = [], array $tolerated = []): array
+    {
+        $options = match ($method) {
+            'GET' => [CURLOPT_HTTPGET => true],
+            'POST' => [CURLOPT_POSTFIELDS => json_encode($body, JSON_THROW_ON_ERROR | JSON_INVALID_UTF8_SUBSTITUTE)],
+        };
+        curl_setopt_array($this->curl, [CURLOPT_URL => $this->url . $path] + $options);
+        $text = curl_exec($this->curl);
+        if ($text === false) {
+            throw $this->failure($method, $path, curl_error($this->curl));
+        }
+        $status = curl_getinfo($this->curl, CURLINFO_RESPONSE_CODE);
+        $answer = json_decode($text, true);
+        if (intdiv($status, 100) !== 2 && !in_array($status, $tolerated, true)) {
+            throw $this->failure($method, $path, "status $status " . ($answer['detail'] ?? ''), $status);
+        }
+        return is_array($answer) ? $answer : throw new RuntimeException(INCOMPLETE);
+    }
+
+    private function failure(string $method, string $path, string $cause, ?int $status = null): RuntimeException
+    {
+        $route = explode('?', $path)[0]; // The query may hold an email.
+        $cause = str_replace($this->token->getValue(), '', $cause);
+        $advice = match ($status) {
+            401, 403 => 'check that the token is valid and has the role support',
+            404 => "check Rollcall's URL, or connect again if the directory was deleted",
+            400, 422 => "correct the call's arguments",
+            default => "check Rollcall's URL and health, and try again",
+        };
+        return new RuntimeException("Rollcall: $method $route: $cause; $advice");
+    }
+}
