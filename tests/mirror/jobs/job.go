@@ -1,0 +1,113 @@
+// This program serves the calls of ../job.py with the Go file and the guide's callbacks.
+package main
+
+import (
+	"context"
+	"database/sql"
+	"encoding/json"
+	"errors"
+	"log"
+	"os"
+	"time"
+
+	_ "github.com/go-sql-driver/mysql"
+	_ "github.com/lib/pq"
+
+	"rollcall"
+	shop "rollcall/example"
+)
+
+var input = json.NewDecoder(os.Stdin)
+
+type request struct {
+	Call, Org, URL, Token, Provider string
+	Timeout, Budget                 float64
+	Watch                           bool
+}
+
+func must(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+func send(message map[string]any) {
+	must(json.NewEncoder(os.Stdout).Encode(message))
+}
+
+func watch[T any](callback, login, key string, call func() (T, error)) (T, error) {
+	var verdict string
+	var empty T
+	send(map[string]any{"callback": callback, "login": login, "key": key})
+	must(input.Decode(&verdict))
+	if verdict == "skip" {
+		return empty, nil
+	}
+	result, err := call()
+	switch verdict {
+	case "crash":
+		os.Exit(1)
+	case "fail":
+		return empty, errors.New("the test makes this callback fail")
+	}
+	return result, err
+}
+
+// watched asks the test for a verdict before each callback.
+type watched struct{ app rollcall.App }
+
+func (w watched) List(ctx context.Context, db *sql.DB, org string) (map[string]rollcall.Member, error) {
+	return watch("list", "", "", func() (map[string]rollcall.Member, error) { return w.app.List(ctx, db, org) })
+}
+
+func (w watched) Create(ctx context.Context, tx *sql.Tx, org string, person rollcall.Person) (string, error) {
+	return watch("create", "", person.Key, func() (string, error) { return w.app.Create(ctx, tx, org, person) })
+}
+
+func (w watched) Changed(ctx context.Context, tx *sql.Tx, org, login string, person *rollcall.Person) error {
+	key := ""
+	if person != nil {
+		key = person.Key
+	}
+	_, err := watch("changed", login, key, func() (any, error) { return nil, w.app.Changed(ctx, tx, org, login, person) })
+	return err
+}
+
+func perform(db *sql.DB, dialect rollcall.Dialect, r request) (any, error) {
+	mirror := rollcall.Mirror{
+		URL: r.URL, Token: r.Token, DB: db, Dialect: dialect, App: shop.Shop{Dialect: dialect},
+		Timeout: time.Duration(r.Timeout * float64(time.Second)),
+		Budget:  time.Duration(r.Budget * float64(time.Second)),
+	}
+	if r.Watch {
+		mirror.App = watched{mirror.App}
+	}
+	ctx := context.Background()
+	switch r.Call {
+	case "connect":
+		settings := map[string]any{"default_role": "member"}
+		return mirror.Connect(ctx, r.Org, rollcall.Options{Provider: r.Provider, Settings: settings})
+	case "disconnect":
+		return nil, mirror.Disconnect(ctx, r.Org)
+	default:
+		return mirror.CatchUp(ctx, r.Org)
+	}
+}
+
+func main() {
+	driver, source, dialect := "postgres", "", rollcall.PostgreSQL
+	if socket := os.Getenv("MARIADB_SOCKET"); socket != "" {
+		driver, source, dialect = "mysql", "root@unix("+socket+")/shop", rollcall.MariaDB
+	}
+	db, err := sql.Open(driver, source)
+	must(err)
+	for input.More() {
+		var r request
+		must(input.Decode(&r))
+		if result, err := perform(db, dialect, r); err != nil {
+			send(map[string]any{"error": err.Error()})
+		} else {
+			send(map[string]any{"result": result})
+		}
+	}
+}
