@@ -1,7 +1,7 @@
 /*
  * The runner of the tests that are written in Python. It reads their declarations at each start and
  * registers them with Criterion, so that filters, jobs and reports treat them like the tests in C.
- * docs/internals/development.md describes the declarations.
+ * tests/README.md describes the declarations.
  */
 #include "tests/e2e/operator.h"
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""One random test of the real stack, with everything at once. See docs/internals/development.md."""
+"""One random test of the real stack, with everything at once. See tests/README.md."""
 import argparse
 import importlib
 import os
