@@ -16,6 +16,9 @@
  *  5. After a restore, all lanes wait until SYNC_NAMES_LANE has sent the names of the directories.
  *     Later syncs of the whole endpoint send the names again (ghosts.h), but no event waits for
  *     that.
+ *  6. The end of the warning `restored` confirms all users, but no event names them. So a scan also
+ *     begins when its lane reads that end. The sender saves `due` together with the position, so a
+ *     sender that restarts either reads the end again or finds the sync due.
  *
  * A message is packed as events (put_event) whose type is an enum sync_type: one for each user,
  * group, membership or name. In each event, `step` is the scan's cursor after that item, and
