@@ -229,7 +229,7 @@ def refusals():
     assert "no directory with this name" in shell(load + "renamed one", 1)
     whole = Path("one").read_bytes()
     for damaged in (whole[:-1], whole[:len(whole) // 2], whole.replace(b"p150@", b"q150@"),
-                    gzip.compress(whole)):
+                    gzip.compress(whole)[:-1]):
         Path("damaged").write_bytes(damaged)
         for source in ("damaged", "- <damaged"):
             assert "nothing was loaded" in shell(f"{load} refused {source}", 3)

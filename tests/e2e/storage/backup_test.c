@@ -230,8 +230,7 @@ Test(backup, is_refused_where_it_could_do_harm, .timeout = 120)
                   "head -c 500 $D/file >$D/bad; " CTL
                   "restore $D/bad --dir $D/new/wal --cluster second");
     operator_does(&first, 3, "not a backup of Rollcall", CTL "check $ROOT/Makefile");
-    operator_does(&first, 3, "pipe it through `gzip -dc`",
-                  "gzip -k $D/file; " CTL "check $D/file.gz");
+    operator_does(&first, 3, "pipe it through `xz -dc`", "xz -k $D/file; " CTL "check $D/file.xz");
     operator_does(&first, 3, "it is incomplete",
                   "head -c 500 $D/file | " CTL "restore - --dir $D/new/wal --cluster second");
     operator_does(&first, 0, NULL, "! ls -d $D/new");
