@@ -133,7 +133,7 @@ restore() {
     step "so does the administrator's token" eval 'enrol 8083 Dave && has 8081 Dave && ! lists 8081 Later'
     step 'the Ingress leads to the same Service' field_is ingress/rollcall ..service.name rollcall
     step 'all pods take backups again' prometheus_sees 'count(rollcall_backup_last_success_timestamp_seconds > 0) == 3'
-    step 'which are encrypted' eval 'age -d -i KEY volumes/backups-rollcall-2/*/*.age | grep -c ann@acme.example'
+    step 'which are encrypted' eval 'age -d -i KEY volumes/backups-rollcall-2/*/*.age | gzip -dc | grep -c ann@acme.example'
     step 'the alerts end' prometheus_sees 'absent(ALERTS{alertname=~"Rollcall(Gone|MajorityEmpty|NoLeader|HostDown|Backup.*)"})'
 }
 

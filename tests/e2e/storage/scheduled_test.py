@@ -14,6 +14,7 @@
 """deploy/backup at real nodes. The arguments name the functions to run."""
 import os
 import re
+import secrets
 import select
 import signal
 import socket
@@ -190,7 +191,9 @@ def pauses():
 
 
 def import_kilobytes(count):
-    Path("many").write_text("".join(f'{{"name":"{i:0>1000}","email":""}}\n' for i in range(count)))
+    """The names are random, so that gzip saves only a quarter."""
+    names = (secrets.token_urlsafe(750) for _ in range(count))
+    Path("many").write_text("".join(f'{{"name":"{name}","email":""}}\n' for name in names))
     run(f"{CTL} import many")
 
 
@@ -334,7 +337,7 @@ def full_log():
 def shared_disk():
     log = small_log()
     run(f"ROLLCALL_DIR={log} {SCRIPT}", dir=log / "backups")
-    import_kilobytes(36)
+    import_kilobytes(40)
     for recipients in ("", key()):
         run(f"ROLLCALL_DIR={log} {SCRIPT}", 1, "kept for the log", dir=log / "backups",
             recipients=recipients)
