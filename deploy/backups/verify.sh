@@ -3,6 +3,9 @@
 #
 # Only a remote can be read back. With a copy command, or a folder on another disk, the local file is checked, and the
 # last line says so. Backups that stay on the log's disk fail.
+#
+# An operator repeats this command until the settings are right, so it removes no backup, here or in the remote.
+# The next scheduled backup does that.
 # shellcheck shell=bash disable=SC2154 # deploy/backup sets the variables
 
 # Exports the lines NAME=VALUE of a unit's EnvironmentFile. A value may be quoted, and is never run.
@@ -63,14 +66,21 @@ verify_local() { # name
         'the copy at your other site yourself'
 }
 
-# Each backup pushes an older one out, so an attempt with a wrong key takes none.
+# Each backup later pushes an older one out, so an attempt with a wrong key takes none.
 check_key() {
     local said
     said=$(with_plaintext probe.age <(age "${recipients[@]/#/--recipient=}" </dev/null) cat 2>&1)
     ! blames_key "$said" || fail 'the key does not decrypt the backups: give the secret key of one of ROLLCALL_BACKUP_RECIPIENTS'
 }
 
+# For the same reason, an attempt takes no backup while the waiting ones cannot be copied.
+check_copying() {
+    if is_copying_on && [ -d "$folder" ]; then (copy 1) || exit; fi
+}
+
 verify() {
+    # shellcheck disable=SC2034 # `take` and `thin_remote` read it
+    local keep=99999999
     ! is_trial || fail 'this node is a trial, which copies no backups: verify the real cluster'
     if [ ${#recipients[@]} -gt 0 ]; then
         read_secret_key
@@ -79,6 +89,7 @@ verify() {
         say "warning: the backups are not encrypted, because ROLLCALL_BACKUP_RECIPIENTS is empty"
     fi
     await_node
+    check_copying
     take_lock --wait 3600
     take </dev/null
     trap - EXIT # The copy releases the lock, and the next backup has the same partial file.
