@@ -6,6 +6,9 @@
 #   first_copy successor record verify lost_without_remote refused_acl
 # test: remote/an_outage_ends_no_finding outage
 # test: remote/a_job_that_moves_backups_causes_few_more moved_away
+# test: remote/a_slow_copy_still_thins slow_link overtaken_verify
+# test: remote/a_failed_verify_removes_nothing failed_verify
+# test: remote/keys_are_those_that_age_can_use plugin_key unusable_keys
 """deploy/backup with rclone and a folder as remote. The arguments name the functions to run."""
 import os
 import shlex
@@ -22,6 +25,18 @@ from scim import same, wait_until
 NEAR, FAR, WAL = STACK / "near", STACK / "far/rollcall", STACK / "node-1/wal"
 SCRIPT = os.environ["ROOT"] + "/deploy/backup"
 FOREIGN = "rollcall-000000000000-1-00000001-20200101T000000Z.backup"
+PLUGIN_PUBLIC = "age1clear1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqshfwlf"
+PLUGIN_SECRET = "AGE-PLUGIN-CLEAR-1QQQQQQQQU27CPK"
+# This plugin of age stores a file's key as it is.
+PLUGIN = r"""#!/bin/bash
+while read -r _ command _ && read -r body && [ "$command" != done ]; do
+    case $command in
+    wrap-file-key) answer="recipient-stanza 0 clear\n$body" ;;
+    recipient-stanza) answer="file-key 0\n$body" ;;
+    esac
+done
+echo -e "-> $answer" && read -r && read -r && echo -e '-> done\n'
+"""
 os.environ |= {
     "ROLLCALL_SOCKET": f"{STACK}/node-1/raft.sock", "ROLLCALL_DIR": str(WAL),
     "ROLLCALL_BACKUP_DIR": str(NEAR), "ROLLCALL_BACKUP_KEEP": "2",
@@ -193,6 +208,69 @@ def verify() -> None:
     assert "would be lost" in back_up("ROLLCALL_BACKUP_REMOTE=", "--verify", code=1)
     assert "cannot be fetched" in back_up("RCLONE_DRY_RUN=true", "--verify", code=1)
     assert not list(NEAR.glob(".*.fetched"))
+
+
+def failed_verify() -> None:
+    for _ in range(2):
+        back_up(option="")
+    for _ in range(2):
+        back_up("ROLLCALL_BACKUP_REMOTE=typo:far", "--verify", code=1)
+    same(serials(NEAR), [1, 2])
+    FAR.mkdir(parents=True)
+    (FAR / FOREIGN.replace("00000001", "00000000")).touch()  # This fails only the last step.
+    assert "has a problem" in back_up(option="--verify", code=1)
+    same([serials(NEAR), serials()], [[1, 2, 3], [0, 1, 2, 3]])
+
+
+def with_program(name: str, text: str) -> str:
+    """The script looks for any program in ROLLCALL_BIN first."""
+    shell('mkdir -p bin && ln -sf "$ROLLCALL_BIN/rollcallctl" bin')
+    (STACK / "bin" / name).write_text(text)
+    (STACK / "bin" / name).chmod(0o700)
+    return f"ROLLCALL_BIN={STACK}/bin"
+
+
+def over_slow_link() -> str:
+    """Another backup is taken during each upload, up to the ninth."""
+    return with_program("rclone", f"""#!/bin/bash
+        [ "$1" != moveto ] || grep -q -e -00000009- {WAL}/backup-serial || {shlex.quote(SCRIPT)}
+        PATH={shlex.quote(os.environ["PATH"])} exec rclone "$@"
+        """)
+
+
+def slow_link() -> None:
+    back_up(option="")
+    for copied in [1], [1, 2], [2, 3]:
+        back_up(over_slow_link(), "--copy")
+        same(serials(), copied)
+    assert (WAL / "uncopied").exists()
+
+
+def overtaken_verify() -> None:
+    """A scheduled backup is also taken while `verify` waits for the lock of copies."""
+    (STACK / "late").write_text(f"""flock() {{
+        [ $# -gt 1 ] || {shlex.quote(SCRIPT)} 9>&-
+        command flock "$@"
+    }}""")
+    back_up(f"ROLLCALL_BACKUP_KEEP=9 BASH_ENV=./late {over_slow_link()}", "--verify")
+    same([serials(NEAR), serials()], [[1, 2, 3], [1]])
+
+
+def plugin_key() -> None:
+    keyed = f"ROLLCALL_BACKUP_RECIPIENTS={PLUGIN_PUBLIC}"
+    shell(f"echo {keyed} >plugin.conf")
+    setup = '"$ROLLCALL_BIN/rollcallctl" setup --config plugin.conf'
+    assert "cannot encrypt" in shell(f"{setup} --check 2>&1", 3)
+    assert "NO BACKUPS" in shell(f"{setup} --check-start 2>&1")
+    installed = with_program("age-plugin-clear", PLUGIN)
+    assert "came back from" in back_up(f"{installed} {keyed}", f"--verify <<<{PLUGIN_SECRET}")
+
+
+def unusable_keys() -> None:
+    shell("age-keygen -o classic")
+    shell(f"echo {PLUGIN_SECRET} AGE-SECRET-KEY-PQ-1QQQQ | cat - classic >all")
+    said = back_up("ROLLCALL_BACKUP_RECIPIENTS=$(age-keygen -y classic)", "--verify <all")
+    assert "came back from" in said and "post-quantum key is left out" in said, said
 
 
 def lost_without_remote() -> None:
