@@ -4,6 +4,7 @@ from .draft import Draft
 from .forgotten import resume_unassigned, second_account_warnings
 from .identity import spell
 from .issuers import FORMER, is_same_tenant, uses_issuer
+from .lost_users import remember_lost_user
 from .messages import Status
 from .steps import Connect
 
@@ -69,6 +70,7 @@ def _forget_keys(draft: Draft) -> None:
     for account in draft.accounts:
         account.entered_key = None
         account.user_key = None
+        account.lost_id = None
         # An owner whom `changed` would not remove gets a new start with the new provider.
         if account.keep and not account.open:
             account.owed = False
@@ -111,7 +113,10 @@ def delete_directory(draft: Draft) -> None:
         if not account.open and awaits_user(account):
             continue  # Ending its sessions would end its wait.
         if account.user_id:
+            # A restore must not bring back a member whom the application has removed.
+            withheld = account.withheld
             draft.close(account)
+            account.withheld = withheld
         draft.end_sessions(account)
     _forget_directory(draft)
 
@@ -129,6 +134,7 @@ def _forget_directory(draft: Draft) -> None:
     draft.customer.warnings = {}
     draft.customer.live = False
     for account in draft.accounts:
+        remember_lost_user(draft, account)
         account.user_id = None
         account.namesake = None
         account.former_ids = []

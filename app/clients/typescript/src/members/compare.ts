@@ -54,7 +54,9 @@ export class Comparison<C> {
     const served = new Set(accounts.filter((one) => !one.removed).map((one) => one.user_id));
     // A person without a member may have accepted an invitation, under an id that is not known yet.
     const losing = messages.filter(({ type }) => LOSES_EMAIL.includes(type)).flatMap(usersOf);
-    const needsAll = !this.customer.live || losing.some((user) => !served.has(user.id));
+    // Once the deletion has emptied the table, nothing shows whom the application had removed.
+    const isDeleted = messages.some(({ type }) => type === 'directory.deleted');
+    const needsAll = isDeleted || !this.customer.live || losing.some(({ id }) => !served.has(id));
     let pairs = await this.#readPairs(needsAll ? null : [...ids]);
     // So may a person whose member the application has only just removed.
     const removed = pairs.filter((pair) => changeOf(this.customer, pair) === 'removed');

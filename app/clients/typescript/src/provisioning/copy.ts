@@ -2,6 +2,7 @@
 // Each item has the sequence number of its last message, and a sync deletes what it has not named.
 import type { Callbacks } from '../callbacks.js';
 import type { Account, Message, Profile } from '../records.js';
+import { RESTORE_GAP } from '../rules/binding.js';
 import { evidenceOf } from '../rules/events.js';
 import type { Found, MembershipEvent, Page, Person } from '../rules/messages.js';
 import { newAccount } from '../rules/records.js';
@@ -204,7 +205,18 @@ export class Copy<C> {
     this.#touch(member);
   }
 
+  /**
+   * After a deletion, `connect` creates a new directory, and a restore may replace it with the old
+   * one. Only the age of its users shows that. `status` and the timer would ignore it otherwise.
+   */
+  async #noticeOlderDirectory({ resource }: Person): Promise<void> {
+    const created = (resource?.meta as { created?: string } | undefined)?.created;
+    const copied = await this.#directory.get(this.store.name);
+    if (created && copied && created < copied.created) await this.#directory.clear();
+  }
+
   async #putPage({ users, groups = [], members = [] }: Page, sequence: number): Promise<void> {
+    if (users[0] && sequence >= RESTORE_GAP) await this.#noticeOlderDirectory(users[0]);
     for (const person of users) await this.#putUser(person, sequence);
     await this.groups.items.load(groups.map(({ group }) => group.id));
     for (const { group } of groups) await this.groups.put(group, sequence);

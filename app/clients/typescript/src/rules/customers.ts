@@ -4,6 +4,7 @@ import type { Draft } from './draft.js';
 import { resumeUnassigned, secondAccountWarnings } from './forgotten.js';
 import { spell } from './identity.js';
 import { FORMER, isSameTenant, usesIssuer } from './issuers.js';
+import { rememberLostUser } from './lost-users.js';
 import type { Status } from './messages.js';
 import type { Connect } from './steps.js';
 
@@ -65,6 +66,7 @@ function forgetKeys({ customer, accounts }: Draft): void {
   for (const account of accounts) {
     account.entered_key = null;
     account.user_key = null;
+    delete account.lost_id;
     // An owner whom `changed` would not remove gets a new start with the new provider.
     if (account.keep && !account.open) delete account.owed;
   }
@@ -107,7 +109,10 @@ export function deleteDirectory(draft: Draft): void {
   for (const account of draft.accounts) {
     if (!draft.customer.connected || account.guest) continue;
     if (!account.open && awaitsUser(account)) continue; // Ending its sessions would end its wait.
+    // A restore must not bring back a member whom the application has removed.
+    const { withheld } = account;
     if (account.user_id) draft.close(account);
+    if (withheld) account.withheld = true;
     draft.endSessions(account);
   }
   forgetDirectory(draft);
@@ -120,11 +125,13 @@ export function loseDirectory(draft: Draft): void {
 }
 
 /** A new directory of the same name gives the same ids to other people. */
-function forgetDirectory({ customer, accounts }: Draft): void {
+function forgetDirectory(draft: Draft): void {
+  const { customer, accounts } = draft;
   customer.deleted = [];
   customer.warnings = {};
   delete customer.live;
   for (const account of accounts) {
+    rememberLostUser(draft, account);
     account.user_id = null;
     account.namesake = null;
     account.former_ids = [];

@@ -14,6 +14,7 @@ import type { Draft } from './draft.js';
 import { suspendUnassigned } from './forgotten.js';
 import { rememberDeletedUser, watchGuests } from './guests.js';
 import { noteSecondLogins } from './logins.js';
+import { rebindLostUser } from './lost-users.js';
 import { erase } from './members.js';
 import { hasSubject } from './issuers.js';
 import type { Answer, Found, Message, User, UserEvent } from './messages.js';
@@ -74,6 +75,9 @@ function apply(draft: Draft, message: Message): void {
   const { sequence } = message;
   switch (message.type) {
     case 'user.created':
+      endWithholding(draft, message.data.user);
+      follow(draft, { ...message.data, sequence }, evidenceOf(message));
+      break;
     case 'user.updated':
     case 'user.reactivated':
     case 'user.roles_changed':
@@ -93,7 +97,10 @@ function apply(draft: Draft, message: Message): void {
       );
       break;
     case 'sync.page':
-      for (const person of message.data.users) follow(draft, { ...person, sequence }, 'state');
+      for (const person of message.data.users) {
+        rebindLostUser(draft, person.user, sequence);
+        follow(draft, { ...person, sequence }, 'state');
+      }
       break;
     case 'sync.finished': {
       const wasOvertaken = sequence < draft.customer.sequence;
@@ -115,6 +122,12 @@ function apply(draft: Draft, message: Message): void {
       delete draft.customer.warnings[message.data.warning.kind];
       break;
   }
+}
+
+/** A removal outlasts its directory only for a restore. A new directory assigns people anew. */
+function endWithholding(draft: Draft, user: User): void {
+  const account = findAccount(draft, user);
+  if (account && !account.open) delete account.withheld;
 }
 
 /**

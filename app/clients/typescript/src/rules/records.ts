@@ -72,6 +72,8 @@ type History = {
   user_name_of?: string;
   /** With `Members`, the ids of further members that have had this person's email or userName. */
   second_logins?: string[];
+  /** With provisioning, the id of its user in a directory that was deleted or lost. */
+  lost_id?: string;
 };
 
 /** Optional members are stored only while a feature uses them, since 0.7.0 cannot read them. */

@@ -235,8 +235,10 @@ export function inOrder(accounts: Account[]): Account[] {
 }
 
 export function indexedColumns(account: Account): Match[] {
-  const address = fold(account.email);
-  return INDEXED.map((column) => [column, column === 'address' ? address : account[column]]);
+  // A restored user must find its account.
+  const userId = account.user_id ?? account.lost_id ?? null;
+  const values = { ...account, user_id: userId, address: fold(account.email) };
+  return INDEXED.map((column) => [column, values[column]]);
 }
 
 /** A key that PostgreSQL refuses would block the customer's webhooks, so its hash is indexed. */

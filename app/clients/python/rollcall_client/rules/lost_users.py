@@ -1,0 +1,51 @@
+"""A deleted directory may come back from a backup, with the same users.
+
+A key then finds its account again. But an erased account has no key, and a key that is a name is
+not stored. Without the id of its lost user, such a member would stay out, and such a leaver would
+get a new account.
+"""
+from .binding import RESTORE_GAP, attach, has_name_of, key_of
+from .draft import Draft
+from .logins import hash_email
+from .messages import Found, User
+from .records import Account
+
+
+def remember_lost_user(draft: Draft, account: Account) -> None:
+    """Without provisioning, release 0.7.0 may share the tables. It rejects new fields."""
+    user_id = account.user_id or (account.former_ids or [""])[-1]
+    if draft.features.provision and user_id:
+        account.lost_id = user_id
+
+
+def rebind_lost_user(draft: Draft, person: Found) -> None:
+    """Gives a user of a sync the account that it had before its directory was deleted."""
+    user = person.user
+    if person.sequence < RESTORE_GAP or not user.external_id:
+        return
+    account = draft.find(lambda one: _has_lost(one, user))
+    if not account or draft.find(lambda one: one is not account and _has_taken_over(one, user)):
+        return
+    if account.user_id != user.id:
+        # Any ids that the account has now are of a directory that the restore has replaced.
+        account.user_id = None
+        account.former_ids = [user.id]
+        attach(draft, account, user)
+    account.lost_id = None
+
+
+def _has_lost(account: Account, user: User) -> bool:
+    """A new directory gives the same id to another person, so the key or the email must agree."""
+    if account.lost_id != user.id or account.guest:
+        return False
+    if account.user_key:
+        return account.user_key == user.external_id
+    hashes = [hash_email(account.customer, name) for name in (user.email, user.user_name) if name]
+    return has_name_of(account, user) or account.login_hash in hashes
+
+
+def _has_taken_over(account: Account, user: User) -> bool:
+    """The person may have got another account since the deletion."""
+    if account.user_key:
+        return account.user_key == key_of(user)
+    return account.user_id == user.id and has_name_of(account, user)
