@@ -213,7 +213,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: two nodes have different data"
           description: "Their logs or states differ. Acknowledged writes may exist on only one of them."
-          action: "Restart neither node, and follow [Nodes that differ](docs/operate/repair.md#nodes-that-differ)."
+          action: "Restart no node, and follow [Nodes that differ](docs/operate/repair.md#nodes-that-differ)."
 
       # --- disk and snapshots -------------------------------------------------------------------
       - alert: RollcallWriteRefusedDiskFull

@@ -77,7 +77,7 @@ tests:
             exp_annotations:
               summary: "b: two nodes have different data"
               description: "Their logs or states differ. Acknowledged writes may exist on only one of them."
-              action: "Restart neither node, and follow [Nodes that differ](docs/operate/repair.md#nodes-that-differ)."
+              action: "Restart no node, and follow [Nodes that differ](docs/operate/repair.md#nodes-that-differ)."
 
   - name: a disk that fills is an alert while there is still time
     interval: 1m
