@@ -85,12 +85,34 @@ static struct bytes nearest(struct bytes letters, const char *known)
     return bytes_of_text("");
 }
 
+static bool is_separator(uint8_t c)
+{
+    return c == '_' || c == '-' || c == '.' || c == ' ';
+}
+
+static bool is_same_but_for_separators(struct bytes a, struct bytes b)
+{
+    for (size_t i = 0, k = 0;; i++, k++) {
+        while (i < a.len && is_separator(a.at[i]))
+            i++;
+        while (k < b.len && is_separator(b.at[k]))
+            k++;
+        if (i == a.len || k == b.len)
+            return i == a.len && k == b.len;
+        if (tolower(a.at[i]) != tolower(b.at[k]))
+            return false;
+    }
+}
+
 bool unknown_parameters_misspell(struct bytes name, const char *known)
 {
     uint8_t folded[REQUEST_NAME_BYTES_MAX];
     struct writer letters = writer_of(folded, sizeof(folded));
     put_letters(&letters, name);
-    return !letters.bad && nearest(writer_bytes(&letters), known).len > 0;
+    if (letters.bad || nearest(writer_bytes(&letters), known).len == 0)
+        return false;
+    return is_near(writer_bytes(&letters), bytes_of_text(known), 1) ||
+           is_same_but_for_separators(name, bytes_of_text(known));
 }
 
 /* Returns the names that the client may have meant, separated by blanks; empty for none. */

@@ -21,7 +21,11 @@
  */
 bool unknown_parameters_mislead(const struct request *request, const char *known,
                                 char ret_detail[static UNKNOWN_PARAMETERS_DETAIL_BYTES]);
-/* Returns true if `name` matches a name in `known`, apart from capitalization or a small typo. */
+/*
+ * Returns true if `name`, a field of a body, misspells the field `known`. Rules 2 and 3 apply, but
+ * two edits count only if both concern separators. Clients add fields of their own to a body, and
+ * `note` is only two edits away from `name`.
+ */
 bool unknown_parameters_misspell(struct bytes name, const char *known);
 
 #endif

@@ -371,4 +371,15 @@ def a_misspelt_setting_is_refused(d):
     ask(200, "PATCH", d.root, ask(200, "GET", d.root) | others)
 
 
+def a_field_that_only_resembles_a_setting_is_ignored(d):
+    others = dict.fromkeys(("note", "notes", "date", "size", "link", "path"), "x")
+    ask(201, "POST", "/directories", {"name": "resembles"} | others)
+    ask(201, "POST", "/roles", {"name": "resembles", "game": "x"} | others)
+    ask(200, "PATCH", "/roles/resembles", others)
+    ask(200, "PATCH", d.root, others)
+    same(ask(200, "PATCH", d.root, {"batch": 7, "match": "externalId"})["match"], "externalId")
+    for wrong in "batch", "displayName", "leaversLoseGroups", "leavers-lose-groups":
+        assert ask(422, "PATCH", d.root, {wrong: True})["detail"].startswith(f"{wrong}: this field")
+
+
 run(globals())

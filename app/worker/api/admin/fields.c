@@ -157,11 +157,11 @@ static bool is_label(const struct admin_field *fields, struct bytes name)
     return false;
 }
 
-/* If a field of the body looks like a misspelling of a name in `form`, sends an error and returns
- * true. Read-only fields are accepted, because a client may send back what it has read. The body
- * must be a valid JSON object. */
+/* If a field of the body looks like a misspelling of a name in `form` that the body lacks, sends
+ * an error and returns true. Read-only fields are accepted, because a client may send back what it
+ * has read. The body must be a valid JSON object, and `values` holds its fields of `form`. */
 static bool refuse_misspelling(struct exchange *x, const struct admin_field *fields,
-                               const struct body_form *form)
+                               const struct body_form *form, const struct bytes *values)
 {
     struct bytes body = x->request.body;
     const uint8_t *brace = memchr(body.at, '{', body.len); /* after any byte order mark */
@@ -174,7 +174,7 @@ static bool refuse_misspelling(struct exchange *x, const struct admin_field *fie
         if (is_label(fields, name))
             continue;
         for (size_t i = 0; i < form->count; i++) {
-            if (!unknown_parameters_misspell(name, form->names[i]))
+            if (values[i].len > 0 || !unknown_parameters_misspell(name, form->names[i]))
                 continue;
             char detail[BODY_FAULT_BYTES_MAX];
             snprintf(detail, sizeof(detail), "%.*s: this field is unknown; use `%s` instead",
@@ -207,7 +207,8 @@ bool fields_read(struct exchange *x, enum admin_type type, enum admin_verb verb,
     if (form.count == 0 || (is_optional && x->request.body.len == 0 && !x->request.too_big))
         return (verb == ADMIN_DELETE || exchange_knows_query(x, "")) &&
                writes_read_fields(x, &r->command);
-    if (!writes_read_object(x, &r->command, &form, values) || refuse_misspelling(x, fields, &form))
+    if (!writes_read_object(x, &r->command, &form, values) ||
+        refuse_misspelling(x, fields, &form, values))
         return false;
     struct writer store = writer_of(r->texts, sizeof(r->texts));
     for (size_t i = 0; i < form.count && r->fault == NULL; i++) {
