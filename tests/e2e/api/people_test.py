@@ -373,9 +373,10 @@ def a_misspelt_setting_is_refused(d):
 
 def a_field_that_only_resembles_a_setting_is_ignored(d):
     others = dict.fromkeys(("note", "notes", "date", "size", "link", "path"), "x")
-    ask(201, "POST", "/directories", {"name": "resembles"} | others)
-    ask(201, "POST", "/roles", {"name": "resembles", "game": "x"} | others)
-    ask(200, "PATCH", "/roles/resembles", others)
+    ask(201, "POST", "/directories", {"name": "resembles", "game": "x"} | others)
+    mapping = f"{d.root}/mappings/{map_group(d, d.group(), 'resembles')}"
+    same(ask(200, "PUT", mapping, {"roles": ["resembles"], "rules": 1} | others)["roles"],
+         ["resembles"])
     ask(200, "PATCH", d.root, others)
     same(ask(200, "PATCH", d.root, {"batch": 7, "match": "externalId"})["match"], "externalId")
     for wrong in "batch", "displayName", "leaversLoseGroups", "leavers-lose-groups":
