@@ -6,6 +6,7 @@ Besides the rules of lane.py, these hold:
 2. Neither sync.finished nor sync.directories deletes a row that exists.
 3. When the server has nothing left to send, the copy is the model (receiver.py).
 4. sync.finished has `live` as of its event, and the present warnings (operations/sync.py).
+5. The end of the warning `restored` is followed by a whole sync (receiver.py).
 """
 from typing import Any
 
@@ -28,6 +29,7 @@ class Mirror(Lane):
         self.rows, self.applied = {}, 0
         self.stamps: dict[str, int] = {}
         self.warnings: dict[str, Object] | None = None  # of the last sync.finished
+        self.confirmed = 0  # the last end of `restored`, until a later sync has finished
 
     def copy_again(self) -> None:
         """A sync takes the place of the copy."""
@@ -51,11 +53,20 @@ class Mirror(Lane):
 
     def delete_below(self, stamp: int, message: Object) -> None:
         self.applied = max(self.applied, message.get("sequence", stamp))
+        if stamp >= self.confirmed:
+            self.confirmed = 0
         old = {key for key in self.rows if self.stamps[key] < stamp}
         existing = old & self.d.rows_at(self.applied).keys()
         assert not existing, f"{self.name}: {existing} exist, but are deleted by {message}"
         for key in old:
             del self.rows[key]
+
+    def note_confirmation(self, event: Object) -> None:
+        if event["type"] == "directory.deleted":
+            self.confirmed = 0
+        elif event["type"] == "directory.warning_ended":
+            if event["data"]["warning"]["kind"] == "restored":
+                self.confirmed = event["sequence"]
 
     def take_message(self, message: Object) -> None:
         data, name = message["data"], self.d.name
@@ -70,5 +81,7 @@ class Mirror(Lane):
             if is_covered and name not in data["names"] and self.applied < data["from"]:
                 self.delete_below(data["from"], message)
         else:
+            if message["sequence"] > self.applied:
+                self.note_confirmation(message)
             super().take_message(message)
             self.applied = max(self.applied, message["sequence"])

@@ -156,7 +156,7 @@ class Receiver:
             lane.check()
             if is_idle:
                 model.check_rows(lane.rows, d.rows, f"{lane.name}, with nothing left to send")
-            return lane.rows == d.rows
+            return lane.rows == d.rows and not lane.confirmed
 
     def is_idle(self) -> bool:
         return not any(map(self.ask("GET").get, ("waiting", "failing", "syncing")))

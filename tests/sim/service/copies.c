@@ -16,6 +16,7 @@ struct copies_message {
     uint32_t name;
     uint64_t sequence, from;
     uint32_t gone; /* as bits: the names that sync.directories covers and lacks */
+    bool confirms; /* It is the end of the warning `restored`. */
     struct facts facts;
 };
 
@@ -30,6 +31,7 @@ struct copies {
     struct truth truth[SERVICE_NAMES];
     struct copy {
         uint64_t sequence;
+        uint64_t confirmed; /* the last end of `restored`, until a later sync has finished */
         struct facts facts;
     } at[SERVICE_ENDPOINTS + 1][SERVICE_NAMES];
     bool has_moved;
@@ -164,6 +166,9 @@ static void read_message(struct copies_request *request, struct bytes json)
     struct bytes data = document_member(json, "data");
     struct copies_message m = {service_type(json), service_name_of(service_text(json, "directory")),
                                .sequence = service_number(json, "sequence")};
+    if (m.type == EVENT_WARNING_ENDED)
+        m.confirms = bytes_equal(service_text(document_member(data, "warning"), "kind"),
+                                 bytes_of_text("restored"));
     if (m.type == SYNC_FINISHED || m.type == SYNC_DIRECTORIES)
         m.from = service_number(data, "from");
     if (m.type == SYNC_DIRECTORIES)
@@ -257,11 +262,15 @@ static void apply_message(uint64_t endpoint, const struct copies_message *m)
     struct copy *copy = &ALL->at[endpoint][m->name];
     if (m->type == SYNC_FINISHED)
         drop_rows(endpoint, m);
+    if (m->type == SYNC_FINISHED && m->from >= copy->confirmed)
+        copy->confirmed = 0;
     if (m->type == SYNC_PAGE ? m->sequence < copy->sequence : m->sequence <= copy->sequence)
         return; /* The first rule. */
     copy->sequence = m->sequence;
     if (m->type == EVENT_DIRECTORY_DELETED)
-        copy->facts.count = 0;
+        copy->confirmed = copy->facts.count = 0;
+    if (m->confirms)
+        copy->confirmed = m->sequence;
     bool removes = m->type == EVENT_USER_DELETED || m->type == EVENT_GROUP_DELETED ||
                    m->type == EVENT_MEMBER_REMOVED;
     for (size_t i = 0; i < m->facts.count; i++) {
@@ -302,5 +311,7 @@ bool copies_have_moved(uint32_t name)
 bool copies_equal_state(uint64_t endpoint, uint32_t name)
 {
     struct facts truth = truth_now(&ALL->truth[name]);
-    return are_equal(&ALL->at[endpoint][name].facts, &truth);
+    const struct copy *copy = &ALL->at[endpoint][name];
+    bool awaits_sync = copy->confirmed != 0 && ALL->truth[name].exists;
+    return !awaits_sync && are_equal(&copy->facts, &truth);
 }

@@ -8,6 +8,8 @@
  *  2. Neither sync.finished nor sync.directories deletes a row that exists as of that message.
  *  3. A receiver that applies sync.finished at its own sequence number then equals the truth.
  *  4. In the end the receiver of each endpoint with `sync` equals the state (deliveries.h).
+ *  5. If it has heard the end of the warning `restored`, it has then also finished a sync that
+ * began after that event.
  *
  * Once the directory SERVICE_MOVER is frozen, it has moved, and receivers hear from its new
  * cluster.

@@ -318,7 +318,9 @@ class Customer:
         for person in self.people:  # In this order, an address is free before its heir needs it.
             person.user = users.get(person.key)
             (self.directory.erase if person.erased else self.send)(person)
-        self.sync()
+        self.sync()  # Without it, a leaver whose return changed nothing would need `bind`.
+        before = self.queue.syncs
         self.directory.api("DELETE", "/warnings/restored")
+        self.queue.wait_for(lambda: self.queue.syncs > before)
         self.is_behind = True
         self.audit()

@@ -138,6 +138,8 @@ void customer_dismiss_warning(struct customer *c)
         kind = (unsigned)service_below(WARNING_KINDS);
     if (CHANCE(6))
         kind = CHANCE(2) ? WARNING_ROLES_LOST : WARNING_ROLES_KEPT;
+    if (profile.restore_id != 0 && !CHANCE(4))
+        kind = WARNING_RESTORED; /* Its end begins a sync (rule 5 of copies.h). */
     struct admin_directory wanted = {service_name(c->name), .warning = 1 + kind};
     c->mapping = (struct users_admin){ADMIN_CHANGE, {ADMIN_DIRECTORY, .directory = wanted}};
     if (CHANCE(3)) {

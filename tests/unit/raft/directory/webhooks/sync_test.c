@@ -1,6 +1,7 @@
 /* The fences of a sync, one by one. The simulator checks the rows that receivers end with. */
 #include "raft/directory/webhooks/sync.h"
 
+#include "raft/directory/protocol/warning.h"
 #include "raft/directory/webhooks/backlog.h"
 #include "tests/unit/raft/directory/history/events_support.h"
 
@@ -176,7 +177,7 @@ Test(sync, a_directory_is_synced_if_the_deletion_of_its_predecessor_has_expired)
     cr_assert(s.view->counters.lost_ms != 0);
 }
 
-Test(sync, after_a_restore_the_names_come_first)
+static void restore_and_send_names(void)
 {
     must(state_begin_life(s.state, 1));
     ADMIN(ADMIN_CHANGE, ADMIN_WEBHOOK, ADMIN_BIT(ADMIN_WEBHOOK_paused), .webhook.id = 1);
@@ -185,7 +186,48 @@ Test(sync, after_a_restore_the_names_come_first)
     while (sender.scan.stage != SYNC_DONE)
         expect_next("sync.directories");
     hand_over();
+}
+
+Test(sync, after_a_restore_the_names_come_first)
+{
+    restore_and_send_names();
     cr_assert(strstr(deliver(true), "sync.page u1") != NULL);
+}
+
+static void dismiss_after_the_sync_of_a_restore(void)
+{
+    state_skip(s.state, s.view->index + 1, FORMAT_CAUSES);
+    restore_and_send_names();
+    while (sender.scan.stage != SYNC_DONE)
+        must(*deliver(true) != 0);
+    hand_over();
+    ADMIN(ADMIN_CHANGE, ADMIN_DIRECTORY,
+          .directory = {.name = T("acme"), .warning = WARNING_RESTORED + 1});
+    expect_next("");
+    (void)RUN(&s, USERS_ANNOUNCE, announce, .now_ms = s.time_ms);
+}
+
+Test(sync, the_end_of_restored_begins_one_scan_although_senders_change)
+{
+    dismiss_after_the_sync_of_a_restore();
+    expect_next("directory.warning_ended, sync.page u1");
+    sender = (struct webhook_report){1, .directory = T("acme")};
+    expect_next("directory.warning_ended, sync.page u1");
+    state_skip(s.state, s.view->index + 1, 0);
+    hand_over();
+    expect_both_pages();
+    expect_next("sync.finished");
+    hand_over();
+    expect_next("");
+}
+
+Test(sync, an_endpoint_that_selects_types_gets_only_the_end_of_restored)
+{
+    dismiss_after_the_sync_of_a_restore();
+    ADMIN(ADMIN_CHANGE, ADMIN_WEBHOOK, ADMIN_BIT(ADMIN_WEBHOOK_sync),
+          .webhook = {.id = 1, .types = UINT64_C(1) << EVENT_WARNING_ENDED});
+    expect_next("directory.warning_ended");
+    expect_next("");
 }
 
 /* Returns the number of lanes that a sender with the list of this index is told of. */
