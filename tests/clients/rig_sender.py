@@ -19,10 +19,12 @@ class Delivery(NamedTuple):
 class Endpoint:
     """Starts `app` with these options, and returns after the first sync.
 
+    With `is_bound=False` it gets all directories, as it must to follow one that is created anew.
+
     `before(messages)` runs when a request has arrived, and before the application gets it.
     """
 
-    def __init__(self, customer, **options) -> None:
+    def __init__(self, customer, is_bound=True, **options) -> None:
         self.app = None
         self.before = lambda messages: None
         self.deliveries: list[Delivery] = []
@@ -35,9 +37,12 @@ class Endpoint:
                 status = deliver(body, dict(self.headers))
                 self.wfile.write(f"HTTP/1.0 {status} X\r\nContent-Length: 0\r\n\r\n".encode())
 
-        settings = {"url": serve(Handler), "directory": customer.name, "sync": True, "batch": BATCH}
+        settings = {"url": serve(Handler), "sync": True, "batch": BATCH}
+        if is_bound:
+            settings["directory"] = customer.name
         created = request("POST", "/webhooks", settings, CLOSE).json
-        cleanup.callback(request, "DELETE", f"/webhooks/{created['id']}", headers=CLOSE)
+        self.path = f"/webhooks/{created['id']}"
+        cleanup.callback(request, "DELETE", self.path, headers=CLOSE)
         self.app = Application(secret=created["secret"], **options)
         self.wait_for("sync.finished")
 
