@@ -5,7 +5,8 @@
 # test: restore/nothing_is_chosen_on_a_guess nodes=0 needs=namespaces
 #   succession damaged local_backups mistyped_prefix refusals secrecy
 # test: restore/a_kill_leaves_all_the_old_data_or_all_the_new nodes=0 needs=namespaces kills
-# test: restore/scripts_of_earlier_releases_work nodes=0 needs=namespaces released_scripts
+# test: restore/scripts_of_earlier_releases_work nodes=0 needs=namespaces
+#   through_a_pipe released_scripts
 # test: restore/a_terminal_keeps_no_key nodes=0 needs=namespaces pasted_keys
 """`restore --from-remote` and `verify` of the container. The arguments name the functions to run.
 
@@ -247,6 +248,18 @@ def refusals() -> None:
         declines("usage:", argument)
     declines("has no line AGE-SECRET-KEY-1", newer, key="")
     assert "--from-remote" in execute(HOST, "restore", newer, code=1)
+
+
+def through_a_pipe() -> None:
+    """In Kubernetes, the decrypted and still compressed backup is the input of `restore -`."""
+    shell(f"age -d -i key far/{newer} >packed && gzip -t <packed")
+    packed, old = (STACK / "packed").read_bytes(), data()
+    for given, code in (packed[:-1], 3), (packed, 0):
+        assert data() == old
+        done = subprocess.run([*ENTRY, "restore", "-"], env=BASE | {"ROLLCALL_CLUSTER": "piped"},
+                              input=given, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        same(done.returncode, code)
+    assert re.search(b"event=restore_ready .* users=1", done.stdout), done
 
 
 def released_scripts() -> None:
