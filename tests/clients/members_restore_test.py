@@ -29,7 +29,9 @@ class _Incident:
         for company in companies:
             company.users = {one: _assign(company, one) for one in STAYERS + LEAVERS + REMOVED}
             company.go_live()
-        self.settle()
+            self.settle()  # The companies share logins, so their webhooks would block each other.
+            # On a busy machine, the webhook leaves some joiners to the timer.
+            same(company.run_timer(), sorted([*company.users, "contractor"]))
         shell("rm -f backup")
         ctl("backup", STACK / "backup")
 
