@@ -7,6 +7,7 @@
 #include "raft/directory/admin/query.h"
 #include "raft/directory/admin/sources.h"
 #include "raft/directory/store/search.h"
+#include "raft/sys/clock.h"
 #include "raft/sys/log.h"
 
 #include <inttypes.h>
@@ -18,6 +19,10 @@
 /* A step names only as many things as fit here. The lines before the steps list them all. */
 #define NAMES_BYTES    480u
 #define SENTENCE_BYTES (NAMES_BYTES + 256u)
+
+#define MINUTE_MS      60000u
+/* A provider may log a lost request with a time shortly before that of the last kept write. */
+#define REQUEST_SLACK_MS 10000u
 
 const char *ctl_format_time(uint64_t time_ms, char text[static CTL_TIME_BYTES])
 {
@@ -215,11 +220,22 @@ static void log_steps(const struct restored_names *names, const char *last_write
                  "If one of these rehearsals had gone live, run `rollcallctl directory go-live "
                  "NAME` once its provider has provisioned everybody",
                  &names->rehearsals));
+}
+
+/* Nothing records when the old cluster stopped, and a provider may have given up the requests that
+ * failed afterwards. So the minutes to look up reach until now. */
+static void log_removal_step(uint64_t last_write_ms)
+{
+    char from[CTL_TIME_BYTES], to[CTL_TIME_BYTES];
+    uint64_t from_ms = last_write_ms > REQUEST_SLACK_MS ? last_write_ms - REQUEST_SLACK_MS : 0;
     log_event("restore_step",
-              "step=4 text=\"Review, sync and dismiss. People who left after the backup are active "
-              "again. Have each customer review GET /directories/NAME/users?confirmed=false, and "
-              "deactivate them. Then request a sync, and when it has finished, run `rollcallctl "
-              "dismiss-restored`. See docs/operate/restore.md.\"");
+              "step=4 text=\"Repeat removals and dismiss. People who left after the backup are "
+              "active again. Have each customer look in its provider's log for the minutes from %s "
+              "to %s, or until this cluster serves, if that is later. Repeat the removals there, "
+              "including those that failed. Then run `rollcallctl dismiss-restored`. See "
+              "docs/operate/restore.md.\"",
+              ctl_format_time(from_ms / MINUTE_MS * MINUTE_MS, from),
+              ctl_format_time((clock_wall_ms() / MINUTE_MS + 1) * MINUTE_MS, to));
 }
 
 static void log_ready(const struct ctl_arguments *arguments, const struct state_view *view,
@@ -251,4 +267,5 @@ void restore_report(const struct ctl_arguments *arguments, const struct state_vi
               "The new cluster begins when its nodes start. A node with an empty folder fetches "
               "the data from this one");
     log_steps(&names, last_write);
+    log_removal_step(ctl_last_write_ms(view));
 }

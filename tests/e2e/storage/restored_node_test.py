@@ -11,6 +11,7 @@ import select
 import subprocess
 import sys
 import time
+from datetime import datetime
 from pathlib import Path
 
 from harness import STACK, down, kill, shell, up
@@ -68,11 +69,15 @@ def report() -> None:
         token = {"name": f"okta-{number}", "role": "write", "directory": "acme"}
         request("POST", "/tokens", token, 201)
     ctl("backup saved")
+    began = time.time()
     said = restore("reported")
     steps = re.findall(r'event=restore_step step=(\d) text="(.*?)\. (.*)"', said)
     page = Path(ROOT, "docs/operate/restore.md").read_text()
     same([step[:2] for step in steps], re.findall(r"^### (\d)\. (.*)", page, re.M))
-    tokens, sources, endpoints, _ = (step[2] for step in steps)
+    tokens, sources, endpoints, removals = (step[2] for step in steps)
+    times = re.findall(r"last_write at=(\S+)", said) + re.findall(r"\S+:00Z", removals)
+    kept, first, last = (datetime.fromisoformat(text).timestamp() for text in times)
+    assert kept - 70 < first <= kept - 10 and began < last <= time.time() + 60, times
     assert tokens.endswith(f", for acme) and {30 - tokens.count('okta-')} more."), tokens
     same(said.count("event=restore_token "), 30)
     assert "runs: acme." in sources and endpoints.endswith(": acme."), steps
