@@ -15,11 +15,15 @@ start_world
 set_up
 serve_customers
 lost_host
-wrong_deletion
+host_taken_back
 second_loss
 old_host_returns
 trial_beside
 killed_restores
 planned_move
+serve_members
+lost_minute
+wrong_deletion
 grow
-released_host
+host_of_0_9_0
+host_of_0_8_0

@@ -18,10 +18,11 @@ connect_customer() {
 ann_joins() {
     ann=$(token=$provider call $users -d '{"userName":"ann@acme.example","externalId":"key-ann"}' | jq -er .id)
 }
-ann_leaves() {
-    token=$provider call "$users/$ann" -X PATCH -d '{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],
+deactivate() { # path
+    call "$1" -X PATCH -d '{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],
         "Operations":[{"op":"replace","path":"active","value":false}]}'
 }
+ann_leaves() { token=$provider deactivate "$users/$ann"; }
 ann_is_active() { token=$provider call "$users/$ann" | grep "\"active\":$1"; } # true or false
 joins() { token=$provider call $users -d "{\"userName\":\"$1@acme.example\",\"externalId\":\"key-$1\"}"; } # name
 is_known() { token=$provider call $users | grep -F "\"$1@acme.example\""; }                                # name

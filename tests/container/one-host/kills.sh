@@ -24,7 +24,7 @@ kill_restore() { # number of the call
     local job
     install -m 666 /dev/null "$work/traps/calls" && install -m 644 <(echo "$1") "$work/traps/fatal" &&
         joins "before-$1" && docker compose stop rollcall || return 1
-    under 'Undo a wrong deletion' with_key typed CLUSTER/FILE 'rollcall restore --from-remote CLUSTER/FILE' \
+    under 'Take the whole host back' with_key typed CLUSTER/FILE 'rollcall restore --from-remote CLUSTER/FILE' \
         "-v $work/traps:/usr/local/sbin rollcall restore --from-remote $backup" &
     job=$!
     within 120 is_trapped_or_done "$1" $job || return 1

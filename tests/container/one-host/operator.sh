@@ -10,13 +10,19 @@ go_to() { # host
 copy_folder() { cd "${1:-$root}" && typed 'cp -r' && typed 'cd ~' && adapt_copy; } # [source tree]
 new_host() { go_to "$1" && copy_folder "$root" && cp "$work/saved.env" .env; }       # host
 
+# Empties the bucket, and sets up a host that has nothing to do with the earlier ones.
+start_afresh() { # host, source tree
+    as_owner rclone delete vault:backups && rm -f "$work/seen" && go_to "$1" && copy_folder "$2" &&
+        typed 'editor .env' && start_new_host
+}
+
 # Fills in the empty values. The added settings admit the test's receiver, and shorten its waits.
 editor() { # file
     local setting
     for setting in DOMAIN=$domain "ROLLCALL_BACKUP_RECIPIENTS=$(age-keygen -y "$work/KEY")" $(bucket_settings); do
         sed -i "s|^${setting%%=*}=$|$setting|" "$1"
     done
-    printf '%s\n' ROLLCALL_WEBHOOK_NETWORKS=127.0.0.1 ROLLCALL_DOCTOR_INTERVAL_MS=500 >>"$1"
+    printf '%s\n' "ROLLCALL_WEBHOOK_NETWORKS=127.0.0.1 $host" ROLLCALL_DOCTOR_INTERVAL_MS=500 >>"$1"
     ! grep '=$' "$1" && cp "$1" "$work/saved.env"
 }
 
@@ -44,7 +50,7 @@ report_has() { under 'After a restore' typed restore-report | grep -E -- "$1"; }
 start_host() { typed 'compose up' && is_serving; }
 start_new_host() { start_host && take_token 'shown only now'; }
 restore_unnamed() { under 'Replace a lost host' with_key typed --from-remote; }
-restore_named() { under 'Undo a wrong deletion' with_key typed CLUSTER/FILE CLUSTER/FILE "$1"; } # CLUSTER[/FILE]
+restore_named() { under 'Take the whole host back' with_key typed CLUSTER/FILE CLUSTER/FILE "$1"; } # CLUSTER[/FILE]
 
 # Searches the hosts' folders, all volumes, and the engine's logs and settings of all containers.
 key_is_nowhere() {
@@ -62,7 +68,7 @@ newest_file() { bucket_files | grep "^$1/.*\.age$" | tail -n 1 | grep .; } # clu
 
 newest_copy() { # cluster
     local file
-    file=$(newest_file "$1") && with_bucket_key rclone cat "vault:backups/$file" | age -d -i "$work/KEY"
+    file=$(newest_file "$1") && with_bucket_key rclone cat "vault:backups/$file" | age -d -i "$work/KEY" | gzip -dcf
 }
 copy_has() { newest_copy "$1" | grep -cF "$2"; } # cluster, text
 

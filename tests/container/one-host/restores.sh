@@ -37,8 +37,14 @@ lost_host() {
     step 'the doctor finds nothing' is_healthy
 }
 
-wrong_deletion() {
-    local good undo='Undo a wrong deletion'
+delete_former_data() { # a backup of the former cluster
+    local id=${1#*/rollcall-}
+    under "Delete the old cluster's data" typed 'rm -rf' ID "${id%%-*}" &&
+        podman exec "$container" ls /data /data/node/backups >files && grep '\.age$' files && ! grep -E "before-|${id%%-*}" files
+}
+
+host_taken_back() {
+    local good undo='Take the whole host back'
     good=$(newest_file "$current")
     step 'the customer is deleted, and that is backed up' eval 'call "/directories/acme?confirm=acme" -X DELETE && back_up_now'
     step 'a running host is not restored' refuses 'stop its container' restore_named "$good"
@@ -51,6 +57,7 @@ wrong_deletion() {
     step 'the old data is where the report says' podman exec "$container" sh -c \
         'grep -om 1 "/data/before-.*[^.]" /data/node/restore-report | xargs -I {} ls {}/wal/hardstate | grep .'
     step 'backups go on' note_cluster
+    step 'the old data and its local backups are deleted' delete_former_data "$good"
 }
 
 second_loss() {
@@ -94,5 +101,5 @@ planned_move() {
     step 'a host is left right after a write' eval 'joins last && key_is_nowhere && under "Move to another host" typed "stop caddy"'
     step 'the next needs no name, whatever was tried and killed' eval 'new_host sixth && restore_unnamed && start_new_host'
     step 'it has that write' eval 'is_up_to_date && is_known last && note_cluster'
-    step 'the secret key is in no file, log or setting' key_is_nowhere
+    step 'the secret key is in no file, log or setting' lose_host
 }
