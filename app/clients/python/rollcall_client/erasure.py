@@ -21,4 +21,4 @@ def _is_taken_over(engine: Engine, account: Account, user_id: str) -> bool:
     key = answer.get("user", {}).get("externalId")
     if key not in (None, account.entered_key, account.user_key):
         return True
-    return bool(engine.store.accounts([("user_id", user_id)]))
+    return any(one.user_id for one in engine.store.accounts([("user_id", user_id)]))

@@ -21,5 +21,5 @@ async function isTakenOver<C>(engine: Engine<C>, account: Account, id: string): 
   const key = answer.user?.externalId;
   if (key && key !== account.entered_key && key !== account.user_key) return true;
   const bound = await engine.read(account.customer, (store) => store.accounts([['user_id', id]]));
-  return bound.length > 0;
+  return bound.some((one) => one.user_id);
 }

@@ -12,18 +12,19 @@ from .records import Account
 
 
 def remember_lost_user(draft: Draft, account: Account) -> None:
-    """Without provisioning, release 0.7.0 may share the tables. It rejects new fields."""
+    """Release 0.7.0 rejects new fields, so without provisioning only an erasure justifies one."""
     user_id = account.user_id or (account.former_ids or [""])[-1]
-    if draft.features.provision and user_id:
+    if user_id and (draft.features.provision or account.erased):
         account.lost_id = user_id
 
 
 def rebind_lost_user(draft: Draft, person: Found) -> None:
-    """Gives a user of a sync the account that it had before its directory was deleted."""
+    """Gives a restored user the account that it had before its directory was deleted."""
     user = person.user
     if person.sequence < RESTORE_GAP or not user.external_id:
         return
-    account = draft.find(lambda one: _has_lost(one, user))
+    known = draft.find(lambda one: _has_lost(one, user))
+    account = known or _find_erased(draft, person)
     if not account or draft.find(lambda one: one is not account and _has_taken_over(one, user)):
         return
     if account.user_id != user.id:
@@ -32,6 +33,15 @@ def rebind_lost_user(draft: Draft, person: Found) -> None:
         account.former_ids = [user.id]
         attach(draft, account, user)
     account.lost_id = None
+    # The id alone keeps the user out. If the provider writes that user, it gets a new account.
+    account.removed |= not known
+
+
+def _find_erased(draft: Draft, person: Found) -> Account | None:
+    """An erasure may have left nothing but the id."""
+    if person.confirmed or draft.bound_to(person.user):
+        return None
+    return draft.find(lambda one: one.erased and one.lost_id == person.user.id)
 
 
 def _has_lost(account: Account, user: User) -> bool:

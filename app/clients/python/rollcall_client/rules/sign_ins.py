@@ -6,6 +6,7 @@ from .forgotten import warn_of_second_account
 from .guests import close_guest_of_deleted_user
 from .identity import Claims, Identity, identify, lasting_key, same_address
 from .issuers import has_subject, same_issuer, uses_issuer
+from .lost_users import rebind_lost_user
 from .messages import Answer, Found, NotFound
 from .recognition import (
     find_account_of_user,
@@ -52,6 +53,7 @@ def _is_proven_by(account: Account, key: str | None) -> bool:
 
 def _admit_user(draft: Draft, who: Identity, key: str | None, answer: Found) -> Verdict:
     user = answer.user
+    rebind_lost_user(draft, answer)
     known = find_account_of_user(draft, who, key, user) or _find_erased(draft, answer)
     if not known and not user.active:
         return Refusal("inactive")

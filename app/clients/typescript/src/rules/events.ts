@@ -98,7 +98,7 @@ function apply(draft: Draft, message: Message): void {
       break;
     case 'sync.page':
       for (const person of message.data.users) {
-        rebindLostUser(draft, person.user, sequence);
+        rebindLostUser(draft, { ...person, sequence });
         follow(draft, { ...person, sequence }, 'state');
       }
       break;

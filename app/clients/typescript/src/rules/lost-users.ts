@@ -4,19 +4,21 @@
 import { attach, hasNameOf, keyOf, RESTORE_GAP } from './binding.js';
 import type { Draft } from './draft.js';
 import { hashEmail } from './logins.js';
-import type { User } from './messages.js';
+import type { Found, User } from './messages.js';
 import type { Account } from './records.js';
 
-/** Without provisioning, release 0.7.0 may share the tables. It rejects new fields. */
+/** Release 0.7.0 rejects new fields, so without provisioning only an erasure justifies one. */
 export function rememberLostUser(draft: Draft, account: Account): void {
   const userId = account.user_id ?? account.former_ids.at(-1);
-  if (draft.features.provision && userId) account.lost_id = userId;
+  if (userId && (draft.features.provision || account.erased)) account.lost_id = userId;
 }
 
-/** Gives a user of a sync the account that it had before its directory was deleted. */
-export function rebindLostUser(draft: Draft, user: User, sequence: number): void {
+/** Gives a restored user the account that it had before its directory was deleted. */
+export function rebindLostUser(draft: Draft, person: Found): void {
+  const { user, sequence } = person;
   if (sequence < RESTORE_GAP || !user.externalId) return;
-  const account = draft.find((one) => hasLost(one, user));
+  const known = draft.find((one) => hasLost(one, user));
+  const account = known ?? findErased(draft, person);
   if (!account || draft.find((one) => one !== account && hasTakenOver(one, user))) return;
   if (account.user_id !== user.id) {
     // Any ids that the account has now are of a directory that the restore has replaced.
@@ -25,6 +27,14 @@ export function rebindLostUser(draft: Draft, user: User, sequence: number): void
     attach(draft, account, user);
   }
   delete account.lost_id;
+  // The id alone keeps the user out. If the provider writes that user, it gets a new account.
+  if (!known) account.removed = true;
+}
+
+/** An erasure may have left nothing but the id. */
+function findErased(draft: Draft, { user, confirmed = true }: Found): Account | undefined {
+  if (confirmed || draft.boundTo(user)) return undefined;
+  return draft.find((one) => one.erased && one.lost_id === user.id);
 }
 
 /** A new directory gives the same id to another person, so the key or the email must agree. */

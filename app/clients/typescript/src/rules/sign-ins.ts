@@ -6,6 +6,7 @@ import { warnOfSecondAccount } from './forgotten.js';
 import { closeGuestOfDeletedUser } from './guests.js';
 import { identify, lastingKey, sameAddress, type Claims, type Identity } from './identity.js';
 import { hasSubject, sameIssuer, usesIssuer } from './issuers.js';
+import { rebindLostUser } from './lost-users.js';
 import type { Answer, Found } from './messages.js';
 import {
   findAccountOfUser,
@@ -49,6 +50,7 @@ function isProvenBy(account: Account, key: string | null): boolean {
 
 function admitUser(draft: Draft, who: Identity, key: string | null, answer: Found): Verdict {
   const { user } = answer;
+  rebindLostUser(draft, answer);
   const known = findAccountOfUser(draft, who, key, user) ?? findErased(draft, answer);
   if (!known && !user.active) return refused('inactive');
 
