@@ -120,6 +120,7 @@ export async function restored() {
   const page = await openLink((await send('POST', '/tokens', {name: 'link', role: 'setup', directory: 'zeta', may_map: true, contact: '<b>Call</b> 555'})).url);
   for (const text of ['Connected, but recent changes may be lost', 'Restart provisioning', 'Bob Lee', 'Room is running out', 'Support: <b>Call</b> 555'])
     await has(page, text);
+  await has(page, 'log for removals since the backup');
   await lacks(page.locator('#warnings'), 'Ann Lee');
   assert.equal(await page.locator('#warnings time').nth(1).getAttribute('datetime'), backup);
   await isForCustomers(page, 'setup-restored');
