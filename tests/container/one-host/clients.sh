@@ -8,7 +8,8 @@ call() { https "$@" --fail-with-body -H "Authorization: Bearer $token" -H 'Conte
 answers_with() { [ "$(https "${@:2}" -o /dev/null -w '%{http_code}')" = "$1" ]; } # status, path, arguments…
 is_serving() { within 60 answers_with 200 /readyz; }
 is_healthy() { within 60 answers_with 200 /doctor && typed 'rollcallctl doctor'; }
-is_diagnosed() { within 60 answers_with 503 /doctor && ! typed 'rollcallctl doctor' >said && grep "PROBLEM *$1" said; } # kind
+has_problem() { ! typed 'rollcallctl doctor' >said && grep "PROBLEM *$1" said; } # kind
+is_diagnosed() { within 60 answers_with 503 /doctor && within 60 has_problem "$1"; } # kind
 
 connect_customer() {
     call /directories -d '{"name":"acme","match":"externalId"}' | grep -F "https://$domain/directories/acme/scim/v2" &&
