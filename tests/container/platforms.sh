@@ -3,7 +3,7 @@
 # shellcheck shell=bash disable=SC2154,SC2034,SC2317
 
 # Prints the page's block of commands that contains this text.
-recipe() { awk -v RS= -v text="$1" '/^    / && index($0, text)' "$root/docs/operate/container.md" | sed s/IMAGE/rollcall/; }
+recipe() { awk -v RS= -v text="$1" '/^    / && index($0, text)' "$root/docs/operate/container.md"; }
 
 start_on_paas() {
     install -d -m 755 disk && recipe HTTP=PORT | sed "s/^ *//; s/…/$token/" >paas.env &&
@@ -12,10 +12,19 @@ start_on_paas() {
         is_ready 8080
 }
 
+# The manual of release 0.9.0 founded a cluster with these commands, so they must keep working.
+certify_machines() {
+    # shellcheck disable=SC2016 # the container's shell expands it
+    mkdir ca && podman run --rm --user 0 -v "$PWD/ca:/ca" rollcall sh -c \
+        'rollcallctl tls init --dir /ca && for id in 1 2 3; do rollcallctl tls issue $id --dir /ca; done'
+}
+
 start_machine() { # id
-    ip address add "10.0.0.$1" dev lo &&
-        eval "$(recipe ROLLCALL_MEMBERS | sed "s| /etc/rollcall/tls| $PWD/ca/node-$1|; s/-p 10.0.0.1/-p 10.0.0.$1/g
-            s/ID=1/ID=$1/; s/--name rollcall/--name machine$1/; s/-v rollcall:/-v machine$1:/")"
+    ip address add "10.0.0.$1" dev lo && chown -R 10001:10001 "ca/node-$1" &&
+        podman run -d --name "machine$1" --restart unless-stopped --read-only \
+            -p "10.0.0.$1:8080:8080" -p "10.0.0.$1:7000:7000" -v "machine$1:/data" -v "$PWD/ca/node-$1:/etc/rollcall/tls:ro" \
+            -e "ROLLCALL_ID=$1" -e ROLLCALL_MEMBERS=1=10.0.0.1:7000,2=10.0.0.2:7000,3=10.0.0.3:7000 \
+            -e ROLLCALL_RAFT=0.0.0.0:7000 -e ROLLCALL_PEER_TLS=require -e "ROLLCALL_ADMIN_TOKEN=$token" rollcall
 }
 
 machines_replicate() {
@@ -33,7 +42,7 @@ platforms() {
     discard
 
     mkdir machines && cd machines || exit 1
-    step 'three machines get certificates' eval "$(recipe 'tls init')"
+    step 'three machines get certificates' certify_machines
     step 'each runs a container' eval 'start_machine 1 && start_machine 2 && start_machine 3'
     step 'which form a cluster' machines_replicate
 }
