@@ -366,6 +366,11 @@ class Story:
         self.app("awaitWebhooks")
         self.sync()
         self.world.api("DELETE", f"{self.path}/warnings/restored")
+        # Until the end is announced, a person who returns is unconfirmed, and needs the webhook.
+        ends = f"{self.path}/events?type=directory.warning_ended"
+        wait_until("the dismissal is announced", lambda: any(
+            event["data"]["warning"]["kind"] == "restored"
+            for event in self.world.api("GET", ends)["events"] if "warning" in event["data"]))
         self.live = True
 
     def tell(self):
