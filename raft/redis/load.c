@@ -131,32 +131,48 @@ static void load_row(struct snapshots *snapshots, struct bytes field, struct byt
                    load->newer ? NEWER : "");
 }
 
-/* Loads the rows of a reply to HSCAN, and returns its cursor. */
-static uint64_t load_rows(struct snapshots *snapshots, const struct store_reply *reply)
+static store_on_reply on_rows, on_next_slice;
+
+static void ask_rows(struct snapshots *snapshots, uint64_t cursor)
 {
-    struct snapshots_load *load = &snapshots->load;
-    uint64_t cursor = 0, bytes = 0;
-    if (reply->count != 2 || store_reply_at(reply, 1).kind != STORE_LIST ||
-        !snapshots_number(store_reply_at(reply, 0).text, &cursor)) {
-        snapshots_refuse(snapshots, reply);
-        return 0;
-    }
-    struct store_reply rows = store_reply_at(reply, 1);
-    for (size_t i = 0; !snapshots->failed && i + 1 < rows.count; i += 2) {
-        struct bytes value = store_reply_at(&rows, i + 1).text;
-        load_row(snapshots, store_reply_at(&rows, i).text, value);
-        bytes += value.len;
-    }
-    if (cursor == 0)
-        load->scan_rows = SCAN_ROWS_MIN; /* The rows of the next table may be larger. */
-    else if (bytes > SNAPSHOTS_BATCH_BYTES && load->scan_rows > SCAN_ROWS_MIN)
+    LENT struct writer texts = writer_of(snapshots->scratch, sizeof(snapshots->scratch));
+    struct bytes words[] = {bytes_of_text("HSCAN"), snapshots_key(snapshots, snapshots->load.key),
+                            snapshots_decimal(&texts, cursor), bytes_of_text("COUNT"),
+                            snapshots_decimal(&texts, snapshots->load.scan_rows)};
+    snapshots_send(snapshots, ARRAY_LEN(words), words, on_rows);
+}
+
+static void adapt_scan_rows(struct snapshots_load *load, const struct store_reply *rows)
+{
+    uint64_t bytes = 0;
+    for (size_t i = 1; i < rows->count; i += 2)
+        bytes += store_reply_at(rows, i).text.len;
+    if (bytes > SNAPSHOTS_BATCH_BYTES && load->scan_rows > SCAN_ROWS_MIN)
         load->scan_rows /= 2;
     else if (bytes < SNAPSHOTS_BATCH_BYTES / 2 && load->scan_rows < SCAN_ROWS_MAX)
         load->scan_rows *= 2;
-    return cursor;
 }
 
-static store_on_reply on_rows, on_next_slice;
+/* Loads the rows of a reply to HSCAN. It first asks for the table's next rows, so that Redis
+ * collects them meanwhile. */
+static void load_rows(struct snapshots *snapshots, const struct store_reply *reply)
+{
+    uint64_t cursor = 0;
+    if (reply->count != 2 || store_reply_at(reply, 1).kind != STORE_LIST ||
+        !snapshots_number(store_reply_at(reply, 0).text, &cursor)) {
+        snapshots_refuse(snapshots, reply);
+        return;
+    }
+    struct store_reply rows = store_reply_at(reply, 1);
+    if (cursor != 0) {
+        adapt_scan_rows(&snapshots->load, &rows);
+        ask_rows(snapshots, cursor);
+        if (snapshots->store->flush != NULL)
+            snapshots->store->flush(snapshots->store);
+    }
+    for (size_t i = 0; !snapshots->failed && i + 1 < rows.count; i += 2)
+        load_row(snapshots, store_reply_at(&rows, i).text, store_reply_at(&rows, i + 1).text);
+}
 
 /* Indexing millions of rows takes minutes, and systemd kills a node whose loop stands still. So
  * each slice has a turn of its own, which the reply to any command brings. */
@@ -179,26 +195,26 @@ static void on_next_slice(void *context, const struct store_reply *reply)
     finish_rows(context);
 }
 
-static void ask_rows(struct snapshots *snapshots, uint64_t cursor)
-{
-    LENT struct writer texts = writer_of(snapshots->scratch, sizeof(snapshots->scratch));
-    struct bytes words[] = {bytes_of_text("HSCAN"), snapshots_key(snapshots, snapshots->load.key),
-                            snapshots_decimal(&texts, cursor), bytes_of_text("COUNT"),
-                            snapshots_decimal(&texts, snapshots->load.scan_rows)};
-    snapshots_send(snapshots, ARRAY_LEN(words), words, on_rows);
-}
-
 static void on_rows(void *context, const struct store_reply *reply)
 {
     struct snapshots *snapshots = context;
     struct snapshots_load *load = &snapshots->load;
     unsigned last = load->legacy != NULL ? snapshots->hashes : snapshots->tables;
-    uint64_t cursor = 0;
-    if (snapshots_take_kind(snapshots, reply, STORE_LIST))
-        cursor = load_rows(snapshots, reply);
-    if (!snapshots->failed && (cursor != 0 || load->key < last)) {
-        load->key += cursor == 0;
-        ask_rows(snapshots, cursor);
+    if (snapshots_take_kind(snapshots, reply, STORE_LIST)) {
+        assert(!load->in_reply);
+        load->in_reply = true;
+        load_rows(snapshots, reply);
+        load->in_reply = false;
+    }
+    /* A load ends once, and only when no reply is outstanding, even if it has failed. If the
+     * connection breaks in load_rows, this function is called from there, and the outer call ends
+     * the load. */
+    if (load->in_reply || snapshots->open > 0)
+        return;
+    if (!snapshots->failed && load->key < last) {
+        load->key++;
+        load->scan_rows = SCAN_ROWS_MIN; /* The rows of this table may be larger. */
+        ask_rows(snapshots, 0);
         return;
     }
     finish_rows(snapshots);

@@ -89,6 +89,7 @@ struct snapshots_load {
     struct snapshots_meta meta;
     unsigned key; /* that is being read */
     uint32_t scan_rows;
+    bool in_reply;                   /* A reply to HSCAN is being loaded. */
     struct map firsts;               /* of the blocks that were read */
     uint64_t packed[FSM_TABLES_MAX]; /* the rows in those blocks */
     bool newer;                      /* It failed because a newer version wrote the snapshot. */

@@ -42,6 +42,11 @@ struct store {
                     store_on_reply *on_reply, void *context);
     /* Calls back once, after `ms`. One at a time. */
     void (*later)(struct store *store, uint32_t ms, void (*call)(void *context), void *context);
+    /*
+     * Sends the commands now, instead of at the end of the loop's turn. If the connection breaks,
+     * it calls back before it returns. The pointer is NULL if the store does not buffer commands.
+     */
+    void (*flush)(struct store *store);
 };
 
 #endif
