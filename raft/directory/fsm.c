@@ -16,7 +16,10 @@ struct state *state_of(struct fsm *fsm)
 
 static struct fsm *create(const struct fsm *like)
 {
-    return state_fsm(state_new(((const struct state *)like)->answers_max), like->ops->legacy);
+    const struct state *other = (const struct state *)like;
+    struct state *state = state_new(other->answers_max);
+    state_load_with(state, other->load.scattered.background);
+    return state_fsm(state, like->ops->legacy);
 }
 
 static void destroy(struct fsm *fsm)

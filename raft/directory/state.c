@@ -22,6 +22,7 @@ struct state *state_new(uint64_t answers_max)
     struct state *state = allocate_zeroed(1, sizeof(*state));
     state->answers_max = answers_max;
     state->view.indexes.unhashed = state->load.tallies.unhashed = true;
+    state->load.scattered.unhashed = true;
     lookup_init(&state->answers, (uint32_t)answers_max + REPLIES_PAGE);
     struct directory_row directory = default_of(state);
     directory_put(&state->view, &directory);
@@ -38,8 +39,8 @@ void state_free(struct state *state)
     roles_end(state);
     lookup_done(&state->answers);
     map_drop(&state->load.tallies);
-    map_batch_drop(&state->load.unsorted);
-    map_batch_drop(&state->load.scattered);
+    map_builder_drop(&state->load.unsorted);
+    map_builder_drop(&state->load.scattered);
     free(state);
 }
 

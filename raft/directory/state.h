@@ -9,6 +9,7 @@
 #ifndef ROLLCALL_DIRECTORY_STATE_H
 #define ROLLCALL_DIRECTORY_STATE_H
 
+#include "raft/base/background.h"
 #include "raft/directory/protocol/command.h"
 #include "raft/directory/store/bounds.h"
 #include "raft/directory/store/view.h"
@@ -57,9 +58,13 @@ bool state_answered(const struct state *state, const struct request_id *id,
 /*
  * To load a new state, call state_load for each row, in any order, and then `loaded` (map/fsm.h).
  * Readers of older snapshot formats verify their own digest, so they call state_load_end instead of
- * `loaded`. state_load_end computes each directory's `bytes` and `keys_bytes` from the rows.
+ * `loaded`. state_load_end computes each directory's `bytes` and `keys_bytes` from the rows. Until
+ * then, the indexes are incomplete.
  */
 NODISCARD int state_load(struct state *state, const struct row *row);
+/* Lets the load of a new state use `background`, which must outlive the state. The states that
+ * `create` (map/fsm.h) makes from this one use it too. */
+void state_load_with(struct state *state, struct background *background);
 /* Validates a new row without storing it. Unless the row is a remembered answer, it is added to the
  * totals that state_load_end checks. */
 NODISCARD int state_load_tally(struct state *state, const struct row *row);

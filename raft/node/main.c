@@ -511,6 +511,7 @@ static int start(struct node *node)
     node->started_ms = clock_ms();
     node->started_wall_ms = clock_wall_ms();
     start_loop(node); /* first: from here on signals are handled */
+    background_thread_init(&node->loader);
     int result = open_directory(node);
     if (result == 0 && boot_was_removed(node))
         exit(NODE_EXIT_REMOVED);

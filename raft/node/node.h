@@ -4,6 +4,7 @@
 
 #include "raft/directory/admin/query.h"
 #include "raft/legacy/legacy.h"
+#include "raft/node/background_thread.h"
 #include "raft/node/config.h"
 #include "raft/node/peers/join.h"
 #include "raft/node/metrics.h"
@@ -51,6 +52,7 @@ struct node {
     uv_signal_t signals[SIGNALS_MAX]; /* by number; those without data are not handled */
     struct disk_posix disk;
     struct runner_threads runner;
+    struct background_thread loader; /* helps to load a snapshot or a backup */
     struct redis *redis;
     struct snapshots *snapshots;
     struct replica *replica;

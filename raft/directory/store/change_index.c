@@ -1,6 +1,7 @@
 #include "raft/directory/store/change_index.h"
 
 #include "raft/directory/protocol/key.h"
+#include "raft/directory/store/scattered.h"
 #include "raft/directory/store/view.h"
 
 struct bytes change_index_key(uint8_t buffer[CHANGE_KEY_BYTES_MAX], uint8_t index,
@@ -19,7 +20,10 @@ static void set(struct map *indexes, bool add, struct bytes value, enum view_ind
 {
     uint8_t buffer[CHANGE_KEY_BYTES_MAX];
     struct bytes key = change_index_key(buffer, (uint8_t)index, numbers, count);
-    (void)(add ? map_put(indexes, key, value) : map_delete(indexes, key));
+    if (value.len == 0)
+        scattered_set(indexes, add, key);
+    else
+        (void)(add ? map_put(indexes, key, value) : map_delete(indexes, key));
 }
 
 static void set_change(struct map *indexes, bool add, uint64_t directory, uint64_t version,

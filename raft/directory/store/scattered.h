@@ -1,20 +1,18 @@
 /*
- * Some index rows are in a very different order from their table: names, hashes, and a user's
- * groups and events. Inserting these "scattered" rows one by one causes CPU cache misses, so a load
- * collects them in a batch and inserts them in sorted order.
+ * Most index rows have no value, and many are in a very different order from their table: names,
+ * hashes, and a user's groups and events. Inserting these "scattered" rows one by one causes CPU
+ * cache misses, so a load passes them to a builder, which sorts and inserts them in the background.
  */
 #ifndef ROLLCALL_DIRECTORY_SCATTERED_H
 #define ROLLCALL_DIRECTORY_SCATTERED_H
 
-#include "raft/map/batch.h"
+#include "raft/map/builder.h"
 
 /* Adds or removes a scattered index row, whose value is empty. */
 void scattered_set(struct map *indexes, bool add, struct bytes key);
 
-/* Makes scattered_set on this thread collect rows in `batch` instead of inserting them. Pass NULL
- * to stop collecting. While collecting, callers must not remove rows, and must always pass the same
- * map. A collected row may be missing from that map until scattered_flush. */
-void scattered_collect(struct map_batch *batch);
-void scattered_flush(struct map_batch *batch, struct map *indexes);
+/* Makes scattered_set on this thread add rows to `builder` instead of the indexes. Pass NULL to
+ * stop collecting. While collecting, callers must not remove rows. */
+void scattered_collect(struct map_builder *builder);
 
 #endif

@@ -143,6 +143,7 @@ static void new_state(struct node *node)
 {
     fsm_destroy(node->loading);
     node->loading = state_fsm(state_new(STATE_ANSWERS_MAX), &legacy_ops);
+    state_load_with(state_of(node->loading), &node->loader.background);
 }
 
 /* The log is new, or was lost, and the snapshot says whose it was. */

@@ -148,6 +148,7 @@ int boot_restore_find(struct node *node)
                         "a restored node begins a new cluster, so it cannot --join another one");
     struct state *state = state_new(STATE_ANSWERS_MAX);
     struct fsm *fsm = state_fsm(state, &legacy_ops);
+    state_load_with(state, &node->loader.background);
     result = backup_load_file(&reader, node->disk.directory, BACKUP_RESTORE_NAME, fsm);
     if (result == 0 && strcmp(reader.name, node->config.cluster) != 0) {
         snprintf(reader.text, sizeof(reader.text),

@@ -233,7 +233,6 @@ static int load_history(uint64_t repeated_ms)
         row.tombstone.time_ms = i == count ? repeated_ms : 0;
         must(load_unsorted(s.state, &row) == 0);
     }
-    must(view_count(s.view, TABLE_TOMBSTONES) > 0);
     int result = state_load_end(s.state, count);
     must(view_retained_bytes(s.view, 0, TABLE_TOMBSTONES) == count * row_retained_bytes(&row));
     state_free(s.state);

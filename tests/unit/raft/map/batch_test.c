@@ -2,11 +2,13 @@
 
 #include "tests/unit/raft/core/support.h"
 
-static void append(void *context, struct map_row row)
+static void append(void *context, const struct map_row *rows, size_t count)
 {
     struct map *map = context;
-    must(map_rank_after(map, row.key) == map->count);
-    (void)map_put(map, row.key, row.value);
+    for (size_t i = 0; i < count; i++) {
+        must(map_rank_after(map, rows[i].key) == map->count);
+        (void)map_put(map, rows[i].key, rows[i].value);
+    }
 }
 
 Test(map_batch, gives_rows_back_sorted_and_equal_keys_in_their_order)

@@ -1,4 +1,5 @@
 /* Blocks: when they are written, what a difference rewrites, and their two rules. */
+#include "raft/directory/store/store_private.h"
 #include "raft/redis/blocks.h"
 #include "tests/unit/raft/redis/rig.h"
 
@@ -198,6 +199,11 @@ Test(snapshots_blocks, the_packed_tables_are_part_of_the_format)
                                          "texts events expired refusals revoked grants audit "));
 }
 
+static uint64_t count_indexed(const struct state *state)
+{
+    return state->view.indexes.count + state->load.scattered.added;
+}
+
 Test(snapshots_blocks, a_load_builds_the_indexes_in_many_turns)
 {
     struct snapshots_rig *rig = snapshots_rig_with_history();
@@ -208,8 +214,8 @@ Test(snapshots_blocks, a_load_builds_the_indexes_in_many_turns)
     const struct map *built = &state_view(state)->indexes, *all = &state_view(rig->users)->indexes;
     rig->ended = false;
     snapshots_load(reader, fsm_of(state));
-    for (uint64_t before = 0; fake_store_step(&rig->store); before = built->count)
-        must(built->count < before + all->count / 2);
+    for (uint64_t before = 0; fake_store_step(&rig->store); before = count_indexed(state))
+        must(count_indexed(state) < before + all->count / 2);
     must(rig->found == SNAPSHOTS_LOADED && map_equal(built, all));
     snapshots_free(reader);
     state_free(state);
