@@ -1,6 +1,6 @@
 /*
- * The end of a node, however it came to it: nobody new may call, what waits is answered, and then
- * all handles are closed, which ends the loop.
+ * The end of a node, however it came to it: nobody new may call, what waits is answered, a last
+ * snapshot is saved, and then all handles are closed, which ends the loop.
  */
 #include "raft/node/node.h"
 #include "raft/sys/clock.h"
@@ -59,7 +59,8 @@ void node_stop_when_idle(struct node *node)
     bool busy = runner_threads_busy(&node->runner) || (started && replica_busy(node->replica)) ||
                 (node->workers != NULL && !workers_socket_idle(&node->socket) &&
                  waited_ms < STOP_READERS_MS);
-    if (busy && waited_ms < STOP_WAIT_MS)
+    bool saving = started && replica_is_saving(node->replica) && redis_connected(node->redis);
+    if ((busy || saving) && waited_ms < STOP_WAIT_MS)
         return;
     if (!uv_is_closing((uv_handle_t *)&node->check))
         close_handles(node);

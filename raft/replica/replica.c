@@ -618,6 +618,12 @@ void replica_forget_reads(struct replica *replica, uint64_t connection)
 void replica_stop(struct replica *replica)
 {
     replica->driver.stopping = true;
+    saves_stop(&replica->saves);
+}
+
+bool replica_is_saving(const struct replica *replica)
+{
+    return replica->saves.under_way;
 }
 
 bool replica_busy(const struct replica *replica)

@@ -218,8 +218,10 @@ struct replica_erasure {
 struct replica_erasure replica_erasure(const struct replica *replica);
 
 /* Takes no more writes and reads, but still answers those that wait; hands over leadership if
- * another node can take it. */
+ * another node can take it. If the next start would replay much, the next turn begins a save. */
 void replica_stop(struct replica *replica);
+/* A save is under way. It is safe to stop without it, because the log has the same entries. */
+bool replica_is_saving(const struct replica *replica);
 /* Something still waits for the disk or for an answer, or leadership is not handed over yet. */
 bool replica_busy(const struct replica *replica);
 

@@ -277,6 +277,7 @@ void machine_leave(struct machine *machine)
     if (machine->phase != MACHINE_RUNNING || world->broken)
         return;
     rules_step(world, machine->id);
+    /* The real node also waits for its last save, but not for ever. This one never waits. */
     if (machine->stopping && !replica_busy(machine->replica) && !machine_jobs_left(machine))
         machine_die(machine, MACHINE_STOPPED);
     else

@@ -14,6 +14,7 @@ void saves_init(struct saves *saves)
 void saves_begin_with(struct saves *saves, uint64_t index)
 {
     saves->last = index;
+    saves->is_loaded = index > 0;
     saves->cut = saves->bytes = saves->work = 0;
 }
 
@@ -22,6 +23,12 @@ void saves_store_lost(struct saves *saves)
     saves->wanted = saves->wanted || !saves->under_way; /* one under way will do */
     saves->after_ms = 0;
     saves->retry_ms = RETRY_MS_MIN;
+}
+
+void saves_stop(struct saves *saves)
+{
+    if (saves->work >= SAVES_WORK_AT_STOP)
+        saves->wanted = true;
 }
 
 /*
@@ -58,10 +65,11 @@ bool saves_due(struct saves *saves, const struct driver *driver, uint64_t now_ms
 {
     bool news = driver->applied > saves->last;
     uint64_t most = driver->options.snapshot_bytes;
+    uint64_t most_work = saves->is_loaded ? SAVES_WORK_AT_STOP : SAVES_WORK_MAX;
     bool renews = saves->last < saves->last_wanted ||
                   (saves->cut < saves->cut_wanted && saves->cut_wanted <= driver->applied);
     bool due = renews || interval_of(driver, driver->applied) > interval_of(driver, saves->last) ||
-               (most > 0 && saves->bytes >= most) || (news && saves->work >= SAVES_WORK_MAX) ||
+               (most > 0 && saves->bytes >= most) || (news && saves->work >= most_work) ||
                (news && raft_status(driver->raft).log_nearly_full) || must_confirm(saves, driver);
     if (saves->under_way || !(due || saves->wanted) || now_ms < saves->after_ms ||
         driver->applied == 0 || driver_lacks_state(driver))
@@ -81,6 +89,7 @@ void saves_begin(struct saves *saves, const struct driver *driver, struct fsm *f
 {
     assert(!saves->under_way);
     saves->under_way = true;
+    saves->is_loaded = false;
     saves->wanted = saves->wanted && fsm != driver->fsm;
     saves->bytes = saves->work = 0;
     driver->options.hooks->save(driver->options.context, fsm->ops->pin(fsm), term, members);

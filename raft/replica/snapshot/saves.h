@@ -12,12 +12,20 @@
 
 /* A snapshot is also due after this much work, so that costly entries do not slow down a start. */
 #define SAVES_WORK_MAX (4000 * WORK_MS)
+/*
+ * A node that stops saves if it has this much unsaved work. Less is quicker to replay than to save.
+ *
+ * If Redis was restarted with the node, the first save is complete (redis/snapshots.h), which takes
+ * too long for a stop. So the first save after a load is due as soon as there is this much work.
+ */
+#define SAVES_WORK_AT_STOP (20 * WORK_MS)
 
 struct saves {
     bool under_way; /* of the state that serves, or of one that another node sent */
     bool wanted;
     bool needed;    /* it is wanted in any format */
     bool deferred;  /* a deferral was logged */
+    bool is_loaded; /* No save has begun since the state was loaded from a snapshot. */
     uint64_t bytes; /* of the entries that were applied since the last one began */
     uint64_t work;  /* that these took, and that a start would take again */
     uint64_t retry_ms, after_ms;
@@ -31,6 +39,8 @@ void saves_init(struct saves *saves);
 void saves_begin_with(struct saves *saves, uint64_t index);
 /* The store lost what it held, or was away and may have: a save is due at once. */
 void saves_store_lost(struct saves *saves);
+/* The node stops. One more save is due if that shortens the next start. */
+void saves_stop(struct saves *saves);
 /* Whether the state that serves is to be saved now. */
 bool saves_due(struct saves *saves, const struct driver *driver, uint64_t now_ms);
 /* Has hooks.save begin. The state is pinned for it, the rest borrowed for the call. */

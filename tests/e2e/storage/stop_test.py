@@ -1,0 +1,97 @@
+#!/usr/bin/python3 -B
+# test: stop/saves_what_the_next_start_would_replay nodes=1 saves
+# test: stop/saves_at_each_node_of_three nodes=3 saves
+# test: stop/after_a_restart_of_redis_saves_only_a_difference nodes=1 restarted
+# test: stop/ends_although_redis_is_down_or_hangs nodes=1 without_redis
+# test: stop/and_each_kind_of_load_keep_all_users nodes=3 loads
+"""The snapshot that a node saves when it stops, and the loads that follow. `make test-threads` runs
+these tests under ThreadSanitizer."""
+import re
+import sys
+
+from harness import STACK, down, kill, shell, up
+from scim import FRONT, wait_until
+from web import CLOSE, send
+
+CTL = '"$ROLLCALL_BIN"/rollcallctl'
+PEOPLE = 6000
+NODES = range(1, len(list(STACK.glob("node-*"))) + 1)
+
+
+def logged(event, field, node=1):
+    return re.findall(rf"event={event} .*?\b{field}=(\S+)", (STACK / f"node-{node}/log/raft.log").read_text())
+
+
+def finds(stem):
+    """Searches an index at each node, which has then applied every write."""
+    for node in NODES:
+        answer = send(FRONT + node, "GET", f"/users?email={stem}{PEOPLE}@example.org", headers=CLOSE)
+        if answer.status != 200 or f"{stem} {PEOPLE}" not in str(answer.json):
+            return False
+    return True
+
+
+def add_people(stem):
+    rows = [f"{stem} {number},{stem}{number}@example.org\n" for number in range(1, PEOPLE + 1)]
+    (STACK / f"{stem}.csv").write_text("name,email\n" + "".join(rows))
+    shell(f"{CTL} import {stem}.csv --socket $N/raft.sock")
+    wait_until(lambda: finds(stem))
+
+
+def saves():
+    add_people("ann")
+    assert not logged("snapshot_done", "index")
+    down()
+    up()
+    wait_until(lambda: finds("ann"))
+    for node in NODES:
+        assert logged("snapshot_loaded", "users", node) == [str(PEOPLE)]
+    down()
+    assert logged("snapshot_done", "kind") == ["full"], "a stop without new writes saves nothing"
+
+
+def restarted():
+    saves()
+    up()
+    add_people("bob")
+    wait_until(lambda: logged("snapshot_done", "kind") == ["full", "full"])
+    add_people("cat")
+    down()
+    assert logged("snapshot_done", "kind") == ["full", "full", "incremental"]
+    up()
+    assert logged("snapshot_loaded", "users")[-1] == str(3 * PEOPLE)
+
+
+def without_redis():
+    add_people("ann")
+    shell("kill -STOP $(cat $N/redis.pid)")
+    kill("raft")
+    kill("redis", "KILL")
+    up()
+    add_people("bob")
+    kill("redis", "KILL")
+    kill("raft")
+    assert logged("stopped", "exit") == ["0", "0"]
+    up()
+    assert finds("ann") and finds("bob")
+
+
+def loads():
+    for count, stem in enumerate(("ann", "bob"), 1):
+        add_people(stem)
+        shell("kill -USR1 $(cat $D/node-*/raft.pid)")
+        wait_until(lambda: all(len(logged("snapshot_done", "index", node)) == count for node in NODES))
+    shell(f"{CTL} backup saved --socket $N/raft.sock")
+    shell('"$ROOT"/deploy/node down --dir $N && rm -r $N/wal $N/redis')
+    up()
+    wait_until(lambda: finds("ann") and finds("bob"))
+    assert logged("snapshot_fetching", "text")
+    down()
+    for node in NODES:
+        shell(f"rm -r node-{node} && mkdir node-{node} && {CTL} restore saved --dir node-{node}/wal --cluster again")
+    up("ROLLCALL_CLUSTER=again")
+    wait_until(lambda: finds("ann") and finds("bob"))
+
+
+globals()[sys.argv[1]]()
+print("passed")
