@@ -1,6 +1,6 @@
 # Rollcall. `make help` lists the targets; the README says the rest.
 #
-# VARIANT = release | debug | asan | fuzz     COMPILER = gcc | clang     V=1 shows the commands
+# VARIANT = release | debug | asan | tsan | fuzz     COMPILER = gcc | clang     V=1 shows the commands
 # WERROR = yes | no: whether a warning stops the build; yes in `make check` and where CI=true
 
 VARIANT  ?= release
@@ -46,10 +46,11 @@ endif
 LDFLAGS_release := -pie -Wl,-z,relro,-z,now
 CFLAGS_debug   := -O0 -g3
 CFLAGS_asan    := -O1 -g $(SANITIZE)
+CFLAGS_tsan    := -O1 -g1 -fsanitize=thread
 CFLAGS_fuzz    := -O1 -g $(SANITIZE) -fsanitize=fuzzer-no-link
 CFLAGS_VARIANT := $(CFLAGS_$(VARIANT))
 ifeq ($(CFLAGS_VARIANT),)
-$(error unknown VARIANT "$(VARIANT)": release, debug, asan or fuzz)
+$(error unknown VARIANT "$(VARIANT)": release, debug, asan, tsan or fuzz)
 endif
 ifeq ($(filter gcc clang,$(COMPILER)),)
 $(error unknown COMPILER "$(COMPILER)": gcc or clang)
@@ -159,7 +160,7 @@ include $(wildcard tests/tests.mk tests/checks.mk) deploy/install.mk
 
 .PHONY: clean help
 clean: ## remove what was built, but keep the local cluster's data
-	rm -rf $(wildcard build/release* build/debug* build/asan* build/fuzz* build/bench* build/check* build/deb build/docs build/image build/lint build/mutants build/schema build/upgrade $(EXAMPLE)/dist)
+	rm -rf $(wildcard build/release* build/debug* build/asan* build/tsan* build/fuzz* build/bench* build/check* build/deb build/docs build/image build/lint build/mutants build/schema build/upgrade $(EXAMPLE)/dist)
 
 help: ## this list
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1|\2/p' $(filter-out %.d,$(MAKEFILE_LIST)) | awk -F'|' '{printf "  make %-13s %s\n", $$1, $$2}'
