@@ -1,6 +1,6 @@
 /*
- * The end of a node, however it came to it: nobody new may call, what waits is answered, a last
- * snapshot is saved, and then all handles are closed, which ends the loop.
+ * The end of a node, however it came to it: nobody new may call, what waits is answered, and then
+ * all handles are closed, which ends the loop.
  */
 #include "raft/node/node.h"
 #include "raft/sys/clock.h"
@@ -18,6 +18,8 @@
  * workers hold all new requests for the next start, which must come within their deadline of 5 s.
  */
 #define STOP_READERS_MS 1000u
+/* How long it waits for a snapshot (replica_stop). The same deadline applies. */
+#define STOP_SAVE_MS 3000u
 
 void node_stop(struct node *node, int status)
 {
@@ -59,7 +61,8 @@ void node_stop_when_idle(struct node *node)
     bool busy = runner_threads_busy(&node->runner) || (started && replica_busy(node->replica)) ||
                 (node->workers != NULL && !workers_socket_idle(&node->socket) &&
                  waited_ms < STOP_READERS_MS);
-    bool saving = started && replica_is_saving(node->replica) && redis_connected(node->redis);
+    bool saving = started && replica_awaits_save(node->replica) && redis_connected(node->redis) &&
+                  waited_ms < STOP_SAVE_MS;
     if ((busy || saving) && waited_ms < STOP_WAIT_MS)
         return;
     if (!uv_is_closing((uv_handle_t *)&node->check))

@@ -621,9 +621,9 @@ void replica_stop(struct replica *replica)
     saves_stop(&replica->saves);
 }
 
-bool replica_is_saving(const struct replica *replica)
+bool replica_awaits_save(const struct replica *replica)
 {
-    return replica->saves.under_way;
+    return replica->saves.under_way && !replica->saves.is_first;
 }
 
 bool replica_busy(const struct replica *replica)

@@ -220,8 +220,9 @@ struct replica_erasure replica_erasure(const struct replica *replica);
 /* Takes no more writes and reads, but still answers those that wait; hands over leadership if
  * another node can take it. If the next start would replay much, the next turn begins a save. */
 void replica_stop(struct replica *replica);
-/* A save is under way. It is safe to stop without it, because the log has the same entries. */
-bool replica_is_saving(const struct replica *replica);
+/* Returns true while a save is under way that is probably quicker than a replay of its entries. It
+ * is safe to stop without it, because the log has those entries. */
+bool replica_awaits_save(const struct replica *replica);
 /* Something still waits for the disk or for an answer, or leadership is not handed over yet. */
 bool replica_busy(const struct replica *replica);
 

@@ -14,13 +14,14 @@ void saves_init(struct saves *saves)
 void saves_begin_with(struct saves *saves, uint64_t index)
 {
     saves->last = index;
-    saves->is_loaded = index > 0;
+    saves->is_first = index > 0;
     saves->cut = saves->bytes = saves->work = 0;
 }
 
 void saves_store_lost(struct saves *saves)
 {
     saves->wanted = saves->wanted || !saves->under_way; /* one under way will do */
+    saves->is_first = true;
     saves->after_ms = 0;
     saves->retry_ms = RETRY_MS_MIN;
 }
@@ -65,7 +66,7 @@ bool saves_due(struct saves *saves, const struct driver *driver, uint64_t now_ms
 {
     bool news = driver->applied > saves->last;
     uint64_t most = driver->options.snapshot_bytes;
-    uint64_t most_work = saves->is_loaded ? SAVES_WORK_AT_STOP : SAVES_WORK_MAX;
+    uint64_t most_work = saves->is_first ? SAVES_WORK_AT_STOP : SAVES_WORK_MAX;
     bool renews = saves->last < saves->last_wanted ||
                   (saves->cut < saves->cut_wanted && saves->cut_wanted <= driver->applied);
     bool due = renews || interval_of(driver, driver->applied) > interval_of(driver, saves->last) ||
@@ -89,7 +90,6 @@ void saves_begin(struct saves *saves, const struct driver *driver, struct fsm *f
 {
     assert(!saves->under_way);
     saves->under_way = true;
-    saves->is_loaded = false;
     saves->wanted = saves->wanted && fsm != driver->fsm;
     saves->bytes = saves->work = 0;
     driver->options.hooks->save(driver->options.context, fsm->ops->pin(fsm), term, members);
@@ -148,6 +148,7 @@ void saves_ended(struct saves *saves, const struct driver *driver, bool durable,
         return;
     }
     saves->retry_ms = RETRY_MS_MIN;
+    saves->is_first = false;
     saves->needed = saves->needed && saves->wanted;
     /* A full disk cannot wait for a second snapshot, which would be deferred. */
     bool urgent = keeps_way_back(driver) && wal_full(driver->wal);

@@ -13,10 +13,10 @@
 /* A snapshot is also due after this much work, so that costly entries do not slow down a start. */
 #define SAVES_WORK_MAX (4000 * WORK_MS)
 /*
- * A node that stops saves if it has this much unsaved work. Less is quicker to replay than to save.
+ * Unsaved work from this amount on is worth a save at a stop, which spares the next start a replay.
  *
- * If Redis was restarted with the node, the first save is complete (redis/snapshots.h), which takes
- * too long for a stop. So the first save after a load is due as soon as there is this much work.
+ * After a restart of Redis, the first save writes all rows (redis/snapshots.h), which takes too
+ * long for a stop. So that save is due as soon as there is this much work, while the node serves.
  */
 #define SAVES_WORK_AT_STOP (20 * WORK_MS)
 
@@ -25,7 +25,7 @@ struct saves {
     bool wanted;
     bool needed;    /* it is wanted in any format */
     bool deferred;  /* a deferral was logged */
-    bool is_loaded; /* No save has begun since the state was loaded from a snapshot. */
+    bool is_first;  /* No save has counted since a snapshot was loaded, or the store was lost. */
     uint64_t bytes; /* of the entries that were applied since the last one began */
     uint64_t work;  /* that these took, and that a start would take again */
     uint64_t retry_ms, after_ms;

@@ -55,6 +55,23 @@ Test(replica_counter, saves_a_snapshot_after_costly_entries)
     cr_assert(gt(u64, replica_status(trio.nodes[0].replica).snapshot_index, saved));
 }
 
+Test(replica_counter, saves_at_a_stop_but_does_not_wait_to_refill_a_restarted_store)
+{
+    for (uint32_t i = 0; i < NODES; i++)
+        trio.nodes[i].replica->driver.options.snapshot_entries = UINT32_MAX;
+    counter_work = SAVES_WORK_AT_STOP;
+    counter_add_range(21, 22);
+    replica_store_lost(trio.nodes[2].replica);
+    for (uint32_t i = 1; i < NODES; i++) {
+        struct replica *replica = trio.nodes[i].replica;
+        cr_assert(not(replica->saves.under_way));
+        replica_stop(replica);
+        replica_turn(replica);
+        cr_assert(replica->saves.under_way);
+        cr_assert(replica_awaits_save(replica) == (i == 1));
+    }
+}
+
 Test(replica_counter, restarts_from_its_snapshot)
 {
     for (uint32_t i = 0; i < NODES; i++) {
