@@ -2,8 +2,9 @@
 
 #include <stdlib.h>
 
-/* A batch is handed over when it has this share of all rows so far, or is full. So the batches take
- * little memory beside the map, and the small states of the simulator have several batches too. */
+/* A batch is handed over when it has a sixteenth of all rows so far, or is full. So the batches
+ * take little memory beside the map, and the small states of the simulator have several batches
+ * too. */
 #define ROWS_PER_BATCHED 16u
 #define BATCH_ROWS_MIN   64u
 
@@ -55,12 +56,12 @@ bool map_builder_finish(struct map_builder *builder, struct map *map)
     assert(builder->unhashed == map->unhashed);
     if (builder->added == 0)
         return true;
-    struct map_builder_job *job = next_job(builder);
-    insert_batch(job);
     struct map_cursor cursor;
     map_seek(&cursor, map, (struct map_range){0, map->count});
     for (struct map_row row; map_next(&cursor, &row);)
-        put_rows(job, &row, 1);
+        map_builder_add(builder, row);
+    struct map_builder_job *job = next_job(builder);
+    insert_batch(job);
     bool agrees = !job->has_conflict;
     map_drop(map);
     *map = map_pin(&job->map);

@@ -17,7 +17,8 @@ struct background_thread {
     void *context;
 };
 
-/* Call this before the process has a second thread. Nothing is left to free after a wait. */
+/* This limits malloc to one arena, so call it before the process has a second thread. Nothing is
+ * left to free after a wait. */
 void background_thread_init(struct background_thread *thread);
 
 #endif

@@ -59,7 +59,8 @@ static void *create_string(const redisReadTask *task, char *text, size_t len)
     return reply;
 }
 
-/* Removes the pool's strings from a reply. A reply that was not read to its end has gaps. */
+/* Removes the pool's strings from a reply, or freeReplyObject would free them. A reply that was not
+ * read to its end has gaps. */
 static void detach_strings(redisReply *reply)
 {
     for (size_t i = 0; i < reply->elements; i++) {

@@ -1,5 +1,5 @@
 /*
- * A reader of hiredis that keeps the strings of a list in a pool. By default hiredis calls malloc
+ * A hiredis reader that keeps the strings of a list in a pool. By default hiredis calls malloc
  * twice for each string. A load reads millions of them, and would compete for malloc's lock with
  * the thread that builds the state (background_thread.h).
  */
