@@ -30,9 +30,9 @@ cold_snapshot() {
     return 1
 }
 
-# cold_copy KEY: records the sizes of the idle stack of $dir, and copies its files for cold_start. Redis
-# first rewrites its file, or its start would depend on how long ago it last did that.
-cold_copy() {
+# cold_measure KEY: records the sizes of the idle stack of $dir. Redis then rewrites its file, or its
+# start would depend on how long ago it last did that.
+cold_measure() {
     cold_snapshot || return
     record "$1" "users=$(cold_status .users) events=$(cold_metric events) answers=$(cold_metric remembered_answers)
         node_mib=$(($(rss_kib "$(cat "$dir/raft.pid")") / 1024)) redis_mib=$(cold_mib "$(cold_redis used_memory)")
@@ -40,13 +40,17 @@ cold_copy() {
     redis-cli -s "$dir/redis.sock" bgrewriteaof > /dev/null
     wait_until 600 cold_redis_rests || { fail "$1: Redis does not finish its rewrite"; return 1; }
     record "$1" "rewritten_mib=$(cold_disk_mib "$dir/redis") wal_mib=$(cold_disk_mib "$dir/wal")"
+}
+
+# cold_copy KEY: copies the files of $dir for cold_start
+cold_copy() {
     mkdir "$TMP/$1.copy"
     cp -a "$dir"/{wal,redis} "$TMP/$1.copy" || { fail "$1: its files were not copied"; return 1; }
 }
 
 # cold_start KEY: from no process to a ready node. The files are in the page cache.
 cold_start() {
-    local dir=$TMP/cold began load_ms node_ms redis_ms
+    local dir=$TMP/cold began load_ms node_ms redis_ms log=$TMP/cold/log/node.err
     cp -a "$TMP/$1.copy" "$dir" && sync -f "$dir"
     others_mark
     began=$(now_ms)
@@ -56,7 +60,8 @@ cold_start() {
         load_ms=$load_ms serve_ms=$((redis_ms - load_ms)) peak_mib=$(($(peak_kib "$node_pid") / 1024))"
     others_share
     result "$1.others" "$share"
-    grep -q event=snapshot_loaded "$dir/log/node.err" || fail "$1: the node did not start from Redis"
+    grep -q event=snapshot_loaded "$log" || { fail "$1: the node did not start from Redis"; return 1; }
+    result "$1.replayed" $(($(cold_status .applied) - $(sed -n 's/.*snapshot_loaded index=\([0-9]*\).*/\1/p' "$log")))
     grep -qxF "$1.users $(cold_status .users)" "$results" || fail "$1: the start changed the number of users"
     node_down KILL
     redis_down
@@ -68,7 +73,6 @@ cold_compare() {
     local sides=("${@:2}") keys=() round side unit label
     for side in "${sides[@]}"; do keys+=("$1.$side"); done
     for ((round = 0; round < cold_rounds; round++)); do
-        [ "$round" -lt "${SIZE_ROUNDS:-$cold_rounds}" ] || sides=(tree released)
         for side in "${sides[@]}"; do cold_as "$side" cold_start "$1.$side" || return; done
     done
     while IFS='|' read -r unit label; do row row "$label" "${keys[@]/%/.$unit}"; done <<'END'
@@ -82,6 +86,8 @@ redis_rss_mib|  resident
 wal_mib|disk of the log, MiB
 aof_mib|disk of Redis, MiB
 rewritten_mib|  after a rewrite
+stop_ms|stop, ms
+replayed|replayed entries
 ready_ms|cold start, ms
 cpu_ms|  CPU ms
 node_ms|    the node

@@ -2,17 +2,24 @@
 """growth_fill.py PORT FIRST LAST USERS: fills the directories c-FIRST to c-LAST, as providers do.
 
 Each user is one SCIM create, and joins one of 20 teams and one of 4 sites. Teams are nested in two
-mapped departments, and the directory has a default role."""
+mapped departments, and the directory has a default role. With USER_SIZE=1k in the environment, a user
+has all attributes of peers/user.json.
+
+growth_fill.py PORT FIRST LAST USERS --change: changes those users until the server stops answering."""
+import itertools
 import json
+import os
 import socket
 import sys
 import uuid
+from pathlib import Path
 from typing import Any
 
 CONNECTIONS = 60  # A directory may have 64 requests under way.
 TEAMS, SITES = 20, 4
 SCHEMA = "urn:ietf:params:scim:schemas:core:2.0:"
-port, first, last, count = map(int, sys.argv[1:])
+port, first, last, count = map(int, sys.argv[1:5])
+LARGE_USER = (Path(__file__).parent / "peers/user.json").read_text()
 
 
 class Connection:
@@ -51,20 +58,27 @@ def ask(method: str, path: str, body: Any) -> Any:
     return connection.receive()
 
 
-def create(path: str, token: str, bodies: list[Any]) -> list[str]:
-    """Posts the resources side by side, and returns their ids in order."""
-    connections = [Connection() for _ in bodies[:CONNECTIONS]]
+def send_all(method: str, token: str, requests: list[tuple[str, Any]]) -> list[str]:
+    """Sends the requests side by side, and returns the ids of their resources in order."""
+    connections = [Connection() for _ in requests[:CONNECTIONS]]
     ids = []
-    for number in range(len(bodies) + len(connections)):
+    for number in range(len(requests) + len(connections)):
         connection = connections[number % len(connections)]
         if number >= len(connections):
             ids.append(connection.receive()["id"])
-        if number < len(bodies):
-            connection.send("POST", f"{path}?attributes=id", bodies[number], token)
+        if number < len(requests):
+            path, body = requests[number]
+            connection.send(method, f"{path}?attributes=id", body, token)
     return ids
 
 
+def create(path: str, token: str, bodies: list[Any]) -> list[str]:
+    return send_all("POST", token, [(path, body) for body in bodies])
+
+
 def user(directory: str, number: int) -> Any:
+    if os.environ.get("USER_SIZE") == "1k":
+        return json.loads(LARGE_USER.replace("{n}", f"{number:08}"))
     email = f"ann.lee{number}@{directory}.example.org"
     return {"schemas": [SCHEMA + "User"], "userName": email, "active": True,
             "externalId": str(uuid.uuid5(uuid.NAMESPACE_DNS, email)),
@@ -91,6 +105,17 @@ def fill(name: str) -> None:
         ask("PUT", f"{path}/mappings/{department}", {"roles": [role]})
 
 
+def change(name: str, title: str) -> None:
+    token = ask("POST", "/tokens", {"name": f"{name}-{title}", "role": "write", "directory": name})["token"]
+    patch = {"schemas": ["urn:ietf:params:scim:api:messages:2.0:PatchOp"],
+             "Operations": [{"op": "replace", "path": "title", "value": title}]}
+    path = f"/directories/{name}/scim/v2/Users"
+    send_all("PATCH", token, [(f"{path}/{number}", patch) for number in range(1, count + 1)])
+
+
+if sys.argv[5:] == ["--change"]:
+    for serial in itertools.cycle(range(first, last + 1)):
+        change(f"c-{serial}", uuid.uuid4().hex[:12])
 if first == 1:
     for role_name in ("admin", "member", "guest"):
         ask("POST", "/roles", {"name": role_name})

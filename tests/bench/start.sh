@@ -15,7 +15,7 @@ start_fill() {
             "$(seq -s, -f '{"value":"%.0f"}' $((1 + i % 2)) 2 $((2 * members)))" > "$TMP/start.group"
         scim_send scim_request filled PUT default "Groups/$group?attributes=id" "\"@$TMP/start.group\"" || return
     done
-    cold_copy "start.$1" || return
+    cold_measure "start.$1" && cold_copy "start.$1" || return
     result "start.$1.event_bytes" $((($(cold_redis used_memory) - bytes) / ($(cold_metric events) - events)))
     stack_down
 }
