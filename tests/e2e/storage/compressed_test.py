@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -B
 # test: compressed/backups_are_read_only_if_they_are_whole only_if_encrypted whole damaged
-# test: compressed/backups_are_read_by_0_9_0_through_gzip needs=0.9.0-server released
+# test: compressed/backups_are_read_by_0_9_0_through_gzip needs=0.9.0 released
 """Every command that reads a backup, with gzip. The arguments name the functions to run."""
 import gzip
 import os

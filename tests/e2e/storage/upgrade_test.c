@@ -22,6 +22,7 @@ struct release {
     unsigned format;
 };
 
+static const struct release last = {"0.9.0", 10};
 static const struct release with_reports = {"0.8.0", FORMAT_REPORTS};
 static const struct release with_evidence = {"0.7.0", FORMAT_EVIDENCE};
 static const struct release with_warnings = {"0.6.0", FORMAT_WARNINGS};
@@ -224,7 +225,7 @@ static void use(struct release release)
     const char *from = getenv("UPGRADE_FROM");
 
     old = release;
-    if (from != NULL && strcmp(from, "last") == 0 && old.format < with_reports.format) {
+    if (from != NULL && strcmp(from, "last") == 0 && old.format < last.format) {
         fprintf(stderr, "skipped: .ci/release runs the upgrade from %s\n", old.version);
         cr_skip_test("UPGRADE_FROM is last: .ci/release runs this upgrade");
     }
@@ -369,6 +370,29 @@ static void host_by_host(struct release release)
     stack_stop(&stack);
 }
 
+/* The format does not rise, so the way back stays open after the last host. */
+Test(upgrade, from_0_9_0_no_request_fails_and_all_hosts_can_go_back, .timeout = 600)
+{
+    struct load *load;
+    struct stack stack = start_old(last, &load);
+
+    for (int node = 1; node <= NODES; node++) {
+        replace(&stack, node, OLD, NEW);
+        await_provider(&stack, 18);
+        move_warnings(&stack, CTL, node);
+        goes_on(&stack, load, "while a host gets another version");
+    }
+    for (int node = 1; node <= NODES; node++) {
+        cr_expect_eq(format(&stack, node), last.format);
+        replace(&stack, node, NEW, OLD);
+        goes_on(&stack, load, "while hosts go back");
+    }
+    end_load(&stack, load);
+    must_have_risen_whole(&stack);
+    must_agree(&stack, OLD_CTL);
+    stack_stop(&stack);
+}
+
 Test(upgrade, from_0_8_0_no_request_fails_and_active_waits_for_the_rise, .timeout = 600)
 {
     host_by_host(with_reports);
@@ -467,6 +491,11 @@ static void there_and_back(struct release release)
                   "[ $(grep -c event=snapshot_loaded $N/log/raft.log) -gt $(cat $D/loads) ] && "
                   "! grep -E 'event=(snapshot_deferred|[a-z_]*damaged)' $N/log/raft.log");
     stack_stop(&stack);
+}
+
+Test(upgrade, all_can_go_back_to_0_9_0_which_reads_snapshots_and_backups, .timeout = 600)
+{
+    there_and_back(last);
 }
 
 Test(upgrade, all_can_go_back_to_0_8_0_after_a_refused_deactivation, .timeout = 600)
