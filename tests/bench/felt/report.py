@@ -13,6 +13,12 @@ Round = dict[str, Cost]
 Results = dict[str, list[Round]]  # The key is the side's name.
 
 
+def rounded(figure: float) -> str:
+    """Keeps two significant digits, because runs differ in the second one."""
+    figure = float(f"{figure:.2g}")
+    return f"{figure:,.0f}" if figure >= 10 else f"{figure:#.2g}"
+
+
 def print_row(*cells: str) -> None:
     print(f"| {' | '.join(cells)} |")
 
@@ -31,7 +37,7 @@ def print_times(results: Results) -> None:
     def cell(rounds: list[Round], work: str) -> str:
         if work not in rounds[0]:
             return "none"
-        return f"{median(costs[work].wall_ms for costs in rounds):,.2f}"
+        return rounded(median(costs[work].wall_ms for costs in rounds))
 
     print_heading(["work, ms"], list(results))
     for work in kinds_of_work(results):
@@ -57,7 +63,7 @@ def print_ratios(results: Results) -> None:
     """Each ratio compares two runs of the same round."""
 
     def cell(values: list[float]) -> str:
-        return f"{median(values):.2f} ({min(values):.2f} to {max(values):.2f})"
+        return f"{rounded(median(values))} ({rounded(min(values))} to {rounded(max(values))})"
 
     libraries = [side for side in results if side != "Polis"]
     if not libraries or "Polis" not in results:
@@ -76,4 +82,4 @@ def print_costs(results: Results) -> None:
                 continue
             used = [median(costs[work].processor_ms[part] for costs in rounds) for part in PARTS]
             statements = median(costs[work].statements for costs in rounds)
-            print_row(work, side, *(f"{figure:,.2f}" for figure in (sum(used), *used, statements)))
+            print_row(work, side, *(rounded(figure) for figure in (sum(used), *used, statements)))

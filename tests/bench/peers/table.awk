@@ -7,7 +7,15 @@ function of(key,    i, values) {
     return median(values, rounds[key])
 }
 
-function short(v) { return sprintf(v < 1 ? "%.2f" : v < 10 ? "%.1f" : "%.0f", v) }
+# Rounds to two significant digits, because runs differ in the second one.
+function short(v) {
+    v = sprintf("%.1e", v) + 0
+    if (v >= 1e6)
+        return sprintf("%d,%03d,000", v / 1e6, v % 1e6 / 1000)
+    if (v >= 1000)
+        return sprintf("%d,%03d", v / 1000, v % 1000)
+    return sprintf(v < 1 ? "%.2f" : v < 10 ? "%.1f" : "%.0f", v)
+}
 
 { value[$1, ++rounds[$1]] = $2 }
 
@@ -26,7 +34,7 @@ END {
             rates = rates "\t" (rounds[key "rate"] ? of(key "rate") : "NaN")
             if (!rounds[key "rate"])
                 continue
-            note = work[w] == "sync" ? sprintf(": %d users in %.0f s", of(key "items"), of(key "seconds")) : ""
+            note = work[w] == "sync" ? sprintf(": %s users in %.0f s", short(of(key "items")), of(key "seconds")) : ""
             printf "| %s | %s%s | %s | %s | %s | %s |\n", label, name[p], note, short(of(key "rate")),
                 short(of(key "p50_us") / 1000), short(of(key "p99_us") / 1000), short(of(key "cpu_us"))
             label = ""
