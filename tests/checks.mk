@@ -108,3 +108,5 @@ check-docs: all docs ## the site, stale generated pages, the manual's length, pa
 	@deploy/docs/generate.py --check $(B)
 	@tests/lint/manual.py
 	@echo "  OK    the manual: site, generated pages, length, pointers"
+	@if tests/console/setup --check; then CONSOLE_PICTURES=no node tests/console/site.js; \
+	  else echo "  SKIP  the site in a browser: run tests/console/setup"; fi

@@ -20,6 +20,10 @@ COMMANDS = ["rollcall-node", "rollcall-app", "rollcall-sender",
 # An option of --help: name with value, meaning, variable, range and default.
 OPTION = re.compile(r"^  (--\S+(?: \S+)?) *(.*)\n"
                     r'(?: +\((\w+), (?:a number from (.+), )?default "(.*)"\)\n)?', re.M)
+# A template of Prometheus: the variable, the function that formats it, and a unit behind it.
+TEMPLATE = re.compile(r"{{.*?\$(?:labels\.)?(\w+)(?: \| (\w+))?.*?}}(\w*)")
+QUANTITIES = {"": "number", "humanize": "number", "humanize1024B": "size",
+              "humanizeDuration": "duration", "humanizePercentage": "percentage"}
 COMMON_PARAMETERS = ["consistency", "min_index", "If-Match", "If-None-Match", "Idempotency-Key"]
 COMMON_ERRORS = ["400", "429", "503", "504"]
 IN_DIRECTORY = "/directories/{directory}"
@@ -205,7 +209,8 @@ def settings(helps: dict[str, str]) -> Iterator[str]:
     for title, body in sections(read("deploy/rollcall.conf")):
         topic, unit = title.split(": ", 1)
         yield f"## {topic}"
-        yield f"Unit: {unit}."
+        service, *advice = re.split("[,;] ", unit, maxsplit=1)
+        yield "; ".join([f"These settings belong to the unit `{service}`", *advice]) + "."
         for block in body.strip().split("\n\n"):
             defaults = re.findall(r"^#(\w+)=(.*)", block, re.M)
             yield "### " + ", ".join(code(name) for name, _ in defaults)
@@ -241,6 +246,13 @@ def commands(ctl_help: str, helps: dict[str, str]) -> Iterator[str]:
         yield text[options[-1].end():]
 
 
+def placeholder(template: re.Match[str]) -> str:
+    """Names what Prometheus fills in. A format that QUANTITIES lacks stops the generation."""
+    variable, function, unit = template.groups("")
+    name = QUANTITIES[function + unit] if variable == "value" else variable
+    return code(f"<{name}>")
+
+
 def alert(rule: str) -> Iterator[str]:
     name = rule.split()[0]
 
@@ -251,7 +263,7 @@ def alert(rule: str) -> Iterator[str]:
         return re.sub(r"^ +", "", found[2], flags=re.M)
 
     def annotation(key: str) -> str:
-        text = re.sub(r"{{.*?\$(?:labels\.)?(\w+).*?}}", lambda m: m[1].upper(), field(key)[1:-1])
+        text = TEMPLATE.sub(placeholder, field(key)[1:-1])
         return text.replace("](docs/reference/", "](").replace("](docs/", "](../")
 
     severity = re.findall(r"severity: (\w+)", field("labels"))[0].capitalize()

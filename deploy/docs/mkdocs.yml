@@ -9,5 +9,9 @@ markdown_extensions: [attr_list]
 theme:
   name: material
   font: false # The theme would load its fonts from Google.
+  logo: assets/icon.svg
+  favicon: assets/icon.svg
+  features: [toc.integrate] # A second sidebar would take the room that code needs.
+extra_css: [assets/site.css]
 extra:
   generator: false

@@ -3,7 +3,7 @@
 MkDocs' own parser needs another indentation in lists than CommonMark. It therefore gets only the
 headings, for the table of contents, and markdown-it renders the page. Files outside docs/ that a
 page links to are copied into the site, under source/. The index of routes gains the details of
-each route and object from openapi.json.
+each route and object from openapi.json. Pygments highlights the code.
 """
 import html
 import logging
@@ -20,12 +20,27 @@ from urllib.parse import unquote, urlsplit
 from markdown_it import MarkdownIt
 from markdown_it.token import Token
 from mkdocs.structure.files import File
+from pygments import highlight
+from pygments.formatters import HtmlFormatter
+from pygments.lexers import get_lexer_by_name
 
 ROOT = Path(__file__).resolve().parents[2]
 DOCS = ROOT / "docs"
 INDEX = DOCS / "README.md"
 ROUTES = "docs/reference/routes.md"
 OTHER_PAGES = [ROOT / "README.md", ROOT / "CHANGELOG.md", ROOT / "tests/README.md"]
+ASSETS = [ROOT / "app/console/icon.svg", ROOT / "deploy/docs/site.css"]
+COMMANDS = """age age-keygen api apt cat cd certbot chmod cp curl docker echo export helm install jq
+    kill kubectl make manage mkdir nft node npm okta pip printf python python3 redis-cli rollcallctl
+    runuser sed sudo systemctl""".split()
+# An indented block names no language, so its beginning decides. Any other block stays plain.
+BEGINNINGS = {
+    "sh": rf"({'|'.join(COMMANDS)}) |\w+=|\w+\(\) |for \w+ in |\(set |(deploy|build|/usr)/",
+    "console": r"\$ |root@",
+    "json": r'\[?{"',
+    "yaml": r"\w+:\n",
+    "nginx": r"(location|map) .*{\n",
+}
 NOT_SOURCE = {"node_modules", "dist", "__pycache__"}
 PARSER = MarkdownIt("commonmark").enable(["table", "strikethrough"])
 LOG = logging.getLogger("mkdocs.manual")  # In strict mode, a warning fails the build.
@@ -109,24 +124,45 @@ def copy_source(path: Path, site: Path) -> None:
                     f"<h1>{title}</h1><pre>{body}</pre></html>\n", "utf-8")
 
 
+def language_of(block: Token) -> str:
+    if block.type == "fence":
+        return str(block.info or "text")
+    for language, beginning in BEGINNINGS.items():
+        if re.match(beginning, block.content):
+            return language
+    return "text"
+
+
+def highlighted(block: Token) -> Token:
+    """Returns a block of code as HTML. It takes the focus, so that a keyboard can scroll it."""
+    language = language_of(block)
+    lexer = get_lexer_by_name(language, startinline=True)  # An excerpt of PHP has no `<?php`.
+    spans = highlight(block.content, lexer, HtmlFormatter(nowrap=True))
+    code = f'<code class="language-{language}" tabindex="0">{spans}</code>'
+    return Token("html_block", "", 0, content=f'<div class="highlight"><pre>{code}</pre></div>\n')
+
+
 def on_config(config: Any) -> None:
-    """Each section of the index is a section of the navigation, with a page for each row."""
+    """Each table of the index is a section of the navigation, with a page for each row."""
     parse.cache_clear()
-    config["nav"] = [{"Contents": INDEX.name}]
+    config["nav"] = [{"Overview": INDEX.name}]
     unlisted = set(DOCS.rglob("*.md")) - {INDEX}
     for section in INDEX.read_text("utf-8").split("\n## ")[1:]:
         rows = re.findall(r"^\| \[(.+?)\]\((.+?)\)", section, re.M)
         pages = [{title: link.replace("../", "source/")} for title, link in rows]
-        config["nav"].append({section.splitlines()[0]: pages})
+        if pages:
+            config["nav"].append({section.splitlines()[0]: pages})
         unlisted -= {DOCS / link for _, link in rows}
     for page in sorted(unlisted):
         LOG.warning("%s has no row in docs/README.md", page.relative_to(ROOT))
 
 
 def on_files(files: Any, config: Any) -> None:
-    for page in OTHER_PAGES:
-        file = File(f"source/{page.relative_to(ROOT)}", str(DOCS), config["site_dir"], False)
-        file.abs_src_path = str(page)
+    names = {page: f"source/{page.relative_to(ROOT)}" for page in OTHER_PAGES}
+    names |= {asset: f"assets/{asset.name}" for asset in ASSETS}
+    for path, name in names.items():
+        file = File(name, str(DOCS), config["site_dir"], False)
+        file.abs_src_path = str(path)
         files.append(file)
 
 
@@ -142,7 +178,13 @@ def on_page_content(_html: str, page: Any, **_: Any) -> str:
         for child in token.children or []:
             for name in child.attrs.keys() & {"href", "src"}:
                 child.attrs[name] = resolve(path, str(child.attrs[name]))
+    tokens = [highlighted(token) if token.tag == "code" else token for token in tokens]
     return str(PARSER.renderer.render(tokens, PARSER.options, {}))
+
+
+def on_post_page(output: str, **_: Any) -> str:
+    """The theme gives its search dialog no name for screen readers."""
+    return output.replace('role="dialog"', 'role="dialog" aria-label="Search"')
 
 
 def on_post_build(config: Any) -> None:
