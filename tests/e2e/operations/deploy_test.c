@@ -274,6 +274,9 @@ Test(deploy, run_stops_all_of_it_on_ctrl_c_and_finds_the_users_again, .timeout =
         cr_expect_str_eq(answer.body, expected);
         answer_done(&answer);
         client_close(client);
+        operator_does(&stack, 0, "/console/",
+                      "until grep -q console $D/run.out; do sleep 0.1; done; "
+                      "[ $(grep -vc '^rollcall: ' $D/run.out) -le 6 ] && tail -n 1 $D/run.out");
 
         snprintf(command, sizeof command,
                  "kill -%s $(cat $D/run.pid); while [ -e /proc/$(cat $D/run.pid)/exe ]; do sleep "
