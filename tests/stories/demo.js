@@ -80,10 +80,10 @@ async function assignedPeopleAppearInTheirTeams(ann, assignments) {
 async function wrongRequestsAreRefused(ann, bob) {
     assert.equal(await bob.getByRole('button').count(), 0);
     assert.equal(await post(bob, '/members', { name: 'Pal', email: 'pal@acme.example' }), 403);
-    assert.equal(await post(bob, '/members/3/remove', { email: 'cy@acme.example' }), 403);
+    assert.equal(await post(bob, '/members/4/remove', { email: 'cy@acme.example' }), 403);
     assert.equal(await post(ann, '/members', { name: 'Pal', email: 'pal' }), 400);
     assert.equal(await post(ann, '/members/1/remove', { email: 'ann@acme.example' }), 400);
-    assert.equal(await post(ann, '/members/3/remove', { email: 'former@acme.example' }), 400);
+    assert.equal(await post(ann, '/members/4/remove', { email: 'former@acme.example' }), 400);
     await invite(ann, 'Cy again', 'CY@acme.example');
     await ann.getByText('is already a member').waitFor();
 }
@@ -95,7 +95,7 @@ async function aRemovedMemberReturnsOnlyByInvitation(ann, bob) {
     await signIn(bob, 'Bob Varga');
     await invite(ann, 'Bob', 'bob@acme.example');
     await row(ann, 'bob@acme.example').waitFor();
-    await signIn(bob, 'Bob Varga', '5', 'member');
+    await signIn(bob, 'Bob Varga', '6', 'member');
 }
 
 async function anInvitedPersonGetsThatAccountWhenAssigned(ann, eve) {
@@ -105,7 +105,7 @@ async function anInvitedPersonGetsThatAccountWhenAssigned(ann, eve) {
     run(`okta join eve eve@acme.example --name '${name}' --groups '<i>Team'`);
     await row(ann, `${name} eve@acme.example member Never signed in`).waitFor();
     await row(ann, `<i>Team ${name}`).waitFor();
-    await signIn(eve, name, '6', 'member');
+    await signIn(eve, name, '7', 'member');
 }
 
 try {
@@ -128,8 +128,9 @@ try {
     await sees(ann, 'Your session has ended');
     await sees(colleague, 'Your session has ended');
     await signIn(ann, 'Ann Lee');
+    await signIn(colleague, 'Max Berg', '3', 'admin');
     run(hire);
-    await signIn(ann, 'Ann Novak', '7', 'member');
+    await signIn(ann, 'Ann Novak', '8', 'member');
     await ann.getByRole('button', { name: 'Sign out' }).click();
     await sees(ann, 'Sign in');
 } finally {
