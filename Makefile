@@ -121,7 +121,7 @@ deps: ## install the packages for building, running, testing and checking; needs
 .PHONY: run
 run: ## start a cluster behind nginx until Ctrl-C: NODES=, PORT=, DIR=
 	@deploy/packages build run
-	@deploy/packages examples || echo 'Only deploy/examples needs that; the cluster starts without it.'
+	@deploy/packages examples || echo 'Only the tour and the examples need that; the cluster starts without it.'
 	@$(MAKE) all
 	@ROLLCALL_ALLOW_ROOT=$${ROLLCALL_ALLOW_ROOT-yes} ROLLCALL_BIN="$(abspath $(B))" exec deploy/local run $(if $(NODES),--nodes $(NODES)) $(if $(PORT),--port $(PORT)) --dir $(DIR)
 

@@ -58,7 +58,8 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_POST(self) -> None:
         if self.path == "/connect":
-            self.answer(200, members.connect(database, "acme", provider="okta", name="Acme"))
+            link = members.connect(database, "acme", provider="okta", name="Acme")
+            self.answer(200, f"{link}\n")
         elif self.path == "/webhook":
             body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
             self.answer(members.webhook(database, body, dict(self.headers)))

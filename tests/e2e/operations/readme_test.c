@@ -16,10 +16,9 @@ static void type(int nodes, const char *text, const char *commands)
     stack_stop(&stack);
 }
 
-Test(readme, its_tour_and_the_tutorial_work_when_typed_in_order, .timeout = 60)
+Test(readme, its_tour_and_the_tutorial_work_when_typed_in_order, .timeout = 120)
 {
-    type(3, "user.deactivated",
-         "follow README.md 'A tour'; follow docs/start/tutorial.md; grep -q '; await ' requests");
+    type(3, "user.deactivated", "follow_the_tour; paste_page docs/start/tutorial.md");
 }
 
 Test(readme, the_tour_of_the_api_has_the_answers_that_it_says, .timeout = 60)

@@ -16,6 +16,8 @@ expect() { # "STATUS TEXT", command…
     exit 1
 }
 
+prints() { diff <(echo "$1") <("${@:2}"); } # the output, command…
+
 await() { # a line of the output, command…
     local said deadline=$((SECONDS + 240))
     until said=$("${@:2}" 2>&1) && grep -qxF -- "$1" <<<"${said//$'\r'/}"; do
@@ -40,6 +42,20 @@ follow() { # page, [pattern of headings], [further edits for sed]
     [ -s "$D/requests" ] || { echo "$1 has no commands under '${2-}'" && exit 1; }
     # shellcheck source=/dev/null
     . "$D/requests"
+}
+
+# The reader types each command of the tour once, so its first output must be the promised one.
+follow_the_tour() {
+    follow README.md 'A tour' 's|; await |; prints |'
+    sed '/^kill /q' requests | grep -q '"allowed":false' || { echo 'the tour shows no leaver first' && exit 1; }
+}
+
+# Runs a page's commands without a pause. Together they must print its blocks of text, in which
+# "http://…" stands for a set-up link.
+paste_page() { # page
+    follow "$1" >printed
+    cat printed
+    diff <(awk '/^```/ { on = $0 == "```text"; next } on' "$ROOT/$1") <(sed 's|^http://.*#rc.*|http://…|' printed)
 }
 
 browse() { curl -sSL -b "$D/$1.cookies" -c "$D/$1.cookies" "${@:2}"; }
