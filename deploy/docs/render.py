@@ -168,6 +168,8 @@ def on_files(files: Any, config: Any) -> None:
 
 def on_page_markdown(_markdown: str, page: Any, **_: Any) -> str:
     headings = parse(Path(page.file.abs_src_path).resolve())[1]
+    if page.is_homepage:  # Its sections would repeat the navigation beside them.
+        headings = dict(list(headings.items())[:1])
     return "\n\n".join(f"{heading} {{#{anchor}}}" for anchor, heading in headings.items())
 
 
@@ -175,6 +177,8 @@ def on_page_content(_html: str, page: Any, **_: Any) -> str:
     path = Path(page.file.abs_src_path).resolve()
     tokens = parse(path)[0]
     for token in tokens:
+        if token.type == "table_open":
+            token.attrs["tabindex"] = "0"  # A wide table scrolls on a phone.
         for child in token.children or []:
             for name in child.attrs.keys() & {"href", "src"}:
                 child.attrs[name] = resolve(path, str(child.attrs[name]))
