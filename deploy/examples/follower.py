@@ -3,6 +3,10 @@
 
     ROLLCALL_TOKEN=… follower.py DATABASE follow URL
     follower.py DATABASE ask DIRECTORY USER-NAME
+
+`follow` may be killed at any time. On a real cluster, give it an unbound `read` token.
+`ask` prints whether the person is active, and their direct groups. It exits with 1 until the copy
+is complete. If you must not trust an old copy, store the time with the cursor, and check it there.
 """
 import http.client
 import json

@@ -3,6 +3,8 @@
  * success and just leaves out the data. Hidden data therefore looks like deleted data. The
  * connector tells them apart as follows.
  *
+ * If a base is hidden, the run fails, and only deactivates disabled users.
+ *
  * An entry is skipped, and stays as it was, in these cases:
  *
  *  - Its key is missing. The entry is then recognised by its name.

@@ -26,7 +26,9 @@
  * said. An empty group has "members":[], which authentik needs.
  *
  * Other modules accept a byte order mark, a trailing slash, a doubled slash after /scim/v2, and any
- * case in the names of endpoints and authorization schemes.
+ * case in the names of endpoints and authorization schemes. They also accept Entra ID's `Add` as
+ * `op`, a URN with a final colon as a path (Ping's SDK), a PATCH without operations (Microsoft's
+ * validator), and members wrapped as {"members":[…]} (Salesforce).
  */
 #include "app/shared/scim/quirks.h"
 

@@ -6,6 +6,19 @@
 #define BY_ITSELF "this warning ends by itself"
 #define LEAVERS   "so people who left may still have access"
 
+/*
+ * An overview marks a directory with the names of its warnings, and with these:
+ *
+ *   frozen               It refuses writes.
+ *   never_connected      No provider has sent a request.
+ *   no_request_yet       No provider has sent a request, but the directory has users.
+ *   refused_recently     A request was refused within three days.
+ *   nobody_active        All users are deactivated.
+ *   no_token             The provider's token is gone.
+ *   token_expired        That token has expired.
+ *   token_expires_soon   That token expires within 14 days.
+ *   events_held_up       Its webhooks fail, or its own endpoint is paused.
+ */
 static const struct warning_traits table[] = {
     [MARK_FROZEN]          = {.mark = "frozen"},
     [MARK_NO_TOKEN]        = {.mark = "no_token"},

@@ -1,4 +1,16 @@
-/* Evaluates compiled filters (RFC 7644 §3.4.2.2) on the text of a document. */
+/*
+ * Evaluates compiled filters (RFC 7644 §3.4.2.2) on the text of a document.
+ *
+ * `eq null` means absent, and `pr` is false for an empty string. A missing `primary` is false.
+ * `ne` also matches a missing attribute. On `members` and `groups`, it means that no element is
+ * equal. On other lists, it means that some element differs.
+ *
+ * The worker compiles only these operators for some attributes:
+ *
+ *   members, groups     eq, ne and pr on `value`; in brackets only `value eq`, joined by `or`
+ *   booleans, schemas   eq, ne, pr
+ *   meta.location       pr
+ */
 #include "raft/directory/protocol/document_private.h"
 #include "raft/directory/protocol/fold.h"
 

@@ -1,6 +1,17 @@
 /*
  * Applies compiled PATCH operations (RFC 7644 §3.5.2) to the text of a document, in place.
  *
+ * A client sees these rules, some of which the worker applies as it compiles the request:
+ *
+ *  - `add` or `replace` of a complex attribute merges, and null removes a sub-attribute.
+ *  - `add` to a list appends, or merges into an equal element.
+ *  - A new `primary` element sets `primary` of the old one to false.
+ *  - `replace` with null or [] removes the attribute.
+ *  - If the filter of a `replace` finds nothing, `type eq` and `primary eq true` create the
+ *    element. Any other filter gets 400 `noTarget`.
+ *  - `remove` with a list of elements removes only those. Removing something missing succeeds.
+ *  - Removing `userName`, or changing a read-only attribute, gets 400 `mutability`.
+ *
  * A slot is the address of a value in that text. An edit moves only what follows it, so the slots
  * of the enclosing values stay valid.
  *

@@ -74,6 +74,18 @@ export type Step = { answers?: Answers } & Features &
     | { do: 'disconnect'; forgets_roles?: boolean }
   );
 
+/**
+ * Why a person is refused.
+ *
+ * - `inactive`: the user is deactivated.
+ * - `no_user`: no user has the key, or the account has no user.
+ * - `no_account`: the account is removed or unknown, or none fits at an unconnected customer.
+ * - `closed`: the account is unlinked and closed.
+ * - `unconfirmed`: the account was closed before a restore.
+ * - `no_claim`, `other_issuer`: the sign-in lacks the claim or the issuer that `connect` named.
+ * - `ambiguous`: several users have the email.
+ * - `no_directory`: the directory was deleted or lost.
+ */
 export type Reason =
   | 'inactive'
   | 'no_user'
@@ -85,7 +97,10 @@ export type Reason =
   | 'ambiguous'
   | 'no_directory';
 
-/** These reasons arise only with `provision`, or with a `create` that returns null. */
+/**
+ * `declined` means that `create` returned null. `exists` arises only with `provision`, if another
+ * account already has the email of an invitation.
+ */
 export type MemberReason = 'declined' | 'exists';
 
 /** Why a sign-in found no account. The application may `add` a `newcomer`, and admit again. */

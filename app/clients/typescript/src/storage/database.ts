@@ -3,7 +3,13 @@
 export type Values = (string | null)[];
 export type Dialect = 'postgres' | 'sqlite';
 
-/** An adapter for PostgreSQL or SQLite. `C` is the connection that callbacks get. */
+/**
+ * An adapter for PostgreSQL or SQLite. `C` is the connection that callbacks get.
+ *
+ * Keep the names of columns, and PostgreSQL's `code` in each error or its `cause`. Never return a
+ * connection to the pool in an open transaction, because the application's next writes on it would
+ * be lost. Even a BEGIN that has timed out may still arrive.
+ */
 export interface Database<C> {
   /** Commits if the work succeeds, and rolls back if it throws. */
   transaction<T>(work: (connection: C) => Promise<T>): Promise<T>;
