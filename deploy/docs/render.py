@@ -183,7 +183,8 @@ def on_page_content(_html: str, page: Any, **_: Any) -> str:
             for name in child.attrs.keys() & {"href", "src"}:
                 child.attrs[name] = resolve(path, str(child.attrs[name]))
     tokens = [highlighted(token) if token.tag == "code" else token for token in tokens]
-    return str(PARSER.renderer.render(tokens, PARSER.options, {}))
+    content = str(PARSER.renderer.render(tokens, PARSER.options, {}))
+    return content.replace("<th></th>", "<td></td>")  # An empty corner is no heading.
 
 
 def on_post_page(output: str, **_: Any) -> str:
