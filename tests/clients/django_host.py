@@ -75,8 +75,7 @@ def remove(request):
 
 
 def catch_up(request):
-    [customer] = json.loads(request.body)
-    rollcall.catch_up(connection, customer, transaction=transaction.atomic)
+    rollcall.catch_up(connection, transaction=transaction.atomic)
     return JsonResponse({})
 
 

@@ -38,8 +38,8 @@ app.post('/remove', async ({ body: [customer, id] }, response) => {
     });
     response.json({});
 });
-app.post('/catch_up', async ({ body: [customer] }, response) => {
-    await rollcall.catchUp(customer);
+app.post('/catch_up', async (request, response) => {
+    await rollcall.catchUp();
     response.json({});
 });
 app.post('/call', async ({ body: [name, ...rest] }, response) => response.json(await rollcall[name](...rest)));
