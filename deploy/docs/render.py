@@ -5,6 +5,8 @@ headings, for the table of contents, and markdown-it renders the page. Files out
 page links to are copied into the site, under source/. The index of routes gains the details of
 each route and object from openapi.json. Pygments highlights the code.
 """
+# Pygments comes without type hints.
+# mypy: disable-error-code="import"
 import html
 import logging
 import os
