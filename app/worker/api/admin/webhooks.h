@@ -25,8 +25,7 @@ struct webhooks_request {
 
 /* The state of one /delivery request: the sum of the delivery queues that have been read so far. */
 struct webhooks_delivery {
-    /* The endpoint that is being read is bound to a deleted directory of the same name. */
-    bool is_of_predecessor;
+    bool is_paused; /* The endpoint whose queues are being read is paused. */
     bool is_waiting, is_failing;
     uint64_t oldest_ms;
 };

@@ -1,5 +1,8 @@
 /* GET /delivery tells whether a directory's events have reached the webhook endpoints. A customer
- * may ask, so the response says nothing about the endpoints themselves. */
+ * may ask, so the response says nothing about the endpoints themselves.
+ *
+ * A vendor may keep a paused endpoint beside the one that serves its application. So paused
+ * endpoints are ignored, as they are by the warning `delivery`. */
 #include "app/worker/api/admin/webhooks.h"
 
 #include "app/shared/timestamp.h"
@@ -9,12 +12,12 @@
 static void add_item(struct webhooks_delivery *sum, const struct webhook_item *item)
 {
     if (item->kind == WEBHOOK_ENDPOINT) {
-        sum->is_of_predecessor = item->endpoint.paused == WEBHOOK_BY_SUCCESSOR;
+        sum->is_paused = item->endpoint.paused != WEBHOOK_RUNS;
         return;
     }
     const struct webhook_lane *lane = &item->lane;
     bool is_test = bytes_equal(lane->directory, bytes_of_text(WEBHOOK_TEST_LANE));
-    if (sum->is_of_predecessor || is_test || lane->waiting == 0)
+    if (sum->is_paused || is_test || lane->waiting == 0)
         return;
     if (!sum->is_waiting || lane->oldest_ms < sum->oldest_ms)
         sum->oldest_ms = lane->oldest_ms;
