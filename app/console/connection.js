@@ -114,7 +114,7 @@ const SOURCE_STATES = {
   approved: ['waiting', 'Waiting for the next run', 'It carries out the approved removals.'],
   unproven: ['waiting', 'Waiting for your proof', 'Follow the steps. Nothing is copied until the delegation and the alias are found.'],
   failing: ['bad', 'Reading does not work', 'The reason is below. People who have left may keep their access meanwhile.'],
-  held: ['warn', 'Removals wait for approval', 'Review them below. Until then, those people keep their access.'],
+  held: ['warn', 'Removals wait for approval', 'Review them below. Until then, those people stay active.'],
 };
 
 /**
@@ -195,7 +195,7 @@ export function inPlainWords(refusal) {
   if (status < 300 && detail.startsWith('groups:'))
     return {what: `${named} was not added to its groups`, advice: 'Groups that are sent with a user are ignored. Have your provider send each group with its members.'};
   if (status < 300 && detail.includes('externalId'))
-    return {what: `${named} keeps its access, although your provider removed its ID`,
+    return {what: `${named} stays active, although your provider removed its ID`,
       advice: 'Have your provider deactivate or delete the people whom it gives up; in Rauthy, set ' +
         'sync_delete_users. If this person has left, ask support to deactivate the account.'};
   if (status < 300)

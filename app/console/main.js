@@ -37,7 +37,7 @@ const ROUTES = /** @type {[string, Page, string, () => boolean][]} */ ([
   ['directories/*/groups/+', groupPage, 'Groups', hasScim],
   ['directories/*/roles', mappingsPage, 'Roles', maySupport],
   ['directories/*/history', historyPage, 'History', always],
-  ['roles', rolesPage, 'Catalogue', maySupport],
+  ['roles', rolesPage, 'Shared roles', maySupport],
   ['tokens', tokensPage, 'Tokens', maySupport],
   ['webhooks', webhooksPage, 'Webhooks', maySupport],
   ['audit', auditPage, 'Audit', isAdmin],

@@ -24,13 +24,19 @@ import {badge, button, count, counted, fill, make, named, setText, toast, update
  * @property {boolean} [isReadOnly]
  */
 
-const POLL_MS = 5000, SHOWN_FIRST = 4, SHOWN_MORE = 50, PAGE_MAX = 1000, GAPS_NAMED = 8;
+const POLL_MS = 5000, SHOWN_FIRST = 10, SHOWN_MORE = 50, PAGE_MAX = 1000, GAPS_NAMED = 8;
 /** A search reads this many matches, so that a group with exactly that name can be listed first. */
 const RANKED = 5000;
-export const REHEARSAL = 'Roles take effect once the connection has gone live. If it was live before, changes apply at once.';
+
+/** Below format 8, a directory lacks `was_live`. @param {{was_live?: boolean}} info */
+export function rehearsalInWords({was_live}) {
+  if (was_live)
+    return 'The connection has been live, so roles change at once, even in this rehearsal.';
+  return `Roles take effect once the connection has gone live${was_live === undefined ? ' for the first time' : ''}.`;
+}
 
 /** @param {Choices} choices */
-export const effectOf = ({info}) => info.live === false ? REHEARSAL : 'Saving takes effect at once.';
+export const effectOf = ({info}) => info.live === false ? rehearsalInWords(info) : 'Saving changes the roles here at once.';
 
 /** @param {Choices} choices */
 export const givesRoles = ({mapped, rules, defaultRole}) => mapped.length + rules.length > 0 || Boolean(defaultRole);
@@ -43,8 +49,8 @@ export const sourcesInUse = ({mapped, rules}) =>
 const sizeOf = ({users, groups}) =>
   [(users || !groups) && counted(users, 'person', 'people'), groups && `everybody in ${counted(groups, 'subgroup')}`].filter(Boolean).join(', and ');
 
-/** Returns what tells groups of one name apart. @param {Group} group */
-const keyOf = ({id, externalId}) => externalId ? `Provider’s ID: \u2068${externalId}\u2069` : `ID here: ${id}`;
+/** Groups of one name differ in the provider's ID. @param {Group} group */
+const keyOf = ({externalId}) => externalId && `Provider’s ID: \u2068${externalId}\u2069`;
 
 /**
  * Returns what should be known before a group or a rule gets these roles.
@@ -142,7 +148,7 @@ function groupList(title, open, reload) {
   /** @param {Group} group @param {Role[]} roles */
   const item = (group, roles, verb = group.roles.length > 0 ? 'Change roles' : 'Choose roles') => make('li', null,
     make('div', null, make('b', null, named(group.displayName)), ...group.roles.map(name => badge(titleOf(roles, name), 'role')),
-      make('small', {id: `about-${group.id}`}, `${sizeOf(group)} · ${keyOf(group)}`)),
+      make('small', {id: `about-${group.id}`}, sizeOf(group), group.externalId && ` · ${keyOf(group)}`)),
     open && button(verb, () => open(group), {class: 'small', 'data-group': group.id, 'aria-label': `${verb} of ${group.displayName}`,
       'aria-describedby': `about-${group.id}`}));
   const list = {
@@ -186,14 +192,21 @@ const summaryOf = ({roles, mapped, rules, defaultRole, info}) => roles.length ==
   : `People get the roles of all their groups, also through subgroups${rules.length > 0 ? ', and of rules' : ''}. ${
     defaultRole ? `Everybody else has the role “\u2068${titleOf(roles, defaultRole)}\u2069”.`
       : mapped.length + rules.length > 0 ? 'Everybody else has no role.' : 'No group has a role.'}${
-    info.live === false ? ` ${REHEARSAL}` : ''}`;
+    info.live === false ? ` ${rehearsalInWords(info)}` : ''}`;
+
+/** @param {Choices} choices */
+function searchHint({info, mapped}) {
+  if (info.groups <= SHOWN_FIRST)
+    return '';
+  return `There are ${count(info.groups)} groups.${mapped.length === 0 ? ' Search for that of your administrators first.' : ''}`;
+}
 
 /** Returns the editor, which keeps itself up to date. @param {Host} host @param {(choices: Choices) => void} [onLoad] */
 export function mappingEditor(host, onLoad) {
   const {directory, signal, explain} = host;
   const input = make('input', {type: 'search', maxlength: 64, 'aria-label': 'Find a group', placeholder: 'Find a group by any part of its name'});
   const rule = make('p', null, 'Loading …'), notice = make('div', {class: 'notice', role: 'alert'}), note = make('p', {class: 'quiet', role: 'status'});
-  const [mapped, others] = ['Groups with roles', 'Other groups'].map(title => groupList(title, host.isReadOnly ? null : open, () => reload()));
+  const [mapped, others] = ['Groups with roles', 'Groups without roles'].map(title => groupList(title, host.isReadOnly ? null : open, () => reload()));
   const gaps = make('p', {class: 'marked'}), waiting = make('div');
   const body = make('div', {hidden: true}, gaps, input, note, mapped.element, others.element, waiting);
   const asked = () => input.value.trim();
@@ -234,7 +247,7 @@ export function mappingEditor(host, onLoad) {
     setText(gaps, choices.mapped.length + choices.rules.length > 0 ? gapsOf(choices).join() : '');
     onLoad?.(choices);
     setText(note, found.length === 0 ? `No ${text ? 'such ' : ''}group has arrived. Groups must be assigned to the application in the provider.`
-      : text && `${isAll ? '' : 'At least '}${count(found.length)} found`);
+      : text ? `${isAll ? '' : 'At least '}${count(found.length)} found` : searchHint(choices));
   }
 
   input.oninput = () => {

@@ -12,6 +12,7 @@ import {checksSignIns} from './warnings.js';
  *   A report has a `reason` in place of a key. `person` is the user, once it has been read.
  * @typedef {object} Misses
  * @property {Miss[]} newest has the newest of each reason.
+ * @property {number} total counts the recent ones, whoever has signed in since.
  * @property {number} recent counts the recent ones that no successful sign-in has followed.
  * @property {Miss} [last] is the last of those.
  * @property {Miss[]} atRisk has the last recent miss of each person, whoever has signed in since.
@@ -19,12 +20,15 @@ import {checksSignIns} from './warnings.js';
 
 const SHOWN_PER_REASON = 3, RECENT_MS = 7 * 86400e3;
 /** @type {Misses} */
-export const NO_MISSES = {newest: [], recent: 0, atRisk: []};
+export const NO_MISSES = {newest: [], total: 0, recent: 0, atRisk: []};
 
 /** @param {Miss} miss */
 const isRecent = ({time}) => Date.parse(time) > serverNow() - RECENT_MS;
 /** A miss no longer matters if its person has left, or has since been provisioned with that key. @param {Miss} miss */
 const isObsolete = ({key, person, isDeleted}) => isDeleted || Boolean(person) && (!person.active || person.externalId === key);
+
+/** @param {Miss[]} misses */
+const sumOf = misses => misses.reduce((sum, miss) => sum + miss.count, 0);
 
 /** Returns null after a failure. @param {any} info @returns {Promise<Misses | null>} */
 export async function askMisses(info) {
@@ -48,7 +52,7 @@ export async function askMisses(info) {
   const relevant = recent.filter(miss => !isObsolete(miss));
   const open = relevant.filter(({time}) => time > (sign_ins.last_found ?? ''));
   const atRisk = relevant.filter(miss => miss === relevant.find(({user}) => user === miss.user));
-  return {newest: shown, recent: open.reduce((sum, miss) => sum + miss.count, 0), last: open[0], atRisk};
+  return {newest: shown, total: sumOf(relevant), recent: sumOf(open), last: open[0], atRisk};
 }
 
 /** Returns the reports that no sign-in with a key has followed. @param {Miss[]} misses @param {any} info */
@@ -80,17 +84,16 @@ const missList = misses => make('ul', {class: 'plain people', 'aria-label': 'Mis
   ...misses.map(miss => make('li', null, nameOf(miss), timesOf(miss))));
 
 /**
- * The server records when a sign-in last succeeded, but not whose. So going live names everybody with a recent miss.
- * The exception is a single person whose miss a success has followed: that is how a set-up is usually corrected.
+ * The server records when a sign-in last succeeded, but not whose. So everybody with a recent miss is named.
  * @param {Misses} misses
  */
-export const atRiskInWords = ({recent, atRisk}) => (recent > 0 || atRisk.length > 1) && make('div', null,
-  make('p', null, make('b', null, 'Check these people first.'),
-    ' A sign-in of each has failed to match. Unless its cause is corrected, going live locks that person out.'),
+export const atRiskInWords = ({atRisk}) => atRisk.length > 0 && make('div', null,
+  make('p', null, make('b', null, 'Check these people.'), ' A sign-in of each failed to match in the last week, and a live ' +
+    'connection refuses such sign-ins. This page cannot tell whether theirs have matched since.'),
   missList(atRisk));
 
 /**
- * The misses before the last successful sign-in stop counting, but stay within reach.
+ * The misses before the last successful sign-in keep no step open, but their remedies stay within reach.
  * @param {Miss[]} misses @param {any} info @param {Provider} [provider]
  */
 export function earlierInWords(misses, info, provider) {

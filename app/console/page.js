@@ -113,7 +113,7 @@ export function size(bytes) {
 export const when = (time = '') => Date.parse(time) > 0 && make('time', {datetime: time},
   new Date(time).toLocaleString('en-GB', {dateStyle: 'medium', timeStyle: 'short'}));
 /** Returns the time of a last request or use, which the API notes only every five minutes. @param {string} [time] */
-export const about = time => when(time) && make('span', {title: 'Or up to five minutes later'}, 'about ', when(time));
+export const about = time => when(time) && make('span', {title: 'Or up to five minutes later'}, when(time));
 
 // --- where data is from, and how old it is ---
 

@@ -1,4 +1,5 @@
-// The set-up page's check of one person: whether the person can sign in, and with which roles.
+// The set-up page's check of one person: whether the person has arrived, and with which roles.
+// The application may decline an active user or keep a deactivated one, so the page never says who can sign in.
 
 import {ask} from './api.js';
 import {titleOf} from './catalogue.js';
@@ -34,22 +35,22 @@ function rolesInWords(access, choices) {
   }).join('\n') || 'none';
 }
 
-/** Returns what can be promised to an active user. @param {any} info @param {boolean} hasArrived */
-function prospectOf(info, hasArrived) {
+/** Returns what is known of an active user. @param {any} info @param {boolean} hasArrived */
+function arrivalOf(info, hasArrived) {
   const state = hasArrived ? 'has arrived' : 'has an account';
   if (lacksEvidence(info))
     return `${state}, but ${asksForSignIn(info) ? 'no sign-in has shown that the IDs are right' : 'the IDs look wrong'}.`;
-  return `${state}, and can sign in${info.live === false ? ' after you go live' : ''}.`;
+  return `${state}.`;
 }
 
 /** @param {Access} access @param {Choices} choices @param {Progress} progress */
 function verdict(access, choices, {hasArrived, delivery}) {
   const {user, allowed, groups, more_groups} = access, {match, live = true} = choices.info;
   const isUnclaimed = match === 'externalId' && !user.externalId, enters = allowed && !isUnclaimed;
-  const effect = delivery?.oldest_waiting ? 'but the application may not know that yet' : 'and cannot sign in';
-  const text = enters ? prospectOf(choices.info, hasArrived)
-    : !allowed ? `is deactivated, ${effect}.${isUnclaimed ? ' Ask support to reactivate the account, and then assign the person in your provider.' : ''}`
-      : `has an account that your provider has not provisioned${live ? '' : ', and would lose access'}. Assign the person there.`;
+  const delay = delivery?.oldest_waiting ? ', but the application may not know that yet' : '';
+  const text = enters ? arrivalOf(choices.info, hasArrived)
+    : !allowed ? `is deactivated${delay}.${isUnclaimed ? ' Ask support to reactivate the account, and then assign the person in your provider.' : ''}`
+      : `has an account that your provider has not provisioned${live ? '' : ', and would be deactivated'}. Assign the person there.`;
   const names = groups.slice(0, GROUPS_SHOWN).map(({displayName}) => `\u2068${displayName}\u2069`).join(', ');
   return [make('p', {class: !enters && 'marked'}, make('b', null, named(user.name || `${user.userName}`)), ` ${text}`),
     facts([['User name', user.userName], ['Provider’s ID', user.externalId],

@@ -36,7 +36,7 @@ export const PROVIDERS = [
     {text: 'Choose the authentication mode *HTTP Header*, and enter the token. Test the connection, and save.',
       fields: {Authorization: 'secret'}},
   ], provision: [
-    {text: 'Under *To App*, enable *Create Users*, *Update User Attributes* and *Deactivate Users*. Without the last, people who leave keep their access.'},
+    {text: 'Under *To App*, enable *Create Users*, *Update User Attributes* and *Deactivate Users*. Without the last, people who leave stay active.'},
     {isForSignIn: true, text: 'Okta sends each person’s user id as *externalId*, which identifies them at sign-in. ' +
       'If they sign in by SAML, add an attribute statement named *externalId* with this value:', fields: {Value: 'oktaId'}},
     {text: 'Assign people under *Assignments*. Then choose groups under *Push Groups*; use other groups than those that you assigned.'},
@@ -141,7 +141,7 @@ export const PROVIDERS = [
       'Have users matched by it if you can. Otherwise a newcomer may get the account of a leaver with the same name.',
     signIn: 'Send the same id at sign-in. For SAML, name that attribute *externalId*.'},
     {text: 'Have groups matched by *externalId*, or give them different names. Otherwise groups of one name may share their rights.'},
-    {text: 'Have people who leave deactivated or deleted. Otherwise they keep their access. ' +
+    {text: 'Have people who leave deactivated or deleted. Otherwise they stay active. ' +
       'In Rauthy, that takes the setting *sync_delete_users*.'},
     {text: 'Assign people and groups, and start provisioning.'},
   ]},

@@ -1,12 +1,16 @@
 // The set-up page's lists of recent leavers and changes, in which an administrator confirms an offboarding.
 
 import {ask, askPages} from './api.js';
+import {titleOf} from './catalogue.js';
 import {keepLoaded} from './feed.js';
 import {badge, button, make, named, setText, update, when} from './page.js';
 
-/** @typedef {import('./events/event.js').Event} Event */
+/**
+ * @typedef {import('./events/event.js').Event} Event
+ * @typedef {import('./catalogue.js').Role} Role
+ */
 
-const SHOWN_FIRST = 5, EVENTS_MAX = 50, PAGES_MAX = 5, POLL_MS = 15000;
+const SHOWN_FIRST = 5, ROLES_NAMED = 3, EVENTS_MAX = 50, PAGES_MAX = 5, POLL_MS = 15000;
 /** @type {Record<string, string>} */
 const VERBS = {
   'user.created': 'was added',
@@ -14,7 +18,7 @@ const VERBS = {
   'user.deactivated': 'was deactivated',
   'user.reactivated': 'was reactivated',
   'user.deleted': 'was deleted',
-  'user.roles_changed': 'had a change of roles',
+  'user.roles_changed': 'was left without a role',
   'group.created': 'was added',
   'group.updated': 'was changed',
   'group.deleted': 'was deleted',
@@ -41,19 +45,30 @@ async function askLeavers(directory) {
   return events && events.filter(event => isLast(event) && event.type !== 'user.reactivated');
 }
 
-/** @param {Event} event @param {string | null} waitingSince */
-function eventItem({type, timestamp, data: {user, member, group}}, waitingSince) {
+/** @param {Event} event @param {Role[]} catalogue */
+function verbOf({type, data: {roles, previous_roles}}, catalogue) {
+  if (type !== 'user.roles_changed' || !roles?.length)
+    return VERBS[type];
+  const verb = roles.every(role => previous_roles?.includes(role)) ? 'was left with' : 'was given';
+  const titles = roles.slice(0, ROLES_NAMED).map(role => `“\u2068${titleOf(catalogue, role)}\u2069”`);
+  const more = roles.length - titles.length;
+  return `${verb} the role${roles.length > 1 ? 's' : ''} ${titles.join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+}
+
+/** @param {Event} event @param {string | null} waitingSince @param {Role[]} catalogue */
+function eventItem(event, waitingSince, catalogue) {
+  const {timestamp, data: {user, member, group}} = event;
   const subject = user ?? member ?? group;
   const name = subject?.name || subject?.displayName || subject?.userName || 'An erased person';
   const login = user?.email || user?.userName;
   return make('li', null,
-    make('div', null, !user && 'The group ', named(name), ` ${VERBS[type]} `, group !== subject && named(group?.displayName ?? '')),
+    make('div', null, !user && 'The group ', named(name), ` ${verbOf(event, catalogue)} `, group !== subject && named(group?.displayName ?? '')),
     make('small', null, when(timestamp), ...login && login !== name ? [' · ', named(login)] : []),
     waitingSince && timestamp >= waitingSince && badge('may not be in the application yet'));
 }
 
-/** Adds a list to `parent`, and returns a function that fills it. @param {HTMLElement} parent @param {string} noun */
-function eventList(parent, noun) {
+/** Adds a list to `parent`, and returns a function that fills it. @param {HTMLElement} parent @param {string} noun @param {() => Role[]} catalogue */
+function eventList(parent, noun, catalogue) {
   const items = make('ul', {class: 'plain', 'aria-label': `Recent ${noun}`, tabindex: -1});
   const note = make('p', {class: 'quiet'}, 'Reading …');
   let most = SHOWN_FIRST;
@@ -69,7 +84,8 @@ function eventList(parent, noun) {
   parent.append(make('div', null, make('h2', null, `Recent ${noun}`), items, note, more));
   return (/** @type {Event[] | null} */ events, /** @type {string | null} */ waitingSince) => {
     const shown = events ?? [];
-    update(items, [shown.map(({id, data}) => [id, data.user]), waitingSince], () => shown.map(event => eventItem(event, waitingSince)));
+    update(items, [shown.map(({id, data}) => [id, data.user]), waitingSince, catalogue()],
+      () => shown.map(event => eventItem(event, waitingSince, catalogue())));
     shorten();
     const extent = shown.length > 0 ? `Only the newest ${noun} are listed.` : `No recent ${noun} were found.`;
     setText(note, events ? extent : `The ${noun} cannot be listed at the moment.`);
@@ -79,10 +95,10 @@ function eventList(parent, noun) {
 
 /**
  * Keeps both lists up to date while `parent` is shown. Returns a function that reads them at once if its argument is new.
- * @param {HTMLElement} parent @param {import('./mappings.js').Host} host
+ * @param {HTMLElement} parent @param {import('./mappings.js').Host} host @param {() => Role[]} catalogue
  */
-export function recentIn(parent, {directory, signal}) {
-  const showLeavers = eventList(parent, 'leavers'), showChanges = eventList(parent, 'changes');
+export function recentIn(parent, {directory, signal}, catalogue) {
+  const showLeavers = eventList(parent, 'leavers', catalogue), showChanges = eventList(parent, 'changes', catalogue);
   const reload = keepLoaded(signal, async () => {
     if (parent.hidden)
       return;

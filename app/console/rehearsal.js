@@ -2,10 +2,11 @@
 
 import {accountList, accountsPath, downloadButton, UNCLAIMED} from './accounts.js';
 import {ask, sleep} from './api.js';
+import {titleOf} from './catalogue.js';
 import {arrivedOf, unclaimedOf} from './connection.js';
 import {openDialog, writeDialog} from './dialog.js';
 import {asksForSignIn, hasWrongKeys, lacksEvidence} from './keys.js';
-import {askChoices, gapsOf, givesRoles} from './mappings.js';
+import {askChoices, gapsOf, givesRoles, sourcesInUse} from './mappings.js';
 import {askMisses, atRiskInWords, causeInWords, earlierInWords, openReports, reasonsIn, recentInWords} from './misses.js';
 import {button, count, counted, fill, make, toast} from './page.js';
 import {askPeople} from './roster.js';
@@ -15,6 +16,10 @@ import {askPeople} from './roster.js';
 const NAMED_IN_DIALOG = 5;
 /** If counting takes longer, the dialog opens meanwhile. */
 const COUNTING_MS = 1500;
+
+/** Only the application knows people's present roles, so nobody who would be demoted can be named. */
+export const ROLES_REPLACED = 'Roles that people have in the application now may be replaced by those given here. ' +
+  'Check your administrators.';
 
 /** What the dialog says while the IDs are in doubt: if the application checks sign-ins, and if it does not. */
 const UNPROVEN_IDS = {
@@ -27,7 +32,15 @@ const WRONG_IDS = {
 };
 
 /** @param {import('./mappings.js').Choices} choices @returns {string[]} */
-const warningsOf = choices => [...arrivedOf(choices.info) > 0 ? [] : ['The provider has provisioned no active user, so nobody could sign in.'], ...gapsOf(choices)];
+const warningsOf = choices => [...arrivedOf(choices.info) > 0 ? [] : ['The provider has provisioned no active user, so nobody would be active.'], ...gapsOf(choices)];
+
+/** @param {import('./mappings.js').Choices} choices */
+function replacementNotice(choices) {
+  const {roles, defaultRole} = choices;
+  const who = sourcesInUse(choices).length > 0 ? 'Everybody without a role from a group or rule' : 'Everybody';
+  return roles.length > 0 && make('p', {class: 'marked'}, ROLES_REPLACED,
+    defaultRole && make('b', null, ` ${who} gets the role “\u2068${titleOf(roles, defaultRole)}\u2069”.`));
+}
 
 /** Counts and names the people who get no role. @param {import('./mappings.js').Choices} choices @param {() => boolean} isWanted */
 async function rolelessInWords(choices, isWanted) {
@@ -85,9 +98,9 @@ export async function goLive(host, then, warning) {
   writeDialog({
     title: ['Go live?'], action: 'Go live', danger: total > 0 || isUnproven,
     explainPlainly: isForCustomer ? explain : undefined,
-    content: [make('p', null, `From now on, the provider decides who may sign in${
+    content: [make('p', null, `From now on, the provider decides who is active${
       givesRoles(choices) ? ', and with which roles' : ''}. `,
-      isForCustomer ? 'You cannot undo this here.' : 'Going back activates nobody again.'), ...losses, roleless,
+      isForCustomer ? 'You cannot undo this here.' : 'Going back activates nobody again.'), ...losses, replacementNotice(choices), roleless,
     ...[...warningsOf(choices), warning].map(text => text && make('p', {class: 'marked'}, text)),
     recentInWords(misses), ...reasonsIn(openReports(misses?.newest ?? [], choices.info)).map(causeInWords),
     misses && (atRiskInWords(misses) || earlierInWords(misses.newest, choices.info)),

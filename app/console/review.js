@@ -3,7 +3,7 @@
 import {ask, askPages, isUnsupported} from './api.js';
 import {conditionOf} from './attributes.js';
 import {askRoles, offersRules} from './catalogue.js';
-import {openDialog} from './dialog.js';
+import {labelled, openDialog} from './dialog.js';
 import {button, count, counted, download, fill, make, setText, toast} from './page.js';
 import {csvOf, LOCAL_SEPARATOR} from './spreadsheet.js';
 
@@ -114,17 +114,24 @@ async function downloadReview({directory, explain}, separator) {
     return fail(answer);
   download(`${directory}-access-${new Date().toISOString().slice(0, 10)}.csv`, csvOf([COLUMNS, ...people.flat()], separator));
   dialog.close();
-  toast(`Saved the roles of ${counted(people.length, 'person', 'people')}. The application’s own guests are not listed.`);
+  toast(`Saved the roles of ${counted(people.length, 'person', 'people')}. People whom only the application knows are not listed.`);
 }
 
-/**
- * Returns the button and the choice of a separator, which are hidden until their page knows the format.
- * @param {import('./mappings.js').Host} host
- */
-export function reviewButton(host) {
-  const separator = make('select', {'aria-label': 'Separator'},
-    make('option', {value: ','}, 'with commas'), make('option', {value: ';'}, 'with semicolons'));
+/** @param {import('./mappings.js').Host} host */
+function askForSeparator(host) {
+  const separator = make('select', null, make('option', {value: ','}, 'Commas'), make('option', {value: ';'}, 'Semicolons'));
   separator.value = LOCAL_SEPARATOR;
-  return make('span', {class: 'actions', hidden: true},
-    button('Download access review', () => downloadReview(host, separator.value)), separator);
+  function confirm() {
+    dialog.close();
+    downloadReview(host, separator.value);
+  }
+  const dialog = openDialog(['Download the access review'],
+    make('p', null, 'This CSV file lists the active people, their roles, and what gives each role.'),
+    labelled('Separator', separator),
+    make('p', {class: 'quiet'}, 'If your spreadsheet shows everything in one column, choose the other separator.'),
+    make('div', {class: 'actions'}, button('Cancel', event => event.detail < 2 && dialog.close()),
+      button('Download', event => event.detail < 2 && confirm(), {class: 'primary'})));
 }
+
+/** Returns the button, which is hidden until its page knows the format. @param {import('./mappings.js').Host} host */
+export const reviewButton = host => button('Download access review', () => askForSeparator(host), {hidden: true});

@@ -83,7 +83,7 @@ async function review(host, held) {
 /** @param {Host} host @param {Source} source */
 const disconnect = (host, {type}) => sourceDialog(host, {
   title: ['Disconnect?'], action: 'Disconnect', danger: true,
-  content: [make('p', null, 'Users and groups stay as they are, so people who leave later keep their access. ', type === 'google'
+  content: [make('p', null, 'Users and groups stay as they are, so people who leave later are not deactivated. ', type === 'google'
     ? 'Also delete the delegation in Google’s Admin console.' : 'Stop the connector or revoke its token first, or its next run connects again.')],
   call: () => ({path: sourcePath(host.directory), method: 'DELETE'}),
 }, 'Disconnected.');

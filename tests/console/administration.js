@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import {
-  act, at, button, copy, dialog, field, get, go, has, isAccessible, lacks, link, menu, open, provider, rows, send, shell, titled,
+  act, at, button, copy, dialog, field, get, go, has, isAccessible, lacks, link, menu, open, provider, rows, send, shell, showMoreActions, titled,
 } from './browser.js';
 
 const statusWith = async (token, url) => (await fetch(`${url}/Users`, {headers: {Authorization: `Bearer ${token}`}})).status;
@@ -91,6 +91,7 @@ export async function connect() {
   await go(page, 'Directories');
   await link(page, 'acme').click();
   await has(page, '1 user');
+  await showMoreActions(page);
   await act(page, 'Freeze', {}, 'Freeze the directory');
   await has(page, 'until it is thawed');
   await isAccessible(page, 'frozen');
@@ -106,6 +107,7 @@ export async function connect() {
   assert.equal((await get('/directories/acme')).frozen, false);
 
   shell('"$ROLLCALL_BIN/rollcallctl" backup $D/acme.backup --directory acme --socket $D/node-1/raft.sock');
+  await showMoreActions(page);
   await act(page, 'Delete', {}, 'Delete the directory');
   await has(dialog(page), 'Only a backup brings them back.');
   await has(dialog(page), 'The name does not match.');
@@ -138,6 +140,7 @@ export async function token() {
     await has(rows(page), 'ann');
     assert.deepEqual(await offered(), ['Download access review', 'Export']);
     await button(page, 'Download access review').click();
+    await button(page, 'Download').click();
     await has(page, 'Saved the roles of 1 person');
     await page.locator('#done').evaluate(toast => toast.replaceChildren());
     await link(page, 'ann').click();

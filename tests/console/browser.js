@@ -12,11 +12,13 @@ const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.mi
 const pictures = new URL('../../build/console/', import.meta.url).pathname;
 const program = shell('command -v chromium-headless-shell || command -v chromium').trim();
 let browser;
+/** The screen of each new page. */
+export const screen = {viewport: {width: 1280, height: 900}, deviceScaleFactor: 1};
 
 // A browser of its own for this page, at the address that people type. Whatever goes wrong in it, and whatever it
 // asks of another server, fails the story. A deaf one gets nothing from the feed.
 async function newPage(base, isDeaf) {
-  const context = await browser.newContext({viewport: {width: 1280, height: 900}, permissions: ['clipboard-read']});
+  const context = await browser.newContext({...screen, permissions: ['clipboard-read']});
   const page = await context.newPage();
   if (isDeaf)
     await page.route('**/changes?*', route => route.abort());
@@ -81,6 +83,13 @@ export async function act(page, opener, fields, closer) {
   for (const [name, text] of Object.entries(fields))
     await field(dialog(page), name).fill(text);
   await button(dialog(page), closer).click();
+}
+
+/** Opens the fold on a directory's overview, unless it is open. @param {import('playwright-core').Page} page */
+export async function showMoreActions(page) {
+  const summary = page.getByText('More actions', {exact: true});
+  if (!await summary.evaluate(element => element.parentElement.open))
+    await summary.click();
 }
 
 export async function copy(page, what) {

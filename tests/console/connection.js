@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import {
-  act, at, button, copy, dialog, field, get, go, has, isAccessible, isIn, lacks, link, open, openLink, provider, rows, search, send, shell, titled,
+  act, at, button, copy, dialog, field, get, go, has, isAccessible, isIn, lacks, link, open, openLink, provider, rows, search, send, shell, showMoreActions, titled,
 } from './browser.js';
 import {choose, isAt, openStep} from './steps.js';
 
@@ -30,6 +30,8 @@ async function expiredToken(directory, url, admin, seconds = 2) {
 export async function isForCustomers(page, name) {
   await isAccessible(page, name);
   assert.doesNotMatch(`${await page.title()} ${await page.locator('body').innerText()}`, /rollcall|cluster|\bnode|worker|raft|undefined|null/i);
+  // Only the application knows whom it admits.
+  assert.doesNotMatch(await page.locator('body').innerText(), /and can(not)? sign in|who may sign in|would lose access|take effect as/);
 }
 
 // TOKENS has an `admin` token, and ROLLCALL_BRAND is set.
@@ -206,6 +208,7 @@ export async function annIsMissing() {
   await send('POST', '/directories', {name: 'late'});
   const late = await send('POST', '/tokens', {name: 'idp', role: 'write', directory: 'late', expires: inSeconds(86400)});
   await send('GET', '/directories/late/scim/v2/Users', undefined, late.token);
+  await showMoreActions(page);
   await act(page, 'Edit', {'Customer id': 'org_18'}, 'Save');
   await has(dialog(page), 'the directory idle has it already');
   await field(page, 'Customer id').fill('org_19');

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import {
-  act, add, at, button, dialog, get, go, has, isAccessible, isIn, lacks, link, lookUp, open, rows, send, titled,
+  act, add, at, button, dialog, get, go, has, isAccessible, isIn, lacks, link, lookUp, open, rows, send, showMoreActions, titled,
 } from './browser.js';
 import {openAs} from './warnings.js';
 
@@ -39,11 +39,11 @@ export async function tabs() {
   await lookUp('birch', {externalId: 'WRONG', hint: email});
 
   const page = await open();
-  await rows(page).getByRole('row', {name: /^Birch Health birch Okta Live keys 2 1 0 about/}).waitFor();
+  await rows(page).getByRole('row', {name: /^Birch Health birch Okta Live keys 2 1 0 \d/}).waitFor();
   await rows(page).getByRole('row', {name: 'cedar none yet Rehearsal never connected'}).waitFor();
   await isAccessible(page, 'customers');
   await link(page, 'Birch Health').click();
-  await has(page, 'Okta · Live · Last request: about');
+  await has(page, /Okta · Live · Last request: \d/);
   await has(page, 'Ann Lee was looked up as “WRONG”');
   await isAccessible(page, 'customer-overview');
   await page.evaluate(() => scrollTo(0, document.body.scrollHeight));
@@ -78,6 +78,7 @@ export async function byUserName() {
   await has(reader, 'can inherit the leaver’s account');
   await reader.close();
 
+  await showMoreActions(page);
   await act(page, 'Rehearse', {}, 'Go back');
   await button(page, 'Go live').waitFor();
   await button(page, 'Matching').click();

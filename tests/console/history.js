@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import {writeFileSync} from 'node:fs';
 import {
-  act, add, at, button, dialog, field, get, go, has, isAccessible, lacks, link, open, provider, replace, search, send, shell, titled,
+  act, add, at, button, dialog, field, get, go, has, isAccessible, lacks, link, open, provider, replace, search, send, shell, showMoreActions, titled,
 } from './browser.js';
 
 const MARKUP = '<img src=x onerror=alert(1)>';
@@ -113,6 +113,7 @@ export async function past() {
 
   await page.goto(`${at}/console/#/directories/default`);
   await has(page, 'kept for 30 days');
+  await showMoreActions(page);
   await act(page, 'Limits', {'Quota in MiB': '4', 'Days of history': '401'}, 'Save');
   await has(dialog(page), '1 to 400 days');
   await isAccessible(page, 'dialog-limits');

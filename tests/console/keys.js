@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import {
-  act, button, copy, dialog, field, get, has, isAccessible, lacks, link, lookUp, openLink, provider, send, shell,
+  act, button, copy, dialog, field, get, has, isAccessible, lacks, link, lookUp, openLink, provider, send, shell, showMoreActions,
 } from './browser.js';
 import {isForCustomers} from './connection.js';
 import {askToGoLive, choose, highlighted, isDone, openStep, stages, ticks} from './steps.js';
@@ -41,7 +41,7 @@ export async function wrongKeys() {
   await button(page, 'Check').click();
   await has(page.locator('#person'), 'no sign-in has shown');
   assert.equal((await signIn('ann')).reason, 'no_user');
-  await lacks(page, 'can sign in');
+  await lacks(page.locator('#person'), 'has arrived.');
   await openStep(page, 'Sign in once');
   await has(page, `signed in with the ID “${objectId('ann')}”, but the provider has sent “ann”`);
   await has(page.locator('#warnings'), 'in place of mailNickname');
@@ -69,9 +69,9 @@ export async function wrongKeys() {
   await button(page, 'Cancel').click();
 
   await signIn('ann');
-  await has(page, 'Nobody would lose access');
+  await has(page, 'has provisioned all that are known here');
   await button(page, 'Check people').click();
-  await has(page, 'can sign in after you go live');
+  await has(page.locator('#person'), 'has arrived.');
   await askToGoLive(page);
   await button(dialog(page), 'Go live').click();
   await has(page, 'You are done');
@@ -82,7 +82,6 @@ export async function wrongKeys() {
   assert.deepEqual([allowed, user.id, roles], [true, '1', ['admin']]);
 }
 
-// The page may still say who can sign in.
 async function asksForNoSignIn(place) {
   assert.doesNotMatch(await place.innerText(), /sign-in|sign in (once|now|by)|cannot sign in|for SAML/i);
 }
@@ -164,6 +163,7 @@ export async function importedKeys() {
   await link(support.getByRole('list', {name: 'Missed sign-ins'}), 'ann').click();
   await has(support, 'old-0');
   await support.goBack();
+  await showMoreActions(support);
   await button(support, 'Release keys').waitFor();
   assert.equal((await get(ACME)).sign_ins.last_found, null);
   await act(support, 'Release keys', {}, 'Release the keys');

@@ -5,7 +5,7 @@ import {once} from 'node:events';
 import {createServer} from 'node:http';
 import {at, button, dialog, field, get, has, lacks, link, lookUp, openLink, provider, replace, send, shell, visit} from './browser.js';
 import {isForCustomers} from './connection.js';
-import {askToGoLive, choose, highlighted, isAt, openStep} from './steps.js';
+import {askToGoLive, choose, highlighted, isAt, isDone, openStep} from './steps.js';
 
 const ACME = '/directories/acme';
 const emailOf = name => `${name.toLowerCase()}@acme.example`;
@@ -39,18 +39,18 @@ export async function mendedSignIn() {
   await has(page, 'Missed sign-ins 1');
   assert.deepEqual(await highlighted(page), ['Sign in again']);
   await signIn('Ann');
-  await has(page, 'Missed sign-ins 0');
+  await isDone(page, 'Sign in once');
   await askToGoLive(page);
-  await has(dialog(page), 'Earlier missed sign-ins');
-  assert.doesNotMatch(await dialog(page).innerText(), /Ann|matched nobody|Check these people/);
+  await has(dialog(page), 'cannot tell whether theirs have matched since');
+  assert.doesNotMatch(await dialog(page).innerText(), /matched nobody/);
   await isForCustomers(page, 'outcome-mended');
   await button(dialog(page), 'Cancel').click();
 
   // Bob's sign-in is mended by provisioning him.
   await signIn('Bob');
-  await has(page, 'Missed sign-ins 1');
+  await has(page, 'Missed sign-ins 2');
   await scim('POST', '/Users', person('Bob'));
-  await has(page, 'Missed sign-ins 0');
+  await has(page, 'Missed sign-ins 1');
   await namesWhoMayBeLockedOut(page, scim);
 }
 
@@ -61,9 +61,10 @@ async function namesWhoMayBeLockedOut(page, scim) {
     await scim('POST', '/Users', person(name));
     await signIn(name, `wrong-${name}`);
   }
-  await has(page, 'Missed sign-ins 4');
+  await has(page, 'Missed sign-ins 5');
   await signIn('Ann');
-  await has(page, 'Missed sign-ins 0');
+  await openStep(page, 'Sign in once');
+  await page.locator('#evidence .good').waitFor();
   await askToGoLive(page);
   const text = await dialog(page).innerText();
   assert.deepEqual(others.filter(name => text.includes(name)), others);
@@ -179,7 +180,7 @@ export async function offboarding() {
   await once(receiver.listen(0, '127.0.0.1').unref(), 'listening');
   await scim('DELETE', '/Users/3');
   await has(leavers, 'Cy was deleted');
-  const {id} = await send('POST', '/webhooks', {url: `http://127.0.0.1:${receiver.address().port}/`, paused: true});
+  const {id} = await send('POST', '/webhooks', {url: `http://127.0.0.1:${receiver.address().port}/`});
   await scim('PATCH', '/Users/2', replace('active', false));
   await has(leavers, /Bob was deactivated.*may not be in the application/);
   await has(page, 'People 2');
@@ -187,7 +188,6 @@ export async function offboarding() {
   await field(page, 'User name or email').fill(emailOf('Bob'));
   await button(page, 'Check').click();
   await has(page, 'Bob is deactivated, but the application may not know');
-  await send('PATCH', `/webhooks/${id}`, {paused: false});
   await has(page, 'Connected, but changes are held up');
   await lacks(page, 'You are done');
   assert.equal(await leavers.locator('.badge').count(), 1);
@@ -200,7 +200,7 @@ export async function offboarding() {
   await send('PATCH', `/webhooks/${id}`, {paused: false});
   await has(page, 'You are done');
   await lacks(page, 'may not be in the application');
-  await has(page, 'Bob is deactivated, and cannot sign in');
+  await has(page, 'Bob is deactivated.');
   await isForCustomers(page, 'outcome-done');
   await scim('PATCH', '/Users/2', replace('active', true));
   await has(page, 'Bob was reactivated');

@@ -55,7 +55,7 @@ async function useConsole(base, hasScim) {
   await has(page, '26 to 26 of 26');
   await has(rows(page), '2nd floor');
   assert.equal((await menu(page)).join(), hasScim
-    ? 'Directories,Catalogue,Tokens,Webhooks,Audit,Cluster,Overview,Users,Groups,Roles,History' : 'Directory,Cluster,Overview,Users,History');
+    ? 'Directories,Shared roles,Tokens,Webhooks,Audit,Cluster,Overview,Users,Groups,Roles,History' : 'Directory,Cluster,Overview,Users,History');
   await page.getByLabel('Which users').selectOption('Deactivated users');
   await has(page, 'Nothing is found with this filter');
   await page.getByLabel('Which users').selectOption('All users');

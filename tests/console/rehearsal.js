@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import {readFileSync} from 'node:fs';
 import {
   act, button, copy, dialog, field, get, go, has, isAccessible, lacks, link, lookUp, open, openLink, provider,
-  replace, rows, search, send, shell, titled,
+  replace, rows, search, send, shell, showMoreActions, titled,
 } from './browser.js';
 import {isForCustomers} from './connection.js';
 import {manage, play, signInAs, startExample} from './example.js';
@@ -61,7 +61,7 @@ export async function path() {
   await button(page, 'Let leavers keep their groups').click();
   await has(page, 'Please change this');
   await askToGoLive(page);
-  for (const text of ['This deactivates 4 accounts', 'nobody could sign in', 'would regain old roles',
+  for (const text of ['This deactivates 4 accounts', 'nobody would be active', 'would regain old roles',
     /No group with members has the roles “.Admin.”, “.Billing.”\./])
     await has(dialog(page), text);
   await button(page, 'Cancel').click();
@@ -91,14 +91,14 @@ export async function path() {
   await has(page, /No group with members has the role “.Billing.”\./);
   await check(page, 'zoe&id=1', 'Nobody with this user name or email');
   await check(page, 'bob+it@acme.example', 'e1041', /^Member: .default role.$/);
-  await check(page, ' ANN@acme.example ', 'Ann Lee has arrived, and can sign in after you go live',
+  await check(page, ' ANN@acme.example ', 'Ann Lee has arrived.',
     /^Admin: .group “Owners”.$/, 'Owners');
   await isForCustomers(page, 'path-rehearsal');
   await button(page, 'Continue').click();
   await has(unclaimed, 'Cy <b>Fox</b>');
   await lacks(unclaimed, 'Ann Lee');
 
-  await check(page, 'cy@acme.example', 'would lose access');
+  await check(page, 'cy@acme.example', 'would be deactivated');
   await askToGoLive(page);
   await has(dialog(page), 'Dee Moss');
   await isForCustomers(page, 'dialog-path-live');
@@ -107,7 +107,7 @@ export async function path() {
   assert.deepEqual(await settings(), ['externalId', false, true]);
   await confirm(page, '2 accounts');
   await has(page, 'You are done');
-  await has(page.locator('#person'), 'is deactivated, and cannot sign in');
+  await has(page.locator('#person'), 'is deactivated.');
   assert.deepEqual((await get(`${ACME}/users?active=false`)).map(({id}) => id), [3, 4]);
   await isForCustomers(page, 'path-live');
 
@@ -152,7 +152,7 @@ export async function otherLinks() {
   await has(dialog(named), 'Nobody is deactivated.');
   await button(dialog(named), 'Go live').click();
   await has(named, 'You are done');
-  await has(named, 'cy has arrived, and can sign in.');
+  await has(named, 'cy has arrived.');
 }
 
 export async function manyUnclaimed() {
@@ -184,6 +184,7 @@ export async function forgotten() {
   await button(page, 'Create the directory').click();
   await titled(page, 'Overview');
   assert.deepEqual(await settings(), ['externalId', false, false]);
+  await showMoreActions(page);
   await button(page, 'Matching').click();
   await page.getByLabel('Leavers lose their groups').check();
   await button(page, 'Save').click();
@@ -216,6 +217,7 @@ export async function forgotten() {
   await has(dialog(page), 'Bob Ray');
   await confirm(page, '1 account', {hasSignedIn: false});
   await has(page, 'The directory was taken live');
+  await showMoreActions(page);
   await link(page, 'Find a user to reactivate').click();
   await has(page, '1 found');
   await link(page, 'Bob Ray').click();
@@ -223,6 +225,7 @@ export async function forgotten() {
   await has(page, 'Reactivated Bob Ray');
   assert.equal((await scim('POST', '/Users', person('Bob Ray'))).id, '2');
   await go(page, 'Overview');
+  await showMoreActions(page);
   await act(page, 'Rehearse', {}, 'Go back');
   await has(page, 'The directory was taken back to a rehearsal');
   assert.deepEqual(await settings(), ['externalId', false, true]);
@@ -254,7 +257,7 @@ export async function signIn() {
   await giveRole(page, 'Admins', /^admin/i);
   await check(page, 'ann@acme.example', 'no sign-in has shown');
   await enters('Ann Lee', '1', 'member');
-  await has(page, 'can sign in after you go live');
+  await has(page.locator('#person'), 'has arrived.');
 
   await askToGoLive(page);
   await has(dialog(page), 'Bob Ray');
@@ -281,6 +284,7 @@ export async function olderFormat() {
   await field(page, 'Name').fill('acme');
   await button(page, 'Create the directory').click();
   await has(page, '0 users');
+  await showMoreActions(page);
   assert.equal(await button(page, 'Matching').count(), 0);
   await act(page, 'Create set-up link', {}, 'Create the link');
   const setup = await openLink(await copy(page, 'the link'));

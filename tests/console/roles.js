@@ -55,7 +55,7 @@ export async function roles() {
   await button(support, 'Done').click();
 
   await button(page, 'Change roles').click();
-  await has(groups(page, 'Other groups'), '1 person, and everybody in 1 subgroup');
+  await has(groups(page, 'Groups without roles'), '1 person, and everybody in 1 subgroup');
   await button(page, 'Choose roles of Engineering').click();
   await box(page, 'Manages billing, settings and <all> projects.').check();
   await has(dialog(page), 'Everybody outside it will have no role');
@@ -75,7 +75,7 @@ export async function roles() {
   await has(page, /Everybody else has the role “.Member.”/);
   await isForCustomers(page, 'setup-roles');
   await isAccessible(support, 'mappings');
-  await go(support, 'Catalogue');
+  await go(support, 'Shared roles');
   await act(support, 'Delete notes:read', {}, 'Delete the role');
   await has(support, '2 in all');
   await act(support, 'Delete admin', {}, 'Delete the role');
@@ -127,15 +127,15 @@ export async function manyGroups() {
   await page.setViewportSize({width: 400, height: 800});
   await openStep(page, 'Give roles');
   await has(groups(page, 'Groups with roles'), '1 person');
-  await button(page, 'Show more of the other groups').click();
-  await groups(page, 'Other groups').nth(53).waitFor();
+  await button(page, 'Show more of the groups without roles').click();
+  await groups(page, 'Groups without roles').nth(59).waitFor();
   for (const [text, result] of [['team', '714 found'], ['nowhere', 'No such group'], ['LES 4997', /^1 found/], ['sales', '4,286 found']]) {
     await search(text);
     await has(page, result);
   }
-  assert.equal(await groups(page, 'Other groups').count(), 4);
+  assert.equal(await groups(page, 'Groups without roles').count(), 10);
   await isForCustomers(page, 'setup-many-groups');
-  await button(groups(page, 'Other groups').first(), 'Choose roles of Sales').click();
+  await button(groups(page, 'Groups without roles').first(), 'Choose roles of Sales').click();
   await box(page, 'role-9').check();
   await isForCustomers(page, 'dialog-setup-many-roles');
   await save(page);

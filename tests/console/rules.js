@@ -26,7 +26,8 @@ async function populate() {
 }
 
 async function review(page) {
-  const [file] = await Promise.all([page.waitForEvent('download'), button(page, REVIEW).click()]);
+  await button(page, REVIEW).click();
+  const [file] = await Promise.all([page.waitForEvent('download'), button(page, 'Download').click()]);
   return readFileSync(await file.path(), 'utf8').split('\r\n').slice(1, -1);
 }
 

@@ -6,7 +6,7 @@ import {once} from 'node:events';
 import {writeFileSync} from 'node:fs';
 import {createInterface} from 'node:readline';
 import {
-  at, button, copy, dialog, field, get, go, has, isAccessible, lacks, lookUp, open, openLink, send, shell,
+  at, button, copy, dialog, field, get, go, has, isAccessible, lacks, lookUp, open, openLink, send, shell, showMoreActions,
 } from './browser.js';
 import {isForCustomers} from './connection.js';
 import {choose, openStep} from './steps.js';
@@ -95,7 +95,7 @@ async function google() {
   await openStep(page, 'Connect');
   await has(page, 'Enter the administrator');
   await go(admin, 'Audit');
-  for (const text of ['The source was connected in acme by link.', 'The administrator was it@acme.example.', 'The removal of 10 users', 'was disconnected in acme'])
+  for (const text of ['The source was connected in acme by link.', 'The administrator was set to it@acme.example.', 'The removal of 10 users', 'was disconnected in acme'])
     await has(admin, text);
   await Promise.all([page.close(), admin.close()]);
 }
@@ -145,6 +145,7 @@ async function ldap({fields, password}) {
   await button(admin, 'Resume').click();
   await has(admin, 'A run is waiting to begin');
 
+  await showMoreActions(admin);
   await button(admin, 'Release keys').click();
   await button(admin, 'Release the keys').click();
   await has(dialog(admin), 'Choose what happens to the source');

@@ -13,6 +13,7 @@ import * as faults from './faults.js';
 import * as guide from './guide.js';
 import * as history from './history.js';
 import * as keys from './keys.js';
+import * as knowledge from './knowledge.js';
 import * as outcome from './outcome.js';
 import {manyDirectories} from './overview.js';
 import * as people from './people.js';
@@ -26,4 +27,5 @@ import * as warnings from './warnings.js';
 import * as webhooks from './webhooks.js';
 
 await run({audit, manyDirectories, rules, sources, ...administration, ...connection, ...customers, ...faults, ...guide,
-  ...history, ...keys, ...outcome, ...people, ...proxy, ...rehearsal, ...reports, ...roles, ...warnings, ...webhooks}[process.argv[2]]);
+  ...history, ...keys, ...knowledge, ...outcome, ...people, ...proxy, ...rehearsal, ...reports, ...roles,
+  ...warnings, ...webhooks}[process.argv[2]]);

@@ -46,7 +46,7 @@ export async function rolesLost() {
 
   const support = await openAs('support');
   await has(rows(support).getByRole('row').first(), 'roles lost');
-  assert.deepEqual(await menu(support), ['Directories', 'Catalogue', 'Tokens', 'Webhooks']);
+  assert.deepEqual(await menu(support), ['Directories', 'Shared roles', 'Tokens', 'Webhooks']);
   await isAccessible(support, 'support-first-page');
   await link(support, 'Zeta Works').click();
   await has(support, /No group is left that gives anybody “.Administrator.”/);

@@ -5,7 +5,7 @@ import {stateOf, usersOf} from '../connection.js';
 import {labelled, writeDialog} from '../dialog.js';
 import {ALL, keepLoaded} from '../feed.js';
 import {eventList} from '../events/history.js';
-import {hasIdentity, identityFields, identitySection, userNameNotice} from './identity.js';
+import {hasIdentity, identityActions, identityFields, identitySection, rareAction, userNameNotice} from './identity.js';
 import {asksForSignIn} from '../keys.js';
 import {failure, findInOverview, hasWords, list} from '../list.js';
 import {noticesIn} from '../notices.js';
@@ -14,7 +14,7 @@ import {providerNamed, providerOf, PROVIDERS, stepsOf} from '../providers.js';
 import {missList, refusalList} from './refusals.js';
 import {hasScim, isAdmin, maySupport, seesDirectories} from '../session.js';
 import {sourceIn, sourcePath} from '../source.js';
-import {askWebhooks, heldUp, heldUpNotes, stuckEvents} from '../events/stuck.js';
+import {askWebhooks, heldUp, heldUpNotes, pausedNotes, stuckEvents} from '../events/stuck.js';
 import {showName} from './tabs.js';
 import {SHOWN_ONCE, tokenList} from './tokens.js';
 import {kindOf, warningsOf} from '../warnings.js';
@@ -220,9 +220,11 @@ export function directoriesPage(view) {
   const filter = make('select', {'aria-label': 'Which directories'},
     ...Object.entries(SELECTIONS).map(([value, [text]]) => make('option', {value, selected: value === view.query.get('show')}, text)));
   const find = findInOverview('/directories', (...page) => findInAllDirectories(filter.value, ...page), () => SELECTIONS[filter.value][1]);
+  const paused = maySupport() && pausedNotes(view.signal);
   fill(view.root,
     heading('Directories', ['One for each customer. Those with warnings come first.'], link(href(ALL, 'history'), 'History of all'),
       maySupport() && button('Create directory', () => create(view), {class: 'primary'})),
+    paused,
     list(view, {
       name: 'Directories', search: 'Any part of a name, customer id or warning', find, filter, empty: [], everyMs: 5000,
       columns: [
@@ -261,10 +263,11 @@ async function askDirectory(name) {
 /** Returns the state of the connection and its provider, as far as the token may read them. @param {any} info @param {import('../source.js').Source} [source] */
 async function askConnection(info, source) {
   const [all, refusals] = maySupport() ? await Promise.all([askAll(`/tokens?directory=${info.name}`), ask(`/directories/${info.name}/refusals`)]) : [];
+  const waiting = await ask(`/directories/${info.name}/delivery`), delivery = waiting.ok ? waiting.body : undefined;
   if (!all?.ok || !refusals?.ok)
-    return {finding: stateOf({info, source}, serverNow())[0], provider: providerOf([], source) ?? providerNamed(info.provider)};
+    return {finding: stateOf({info, source, delivery}, serverNow())[0], provider: providerOf([], source) ?? providerNamed(info.provider)};
   const tokens = all.body.filter((/** @type {Token} */ {directory}) => directory === info.name);
-  const [finding] = stateOf({info, tokens, refusals: refusals.body, source}, serverNow());
+  const [finding] = stateOf({info, tokens, refusals: refusals.body, source, delivery}, serverNow());
   const hasWriteToken = tokens.some((/** @type {Token} */ {role}) => role === 'write');
   return {finding, provider: providerOf(tokens, source) ?? providerNamed(info.provider), hasWriteToken};
 }
@@ -288,6 +291,28 @@ const directoryFacts = info => facts([
   ['History', `${size(info.history_bytes)}, kept for ${counted(info.history_days, 'day')}`],
 ]);
 
+/**
+ * Returns the fold with the actions that few directories ever need, and a function that updates it.
+ * @param {View} view @param {() => any} current returns the directory as it was last read. @param {() => void} reload
+ */
+function moreActions(view, current, reload) {
+  const items = make('ul', {class: 'plain'});
+  const element = make('details', {class: 'rare', hidden: true}, make('summary', null, 'More actions'), items);
+  const forAdmins = () => [
+    rareAction('Edit', 'Change the display name or customer id.', () => editCustomer(current(), reload)),
+    rareAction('Limits', 'Change the quota or the days of history.', () => editLimits(current(), reload)),
+    !current().frozen && rareAction('Freeze', 'Refuse every write until you thaw it.', () => toggleFrozen(current(), reload)),
+    view.directory !== 'default' && rareAction('Delete', 'Delete all users, groups and tokens.', () => remove(view.directory), 'warns'),
+  ];
+  function show() {
+    const info = current();
+    update(items, [info.live, info.was_live, info.match, info.leavers_lose_groups, info.users > 0, info.frozen],
+      () => [...identityActions(view, info, reload), ...isAdmin() ? forAdmins() : []]);
+    element.hidden = !items.firstChild;
+  }
+  return {element, show};
+}
+
 /** @param {View} view */
 export function directoryPage(view) {
   const {root, directory, signal} = view, token = fresh;
@@ -300,18 +325,17 @@ export function directoryPage(view) {
   const tokens = maySupport() && tokenList(view, directory);
   const refusals = make('section', null, make('h2', null, 'Refusals'), refusalList(view)), isSearch = view.query.has('q');
   const misses = make('section', {hidden: true}), byUserName = userNameNotice(directory);
-  const frozen = make('p', {class: 'marked', hidden: true}, 'This directory is frozen: it refuses every write until it is thawed.');
-  const freeze = button('Freeze', () => info && toggleFrozen(info, reload));
+  const frozen = make('p', {class: 'marked', hidden: true}, 'This directory is frozen: it refuses every write until it is thawed. ',
+    isAdmin() && button('Thaw', () => toggleFrozen(info, reload), {class: 'small'}));
   const warnings = make('div'), held = make('div'), identity = make('div', {class: 'identity'}), stuck = stuckEvents();
   const showNotices = noticesIn(warnings, {directory, signal, explain, mayList: true, actions: warning => warningActions(info, warning, reload)});
   const card = make('div', {id: 'source', class: 'identity', hidden: true});
   const showSource = sourceIn(card, {directory, signal, explain, mayChange: isAdmin(), reload: () => reload()});
-  const settings = isAdmin() && make('p', {class: 'actions'}, button('Edit', () => editCustomer(info, reload)),
-    button('Limits', () => editLimits(info, reload)), freeze, directory !== 'default' && button('Delete', () => remove(directory), {class: 'warns'}));
+  const more = moreActions(view, () => info, () => reload());
   const columns = make('div', {class: 'columns'},
     make('section', null, make('h2', null, 'People'), make('p', {class: 'totals'}, users, hasScim() && groups),
       eventList(view, {most: 5, none: 'New users and groups appear here as they arrive.', isBrief: true}).element),
-    make('section', null, card, identity, used, settings));
+    make('section', null, card, identity, used, more.element));
   const body = make('div', {hidden: seesDirectories()}, health, frozen, warnings, held, isSearch && refusals, byUserName, connect, columns,
     !isSearch && refusals, misses,
     tokens && make('section', null, make('div', {class: 'pager'}, make('h2', null, 'Tokens'), tokens.add), tokens.element));
@@ -342,9 +366,9 @@ export function directoryPage(view) {
     showName(info);
     byUserName.hidden = info.match !== 'userName' || !(hasWriteToken || source || info.last_request);
     frozen.hidden = !info.frozen;
-    setText(freeze, info.frozen ? 'Thaw' : 'Freeze');
-    update(identity, [info.live, info.match, info.leavers_lose_groups, info.unclaimed_users, info.users > 0,
-      info.was_live], () => identitySection(view, info, reload));
+    more.show();
+    update(identity, [info.live, info.match, info.leavers_lose_groups, info.unclaimed_users, info.was_live],
+      () => identitySection(view, info, reload));
     setText(users, usersOf(info));
     setText(groups, counted(info.groups, 'group'));
     showSource(source);

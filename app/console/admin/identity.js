@@ -15,7 +15,7 @@ const BOXES = /** @type {const} */ ([
   {name: 'match', on: 'externalId', off: 'userName', title: 'Match people by externalId',
     help: 'The provider must send its own key for each person. A newcomer with a leaver’s name then gets a new account.'},
   {name: 'live', on: false, off: true, title: 'Begin with a rehearsal',
-    help: 'Roles wait, and existing accounts keep their access, until you or the customer go live.'},
+    help: 'Roles wait, and existing accounts stay active, until you or the customer go live.'},
   {name: 'leavers_lose_groups', on: true, off: false, title: 'Leavers lose their groups',
     help: 'This is right for Okta, and wrong for Entra ID. The set-up page proposes it.'},
 ]);
@@ -56,7 +56,7 @@ function edit(info, reload) {
 /** @param {any} info @param {() => void} reload */
 const goBack = ({name}, reload) => writeDialog({
   title: [`Go back to a rehearsal in ${name}?`], action: 'Go back', danger: true,
-  content: [make('p', null, 'Your application is told, and then also admits people whom the provider has not provisioned. ' +
+  content: [make('p', null, 'Your application is told, and may then also admit people whom the provider has not provisioned. ' +
     'Deactivated users stay deactivated, and roles keep following the groups.')],
   call: () => ({path: `/directories/${name}`, method: 'PATCH', body: {live: false}}),
   done: reload,
@@ -67,7 +67,7 @@ function wayToKeys(directory) {
   const steps = [
     ['Have the customer confirm that each ', link(`${href(directory, 'history')}?type=user.reactivated`, 'reactivated user'),
       ' was the same person. Delete those who were not, and have them provisioned again.'],
-    ['If the directory is live, choose “Rehearse”. Under “Matching”, tick “Match people by externalId”.'],
+    ['Open “More actions”. If the directory is live, choose “Rehearse”. Under “Matching”, tick “Match people by externalId”.'],
     ['If the provider sends a reusable externalId, such as Entra ID’s mailNickname, have the customer map a permanent one, ' +
       'such as objectId. Then choose “Release keys”, and send a new set-up link.'],
     ['After the provider’s next full cycle, review the accounts under “Unmatched”. Everybody who should stay needs an externalId.'],
@@ -92,16 +92,28 @@ export function identitySection({directory, signal}, info, reload) {
     return [];
   const {live, match} = info, byKey = match === 'externalId', users = href(directory, 'users');
   const isMoving = byKey && !live && info.was_live;   // The notice about userName ends before its last steps.
-  const mayRelease = isAdmin() ? notesSignIns(info) : maySupport() && mayStartAgain(info);
-  return [make('div', {class: 'pager'}, make('h2', null, live ? 'Live' : 'Rehearsal'), isAdmin() && make('div', {class: 'actions'},
-    button('Matching', () => edit(info, reload), {class: 'small'}),
-    live ? button('Rehearse', () => goBack(info, reload), {class: 'small'})
-      : button('Go live', () => goLive({directory, signal, explain}, reload), {class: 'small primary'}))),
+  return [make('div', {class: 'pager'}, make('h2', null, live ? 'Live' : 'Rehearsal'),
+    isAdmin() && !live && button('Go live', () => goLive({directory, signal, explain}, reload), {class: 'small primary'})),
   facts([['Matched by', match], ['Leavers', `${info.leavers_lose_groups ? 'lose' : 'keep'} their groups`],
-    ['Unmatched', byKey && link(`${users}?show=unclaimed`, counted(unclaimedOf(info), 'account'))],
-    ['Forgotten?', byKey && live && mayWrite() &&
-      link(`${users}?show=forgotten`, 'Find a user to reactivate')]]),
-  isMoving && wayToKeys(directory),
-  mayRelease && make('p', null,
-    button('Release keys', () => startAgain({directory, signal, explain}, reload), {class: 'small warns'}))];
+    ['Unmatched', byKey && link(`${users}?show=unclaimed`, counted(unclaimedOf(info), 'account'))]]),
+  isMoving && wayToKeys(directory)];
+}
+
+/** Returns an item of “More actions”. @param {string} label @param {string} help @param {() => unknown} action @param {string} [kind] */
+export const rareAction = (label, help, action, kind = '') =>
+  make('li', null, button(label, action, {class: `small ${kind}`}), make('small', null, help));
+
+/** Returns the items of “More actions” that concern people. @param {import('../page.js').View} view @param {any} info @param {() => void} reload */
+export function identityActions({directory, signal}, info, reload) {
+  if (!hasIdentity(info))
+    return [];
+  const mayRelease = isAdmin() ? notesSignIns(info) : maySupport() && mayStartAgain(info);
+  const mayReactivate = info.match === 'externalId' && info.live && mayWrite();
+  return [
+    mayReactivate && make('li', null, make('span', {class: 'quiet'},
+      link(`${href(directory, 'users')}?show=forgotten`, 'Find a user to reactivate'), ' if going live deactivated somebody by mistake.')),
+    isAdmin() && rareAction('Matching', 'Change how people are matched.', () => edit(info, reload)),
+    isAdmin() && info.live && rareAction('Rehearse', 'Go back to a rehearsal.', () => goBack(info, reload)),
+    mayRelease && rareAction('Release keys', 'Forget the provider’s IDs.', () => startAgain({directory, signal, explain}, reload), 'warns'),
+  ];
 }

@@ -71,8 +71,10 @@ function settingInWords({before, after}, name) {
     return before && after && !now ? ['The warning “mass removal” was dismissed. '] : [];
   if (name in FLAGS)
     return after && (before || after[name] !== TRUE_BY_DEFAULT.includes(name)) ? [`${FLAGS[name][after[name] ? 0 : 1]} `] : [];
-  if (!before || !after || old === now)
-    return [`${noun} was `, named(old || now), '. '];
+  if (!after)
+    return [`${noun} was `, named(old), '. '];
+  if (name === 'externalId')
+    return [`${noun} is `, named(now || old), '. '];
   return old ? [`${noun} changed from `, named(old), ' to ', named(now || 'none'), '. '] : [`${noun} was set to `, named(now), '. '];
 }
 

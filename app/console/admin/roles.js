@@ -4,7 +4,7 @@ import {ask, askAll, explain} from '../api.js';
 import {rolePicker} from '../catalogue.js';
 import {labelled, writeDialog} from '../dialog.js';
 import {findInAll, list} from '../list.js';
-import {mappingEditor, REHEARSAL} from '../mappings.js';
+import {mappingEditor, rehearsalInWords} from '../mappings.js';
 import {button, fill, heading, make, named, toast} from '../page.js';
 import {reviewButton} from '../review.js';
 import {ruleEditor} from '../rules.js';
@@ -94,7 +94,7 @@ function roleList(view, path, empty, onChange) {
 export function rolesPage(view) {
   const {element, create} = roleList(view, COMMON,
     'There are no roles yet. Create those of your application, so that customers can give them to their groups.');
-  fill(view.root, heading('Catalogue of roles', ['Every customer can give these roles'], create), element);
+  fill(view.root, heading('Shared roles', ['The catalogue from which every customer can give roles'], create), element);
 }
 
 /** @param {View} view @param {() => void} reload */
@@ -109,7 +109,7 @@ async function chooseDefault({directory, signal}, reload) {
   writeDialog({
     title: [`Default role of ${directory}`], action: 'Save',
     content: [make('p', null, 'Active users get it if no group or rule gives them a role. ',
-      info.body.live === false ? REHEARSAL : 'So give the administrators’ group its role first.'), picker.element],
+      info.body.live === false ? rehearsalInWords(info.body) : 'So give the administrators’ group its role first.'), picker.element],
     call: () => ({path, method: 'PATCH', body: {default_role: picker.chosen()[0] || null}}),
     done() {
       toast('Saved.');
@@ -131,7 +131,7 @@ export function mappingsPage(view) {
     const {element, create} = roleList(view, `/directories/${directory}/roles`,
       'This directory has no custom roles.', groups.reload);
     fill(own, make('div', {class: 'pager'}, make('h2', null, 'Custom roles'), create),
-      make('p', null, 'Only this customer sees these roles, and can give them beside those of the catalogue.'),
+      make('p', null, 'Only this customer sees these roles, and can give them beside the shared roles.'),
       element);
   });
   fill(root,

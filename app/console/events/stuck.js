@@ -2,7 +2,8 @@
 
 import {ask, pathOf} from '../api.js';
 import {sentence} from './event.js';
-import {link, make} from '../page.js';
+import {keepLoaded} from '../feed.js';
+import {link, make, update} from '../page.js';
 
 /**
  * @typedef {import('./event.js').Event} Event
@@ -69,6 +70,22 @@ export const askWebhooks = directory => ask(`/webhooks${directory ? `?backlog_of
 /** Returns the names of the directories that fail, or that wait for a paused endpoint of their own. @param {Webhook[]} webhooks */
 export const heldUp = webhooks => new Set(webhooks.flatMap(({failing, paused, waiting, directory}) =>
   paused && waiting > 0 && directory ? [directory] : failing.map(failure => failure.directory)));
+
+/**
+ * Customers are not told of a paused endpoint, so staff must see it. Returns a note on the paused endpoints that serve
+ * all directories, and keeps it up to date. The others mark their directory's row once an event waits.
+ * @param {AbortSignal} signal
+ */
+export function pausedNotes(signal) {
+  const element = make('div', {role: 'status'});
+  keepLoaded(signal, async () => {
+    const webhooks = await askWebhooks('default');   // Without a name, the server would count every directory's backlog.
+    const ids = webhooks.filter(({paused, directory}) => paused && !directory).map(({id}) => id);
+    update(element, ids, () => ids.map(id => make('p', {class: 'marked'}, link('#/webhooks', `Endpoint ${id}`),
+      ' is paused, so it gets no events of any directory, not even of leavers. Customers’ set-up pages do not show this.')));
+  }, 5000);
+  return element;
+}
 
 /** Returns a note for each endpoint that holds up the directory. @param {string} directory @param {ReturnType<stuckEvents>} stuck */
 export async function heldUpNotes(directory, stuck) {

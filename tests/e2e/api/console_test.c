@@ -201,7 +201,7 @@ Test(console, shows_a_live_directory_its_warnings_until_they_are_repaired, .time
     tell_of(1, "cutOff");
 }
 
-Test(console, highlights_the_harmless_remedy_and_forgets_a_mended_miss, .timeout = 300)
+Test(console, highlights_the_harmless_remedy_and_names_who_missed, .timeout = 300)
 {
     tell_of(1, "mendedSignIn");
 }
@@ -214,6 +214,21 @@ Test(console, is_not_done_while_a_step_is_open_or_a_leaver_is_stuck, .timeout = 
 Test(console, is_not_done_while_a_person_is_locked_out, .timeout = 300)
 {
     tell_of(1, "lockedOut");
+}
+
+Test(console, promises_no_access_and_warns_that_roles_are_replaced, .timeout = 300)
+{
+    tell_of(1, "replacedRoles");
+}
+
+Test(console, shows_a_paused_endpoint_to_staff_and_not_to_customers, .timeout = 300)
+{
+    tell_of(1, "pausedEndpoint");
+}
+
+Test(console, keeps_the_miss_of_bob_when_ann_signs_in, .timeout = 300)
+{
+    tell_of(1, "missOfAnother");
 }
 
 Test(console, shows_the_logo_of_the_vendor_if_it_loads, .timeout = 300)
