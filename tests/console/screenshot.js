@@ -3,19 +3,30 @@
 
 import {once} from 'node:events';
 import {createServer} from 'node:http';
-import {at, has, lookUp, open, openLink, provider, replace, run, send, shell} from './browser.js';
+import {at, get, has, open, openLink, provider, replace, run, screen, send, shell} from './browser.js';
 
-const local = command => shell(`deploy/local ${command} --dir build/screenshot --port $P`);
-const save = (page, name, options) => page.screenshot({path: `docs/pictures/${name}.png`, ...options});
+const local = command => shell(`ROLLCALL_BRAND='Example Notes' deploy/local ${command} --dir build/screenshot --port $P`);
+
+/**
+ * A server's system font is much wider than a desktop's, so the pictures use Lato where it is installed.
+ * @param {import('playwright-core').Page} page @param {string} name @param {object} [options]
+ */
+async function save(page, name, options) {
+  await page.locator('html').evaluate(root => root.style.setProperty('font-family', 'Lato, system-ui'));
+  await page.screenshot({path: `docs/pictures/${name}.png`, ...options});
+}
 
 async function newCustomer(name, display_name, more) {
+  const roles = (await get('/roles')).map(role => role.name);
+  for (const role of ['admin', 'member'].filter(wanted => !roles.includes(wanted)))
+    await send('POST', '/roles', {name: role});
   await send('POST', '/directories', {name, display_name, match: 'externalId', live: false, ...more});
-  return (await send('POST', '/tokens', {name: 'it', role: 'setup', directory: name, may_map: true})).url;
+  const help = {return_url: 'https://notes.example/', contact: 'help@notes.example'};
+  return (await send('POST', '/tokens', {name: 'it', role: 'setup', directory: name, may_map: true, ...help})).url;
 }
 
 async function users() {
   shell(`deploy/examples/companies.py ${at}`);
-  await send('PATCH', '/directories/alder-mills', {display_name: 'Alder Mills'});
   const page = await open({hash: 'directories/alder-mills/users'});
   await page.setViewportSize({width: 1100, height: 580});
   await has(page, 'Alder Mills');
@@ -25,25 +36,28 @@ async function users() {
 }
 
 async function setup() {
-  const page = await openLink(await newCustomer('acme', 'Acme', {checks_sign_ins: false}));
+  const page = await openLink(await newCustomer('acme', 'Acme', {provider: 'okta', leavers_lose_groups: true, checks_sign_ins: false}));
   await page.setViewportSize({width: 1100, height: 520});
-  await has(page, 'Which identity provider');
-  await save(page, 'setup');
+  await has(page, 'Steps for Okta');
+  await save(page, 'setup', {fullPage: true});
 }
 
-async function goLive() {
-  const url = await newCustomer('birch', 'Birch'), scim = await provider('birch');
-  await send('POST', '/directories/birch/users', {name: 'Ann', email: 'ann@birch.example'});
-  await send('POST', '/directories/birch/users', {name: 'Bob', email: 'bob@birch.example'});
-  await scim('POST', '/Users', {userName: 'ann@birch.example', externalId: '00u1'});
-  await scim('POST', '/Groups', {displayName: 'Finance', members: [{value: '1'}]});
-  await send('PUT', '/directories/birch/mappings/g1', {roles: ['billing']});
-  await lookUp('birch', {externalId: '00u1'});
+async function goingLive() {
+  const url = await newCustomer('birch', 'Birch Logistics',
+    {provider: 'okta', leavers_lose_groups: true, checks_sign_ins: false, default_role: 'member'});
+  const scim = await provider('birch');
+  for (let i = 1; i <= 142; i++)
+    await scim('POST', '/Users', {userName: `person-${i}@birch.example`, externalId: `00u${i}`});
+  for (const name of ['Marta Lindqvist', 'Daniel Okafor', 'Priya Raman', 'Tom Whitfield'])
+    await send('POST', '/directories/birch/users', {name, email: `${name.toLowerCase().replace(' ', '.')}@birch.example`});
+  for (const displayName of ['IT', 'Finance', 'Sales', 'Dispatch', 'Drivers', 'Support'])
+    await scim('POST', '/Groups', {displayName, members: [{value: '1'}]});
+  await send('PUT', '/directories/birch/mappings/g1', {roles: ['admin']});
   const page = await openLink(url);
-  await page.setViewportSize({width: 1100, height: 600});
-  await has(page, 'bob@birch.example');
+  await page.setViewportSize({width: 1140, height: 600});
+  await has(page, 'Tom Whitfield');
   await has(page, 'Without a role');
-  await save(page, 'go-live');
+  await save(page, 'going-live', {fullPage: true});
 }
 
 async function webhooks() {
@@ -61,10 +75,10 @@ async function webhooks() {
 }
 
 await run(async function screenshot() {
+  screen.deviceScaleFactor = 2;
   try {
     local('up');
-    await send('POST', '/roles', {name: 'billing', description: 'Pays'});
-    for (const picture of [users, setup, goLive, webhooks])
+    for (const picture of [users, setup, goingLive, webhooks])
       if (process.argv.length === 2 || process.argv.includes(picture.name))
         await picture();
   } finally {
