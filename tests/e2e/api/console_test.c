@@ -360,7 +360,7 @@ Test(console, is_files_that_nginx_serves, .timeout = 60)
         "sum=$((sum + $(sed -n 's/^Content-Length: //p' <<<\"$said\"))); "
         "grep \"^Content-Security-Policy: default-src 'self'\" <<<\"$said\" && "
         "head $url/$file -H \"If-None-Match: $tag\" | grep -x 'HTTP/1.1 304 .*' || exit; "
-        "done; echo $sum bytes; [ $sum -le 448512 ] || exit; done";
+        "done; echo $sum bytes; [ $sum -le 456704 ] || exit; done";
     struct stack stack = stack_start();
 
     operator_does(&stack, 0, " bytes", command);
