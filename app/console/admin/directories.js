@@ -306,9 +306,12 @@ function moreActions(view, current, reload) {
   ];
   function show() {
     const info = current();
+    const hadFocus = items.contains(document.activeElement);
     update(items, [info.live, info.was_live, info.match, info.leavers_lose_groups, info.users > 0, info.frozen],
       () => [...identityActions(view, info, reload), ...isAdmin() ? forAdmins() : []]);
     element.hidden = !items.firstChild;
+    if (hadFocus && !items.contains(document.activeElement))
+      element.querySelector('summary')?.focus();
   }
   return {element, show};
 }
