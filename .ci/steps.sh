@@ -108,7 +108,7 @@ build_all() {
     prepare build make all tests && prepare releases tests/upgrade/build || built=no
     wait $tools || built=no
     [ $built = yes ] || finish
-    # This takes seconds, and runs alone, so that no other step installs or builds beside it.
+    # This runs alone, so that no other step installs or builds beside it.
     run_check check-docs
 }
 
