@@ -2,10 +2,10 @@
 """growth_fill.py PORT FIRST LAST USERS: fills the directories c-FIRST to c-LAST, as providers do.
 
 Each user is one SCIM create, and joins one of 20 teams and one of 4 sites. Teams are nested in two
-mapped departments, and the directory has a default role. With USER_SIZE=1k in the environment, a user
-has all attributes of peers/user.json.
+mapped departments, and the directory has a default role. With USER_SIZE=1k in the environment,
+a user has all attributes of peers/user.json.
 
-growth_fill.py PORT FIRST LAST USERS --change: changes those users until the server stops answering."""
+growth_fill.py PORT FIRST LAST USERS --change: changes those users until the server stops."""
 import itertools
 import json
 import os
@@ -106,7 +106,7 @@ def fill(name: str) -> None:
 
 
 def change(name: str, title: str) -> None:
-    token = ask("POST", "/tokens", {"name": f"{name}-{title}", "role": "write", "directory": name})["token"]
+    token = ask("POST", "/tokens", {"name": title, "role": "write", "directory": name})["token"]
     patch = {"schemas": ["urn:ietf:params:scim:api:messages:2.0:PatchOp"],
              "Operations": [{"op": "replace", "path": "title", "value": title}]}
     path = f"/directories/{name}/scim/v2/Users"
@@ -115,7 +115,7 @@ def change(name: str, title: str) -> None:
 
 if sys.argv[5:] == ["--change"]:
     for serial in itertools.cycle(range(first, last + 1)):
-        change(f"c-{serial}", uuid.uuid4().hex[:12])
+        change(f"c-{serial}", f"t{uuid.uuid4().hex[:11]}")
 if first == 1:
     for role_name in ("admin", "member", "guest"):
         ask("POST", "/roles", {"name": role_name})

@@ -15,7 +15,7 @@ HERE = Path(__file__).resolve().parent
 LANGUAGE, VERSION = sys.argv[1:]
 RELEASE = HERE.parents[1] / "build/upgrade" / VERSION
 VARIABLES = {"RELEASED_SERVER": "yes"} if VERSION == "0.7.0" else {}
-SCRIPTS = ["sign_ins_test.py", "members_status_test.py" if VERSION == "0.9.0" else "tickets_test.py"]
+FEATURES = "members_status_test.py" if VERSION == "0.9.0" else "tickets_test.py"
 
 
 def deploy(*words: str) -> None:
@@ -25,7 +25,7 @@ def deploy(*words: str) -> None:
 
 try:
     deploy("up", "--nodes", "1", "--port", os.environ["P"])
-    for script in SCRIPTS:
+    for script in ("sign_ins_test.py", FEATURES):
         subprocess.run([HERE / script, LANGUAGE], check=True, env=os.environ | VARIABLES)
 finally:
     deploy("down")

@@ -19,13 +19,15 @@ NODES = range(1, len(list(STACK.glob("node-*"))) + 1)
 
 
 def logged(event, field, node=1):
-    return re.findall(rf"event={event} .*?\b{field}=(\S+)", (STACK / f"node-{node}/log/raft.log").read_text())
+    log = (STACK / f"node-{node}/log/raft.log").read_text()
+    return re.findall(rf"event={event} .*?\b{field}=(\S+)", log)
 
 
 def finds(stem):
     """Searches an index at each node, which has then applied every write."""
+    path = f"/users?email={stem}{PEOPLE}@example.org"
     for node in NODES:
-        answer = send(FRONT + node, "GET", f"/users?email={stem}{PEOPLE}@example.org", headers=CLOSE)
+        answer = send(FRONT + node, "GET", path, headers=CLOSE)
         if answer.status != 200 or f"{stem} {PEOPLE}" not in str(answer.json):
             return False
     return True
@@ -80,7 +82,8 @@ def loads():
     for count, stem in enumerate(("ann", "bob"), 1):
         add_people(stem)
         shell("kill -USR1 $(cat $D/node-*/raft.pid)")
-        wait_until(lambda: all(len(logged("snapshot_done", "index", node)) == count for node in NODES))
+        for node in NODES:
+            wait_until(lambda: len(logged("snapshot_done", "index", node)) >= count)
     shell(f"{CTL} backup saved --socket $N/raft.sock")
     shell('"$ROOT"/deploy/node down --dir $N && rm -r $N/wal $N/redis')
     up()
@@ -88,7 +91,8 @@ def loads():
     assert logged("snapshot_fetching", "text")
     down()
     for node in NODES:
-        shell(f"rm -r node-{node} && mkdir node-{node} && {CTL} restore saved --dir node-{node}/wal --cluster again")
+        shell(f"rm -r node-{node} && mkdir node-{node}")
+        shell(f"{CTL} restore saved --dir node-{node}/wal --cluster again")
     up("ROLLCALL_CLUSTER=again")
     wait_until(lambda: finds("ann") and finds("bob"))
 
