@@ -15,7 +15,7 @@ Results = dict[str, list[Round]]  # The key is the side's name.
 
 def rounded(figure: float) -> str:
     """Keeps two significant digits, because runs differ in the second one."""
-    figure = float(f"{figure:.2g}")
+    figure = float(f"{round(figure, 2):.2g}")
     return f"{figure:,.0f}" if figure >= 10 else f"{figure:#.2g}"
 
 
