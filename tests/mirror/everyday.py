@@ -81,6 +81,22 @@ def a_returning_leaver_gets_no_newcomers_login(c):
     same([after["ann2"], after["bob2"]], [before["ann"], before["bob"]])
 
 
+def a_returning_leaver_gets_no_login_of_a_leaver_with_the_same_email(c):
+    c.begin()
+    c.invite("ann")
+    c.join("ann")
+    c.delete("ann")
+    c.join("ann")  # This is another person, with another key.
+    c.leave("ann")
+    c.ends_with("owner")
+    c.come_back("ann")
+    c.ends_with("owner")
+    c.reports(waiting=["ann"])
+    c.invite("ann")
+    c.ends_with("owner", "ann")
+    c.reports()
+
+
 def a_similar_address_takes_no_login(c):
     c.begin()
     c.invite("outsider")

@@ -147,6 +147,7 @@ type decision struct {
 	linkedIDs    map[string]bool
 	leaverIDs    map[string]bool
 	leaverWith   map[string]string // A leaver's id, by email.
+	leaverCount  map[string]int    // By email.
 }
 
 // decide applies the rules 3 to 9.
@@ -189,6 +190,7 @@ func newDecision(f facts) *decision {
 		linkedIDs:    map[string]bool{},
 		leaverIDs:    map[string]bool{},
 		leaverWith:   map[string]string{},
+		leaverCount:  map[string]int{},
 	}
 	for login, stored := range f.Links {
 		d.linkedIDs[stored.ID] = true
@@ -206,6 +208,7 @@ func newDecision(f facts) *decision {
 	for _, one := range f.Leavers {
 		d.leaverIDs[one.ID] = true
 		d.leaverWith[one.Email] = one.ID
+		d.leaverCount[one.Email]++
 	}
 	return d
 }
@@ -306,8 +309,9 @@ func (d *decision) stepWithoutPerson(login string, stored link) step {
 	// The link remembers that leaver, so that a member who is invited again stays.
 	if isMember && d.isUnlisted(member) {
 		if id, found := d.leaverWith[member.Email]; found && id != strings.TrimPrefix(stored.ID, "-") {
-			// If the leaver has another login, this may be a new person's. The "-" hides it from rule 3.
-			if d.linkedIDs[id] {
+			// If the leaver has another login, or shares the email with another leaver, this login
+			// may be somebody else's. The "-" hides it from rule 3.
+			if d.linkedIDs[id] || d.leaverCount[member.Email] > 1 {
 				id = "-" + id
 			}
 			return removeIf(isRemovable, login, link{ID: id})

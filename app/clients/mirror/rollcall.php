@@ -323,6 +323,8 @@ final class Decision
     private readonly array $leaverById;
     /** @var array<Leaver> */
     private readonly array $leaverByEmail;
+    /** @var array<int> */
+    private readonly array $leaverCountByEmail;
     /** @var array<Person> those who need no new login, by key */
     private array $served = [];
 
@@ -334,6 +336,7 @@ final class Decision
         $this->linkById = array_column($facts->links, null, 'id');
         $this->leaverById = array_column($facts->leavers, null, 'id');
         $this->leaverByEmail = array_column($facts->leavers, null, 'email');
+        $this->leaverCountByEmail = array_count_values(array_column($facts->leavers, 'email'));
     }
 
     /** Rule 10: removals come first and creations last, so that no leaver waits for a joiner. */
@@ -391,8 +394,10 @@ final class Decision
         if ($member !== null && $this->isUnlisted($member)) {
             $leaver = $this->leaverByEmail[$member->email] ?? null;
             if ($leaver !== null && $leaver->id !== ltrim($link->id, '-')) {
-                // If the leaver has another login, this may be a new person's. The "-" hides it from rule 3.
-                $id = isset($this->linkById[$leaver->id]) ? "-{$leaver->id}" : $leaver->id;
+                // If the leaver has another login, or shares the email with another leaver, this login
+                // may be somebody else's. The "-" hides it from rule 3.
+                $isDoubtful = isset($this->linkById[$leaver->id]) || $this->leaverCountByEmail[$member->email] > 1;
+                $id = $isDoubtful ? "-{$leaver->id}" : $leaver->id;
                 return self::removeIf(!$member->keep, $login, new Link($id));
             }
         }
