@@ -140,8 +140,9 @@ def highlighted(block: Token) -> Token:
     language = language_of(block)
     lexer = get_lexer_by_name(language, startinline=True)  # An excerpt of PHP has no `<?php`.
     spans = highlight(block.content, lexer, HtmlFormatter(nowrap=True))
-    code = f'<code class="language-{language}" tabindex="0">{spans}</code>'
-    return Token("html_block", "", 0, content=f'<div class="highlight"><pre>{code}</pre></div>\n')
+    # The theme's script would remove the tabindex of a <code>, so the <pre> scrolls instead.
+    code = f'<pre tabindex="0"><code class="language-{language}">{spans}</code></pre>'
+    return Token("html_block", "", 0, content=f'<div class="highlight">{code}</div>\n')
 
 
 def on_config(config: Any) -> None:

@@ -25,9 +25,13 @@ async function fits(page) {
   // The theme hides what overflows the document, so the article's container is measured too.
   const widths = await page.locator('html, .md-content').evaluateAll(all => all.map(one => one.scrollWidth));
   assert.ok(Math.max(...widths) <= 400, `${page.url()} is wider than a phone`);
+  const unreachable = await page.locator('pre:not([tabindex="0"]), pre > code').evaluateAll(blocks => blocks
+    .filter(block => block.scrollWidth > block.clientWidth)
+    .map(block => block.textContent));
+  assert.deepEqual(unreachable, [], `${page.url()} has code that a keyboard may not be able to scroll`);
 
   await page.setViewportSize({width: 1280, height: 900});
-  const cut = await page.locator('pre > code').evaluateAll(blocks => blocks
+  const cut = await page.locator('pre, pre > code').evaluateAll(blocks => blocks
     .filter(block => block.scrollWidth > block.clientWidth || block.getBoundingClientRect().right > innerWidth)
     .map(block => block.textContent));
   assert.deepEqual(cut, [], `${page.url()} cuts code off`);
