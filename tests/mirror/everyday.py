@@ -93,6 +93,10 @@ def a_returning_leaver_gets_no_login_of_a_leaver_with_the_same_email(c):
     c.ends_with("owner")
     c.reports(waiting=["ann"])
     c.invite("ann")
+    c.leave("ann")
+    c.ends_with("owner")
+    c.come_back("ann")
+    c.invite("ann")
     c.ends_with("owner", "ann")
     c.reports()
 

@@ -308,10 +308,14 @@ func (d *decision) stepWithoutPerson(login string, stored link) step {
 	// Rule 6: going live deactivates the announced users, so their members have a leaver's email.
 	// The link remembers that leaver, so that a member who is invited again stays.
 	if isMember && d.isUnlisted(member) {
+		// If several leavers have the email, no link can say whose the login is, so it goes each time.
+		if d.leaverCount[member.Email] > 1 {
+			return removeIf(isRemovable, login, link{ID: "-"})
+		}
 		if id, found := d.leaverWith[member.Email]; found && id != strings.TrimPrefix(stored.ID, "-") {
-			// If the leaver has another login, or shares the email with another leaver, this login
-			// may be somebody else's. The "-" hides it from rule 3.
-			if d.linkedIDs[id] || d.leaverCount[member.Email] > 1 {
+			// If the leaver has another login, or the login has had another leaver, it may be somebody
+			// else's. The "-" hides it from rule 3.
+			if d.linkedIDs[id] || stored.ID != "" {
 				id = "-" + id
 			}
 			return removeIf(isRemovable, login, link{ID: id})

@@ -392,11 +392,15 @@ final class Decision
         // Rule 6: going live deactivates the announced users, so their members have a leaver's email.
         // The link remembers that leaver, so that a member who is invited again stays.
         if ($member !== null && $this->isUnlisted($member)) {
+            // If several leavers have the email, no link can say whose the login is, so it goes each time.
+            if (($this->leaverCountByEmail[$member->email] ?? 0) > 1) {
+                return self::removeIf(!$member->keep, $login, new Link('-'));
+            }
             $leaver = $this->leaverByEmail[$member->email] ?? null;
             if ($leaver !== null && $leaver->id !== ltrim($link->id, '-')) {
-                // If the leaver has another login, or shares the email with another leaver, this login
-                // may be somebody else's. The "-" hides it from rule 3.
-                $isDoubtful = isset($this->linkById[$leaver->id]) || $this->leaverCountByEmail[$member->email] > 1;
+                // If the leaver has another login, or the login has had another leaver, it may be somebody
+                // else's. The "-" hides it from rule 3.
+                $isDoubtful = isset($this->linkById[$leaver->id]) || $link->id !== '';
                 $id = $isDoubtful ? "-{$leaver->id}" : $leaver->id;
                 return self::removeIf(!$member->keep, $login, new Link($id));
             }
