@@ -39,6 +39,20 @@ def an_invited_leaver_leaves_again_and_returns_with_the_same_id(app, company):
     same(company.login("ann"), login)
 
 
+def a_login_with_the_email_of_two_leavers_returns_only_by_invitation(app, company):
+    [first] = company.begin("outsider")
+    company.deactivate(first)
+    company.deactivate(company.assign("outsider", externalId="another"))
+    company.deliver()
+    for _ in range(2):
+        company.invite("outsider")
+        same(company.catch_up(), [])
+    company.reactivate(first)
+    same([company.deliver(), company.catch_up(), len(company.waiting())], [[], [], 1])
+    company.invite("outsider")
+    same([company.catch_up(), company.call("status")["unmanaged"]], [["outsider"], []])
+
+
 def an_invitation_that_nobody_has_noticed_keeps_no_leaver(app, company):
     early, late = company.begin("outsider1", "outsider2")
     company.invite("outsider1")

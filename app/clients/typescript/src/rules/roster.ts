@@ -54,7 +54,7 @@ export function match(draft: Draft, step: Listed): void {
   } else if (waiting) {
     follow(draft, waiting, 'state');
   } else if (haveAllLeft && !step.keep && !account.guest) {
-    closeAsLeaver(draft, account, holders[0]);
+    closeAsLeaver(draft, account, holders);
   }
   for (const { user } of holders) noteSecondLogins(draft, user);
 }
@@ -72,10 +72,14 @@ export function spare(draft: Draft, step: Listed): void {
   if (hasMoved(account, step.email)) account.former_ids = [];
 }
 
-/** A leaver who had another login keeps that one, and returns with it. */
-function closeAsLeaver(draft: Draft, account: Account, leaver: Found): void {
+/**
+ * A leaver who had another login keeps that one, and returns with it. If several leavers have the
+ * email, the login could be that of any, so none returns with it.
+ */
+function closeAsLeaver(draft: Draft, account: Account, leavers: Found[]): void {
+  const [leaver] = leavers;
   const bound = draft.boundTo(leaver.user);
-  if (bound && !bound.removed) {
+  if (leavers.length > 1 || (bound && !bound.removed)) {
     closeSecondLogin(draft, account);
   } else {
     attach(draft, account, leaver.user);
