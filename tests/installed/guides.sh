@@ -41,7 +41,7 @@ cluster_is_restored() {
     local host
     expect 'the last host serves nobody' within 30 status_is 503 1 /readyz
     expect 'a new machine gets the package' typed 2 upgrade 'apt install ./'
-    expect 'a scheduled backup is decrypted' typed 1 restore 'age -d' FILE.age '$(ls /bucket/rollcall/*.age | tail -n 1)'
+    expect 'a scheduled backup is decrypted' typed 1 restore FILE.age FILE.age '$(ls /bucket/rollcall/*.age | tail -n 1)'
     expect 'and checked' typed 1 restore 'check rollcall.backup'
     for host in 1 3; do
         expect "host $host sets its data aside" typed $host restore wal.old
