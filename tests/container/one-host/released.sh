@@ -63,19 +63,20 @@ host_of_0_9_0() {
         eval 'lose_host && restore_unnamed && start_new_host && ! runs_release && is_up_to_date && is_known late && lose_host'
 }
 
+# Release 0.8.0 refuses a backup while its scheduled one is being written, so `note_cluster` may need another try.
 host_of_0_8_0() {
     local backup released=$root/build/upgrade/0.8.0
     [ -e "$released/commit" ] || { say "SKIP    release 0.8.0 is not in this clone's history"; return; }
     step 'release 0.8.0 has an image' make_released_image
     step 'a host runs it, with an empty bucket' eval 'set_up_released older && within 30 has_format 9'
-    step 'and backs a leaver up' eval 'connect_customer && ann_joins && ann_leaves && joins dee && note_cluster'
+    step 'and backs a leaver up' eval 'connect_customer && ann_joins && ann_leaves && joins dee && within 30 note_cluster'
     backup=$(newest_file rollcall)
     step 'this release chooses and restores that backup in a trial' eval "with_key try --from-remote 2>&1 | grep 'restored $backup'"
     step "the page's commands upgrade the host" upgrade
     step 'it has its data in the new format' eval 'within 60 has_format 10 && is_up_to_date'
     step 'verify works with its settings' with_key typed 'container verify'
     step "the page's commands take it back to 0.8.0" go_back_by_restore
-    step 'it has its data in the old format, and copies it' eval 'within 60 has_format 9 && is_up_to_date && note_cluster'
+    step 'it has its data in the old format, and copies it' eval 'within 60 has_format 9 && is_up_to_date && within 30 note_cluster'
     cp "$work/saved.env" .env
     step 'it is lost, with all but the backup of 0.8.0' eval "lose_host && as_owner rclone delete vault:backups --exclude /$backup"
     step 'one command restores that' eval 'restore_unnamed && start_new_host && is_up_to_date && lose_host'
