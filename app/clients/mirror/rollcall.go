@@ -146,8 +146,7 @@ type decision struct {
 	activeEmails map[string]bool
 	linkedIDs    map[string]bool
 	leaverIDs    map[string]bool
-	leaverWith   map[string]string // A leaver's id, by email.
-	leaverCount  map[string]int    // By email.
+	leaversWith  map[string][]string // Leavers' ids, by email.
 }
 
 // decide applies the rules 3 to 9.
@@ -189,8 +188,7 @@ func newDecision(f facts) *decision {
 		activeEmails: map[string]bool{},
 		linkedIDs:    map[string]bool{},
 		leaverIDs:    map[string]bool{},
-		leaverWith:   map[string]string{},
-		leaverCount:  map[string]int{},
+		leaversWith:  map[string][]string{},
 	}
 	for login, stored := range f.Links {
 		d.linkedIDs[stored.ID] = true
@@ -207,8 +205,7 @@ func newDecision(f facts) *decision {
 	}
 	for _, one := range f.Leavers {
 		d.leaverIDs[one.ID] = true
-		d.leaverWith[one.Email] = one.ID
-		d.leaverCount[one.Email]++
+		d.leaversWith[one.Email] = append(d.leaversWith[one.Email], one.ID)
 	}
 	return d
 }
@@ -307,12 +304,12 @@ func (d *decision) stepWithoutPerson(login string, stored link) step {
 	}
 	// Rule 6: going live deactivates the announced users, so their members have a leaver's email.
 	// The link remembers that leaver, so that a member who is invited again stays.
-	if isMember && d.isUnlisted(member) {
-		// If several leavers have the email, no link can say whose the login is, so it goes each time.
-		if d.leaverCount[member.Email] > 1 {
+	if ids := d.leaversWith[member.Email]; len(ids) > 0 && isMember && d.isUnlisted(member) {
+		// If several leavers have the email, the owner is unknown, so even an invited member is removed.
+		if len(ids) > 1 {
 			return removeIf(isRemovable, login, link{ID: "-"})
 		}
-		if id, found := d.leaverWith[member.Email]; found && id != strings.TrimPrefix(stored.ID, "-") {
+		if id := ids[0]; id != strings.TrimPrefix(stored.ID, "-") {
 			// If the leaver has another login, or the login has had another leaver, it may be somebody
 			// else's. The "-" hides it from rule 3.
 			if d.linkedIDs[id] || stored.ID != "" {

@@ -392,7 +392,7 @@ final class Decision
         // Rule 6: going live deactivates the announced users, so their members have a leaver's email.
         // The link remembers that leaver, so that a member who is invited again stays.
         if ($member !== null && $this->isUnlisted($member)) {
-            // If several leavers have the email, no link can say whose the login is, so it goes each time.
+            // If several leavers have the email, the owner is unknown, so even an invited member is removed.
             if (($this->leaverCountByEmail[$member->email] ?? 0) > 1) {
                 return self::removeIf(!$member->keep, $login, new Link('-'));
             }
