@@ -22,6 +22,12 @@ export interface PostgresClient extends ErrorSource {
   release(): void;
 }
 
+export interface Pool<C> extends ErrorSource {
+  connect(): Promise<C>;
+  /** TypeScript pairs overloads from the last one, so it infers `C` only if both of `pg` are here. */
+  connect(callback: never): void;
+}
+
 // At a stricter level, every transaction that has waited for a customer's lock would fail.
 const BEGIN = 'BEGIN ISOLATION LEVEL READ COMMITTED';
 
@@ -45,7 +51,7 @@ const guarded = new WeakSet<ErrorSource>();
  * @param pool A pool of the package `pg`.
  */
 export function postgres<C extends PostgresClient = PostgresClient>(
-  pool: ErrorSource & { connect(): Promise<C> },
+  pool: Pool<C>,
 ): Database<C> {
   guard(pool);
   /** These connections have no transaction, which a failed statement would abort. */
