@@ -104,9 +104,9 @@ reference: all ## write the pages of routes, settings, commands and alerts from 
 	@deploy/packages examples
 	@deploy/docs/generate.py $(B)
 
-check-docs: all docs ## the site, stale generated pages, the manual's length, pages that the code names
+check-docs: all docs ## the site, stale generated pages, pages that the code names
 	@deploy/docs/generate.py --check $(B)
 	@tests/lint/manual.py
-	@echo "  OK    the manual: site, generated pages, length, pointers"
+	@echo "  OK    the manual: site, generated pages, pointers"
 	@if tests/console/setup --check; then CONSOLE_PICTURES=no node tests/console/site.js; \
 	  else echo "  SKIP  the site in a browser: run tests/console/setup"; fi
