@@ -1,0 +1,15 @@
+"""The webhook endpoints that serve a customer. The library cannot tell which of them is its own."""
+from ..engine import Engine
+from ..rules.messages import Json
+
+
+def endpoints_of(engine: Engine) -> list[Json]:
+    endpoints = engine.api.request("GET", "/webhooks")["items"]
+    return [one for one in endpoints if one["directory"] in (None, engine.customer)]
+
+
+def request_sync(engine: Engine) -> None:
+    for endpoint in endpoints_of(engine):
+        if endpoint["sync"]:
+            path = f"/webhooks/{endpoint['id']}/sync"
+            engine.api.request("POST", path, {"directory": engine.customer})

@@ -1,0 +1,21 @@
+// The webhook endpoints that serve a customer. The library cannot tell which of them is its own.
+import type { Api } from '../api.js';
+
+export type Endpoint = {
+  id: string;
+  sync: boolean;
+  directory: string | null;
+  /** The endpoint gets only events of these types. That excludes `sync`. */
+  types?: string[] | null;
+};
+
+export async function endpointsOf(api: Api, customer: string): Promise<Endpoint[]> {
+  const endpoints = await api.request<Endpoint[]>('GET', '/webhooks');
+  return endpoints.filter(({ directory }) => !directory || directory === customer);
+}
+
+export async function requestSync(api: Api, customer: string): Promise<void> {
+  for (const { id, sync } of await endpointsOf(api, customer)) {
+    if (sync) await api.request('POST', `/webhooks/${id}/sync`, { directory: customer });
+  }
+}
