@@ -75,6 +75,7 @@ def members_commit_by_themselves(app: Application, customer: Customer) -> None:
     query = text("SELECT person AS id FROM calls WHERE callback IN ('changed', 'own')")
     members = app.members(lambda db, *_: db.execute(query).all())
     wait(members.connect(app.db, customer.name, provider="okta"))
+    assert customer.name in wait(members.customers(app.db))
     customer.go_live()
     for person in "ann", "bob":
         customer.assign(person)

@@ -1,0 +1,9 @@
+"""Lists the customers whose providers the application follows."""
+import json
+
+from ..storage.sql import Sql
+
+
+def connected_customers(sql: Sql) -> list[str]:
+    rows = sql.rows("SELECT name, data FROM rollcall_customers")
+    return sorted(name for name, data in rows if json.loads(data).get("connected"))
