@@ -55,12 +55,11 @@ final class Shop implements App
         if ($role === 'owner') {
             return;
         }
+        $wanted = in_array('admin', $person->roles ?? [], true) ? 'admin' : 'member';
         if ($role === null) {
-            query($db, "INSERT INTO memberships (org, login_id, role) VALUES (?, ?, 'member')", $org, $login);
-        }
-        if ($person->roles !== null) {
-            $role = in_array('admin', $person->roles, true) ? 'admin' : 'member';
-            query($db, 'UPDATE memberships SET role = ? WHERE org = ? AND login_id = ?', $role, $org, $login);
+            query($db, 'INSERT INTO memberships (org, login_id, role) VALUES (?, ?, ?)', $org, $login, $wanted);
+        } elseif ($person->roles !== null && $role !== $wanted) {
+            query($db, 'UPDATE memberships SET role = ? WHERE org = ? AND login_id = ?', $wanted, $org, $login);
         }
         self::rename($db, $org, $login, $person->email);
     }
@@ -69,6 +68,9 @@ final class Shop implements App
     private static function rename(PDO $db, string $org, string $login, string $email): void
     {
         $old = value($db, 'SELECT email FROM logins WHERE id = ?', $login);
+        if ($old === $email) {
+            return;
+        }
         if (self::isTaken($db, $email) || !self::owns($db, $org, $old) || !self::owns($db, $org, $email)) {
             return;
         }

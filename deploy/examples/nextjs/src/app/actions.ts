@@ -3,7 +3,6 @@
 
 import { revalidatePath } from 'next/cache';
 import { redirect } from 'next/navigation';
-import type { Provider } from 'rollcall-client';
 import { requireAdmin, requireUser } from '@/lib/auth';
 import { db } from '@/lib/db';
 import { sendMail } from '@/lib/mail';
@@ -17,7 +16,7 @@ type LinkResult = { link?: string; error?: string };
 export async function createLink(_previous: LinkResult, form: FormData): Promise<LinkResult> {
   const { id, name } = await requireAdmin(String(form.get('customer')));
   // Another provider would revoke the working token, so a connected customer keeps its own.
-  const provider = (await members.status(id)).provider ?? (form.get('provider') as Provider);
+  const provider = (await members.status(id)).provider ?? String(form.get('provider'));
   try {
     const link = await members.connect(id, {
       provider,

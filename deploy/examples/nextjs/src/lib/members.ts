@@ -42,11 +42,14 @@ export const members = new Members<Tx>({
       await tx.membership.deleteMany({ where: membership });
       return;
     }
-    await tx.membership.createMany({ data: membership, skipDuplicates: true });
-    if (roles) {
+    const row = await tx.membership.findFirst({ where: membership });
+    const role = roles?.includes('admin') ? 'admin' : 'member';
+    if (!row) {
+      await tx.membership.create({ data: { ...membership, role } });
+    } else if (roles && row.role !== role) {
       await tx.membership.updateMany({
         where: { ...membership, role: { not: 'owner' } },
-        data: { role: roles.includes('admin') ? 'admin' : 'member' },
+        data: { role },
       });
     }
     if (email) await rename(tx, customerId, user, email.toLowerCase());
@@ -63,6 +66,7 @@ async function ownsDomain(tx: Tx, customerId: string, email: string): Promise<bo
  * proved domain, and never that of an owner or of another customer's member.
  */
 async function rename(tx: Tx, customerId: string, user: User, email: string): Promise<void> {
+  if (user.email === email) return;
   if (await tx.user.findUnique({ where: { email } })) return;
   if (!(await ownsDomain(tx, customerId, user.email))) return;
   if (!(await ownsDomain(tx, customerId, email))) return;
