@@ -39,11 +39,27 @@ for (const org of [0, 7, 2n ** 60n, randomUUID()]) {
         assert.equal((await members.status(org)).failing.length, 1);
         await members.catchUp(org);
         assert.deepEqual([await count(org), await count(other)], [0, 1]);
+        assert.ok((await members.customers()).includes(String(org)));
         await members.disconnect(org);
+        assert.ok(!(await members.customers()).includes(String(org)));
         assert.equal((await members.status(String(org))).state, 'off');
         assert.equal(await members.forget(org), true);
     });
 }
+
+test('`changed` only reads if nothing differs', async context => {
+    await start('same');
+    const [{ id, email }] = await callbacks.list(pool, 'same', null);
+    const query = context.mock.fn(pool.query.bind(pool));
+    await callbacks.changed({ query }, { customer: 'same', id, email: email.toUpperCase(), open: true, roles: [] });
+    assert.deepEqual(query.mock.calls.map(call => call.arguments[0].split(' ')[0]), ['SELECT']);
+});
+
+test('`connect` names an unset URL and an unknown provider', async () => {
+    const unset = open({ url: undefined, fetch: undefined });
+    await assert.rejects(unset.connect('unset', { provider: 'okta' }), /URL is not set/);
+    await assert.rejects(members.connect('unset', { provider: 'octa' }), /must be one of/);
+});
 
 test("a timer's count names no customer", async () => {
     for (const person of [await start(1), await start(2)]) person.leave();

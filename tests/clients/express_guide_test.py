@@ -1,6 +1,7 @@
 #!/usr/bin/python3 -B
 # test: clients/the_test_of_the_express_guide_passes needs=clients nodes=0
-"""Runs the guide's own test and express_cases.mjs on the guide's callbacks, without Rollcall."""
+"""Runs the guide's own test and express_cases.mjs on the guide's callbacks, without Rollcall.
+Then strict TypeScript checks all code of the guide, with the types of `pg` and Express."""
 import re
 import shutil
 import subprocess
@@ -13,6 +14,29 @@ from postgres import postgres, query
 
 HERE = Path(__file__).resolve().parent
 PAGE = (HERE.parents[1] / "docs/guides/express.md").read_text()
+TOOLS = HERE.parents[1] / "deploy/examples/app/node_modules"
+# What the reader's application already has. A form's field is any text.
+HOST = """
+import type { Express, RequestHandler } from 'express';
+declare global {
+  const app: Express;
+  const requireOwner: RequestHandler<{ org: string }, unknown, { provider: string }>;
+  namespace Express {
+    interface Request { org: { id: number; name: string } }
+  }
+}"""
+
+
+def check_types() -> None:
+    types = Path("new/node_modules/@types")
+    types.mkdir()
+    for name in "express", "node", "pg":
+        (types / name).symlink_to(TOOLS / "@types" / name)
+    Path("new/host.d.ts").write_text(HOST)
+    options = "--strict --allowJs --checkJs --noEmit --skipLibCheck --module nodenext".split()
+    files = ["host.d.ts", "members.js", "members.test.js", "server.js"]
+    subprocess.run([TOOLS / ".bin/tsc", *options, *files], cwd="new", check=True)
+
 
 with TemporaryDirectory() as folder, chdir(folder), postgres():
     install("typescript", "new")
@@ -25,4 +49,5 @@ with TemporaryDirectory() as folder, chdir(folder), postgres():
     for script in "members.test.js", "express_cases.mjs":
         subprocess.run(["node", script], cwd="new", check=True)
     assert query("SELECT email FROM logins ORDER BY id")[0] == "ann@maple.example"
+    check_types()
     print("passed")

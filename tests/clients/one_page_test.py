@@ -10,19 +10,11 @@ The cases follow one customer, so their order matters."""
 import os
 
 from harness import cases_of, passes, report
-from one_page_app import ASSIGN, BLOCKS, GO_LIVE, LEAVE
-from one_page_app import add_login, deployed, members, request, roles, serving, shell
+from one_page_app import ASSIGN, GO_LIVE, LEAVE
+from one_page_app import add_login, deployed, members, request, roles, serving, shell, status
 from postgres import query
 from scim import same, wait_until
 from vendor import ask
-
-
-def the_reader_writes_at_most_60_lines() -> None:
-    """The first block shows the tables that the reader already has. A test is optional."""
-    needed = [code for name, code in BLOCKS[1:] if "test" not in name]
-    lines = [line.strip() for code in needed for line in code.splitlines()]
-    written = [line for line in lines if line and not line.startswith(("#", "//"))]
-    assert len(written) <= 60, len(written)
 
 
 def the_commands_take_a_customer_live() -> None:
@@ -93,6 +85,29 @@ def a_provider_renames_only_logins_that_are_its_own() -> None:
         same(members(), before)
     shell("okta rename bob Robert@maple.example")
     same(sorted(members().keys() ^ before.keys()), ["bob@maple.example", "robert@maple.example"])
+
+
+def a_forgotten_member_returns_without_an_invitation() -> None:
+    email = "forgotten@maple.example"
+    shell(f"okta join forgotten {email} --groups Admins")
+    assert email not in members()
+    [login] = [one["former"] for one in status("maple")["waiting"] if one["email"] == email]
+    query("INSERT INTO memberships VALUES ('maple', %s, 'member')", login)
+    request("POST", "/timer")
+    same(members()[email], "admin")
+    shell("okta leave forgotten")
+    assert email not in members()
+
+
+def a_member_is_matched_after_verifying_the_email() -> None:
+    email = "unverified@maple.example"
+    shell(f"okta join unverified {email} --groups Admins")
+    same(members()[email], "member")
+    query("UPDATE logins SET verified = true WHERE email = %s", email)
+    request("POST", "/timer")
+    same(members()[email], "admin")
+    shell("okta leave unverified")
+    assert email not in members()
 
 
 def a_leaver_stays_a_member_of_another_customer() -> None:

@@ -16,11 +16,13 @@ ADD_LOGIN = """
     INSERT INTO logins (email, name, verified) VALUES (lower(%(email)s), %(name)s, true)
     ON CONFLICT DO NOTHING"""
 FIND_LOGIN = "SELECT id FROM logins WHERE email = lower(%(email)s) AND verified"
+FIND_MEMBER = """
+    SELECT email, role FROM logins
+    LEFT JOIN memberships ON org = %(org)s AND login = id WHERE id = %(id)s"""
 PUT_MEMBER = """
-    INSERT INTO memberships (org, login, role)
-    SELECT %(org)s, id, coalesce(%(role)s, 'member') FROM logins WHERE id = %(id)s
+    INSERT INTO memberships (org, login, role) VALUES (%(org)s, %(id)s, %(role)s)
     ON CONFLICT (org, login)
-    DO UPDATE SET role = %(role)s WHERE %(role)s IS NOT NULL AND memberships.role <> 'owner'"""
+    DO UPDATE SET role = %(role)s WHERE %(is_live)s AND memberships.role <> 'owner'"""
 RENAME = """
     UPDATE logins SET email = lower(%(email)s) WHERE id = %(id)s AND NOT EXISTS (
       SELECT FROM memberships WHERE login = %(id)s AND (org <> %(org)s OR role = 'owner')
@@ -50,11 +52,15 @@ def changed(db: Any, person: Account) -> None:
     if not person.open:
         query(db, "DELETE FROM memberships WHERE org = %(org)s AND login = %(id)s", **member)
         return
-    role = None
-    if person.roles is not None:
-        role = "admin" if "admin" in person.roles else "member"
-    query(db, PUT_MEMBER, **member, role=role)
-    [(email,)] = query(db, "SELECT email FROM logins WHERE id = %(id)s", **member)
+    found = query(db, FIND_MEMBER, **member)
+    if not found:
+        return
+    [(email, old_role)] = found
+    role = "admin" if "admin" in (person.roles or []) else "member"
+    if not old_role or (person.roles is not None and old_role != role):
+        query(db, PUT_MEMBER, **member, role=role, is_live=person.roles is not None)
+    if email == (person.email or "").lower():
+        return
     if query(db, OWNS, **member, of=email) and query(db, OWNS, **member, of=person.email):
         query(db, RENAME, **member, email=person.email)
 
