@@ -50,12 +50,14 @@ def _manage(*words, code=0, **variables):
 
 
 def the_tests_pass_on_sqlite():
-    assert "Ran 11 tests" in _manage("test")
+    assert "Ran 14 tests" in _manage("test")
 
 
 def the_tests_pass_on_postgresql():
     with postgres():
-        assert "Ran 11 tests" in _manage("test", ENGINE="postgresql")
+        assert "Ran 14 tests" in _manage("test", ENGINE="postgresql")
+        output = _manage("test", "second_database", ENGINE="postgresql", SECOND_DATABASE="yes")
+        assert "Ran 7 tests" in output
 
 
 def the_guides_test_passes_with_migrations_switched_off():

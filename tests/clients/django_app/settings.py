@@ -1,5 +1,8 @@
 """The project's settings, to which the test appends those of the guide."""
+from importlib.util import find_spec
 from os import environ
+
+import django
 
 SECRET_KEY = "test"
 DEFAULT_AUTO_FIELD = "django.db.models.AutoField"
@@ -11,3 +14,9 @@ DATABASES = {"default": {
     "NAME": "shop_db",
     "TEST": {"MIGRATE": "NO_MIGRATIONS" not in environ},
 }}
+if "SECOND_DATABASE" in environ:
+    DATABASES["second"] = DATABASES["default"] | {
+        "NAME": "second_db",
+        "ATOMIC_REQUESTS": True,
+        "OPTIONS": {"pool": True} if django.VERSION >= (5, 1) and find_spec("psycopg_pool") else {},
+    }

@@ -10,7 +10,7 @@ from uuid import UUID
 
 from django.core import checks
 from django.core.management import CommandError, call_command
-from django.db import connection
+from django.db import connection, connections
 from django.db.models.signals import post_delete
 from django.test import TransactionTestCase
 from rollcall_client import Members
@@ -123,7 +123,9 @@ class AppTest(TransactionTestCase):
             self.assertEqual((status.state, status.checked), ("live", True))
             account = self.members.rollcall.get(connection, org, self.login.pk)
             self.assertEqual(account.customer, str(org))
+            self.assertIn(str(org), self.members.customers(connection))
             self.members.disconnect(connection, org)
+            self.assertNotIn(str(org), self.members.customers(connection))
             self.assertEqual(self.members.status(connection, org).state, "off")
             self.members.forget(connection, org)
         self.assertFalse(RollcallAccount.objects.exists())
@@ -176,6 +178,26 @@ class AppTest(TransactionTestCase):
         for seconds in "0", "-1", "nan", "inf":
             with self.assertRaisesMessage(CommandError, "positive"):
                 manage("rollcall_catch_up", "--every", seconds)
+
+    def test_changed_only_reads_if_nothing_differs(self):
+        account = self.members.rollcall.get(connection, 7, self.login.pk)
+        with self.assertNumQueries(1):
+            guide.changed(connection, account)
+
+    def test_a_database_of_another_vendor_is_dumped_without_the_tables(self):
+        drop_tables()
+        self.addCleanup(manage, "migrate")
+        with patch.object(connections["default"], "vendor", "mysql"):
+            self.assertIn(self.login.email, manage("dumpdata"))
+            self.assertIn(self.login.email, manage("dumpdata", "--all"))
+            connection.creation.serialize_db_to_string()
+
+    def test_tables_in_each_tenants_schema_are_reported(self):
+        both = ["shop", "rollcall_client.django"]
+        with self.settings(SHARED_APPS=both, TENANT_APPS=both):
+            self.assertEqual([one.id for one in checks.run_checks()], ["rollcall_client.W004"])
+        with self.settings(SHARED_APPS=both, TENANT_APPS=["shop"]):
+            self.assertEqual(checks.run_checks(), [])
 
     def test_a_wrong_setting_is_reported(self):
         self.assertEqual(checks.run_checks(), [])

@@ -4,7 +4,7 @@ from django.apps import AppConfig
 from django.core import checks
 from django.db.models.signals import pre_migrate
 
-from .setting import check_setting
+from .setting import check_setting, check_tenants
 from .tables import create_if_unmigrated
 
 
@@ -15,4 +15,5 @@ class RollcallConfig(AppConfig):
 
     def ready(self) -> None:
         checks.register(check_setting, self.label)
+        checks.register(check_tenants, self.label)
         pre_migrate.connect(create_if_unmigrated, sender=self)

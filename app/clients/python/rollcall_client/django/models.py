@@ -2,12 +2,19 @@
 # mypy: disable-error-code="import, misc"
 from typing import Any
 
-from django.db import models
+from django.db import connections, models
+
+from .tables import VENDORS
 
 _Deleted = tuple[int, dict[str, int]]
 
 
 class _Rows(models.QuerySet):
+    def using(self, alias: str | None) -> Any:
+        """`dumpdata` and the test runner also read databases, such as MySQL, that get no tables."""
+        rows = super().using(alias)
+        return rows.none() if alias and connections[alias].vendor not in VENDORS else rows
+
     def delete(self) -> _Deleted:
         """If a signal has receivers, Django would delete by `pk`, and so at other customers too."""
         self._for_write = True
@@ -28,6 +35,7 @@ class _CompositeRow(models.Model):
 
     class Meta:
         abstract = True
+        base_manager_name = "objects"
         default_permissions = ()
 
     def delete(self, using: str | None = None, keep_parents: bool = False) -> _Deleted:
@@ -46,8 +54,10 @@ class _CompositeRow(models.Model):
 class RollcallCustomer(models.Model):
     name = models.TextField(primary_key=True)
     data = models.TextField()
+    objects = _Rows.as_manager()
 
     class Meta:
+        base_manager_name = "objects"
         db_table = "rollcall_customers"
         default_permissions = ()
 

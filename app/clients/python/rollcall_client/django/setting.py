@@ -40,3 +40,16 @@ def check_setting(**_: object) -> list[checks.CheckMessage]:
         hint = "Set their environment variables wherever the application or its timer runs."
         return [checks.Warning(message, hint=hint, id="rollcall_client.W002")]
     return []
+
+
+def check_tenants(**_: object) -> list[checks.CheckMessage]:
+    """With django-tenants, a tenant's own tables would hide its customer from view and command."""
+    if not _lists_app("SHARED_APPS") or not _lists_app("TENANT_APPS"):
+        return []
+    message = "A customer that connects in a tenant's schema keeps its leavers."
+    hint = "List rollcall_client.django only in SHARED_APPS, and keep its tables only in public."
+    return [checks.Warning(message, hint=hint, id="rollcall_client.W004")]
+
+
+def _lists_app(setting: str) -> bool:
+    return any(app.startswith("rollcall_client.django") for app in getattr(settings, setting, ()))

@@ -12,7 +12,7 @@ def _create(apps: Any, schema_editor: Any) -> None:
 
 
 def _model(name: str, table: str, /, **fields: models.Field) -> migrations.CreateModel:
-    options = {"db_table": table, "default_permissions": ()}
+    options = {"db_table": table, "default_permissions": (), "base_manager_name": "objects"}
     return migrations.CreateModel(name, list(fields.items()), options)
 
 

@@ -4,14 +4,15 @@ import math
 import signal
 import time
 from argparse import ArgumentParser
+from collections.abc import Callable
 from contextlib import suppress
-from typing import Any
 
 from django.core.exceptions import ImproperlyConfigured
 from django.core.management.base import BaseCommand, CommandError
-from django.db import DEFAULT_DB_ALIAS, connections
+from django.db import connections
 
-from ....members.members import Members
+from ....members.members import Members, Subject
+from ...databases import choose_database, customers_in, routed_database
 from ...setting import load_members
 
 
@@ -29,12 +30,11 @@ class Command(BaseCommand):
         )
         parser.add_argument(
             "--database",
-            default=DEFAULT_DB_ALIAS,
             choices=tuple(connections),
-            help="The database of the memberships.",
+            help="The database of the memberships. By default, the router chooses it.",
         )
 
-    def handle(self, *, every: float | None, database: str, **_: object) -> None:
+    def handle(self, *, every: float | None, database: str | None, **_: object) -> None:
         if every is not None and not 0 < every < math.inf:
             raise CommandError("--every needs a positive number of seconds.")
         try:
@@ -44,21 +44,57 @@ class Command(BaseCommand):
         if "url" in members._missing_arguments:
             raise CommandError("Rollcall's URL is not set.")
 
+        self._watched = set() if database else set(connections)
         before = members._failure_count
         if every is None:
-            members.catch_up(connections[database])
+            self._run(members, database)
         else:
-            _repeat(members, connections[database], every)
+            _repeat(lambda: self._run(members, database), every)
         if count := members._failure_count - before:
             raise CommandError(f"Failures: {count}. The last one was {members._last_failure}")
 
+    def _run(self, members: Members, database: str | None) -> None:
+        try:
+            members.catch_up(connections[database or choose_database()])
+            for alias in sorted(self._watched):
+                self._warn_of_customers_in(alias)
+        except Exception as error:
+            members._report(error, Subject(""))
 
-def _repeat(members: Members, db: Any, interval_s: float) -> None:
+    def _warn_of_customers_in(self, alias: str) -> None:
+        """Warns only once, and does not fail, because a second timer may serve that database."""
+        own = routed_database()
+        if alias == own:
+            return
+        try:
+            customers = customers_in(alias)
+        except Exception:
+            # An unrelated database that is down must neither fail the timer nor delay each run.
+            self._watched.remove(alias)
+            return
+        if customers and (lacking := customers - customers_in(own)):
+            self._watched.remove(alias)
+            self.stderr.write(
+                f'Warning: the database "{alias}" has connected customers that "{own}" lacks, such '
+                f"as {min(lacking)}, so their leavers may stay. Route the app rollcall_client to "
+                "the database of your memberships, or pass --database."
+            )
+
+
+def _repeat(run: Callable[[], None], interval_s: float) -> None:
     """One customer's failure must not end the timer, which removes the others' leavers."""
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     with suppress(KeyboardInterrupt):
         while True:
             due = time.monotonic() + interval_s
-            members.catch_up(db)
-            connections.close_all()  # The database may restart before the next run.
+            run()
+            _close_connections()
             time.sleep(max(0, due - time.monotonic()))
+
+
+def _close_connections() -> None:
+    """The database may restart before the next run, and a pool would keep dead connections."""
+    connections.close_all()
+    for db in connections.all():
+        if db.settings_dict["OPTIONS"].get("pool") and hasattr(db, "close_pool"):
+            db.close_pool()
