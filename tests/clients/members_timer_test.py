@@ -259,6 +259,24 @@ def declined_people_are_asked_again_only_by_a_timer_with_an_empty_queue(app, com
     same(asked, [queued, 0, 120])
 
 
+def a_call_for_one_customer_asks_again_unless_a_call_for_all_has_run_lately(app, company):
+    def asked():
+        attempts("creations")
+        other_process.call("catch_up", company.name)
+        return attempts("creations")
+
+    other_process = Application(members=True)
+    company.begin("outsider")
+    same([asked(), asked()], [1, 1])
+    for minutes in -6, 600:
+        company.run_timer()
+        same(asked(), 0)
+        sql("""UPDATE rollcall_items SET data = json_build_object(
+                   'time_ms', (data::json ->> 'time_ms')::bigint + %s) WHERE kind = 'run'""",
+            minutes * 60_000)
+        same(asked(), 1)
+
+
 def overlapping_timers_reach_a_later_customers_leaver(app, company):
     """Another timer starts whenever `create` has declined a quarter of the people."""
     company.connect()

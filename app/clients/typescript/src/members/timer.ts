@@ -15,6 +15,7 @@ import type { Found, UserEvent } from '../rules/messages.js';
 import { customerNames } from '../storage/store.js';
 import { Comparison } from './compare.js';
 import { findPerson, hasLeft } from './directory.js';
+import { hasRunRecently, noteRun } from './last-run.js';
 import { serveInTurn } from './turn.js';
 
 const COMPARED_MEMBERS_PER_CALL = 5000;
@@ -41,15 +42,20 @@ export class Timer<C> {
       if (number && customers.some((name) => /^\d+$/.test(name))) return this.serve(number);
       await serveInTurn(engine, 'last', customers, (name) => this.#compare(name));
       for (const name of customers) await this.#attempt(name, () => catchUp(engine, name));
+      await this.#attempt('', () => noteRun(engine));
       await serveInTurn(engine, 'asked', customers, (name) => this.#ask(name));
     });
   }
 
-  /** This follows each accepted invitation, so it asks about no declined person again. */
+  /**
+   * Serves one customer. This follows each accepted invitation, so it leaves the declined people to
+   * the call for all customers, if the application makes that call.
+   */
   async serve(name: string): Promise<void> {
     await this.#compare(name);
     await this.#attempt(name, async () => {
-      await catchUp(this.engine, name, { asksDeclined: false });
+      const asksDeclined = !(await hasRunRecently(this.engine));
+      await catchUp(this.engine, name, { asksDeclined });
       await finishRemovals(this.engine);
     });
     await this.#ask(name);

@@ -1,0 +1,29 @@
+// When `catchUp()` last ran for all customers. The time is stored, because another process may ask.
+import type { Engine } from '../engine.js';
+import { Items, NO_CUSTOMER } from '../storage/items.js';
+import { Store } from '../storage/store.js';
+
+const RECENT_MS = 5 * 60_000;
+/** A stored time that is younger stays, so that most idle runs write nothing. */
+const RENEWED_AFTER_MS = 2 * 60_000;
+
+type Run = { time_ms: number };
+
+export async function noteRun<C>(engine: Engine<C>): Promise<void> {
+  if ((await ageMs(engine)) < RENEWED_AFTER_MS) return;
+  await engine.transaction((sql) => {
+    const runs = new Items<C, Run>(new Store(sql, NO_CUSTOMER), 'run');
+    runs.put('last', { time_ms: Date.now() });
+    return runs.flush();
+  });
+}
+
+export async function hasRunRecently<C>(engine: Engine<C>): Promise<boolean> {
+  return (await ageMs(engine)) < RECENT_MS;
+}
+
+/** A time far in the future counts as old, because a wrong clock has written it. */
+async function ageMs<C>(engine: Engine<C>): Promise<number> {
+  const run = await engine.read(NO_CUSTOMER, (store) => new Items<C, Run>(store, 'run').get('last'));
+  return run ? Math.abs(Date.now() - run.time_ms) : Infinity;
+}
