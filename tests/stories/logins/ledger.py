@@ -117,6 +117,12 @@ class Ledger:
             if human.was_withheld:
                 human.excuse = human.excuse or "pause_hid_the_end_of_a_removal"
 
+    def lose_webhooks(self) -> None:
+        """A sync does not show that a removed member has left and returned meanwhile."""
+        for human in self.outside() + self.gone():
+            if human.was_withheld:
+                human.excuse = human.excuse or "restore_hid_the_end_of_a_removal"
+
     def release_keys(self) -> None:
         self.live, self.was_released = False, True
         self.keyed.clear()

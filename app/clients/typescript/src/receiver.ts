@@ -12,6 +12,7 @@ import { reconcile, refreshTeams, withoutAccount } from './provisioning/reconcil
 import type { Message } from './records.js';
 import { isOutdated } from './rules/events.js';
 import type { User } from './rules/messages.js';
+import { noteGaps, type Gap } from './storage/gaps.js';
 import { matchesOf } from './storage/scope.js';
 import { customerNames } from './storage/store.js';
 import type { Writer } from './writer.js';
@@ -66,14 +67,24 @@ function isMissing({ names, after, through }: Listing, name: string): boolean {
 
 async function apply<C>(writer: Writer<C>, messages: Message[]): Promise<void> {
   const { copy } = writer;
+  const gaps: Gap[] = [];
   await preload(writer, messages);
   for (const message of messages) {
     if (isOutdated(writer.customer, message)) continue;
+    const first = writer.customer.sequence + 1;
     await copy?.apply(message);
     for (const part of split(message)) await writer.take({ ...part, do: 'message' });
     if (copy) await followUp(writer, copy, message);
+    const last = writer.customer.sequence - (isEvent(message) ? 1 : 0);
+    if (first <= last) gaps.push({ first, last });
   }
+  if (writer.app.listMembers) await noteGaps(writer.store, gaps);
   if (copy) await reconcile(writer, copy);
+}
+
+/** Returns false for a message that only bears the sequence number of another event. */
+function isEvent({ type }: { type: string }): boolean {
+  return !type.startsWith('sync.') && type !== 'events.lost';
 }
 
 /** Reads together what the steps would read one by one. */

@@ -142,6 +142,11 @@ class WarningEnded(Message):
 
 
 @dataclass(frozen=True)
+class EventsLost(Message):
+    """It stands for expired events, and has the sequence number of the last."""
+
+
+@dataclass(frozen=True)
 class DirectoryDeleted(Message):
     pass
 
@@ -242,6 +247,8 @@ def parse_message(message: Json) -> Message:
             return WarningBegan(sequence, data["warning"]["kind"], data["warning"]["message"])
         case "directory.warning_ended":
             return WarningEnded(sequence, data["warning"]["kind"])
+        case "events.lost":
+            return EventsLost(sequence)
         case "directory.deleted":
             return DirectoryDeleted(sequence)
         case "directory.lost":

@@ -9,6 +9,8 @@ import type { Answer, Found } from '../rules/messages.js';
 const WAIT_MS = 5000;
 const BACKOFF_MS = 30_000;
 
+type PeoplePage = { users: Found[]; next: string; more: boolean };
+
 export type Listing = {
   live?: boolean;
   /** The message of each standing warning, by its kind. */
@@ -35,11 +37,7 @@ export class DirectoryReader {
       // A restored directory may lack joiners, and show leavers as active.
       if (warnings.restored) return null;
       if (!(await engine.read(customer, (store) => isCopyOf(store, created)))) return null;
-      let page = { users: [] as Found[], next: '0', more: true };
-      while (page.more) {
-        page = await get(`/access-list?since=${page.next}`);
-        for (const person of page.users) people.set(person.user.id, person);
-      }
+      await listPeople(get, people);
       return { live, warnings, people };
     } catch (error) {
       // One customer's long list is no outage for the others.
@@ -47,6 +45,18 @@ export class DirectoryReader {
       if (isOutage) this.#backoffUntil = performance.now() + BACKOFF_MS;
       return null;
     }
+  }
+}
+
+/** Adds the directory's active people to `people`, by the ids of their users. */
+export async function listPeople(
+  get: (path: string) => Promise<PeoplePage>,
+  people: Map<string, Found>,
+): Promise<void> {
+  let page: PeoplePage = { users: [], next: '0', more: true };
+  while (page.more) {
+    page = await get(`/access-list?since=${page.next}`);
+    for (const person of page.users) people.set(person.user.id, person);
   }
 }
 

@@ -4,6 +4,7 @@ import type { Api } from '../api.js';
 export type Endpoint = {
   id: string;
   sync: boolean;
+  paused?: boolean;
   directory: string | null;
   /** The endpoint gets only events of these types. That excludes `sync`. */
   types?: string[] | null;

@@ -24,6 +24,8 @@ export async function hasRunRecently<C>(engine: Engine<C>): Promise<boolean> {
 
 /** A time far in the future counts as old, because a wrong clock has written it. */
 async function ageMs<C>(engine: Engine<C>): Promise<number> {
-  const run = await engine.read(NO_CUSTOMER, (store) => new Items<C, Run>(store, 'run').get('last'));
+  const run = await engine.read(NO_CUSTOMER, (store) =>
+    new Items<C, Run>(store, 'run').get('last'),
+  );
   return run ? Math.abs(Date.now() - run.time_ms) : Infinity;
 }

@@ -12,10 +12,12 @@ import { isCopyOf } from '../provisioning/copy.js';
 import { NEWEST_LEAVERS, closeLeavers, leaversAfter } from '../provisioning/leavers.js';
 import { keyOf } from '../rules/binding.js';
 import type { Found, UserEvent } from '../rules/messages.js';
+import { readGaps } from '../storage/gaps.js';
 import { customerNames } from '../storage/store.js';
 import { Comparison } from './compare.js';
 import { findPerson, hasLeft } from './directory.js';
 import { hasRunRecently, noteRun } from './last-run.js';
+import { mendGaps } from './missed.js';
 import { serveInTurn } from './turn.js';
 
 const COMPARED_MEMBERS_PER_CALL = 5000;
@@ -83,21 +85,32 @@ export class Timer<C> {
     const { engine } = this;
     const { connected, live, sequence } = await engine.read(name, (store) => store.customer());
     if (!connected) return;
-    const hasDueWebhooks = ((await sequenceOf(engine.api.hasty(), name)) ?? 0) > sequence;
-    if (live && !hasDueWebhooks) return;
+    const newest = await sequenceOf(engine.api.hasty(), name);
+    if (newest === undefined) return; // The directory is missing.
+    const lacksEvents =
+      newest > sequence || (newest === sequence && (await this.#mayHaveGaps(name)));
+    if (live && !lacksEvents) return;
     // A member may have got `keep` or another email since the customer's last turn.
     if (!this.#unlisted.has(name)) await this.#compare(name);
     const unlisted = live ? [] : (this.#unlisted.get(name) ?? []);
-    if (!hasDueWebhooks && unlisted.length === 0) return;
+    if (!lacksEvents && unlisted.length === 0) return;
     const directory = await findDirectory(engine.api, name);
     if (!directory) return;
     if (!(await engine.read(name, (store) => isCopyOf(store, directory.created)))) return;
 
-    if (hasDueWebhooks) await this.#closeLeaversAfter(name, sequence);
+    if (newest > sequence) await this.#closeLeaversAfter(name, sequence);
+    // A restored directory may lack joiners, who would look like leavers.
+    const isRestored = directory.warnings?.some(({ kind }) => kind === 'restored');
+    if (lacksEvents && !isRestored) await mendGaps(engine, name, newest);
     if (directory.live) return;
     // This puts the new members of a rehearsal on the set-up page.
     const enrolment = new Enrolment(engine, name, false);
     for (const id of unlisted) await enrolment.enrol(id);
+  }
+
+  async #mayHaveGaps(name: string): Promise<boolean> {
+    const { noted, mended } = await this.engine.read(name, readGaps);
+    return noted.length > 0 || mended === null;
   }
 
   async #closeLeaversAfter(name: string, applied: number): Promise<void> {

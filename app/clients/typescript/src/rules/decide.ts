@@ -70,7 +70,7 @@ function take(draft: Draft, step: Step): Verdict {
       note(draft, step);
       return DONE;
     case 'leave':
-      leave(draft, step.person);
+      leave(draft, step.person, step.missed);
       return DONE;
     case 'message':
       receive(draft, step);

@@ -163,10 +163,15 @@ export function follow(draft: Draft, person: Found, evidence: Evidence): void {
   noteSecondLogins(draft, user);
 }
 
-/** Closes a leaver ahead of the webhook. With the event's number, later events still apply. */
-export function leave(draft: Draft, person: Found): void {
+/**
+ * Closes a leaver ahead of the webhook. With the event's number, later events still apply.
+ *
+ * @param wasMissed The customer's sequence number may have passed the event without applying it.
+ */
+export function leave(draft: Draft, person: Found, wasMissed = false): void {
   const account = draft.boundTo(person.user);
-  if (!account?.open || person.sequence <= Math.max(account.stamp, draft.customer.sequence)) return;
+  if (!account?.open || person.sequence <= account.stamp) return;
+  if (!wasMissed && person.sequence <= draft.customer.sequence) return;
   if (spareIfKept(account, person)) return;
   const user = withPresentKey(draft.customer, person.user, person.sequence);
   update(draft, account, { ...person, user }, 'state');

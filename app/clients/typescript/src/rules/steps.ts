@@ -66,7 +66,8 @@ export type Step = { answers?: Answers } & Features &
     /** `withholds` is false if the application has not decided this, but no longer has the login. */
     | { do: 'remove'; account: string; withholds?: boolean }
     | ({ do: 'restore' | 'match' | 'spare' | 'note' } & Listed)
-    | { do: 'provide' | 'decline' | 'leave'; person: Found }
+    | { do: 'provide' | 'decline'; person: Found }
+    | { do: 'leave'; person: Found; missed?: boolean }
     | ({ do: 'message' } & Message)
     | ({ do: 'connect' } & Connect)
     | { do: 'offer'; account: string; by: Parameter; value: string }

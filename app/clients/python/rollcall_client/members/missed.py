@@ -1,0 +1,150 @@
+"""Makes up for events that the tables lack, and that no webhook will bring.
+
+Rollcall repeats no webhook that was acknowledged. So if the application's database is restored,
+or loses commits in a failover, those events leave a gap. The timer then closes the leavers itself,
+because an endpoint may be down or have no `sync`. It requests a sync for all other changes.
+"""
+from bisect import bisect_left, bisect_right
+from dataclasses import replace
+from functools import partial
+
+from ..api import path_of
+from ..connect import sequence_of
+from ..engine import Engine
+from ..rules import Account
+from ..rules.messages import Found, Json, User
+from ..rules.steps import Leave
+from ..storage.gaps import Gap, note_mended, read_gaps
+from ..writer import Writer
+from .directory import find_person, has_left, list_people
+from .endpoints import endpoints_of, request_sync
+
+_LEAVING = ["user.deactivated", "user.deleted"]
+
+
+def mend_gaps(engine: Engine, newest: int) -> None:
+    """`newest` is the directory's sequence number."""
+    # Rollcall is asked first, so that the tables have each webhook that it counts as delivered.
+    is_delivered = _is_all_delivered(engine)
+    with engine.store.sql.committing():
+        sequence = engine.store.customer().sequence
+        noted, mended = read_gaps(engine.store)
+    # A restore of Rollcall with a wrong clock lowers the sequence number.
+    through = mended if mended is not None and mended <= newest else 0
+    gaps = [gap for gap in noted if gap.last > through]
+    # In a quiet directory, no later webhook shows that the newest events are missing.
+    first = max(sequence, through) + 1
+    if first <= newest and (is_delivered or _has_expired(engine, first)):
+        gaps.append(Gap(first, newest))
+
+    is_loss = bool(gaps) and not _are_explained(engine, gaps, sequence)
+    may_have_leavers = is_loss or mended is None or _contain_leavers(engine, gaps)
+    had_leavers = may_have_leavers and _close_unlisted(engine, newest)
+    # An older release has noted no gaps, so there only a missed leaver shows a loss.
+    if is_loss or (mended is None and had_leavers):
+        request_sync(engine)
+    if is_loss or noted or mended is None:
+        reached = newest if is_loss else min(sequence, newest)
+        with engine.store.sql.committing():
+            engine.write_batch(lambda writer: note_mended(writer.store, reached))
+
+
+def _is_all_delivered(engine: Engine) -> bool:
+    """Returns True if no event waits for any endpoint, and one of them could send a sync."""
+    delivery = engine.api.try_request("GET", f"{path_of(engine.customer)}/delivery")
+    if not delivery or delivery["oldest_waiting"]:
+        return False
+    return any(one["sync"] and not one["paused"] for one in endpoints_of(engine))
+
+
+def _has_expired(engine: Engine, sequence: int) -> bool:
+    oldest = engine.api.try_request("GET", f"{path_of(engine.customer)}/events?limit=1")
+    return oldest is not None and all(event["sequence"] > sequence for event in oldest["events"])
+
+
+def _are_explained(engine: Engine, gaps: list[Gap], applied: int) -> bool:
+    """Returns True if an endpoint's selection of types would leave just these gaps."""
+    received = {gap.last + 1 for gap in gaps if gap.last < applied}
+    for types in map(_selection_of, endpoints_of(engine)):
+        # An endpoint that gets no joiners belongs to another application.
+        if "user.created" not in types:
+            continue
+        sent = _find_events(engine, types, _start_of(gaps))
+        if received <= sent and not _is_any_in(gaps, sent):
+            return not _has_expired(engine, _start_of(gaps))
+    return False
+
+
+def _selection_of(endpoint: Json) -> list[str]:
+    """Leaves out warnings, because one that follows a gap does not advance the sequence number."""
+    return [one for one in endpoint.get("types") or [] if not one.startswith("directory.warning")]
+
+
+def _contain_leavers(engine: Engine, gaps: list[Gap]) -> bool:
+    return bool(gaps) and _is_any_in(gaps, _find_events(engine, _LEAVING, _start_of(gaps)))
+
+
+def _find_events(engine: Engine, types: list[str], start: int) -> set[int]:
+    """Returns the sequence numbers, from `start` on, of the events with these types."""
+    path = f"{path_of(engine.customer)}/events?type={','.join(types)}&order=desc&limit=100"
+    found: set[int] = set()
+    page = engine.api.request("GET", path)
+    while True:
+        for event in page["events"]:
+            if event["sequence"] < start:
+                return found
+            found.add(event["sequence"])
+        if not page["more"]:
+            return found
+        page = engine.api.request("GET", f"{path}&since={page['next']}")
+
+
+def _start_of(gaps: list[Gap]) -> int:
+    return min(gap.first for gap in gaps)
+
+
+def _is_any_in(gaps: list[Gap], sequences: set[int]) -> bool:
+    ordered = sorted(sequences)
+    return any(bisect_left(ordered, gap.first) < bisect_right(ordered, gap.last) for gap in gaps)
+
+
+def _close_unlisted(engine: Engine, newest: int) -> bool:
+    """Closes the accounts of people whom the directory does not list. True if it found any."""
+    people: dict[str, Found] = {}
+    list_people(lambda path: engine.api.request("GET", path_of(engine.customer) + path), people)
+    with engine.store.sql.committing():
+        engine.write_batch(partial(_deactivate_copies, people=people, listed_at=newest))
+    with engine.store.sql.committing():
+        accounts = engine.store.all_accounts()
+    has_found = False
+    for account in accounts:
+        if not account.open or not account.user_id or account.user_id in people:
+            continue
+        if person := _confirm_leaver(engine, account, account.user_id):
+            with engine.store.sql.committing():
+                engine.write_batch(partial(Writer.take, step=Leave(person, missed=True)))
+            has_found = True
+    return has_found
+
+
+def _deactivate_copies(writer: Writer, people: dict[str, Found], listed_at: int) -> None:
+    """Marks unlisted users as inactive, because a leaver who has no account could still get one."""
+    if not writer.copy:
+        return
+    for copied in writer.copy.users.all():
+        user = copied.person.user
+        if user.active and copied.person.sequence <= listed_at and user.id not in people:
+            person = replace(copied.person, user=replace(user, active=False))
+            writer.copy.users.put(user.id, replace(copied, person=person))
+
+
+def _confirm_leaver(engine: Engine, account: Account, user_id: str) -> Found | None:
+    """Asks again, because the person may have joined or returned since the listing."""
+    sequence = sequence_of(engine)
+    answer = find_person(engine, user_id, account.user_key)
+    if not has_left(answer):
+        return None
+    if isinstance(answer, Found):
+        return Found(replace(answer.user, id=user_id), sequence)
+    user = User(user_id, external_id=account.user_key, name=account.name, email=account.email)
+    return Found(user, sequence)

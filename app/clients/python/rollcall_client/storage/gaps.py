@@ -1,0 +1,54 @@
+"""The events that a customer's webhooks have skipped. members/missed.py says what follows."""
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from ..rules.messages import Json
+from .items import Items
+from .store import Store
+
+#: One item has this id, and begins at 0. The timer has made up for the gaps that it covers.
+_MENDED = "mended"
+
+
+@dataclass(frozen=True)
+class Gap:
+    """The sequence numbers of consecutive events that were not applied."""
+
+    first: int
+    last: int
+
+    def to_json(self) -> Json:
+        return {"first": self.first, "last": self.last}
+
+
+class Gaps(NamedTuple):
+    noted: list[Gap]
+    #: The gaps up to this sequence number are mended. It is None if an older release connected.
+    mended: int | None
+
+
+def read_gaps(store: Store) -> Gaps:
+    stored = _items(store).all()
+    mended = next((gap.last for gap in stored if gap.first == 0), None)
+    return Gaps([gap for gap in stored if gap.first > 0], mended)
+
+
+def note_gaps(store: Store, gaps: list[Gap]) -> None:
+    items = _items(store)
+    for gap in gaps:
+        items.put(str(gap.first), gap)
+    items.flush()
+
+
+def note_mended(store: Store, sequence: int) -> None:
+    """Deletes the gaps up to this sequence number. The caller holds the customer's lock."""
+    items = _items(store)
+    # A gap lies ahead of the customer only if `connect` has accepted a lower sequence number.
+    applied = store.customer().sequence
+    items.delete_where(lambda gap: not sequence < gap.last <= applied)
+    items.put(_MENDED, Gap(0, sequence))
+    items.flush()
+
+
+def _items(store: Store) -> Items[Gap]:
+    return Items(store, "gap", lambda data: Gap(data["first"], data["last"]))

@@ -1,0 +1,159 @@
+// Makes up for events that the tables lack, and that no webhook will bring.
+//
+// Rollcall repeats no webhook that was acknowledged. So if the application's database is restored,
+// or loses commits in a failover, those events leave a gap. The timer then closes the leavers itself,
+// because an endpoint may be down or have no `sync`. It requests a sync for all other changes.
+import { pathOf, type Api } from '../api.js';
+import { sequenceOf } from '../connect.js';
+import type { Engine } from '../engine.js';
+import type { Copy } from '../provisioning/copy.js';
+import type { Account } from '../records.js';
+import type { Found } from '../rules/messages.js';
+import { noteMended, readGaps, type Gap } from '../storage/gaps.js';
+import { findPerson, hasLeft, listPeople } from './directory.js';
+import { endpointsOf, requestSync, type Endpoint } from './endpoints.js';
+
+const LEAVING = ['user.deactivated', 'user.deleted'];
+
+type EventPage = { events: { sequence: number }[]; next: string; more: boolean };
+
+/** @param newest The directory's sequence number. */
+export async function mendGaps<C>(engine: Engine<C>, name: string, newest: number): Promise<void> {
+  const { api } = engine;
+  // Rollcall is asked first, so that the tables have each webhook that it counts as delivered.
+  const isDelivered = await isAllDelivered(api, name);
+  const { sequence } = await engine.read(name, (store) => store.customer());
+  const { noted, mended } = await engine.read(name, readGaps);
+  // A restore of Rollcall with a wrong clock lowers the sequence number.
+  const through = mended !== null && mended <= newest ? mended : 0;
+  const gaps = noted.filter(({ last }) => last > through);
+  // In a quiet directory, no later webhook shows that the newest events are missing.
+  const first = Math.max(sequence, through) + 1;
+  if (first <= newest && (isDelivered || (await hasExpired(api, name, first)))) {
+    gaps.push({ first, last: newest });
+  }
+
+  const isLoss = gaps.length > 0 && !(await areExplained(api, name, gaps, sequence));
+  const mayHaveLeavers = isLoss || mended === null || (await containLeavers(api, name, gaps));
+  const hadLeavers = mayHaveLeavers && (await closeUnlisted(engine, name, newest));
+  // An older release has noted no gaps, so there only a missed leaver shows a loss.
+  if (isLoss || (mended === null && hadLeavers)) await requestSync(api, name);
+  if (!isLoss && noted.length === 0 && mended !== null) return;
+  const reached = isLoss ? newest : Math.min(sequence, newest);
+  await engine.write(name, ({ store }) => noteMended(store, reached), 'catch_up');
+}
+
+/** Returns true if no event waits for any endpoint, and one of them could send a sync. */
+async function isAllDelivered(api: Api, name: string): Promise<boolean> {
+  const path = `${pathOf(name)}/delivery`;
+  const delivery = await api.tryRequest<{ oldest_waiting: string | null }>('GET', path);
+  if (!delivery || delivery.oldest_waiting) return false;
+  return (await endpointsOf(api, name)).some(({ sync, paused }) => sync && !paused);
+}
+
+async function hasExpired(api: Api, name: string, sequence: number): Promise<boolean> {
+  const oldest = await api.tryRequest<EventPage>('GET', `${pathOf(name)}/events?limit=1`);
+  return oldest !== null && oldest.events.every((event) => event.sequence > sequence);
+}
+
+/** Returns true if an endpoint's selection of types would leave just these gaps. */
+async function areExplained(
+  api: Api,
+  name: string,
+  gaps: Gap[],
+  applied: number,
+): Promise<boolean> {
+  const received = gaps.map(({ last }) => last + 1).filter((sequence) => sequence <= applied);
+  for (const types of (await endpointsOf(api, name)).map(selectionOf)) {
+    // An endpoint that gets no joiners belongs to another application.
+    if (!types.includes('user.created')) continue;
+    const sent = await findEvents(api, name, types, startOf(gaps));
+    if (isAnyIn(gaps, sent) || !received.every((sequence) => sent.has(sequence))) continue;
+    return !(await hasExpired(api, name, startOf(gaps)));
+  }
+  return false;
+}
+
+/** Leaves out warnings, because one that follows a gap does not advance the sequence number. */
+function selectionOf({ types }: Endpoint): string[] {
+  return (types ?? []).filter((type) => !type.startsWith('directory.warning'));
+}
+
+async function containLeavers(api: Api, name: string, gaps: Gap[]): Promise<boolean> {
+  return gaps.length > 0 && isAnyIn(gaps, await findEvents(api, name, LEAVING, startOf(gaps)));
+}
+
+/** Returns the sequence numbers, from `start` on, of the events with these types. */
+async function findEvents(
+  api: Api,
+  name: string,
+  types: string[],
+  start: number,
+): Promise<Set<number>> {
+  const path = `${pathOf(name)}/events?type=${types.join()}&order=desc&limit=100`;
+  const found = new Set<number>();
+  let page = await api.request<EventPage>('GET', path);
+  for (;;) {
+    for (const { sequence } of page.events) {
+      if (sequence < start) return found;
+      found.add(sequence);
+    }
+    if (!page.more) return found;
+    page = await api.request('GET', `${path}&since=${page.next}`);
+  }
+}
+
+function startOf(gaps: Gap[]): number {
+  return gaps.reduce((least, { first }) => Math.min(least, first), Infinity);
+}
+
+function isAnyIn(gaps: Gap[], sequences: Set<number>): boolean {
+  return [...sequences].some((one) => gaps.some(({ first, last }) => first <= one && one <= last));
+}
+
+/** Closes the accounts of people whom the directory does not list. Returns true if it found any. */
+async function closeUnlisted<C>(engine: Engine<C>, name: string, newest: number): Promise<boolean> {
+  const people = new Map<string, Found>();
+  await listPeople((path) => engine.api.request('GET', pathOf(name) + path), people);
+  await engine.write(
+    name,
+    async ({ copy }) => copy && deactivateCopies(copy, people, newest),
+    'catch_up',
+  );
+  let hasFound = false;
+  for (const account of await engine.read(name, (store) => store.allAccounts())) {
+    if (!account.open || !account.user_id || people.has(account.user_id)) continue;
+    const person = await confirmLeaver(engine.api, account, account.user_id);
+    if (!person) continue;
+    await engine.write(
+      name,
+      (writer) => writer.take({ do: 'leave', person, missed: true }),
+      'catch_up',
+    );
+    hasFound = true;
+  }
+  return hasFound;
+}
+
+/** Marks unlisted users as inactive, because a leaver who has no account could still get one. */
+async function deactivateCopies<C>(
+  copy: Copy<C>,
+  people: Map<string, Found>,
+  listedAt: number,
+): Promise<void> {
+  for (const copied of await copy.users.all()) {
+    const { user, sequence } = copied;
+    if (!user.active || sequence > listedAt || people.has(user.id)) continue;
+    copy.users.put(user.id, { ...copied, user: { ...user, active: false } });
+  }
+}
+
+/** Asks again, because the person may have joined or returned since the listing. */
+async function confirmLeaver(api: Api, account: Account, id: string): Promise<Found | null> {
+  const { customer, user_key: externalId, name, email } = account;
+  const sequence = await sequenceOf(api, customer);
+  const answer = await findPerson(api, customer, id, externalId);
+  if (!sequence || !hasLeft(answer)) return null;
+  const user = answer.user ?? { externalId, name, email };
+  return { user: { ...user, id, active: false }, sequence };
+}

@@ -1,0 +1,195 @@
+#!/usr/bin/python3 -B
+# test: database/members_gaps_in_python needs=clients python
+# test: database/members_gaps_in_typescript needs=clients typescript
+"""The application's database loses webhooks that it has acknowledged. Nobody requests a sync."""
+from contextlib import contextmanager
+from threading import Event
+
+from company import SUPPORT, Gateway, run, sql
+from rig import cleanup
+from rig_sender import Endpoint
+from scim import events, request, same, wait_until
+from web import CLOSE, PATIENCE_S
+
+TABLES = ["logins", "members", "rollcall_customers", "rollcall_accounts", "rollcall_items",
+          "rollcall_memberships"]
+USER_TYPES = ["user.created", "user.updated", "user.deactivated", "user.reactivated"]
+
+
+@contextmanager
+def _undone():
+    """Afterwards, the application's tables are restored to their present state."""
+    sql("".join(f"CREATE TABLE saved_{one} AS TABLE {one};" for one in TABLES))
+    yield
+    sql("".join(f"DELETE FROM {one}; INSERT INTO {one} TABLE saved_{one}; DROP TABLE saved_{one};"
+                for one in TABLES))
+
+
+def _settle(endpoint):
+    def is_idle():
+        assert not endpoint.errors, endpoint.errors
+        shown = request("GET", endpoint.path, headers=CLOSE).json
+        return shown["waiting"] == 0 and shown["syncing"] == 0
+    wait_until(is_idle)
+
+
+def _add_bystander(company, **settings):
+    """Adds another application's endpoint. It is paused, so nothing is sent to its address."""
+    body = {"url": "http://127.0.0.1:9/", "directory": company.name, "paused": True} | settings
+    path = f"/webhooks/{request('POST', '/webhooks', body).json['id']}"
+    cleanup.callback(request, "DELETE", path, headers=CLOSE)
+
+
+def _requests(timer, part):
+    """Runs the timer twice, and counts its requests that have this part."""
+    timer.paths.clear()
+    for _ in range(2):
+        timer.app.call("catch_up")
+    same(timer.app.call("failures"), [])
+    return sum(part in path for path in timer.paths)
+
+
+def a_lost_leaver_joiner_and_going_live_are_made_up_for(app, company):
+    company.invite("ann")
+    company.connect()
+    endpoint = Endpoint(company, members=True, token=SUPPORT)
+    timer = Gateway()
+    ann = company.assign("ann")
+    _settle(endpoint)
+    for later, members in ([], ["bob0"]), (["cy"], ["bob1", "cy"]):
+        with _undone():
+            company.go_live()
+            company.deactivate(ann)
+            ann = company.assign(members[0])
+            _settle(endpoint)
+        for person in later:
+            company.assign(person)
+        _settle(endpoint)
+        same(_requests(timer, "/sync"), 1)
+        _settle(endpoint)
+        same([_requests(timer, "/sync"), list(company.members())], [0, members])
+        company.assert_clean()
+
+
+def without_a_sync_lost_leavers_go_and_can_return(app, company):
+    _, *leavers, again = company.begin("ann", "deactivated", "deleted", "erased", "again")
+    login = company.login("deleted")
+    with _undone():
+        for leave, user in zip([company.deactivate, company.delete, company.erase], leavers):
+            leave(user)
+        company.delete(again)
+        company.assign("again")
+        company.deliver()
+    company.assign("bob")
+    same(len(company.deliver()), 6)
+    same(company.catch_up(), ["again", "ann", "bob"])
+    company.assign("deleted")
+    company.deliver()
+    same(company.login("deleted"), login)
+
+
+def _lose_departure(company, user):
+    with _undone():
+        company.deactivate(user)
+        company.deliver()
+    company.assign("bob")
+    company.deliver()
+
+
+def a_lost_leaver_who_was_declined_gets_no_account_later(app, company):
+    sql("INSERT INTO logins (email, verified) VALUES ('ann@x.example', false)")
+    _lose_departure(company, *company.begin("ann"))
+    company.run_timer()
+    sql("UPDATE logins SET verified = true")
+    same(company.run_timer(), ["bob"])
+
+
+def a_leaver_whom_an_older_release_has_missed_goes(app, company):
+    """Such a release stores nothing about gaps. If it has missed nobody, no sync follows."""
+    _lose_departure(company, *company.begin("ann"))
+    _add_bystander(company, sync=True)
+    timer = Gateway()
+    for syncs in 1, 0:
+        sql("DELETE FROM rollcall_items WHERE kind = 'gap'")
+        same([_requests(timer, "/sync"), list(company.members())], [syncs, ["bob"]])
+    same(_requests(timer, "/access-list"), 0)
+
+
+def a_leaver_whose_event_has_expired_goes(app, company):
+    ann, bob = company.begin("ann", "bob")
+    company.deactivate(ann)
+    same(request("PATCH", company.root, {"quota_bytes": 100_000}).status, 200)
+    for number in range(60):
+        company.patch(bob, ("replace", "title", f"{number:030000}"))
+    wait_until(lambda: not events(company.root, type="user.deactivated")[0])
+    same(company.run_timer(), ["bob"])
+
+
+def a_failed_request_is_repeated_by_the_next_timer(app, company):
+    _lose_departure(company, *company.begin("ann"))
+    _add_bystander(company, sync=True)
+    for part, members in ("/access-list", ["ann", "bob"]), ("/sync", ["bob"]):
+        broken = Gateway(lambda path: 502 if part in path else None).app
+        broken.call("catch_up")
+        same([len(broken.call("failures")), list(company.members())], [1, members])
+    same(_requests(Gateway(), "/sync"), 1)
+
+
+def people_who_join_or_return_after_the_listing_stay(app, company):
+    def interfere(path):
+        if "/access-list" in path:
+            company.reactivate(ann)
+            company.assign("cy")
+            company.deliver()
+
+    [ann] = company.begin("ann")
+    _lose_departure(company, ann)
+    _requests(Gateway(after=interfere), "")
+    same(list(company.members()), ["ann", "bob", "cy"])
+
+
+def a_selection_of_types_causes_no_sync_and_hides_no_leaver(app, company):
+    ann, bob = company.begin("ann", "bob")
+    endpoint = Endpoint(company, members=True, token=SUPPORT)
+    same(request("PATCH", endpoint.path, {"sync": False, "types": USER_TYPES}).status, 200)
+    _add_bystander(company, sync=True)
+    timer = Gateway()
+    company.group(ann)
+    company.assign("cy")
+    company.group(ann, name="cooks")
+    _settle(endpoint)
+    same(_requests(timer, "/sync"), 0)
+    assert not any("/access-list" in path for path in timer.paths), timer.paths
+
+    company.delete(bob)
+    company.assign("di")
+    _settle(endpoint)
+    same([_requests(timer, "/sync"), list(company.members())], [0, ["ann", "cy", "di"]])
+
+
+def another_applications_selection_explains_no_loss(app, company):
+    [ann] = company.begin("ann")
+    for settings in {"sync": True}, {"types": ["user.created"]}, {"types": ["user.updated"]}:
+        _add_bystander(company, **settings)
+    with _undone():
+        company.map_bakers(ann)
+        company.deliver()
+    company.rename(ann, "anna")
+    company.deliver()
+    same(_requests(Gateway(), "/sync"), 1)
+
+
+def late_webhooks_cause_no_sync(app, company):
+    [ann] = company.begin("ann")
+    endpoint = Endpoint(company, members=True, token=SUPPORT)
+    timer = Gateway()
+    is_released = Event()
+    endpoint.before = lambda messages: is_released.wait(PATIENCE_S)
+    company.deactivate(ann)
+    same([_requests(timer, "/sync"), company.members()], [0, {}])
+    is_released.set()
+    _settle(endpoint)
+    same(_requests(timer, "/sync"), 0)
+
+
+run(globals())
