@@ -100,6 +100,12 @@ export async function pausedEndpoint() {
   await isAccessible(staff, 'knowledge-more-actions');
 
   await send('PATCH', '/webhooks/1', {paused: true});
+  await page.reload();
+  await has(page, 'changes are held up');
+  await has(page, 'may not be in the application');
+  await lacks(page, 'You are done');
+
+  await send('POST', '/webhooks', {url: `http://127.0.0.1:${receiver.address().port}/second`});
   assert.deepEqual(await get(`${ACME}/delivery`), {oldest_waiting: null, failing: false});
   await has(page, 'You are done');
   await lacks(page, 'may not be in the application');

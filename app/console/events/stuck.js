@@ -72,7 +72,7 @@ export const heldUp = webhooks => new Set(webhooks.flatMap(({failing, paused, wa
   paused && waiting > 0 && directory ? [directory] : failing.map(failure => failure.directory)));
 
 /**
- * Customers are not told of a paused endpoint, so staff must see it. Returns a note on the paused endpoints that serve
+ * Only staff can resume a paused endpoint, so they must see it. Returns a note on the paused endpoints that serve
  * all directories, and keeps it up to date. The others mark their directory's row once an event waits.
  * @param {AbortSignal} signal
  */
@@ -82,7 +82,7 @@ export function pausedNotes(signal) {
     const webhooks = await askWebhooks('default');   // Without a name, the server would count every directory's backlog.
     const ids = webhooks.filter(({paused, directory}) => paused && !directory).map(({id}) => id);
     update(element, ids, () => ids.map(id => make('p', {class: 'marked'}, link('#/webhooks', `Endpoint ${id}`),
-      ' is paused, so it gets no events of any directory, not even of leavers. Customers’ set-up pages do not show this.')));
+      ' is paused, so it gets no events of any directory, not even of leavers. Customers’ set-up pages show the delay, unless another endpoint serves them.')));
   }, 5000);
   return element;
 }

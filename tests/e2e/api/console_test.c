@@ -221,7 +221,7 @@ Test(console, promises_no_access_and_warns_that_roles_are_replaced, .timeout = 3
     tell_of(1, "replacedRoles");
 }
 
-Test(console, shows_a_paused_endpoint_to_staff_and_not_to_customers, .timeout = 300)
+Test(console, hides_a_paused_endpoint_from_customers_only_if_another_runs, .timeout = 300)
 {
     tell_of(1, "pausedEndpoint");
 }

@@ -23,11 +23,16 @@ struct webhooks_request {
     uint64_t waiting, oldest_ms, failing, syncing;
 };
 
-/* The state of one /delivery request: the sum of the delivery queues that have been read so far. */
-struct webhooks_delivery {
-    bool is_paused; /* The endpoint whose queues are being read is paused. */
+struct webhooks_delay {
     bool is_waiting, is_failing;
     uint64_t oldest_ms;
+};
+
+/* The state of one /delivery request: the sums of the delivery queues that were read so far. */
+struct webhooks_delivery {
+    bool is_relevant, is_running; /* These describe the endpoint whose queues are being read. */
+    bool is_served;               /* A running endpoint gets the directory's changes. */
+    struct webhooks_delay of_running, of_all;
 };
 
 void webhooks_get_delivery(struct exchange *x);
