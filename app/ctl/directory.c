@@ -396,7 +396,10 @@ enum ctl_exit ctl_directory_release_keys(const struct ctl_arguments *arguments)
 enum ctl_exit ctl_directory_remove(const struct ctl_arguments *arguments)
 {
     if (!confirm(arguments,
-                 "This deletes all its users, groups and tokens. Only a backup brings them back."))
+                 "This deletes all its users, groups and tokens. Only a backup brings them back.\n"
+                 "If the customer is connected, Rollcall's library removes all provisioned\n"
+                 "members from your application, even owners.\n"
+                 "To keep them, call `disconnect` there first."))
         return fail(arguments, "the names differ, so nothing was removed");
     return execute(arguments, ADMIN_DELETE, named(arguments), NULL);
 }

@@ -111,6 +111,7 @@ export async function connect() {
   await showMoreActions(page);
   await act(page, 'Delete', {}, 'Delete the directory');
   await has(dialog(page), 'Only a backup brings them back.');
+  await has(dialog(page), /removes all provisioned members.*call disconnect/);
   await has(dialog(page), 'The name does not match.');
   await field(page, 'Type its name to confirm').fill('acme');
   await page.keyboard.press('Enter');

@@ -85,6 +85,8 @@ function remove(directory) {
   writeDialog({
     title: [`Delete the directory ${directory}?`], action: 'Delete the directory', danger: true,
     content: [make('p', null, 'All its users, groups and tokens are deleted. Only a backup brings them back.'),
+      make('p', {class: 'marked'}, 'If the customer is connected, Rollcall’s library removes all provisioned members from your application, even owners. ',
+        'To keep them, call ', make('code', null, 'disconnect'), ' there first.'),
       labelled('Type its name to confirm', name)],
     call: () => name.value.trim() === directory ? {path: `/directories/${directory}?confirm=${directory}`, method: 'DELETE'}
       : 'The name does not match.',

@@ -142,6 +142,8 @@ Test(directories, are_isolated_and_a_revocation_holds_at_every_node, .timeout = 
         expect_get(&new, ACME "/users/2", 200, "Bob");
     }
 
+    expect(&admin, "DELETE", ACME, "", 400, "even owners, unless it calls `disconnect` first");
+
     /* A successor has neither the users nor the tokens, and gives no id again. */
     expect(&admin, "DELETE", ACME "?confirm=acme", "", 204, "");
     expect_get(&admin, ACME "/users", 404, "no such directory");

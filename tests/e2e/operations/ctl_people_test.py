@@ -62,6 +62,8 @@ def a_terminal_is_asked_first(d):
             os.write(keyboard, typed.encode() + b"\n")
             _ctl(f"directory {verb} {name_of(d)}", code, terminal)
             same(unclaimed(d), left)
+    os.write(keyboard, b"no\n")
+    assert "call `disconnect`" in _ctl(f"directory remove {name_of(d)}", 1, terminal)
 
 
 def a_provider_claims_what_was_imported(d):
