@@ -89,8 +89,8 @@ one.peak_mib|  rollcallctl, peak MiB
 check.ms|check of all, ms
 check.peak_mib|  peak MiB
 END
-    row ratio "time of a start after a stop / $RELEASED_VERSION" growth.{tree,released}.ready_ms '<=' 0.67
-    row ratio "time of a start after kill -9 / $RELEASED_VERSION" killed.{tree,released}.ready_ms '<=' 0.67
+    row ratio "time of a start after a stop / $RELEASED_VERSION" growth.{tree,released}.ready_ms '<=' 1.1
+    row ratio "time of a start after kill -9 / $RELEASED_VERSION" killed.{tree,released}.ready_ms '<=' 1.1
     row ratio "node's CPU of a cold start / $RELEASED_VERSION" growth.{tree,released}.node_ms '<=' 1.1
     row ratio "CPU of a cold start with Redis / $RELEASED_VERSION" growth.{tree,released}.cpu_ms '<=' 1.1
     row ratio "node's resident memory / $RELEASED_VERSION" growth.{tree,released}.node_mib '<=' 1.1

@@ -17,6 +17,10 @@
 #   needs=0.9.0 RELEASE=0.9.0 django mixed
 # test: clients/processes_of_express_share_the_tables_with_0_9_0 needs=clients
 #   needs=0.9.0 RELEASE=0.9.0 express mixed
+# test: clients/processes_of_django_share_the_tables_with_0_10_0 needs=clients
+#   needs=0.10.0 RELEASE=0.10.0 django mixed
+# test: clients/processes_of_express_share_the_tables_with_0_10_0 needs=clients
+#   needs=0.10.0 RELEASE=0.10.0 express mixed
 """Installs a package of `make clients` outside the checkout, and runs its guide's code on
 PostgreSQL. The cases follow one customer, so their order matters.
 

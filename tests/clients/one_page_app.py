@@ -29,6 +29,7 @@ LANGUAGE, *SERVE = {
     "express": ["typescript", "node", "server.js"],
 }[KIND]
 TREE = RELEASE_TREE if "RELEASE" in os.environ else ROOT
+WAKES_ENDPOINT = os.environ.get("RELEASE") == "0.9.0"
 PAGE = Path(TREE, f"docs/guides/{KIND}.md").read_text()
 BLOCKS = re.findall(r"```\w+\n\S+ (\S+)\n(.*?)```", PAGE, re.S)
 COMMANDS = re.findall(r"(?:^    .*\n)+", re.sub(r"```.*?```", "", PAGE, flags=re.S), re.M)
@@ -97,12 +98,12 @@ def _deploy_django(creates_tables: bool) -> None:
 class _NotYetRunning(BaseHTTPRequestHandler):
     """Refuses the first webhook, which comes while the reader still writes the application.
 
-    Its backoff outlasts the test, and must not delay a new customer. A released guide has a step
+    Its backoff outlasts the test, and must not delay a new customer. The guide of 0.9.0 has a step
     that wakes the endpoint, which is therefore paused."""
 
     def do_POST(self) -> None:
         self.rfile.read(int(self.headers["Content-Length"]))
-        answer = b"404 Not Found\r\nRetry-After: 3600" if TREE == ROOT else b"410 Gone"
+        answer = b"410 Gone" if WAKES_ENDPOINT else b"404 Not Found\r\nRetry-After: 3600"
         self.wfile.write(b"HTTP/1.0 %s\r\n\r\n" % answer)
 
 

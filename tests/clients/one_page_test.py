@@ -5,6 +5,10 @@
 #   needs=0.9.0 RELEASE=0.9.0 express
 # test: clients/the_django_guide_of_0_9_0_runs_unchanged needs=clients
 #   needs=0.9.0 RELEASE=0.9.0 django
+# test: clients/the_express_guide_of_0_10_0_runs_unchanged needs=clients
+#   needs=0.10.0 RELEASE=0.10.0 express
+# test: clients/the_django_guide_of_0_10_0_runs_unchanged needs=clients
+#   needs=0.10.0 RELEASE=0.10.0 django
 """Runs the code and the commands of a guide for `Members`, on PostgreSQL.
 The cases follow one customer, so their order matters."""
 import os
@@ -27,7 +31,7 @@ def the_commands_take_a_customer_live() -> None:
     link = request("POST", "/orgs/maple/provisioning", "provider=okta")
     assert "/setup/#" in link
     same(ask(200, "GET", "/directories/maple")["display_name"], "Maple Ltd")
-    if "RELEASE" in os.environ:
+    if os.environ.get("RELEASE") == "0.9.0":
         wait_until(lambda: ask(200, "GET", "/webhooks")[0]["paused"])
     else:
         secret = link.partition("#")[2]

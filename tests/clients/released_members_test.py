@@ -3,6 +3,10 @@
 #   needs=0.9.0 RELEASE=0.9.0 django
 # test: clients/members_in_express_shares_its_rows_with_0_9_0 needs=clients
 #   needs=0.9.0 RELEASE=0.9.0 express
+# test: clients/members_in_django_shares_its_rows_with_0_10_0 needs=clients
+#   needs=0.10.0 RELEASE=0.10.0 django
+# test: clients/members_in_express_shares_its_rows_with_0_10_0 needs=clients
+#   needs=0.10.0 RELEASE=0.10.0 express
 """Upgrades the library under a released guide for `Members`, and goes back.
 
 Cy, Dee and Eve each have a second login, whose email is their userName. A comparison has seen Cy's.
@@ -11,7 +15,7 @@ import sys
 
 from harness import cases_of, passes, report
 from one_page_app import LANGUAGE, add_login, deployed, members, request, roles, serving, status
-from packages import RELEASED, record_tables
+from packages import RELEASE, RELEASED, record_tables
 from postgres import query
 from scim import patch_body, same
 from vendor import ask, bearer
@@ -168,7 +172,9 @@ def the_stored_databases_of_both_languages_open_without_their_directory():
                   "rollcall_accounts, rollcall_items, rollcall_memberships")
             for name in writer, "members":
                 query((RELEASED / f"{name}.sql").read_text())
-            assert query("SELECT id FROM rollcall_items WHERE kind = 'departure'")
+            same(_by_name(roles("birch")), UNSETTLED)
+            if RELEASE == "0.9.0":  # No later release writes such rows.
+                assert query("SELECT id FROM rollcall_items WHERE kind = 'departure'")
             _settle("birch")
 
 

@@ -9,6 +9,10 @@
 #   needs=0.9.0 RELEASE=0.9.0 python
 # test: clients/typescript_keeps_the_rows_and_exports_of_0_9_0 nodes=0 needs=clients
 #   needs=0.9.0 RELEASE=0.9.0 typescript
+# test: clients/python_keeps_the_rows_and_exports_of_0_10_0 nodes=0 needs=clients
+#   needs=0.10.0 RELEASE=0.10.0 python
+# test: clients/typescript_keeps_the_rows_and_exports_of_0_10_0 nodes=0 needs=clients
+#   needs=0.10.0 RELEASE=0.10.0 typescript
 """Compares a package of `make clients` with a release, on the databases of that release."""
 
 import json

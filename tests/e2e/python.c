@@ -37,6 +37,8 @@ static const struct need {
      "tests/upgrade/build has not built release 0.8.0", NULL},
     {"needs=0.9.0", "test -e build/upgrade/0.9.0/commit",
      "tests/upgrade/build has not built release 0.9.0", NULL},
+    {"needs=0.10.0", "test -e build/upgrade/0.10.0/commit",
+     "tests/upgrade/build has not built release 0.10.0", NULL},
     {"needs=mounts", "unshare -rm true", "this machine permits no mounts", "unshare -rm"},
     {"needs=namespaces", NAMESPACES " true", "namespaces need root", NAMESPACES},
 };

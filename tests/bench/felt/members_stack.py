@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 from client import Client
 from stack import HERE, ROOT, Stack, files_of, free_ports
 
-RELEASE = "0.9.0"
+RELEASE = "0.10.0"
 RELEASE_TREE = ROOT / "build/upgrade" / RELEASE
 KINDS = {"typescript": "TypeScript", "python": "Python", "django": "Django"}
 POOL = "import pg from 'pg'; export const pool = new pg.Pool();"

@@ -21,7 +21,7 @@ from shop.models import Domain, Login, Membership
 
 TABLES = [f"rollcall_{name}" for name in ("customers", "accounts", "items", "memberships")]
 ORGS = [7, UUID(int=7)]
-RELEASED = Path(os.environ["ROOT"], "tests/clients/released/0.9.0")
+RELEASED = Path(os.environ["ROOT"], "tests/clients/released")
 
 
 def query(sql):
@@ -100,10 +100,10 @@ class AppTest(TransactionTestCase):
             self.assertEqual(RollcallAccount.objects.get().customer, str(ORGS[1]))
             account.save()
 
-    def test_migrate_adopts_the_rows_of_0_9_0(self):
-        for language in "python", "typescript":
+    def test_migrate_adopts_the_released_rows(self):
+        for name in "0.9.0/python", "0.9.0/typescript", "0.10.0/python", "0.10.0/typescript":
             drop_tables()
-            dump = (RELEASED / f"{language}.sql").read_text().replace("public.", "")
+            dump = (RELEASED / f"{name}.sql").read_text().replace("public.", "")
             inserts = re.findall("^INSERT .*", dump, re.M)
             if connection.vendor == "postgresql":
                 query(dump)

@@ -22,7 +22,8 @@ struct release {
     unsigned format;
 };
 
-static const struct release last = {"0.9.0", 10};
+static const struct release last = {"0.10.0", 10};
+static const struct release with_members = {"0.9.0", 10};
 static const struct release with_reports = {"0.8.0", FORMAT_REPORTS};
 static const struct release with_evidence = {"0.7.0", FORMAT_EVIDENCE};
 static const struct release with_warnings = {"0.6.0", FORMAT_WARNINGS};
@@ -225,7 +226,7 @@ static void use(struct release release)
     const char *from = getenv("UPGRADE_FROM");
 
     old = release;
-    if (from != NULL && strcmp(from, "last") == 0 && old.format < last.format) {
+    if (from != NULL && strcmp(from, "last") == 0 && strcmp(old.version, last.version) != 0) {
         fprintf(stderr, "skipped: .ci/release runs the upgrade from %s\n", old.version);
         cr_skip_test("UPGRADE_FROM is last: .ci/release runs this upgrade");
     }
@@ -371,10 +372,10 @@ static void host_by_host(struct release release)
 }
 
 /* The format does not rise, so the way back stays open after the last host. */
-Test(upgrade, from_0_9_0_no_request_fails_and_all_hosts_can_go_back, .timeout = 600)
+static void upgrade_all_and_go_back(struct release release)
 {
     struct load *load;
-    struct stack stack = start_old(last, &load);
+    struct stack stack = start_old(release, &load);
 
     for (int node = 1; node <= NODES; node++) {
         replace(&stack, node, OLD, NEW);
@@ -383,7 +384,7 @@ Test(upgrade, from_0_9_0_no_request_fails_and_all_hosts_can_go_back, .timeout = 
         goes_on(&stack, load, "while a host gets another version");
     }
     for (int node = 1; node <= NODES; node++) {
-        cr_expect_eq(format(&stack, node), last.format);
+        cr_expect_eq(format(&stack, node), release.format);
         replace(&stack, node, NEW, OLD);
         goes_on(&stack, load, "while hosts go back");
     }
@@ -391,6 +392,16 @@ Test(upgrade, from_0_9_0_no_request_fails_and_all_hosts_can_go_back, .timeout = 
     must_have_risen_whole(&stack);
     must_agree(&stack, OLD_CTL);
     stack_stop(&stack);
+}
+
+Test(upgrade, from_0_10_0_no_request_fails_and_all_hosts_can_go_back, .timeout = 600)
+{
+    upgrade_all_and_go_back(last);
+}
+
+Test(upgrade, from_0_9_0_no_request_fails_and_all_hosts_can_go_back, .timeout = 600)
+{
+    upgrade_all_and_go_back(with_members);
 }
 
 Test(upgrade, from_0_8_0_no_request_fails_and_active_waits_for_the_rise, .timeout = 600)
@@ -493,9 +504,14 @@ static void there_and_back(struct release release)
     stack_stop(&stack);
 }
 
-Test(upgrade, all_can_go_back_to_0_9_0_which_reads_snapshots_and_backups, .timeout = 600)
+Test(upgrade, all_can_go_back_to_0_10_0_which_reads_snapshots_and_backups, .timeout = 600)
 {
     there_and_back(last);
+}
+
+Test(upgrade, all_can_go_back_to_0_9_0_which_reads_snapshots_and_backups, .timeout = 600)
+{
+    there_and_back(with_members);
 }
 
 Test(upgrade, all_can_go_back_to_0_8_0_after_a_refused_deactivation, .timeout = 600)
