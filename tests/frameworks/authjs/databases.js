@@ -9,16 +9,23 @@ import {setTimeout} from 'node:timers/promises';
 import {PrismaPg} from '@prisma/adapter-pg';
 import {PrismaClient} from '@prisma/client';
 import {drizzle} from 'drizzle-orm/node-postgres';
+import {drizzle as onPostgresJs} from 'drizzle-orm/postgres-js';
 import knex from 'knex';
 import {CamelCasePlugin, Kysely, PostgresDialect} from 'kysely';
 import pg from 'pg';
-import {postgres, prisma, Rollcall, Unavailable} from 'rollcall-client';
+import postgresJs from 'postgres';
+import {drizzle as adaptDrizzle, postgres, prisma, Rollcall, Unavailable} from 'rollcall-client';
 import {at, provider, replace, send} from '../../console/stack.js';
 import {adaptersOn} from './adapters.js';
 
 const ISSUER = 'https://idp.example';
 const ADAPTERS = {
   prisma: pool => prisma(new PrismaClient({adapter: new PrismaPg(pool)})),
+  postgresjs(pool) {
+    const client = postgresJs({database: pool.options.database, transform: postgresJs.camel, onnotice() {}});
+    after(() => client.end());
+    return adaptDrizzle(onPostgresJs(client));
+  },
   ...adaptersOn({
     drizzle,
     kysely: pool => new Kysely({dialect: new PostgresDialect({pool}), plugins: [new CamelCasePlugin()]}),
@@ -139,10 +146,7 @@ for (const [customer, adapt] of Object.entries(ADAPTERS)) describe(customer, () 
     await assert.rejects(admit('ann', swallow), /caught an SQL error/);
   });
 
-  it('reports a failed commit, and stores the next write', async test => {
-    // After a failed COMMIT, Prisma 6.19 never releases the connection, which would keep this process alive.
-    pool.on('acquire', client => test.after(() => client.unref()));
-    test.after(() => pool.removeAllListeners('acquire'));
+  it('reports a failed commit, and stores the next write', async () => {
     await pool.query('CREATE TABLE seats (name text UNIQUE DEFERRABLE INITIALLY DEFERRED)');
     const twice = db => database.query(db, 'INSERT INTO seats VALUES (?), (?)', ['ann', 'ann']);
     const isViolation = error => /unique ?constraint/i.test(`${error} ${error.cause}`);

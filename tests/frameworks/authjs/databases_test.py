@@ -8,5 +8,5 @@ from postgres import postgres, query
 # Each adapter must choose READ COMMITTED itself.
 with postgres(default_transaction_isolation="serializable"):
     query(first_migration())
-    for script in "databases.js", "pools.js":
+    for script in "databases.js", "pools.js", "failures.js":
         subprocess.run(["node", "--test-reporter", "spec", HERE / script], check=True)

@@ -1,9 +1,14 @@
 // `setup` compiles this. Each adapter must give callbacks a connection that knows the application's tables.
 import type {NodePgDatabase} from 'drizzle-orm/node-postgres';
 import {pgTable, serial, text} from 'drizzle-orm/pg-core';
+import type {PostgresJsDatabase} from 'drizzle-orm/postgres-js';
+import type {NodePgDatabase as NodePgDatabase1} from 'drizzle-orm-1/node-postgres';
+import * as core1 from 'drizzle-orm-1/pg-core';
+import type {PostgresJsDatabase as PostgresJsDatabase1} from 'drizzle-orm-1/postgres-js';
 import type {Knex} from 'knex';
 import type {Kysely} from 'kysely';
-import {drizzle, knex, kysely, Members} from 'rollcall-client';
+import type {Pool, PoolClient} from 'pg';
+import {drizzle, knex, kysely, Members, postgres} from 'rollcall-client';
 
 type Login = {id: number, email: string};
 export const logins = pgTable('logins', {id: serial().primaryKey(), email: text().notNull()});
@@ -15,6 +20,39 @@ export const onDrizzle = (db: NodePgDatabase<{logins: typeof logins}>) => new Me
   list: tx => tx.query.logins.findMany(),
   // @ts-expect-error There is no such table.
   changed: tx => tx.query.missing,
+});
+
+export const onPostgresJs = (db: PostgresJsDatabase<{logins: typeof logins}>) => new Members({
+  ...settings,
+  database: drizzle(db),
+  list: tx => tx.query.logins.findMany(),
+  // @ts-expect-error There is no such table.
+  changed: tx => tx.query.missing,
+});
+
+const logins1 = core1.pgTable('logins', {id: core1.serial().primaryKey(), email: core1.text().notNull()});
+
+export const onDrizzle1 = (db: NodePgDatabase1) => new Members({
+  ...settings,
+  database: drizzle(db),
+  list: tx => tx.select().from(logins1),
+  // @ts-expect-error There is no such table.
+  changed: tx => tx.query.missing,
+});
+
+export const onDrizzle1AndPostgresJs = (db: PostgresJsDatabase1) => new Members({
+  ...settings,
+  database: drizzle(db),
+  list: tx => tx.select().from(logins1),
+  // @ts-expect-error There is no such table.
+  changed: tx => tx.query.missing,
+});
+
+export const onPg = (pool: Pool) => new Members({
+  ...settings,
+  database: postgres(pool),
+  list: async db => (await db.query('TABLE logins')).rows,
+  changed: (db: PoolClient) => db.query('TABLE logins'),
 });
 
 export const onKysely = (db: Kysely<{logins: Login}>) => new Members({

@@ -17,6 +17,8 @@ export interface Database<C> {
   query(connection: C, sql: string, values: Values): Promise<unknown[]>;
   /** Lends a connection for reads, without a transaction. If it is absent, `transaction` serves. */
   borrow?<T>(work: (connection: C) => Promise<T>): Promise<T>;
+  /** Runs the work of each savepoint, for a driver that must be told that an error is handled. */
+  contain?<T>(connection: C, work: () => Promise<T>): Promise<T>;
   /** If it is absent, the library asks the database once. */
   dialect?: Dialect;
   /** True if `transaction` throws when COMMIT rolls back. Otherwise the library checks before. */

@@ -1,9 +1,11 @@
 // The adapter for Drizzle.
-import { withBorrow, type Database } from './database.js';
-import { numberParameters } from './postgres.js';
+import { withBorrow, type Database, type Values } from './database.js';
+import { guard, isPool } from './pools.js';
+import { Fence, inSnakeCase, readFromPool, type PostgresJs, type Scope } from './postgres-js.js';
+import { numberParameters, type Pool, type PostgresClient } from './postgres.js';
 
 interface Executor {
-  execute(statement: string | { getSQL(): unknown }): PromiseLike<{ rows: unknown[] }>;
+  execute(statement: string | { getSQL(): unknown }): PromiseLike<unknown>;
 }
 
 interface DrizzleDatabase<Transaction> extends Executor {
@@ -13,23 +15,144 @@ interface DrizzleDatabase<Transaction> extends Executor {
   ): Promise<T>;
 }
 
+const READ_COMMITTED = { isolationLevel: 'read committed' } as const;
+
+const POSTGRES_JS = 'PostgresJsSession';
+const WITHOUT_TRANSACTIONS = ['NeonHttpSession', 'PgRemoteSession', 'XataHttpSession'];
+const WRONG_DRIVER =
+  '`drizzle(db)` does not work with this driver. Give it a database of drizzle-orm/node-postgres ' +
+  '(pg), drizzle-orm/postgres-js (postgres.js) or drizzle-orm/pglite (PGlite).';
+
 /**
  * Returns the `database` for an application on Drizzle and PostgreSQL.
  *
- * @param db A database of `drizzle-orm/node-postgres`, on a pool.
+ * @param db A database on a pool of `pg`, on postgres.js, or on PGlite.
  */
 export function drizzle<Transaction extends Executor>(
   db: DrizzleDatabase<Transaction>,
 ): Database<Transaction> {
-  // A borrowed connection only reads, which the database does with the methods of a transaction.
-  const reader = db as Executor as Transaction;
-  return withBorrow<Transaction>((work) => work(reader), {
-    dialect: 'postgres',
-    transaction: (work) => db.transaction(work, { isolationLevel: 'read committed' }),
-    async query(connection, sql, params) {
-      // Drizzle's tag `sql` would need an import. `execute` only calls `toQuery` on its result.
-      const statement = { toQuery: () => ({ sql: numberParameters(sql), params }) };
-      return (await connection.execute({ getSQL: () => statement })).rows;
-    },
-  });
+  async function borrow<T>(work: (connection: Transaction) => Promise<T>): Promise<T> {
+    prepare(db);
+    // A borrowed connection only reads, which the database does with the methods of a transaction.
+    const read = (): Promise<T> => work(db as Executor as Transaction);
+    return driverOf(db) === POSTGRES_JS ? readFromPool(read) : read();
+  }
+
+  async function transaction<T>(work: (connection: Transaction) => Promise<T>): Promise<T> {
+    const client = prepare(db);
+    if (WITHOUT_TRANSACTIONS.includes(driverOf(db))) throw new TypeError(WRONG_DRIVER);
+    if (isPool(client)) return transactionOnPool(db, client as Pool<PostgresClient>, work);
+    if (driverOf(db) === POSTGRES_JS && 'begin' in Object(client)) {
+      return withClient(db, new Fence(client as PostgresJs)).transaction(work, READ_COMMITTED);
+    }
+    return db.transaction(work, READ_COMMITTED);
+  }
+
+  async function query(connection: Transaction, sql: string, values: Values): Promise<unknown[]> {
+    const rows = await execute(connection, sql, values);
+    const renamesColumns = Object(db).session?.client?.options?.transform?.column?.from;
+    return renamesColumns ? rows.map(inSnakeCase) : rows;
+  }
+
+  return withBorrow<Transaction>(borrow, { dialect: 'postgres', transaction, query, contain });
+}
+
+/**
+ * Checks the dialect, guards a pool, and returns the driver's own object. This waits for a call,
+ * because an application's `db` may be a proxy that connects at its first use.
+ */
+function prepare(db: Executor): unknown {
+  const { dialect, session } = Object(db);
+  const parameter = dialect?.escapeParam?.(0) ?? '$1';
+  if (typeof db.execute !== 'function' || parameter !== '$1') throw new TypeError(WRONG_DRIVER);
+  if (isPool(session?.client)) guard(session.client);
+  return session?.client;
+}
+
+/** Drizzle's own name of a class survives a minifier. */
+function driverOf(db: Executor): string {
+  return Object(db).session?.constructor[Symbol.for('drizzle:entityKind')] ?? '';
+}
+
+/** Returns a view of the database in which `client` stands in for the driver's own object. */
+function withClient<Db>(db: Db, client: object): Db {
+  const primary = Object(db).$primary ?? db; // The result of `withReplicas` only forwards calls.
+  const session = Object.create(primary.session, { client: { value: client } });
+  return Object.create(primary, { session: { value: session } });
+}
+
+/**
+ * Before 1.0, Drizzle ignores its connection's errors, never releases it if BEGIN fails, and releases
+ * it in an open transaction if ROLLBACK fails. So the adapter does the releasing.
+ */
+async function transactionOnPool<Transaction, T>(
+  db: DrizzleDatabase<Transaction>,
+  pool: Pool<PostgresClient>,
+  work: (connection: Transaction) => Promise<T>,
+): Promise<T> {
+  const releases: (() => void)[] = [];
+  let isBroken = false;
+  let failure: { error: unknown } | undefined;
+
+  async function connect(): Promise<PostgresClient> {
+    const client = await pool.connect();
+    guard(client);
+    const release: (destroy?: boolean) => void = client.release;
+    client.release = (error?: unknown) => {
+      isBroken ||= Boolean(error);
+    };
+    releases.push(() => {
+      client.release = release;
+      release.call(client, isBroken);
+    });
+    return client;
+  }
+
+  async function run(connection: Transaction): Promise<T> {
+    try {
+      return await work(connection);
+    } catch (error) {
+      failure = { error };
+      throw error;
+    }
+  }
+
+  const lender = Object.create(pool, { connect: { value: connect } });
+  try {
+    return await withClient(db, lender).transaction(run, READ_COMMITTED);
+  } catch (error) {
+    isBroken ||= error !== failure?.error;
+    throw failure ? failure.error : error;
+  } finally {
+    for (const release of releases) release();
+  }
+}
+
+async function execute(connection: Executor, sql: string, params: Values): Promise<unknown[]> {
+  // Drizzle's tag `sql` would need an import. `execute` only calls `toQuery` on its result.
+  const statement = { toQuery: () => ({ sql: numberParameters(sql), params }) };
+  const result = await connection.execute({ getSQL: () => statement });
+  const rows = driverOf(connection) === POSTGRES_JS ? result : Object(result).rows;
+  if (!Array.isArray(rows)) throw new TypeError(WRONG_DRIVER);
+  // After a connection broke amid its rows, the next result of postgres.js 3 begins with holes.
+  return Object.values(rows);
+}
+
+/**
+ * postgres.js fails a transaction after any error outside its own savepoints. Callbacks keep the
+ * connection that they have, so its statements are redirected to the savepoint meanwhile.
+ */
+async function contain<T>(connection: Executor, work: () => Promise<T>): Promise<T> {
+  if (driverOf(connection) !== POSTGRES_JS) return work();
+  const session: { client: Scope } = Object(connection).session;
+  const outer = session.client;
+  if (!outer.savepoint) return work(); // The application has sent BEGIN itself.
+  try {
+    return await outer.savepoint((inner) => {
+      session.client = inner;
+      return work();
+    });
+  } finally {
+    session.client = outer;
+  }
 }

@@ -1,6 +1,7 @@
 // The adapter for Kysely.
 import { randomUUID } from 'node:crypto';
 import { withBorrow, type Database, type Values } from './database.js';
+import { findPools, guardAll } from './pools.js';
 import { numberParameters } from './postgres.js';
 
 interface Lender {
@@ -20,7 +21,22 @@ interface KyselyDatabase {
  * @param db A `Kysely` with `PostgresDialect`.
  */
 export function kysely<Db extends KyselyDatabase>(db: Db): Database<Db> {
-  function transaction<T>(work: (connection: Db) => Promise<T>): Promise<T> {
+  let isGuarded = false;
+
+  async function guardPool(): Promise<void> {
+    if (isGuarded || Object(db).isTransaction) return;
+    const pools = await findPools((watch) => db.connection().execute(async () => watch()));
+    pools.forEach(guardAll);
+    isGuarded = true;
+  }
+
+  async function borrow<T>(work: (connection: Db) => Promise<T>): Promise<T> {
+    await guardPool();
+    return work(db);
+  }
+
+  async function transaction<T>(work: (connection: Db) => Promise<T>): Promise<T> {
+    await guardPool();
     return db.connection().execute(async (connection) => {
       const builder = connection.transaction().setIsolationLevel('read committed');
       try {
@@ -32,7 +48,7 @@ export function kysely<Db extends KyselyDatabase>(db: Db): Database<Db> {
     });
   }
 
-  return withBorrow<Db>((work) => work(db), { dialect: 'postgres', transaction, query });
+  return withBorrow<Db>(borrow, { dialect: 'postgres', transaction, query });
 }
 
 async function query(db: KyselyDatabase, text: string, parameters: Values): Promise<unknown[]> {

@@ -7,12 +7,9 @@ import {
   type Database,
   type Values,
 } from './database.js';
+import { guard, type ErrorSource } from './pools.js';
 import { hasSqlState } from './sql.js';
 import { lookupBy } from './store.js';
-
-interface ErrorSource {
-  on?(event: 'error', listener: () => void): unknown;
-}
 
 export interface PostgresClient extends ErrorSource {
   query<Row = Record<string, string>>(
@@ -43,16 +40,12 @@ interface PreparingClient {
   query(statement: typeof PREPARED, values: Values): Promise<{ rows: unknown[] }>;
 }
 
-const guarded = new WeakSet<ErrorSource>();
-
 /**
  * Returns the `database` for an application on PostgreSQL.
  *
  * @param pool A pool of the package `pg`.
  */
-export function postgres<C extends PostgresClient = PostgresClient>(
-  pool: Pool<C>,
-): Database<C> {
+export function postgres<C extends PostgresClient = PostgresClient>(pool: Pool<C>): Database<C> {
   guard(pool);
   /** These connections have no transaction, which a failed statement would abort. */
   const borrowed = new WeakSet<C>();
@@ -137,16 +130,6 @@ function release(client: { release(destroy?: boolean): void }, isBroken: boolean
 export function numberParameters(sql: string): string {
   let count = 0;
   return sql.replace(/\?/g, () => `$${++count}`);
-}
-
-/**
- * A lost connection emits `error`, which ends the process if nobody listens. The listener has
- * nothing to do, because the queries fail too, and the pool discards the connection.
- */
-function guard(source: ErrorSource): void {
-  if (guarded.has(source)) return;
-  guarded.add(source);
-  source.on?.('error', () => {});
 }
 
 /** After a failed statement, PostgreSQL answers COMMIT by rolling back, and reports no error. */

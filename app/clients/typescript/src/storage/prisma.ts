@@ -1,5 +1,6 @@
 // The adapter for Prisma.
 import { DIALECT_PROBE, dialectOf, withBorrow, type Database, type Dialect } from './database.js';
+import { findPools, replaceLostConnections } from './pools.js';
 import { numberParameters } from './postgres.js';
 
 interface RawQueries {
@@ -7,7 +8,8 @@ interface RawQueries {
   $executeRawUnsafe(sql: string, ...values: unknown[]): PromiseLike<unknown>;
 }
 
-type Transact<C> = <T>(work: (connection: C) => Promise<T>, options: object) => Promise<T>;
+type Work<C, T> = (connection: C) => Promise<T>;
+type Transact<C> = <T>(work: Work<C, T>, options: object) => Promise<T>;
 
 /** What a callback gets: the client inside an interactive transaction. */
 export type PrismaTransaction<Client> = RawQueries &
@@ -42,17 +44,40 @@ export function prisma<Client extends RawQueries & { $transaction: unknown }>(
 ): Database<PrismaTransaction<Client>> {
   type Connection = PrismaTransaction<Client>;
   let dialect: Dialect | undefined;
+  let isGuarded = false;
 
   async function isPostgres(connection: RawQueries): Promise<boolean> {
     dialect ??= dialectOf((await connection.$queryRawUnsafe(DIALECT_PROBE)) as unknown[]);
     return dialect === 'postgres';
   }
 
+  /**
+   * Prisma 6 never releases a connection of `pg` whose COMMIT or ROLLBACK has failed. So the pool
+   * must notice a lost one by itself, and a deferred constraint must fail before the COMMIT.
+   */
+  async function withoutLeaks<T>(work: Work<Connection, T>): Promise<Work<Connection, T>> {
+    if (Object(client)._engineConfig?.adapter?.adapterName !== '@prisma/adapter-pg') return work;
+    if (!isGuarded) {
+      const pools = await findPools((watch) => {
+        watch();
+        return client.$queryRawUnsafe('SELECT 1');
+      });
+      pools.forEach(replaceLostConnections);
+      isGuarded = true;
+    }
+    return async (connection) => {
+      const result = await work(connection);
+      await connection.$executeRawUnsafe('SET CONSTRAINTS ALL IMMEDIATE');
+      return result;
+    };
+  }
+
   return withBorrow<Connection>((work) => work(client), {
     checkSchema,
     async transaction(work) {
       const level = (await isPostgres(client)) ? { isolationLevel: 'ReadCommitted' } : {};
-      return (client.$transaction as Transact<Connection>)(work, { ...LIMITS, ...level });
+      const run = await withoutLeaks(work);
+      return (client.$transaction as Transact<Connection>)(run, { ...LIMITS, ...level });
     },
     async query(connection, sql, values) {
       const statement = (await isPostgres(connection)) ? numberParameters(sql) : sql;

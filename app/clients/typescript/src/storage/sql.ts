@@ -126,7 +126,7 @@ export class Sql<C> {
   async savepoint<T>(work: () => Promise<T>): Promise<T> {
     await this.run('SAVEPOINT rollcall');
     try {
-      const result = await work();
+      const result = await (this.database.contain?.(this.connection, work) ?? work());
       await this.run('RELEASE SAVEPOINT rollcall');
       return result;
     } catch (error) {

@@ -1,0 +1,61 @@
+// Each adapter on each of its drivers. No pool has a listener for errors.
+
+import {createRequire} from 'node:module';
+import {PGlite} from '@electric-sql/pglite';
+import {PrismaPg} from '@prisma/adapter-pg';
+import {PrismaClient} from '@prisma/client';
+import {drizzle as onPg} from 'drizzle-orm/node-postgres';
+import {withReplicas} from 'drizzle-orm/pg-core';
+import {drizzle as onPglite} from 'drizzle-orm/pglite';
+import {drizzle as onPostgresJs} from 'drizzle-orm/postgres-js';
+import {drizzle as version1OnPg} from 'drizzle-orm-1/node-postgres';
+import {drizzle as version1OnPostgresJs} from 'drizzle-orm-1/postgres-js';
+import openKnex from 'knex';
+import {Kysely, PostgresDialect} from 'kysely';
+import pg from 'pg';
+import postgresJs from 'postgres';
+import postgresJs4 from 'postgres-4';
+import {drizzle, knex, kysely, postgres, prisma, sqlite} from 'rollcall-client';
+
+const requireOfExample = createRequire(new URL('../../../deploy/examples/app/', import.meta.url));
+
+/** @param {(pool: pg.Pool) => object} adapt */
+const withPg = adapt => settings => {
+  const pool = new pg.Pool(settings);
+  return {database: adapt(pool), close: () => pool.end()};
+};
+
+/** @param {Function} open @param {Function} connect @param {object} [options] */
+const withPostgresJs = (open, connect, options) => settings => {
+  const client = connect({...settings, ...options, onnotice() {}});
+  return {database: drizzle(open({client})), close: () => client.end({timeout: 0})};
+};
+
+/** Each function takes `host`, `port`, `database` and `max`, and returns `database` and `close`. */
+export const NETWORKED = {
+  'pg': withPg(postgres),
+  'Drizzle on pg': withPg(client => drizzle(onPg({client}))),
+  'Drizzle with replicas': withPg(client => drizzle(withReplicas(onPg({client}), [onPg.mock()]))),
+  'Drizzle 1 on pg': withPg(client => drizzle(version1OnPg({client}))),
+  'Drizzle on postgres.js 3': withPostgresJs(onPostgresJs, postgresJs),
+  'Drizzle on postgres.js 4': withPostgresJs(onPostgresJs, postgresJs4, {transform: postgresJs4.camel}),
+  'Drizzle 1 on postgres.js 3': withPostgresJs(version1OnPostgresJs, postgresJs, {transform: postgresJs.camel}),
+  'Kysely': withPg(pool => kysely(new Kysely({dialect: new PostgresDialect({pool})}))),
+  'Prisma': withPg(pool => prisma(new PrismaClient({adapter: new PrismaPg(pool)}))),
+  'Knex'({max, ...connection}) {
+    const db = openKnex({client: 'pg', connection, pool: {min: 0, max}, log: {warn() {}}});
+    return {database: knex(db), close: () => db.destroy()};
+  },
+};
+
+/** These have no connection that could break. */
+export const EMBEDDED = {
+  'Drizzle on PGlite'() {
+    const client = new PGlite();
+    return {database: drizzle(onPglite({client})), close: () => client.close()};
+  },
+  'SQLite'() {
+    const db = new (requireOfExample('node-sqlite3-wasm').Database)();
+    return {database: sqlite(db), close: () => db.close()};
+  },
+};
