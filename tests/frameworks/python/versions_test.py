@@ -6,6 +6,12 @@ from harness import report
 from places import CONDA_PYTHON, DEBIAN_PYTHON, ROOT
 
 CASES = ROOT / "tests/clients/sqlalchemy_test.py"
-RUNS = [(DEBIAN_PYTHON, "async"), (CONDA_PYTHON, "sync"), (CONDA_PYTHON, "async")]
+FAILURES = ROOT / "tests/clients/drivers_test.py"
+RUNS = [
+    (DEBIAN_PYTHON, CASES, "async"),
+    (CONDA_PYTHON, CASES, "sync"),
+    (CONDA_PYTHON, CASES, "async"),
+    (CONDA_PYTHON, FAILURES, "sqlalchemy", "asyncpg"),
+]
 
-report([subprocess.call([python, "-B", CASES, mode]) == 0 for python, mode in RUNS])
+report([subprocess.call([python, "-B", *arguments]) == 0 for python, *arguments in RUNS])

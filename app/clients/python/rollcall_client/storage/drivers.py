@@ -69,6 +69,13 @@ class _DbApi(Sql):
 
 
 class _Django(Sql):
+    def __init__(self, db: Any, lock_timeout: float) -> None:
+        super().__init__(db, lock_timeout)
+        # Django replaces a lost connection only between requests, and a timer has none.
+        is_lost = getattr(db.connection, "closed", False)
+        if is_lost and db.autocommit and not db.in_atomic_block:
+            db.close()
+
     @property
     def driver(self) -> Any:
         self.db.ensure_connection()
@@ -121,7 +128,13 @@ class _SqlAlchemy(Sql):
 
     def rows(self, query: str, *values: str | None) -> list[tuple[str, ...]]:
         named = {f"p{number}": value for number, value in enumerate(values)}
-        result = self._connection.execute(_text_clause(query), named)
+        is_first = not unscoped(self.db).in_transaction()
+        try:
+            result = self._connection.execute(_text_clause(query), named)
+        except Exception as error:
+            if is_first and getattr(error, "connection_invalidated", False):
+                self._reset()  # The transaction had nothing of the application's.
+            raise
         return [tuple(row) for row in result] if result.returns_rows else []
 
     def in_transaction(self) -> bool:
@@ -148,9 +161,19 @@ class _SqlAlchemy(Sql):
     @contextmanager
     def committing(self) -> Iterator[None]:
         if begun := unscoped(self.db).get_transaction():
-            begun.commit()
+            try:
+                begun.commit()
+            except Exception:
+                self._reset()
+                raise
         with self.db.begin():
             yield
+
+    def _reset(self) -> None:
+        """After a lost connection, SQLAlchemy refuses all statements until a rollback."""
+        with suppress(Exception):  # The first error says more.
+            if begun := unscoped(self.db).get_transaction():
+                begun.rollback()
 
 
 def _fetch(db: Any, query: str, values: tuple[str | None, ...]) -> list[tuple[str, ...]]:

@@ -1,0 +1,176 @@
+#!/usr/bin/python3 -B
+# test: database/python_survives_failures_with_each_driver nodes=0 needs=clients
+#   psycopg2 django sqlalchemy
+"""One set of cases for each kind of `db`: only the call fails, and the pool loses nothing.
+
+The arguments name the packages to try. tests/frameworks adds `psycopg`, `asyncpg` and new versions.
+"""
+import sys
+from collections.abc import Callable
+from contextlib import suppress
+from functools import partial
+from itertools import count, product
+from pathlib import Path
+from typing import Any
+
+from driver_kinds import Kind, kinds_of, wait
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "app/clients/python"))
+from harness import cases_of, passes, report  # noqa: E402
+from postgres import postgres, query  # noqa: E402
+from rollcall_client import AsyncMembers, Members  # noqa: E402
+from rollcall_client.testing import FakeServer  # noqa: E402
+from scim import same  # noqa: E402
+
+TABLES = """
+    CREATE TABLE members (id text PRIMARY KEY);
+    CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''No.''; END'"""
+numbers = count()
+
+
+class _Application:
+    """It has one live customer, and its `create` ends by calling `fault` for Bob."""
+
+    def __init__(self, kind: Kind) -> None:
+        self.kind = kind
+        self.name = f"customer-{next(numbers)}"
+        self.fake = FakeServer()
+        self.failures: list[Exception] = []
+        self.fault: Callable[[Any], object] | None = None
+        self.members = (AsyncMembers if kind.is_async else Members)(
+            **self.fake.options, list=self._list, create=self._create, changed=self._changed,
+            failed=lambda error, _: self.failures.append(error))
+        query("DELETE FROM members")
+        self.call("migrate")
+        self.call("connect", self.name, provider="okta")
+        self.fake.customer(self.name).go_live()
+        self.ann = self.join("ann")
+        self.deliver()
+
+    def call(self, name: str, *arguments: Any, **options: Any) -> Any:
+        return wait(getattr(self.members, name)(self.kind.db(), *arguments, **options))
+
+    def join(self, name: str) -> Any:
+        return self.fake.customer(self.name).join(email=f"{name}@example.com")
+
+    def deliver(self) -> None:
+        self.fake.deliver(partial(self.call, "receive"))
+
+    def _list(self, db: Any, *_: Any) -> list[dict[str, str]]:
+        return [{"id": email, "email": email} for [email] in self.kind.run(db, "TABLE members")]
+
+    def _create(self, db: Any, account: Any) -> str:
+        self.kind.run(db, f"INSERT INTO members VALUES ('{account.email}')")
+        if self.fault and account.email.startswith("bob@"):
+            self.fault(db)
+        return account.email
+
+    def _changed(self, db: Any, account: Any) -> None:
+        if not account.open:
+            self.kind.run(db, f"DELETE FROM members WHERE id = '{account.id}'")
+
+
+def _has(*names: str) -> None:
+    same(query("SELECT split_part(id, '@', 1) FROM members ORDER BY 1"), list(names))
+    same(query("SELECT query FROM pg_stat_activity WHERE state ~ 'in transaction'"), [])
+
+
+def _terminate_backends(*_: Any) -> None:
+    query("""SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity
+        WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()""")
+
+
+def _fails(call: Callable[[], object]) -> None:
+    try:
+        call()
+    except Exception:
+        return
+    raise AssertionError("The call has succeeded.")
+
+
+def _recovers(app: _Application, *others: str) -> None:
+    _has("ann", *others)
+    app.fault = None
+    app.failures.clear()
+    app.ann.leave()
+    app.deliver()
+    app.call("catch_up", app.name)
+    same(app.failures, [])
+    _has("bob", *others)
+
+
+def _fails_only_for_bob(app: _Application, fault: Callable[[Any], object]) -> None:
+    app.fault = fault
+    app.join("bob")
+    app.join("eve")
+    app.deliver()
+    assert app.failures
+    _recovers(app, "eve")
+
+
+def a_callback_raises(app: _Application) -> None:
+    _fails_only_for_bob(app, lambda _: 1 / 0)
+
+
+def a_statement_of_a_callback_fails(app: _Application) -> None:
+    _fails_only_for_bob(app, lambda db: app.kind.run(db, "SELECT 1 / 0"))
+
+
+def a_commit_fails(app: _Application) -> None:
+    query("""CREATE CONSTRAINT TRIGGER refuse AFTER UPDATE ON rollcall_customers
+        INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION refuse()""")
+    try:
+        _fails(lambda: app.call("disconnect", app.name))
+    finally:
+        query("DROP TRIGGER refuse ON rollcall_customers")
+    app.join("bob")
+    _recovers(app)
+
+
+def the_connection_breaks_at_begin(app: _Application) -> None:
+    app.join("bob")
+    _terminate_backends()
+    _fails(lambda: app.call("disconnect", app.name))
+    _recovers(app)
+
+
+def the_connection_breaks_after_a_read(app: _Application) -> None:
+    app.call("status", app.name)  # Without autocommit, its transaction stays open.
+    the_connection_breaks_at_begin(app)
+
+
+def the_connection_breaks_at_a_read(app: _Application) -> None:
+    app.join("bob")
+    _terminate_backends()
+    _fails(lambda: app.call("status", app.name))
+    _recovers(app)
+
+
+def the_connection_breaks_in_a_callback(app: _Application) -> None:
+    app.fault = _terminate_backends
+    app.join("bob")
+    _fails(app.deliver)
+    _recovers(app)
+
+
+def a_callback_hides_that_the_connection_broke(app: _Application) -> None:
+    def fault(db: Any) -> None:
+        with suppress(Exception):
+            app.kind.run(db, "SELECT pg_terminate_backend(pg_backend_pid())")
+
+    app.fault = fault
+    app.join("bob")
+    _fails(app.deliver)
+    _recovers(app)
+
+
+results = []
+with postgres(lock_timeout="30s"):
+    query(TABLES)
+    for (label, open_kind), case in product(kinds_of(sys.argv[1:]).items(), cases_of(globals())):
+        opened = open_kind()
+        results.append(passes(case, lambda: [_Application(opened)]))
+        if not results[-1]:
+            print(f"    with {label}")
+        opened.close()
+report(results)
