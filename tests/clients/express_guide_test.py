@@ -25,6 +25,19 @@ declare global {
     interface Request { org: { id: number; name: string } }
   }
 }"""
+# The guide's annotations would hide it if the pool did not give callbacks their types.
+INFERRED = """
+import { Members, postgres } from 'rollcall-client';
+import { pool } from './db.js';
+new Members({
+  url: process.env.ROLLCALL_URL,
+  token: process.env.ROLLCALL_TOKEN,
+  database: postgres(pool),
+  list: async (db, org) => (await db.query('', [org])).rows,
+  create: async (db, { email }) => (await db.query('', [email])).rowCount,
+  // @ts-expect-error There is no such method.
+  changed: (db) => db.missing(),
+});"""
 
 
 def check_types() -> None:
@@ -33,8 +46,9 @@ def check_types() -> None:
     for name in "express", "node", "pg":
         (types / name).symlink_to(TOOLS / "@types" / name)
     Path("new/host.d.ts").write_text(HOST)
+    Path("new/inferred.ts").write_text(INFERRED)
     options = "--strict --allowJs --checkJs --noEmit --skipLibCheck --module nodenext".split()
-    files = ["host.d.ts", "members.js", "members.test.js", "server.js"]
+    files = ["host.d.ts", "inferred.ts", "members.js", "members.test.js", "server.js"]
     subprocess.run([TOOLS / ".bin/tsc", *options, *files], cwd="new", check=True)
 
 
