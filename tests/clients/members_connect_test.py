@@ -113,7 +113,9 @@ def connecting_goes_on_if_the_cluster_refuses_the_setting(app, company):
 def _assert_refused(company, provider="okta"):
     before = company.snapshot()
     message = company.app.fails("connect", company.name, provider=provider).message
-    assert f"rollcallctl directory release-keys {company.name} --revoke-tokens" in message, message
+    is_off = company.call("status")["state"] == "off"
+    command = f"remove {company.name}" if is_off else f"release-keys {company.name} --revoke-tokens"
+    assert f"`rollcallctl directory {command}`" in message, message
     same(company.snapshot(), before)
 
 

@@ -113,7 +113,7 @@ test('connecting again empties no customer', async () => {
     const { members, emails, ann } = await startMembers();
     await members.disconnect('acme');
     ann.leave();
-    await assert.rejects(members.connect('acme', { provider: 'okta' }), /release-keys acme --revoke-tokens/);
+    await assert.rejects(members.connect('acme', { provider: 'okta' }), /directory remove acme/);
     assert.deepEqual([...emails], ['ann@acme.example']);
 });
 

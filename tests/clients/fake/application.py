@@ -102,7 +102,7 @@ class Application(unittest.TestCase):
         _, db, members, emails, ann = self.start_members()
         members.disconnect(db, "acme")
         ann.leave()
-        with self.assertRaisesRegex(Exception, "release-keys acme --revoke-tokens"):
+        with self.assertRaisesRegex(Exception, "directory remove acme"):
             members.connect(db, "acme", provider="okta")
         self.assertEqual(emails, {"ann@acme.example"})
 

@@ -1,5 +1,7 @@
 """Finds or adds a user for each older account of a customer that is being connected."""
-from .api import path_of
+from weakref import WeakSet
+
+from .api import Api, path_of
 from .engine import Engine
 from .errors import ApiError
 from .rules import Account
@@ -8,6 +10,21 @@ from .rules.messages import parse_answer
 from .rules.steps import Offer, Parameter
 from .storage.locks import expect_writes
 
+#: The clients whose token may add no user to a directory that has been live.
+_refused: WeakSet[Api] = WeakSet()
+
+
+def enrol_new_members(engine: Engine, ids: list[str], was_live: bool) -> None:
+    """Puts the new members of a rehearsal on the set-up page, if the token may do so."""
+    enrolment = Enrolment(engine, is_live=False)
+    for account_id in ids:
+        if was_live and engine.api in _refused:
+            return
+        with engine.store.sql.committing():
+            enrolment.enrol(account_id)
+        if enrolment.is_forbidden:
+            _refused.add(engine.api)
+
 
 class Enrolment:
     """This takes minutes at a large customer, so accounts and `is_live` may change meanwhile."""
@@ -15,6 +32,8 @@ class Enrolment:
     def __init__(self, engine: Engine, is_live: bool) -> None:
         self._engine = engine
         self._is_live = is_live
+        #: Rollcall has forbidden this token to add a user.
+        self.is_forbidden = False
 
     def enrol(self, account_id: str) -> str | None:
         """Returns why the account lacks a user, or None if it has one now or needs none."""
@@ -34,6 +53,7 @@ class Enrolment:
                 return self._add_user(account)
         except ApiError as error:
             obstacle = str(error)
+            self.is_forbidden |= error.status == 403
         return None if self._offer(account_id, "userName", account.email).user_id else obstacle
 
     def _add_user(self, account: Account) -> str | None:

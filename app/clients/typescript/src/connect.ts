@@ -142,7 +142,7 @@ async function prepareDirectory<C>(
   } else if (directory.match !== 'externalId') {
     throw new Error(`The directory ${customer} must match by externalId.`);
   } else if (release) {
-    directory = await releaseKeys(api, customer, directory);
+    directory = await releaseKeys(api, known, directory);
     step.released = await sequenceOf(api, customer);
   }
 
@@ -157,13 +157,15 @@ export function findDirectory(api: Api, customer: string): Promise<Directory | n
 }
 
 /** Once a directory has been live, a `support` token relies on staff to release its keys. */
-async function releaseKeys(api: Api, customer: string, directory: Directory): Promise<Directory> {
+async function releaseKeys(api: Api, known: Customer, directory: Directory): Promise<Directory> {
+  const customer = known.name;
   try {
     return await api.request('POST', `${pathOf(customer)}/release-keys`, { source: 'disconnect' });
   } catch (error) {
     if (!(error instanceof ApiError) || error.status !== 403 || !directory.was_live) throw error;
     if (await isReleased(api, customer, directory)) return directory;
-    const detail = `${customer} has been live with its provider. ${askStaff(customer)}`;
+    const ask = known.provider && !known.connected ? askToDelete : askToRelease;
+    const detail = `${customer} has been live with its provider. ${ask(customer)}`;
     throw new ApiError(403, { ...error.problem, detail });
   }
 }
@@ -174,7 +176,19 @@ export async function isReleased(api: Api, customer: string, { live }: Status): 
   return !live && (await api.request<{ totalResults: number }>('GET', path)).totalResults === 0;
 }
 
-export function askStaff(customer: string): string {
+/**
+ * Only a directory that was never live lets a `support` token list the members for going live.
+ * A connected customer must not get this advice, because the deletion would remove its members.
+ */
+export function askToDelete(customer: string): string {
+  return (
+    'To begin a new rehearsal, have staff delete the directory with ' +
+    `\`rollcallctl directory remove ${customer}\`, and connect again. ` +
+    'While the customer is disconnected, that removes no member.'
+  );
+}
+
+function askToRelease(customer: string): string {
   const command = `rollcallctl directory release-keys ${customer} --revoke-tokens`;
   return `To begin a new rehearsal, have staff run \`${command}\`, and connect again.`;
 }

@@ -1,13 +1,34 @@
 // Finds or adds a user for each older account of a customer that is being connected.
-import { pathOf } from './api.js';
+import { pathOf, type Api } from './api.js';
 import type { Engine } from './engine.js';
 import { ApiError } from './errors.js';
 import type { Account, Step } from './records.js';
 import { needsUser } from './rules/events.js';
 import type { Parameter } from './rules/steps.js';
 
+/** The clients whose token may add no user to a directory that has been live. */
+const refused = new WeakSet<Api>();
+
+/** Puts the new members of a rehearsal on the set-up page, if the token may do so. */
+export async function enrolNewMembers<C>(
+  engine: Engine<C>,
+  customer: string,
+  ids: string[],
+  wasLive = false,
+): Promise<void> {
+  const enrolment = new Enrolment(engine, customer, false);
+  for (const id of ids) {
+    if (wasLive && refused.has(engine.api)) return;
+    await enrolment.enrol(id);
+    if (enrolment.isForbidden) refused.add(engine.api);
+  }
+}
+
 /** This takes minutes at a large customer, so the accounts and `isLive` may change meanwhile. */
 export class Enrolment<C> {
+  /** Rollcall has forbidden this token to add a user. */
+  isForbidden = false;
+
   constructor(
     readonly engine: Engine<C>,
     readonly customer: string,
@@ -29,6 +50,7 @@ export class Enrolment<C> {
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       obstacle = error.message;
+      this.isForbidden ||= error.status === 403;
     }
     return (await this.#offer(id, 'userName', account.email)).user_id ? null : obstacle;
   }

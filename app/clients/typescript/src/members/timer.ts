@@ -6,7 +6,7 @@ import { pathOf } from '../api.js';
 import { catchUp, finishRemovals } from '../catch-up.js';
 import { findDirectory, sequenceOf } from '../connect.js';
 import type { Engine } from '../engine.js';
-import { Enrolment } from '../enrolment.js';
+import { enrolNewMembers } from '../enrolment.js';
 import { ApiError } from '../errors.js';
 import { isCopyOf } from '../provisioning/copy.js';
 import { NEWEST_LEAVERS, closeLeavers, leaversAfter } from '../provisioning/leavers.js';
@@ -103,9 +103,7 @@ export class Timer<C> {
     const isRestored = directory.warnings?.some(({ kind }) => kind === 'restored');
     if (lacksEvents && !isRestored) await mendGaps(engine, name, newest);
     if (directory.live) return;
-    // This puts the new members of a rehearsal on the set-up page.
-    const enrolment = new Enrolment(engine, name, false);
-    for (const id of unlisted) await enrolment.enrol(id);
+    await enrolNewMembers(engine, name, unlisted, directory.was_live);
   }
 
   async #mayHaveGaps(name: string): Promise<boolean> {

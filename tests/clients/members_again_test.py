@@ -1,0 +1,92 @@
+#!/usr/bin/python3 -B
+# test: database/members_begin_again_in_python needs=clients python
+# test: database/members_begin_again_in_typescript needs=clients typescript
+"""A customer of `Members` returns after `disconnect`."""
+from company import Company, Gateway, ctl, run
+from rig import Application, signed
+from scim import events, same
+
+
+def _give_up(company: Company) -> None:
+    company.invite("owner", "owner")
+    users = company.begin("owner", "ann", "bob")
+    company.call("disconnect")
+    for user in users:
+        company.deactivate(user)
+
+
+def _follow_advice(company: Company, provider: str) -> tuple[str, dict]:
+    """Types the refusal's command, and returns the webhook of the deletion."""
+    message = company.app.fails("connect", company.name, provider=provider).message
+    program, *words = message.split("`")[1].split()
+    same([program, *words], ["rollcallctl", "directory", "remove", company.name])
+    ctl(*words, input=b"")
+    company.bearer, company.cursor = None, ""
+    found = [one for one in events("/directories/-", "")[0] if one["directory"] == company.name]
+    same(found[-1]["type"], "directory.deleted")
+    return signed(found[-1:])
+
+
+def _assert_only_ann_leaves(company: Company) -> None:
+    same([company.deliver(), company.run_timer()], [["ann", "bob", "owner"]] * 2)
+    login = company.login("ann")
+    _, bob = company.go_live_with("owner", "bob")
+    company.assign("ann", externalId="heir")
+    same([company.deliver(), company.waiting()], [["bob", "owner"], [["ann", login, False]]])
+    company.deactivate(bob)
+    same(company.deliver(), ["owner"])
+
+
+def the_refusals_advice_leads_to_a_rehearsal_that_removes_the_leaver(
+        app: Application, _: Company) -> None:
+    ways = [("okta", "early"), ("okta", "late"), ("okta", "lost"), ("entra", "late")]
+    for provider, arrival in ways:
+        company = Company(app)
+        _give_up(company)
+        deletion = _follow_advice(company, provider)
+        if arrival == "early":
+            app.call("receive", *deletion)
+        company.connect(provider=provider)
+        if arrival == "late":
+            app.call("receive", *deletion)
+        _assert_only_ann_leaves(company)
+
+
+def the_advice_also_serves_a_forgotten_customer(app: Application, company: Company) -> None:
+    _give_up(company)
+    company.call("forget")
+    deletion = _follow_advice(company, "okta")
+    company.connect()
+    app.call("receive", *deletion)
+    _assert_only_ann_leaves(company)
+
+
+def a_late_deletion_removes_nobody_after_an_interrupted_connect(
+        app: Application, _: Company) -> None:
+    broken = Gateway(before=lambda path: "/access" in path and 400)
+    for provider in "okta", "entra":
+        company = Company(app)
+        _give_up(company)
+        deletion = _follow_advice(company, provider)
+        broken.app.fails("connect", company.name, provider=provider)
+        company.connect(provider=provider)
+        app.call("receive", *deletion)
+        _assert_only_ann_leaves(company)
+
+
+def the_timer_repeats_no_forbidden_enrolment(app: Application, company: Company) -> None:
+    _give_up(company)
+    company.release_keys()
+    company.connect()
+    company.deliver()
+    other = Company(app)
+    other.connect()
+    other.invite("kim")
+    gateway = Gateway()
+    for _ in range(3):
+        gateway.app.call("catch_up")
+    same([gateway.paths.count(f"{one.root}/users") for one in (company, other)], [1, 1])
+    same(len([path for path in gateway.paths if "userName" in path]), 1)
+
+
+run(globals())
