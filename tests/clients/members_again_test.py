@@ -2,8 +2,11 @@
 # test: database/members_begin_again_in_python needs=clients python
 # test: database/members_begin_again_in_typescript needs=clients typescript
 """A customer of `Members` returns after `disconnect`."""
+from collections.abc import Callable
+
 from company import Company, Gateway, ctl, run
 from rig import Application, signed
+from rig_sender import Endpoint
 from scim import events, same
 
 
@@ -87,6 +90,75 @@ def the_timer_repeats_no_forbidden_enrolment(app: Application, company: Company)
         gateway.app.call("catch_up")
     same([gateway.paths.count(f"{one.root}/users") for one in (company, other)], [1, 1])
     same(len([path for path in gateway.paths if "userName" in path]), 1)
+
+
+def _pause_with_leaver(
+        company: Company, leave: Callable = Company.deactivate, role: str = "member") -> str:
+    """Kim is assigned and invited in a pause, and leaves. Returns her user."""
+    company.begin("ann", "bob")
+    company.call("disconnect")
+    kim = company.assign("kim")
+    company.invite("kim", role)
+    leave(company, kim)
+    return kim
+
+
+def _resume(company: Company) -> None:
+    company.deliver()
+    company.connect()
+
+
+def _assert_kim_is_unmanaged(company: Company) -> None:
+    company.deliver()
+    company.run_timer()
+    company.reports(unmanaged=[company.login("kim")])
+    same(company.waiting(), [["kim", company.login("kim"), False]])
+
+
+def a_login_with_a_leavers_email_stays_unmanaged(app: Application, _: Company) -> None:
+    for leave in Company.deactivate, Company.delete:
+        company = Company(app)
+        kim = _pause_with_leaver(company, leave)
+        heir = company.assign("kim", externalId="heir")
+        _resume(company)
+        _assert_kim_is_unmanaged(company)
+        if leave is Company.deactivate:
+            company.delete(kim)
+        company.patch(heir, ("replace", "title", "Baker"))
+        _assert_kim_is_unmanaged(company)
+        endpoint = Endpoint(company, members=True)
+        company.connect()
+        _assert_kim_is_unmanaged(company)
+        company.deactivate(heir)
+        endpoint.wait_for("user.deactivated", heir)
+        same(list(company.members()), ["ann", "bob"])
+
+
+def an_heir_who_comes_after_the_pause_gets_no_owners_login(
+        app: Application, company: Company) -> None:
+    _pause_with_leaver(company, role="owner")
+    _resume(company)
+    company.assign("kim", externalId="heir")
+    _assert_kim_is_unmanaged(company)
+
+
+def the_only_holder_of_the_email_returns_to_the_login(app: Application, company: Company) -> None:
+    _pause_with_leaver(company, Company.delete)
+    _resume(company)
+    company.assign("kim")
+    company.deliver()
+    company.assert_clean()
+
+
+def a_new_invitation_gives_the_login_to_the_heir(app: Application, company: Company) -> None:
+    _pause_with_leaver(company)
+    company.assign("kim", externalId="heir")
+    _resume(company)
+    company.expel("kim")
+    same(company.catch_up(), ["ann", "bob"])
+    company.invite("kim")
+    company.catch_up()
+    company.assert_clean()
 
 
 run(globals())

@@ -45,6 +45,8 @@ class Enrolment:
             return None
         if not account.email:
             return "it has no address"
+        if account.claimants:
+            return "it may be a leaver's"
 
         # In a live directory, an added user would wait for whoever gets this email next.
         obstacle = "the directory is live"

@@ -42,6 +42,7 @@ export class Enrolment<C> {
     const formerId = account.former_ids.at(-1);
     if (formerId && (await this.#offer(id, 'id', formerId)).user_id) return null;
     if (!account.email) return 'it has no address';
+    if (account.claimants) return "it may be a leaver's";
 
     // In a live directory, an added user would wait for whoever gets this email next.
     let obstacle = 'the directory is live';

@@ -71,6 +71,7 @@ def _forget_keys(draft: Draft) -> None:
         account.entered_key = None
         account.user_key = None
         account.lost_id = None
+        account.claimants = None
         # An owner whom `changed` would not remove gets a new start with the new provider.
         if account.keep and not account.open:
             account.owed = False
@@ -138,4 +139,6 @@ def _forget_directory(draft: Draft) -> None:
         account.user_id = None
         account.namesake = None
         account.former_ids = []
+        if not draft.customer.connected:
+            account.claimants = None  # A new rehearsal reviews all members.
         account.stamp = 0

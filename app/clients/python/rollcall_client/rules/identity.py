@@ -1,5 +1,6 @@
 """What the claims of a sign-in say about a person."""
 import base64
+import hashlib
 import re
 import string
 import uuid
@@ -112,3 +113,8 @@ def identify(provider: str | None, claim: str | None, claims: Claims) -> Identit
         hint=email or text(claims.get("preferred_username")),
         lacks_domain="email_verified" in claims and not claims.get("hd") and not is_gmail,
     )
+
+
+def hash_key(customer: str, key: str | None) -> str:
+    """A hash recognises a key, and leaves none to read after an erasure."""
+    return hashlib.sha256(f"{customer} {key or ''}".encode()).hexdigest()

@@ -67,6 +67,7 @@ function forgetKeys({ customer, accounts }: Draft): void {
     account.entered_key = null;
     account.user_key = null;
     delete account.lost_id;
+    delete account.claimants;
     // An owner whom `changed` would not remove gets a new start with the new provider.
     if (account.keep && !account.open) delete account.owed;
   }
@@ -135,6 +136,7 @@ function forgetDirectory(draft: Draft): void {
     account.user_id = null;
     account.namesake = null;
     account.former_ids = [];
+    if (!customer.connected) delete account.claimants; // A new rehearsal reviews all members.
     account.stamp = 0;
   }
 }

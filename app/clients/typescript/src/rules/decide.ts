@@ -1,6 +1,7 @@
 // The rules of docs/reference/accounts.md, as one pure function. Nothing in this folder uses the
 // database, the network or a clock.
 import { check } from './checks.js';
+import { reserve } from './claimants.js';
 import { connect, disconnect, settle } from './customers.js';
 import { warnOfDeclined } from './declined.js';
 import { Draft, Unanswered } from './draft.js';
@@ -68,6 +69,9 @@ function take(draft: Draft, step: Step): Verdict {
       return DONE;
     case 'note':
       note(draft, step);
+      return DONE;
+    case 'reserve':
+      reserve(draft, step);
       return DONE;
     case 'leave':
       leave(draft, step.person, step.missed);

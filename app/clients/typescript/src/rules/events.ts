@@ -8,6 +8,7 @@ import {
   update,
   type Evidence,
 } from './binding.js';
+import { closeReserved } from './claimants.js';
 import { deleteDirectory, loseDirectory, settle } from './customers.js';
 import { endDeclinedWarning } from './declined.js';
 import type { Draft } from './draft.js';
@@ -207,6 +208,7 @@ function isInvitedAgain(draft: Draft, account: Account, user: User): boolean {
 function bindInvitationOfLeaver(draft: Draft, before: User, sequence: number): void {
   const user = withPresentKey(draft.customer, before, sequence);
   const account = findAccount(draft, user);
+  if (!account) closeReserved(draft, user);
   if (!account || account.guest || account.stamp > sequence) return;
   if (isInvitedAgain(draft, account, user)) {
     replaceRemoved(draft, account, user);

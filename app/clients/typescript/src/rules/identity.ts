@@ -1,4 +1,5 @@
 // What the claims of a sign-in say about a person.
+import { createHash } from 'node:crypto';
 
 /** The claim that equals each provider's key. With null, the customer adds a claim and names it. */
 export const CLAIMS = {
@@ -110,4 +111,10 @@ export function identify(
     hint: email ?? text(claims.preferred_username),
     lacksDomain: claims.email_verified !== undefined && !claims.hd && !GMAIL.test(email ?? ''),
   };
+}
+
+/** A hash recognises a key, and leaves none to read after an erasure. */
+export function hashKey(customer: string, key?: string | null): string {
+  const text = `${customer} ${key ?? ''}`;
+  return createHash('sha256').update(text).digest('hex');
 }

@@ -23,6 +23,7 @@ export function mayTakeLogin(account: Account, holder: Account): boolean {
 export function restore(draft: Draft, step: Listed): Verdict {
   const account = draft.withId(step.account);
   if (!account) return refused('no_account');
+  if (step.email && hasMoved(account, step.email)) delete account.claimants;
   // An email that the login has given up must not lead its next holder there.
   if (awaitsUser(account) && !sameAddress(account.email, step.email)) account.email = null;
   const own = ownPerson(account, step);

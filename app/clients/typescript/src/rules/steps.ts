@@ -65,7 +65,7 @@ export type Step = { answers?: Answers } & Features &
     | { do: 'erase'; account: string }
     /** `withholds` is false if the application has not decided this, but no longer has the login. */
     | { do: 'remove'; account: string; withholds?: boolean }
-    | ({ do: 'restore' | 'match' | 'spare' | 'note' } & Listed)
+    | ({ do: 'restore' | 'match' | 'spare' | 'note' | 'reserve' } & Listed)
     | { do: 'provide' | 'decline'; person: Found }
     | { do: 'leave'; person: Found; missed?: boolean }
     | ({ do: 'message' } & Message)

@@ -46,6 +46,7 @@ async function loadNamed<C>(store: Store<C>, customer: Customer, step: Step): Pr
     case 'erase':
     case 'remove':
     case 'note':
+    case 'reserve':
       return store.accounts([['id', step.account], ...answered]);
     case 'restore':
     case 'match':

@@ -1,0 +1,86 @@
+"""Finds the unlinked logins that may be leavers'.
+
+This runs while the customer is still disconnected, because afterwards any webhook could give such a
+login to its email's new holder.
+"""
+from ..api import Api, path_of
+from ..engine import Engine
+from ..provisioning.copy import copied_users
+from ..provisioning.leavers import NEWEST_LEAVERS, leavers_after
+from ..rules import Customer, steps
+from ..rules.identity import fold
+from ..rules.logins import is_known_only_by_email
+from ..rules.messages import Found
+from ..storage.sql import chunks
+from ..writer import Writer
+from .rows import Pair, is_member, read_pairs
+
+_RESERVED_PER_TRANSACTION = 100
+
+#: The people who have or had each email.
+_Holders = dict[str | None, list[Found]]
+
+
+def reserve_logins_of_leavers(engine: Engine, known: Customer) -> None:
+    transaction = engine.store.sql.committing
+    with transaction():
+        pairs = read_pairs(engine.options, engine.store, None)
+        unlinked = list(filter(_is_unlinked, pairs))
+        if not unlinked:
+            return
+        copied = [one.person for one in copied_users(engine.store).all()]
+    # No account follows an event in a pause, so the pause began after the newest stamp.
+    start = max((pair.account.stamp for pair in pairs if pair.account), default=0)
+    holders = _find_holders(known, copied + _fetch_missed(engine.api, known, start))
+    doubtful = [login for login, row, _ in unlinked if row and fold(row.email) in holders]
+    for ids in chunks(doubtful, _RESERVED_PER_TRANSACTION):
+        with transaction(), engine.write() as writer:
+            _reserve(writer, ids, holders)
+
+
+def _is_unlinked(pair: Pair) -> bool:
+    _, row, account = pair
+    if not row or not row.email:
+        return False
+    if not account:
+        return True
+    if account.owed or account.erased:
+        return False
+    return account.removed or not is_member(account) or is_known_only_by_email(account)
+
+
+def _fetch_missed(api: Api, known: Customer, start: int) -> list[Found]:
+    """The copy lacks the emails of deleted and renamed leavers. Late webhooks bring their own."""
+    first = f"{path_of(known.name)}/{NEWEST_LEAVERS}"
+    page = api.request("GET", first)
+    leavers = leavers_after(start, page["events"])
+    while page["more"] and all(event["sequence"] > start for event in page["events"]):
+        page = api.request("GET", f"{first}&since={page['next']}")
+        leavers += leavers_after(start, page["events"])
+    return [one for one in leavers if one.sequence <= known.sequence]
+
+
+def _find_holders(known: Customer, people: list[Found]) -> _Holders:
+    """Returns the holders of those emails that a leaver has had."""
+    keyed = [one for one in people if one.user.external_id and one.sequence > known.released]
+    present = {one.user.external_id for one in keyed if one.user.active}
+    holders: _Holders = {}
+    for person in keyed:
+        for name in {fold(person.user.email), fold(person.user.user_name)}:
+            holders.setdefault(name, []).append(person)
+    return {
+        name: found
+        for name, found in holders.items()
+        if any(one.user.external_id not in present for one in found)
+    }
+
+
+def _reserve(writer: Writer, ids: list[str], holders: _Holders) -> None:
+    for login, row, account in filter(_is_unlinked, read_pairs(writer.app, writer.store, ids)):
+        if not row or fold(row.email) not in holders:
+            continue
+        if account and not is_member(account):
+            writer.take(steps.Remove(login))
+        # Without its email, the account is still new to the comparison, which removes sure leavers.
+        writer.take(steps.Add(login))
+        writer.take(steps.Reserve(login, row.email, holders[fold(row.email)], row.keep))

@@ -1,0 +1,32 @@
+"""In a pause, `Members` does not see when a login is invited.
+
+If a leaver has had its email, the login may be that leaver's, and so no other person gets it.
+"""
+from .binding import has_name_of
+from .draft import Draft
+from .identity import hash_key
+from .logins import close_second_login, is_known_only_by_email, note
+from .messages import User
+from .steps import Listed
+
+
+def reserve(draft: Draft, step: Listed) -> None:
+    """Notes the step's people as those whose login this may be."""
+    account = draft.with_id(step.account)
+    if not account or not is_known_only_by_email(account):
+        return
+    hashes = {hash_key(account.customer, one.user.external_id) for one in step.people}
+    account.claimants = sorted(hashes.union(account.claimants or []))
+    note(draft, step)
+
+
+def close_reserved(draft: Draft, user: User) -> None:
+    """Once the email's new holder leaves too, the login is a leaver's, whoever owns it.
+
+    `user` is the user before it left.
+    """
+    if not user.active or not user.external_id:
+        return
+    for login in filter(is_known_only_by_email, draft.accounts):
+        if login.claimants and not login.keep and has_name_of(login, user):
+            close_second_login(draft, login)

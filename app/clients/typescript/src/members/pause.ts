@@ -1,0 +1,81 @@
+// Finds the unlinked logins that may be leavers'. This runs while the customer is still
+// disconnected, because afterwards any webhook could give such a login to its email's new holder.
+import { pathOf, type Api } from '../api.js';
+import type { Engine } from '../engine.js';
+import { NEWEST_LEAVERS, leaversAfter } from '../provisioning/leavers.js';
+import type { Customer } from '../records.js';
+import { fold } from '../rules/identity.js';
+import { isKnownOnlyByEmail } from '../rules/logins.js';
+import type { Found, UserEvent } from '../rules/messages.js';
+import { Items } from '../storage/items.js';
+import { chunks } from '../storage/sql.js';
+import type { Writer } from '../writer.js';
+import { isMember, readPairs, type Pair } from './rows.js';
+
+const RESERVED_PER_TRANSACTION = 100;
+
+type EventPage = { events: UserEvent[]; next: string; more: boolean };
+/** The people who have or had each email. */
+type Holders = Map<string | null, Found[]>;
+
+export async function reserveLoginsOfLeavers<C>(engine: Engine<C>, known: Customer): Promise<void> {
+  const { name } = known;
+  const pairs = await engine.read(name, (store) => readPairs(engine.options, store, null));
+  const unlinked = pairs.filter(isUnlinked);
+  if (unlinked.length === 0) return;
+  // No account follows an event in a pause, so the pause began after the newest stamp.
+  const start = pairs.reduce((newest, { account }) => Math.max(newest, account?.stamp ?? 0), 0);
+  const copied = await engine.read(name, (store) => new Items<C, Found>(store, 'user').all());
+  const holders = findHolders(known, [...copied, ...(await fetchMissed(engine.api, known, start))]);
+  const doubtful = unlinked.filter(({ row }) => holders.has(fold(row?.email))).map(({ id }) => id);
+  for (const ids of chunks(doubtful, RESERVED_PER_TRANSACTION)) {
+    await engine.write(name, (writer) => reserve(writer, ids, holders));
+  }
+}
+
+function isUnlinked({ row, account }: Pair): boolean {
+  if (!row?.email || account?.owed || account?.erased) return false;
+  return !account || account.removed || !isMember(account) || isKnownOnlyByEmail(account);
+}
+
+/** The copy lacks the emails of deleted and renamed leavers. Late webhooks will bring their own. */
+async function fetchMissed(api: Api, known: Customer, start: number): Promise<Found[]> {
+  const first = `${pathOf(known.name)}/${NEWEST_LEAVERS}`;
+  let page = await api.request<EventPage>('GET', first);
+  const leavers = leaversAfter(start, page.events);
+  while (page.more && page.events.every(({ sequence }) => sequence > start)) {
+    page = await api.request('GET', `${first}&since=${page.next}`);
+    leavers.push(...leaversAfter(start, page.events));
+  }
+  return leavers.filter(({ sequence }) => sequence <= known.sequence);
+}
+
+/** Returns the holders of those emails that a leaver has had. */
+function findHolders(known: Customer, people: Found[]): Holders {
+  const keyed = people.filter(({ user, sequence }) => user.externalId && sequence > known.released);
+  const present = new Set(
+    keyed.filter(({ user }) => user.active).map(({ user }) => user.externalId),
+  );
+  const holders: Holders = new Map();
+  for (const person of keyed) {
+    for (const name of new Set([person.user.email, person.user.userName].map(fold))) {
+      const found = holders.get(name) ?? [];
+      found.push(person);
+      holders.set(name, found);
+    }
+  }
+  const hasLeft = ({ user }: Found): boolean => !present.has(user.externalId);
+  return new Map([...holders].filter(([, found]) => found.some(hasLeft)));
+}
+
+async function reserve<C>(writer: Writer<C>, ids: string[], holders: Holders): Promise<void> {
+  const pairs = await readPairs(writer.app, writer.store, ids);
+  for (const { id, row, account } of pairs.filter(isUnlinked)) {
+    const people = holders.get(fold(row?.email));
+    if (!row || !people) continue;
+    if (account && !isMember(account)) await writer.take({ do: 'remove', account: id });
+    // Without its email, the account is still new to the comparison, which removes a sure leaver.
+    await writer.take({ do: 'add', account: id });
+    await writer.take({ do: 'reserve', account: id, email: row.email, keep: row.keep, people });
+  }
+}
