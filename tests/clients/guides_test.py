@@ -270,6 +270,20 @@ def an_assigned_person_has_an_account_and_teams_before_signing_in():
 
 
 @_with_provisioning
+def a_sync_that_repeats_a_group_empties_no_team():
+    _push_group("Audit", "k-audit", _assign("lex"))
+    accounts = _accounts("lex")
+    # Releases up to 0.10.0 stored their groups so.
+    query("UPDATE rollcall_items SET data = data::jsonb - 'heard' WHERE kind = 'group'")
+    version = "SELECT xmin::text FROM rollcall_memberships"
+    before = set(query(version))
+    ask(202, "POST", f"{endpoint.path}/sync", {"directory": "birch"})
+    wait_until(lambda: before.isdisjoint(query(version)))
+    same(_team("Audit"), accounts)
+    same(query(f"SELECT count(*) FROM {TEAMS} WHERE name = 'Audit'"), [1])
+
+
+@_with_provisioning
 def a_member_is_invited_and_removed_and_returns():
     invited = _request("/invite", "birch", "eve@b.example")
     _push_group("Legal", "k-legal", _assign("eve"))

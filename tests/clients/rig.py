@@ -110,15 +110,18 @@ class Application(Caller):
     `callbacks` names those beside `create`. With `records`, they also write to the table `calls`.
     With `nests`, `changed` calls the library: it "reads" its account, or "writes" by removing it.
     With `members`, the calls are those of `Members`, whose callbacks are in members.sql.
+    Of `group` and `profile` it has those in `extras`.
     The call `failures` returns what `failed` has got since the last such call.
     """
 
     def __init__(self, driver="default", swallows=False, records=False, nests=None,
-                 callbacks=("changed", "end_sessions"), members=False, **options):
+                 callbacks=("changed", "end_sessions"), members=False, extras=("group",),
+                 **options):
         defaults = {"url": f"http://127.0.0.1:{FRONT}", "token": TOKEN, "timeout": PATIENCE_S,
                     "secret": SECRET}
         settings = {"driver": driver, "swallows": swallows, "records": records, "nests": nests,
-                    "callbacks": callbacks, "members": members, "options": defaults | options}
+                    "callbacks": callbacks, "members": members, "extras": extras,
+                    "options": defaults | options}
         self.pending = {}
         self.process = subprocess.Popen(
             [*host_command(), json.dumps(settings)], stdin=subprocess.PIPE, stdout=subprocess.PIPE,

@@ -107,10 +107,12 @@ const CALLBACKS = {
 function openMembers(pool) {
     const inSql = name => async (client, subject) =>
         (await client.query(`SELECT on_${name}($1) AS result`, [subject])).rows[0].result;
+    const extras = { group: inSql('group'), profile: CALLBACKS.profile };
     return new Members({
         database: postgres(pool),
         list: (client, customer, ids) => inSql('list')(client, { customer, ids }),
-        ...Object.fromEntries(['create', 'changed', 'group'].map(name => [name, inSql(name)])),
+        ...Object.fromEntries(['create', 'changed'].map(name => [name, inSql(name)])),
+        ...Object.fromEntries(settings.extras.map(name => [name, extras[name]])),
         failed: CALLBACKS.failed,
         ...translate(settings.options),
     });

@@ -130,9 +130,11 @@ def in_sql(name, db, subject):
     return execute(db, f"SELECT on_{name}(%s)", json.dumps(subject, default=vars))[0]
 
 
+EXTRAS = {"group": partial(in_sql, "group"), "profile": CALLBACKS["profile"]}
 members = SETTINGS["members"] and rollcall_client.Members(
     list=lambda db, customer, ids: in_sql("list", db, {"customer": customer, "ids": ids}),
-    **{name: partial(in_sql, name) for name in ("create", "changed", "group")},
+    **{name: partial(in_sql, name) for name in ("create", "changed")},
+    **{name: EXTRAS[name] for name in SETTINGS["extras"]},
     failed=lambda error, subject: failures.append(subject._asdict() | {"error": str(error)}),
     **SETTINGS["options"])
 

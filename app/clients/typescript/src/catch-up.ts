@@ -76,7 +76,7 @@ export async function finishRemovals<C>(engine: Engine<C>): Promise<void> {
 /** Returns the kinds of the backlogs that have work, and `survey` if one is requested. */
 async function findPending<C>(store: Store<C>, options: Options<C>): Promise<string[]> {
   const kinds: BacklogKind[] = [];
-  if (keepsCopy(options)) kinds.push('postponed', 'stale', 'closing', 'unprovided');
+  if (keepsCopy(options)) kinds.push('postponed', 'stale', 'untold', 'closing', 'unprovided');
   if (options.provision) kinds.push('declined');
   const pending = await pendingBacklogs(store, kinds);
   const customer = await store.customer();

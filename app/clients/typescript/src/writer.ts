@@ -78,6 +78,7 @@ export class Writer<C> {
       const isAdmitted = isAdmission && account === outcome.account;
       if (isAdmitted && tickets) account.ticket ??= newTicket(account);
       const old = before.get(account.id);
+      if (this.#repeatsChanged(step, account)) account.owed = true;
       if (this.#needsDescribing(old, account)) {
         await this.#describe(account, outcome.customer, step);
       }
@@ -104,16 +105,20 @@ export class Writer<C> {
       before.delete(created.id);
       await write(added);
     }
-    await this.#setCustomer(outcome.customer);
+    await this.#setCustomer(
+      outcome.customer,
+      step.do === 'message' && step.type === 'sync.finished',
+    );
     return outcome;
   }
 
   /** Gives a stored account its present groups and profile, and runs the callbacks that it is owed. */
-  async refresh(stored: Account): Promise<void> {
+  async refresh(stored: Account, repeatsChanged = false): Promise<void> {
     // A callback for an earlier account may have called the library, and changed this one.
     const old = this.store.isShared ? await this.store.account(stored.id) : stored;
     if (!old) return;
     const account = { ...old };
+    if (repeatsChanged && !account.removed) account.owed = true;
     await this.#describe(account, this.customer);
     await this.#write(old, account, false, !this.#failed.has(account.id));
   }
@@ -256,6 +261,13 @@ export class Writer<C> {
     await this.app.endSessions?.(this.connection, account);
   }
 
+  /** Outside `Members`, `changed` is optional. It may be new, so a sync gives it every account. */
+  #repeatsChanged(step: Step, account: Account): boolean {
+    if (step.do !== 'message' || step.type !== 'sync.page') return false;
+    if (!this.app.changed || this.app.listMembers || account.removed) return false;
+    return step.data.users.some(({ user }) => user.id === account.user_id);
+  }
+
   #needsDescribing(old: Account | undefined, account: Account): boolean {
     const userId = describingUser(account);
     if (!old || describingUser(old) !== userId) return true;
@@ -283,16 +295,17 @@ export class Writer<C> {
     }
   }
 
-  async #setCustomer(customer: Customer): Promise<void> {
+  /** @param repeats Whether `warning`, which may be new, also gets the unchanged warnings. */
+  async #setCustomer(customer: Customer, repeats: boolean): Promise<void> {
     const before = this.customer.warnings;
     const after = customer.warnings;
     this.customer = customer;
-    if (isDeepStrictEqual(before, after)) return;
+    if (isDeepStrictEqual(before, after) && !(repeats && this.app.warning)) return;
 
     // The callback may call the library, which reads and writes the customer's row.
     await this.#saveCustomer();
     for (const kind of Object.keys({ ...before, ...after })) {
-      if (before[kind] === after[kind]) continue;
+      if (before[kind] === after[kind] && !repeats) continue;
       await this.app.warning?.(this.connection, customer.name, kind, after[kind] ?? null);
     }
     this.customer = await this.store.customer();

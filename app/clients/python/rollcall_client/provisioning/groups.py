@@ -28,13 +28,20 @@ class CopiedGroup:
     #: The group as the application has it, or None if `group` has never succeeded.
     told: Group | None
     sequence: int
+    #: Without the callback `group`, a group counts as told, so that accounts name it. This says
+    #: that the callback has really run, and has missed nothing since. Releases up to 0.10.0 did not
+    #: note it.
+    heard: bool = False
 
     @property
     def is_owed(self) -> bool:
         return self.group != self.told
 
     def to_json(self) -> Json:
-        return asdict(self)
+        data = asdict(self)
+        if not self.heard:
+            del data["heard"]
+        return data
 
 
 def copied_groups(store: Store, kind: str = "group") -> Items[CopiedGroup]:
@@ -43,7 +50,7 @@ def copied_groups(store: Store, kind: str = "group") -> Items[CopiedGroup]:
 
     def from_json(data: Json) -> CopiedGroup:
         told = parse(data["told"]) if data["told"] else None
-        return CopiedGroup(parse(data["group"]), told, data["sequence"])
+        return CopiedGroup(parse(data["group"]), told, data["sequence"], data.get("heard", False))
 
     return Items(store, kind, from_json)
 
@@ -62,6 +69,10 @@ class Groups:
         self.keys = GroupKeys(store, self.items)
         #: Deleted groups that accounts may still name.
         self.closing = Backlog(store, "closing", CLOSED_PER_TRANSACTION)
+        #: The groups that accounts have named before they became teams in this transaction.
+        self.introduced: set[str] = set()
+        #: The groups whose members this transaction has changed without the callback `group`.
+        self._missed: set[str] = set()
         self._customer = store.name
         self._callbacks = callbacks
         self._touch = touch
@@ -81,7 +92,7 @@ class Groups:
         if old and not old.group.open and not self._is_connected():
             self._keep_as_former([old])
         told = old.told if old and old.group.open else None
-        self.items.put(group.id, CopiedGroup(group, told, sequence))
+        self.items.put(group.id, CopiedGroup(group, told, sequence, bool(old and old.heard)))
         if not old or not old.group.open or old.group.key != key:
             self.keys.add(group)
         self.tell(group.id)
@@ -133,9 +144,25 @@ class Groups:
         if not item.group.open:
             self.closing.add(group_id)
         elif self._call(item.group):
-            self.items.put(group_id, replace(item, told=item.group))
+            heard = bool(self._callbacks.app.group)
+            self.items.put(group_id, replace(item, told=item.group, heard=heard))
             if not item.told:
                 self._touch(group_id)
+            elif heard and not item.heard:
+                self.introduced.add(group_id)
+
+    def introduce(self, ids: list[str]) -> None:
+        """Tells a callback that was added later of those groups that it may have missed."""
+        if not self._callbacks.app.group:
+            return
+        self.items.load(ids)
+        for item in map(self.items.get, ids):
+            if item and not item.heard and not item.is_owed:
+                self._tell_again(item)
+
+    def note_membership(self, group_id: str) -> None:
+        if not self._callbacks.app.group:
+            self._missed.add(group_id)
 
     def close_deleted(self) -> None:
         """Call this only once all accounts are up to date."""
@@ -151,10 +178,13 @@ class Groups:
         for key in sorted(self._closed_keys):
             ids = self.filter_open(self.keys.find_open(key))
             if ids and (item := self.items.get(ids[0])):
-                self.items.put(item.group.id, replace(item, told=replace(item.group, open=False)))
-                self.tell(item.group.id)
+                self._tell_again(item)
 
     def flush(self) -> None:
+        self.items.load(self._missed)
+        for item in map(self.items.get, self._missed):
+            if item and item.heard:
+                self.items.put(item.group.id, replace(item, heard=False))
         self.items.flush()
         self.keys.flush()
         self.closing.flush()
@@ -164,6 +194,11 @@ class Groups:
         self.items.load(ids)
         items = [self.items.get(group_id) for group_id in ids]
         return [item.group.id for item in items if item and item.told and item.group.open]
+
+    def _tell_again(self, item: CopiedGroup) -> None:
+        """The call stays owed if it fails, and accounts go on naming the group."""
+        self.items.put(item.group.id, replace(item, told=replace(item.group, open=False)))
+        self.tell(item.group.id)
 
     def _keep_as_former(self, items: list[CopiedGroup]) -> None:
         for item in items:

@@ -9,7 +9,7 @@ from .items import NO_CUSTOMER, OF_KIND, UPSERT
 from .sql import Sql
 from .store import Store
 
-BacklogKind = Literal["postponed", "stale", "closing", "unprovided", "declined"]
+BacklogKind = Literal["postponed", "stale", "untold", "closing", "unprovided", "declined"]
 
 # The subqueries hide the count and the range from PostgreSQL's planner. With missing or outdated
 # statistics, it would otherwise sort the whole backlog, or scan the table, for each portion.

@@ -44,6 +44,8 @@ export class Copy<C> {
   readonly postponed: Backlog<C>;
   /** Users whose accounts may have outdated groups or an outdated profile. */
   readonly stale: Backlog<C>;
+  /** Users whose accounts need `changed`, because a group that they name has become a team. */
+  readonly untold: Backlog<C>;
   /** Users who may be due an account. */
   readonly unprovided: Backlog<C>;
   /** Users to whom `create` has given no account. Only `catchUp` takes them. */
@@ -63,6 +65,7 @@ export class Copy<C> {
     this.allowance = new Allowance(callbacks.app.provision ? UNNAMED_PER_TRANSACTION : Infinity);
     this.postponed = new Backlog(store, 'postponed', UNNAMED_PER_TRANSACTION, this.allowance);
     this.stale = new Backlog(store, 'stale', REFRESHED_PER_TRANSACTION, this.allowance);
+    this.untold = new Backlog(store, 'untold', REFRESHED_PER_TRANSACTION, this.allowance);
     this.unprovided = new Backlog(store, 'unprovided', CREATED_PER_TRANSACTION, this.allowance);
     this.declined = new Backlog(store, 'declined', LISTED_PER_TRANSACTION);
   }
@@ -139,6 +142,7 @@ export class Copy<C> {
     await this.users.clear();
     await this.#memberships.clear();
     await this.stale.clear();
+    await this.untold.clear();
     await this.unprovided.clear();
     await this.declined.clear();
     await this.groups.keys.clear();
@@ -163,7 +167,9 @@ export class Copy<C> {
   async flush(): Promise<void> {
     await this.#expandStaleGroups();
     for (const part of [this.users, this.groups, this.#memberships]) await part.flush();
-    for (const backlog of [this.stale, this.unprovided, this.declined]) await backlog.flush();
+    for (const backlog of [this.stale, this.untold, this.unprovided, this.declined]) {
+      await backlog.flush();
+    }
   }
 
   /** An event has either the attributes or the roles, so the rest stays as it was. */
@@ -202,6 +208,7 @@ export class Copy<C> {
     } else {
       await this.#memberships.remove(membership);
     }
+    this.groups.noteMembership(membership.group);
     this.#touch(member);
   }
 
@@ -220,6 +227,9 @@ export class Copy<C> {
     for (const person of users) await this.#putUser(person, sequence);
     await this.groups.items.load(groups.map(({ group }) => group.id));
     for (const { group } of groups) await this.groups.put(group, sequence);
+    // The pages of users come first, and `changed` must name no group before its team exists.
+    const named = await this.#memberships.groupsAbove(users.map(({ user }) => user.id));
+    await this.groups.introduce([...groups.map(({ group }) => group.id), ...named]);
     // A sync mostly repeats what is known, which must not fill the backlog.
     for (const { member } of await this.#memberships.filterNew(members)) this.#touch(member);
     for (const membership of members) this.#memberships.add(membership, sequence);
@@ -245,5 +255,8 @@ export class Copy<C> {
   async #expandStaleGroups(): Promise<void> {
     for (const id of await this.#memberships.usersBelow([...this.#staleGroups])) this.stale.add(id);
     this.#staleGroups.clear();
+    const { introduced } = this.groups;
+    for (const id of await this.#memberships.usersBelow([...introduced])) this.untold.add(id);
+    introduced.clear();
   }
 }

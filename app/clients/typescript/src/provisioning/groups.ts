@@ -21,6 +21,11 @@ export type CopiedGroup = {
   /** The group as the application has it, or null if `group` has never succeeded. */
   told: Group | null;
   sequence: number;
+  /**
+   * Without the callback `group`, a group counts as told, so that accounts name it. This says that
+   * the callback has really run, and has missed nothing since. Rows of 0.10.0 lack it.
+   */
+  heard?: boolean;
 };
 
 export function isOwed(item: CopiedGroup): boolean {
@@ -32,6 +37,10 @@ export class Groups<C> {
   readonly keys: GroupKeys<C>;
   /** Deleted groups that accounts may still name. */
   readonly closing: Backlog<C>;
+  /** The groups that accounts have named before they became teams in this transaction. */
+  readonly introduced = new Set<string>();
+  /** The groups whose members this transaction has changed without the callback `group`. */
+  readonly #missed = new Set<string>();
   /** The keys whose last call in this transaction has closed a team. */
   readonly #closedKeys = new Set<string>();
   readonly #former: Items<C, CopiedGroup>;
@@ -58,7 +67,8 @@ export class Groups<C> {
     const group = { customer: this.store.name, id, key, name: displayName, open: true };
     const old = await this.items.get(id);
     if (old && !old.group.open && !this.isConnected()) await this.#keepAsFormer([old]);
-    this.items.put(id, { group, told: old?.group.open ? old.told : null, sequence });
+    const told = old?.group.open ? old.told : null;
+    this.items.put(id, { group, told, sequence, heard: old?.heard });
     if (!old?.group.open || old.group.key !== key) await this.keys.add(group);
     await this.tell(id);
   }
@@ -113,8 +123,24 @@ export class Groups<C> {
     if (!item.told && (await this.closeFormer()).has(id)) return;
     if (!item.group.open) return this.closing.add(id);
     if (!(await this.#call(item.group))) return;
-    this.items.put(id, { ...item, told: item.group });
+    const heard = this.callbacks.app.group ? true : undefined;
+    this.items.put(id, { ...item, told: item.group, heard });
     if (!item.told) this.touch(id);
+    else if (heard && !item.heard) this.introduced.add(id);
+  }
+
+  /** Tells a callback that was added later of those groups that it may have missed. */
+  async introduce(ids: string[]): Promise<void> {
+    if (!this.callbacks.app.group) return;
+    await this.items.load(ids);
+    for (const id of ids) {
+      const item = await this.items.get(id);
+      if (item && !item.heard && !isOwed(item)) await this.#tellAgain(item);
+    }
+  }
+
+  noteMembership(id: string): void {
+    if (!this.callbacks.app.group) this.#missed.add(id);
   }
 
   /** Call this only once all accounts are up to date. */
@@ -130,13 +156,16 @@ export class Groups<C> {
     for (const key of [...this.#closedKeys]) {
       const [id] = await this.filterOpen(await this.keys.findOpen(key));
       const item = id && (await this.items.get(id));
-      if (!item) continue;
-      this.items.put(id, { ...item, told: { ...item.group, open: false } });
-      await this.tell(id);
+      if (item) await this.#tellAgain(item);
     }
   }
 
   async flush(): Promise<void> {
+    await this.items.load([...this.#missed]);
+    for (const id of this.#missed) {
+      const item = await this.items.get(id);
+      if (item?.heard) this.items.put(id, { ...item, heard: undefined });
+    }
     for (const part of [this.items, this.keys, this.closing]) await part.flush();
   }
 
@@ -149,6 +178,12 @@ export class Groups<C> {
       if (item?.told && item.group.open) open.push(id);
     }
     return open;
+  }
+
+  /** The call stays owed if it fails, and accounts go on naming the group. */
+  async #tellAgain(item: CopiedGroup): Promise<void> {
+    this.items.put(item.group.id, { ...item, told: { ...item.group, open: false } });
+    await this.tell(item.group.id);
   }
 
   async #keepAsFormer(items: CopiedGroup[]): Promise<void> {

@@ -12,7 +12,7 @@ const JOINING_MS = 3000;
 
 /** Works on the copy's backlogs. Returns true if nothing is left for a later transaction. */
 export async function reconcile<C>(writer: Writer<C>, copy: Copy<C>): Promise<boolean> {
-  const backlogs = [copy.postponed, copy.stale, copy.groups.closing, copy.unprovided];
+  const backlogs = [copy.postponed, copy.stale, copy.untold, copy.groups.closing, copy.unprovided];
   if (copy.allowance.coversStored) await Backlog.probe(writer.store, backlogs);
   await refreshTeams(writer, copy);
   await copy.groups.reopenByKey();
@@ -25,10 +25,12 @@ export async function reconcile<C>(writer: Writer<C>, copy: Copy<C>): Promise<bo
 /** Updates the groups and profiles of accounts, and then closes the teams that they have left. */
 export async function refreshTeams<C>(writer: Writer<C>, copy: Copy<C>): Promise<void> {
   await refreshByIds(writer, await copy.postponed.take());
-  const userIds = await copy.takeStale();
+  const stale = await copy.takeStale();
+  const untold = new Set(await copy.untold.take());
+  const userIds = [...new Set([...stale, ...untold])];
   await copy.users.load(userIds);
   const accounts = await writer.store.accountsOfUsers(userIds);
-  await refreshAll(writer, accounts);
+  await refreshAll(writer, accounts, untold);
   if (copy.postponed.isEmpty && copy.stale.isEmpty) await copy.groups.closeDeleted();
 
   const known = await knownUsers(copy, userIds);
@@ -39,13 +41,18 @@ export async function refreshByIds<C>(writer: Writer<C>, ids: string[]): Promise
   await refreshAll(writer, await writer.store.accounts(ids.map((id) => ['id', id])));
 }
 
-async function refreshAll<C>(writer: Writer<C>, accounts: Account[]): Promise<void> {
+/** @param untold The users whose open accounts get `changed` even without a change. */
+async function refreshAll<C>(
+  writer: Writer<C>,
+  accounts: Account[],
+  untold = new Set<string | null>(),
+): Promise<void> {
   const open = accounts.filter((account) => account.open);
   await writer.copy?.load(open.flatMap((account) => account.user_id ?? []));
   const removed = await findRemoved(writer, accounts);
   for (const account of accounts) {
     if (removed.has(account)) await writer.take({ do: 'remove', account: account.id });
-    else await writer.refresh(account);
+    else await writer.refresh(account, account.open && untold.has(account.user_id));
   }
 }
 

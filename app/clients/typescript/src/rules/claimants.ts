@@ -1,5 +1,5 @@
-// In a pause, `Members` does not see when a login is invited. If a leaver has had its email, the login
-// may be that leaver's, and so no other person gets it.
+// In a pause, `Members` does not see when a login is invited. If a leaver has had its email, the
+// login may be that leaver's, and so no other person gets it.
 import { hasNameOf } from './binding.js';
 import type { Draft } from './draft.js';
 import { hashKey } from './identity.js';

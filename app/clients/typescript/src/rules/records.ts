@@ -72,7 +72,7 @@ type History = {
   user_name_of?: string;
   /** With `Members`, the ids of further members that have had this person's email or userName. */
   second_logins?: string[];
-  /** With `Members`, the hashed keys of the people who had this unlinked login's email in a pause. */
+  /** With `Members`, the hashed keys of those who had this unlinked login's email in a pause. */
   claimants?: string[];
   /** With provisioning, the id of its user in a directory that was deleted or lost. */
   lost_id?: string;

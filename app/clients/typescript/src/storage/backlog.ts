@@ -2,7 +2,7 @@
 import { NO_CUSTOMER, OF_KIND, UPSERT } from './items.js';
 import type { Store } from './store.js';
 
-export type BacklogKind = 'postponed' | 'stale' | 'closing' | 'unprovided' | 'declined';
+export type BacklogKind = 'postponed' | 'stale' | 'untold' | 'closing' | 'unprovided' | 'declined';
 
 // The subqueries hide the count and the range from PostgreSQL's planner. With missing or outdated
 // statistics, it would otherwise sort the whole backlog, or scan the table, for each portion.
