@@ -88,6 +88,22 @@ def without_a_sync_lost_leavers_go_and_can_return(app, company):
     same(company.login("deleted"), login)
 
 
+def a_member_whose_assignment_and_departure_are_both_lost_goes(app, company):
+    company.begin()
+    company.invite("ann")
+    company.invite("cy", "owner")
+    company.run_timer()
+    with _undone():
+        ann = company.assign("ann")
+        company.rename(ann, "anna")
+        company.deactivate(ann)
+        company.delete(company.assign("cy"))
+        same(company.deliver(), [])
+    company.assign("bob")
+    company.deliver()
+    same(company.run_timer(), ["bob"])
+
+
 def _lose_departure(company, user):
     with _undone():
         company.deactivate(user)

@@ -5,6 +5,7 @@ or loses commits in a failover, those events leave a gap. The timer then closes 
 because an endpoint may be down or have no `sync`. It requests a sync for all other changes.
 """
 from bisect import bisect_left, bisect_right
+from collections.abc import Iterator
 from dataclasses import replace
 from functools import partial
 
@@ -12,13 +13,16 @@ from ..api import path_of
 from ..connect import sequence_of
 from ..engine import Engine
 from ..rules import Account
-from ..rules.messages import Found, Json, User
-from ..rules.steps import Leave
+from ..rules.identity import fold
+from ..rules.logins import is_known_only_by_email
+from ..rules.messages import Found, Json, User, parse_user
+from ..rules.steps import Leave, Match
 from ..storage.gaps import Gap, note_mended, read_gaps
 from ..writer import Writer
 from .directory import find_person, has_left, list_people
 from .endpoints import endpoints_of, request_sync
 
+_ASSIGNING = ["user.created", "user.updated", "user.reactivated"]
 _LEAVING = ["user.deactivated", "user.deleted"]
 
 
@@ -38,6 +42,8 @@ def mend_gaps(engine: Engine, newest: int) -> None:
         gaps.append(Gap(first, newest))
 
     is_loss = bool(gaps) and not _are_explained(engine, gaps, sequence)
+    if is_loss:
+        _match_unmanaged(engine, gaps)
     may_have_leavers = is_loss or mended is None or _contain_leavers(engine, gaps)
     had_leavers = may_have_leavers and _close_unlisted(engine, newest)
     # An older release has noted no gaps, so there only a missed leaver shows a loss.
@@ -86,16 +92,20 @@ def _contain_leavers(engine: Engine, gaps: list[Gap]) -> bool:
 
 def _find_events(engine: Engine, types: list[str], start: int) -> set[int]:
     """Returns the sequence numbers, from `start` on, of the events with these types."""
+    return {event["sequence"] for event in _read_events(engine, types, start)}
+
+
+def _read_events(engine: Engine, types: list[str], start: int) -> Iterator[Json]:
+    """Yields the events of these types, from the newest back to `start`."""
     path = f"{path_of(engine.customer)}/events?type={','.join(types)}&order=desc&limit=100"
-    found: set[int] = set()
     page = engine.api.request("GET", path)
     while True:
         for event in page["events"]:
             if event["sequence"] < start:
-                return found
-            found.add(event["sequence"])
+                return
+            yield event
         if not page["more"]:
-            return found
+            return
         page = engine.api.request("GET", f"{path}&since={page['next']}")
 
 
@@ -106,6 +116,32 @@ def _start_of(gaps: list[Gap]) -> int:
 def _is_any_in(gaps: list[Gap], sequences: set[int]) -> bool:
     ordered = sorted(sequences)
     return any(bisect_left(ordered, gap.first) < bisect_right(ordered, gap.last) for gap in gaps)
+
+
+def _match_unmanaged(engine: Engine, gaps: list[Gap]) -> None:
+    """Matches the members whom the lost events have assigned.
+
+    A sync could not, if such a person has since left or got another email.
+    """
+    with engine.store.sql.committing():
+        accounts = engine.store.all_accounts()
+    unmanaged = [one for one in accounts if one.email and is_known_only_by_email(one)]
+    if not unmanaged:
+        return
+    by_email = {fold(account.email): account for account in unmanaged}
+    first_holders = {}
+    for event in _read_events(engine, _ASSIGNING, _start_of(gaps)):
+        user = parse_user(event["data"]["user"])
+        account = by_email.get(fold(user.email)) or by_email.get(fold(user.user_name))
+        if not account or not user.active or not user.external_id:
+            continue
+        if _is_any_in(gaps, {event["sequence"]}):
+            first_holders[account.id] = Found(user, event["sequence"])
+    for account in unmanaged:
+        if person := first_holders.get(account.id):
+            step = Match(account.id, account.email, people=[person], keep=account.keep)
+            with engine.store.sql.committing():
+                engine.write_batch(partial(Writer.take, step=step))
 
 
 def _close_unlisted(engine: Engine, newest: int) -> bool:

@@ -8,14 +8,17 @@ import { sequenceOf } from '../connect.js';
 import type { Engine } from '../engine.js';
 import type { Copy } from '../provisioning/copy.js';
 import type { Account } from '../records.js';
-import type { Found } from '../rules/messages.js';
+import { fold } from '../rules/identity.js';
+import { isKnownOnlyByEmail } from '../rules/logins.js';
+import type { Found, UserEvent } from '../rules/messages.js';
 import { noteMended, readGaps, type Gap } from '../storage/gaps.js';
 import { findPerson, hasLeft, listPeople } from './directory.js';
 import { endpointsOf, requestSync, type Endpoint } from './endpoints.js';
 
+const ASSIGNING = ['user.created', 'user.updated', 'user.reactivated'];
 const LEAVING = ['user.deactivated', 'user.deleted'];
 
-type EventPage = { events: { sequence: number }[]; next: string; more: boolean };
+type EventPage = { events: UserEvent[]; next: string; more: boolean };
 
 /** @param newest The directory's sequence number. */
 export async function mendGaps<C>(engine: Engine<C>, name: string, newest: number): Promise<void> {
@@ -34,6 +37,7 @@ export async function mendGaps<C>(engine: Engine<C>, name: string, newest: numbe
   }
 
   const isLoss = gaps.length > 0 && !(await areExplained(api, name, gaps, sequence));
+  if (isLoss) await matchUnmanaged(engine, name, gaps);
   const mayHaveLeavers = isLoss || mended === null || (await containLeavers(api, name, gaps));
   const hadLeavers = mayHaveLeavers && (await closeUnlisted(engine, name, newest));
   // An older release has noted no gaps, so there only a missed leaver shows a loss.
@@ -90,15 +94,26 @@ async function findEvents(
   types: string[],
   start: number,
 ): Promise<Set<number>> {
-  const path = `${pathOf(name)}/events?type=${types.join()}&order=desc&limit=100`;
   const found = new Set<number>();
+  for await (const { sequence } of readEvents(api, name, types, start)) found.add(sequence);
+  return found;
+}
+
+/** Yields the events of these types, from the newest back to `start`. */
+async function* readEvents(
+  api: Api,
+  name: string,
+  types: string[],
+  start: number,
+): AsyncGenerator<UserEvent> {
+  const path = `${pathOf(name)}/events?type=${types.join()}&order=desc&limit=100`;
   let page = await api.request<EventPage>('GET', path);
   for (;;) {
-    for (const { sequence } of page.events) {
-      if (sequence < start) return found;
-      found.add(sequence);
+    for (const event of page.events) {
+      if (event.sequence < start) return;
+      yield event;
     }
-    if (!page.more) return found;
+    if (!page.more) return;
     page = await api.request('GET', `${path}&since=${page.next}`);
   }
 }
@@ -109,6 +124,28 @@ function startOf(gaps: Gap[]): number {
 
 function isAnyIn(gaps: Gap[], sequences: Set<number>): boolean {
   return [...sequences].some((one) => gaps.some(({ first, last }) => first <= one && one <= last));
+}
+
+/**
+ * Matches the members whom the lost events have assigned. A sync could not, if such a person has
+ * since left or got another email.
+ */
+async function matchUnmanaged<C>(engine: Engine<C>, name: string, gaps: Gap[]): Promise<void> {
+  const accounts = await engine.read(name, (store) => store.allAccounts());
+  const unmanaged = accounts.filter((account) => account.email && isKnownOnlyByEmail(account));
+  if (unmanaged.length === 0) return;
+  const byEmail = new Map(unmanaged.map((account) => [fold(account.email), account]));
+  const firstHolders = new Map<Account, Found>();
+  for await (const { sequence, data } of readEvents(engine.api, name, ASSIGNING, startOf(gaps))) {
+    const { user } = data;
+    const account = byEmail.get(fold(user.email)) ?? byEmail.get(fold(user.userName));
+    if (!account || !user.active || !user.externalId) continue;
+    if (isAnyIn(gaps, new Set([sequence]))) firstHolders.set(account, { user, sequence });
+  }
+  for (const [{ id, email, keep }, person] of firstHolders) {
+    const listed = { account: id, email, keep, people: [person] };
+    await engine.write(name, (writer) => writer.take({ do: 'match', ...listed }), 'catch_up');
+  }
 }
 
 /** Closes the accounts of people whom the directory does not list. Returns true if it found any. */
