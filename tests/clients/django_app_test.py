@@ -57,7 +57,7 @@ def the_tests_pass_on_postgresql():
     with postgres():
         assert "Ran 14 tests" in _manage("test", ENGINE="postgresql")
         output = _manage("test", "second_database", ENGINE="postgresql", SECOND_DATABASE="yes")
-        assert "Ran 7 tests" in output
+        assert "Ran 11 tests" in output
 
 
 def the_guides_test_passes_with_migrations_switched_off():

@@ -91,6 +91,35 @@ class SecondDatabaseTest(TransactionTestCase):
         self.assertIn('"default" has', manage("rollcall_catch_up"))
         self.assertEqual(Membership.objects.get().login.email, "bob@maple.example")
 
+    def test_a_disconnected_customer_in_the_default_database_keeps_its_webhooks(self) -> None:
+        self.start("default", "rollcall_client")
+        guide.members.disconnect(connections["default"], "maple")
+        self.fake.customer("maple").join(email="bob@maple.example")
+        self.fake.deliver(self.post)
+        self.assertTrue(query("SELECT 1 FROM rollcall_items WHERE data ~ 'bob@'"))
+
+    def test_a_connected_customer_outweighs_a_disconnected_one(self) -> None:
+        self.start("default", "rollcall_client")
+        guide.members.connect(connections["second"], "oak", provider="okta")
+        guide.members.disconnect(connections["second"], "oak")
+        self.ann.leave()
+        self.fake.deliver(self.post)
+        self.assertFalse(Membership.objects.exists())
+
+    def test_the_default_database_serves_if_only_it_has_the_tables(self) -> None:
+        self.start("default", "rollcall_client")
+        guide.members.forget(connections["default"], "maple")
+        with connections["second"].cursor() as cursor:
+            cursor.execute(f"DROP TABLE {', '.join(TABLES)}")
+        self.addCleanup(guide.members.migrate, connections["second"])
+        self.assertEqual(manage("rollcall_catch_up"), "")
+
+    def test_an_unsigned_request_reads_no_database(self) -> None:
+        self.start("second", "shop", "rollcall_client")
+        with self.assertNumQueries(0, using="second"):
+            response = self.client.post("/webhook", b"{}", "application/json")
+        self.assertEqual(response.status_code, 401)
+
     def test_an_unrelated_database_may_be_down(self) -> None:
         self.start("default")
         self.ann.leave()

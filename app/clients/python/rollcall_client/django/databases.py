@@ -1,11 +1,22 @@
 """Finds the database of the view and the command, among those of a project."""
 # mypy: disable-error-code="import, misc"
+from enum import IntEnum, auto
+
 from django.apps import apps
 from django.db import DEFAULT_DB_ALIAS, connections, router
 
 from ..members.connected import connected_customers
 from ..storage.drivers import open_sql
 from .tables import LOCK_TIMEOUT_S, VENDORS
+
+
+class _Use(IntEnum):
+    """How much the library uses a database, in rising order."""
+
+    NONE = auto()
+    TABLES = auto()
+    CUSTOMERS = auto()
+    CONNECTED_CUSTOMERS = auto()
 
 
 def routed_database() -> str:
@@ -15,20 +26,35 @@ def routed_database() -> str:
 
 
 def choose_database() -> str:
-    """Returns the router's database, unless only `default` has connected customers.
+    """Returns the router's database, unless the library is evidently used in `default` instead.
 
     Release 0.10.0 always used `default`, even if a router sent all unknown apps elsewhere.
     Such a project must go on removing its leavers.
     """
     routed = routed_database()
-    if routed == DEFAULT_DB_ALIAS or customers_in(routed):
+    if routed == DEFAULT_DB_ALIAS or (use := _use_of(routed)) is _Use.CONNECTED_CUSTOMERS:
         return routed
-    return str(DEFAULT_DB_ALIAS) if customers_in(DEFAULT_DB_ALIAS) else routed
+    return str(DEFAULT_DB_ALIAS) if _use_of(DEFAULT_DB_ALIAS) > use else routed
 
 
 def customers_in(alias: str) -> set[str]:
     """Returns the connected customers. A database without the tables has none."""
-    db = connections[alias]
-    if db.vendor not in VENDORS or "rollcall_customers" not in db.introspection.table_names():
+    if not _has_tables(alias):
         return set()
-    return set(connected_customers(open_sql(db, LOCK_TIMEOUT_S)))
+    return set(connected_customers(open_sql(connections[alias], LOCK_TIMEOUT_S)))
+
+
+def _use_of(alias: str) -> _Use:
+    """Each webhook asks this, so the queries stop at the first customer that they find."""
+    if not _has_tables(alias):
+        return _Use.NONE
+    sql = open_sql(connections[alias], LOCK_TIMEOUT_S)
+    customers = "SELECT name FROM rollcall_customers"
+    if sql.rows(f"{customers} WHERE replace(data, ' ', '') LIKE ? LIMIT 1", '%"connected":true%'):
+        return _Use.CONNECTED_CUSTOMERS
+    return _Use.CUSTOMERS if sql.rows(f"{customers} LIMIT 1") else _Use.TABLES
+
+
+def _has_tables(alias: str) -> bool:
+    db = connections[alias]
+    return db.vendor in VENDORS and "rollcall_customers" in db.introspection.table_names()
