@@ -58,6 +58,7 @@ def the_refusals_advice_leads_to_a_rehearsal_that_removes_the_leaver(
 def the_advice_also_serves_a_forgotten_customer(app: Application, company: Company) -> None:
     _give_up(company)
     company.call("forget")
+    assert "another database" in app.fails("connect", company.name, provider="okta").message
     deletion = _follow_advice(company, "okta")
     company.connect()
     app.call("receive", *deletion)
@@ -132,6 +133,35 @@ def a_login_with_a_leavers_email_stays_unmanaged(app: Application, _: Company) -
         company.deactivate(heir)
         endpoint.wait_for("user.deactivated", heir)
         same(list(company.members()), ["ann", "bob"])
+
+
+def a_leaver_who_was_renamed_first_still_counts(app: Application, _: Company) -> None:
+    def rename_first(company: Company, user: str) -> None:
+        company.rename(user, "gone")
+        company.delete(user)
+
+    def rename_at_once(company: Company, user: str) -> None:
+        company.patch(user, ("replace", "active", False), ("replace", "userName", "gone"),
+                      ("replace", "emails", [{"value": "gone@x.example"}]))
+
+    for leave in rename_first, rename_at_once:
+        company = Company(app)
+        _pause_with_leaver(company, leave)
+        company.assign("kim", externalId="heir")
+        _resume(company)
+        _assert_kim_is_unmanaged(company)
+
+
+def a_leavers_former_email_counts_without_the_user_name(app: Application, company: Company) -> None:
+    company.begin("ann", "bob")
+    company.call("disconnect")
+    kim = company.user(userName="k17", externalId="kim", emails=[{"value": "kim@x.example"}])
+    company.invite("kim")
+    company.rename(kim, "gone")
+    company.deactivate(kim)
+    company.assign("kim", externalId="heir")
+    _resume(company)
+    _assert_kim_is_unmanaged(company)
 
 
 def an_heir_who_comes_after_the_pause_gets_no_owners_login(

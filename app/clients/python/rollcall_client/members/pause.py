@@ -6,16 +6,16 @@ login to its email's new holder.
 from ..api import Api, path_of
 from ..engine import Engine
 from ..provisioning.copy import copied_users
-from ..provisioning.leavers import NEWEST_LEAVERS, leavers_after
 from ..rules import Customer, steps
 from ..rules.identity import fold
 from ..rules.logins import is_known_only_by_email
-from ..rules.messages import Found
+from ..rules.messages import Found, Json, User
 from ..storage.sql import chunks
 from ..writer import Writer
 from .rows import Pair, is_member, read_pairs
 
 _RESERVED_PER_TRANSACTION = 100
+_NEWEST_CHANGES = "events?type=user.updated,user.deactivated,user.deleted&order=desc&limit=100"
 
 #: The people who have or had each email.
 _Holders = dict[str | None, list[Found]]
@@ -50,14 +50,31 @@ def _is_unlinked(pair: Pair) -> bool:
 
 
 def _fetch_missed(api: Api, known: Customer, start: int) -> list[Found]:
-    """The copy lacks the emails of deleted and renamed leavers. Late webhooks bring their own."""
-    first = f"{path_of(known.name)}/{NEWEST_LEAVERS}"
+    """The copy lacks the emails of deleted and renamed users. Late webhooks bring their own."""
+    first = f"{path_of(known.name)}/{_NEWEST_CHANGES}"
     page = api.request("GET", first)
-    leavers = leavers_after(start, page["events"])
+    people = [one for event in page["events"] for one in _past_holders_in(event)]
     while page["more"] and all(event["sequence"] > start for event in page["events"]):
         page = api.request("GET", f"{first}&since={page['next']}")
-        leavers += leavers_after(start, page["events"])
-    return [one for one in leavers if one.sequence <= known.sequence]
+        people += [one for event in page["events"] for one in _past_holders_in(event)]
+    return [one for one in people if start < one.sequence <= known.sequence]
+
+
+def _past_holders_in(event: Json) -> list[Found]:
+    """Returns the user once for each email that the event may have freed."""
+    if not event["type"].startswith("user."):  # A page may also have `events.lost`.
+        return []
+    user = event["data"]["user"]
+    previous = event["data"].get("previous", {})
+    names = [previous.get("userName"), *(one.get("value") for one in previous.get("emails") or [])]
+    if event["type"] != "user.updated":
+        names += [user.get("email"), user.get("userName")]
+    key = user.get("externalId")
+    return [
+        Found(User(user["id"], active=False, external_id=key, email=email), event["sequence"])
+        for email in names
+        if email
+    ]
 
 
 def _find_holders(known: Customer, people: list[Found]) -> _Holders:

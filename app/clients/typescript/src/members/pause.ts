@@ -2,7 +2,6 @@
 // disconnected, because afterwards any webhook could give such a login to its email's new holder.
 import { pathOf, type Api } from '../api.js';
 import type { Engine } from '../engine.js';
-import { NEWEST_LEAVERS, leaversAfter } from '../provisioning/leavers.js';
 import type { Customer } from '../records.js';
 import { fold } from '../rules/identity.js';
 import { isKnownOnlyByEmail } from '../rules/logins.js';
@@ -13,8 +12,11 @@ import type { Writer } from '../writer.js';
 import { isMember, readPairs, type Pair } from './rows.js';
 
 const RESERVED_PER_TRANSACTION = 100;
+const NEWEST_CHANGES =
+  'events?type=user.updated,user.deactivated,user.deleted&order=desc&limit=100';
 
 type EventPage = { events: UserEvent[]; next: string; more: boolean };
+type Previous = { userName?: string | null; emails?: { value?: string }[] | null };
 /** The people who have or had each email. */
 type Holders = Map<string | null, Found[]>;
 
@@ -38,16 +40,26 @@ function isUnlinked({ row, account }: Pair): boolean {
   return !account || account.removed || !isMember(account) || isKnownOnlyByEmail(account);
 }
 
-/** The copy lacks the emails of deleted and renamed leavers. Late webhooks will bring their own. */
+/** The copy lacks the emails of deleted and renamed users. Late webhooks will bring their own. */
 async function fetchMissed(api: Api, known: Customer, start: number): Promise<Found[]> {
-  const first = `${pathOf(known.name)}/${NEWEST_LEAVERS}`;
+  const first = `${pathOf(known.name)}/${NEWEST_CHANGES}`;
   let page = await api.request<EventPage>('GET', first);
-  const leavers = leaversAfter(start, page.events);
+  const people = page.events.flatMap(pastHoldersIn);
   while (page.more && page.events.every(({ sequence }) => sequence > start)) {
     page = await api.request('GET', `${first}&since=${page.next}`);
-    leavers.push(...leaversAfter(start, page.events));
+    people.push(...page.events.flatMap(pastHoldersIn));
   }
-  return leavers.filter(({ sequence }) => sequence <= known.sequence);
+  return people.filter(({ sequence }) => start < sequence && sequence <= known.sequence);
+}
+
+/** Returns the user once for each email that the event may have freed. */
+function pastHoldersIn({ type, data, sequence }: UserEvent): Found[] {
+  if (!type.startsWith('user.')) return []; // A page may also have `events.lost`.
+  const { userName, emails }: Previous = data.previous ?? {};
+  const names = [userName, ...(emails ?? []).map(({ value }) => value)];
+  if (type !== 'user.updated') names.push(data.user.email, data.user.userName);
+  const user = { id: data.user.id, externalId: data.user.externalId, active: false };
+  return names.flatMap((email) => (email ? { user: { ...user, email }, sequence } : []));
 }
 
 /** Returns the holders of those emails that a leaver has had. */
