@@ -31,6 +31,12 @@ const withPostgresJs = (open, connect, options) => settings => {
   return {database: drizzle(open({client})), close: () => client.end({timeout: 0})};
 };
 
+/**
+ * Applications wrap their database like this, in order to connect at its first use.
+ * @param {object} db
+ */
+const proxyOf = db => new Proxy({}, {get: (_, name) => typeof db[name] === 'function' ? db[name].bind(db) : db[name]});
+
 /** Each function takes `host`, `port`, `database` and `max`, and returns `database` and `close`. */
 export const NETWORKED = {
   'pg': withPg(postgres),
@@ -40,6 +46,8 @@ export const NETWORKED = {
   'Drizzle on postgres.js 3': withPostgresJs(onPostgresJs, postgresJs),
   'Drizzle on postgres.js 4': withPostgresJs(onPostgresJs, postgresJs4, {transform: postgresJs4.camel}),
   'Drizzle 1 on postgres.js 3': withPostgresJs(version1OnPostgresJs, postgresJs, {transform: postgresJs.camel}),
+  'Drizzle behind a proxy on pg': withPg(client => drizzle(proxyOf(onPg({client})))),
+  'Drizzle behind a proxy on postgres.js 3': withPostgresJs(config => proxyOf(onPostgresJs(config)), postgresJs),
   'Kysely': withPg(pool => kysely(new Kysely({dialect: new PostgresDialect({pool})}))),
   'Prisma': withPg(pool => prisma(new PrismaClient({adapter: new PrismaPg(pool)}))),
   'Knex'({max, ...connection}) {

@@ -43,7 +43,7 @@ export function drizzle<Transaction extends Executor>(
     if (WITHOUT_TRANSACTIONS.includes(driverOf(db))) throw new TypeError(WRONG_DRIVER);
     if (isPool(client)) return transactionOnPool(db, client as Pool<PostgresClient>, work);
     if (driverOf(db) === POSTGRES_JS && 'begin' in Object(client)) {
-      return withClient(db, new Fence(client as PostgresJs)).transaction(work, READ_COMMITTED);
+      return transactionThrough(db, new Fence(client as PostgresJs), work);
     }
     return db.transaction(work, READ_COMMITTED);
   }
@@ -74,11 +74,27 @@ function driverOf(db: Executor): string {
   return Object(db).session?.constructor[Symbol.for('drizzle:entityKind')] ?? '';
 }
 
-/** Returns a view of the database in which `client` stands in for the driver's own object. */
-function withClient<Db>(db: Db, client: object): Db {
+/** Runs a transaction in which `client` stands in for the driver's own object. */
+function transactionThrough<Transaction, T>(
+  db: DrizzleDatabase<Transaction>,
+  client: object,
+  work: (connection: Transaction) => Promise<T>,
+): Promise<T> {
   const primary = Object(db).$primary ?? db; // The result of `withReplicas` only forwards calls.
-  const session = Object.create(primary.session, { client: { value: client } });
-  return Object.create(primary, { session: { value: session } });
+  const { session } = primary;
+  const standIn = Object.create(session, { client: { value: client } });
+  const view = Object.create(primary, { session: { value: standIn } });
+
+  // An application's proxy may bind `transaction` to the real database, which bypasses the view.
+  // So the real session leads to the stand-in too, until the call has returned its promise.
+  const own = Object.getOwnPropertyDescriptor(session, 'transaction');
+  session.transaction = session.transaction.bind(standIn);
+  try {
+    return view.transaction(work, READ_COMMITTED);
+  } finally {
+    delete session.transaction;
+    if (own) Object.defineProperty(session, 'transaction', own);
+  }
 }
 
 /**
@@ -119,7 +135,7 @@ async function transactionOnPool<Transaction, T>(
 
   const lender = Object.create(pool, { connect: { value: connect } });
   try {
-    return await withClient(db, lender).transaction(run, READ_COMMITTED);
+    return await transactionThrough(db, lender, run);
   } catch (error) {
     isBroken ||= error !== failure?.error;
     throw failure ? failure.error : error;
