@@ -16,7 +16,7 @@ from ..rules import Account
 from ..rules.identity import fold
 from ..rules.logins import is_known_only_by_email
 from ..rules.messages import Found, Json, User, parse_user
-from ..rules.steps import Leave, Match
+from ..rules.steps import Leave, Provide
 from ..storage.gaps import Gap, note_mended, read_gaps
 from ..writer import Writer
 from .directory import find_person, has_left, list_people
@@ -137,11 +137,9 @@ def _match_unmanaged(engine: Engine, gaps: list[Gap]) -> None:
             continue
         if _is_any_in(gaps, {event["sequence"]}):
             first_holders[account.id] = Found(user, event["sequence"])
-    for account in unmanaged:
-        if person := first_holders.get(account.id):
-            step = Match(account.id, account.email, people=[person], keep=account.keep)
-            with engine.store.sql.committing():
-                engine.write_batch(partial(Writer.take, step=step))
+    for person in first_holders.values():
+        with engine.store.sql.committing():
+            engine.write_batch(partial(Writer.take, step=Provide(person)))
 
 
 def _close_unlisted(engine: Engine, newest: int) -> bool:

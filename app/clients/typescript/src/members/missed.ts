@@ -142,9 +142,8 @@ async function matchUnmanaged<C>(engine: Engine<C>, name: string, gaps: Gap[]): 
     if (!account || !user.active || !user.externalId) continue;
     if (isAnyIn(gaps, new Set([sequence]))) firstHolders.set(account, { user, sequence });
   }
-  for (const [{ id, email, keep }, person] of firstHolders) {
-    const listed = { account: id, email, keep, people: [person] };
-    await engine.write(name, (writer) => writer.take({ do: 'match', ...listed }), 'catch_up');
+  for (const person of firstHolders.values()) {
+    await engine.write(name, (writer) => writer.take({ do: 'provide', person }), 'catch_up');
   }
 }
 
