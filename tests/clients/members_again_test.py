@@ -152,6 +152,20 @@ def a_leaver_who_was_renamed_first_still_counts(app: Application, _: Company) ->
         _assert_kim_is_unmanaged(company)
 
 
+def a_leaver_who_is_erased_in_the_pause_still_counts(app: Application, _: Company) -> None:
+    for is_deleted_first in False, True:
+        company = Company(app)
+        kim = _pause_with_leaver(company)
+        company.deliver()
+        if is_deleted_first:
+            company.delete(kim)
+            company.deliver()
+        company.erase(kim)
+        company.assign("kim", externalId="heir")
+        _resume(company)
+        _assert_kim_is_unmanaged(company)
+
+
 def a_leavers_former_email_counts_without_the_user_name(app: Application, company: Company) -> None:
     company.begin("ann", "bob")
     company.call("disconnect")

@@ -3,13 +3,15 @@
 This runs while the customer is still disconnected, because afterwards any webhook could give such a
 login to its email's new holder.
 """
+from dataclasses import replace
+
 from ..api import Api, path_of
 from ..engine import Engine
 from ..provisioning.copy import copied_users
 from ..rules import Customer, steps
 from ..rules.identity import fold
 from ..rules.logins import is_known_only_by_email
-from ..rules.messages import Found, Json, User
+from ..rules.messages import Found, Json, Message, User, UserErased, UserEvent
 from ..storage.sql import chunks
 from ..writer import Writer
 from .rows import Pair, is_member, read_pairs
@@ -22,8 +24,7 @@ _Holders = dict[str | None, list[Found]]
 
 
 def reserve_logins_of_leavers(engine: Engine, known: Customer) -> None:
-    transaction = engine.store.sql.committing
-    with transaction():
+    with engine.store.sql.committing():
         pairs = read_pairs(engine.options, engine.store, None)
         unlinked = list(filter(_is_unlinked, pairs))
         if not unlinked:
@@ -32,9 +33,33 @@ def reserve_logins_of_leavers(engine: Engine, known: Customer) -> None:
     # No account follows an event in a pause, so the pause began after the newest stamp.
     start = max((pair.account.stamp for pair in pairs if pair.account), default=0)
     holders = _find_holders(known, copied + _fetch_missed(engine.api, known, start))
+    _reserve_all(engine, unlinked, holders)
+
+
+def reserve_logins_of_deleted(engine: Engine, messages: list[Message]) -> None:
+    """Reserves the logins of users that these messages delete, while the copy has their emails.
+
+    By the end of the pause, their events may have expired or been erased.
+    """
+    ids = [one.user.id for one in messages if isinstance(one, UserErased)]
+    events = [one for one in messages if isinstance(one, UserEvent)]
+    ids += [one.person.user.id for one in events if one.type == "user.deleted"]
+    if not ids:
+        return
+    with engine.store.sql.committing():
+        known = engine.store.customer()
+        if known.connected or not known.provider:
+            return
+        people = [one.person for one in map(copied_users(engine.store).get, ids) if one]
+        unlinked = list(filter(_is_unlinked, read_pairs(engine.options, engine.store, None)))
+    leavers = [replace(one, user=replace(one.user, active=False)) for one in people]
+    _reserve_all(engine, unlinked, _find_holders(known, leavers))
+
+
+def _reserve_all(engine: Engine, unlinked: list[Pair], holders: _Holders) -> None:
     doubtful = [login for login, row, _ in unlinked if row and fold(row.email) in holders]
     for ids in chunks(doubtful, _RESERVED_PER_TRANSACTION):
-        with transaction(), engine.write() as writer:
+        with engine.store.sql.committing(), engine.write() as writer:
             _reserve(writer, ids, holders)
 
 

@@ -2,7 +2,7 @@
 // disconnected, because afterwards any webhook could give such a login to its email's new holder.
 import { pathOf, type Api } from '../api.js';
 import type { Engine } from '../engine.js';
-import type { Customer } from '../records.js';
+import type { Customer, Message } from '../records.js';
 import { fold } from '../rules/identity.js';
 import { isKnownOnlyByEmail } from '../rules/logins.js';
 import type { Found, UserEvent } from '../rules/messages.js';
@@ -29,6 +29,36 @@ export async function reserveLoginsOfLeavers<C>(engine: Engine<C>, known: Custom
   const start = pairs.reduce((newest, { account }) => Math.max(newest, account?.stamp ?? 0), 0);
   const copied = await engine.read(name, (store) => new Items<C, Found>(store, 'user').all());
   const holders = findHolders(known, [...copied, ...(await fetchMissed(engine.api, known, start))]);
+  await reserveAll(engine, name, unlinked, holders);
+}
+
+/**
+ * Reserves the logins of the users that these messages delete, while the copy has their emails.
+ * By the end of the pause, their events may have expired or been erased.
+ */
+export async function reserveLoginsOfDeleted<C>(
+  engine: Engine<C>,
+  known: Customer,
+  messages: Message[],
+): Promise<void> {
+  const { name } = known;
+  const ids = messages.flatMap((one) => (one.type === 'user.deleted' ? one.data.user.id : []));
+  if (ids.length === 0 || known.connected || !known.provider) return;
+  const leavers: Found[] = [];
+  for (const id of ids) {
+    const copied = await engine.read(name, (store) => new Items<C, Found>(store, 'user').get(id));
+    if (copied) leavers.push({ ...copied, user: { ...copied.user, active: false } });
+  }
+  const pairs = await engine.read(name, (store) => readPairs(engine.options, store, null));
+  await reserveAll(engine, name, pairs.filter(isUnlinked), findHolders(known, leavers));
+}
+
+async function reserveAll<C>(
+  engine: Engine<C>,
+  name: string,
+  unlinked: Pair[],
+  holders: Holders,
+): Promise<void> {
   const doubtful = unlinked.filter(({ row }) => holders.has(fold(row?.email))).map(({ id }) => id);
   for (const ids of chunks(doubtful, RESERVED_PER_TRANSACTION)) {
     await engine.write(name, (writer) => reserve(writer, ids, holders));
