@@ -64,6 +64,7 @@ restore_by_settings() {
         refuse_with_clusters "ROLLCALL_RESTORE: $remote_label has no backups of that cluster"
     fi
     check_trial
+    check_restored_start "$name"
     [ "${ROLLCALL_RESTORE_IGNORE_CLOCK-}" != yes ] || options=(--ignore-clock)
     choose_backup "$wanted"
     stage_choice "$name" "${options[@]}"

@@ -46,6 +46,8 @@ report() { # the new cluster's name, the backup, the events of rollcallctl, the 
     text=$(
         echo "At $(date -u '+%F %T UTC'), Rollcall restored $2 as cluster $1."
         [ -z "$4" ] || echo "The former data is in $4."
+        ! grep -qs , "$dir/wal/members" ||
+            echo 'The former cluster had other nodes. Do not run them on their old data: they would accept writes and send webhooks.'
         [ -z "$backups" ] || report_later_backups "$2"
         readable_events <<<"$3"
         [ -e "$staged/wal/trial" ] || leftovers |

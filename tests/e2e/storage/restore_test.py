@@ -8,6 +8,8 @@
 # test: restore/scripts_of_earlier_releases_work nodes=0 needs=namespaces
 #   through_a_pipe released_scripts
 # test: restore/a_terminal_keeps_no_key nodes=0 needs=namespaces pasted_keys
+# test: restore/settings_that_could_not_start_move_nothing nodes=0 needs=namespaces
+#   unusable_settings grown
 """`restore --from-remote` and `verify` of the container. The arguments name the functions to run.
 
 Each begins with the stopped cluster `rollcall-2` and its two backups. Only the newer has Ann.
@@ -248,6 +250,82 @@ def refusals() -> None:
         declines("usage:", argument)
     declines("has no line AGE-SECRET-KEY-1", newer, key="")
     assert "--from-remote" in execute(HOST, "restore", newer, code=1)
+
+
+def declines_file(reason: str, variables: Variables) -> None:
+    before = data()
+    said = execute(HOST | variables | {"ROLLCALL_CLUSTER": "new"}, "restore", "/backups/plain",
+                   code=1)
+    assert reason in said and "Nothing was changed" in said and data() == before, said
+    assert not list(NODE.glob("tmp/*"))
+
+
+def peer_settings(name: str) -> Variables:
+    """Issues a certificate for node 1 of the cluster with this name."""
+    folder = f"/backups/{name}"
+    execute({}, "rollcallctl", "tls", "init", "--dir", folder, "--cluster", name)
+    execute({}, "rollcallctl", "tls", "issue", "1", "--dir", folder)
+    shell(f"chown -R {USER} .{folder}")
+    return {"ROLLCALL_RAFT": f"127.0.0.1:{PORT + 1}", "ROLLCALL_PEER_TLS": "require",
+            "ROLLCALL_PEER_CA": f"{folder}/node-1/ca.crt",
+            "ROLLCALL_PEER_CERT": f"{folder}/node-1/node.crt",
+            "ROLLCALL_PEER_KEY": f"{folder}/node-1/node.key"}
+
+
+def unusable_settings() -> None:
+    shell(f"age -d -i key far/{newer} >backups/plain")
+    for name, value, reason in (
+        ("BRAMD", "x", "ROLLCALL_BRAMD"),
+        ("BRAND", "x" * 999, "ROLLCALL_BRAND"),
+        ("ADMIN_TOKEN", "short", "a token has"),
+        ("HTTP", "192.0.2.1:8080", "ROLLCALL_HTTP"),
+        ("HTTPS", f"127.0.0.1:{PORT + 1}", "certificate.pem"),
+        ("RAFT", f"127.0.0.1:{PORT}", "a port of its own"),
+        ("LOG_BYTES", "many", "ROLLCALL_LOG_BYTES"),
+    ):
+        declines(reason, newer, variables=HOST | {f"ROLLCALL_{name}": value})
+        declines_file(reason, {f"ROLLCALL_{name}": value})
+    declines_file("open-access", {"ROLLCALL_OPEN_ACCESS": "yes", "ROLLCALL_ADMIN_TOKEN": ""})
+    declines_file("rollcall-2", peer_settings("rollcall-2"))
+    peers = peer_settings("new") | {"ROLLCALL_CLUSTER": "new"}
+    members = {"ROLLCALL_MEMBERS": f"1=127.0.0.1:{PORT + 1},2=127.0.0.1:{PORT + 2}"}
+    declines_file("ROLLCALL_JOIN", peers | {"ROLLCALL_JOIN": f"127.0.0.1:{PORT + 2}"})
+    declines_file("cannot listen for peers", peers | {"ROLLCALL_RAFT": "192.0.2.1:7000"})
+    declines_file("runs on one node", peers | members | {"ROLLCALL_RESTORE_TRIAL": "yes"})
+    shell("chown 0 backups/new/node-1/node.key")
+    declines_file("may not read", peers)
+
+    # A start takes an open key, and settings that break only backups, so a restore does too.
+    shell("chmod 644 backups/new/node-1/node.key")
+    usable = HOST | peers | {"ROLLCALL_BACKUP_RECIPIENTS": "mistyped"}
+    execute(usable | members, "restore", "/backups/plain")
+    with serving(usable):
+        same(names(), ["Ann"])
+
+
+def grown() -> None:
+    """The volume's log names a second node, which is lost."""
+    one_of_two = HOST | {"ROLLCALL_RAFT": f"127.0.0.1:{PORT + 1}",
+                         "ROLLCALL_JOIN": f"127.0.0.1:{PORT + 2}"}
+    member = '"$ROLLCALL_BIN/rollcallctl" member {} --socket data/node/raft.sock'
+    with serving(one_of_two):
+        wait_until(lambda: names() == ["Ann"])
+        add("Dee")
+        shell(member.format(f"address 1 127.0.0.1:{PORT + 1}"))
+        adding = subprocess.Popen("exec " + member.format(f"add 2 127.0.0.1:{PORT + 2}"),
+                                  shell=True, cwd=STACK)
+        wait_until((NODE / "wal/members").exists)
+        adding.terminate()
+        adding.wait()
+    execute(one_of_two, "recover", "/backups/plain", "--accept-loss")
+    declines("Restore three hosts", newer, variables=one_of_two)
+    declines_file("Restore three hosts", one_of_two)
+    assert "had other nodes" in restore(newer)
+    with serving(HOST):
+        same(names(), ["Ann"])
+    execute(HOST | {"ROLLCALL_CLUSTER": "new"}, "restore", "/backups/plain")
+    with serving(HOST | {"ROLLCALL_CLUSTER": "new"}):
+        same(names(), ["Ann", "Dee"])
 
 
 def through_a_pipe() -> None:
