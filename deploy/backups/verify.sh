@@ -4,8 +4,8 @@
 # Only a remote can be read back. With a copy command, or a folder on another disk, the local file is checked, and the
 # last line says so. Backups that stay on the log's disk fail.
 #
-# An operator repeats this command until the settings are right, so it removes no backup, here or in the remote.
-# The next scheduled backup does that.
+# An operator repeats this command until the settings are right, so it removes no backup, here or in the remote,
+# unless space is short. The next scheduled backup does that.
 # shellcheck shell=bash disable=SC2154 # deploy/backup sets the variables
 
 # Exports the lines NAME=VALUE of a unit's EnvironmentFile. A value may be quoted, and is never run.
@@ -49,6 +49,8 @@ verify_remote() { # name
     copy 1 || exit
     fetched=$folder/.$series.fetched # The lock of copies is still held, and protects this file.
     trap 'rm -f -- "$fetched"' EXIT
+    ! is_on_disk_of_data || (($(used_kib "$folder/$1") <= $(allowance_kib))) ||
+        fail "$1 was copied, but $folder has too little space left to fetch it: enlarge the disk"
     download "$cluster/$1" "$fetched" || fail "$1 was copied, but cannot be fetched: let the key of $remote_label read"
     check_backup "$1" "$fetched" || fail "$fault"
     ! has_rival || fail "the backup is readable, but \`rollcallctl doctor\` has a problem. $(cut -d' ' -f2- "$findings")"
@@ -59,7 +61,7 @@ verify_local() { # name
     check_backup "$1" "$folder/$1" || fail "$fault"
     if is_copying_on; then
         copy 1 || exit
-    elif is_on_disk_of_log; then
+    elif is_on_disk_of "$log"; then
         fail "$folder/$1 is readable, but would be lost with the node's disk: set ROLLCALL_BACKUP_REMOTE"
     fi
     say "verified only the local file $folder/$1 (users: $users). Without ROLLCALL_BACKUP_REMOTE, fetch and check" \

@@ -25,5 +25,6 @@ serve_members
 lost_minute
 wrong_deletion
 grow
+small_volume
 host_of_0_9_0
 host_of_0_8_0
