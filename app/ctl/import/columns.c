@@ -150,6 +150,20 @@ bool columns_enter(const struct columns *columns, struct bytes path)
     return false;
 }
 
+bool columns_index(const struct columns *columns, struct bytes path)
+{
+    struct bytes name;
+    for (const char *at = columns->chosen; *at != '\0';) {
+        if (take_choice(&at, &name) == COLUMN_IGNORED || name.len < path.len + 2 ||
+            user_text_compare(bytes_of(name.at, path.len), path) != 0)
+            continue;
+        const uint8_t *rest = name.at + path.len;
+        if (rest[0] == '.' && rest[1] >= '0' && rest[1] <= '9')
+            return true;
+    }
+    return false;
+}
+
 static bool columns_is_chosen(const struct columns *columns, enum column_field field)
 {
     struct bytes name;

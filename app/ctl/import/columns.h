@@ -100,6 +100,8 @@ void columns_put_key(struct bytes name, char ret_key[static COLUMN_NAME_BYTES]);
 struct bytes columns_last_part(const struct column *column);
 /* Returns true if --columns names a field that is nested under `path`. */
 bool columns_enter(const struct columns *columns, struct bytes path);
+/* Returns true if --columns names an element of this array by its position, as `emails.0` does. */
+bool columns_index(const struct columns *columns, struct bytes path);
 /* Returns true if --columns has `active=` or `blocked=`, even with nothing after the `=`. */
 bool columns_choose_status(const struct columns *columns);
 bool columns_same_name(struct bytes a, struct bytes b);

@@ -1,6 +1,7 @@
 #include "app/ctl/import/objects.h"
 
 #include "app/ctl/import/entity.h"
+#include "app/ctl/import/pairs.h"
 #include "app/ctl/import/source.h"
 #include "app/ctl/import/status.h"
 
@@ -13,6 +14,9 @@ static const char *const lists[] = {"users",   "value",   "Resources", "data",  
                                     "entries", "rows",    "result",    "nodes"};
 /* The names of JSON objects in which the list of users may be nested. */
 #define WRAPPERS " embedded data result results response body payload d users "
+/* The lists of names and values that describe the user itself, unlike `tags`. */
+#define OWN_PAIRS \
+    " attributes userattributes customattributes attrs properties fields customfields claims "
 
 /* The fields that give the number of rows on all pages. */
 #define TOTALS                                                                    \
@@ -118,6 +122,57 @@ static bool has_columns(const struct columns *columns, struct bytes path, struct
     return column.rank > 0 || (!column_is_status(column.field) && column.field != COLUMN_IGNORED);
 }
 
+/* Returns true if the object has an email column outside its arrays. */
+static bool has_email(const struct columns *columns, struct bytes around, struct bytes object)
+{
+    struct reader in = reader_of(object);
+    struct json_member member;
+    for (bool open = json_open_object(&in); open && json_next_member(&in, &member);) {
+        uint8_t name[COLUMN_NAME_BYTES - 1];
+        struct writer path = writer_of(name, sizeof(name));
+        put_raw(&path, around);
+        put_name(&path, member.key);
+        struct column column = columns_describe(columns, writer_bytes(&path));
+        put_text(&path, ".");
+        if (column_fills(&column, COLUMN_EMAIL) || column.field == COLUMN_PRINCIPAL ||
+            has_email(columns, writer_bytes(&path), member.value))
+            return true;
+    }
+    return false;
+}
+
+/*
+ * Adds a cell for each entry of a list of names and values, or returns false if the value is not
+ * read in that way. A row without an email column keeps its attributes in such a list, so there
+ * `email` in `Attributes` becomes the column `email`. Beside an email column, the list is read only
+ * if --columns names an entry, as in `title=Attributes.job`.
+ */
+static bool take_pairs(struct columns *columns, struct import_row *row, struct writer around,
+                       struct bytes value, struct writer *store)
+{
+    struct bytes list = writer_bytes(&around);
+    if (value.at[0] != '[' || !pairs_recognize(value) || columns_index(columns, list) ||
+        columns_describe(columns, list).field != COLUMN_UNKNOWN)
+        return false;
+    bool is_needed = !has_email(columns, bytes_of_text(""), row->raw);
+    if (!is_needed && !columns_enter(columns, list))
+        return false;
+
+    bool is_own = is_needed && columns_is_among(list, OWN_PAIRS);
+    struct reader in = reader_of(value);
+    struct json_member pair;
+    put_text(&around, ".");
+    for (bool open = json_open_array(&in); open && pairs_next(&in, &pair);) {
+        struct writer path = around;
+        put_name(&path, pair.key);
+        struct bytes name = writer_bytes(&path);
+        if (is_own && columns_describe(columns, name).field == COLUMN_UNKNOWN)
+            name = bytes_from(name, writer_len(&around));
+        add_cell(columns, row, name, pair.value, store);
+    }
+    return true;
+}
+
 /*
  * Adds a cell for each nested value, under a column name such as `profile.email` or
  * `emails.0.value`. The recursion is at most JSON_DEPTH_MAX deep.
@@ -137,6 +192,8 @@ static void take_nested(struct columns *columns, struct import_row *row, struct 
             put_decimal(&path, i);
         else
             put_name(&path, member.key);
+        if (take_pairs(columns, row, path, member.value, store))
+            continue;
         if (has_columns(columns, writer_bytes(&path), member.value)) {
             put_text(&path, ".");
             take_nested(columns, row, path, member.value, store);
@@ -192,6 +249,8 @@ static const uint8_t *find_list(struct bytes value, const struct columns *column
             rank++;
         uint8_t first = member.value.at[0] == '[' ? next_byte(member.value, 1) : 0;
         if (first != '{' && (first != ']' || rank == ARRAY_LEN(lists)))
+            continue;
+        if (columns_is_among(name, OWN_PAIRS) && pairs_recognize(member.value))
             continue;
         if (rank <= best) /* If two arrays have the same rank, neither is used. */
             list = rank < best ? member.value.at : NULL;

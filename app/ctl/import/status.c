@@ -45,7 +45,7 @@
 #define ENABLED                                                                                   \
     " active enabled activated allowed allowsignin signinallowed unblocked provisioned recovery"  \
     " lockedout passwordexpired passwordreset pendinguseraction invited confirmed aktiv actif ok" \
-    " accountok " EMPLOYED
+    " accountok forcechangepassword resetrequired externalprovider " EMPLOYED
 #define EMPLOYED                                                                                  \
     "fulltime parttime ft pt fte regular regularfulltime regularparttime fulltimeemployee"        \
     " parttimeemployee permanent temporary temp fixedterm seasonal casual salaried hourly exempt" \
