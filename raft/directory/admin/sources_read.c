@@ -158,18 +158,35 @@ bool sources_row_valid(const struct row *row)
 
 /* --- lists ------------------------------------------------------------------------------------ */
 
-/* Finds the next source in the schedule of runs. The walk's `steps` is a position in INDEX_DUE. */
+/* A run that is dated further ahead than this ended under a wrong clock. */
+#define AHEAD_MS (3600 * UINT64_C(1000))
+
+/*
+ * Finds the next source in the schedule of runs. The walk's `steps` is a position in INDEX_DUE.
+ * After a clock was set back, a source's last run may lie years ahead, and no leaver would be
+ * deactivated until then. So such a source is due at once, and its next run corrects the time.
+ */
 static bool next_due(const struct state_view *view, struct admin_walk *walk, struct admin_due *due)
 {
     uint8_t buffer[MAP_KEY_MAX];
     struct writer key = view_index_key(buffer, INDEX_DUE, walk->like.due.due_ms);
-    uint64_t first = map_prefix(&view->indexes, bytes_of(buffer, 1)).first;
-    uint64_t end = map_prefix(&view->indexes, writer_bytes(&key)).end;
-    while (first + walk->steps < end) {
+    struct map_range all = map_prefix(&view->indexes, bytes_of(buffer, 1));
+    uint64_t due_end = map_prefix(&view->indexes, writer_bytes(&key)).end;
+    uint64_t ahead_ms = walk->like.due.due_ms + AHEAD_MS;
+    key = view_index_key(buffer, INDEX_DUE, ahead_ms);
+    uint64_t ahead_first = map_prefix(&view->indexes, writer_bytes(&key)).end;
+    while (all.first + walk->steps < all.end) {
+        uint64_t position = all.first + walk->steps++;
+        if (position >= due_end && position < ahead_first) {
+            walk->steps = ahead_first - all.first;
+            continue;
+        }
         uint64_t numbers[2];
         struct directory_row directory;
-        view_index_numbers(view, first + walk->steps++, numbers, ARRAY_LEN(numbers));
+        view_index_numbers(view, position, numbers, ARRAY_LEN(numbers));
         struct source_row source = sources_get(view, numbers[1]);
+        if (position >= due_end && source.run_ms <= ahead_ms)
+            continue;
         due->run = source.run;
         due->requested = source.requested;
         due->running = source.running;

@@ -209,6 +209,16 @@ Test(source_rules, a_source_becomes_due_and_overdue_without_an_entry)
     must(!is_due(DAY_MS));
 }
 
+Test(source_rules, a_source_that_ran_under_a_clock_ahead_is_due)
+{
+    uint64_t now_ms = s.time_ms;
+    s.time_ms += DAY_MS;
+    must(prove("C1") == SOURCE_ACCEPTED && !is_due(0));
+    s.time_ms = now_ms;
+    must(is_due(0) && !is_due(DAY_MS - 60000));
+    must(prove("C1") == SOURCE_ACCEPTED && !is_due(0) && is_due(900000));
+}
+
 Test(source_rules, a_restored_source_waits)
 {
     uint64_t number = begin_google();
