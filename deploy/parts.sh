@@ -11,7 +11,13 @@ ulimit -c 0 # a core dump of Redis or nginx would hold users and tokens
 trap : PIPE # a server that goes away while it is asked: that write fails, and nothing else does
 exec 7<> <(:) # of which nothing ever comes, see pause
 
-say() { printf 'rollcall: %s%s\n' "${NAME-}" "$*" >&2; }
+# A message may quote a setting that holds a URL, so the URL's user, password and query are hidden.
+say() {
+    local text=$*
+    [[ $text != *:*[@?]* ]] ||
+        text=$(LC_ALL=C sed -E 's,://.*@,://***@,; s,(^| )[^ /:]*:[^ /][^ ]*@,\1***@,; s,(://[^ ?]*\?)[^ ]+,\1***,' <<<"$text")
+    printf 'rollcall: %s%s\n' "${NAME-}" "$text" >&2
+}
 fail() {
     say "$*"
     exit 1

@@ -136,6 +136,9 @@ static int explain(const struct http_client *client, CURLcode code, const char *
     }
     if (code == CURLE_FAILED_INIT)
         return error_set(ret_error, "the token has a line break, or there is no memory");
+    /* libcurl quotes a proxy's URL that it cannot use, including the password. */
+    if (code == CURLE_COULDNT_RESOLVE_PROXY || strstr(detail, "Unsupported proxy") != NULL)
+        detail = "the proxy in https_proxy or all_proxy is malformed, or its name is unknown";
     error_set(ret_error, "%s", detail[0] ? detail : curl_easy_strerror(code));
     bool lasts = code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE ||
                  code == CURLE_UNSUPPORTED_PROTOCOL;

@@ -3,6 +3,7 @@
 
 #include "app/ctl/commands.h"
 #include "app/ctl/help.h"
+#include "raft/sys/redact.h"
 #include "raft/sys/streams.h"
 
 #include <getopt.h>
@@ -13,7 +14,7 @@
 
 static enum ctl_exit refuse(const char *dashes, const char *what, const char *text)
 {
-    return ctl_report(CTL_USAGE, "%s%s %s; see --help", dashes, what, text);
+    return ctl_report(CTL_USAGE, "%s%s %s; see --help", dashes, redact(what).text, text);
 }
 
 /* Where the word after this one begins; NULL: there is none. */

@@ -10,6 +10,7 @@
 #include "app/ctl/caller.h"
 #include "raft/node/peers/address.h"
 #include "raft/sys/clock.h"
+#include "raft/sys/redact.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -334,7 +335,8 @@ static bool read_id(const char *text, uint64_t *ret_id)
 {
     *ret_id = ctl_node_id(text + strspn(text, "0"));
     if (*ret_id == 0)
-        ctl_report(CTL_USAGE, "\"%s\" is not the id of a node: expected a number from 1 on", text);
+        ctl_report(CTL_USAGE, "\"%s\" is not the id of a node: expected a number from 1 on",
+                   redact(text).text);
     return *ret_id != 0;
 }
 
@@ -348,7 +350,8 @@ static bool read_address(const char *text, struct bytes *ret_address)
                       : address_is_any(host) ? "no other node can call it"
                                              : NULL;
     if (why != NULL)
-        fprintf(stderr, "rollcallctl: \"%s\" is not the address of a node: %s\n", text, why);
+        fprintf(stderr, "rollcallctl: \"%s\" is not the address of a node: %s\n", redact(text).text,
+                why);
     return why == NULL;
 }
 

@@ -1,6 +1,7 @@
 #include "app/shared/options.h"
 
 #include "raft/base/json.h"
+#include "raft/sys/redact.h"
 
 #include <regex.h>
 #include <stdio.h>
@@ -90,7 +91,7 @@ enum settings_result options_read(int argc, char **argv, struct options *ret_opt
         fprintf(stderr,
                 "rollcall-app: --public-url (ROLLCALL_PUBLIC_URL) must be a URL such as "
                 "https://example.org/directory, without user, query or fragment, not \"%s\"\n",
-                options.public_url);
+                redact(options.public_url).text);
         return SETTINGS_REFUSED;
     }
     if (result == SETTINGS_RUN && options.brand != NULL &&
@@ -102,7 +103,7 @@ enum settings_result options_read(int argc, char **argv, struct options *ret_opt
         fprintf(stderr,
                 "rollcall-app: --logo (ROLLCALL_LOGO) must be an image's https URL such as "
                 "https://example.org/logo.svg, percent-encoded and without user, not \"%s\"\n",
-                options.logo);
+                redact(options.logo).text);
         return SETTINGS_REFUSED;
     }
     if (result == SETTINGS_RUN)

@@ -1,6 +1,7 @@
 #include "app/shared/sender_options.h"
 
 #include "app/shared/options.h"
+#include "raft/sys/redact.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -41,7 +42,7 @@ const struct settings sender_options_settings = {
 
 static enum settings_result refuse(const char *setting, const char *wanted, const char *value)
 {
-    fprintf(stderr, "rollcall-sender: %s %s: \"%s\"\n", setting, wanted, value);
+    fprintf(stderr, "rollcall-sender: %s %s: \"%s\"\n", setting, wanted, redact(value).text);
     return SETTINGS_REFUSED;
 }
 

@@ -3,6 +3,7 @@
 
 #include "raft/node/doctor.h"
 #include "raft/sys/log.h"
+#include "raft/sys/redact.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -19,7 +20,7 @@ static const struct setting rows[] = {
     {"socket", "PATH", "ROLLCALL_SOCKET", "/run/rollcall/raft.sock", SETTING_TEXT, AT(socket), 1,
      SETTINGS_SOCKET_BYTES_MAX, "the socket for workers and rollcallctl"},
     {"redis", "PATH|HOST:PORT", "ROLLCALL_REDIS", "/run/rollcall/redis.sock", SETTING_TEXT,
-     AT(redis.at), 1, SETTINGS_SOCKET_BYTES_MAX, "the address of Redis: a unix socket, or TCP"},
+     AT(redis.at), 1, 4000, "the address of Redis: a unix socket, or TCP"},
     {"redis-user", "NAME", "ROLLCALL_REDIS_USER", "", SETTING_TEXT, AT(redis.user), 0, 255,
      "the Redis user; empty: default"},
     {"redis-password-file", "FILE", "ROLLCALL_REDIS_PASSWORD_FILE", "", SETTING_TEXT,
@@ -87,7 +88,7 @@ const struct settings config_settings = {
 /* Prints why the value of an option is invalid, and returns false. */
 static bool refuse(const char *option, const char *value, const char *why)
 {
-    fprintf(stderr, "rollcall-node: --%s \"%s\" is invalid: %s\n", option, value, why);
+    fprintf(stderr, "rollcall-node: --%s \"%s\" is invalid: %s\n", option, redact(value).text, why);
     return false;
 }
 
@@ -95,7 +96,7 @@ static bool refuse_members(const struct config *config, const char *why)
 {
     fprintf(stderr,
             "rollcall-node: --members \"%s\" is invalid: %s; expected 1=ADDR:PORT,2=ADDR:PORT …\n",
-            config->members, why);
+            redact(config->members).text, why);
     return false;
 }
 
@@ -219,6 +220,9 @@ bool config_take_join(struct config *config, const char *join)
 static bool judge_redis(const struct config *config)
 {
     const char *why = redis_judge(&config->redis, config->open_raft);
+    /* The length is checked last, so that a long URL gets the advice for URLs. */
+    if (why == NULL && strlen(config->redis.at) > SETTINGS_SOCKET_BYTES_MAX)
+        why = "it must be 1 to 107 bytes";
     return why == NULL || refuse("redis", config->redis.at, why);
 }
 
@@ -227,7 +231,7 @@ static bool read_ignored(struct config *config)
     if (doctor_read_kinds(config->doctor_ignore, &config->doctor_ignored))
         return true;
     fprintf(stderr, "rollcall-node: ROLLCALL_DOCTOR_IGNORE \"%s\" is invalid: expected any of",
-            config->doctor_ignore);
+            redact(config->doctor_ignore).text);
     for (unsigned kind = 0; kind < DOCTOR_KINDS; kind++)
         fprintf(stderr, " %s", doctor_kind_name((enum doctor_kind)kind));
     fputs("\n", stderr);

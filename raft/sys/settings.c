@@ -1,5 +1,7 @@
 #include "raft/sys/settings.h"
 
+#include "raft/sys/redact.h"
+
 #include <errno.h>
 #include <getopt.h>
 #include <inttypes.h>
@@ -56,7 +58,7 @@ static void refuse(const struct settings *settings, const struct setting *s, boo
 {
     char text[96];
     fprintf(stderr, "%s: %s%s must be %s, not \"%s\"\n", settings->program, typed ? "--" : "",
-            typed ? s->option : s->environment, wanted(s, text), value);
+            typed ? s->option : s->environment, wanted(s, text), redact(value).text);
 }
 
 static bool set_number(const struct setting *s, const char *value, void *member)
@@ -146,6 +148,22 @@ static bool set_from_environment(const struct settings *settings, uint64_t given
     return true;
 }
 
+/* getopt_long quotes an unknown option with its value, which may be a password. So it parses in
+ * silence, and here it explains the word that it refused, with the value hidden. */
+static enum settings_result refuse_option(char **argv, const struct option *options)
+{
+    char word[128] = {'-', (char)optopt};
+    if (optopt == 0) {
+        const char *typed = argv[optind - 1];
+        int len = (int)strcspn(typed, "= ");
+        snprintf(word, sizeof(word), "%.*s%.1s%s", len, typed, typed + len,
+                 typed[len] != '\0' ? "***" : "");
+    }
+    optind = 0;
+    (void)getopt_long(2, (char *[]){argv[0], word, NULL}, "", options, NULL);
+    return SETTINGS_REFUSED;
+}
+
 enum settings_result settings_read(const struct settings *settings, int argc, char **argv,
                                    void *values, uint64_t *ret_given)
 {
@@ -160,9 +178,9 @@ enum settings_result settings_read(const struct settings *settings, int argc, ch
     options[version].name = "version";
     set_standards(settings, values);
     optind = 0; /* from the start, also when a test calls again */
-    while ((got = getopt_long(argc, argv, "", options, &row)) != -1) {
+    while ((got = getopt_long(argc, argv, ":", options, &row)) != -1) {
         if (got != 0)
-            return SETTINGS_REFUSED; /* getopt_long said what is wrong */
+            return refuse_option(argv, options);
         if (row == help && settings->show_help != NULL) {
             /* Only at its end has getopt_long moved all other words behind the options. */
             while (getopt_long(argc, argv, ":", options, &row) != -1)
@@ -184,7 +202,7 @@ enum settings_result settings_read(const struct settings *settings, int argc, ch
     }
     if (ret_given == NULL && optind < argc) {
         fprintf(stderr, "%s: \"%s\" is not an option; see --help\n", settings->program,
-                argv[optind]);
+                redact(argv[optind]).text);
         return SETTINGS_REFUSED;
     }
     if (!set_from_environment(settings, given, values))

@@ -351,7 +351,10 @@ static bool check_options(void)
               stderr);
     else if (google_key_open(self.options.key_file, &self.key, fault) != 0)
         fprintf(stderr, "rollcall-connector: --key-file (ROLLCALL_GOOGLE_KEY_FILE): %s %s\n",
-                self.options.key_file, fault);
+                strstr(self.options.key_file, "PRIVATE KEY") != NULL
+                    ? "a key instead of a file's name"
+                    : self.options.key_file,
+                fault);
     else
         return true;
     return false;

@@ -24,6 +24,7 @@
 #include "raft/node/calls/workers.h"
 #include "raft/sys/clock.h"
 #include "raft/sys/file.h"
+#include "raft/sys/redact.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -196,7 +197,7 @@ static bool validate_words(const char *key, const char *words, bool (*fits)(cons
     for (char *word = strtok_r(all, " ", &rest); word != NULL; word = strtok_r(NULL, " ", &rest)) {
         if (fits(word))
             continue;
-        snprintf(text, sizeof(text), "'%.80s' is %s", word, wanted);
+        snprintf(text, sizeof(text), "'%.80s' is %s", redact(word).text, wanted);
         return refuse(key, text);
     }
     return true;

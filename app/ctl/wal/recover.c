@@ -25,6 +25,7 @@
 #include "raft/directory/admin/query.h"
 #include "raft/directory/fsm.h"
 #include "raft/legacy/legacy.h"
+#include "raft/sys/redact.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -328,7 +329,7 @@ enum ctl_exit ctl_recover(const struct ctl_arguments *arguments)
     const char *why =
         redis->at != NULL ? redis_judge(redis, open != NULL && strcmp(open, "yes") == 0) : NULL;
     if (why != NULL)
-        return ctl_report(CTL_USAGE, "--redis \"%s\" is invalid: %s", redis->at, why);
+        return ctl_report(CTL_USAGE, "--redis \"%s\" is invalid: %s", redact(redis->at).text, why);
     enum ctl_exit code = CTL_DONE;
     int result = recover(&recovery, description, sizeof(description));
     if (result != 0) {
