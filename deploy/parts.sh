@@ -178,6 +178,15 @@ nginx_command() { # option…
 
 # --- nginx.conf and what it includes ---------------------------------------------------------------
 
+# Validates ROLLCALL_READ_LOG. Sets `log_edits`, a sed script that divides the access log in two.
+read_log_setting() {
+    case ${ROLLCALL_READ_LOG-no} in
+    no) log_edits='' ;;
+    yes) log_edits='s|^\( *access_log .*\)/access.log \(.*\);|\1/access.log \2_other;\n\1/reads.log \2_read;|' ;;
+    *) fail 'ROLLCALL_READ_LOG must be yes or no' ;;
+    esac
+}
+
 # Prints the folders of this process's control groups, of versions 1 and 2, and those above them, whose limits also hold.
 control_groups() {
     local controllers path
@@ -232,7 +241,7 @@ check_network() { # setting, value
 # ROLLCALL_FRONTS are believed about requests. Each file is replaced whole: nginx may still be reading it for
 # the last reload. The container sets DEPLOY_ANY_NAME, which admits every host name.
 write_edge() { # address:port, further sed script, another template than nginx.conf
-    local tls='' names='' name watchers='' watcher fronts='' front own=${1%:*} limits='' files new workers proxy_edits
+    local tls='' names='' name watchers='' watcher fronts='' front own=${1%:*} limits='' files new workers proxy_edits log_edits
     count_nginx_workers
     files=$(ulimit -Hn) # more than this nginx may not have, and would say so at each start
     [[ ! $files =~ ^[0-9]+$ ]] || [ "$files" -ge 40000 ] ||
@@ -240,6 +249,7 @@ write_edge() { # address:port, further sed script, another template than nginx.c
     [ ! -e "$dir/tls.conf" ] || tls='s|^# include tls.conf;|include tls.conf;|'
     read_urls
     read_proxies
+    read_log_setting
     for name in "$own" $public_host ${ROLLCALL_NAMES-}; do
         name=${name,,}
         [[ $name =~ ^[a-z0-9.-]+$ || $name == "${own,,}" ]] ||
@@ -270,6 +280,7 @@ write_edge() { # address:port, further sed script, another template than nginx.c
                 s|^allow ::1;|&$watchers|
                 $url_edits
                 $proxy_edits
+                $log_edits
                 ${2-}" "$new"/{nginx,listen,workers,guard,watchers}.conf &&
         sed -i "s|alias .*|alias \"$(sed 's/[\\&|]/\\&/g' <<<"${here%/*}")/app/console/\";|" "$new/console.conf" &&
         mv -f -- "$new"/*.conf "$dir" && rmdir -- "$new" || { rm -rf -- "$new"; return 1; }

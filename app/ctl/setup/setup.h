@@ -20,6 +20,7 @@
 struct edge {
     const char *http, *https, *names, *origins, *watchers, *proxies, *fronts, *front_of;
     uint32_t nginx_workers;
+    bool read_log;
 };
 extern const struct settings setup_edge_settings;
 

@@ -61,6 +61,8 @@ static const struct setting rows[] = {
      WORDS_BYTES_MAX, "the nodes to which this reverse proxy forwards requests"},
     {"nginx-workers", "N", "ROLLCALL_NGINX_WORKERS", "0", SETTING_U32, AT(nginx_workers), 0, 256,
      "worker processes of nginx; 0: by processors and memory"},
+    {"read-log", "yes|no", "ROLLCALL_READ_LOG", "no", SETTING_YES_NO, AT(read_log), 0, 0,
+     "log successful reads in reads.log instead of access.log"},
 };
 
 const struct settings setup_edge_settings = {.program = "rollcallctl: nginx",

@@ -117,8 +117,9 @@ static void answer_no_user(struct exchange *x, const struct call_users *chunk)
     struct writer more = writer_of(store, sizeof(store));
     struct response response =
         response_of_problem(PROBLEM_NOT_FOUND, "no user of this directory has this value");
+    response.reason = "no_user";
     json_begin(&more, NULL, '{');
-    json_add_string(&more, "reason", bytes_of_text("no_user"));
+    json_add_string(&more, "reason", bytes_of_text(response.reason));
     add_state(&more, chunk);
     json_end(&more, '}');
     response_extend_problem(&response, writer_bytes(&more));

@@ -118,6 +118,7 @@ void response_put(struct writer *out, const struct response *r)
         put_number_header(out, "Rollcall-Total", "", r->total, "");
     response_put_token(out, r->token);
     put_text_header(out, "Rollcall-Scim-Type", r->scim_type);
+    put_text_header(out, "Rollcall-Reason", r->reason);
     if (r->replayed)
         put_text_header(out, "Idempotency-Replayed", "true");
     if (r->retry_after)

@@ -102,6 +102,7 @@ struct response {
     struct bytes body;
     const char *detail;    /* of an error; it is sent as a part of the body */
     const char *scim_type; /* of a SCIM error; also Rollcall-Scim-Type, for the access logs */
+    const char *reason;    /* Rollcall-Reason: tells the access logs that a 404 is no failure */
 };
 
 /* Writes the head, and the body unless it is streamed or omitted. */

@@ -57,7 +57,7 @@ serve_customers() {
     step 'and gets no more' feed_gives 503 $greedy
     step 'nor by naming another address' feed_gives 503 $greedy -H 'X-Forwarded-For: 127.0.0.1' -H "X-Real-IP: $other"
     step 'another client is served' feed_gives 200 $other
-    step 'and logged under its address' within 30 printed "$container" "\"client\":\"$other\""
+    step 'and logged under its address' within 30 podman exec "$container" grep "\"client\":\"$other\"" /data/node/log/reads.log
     kill "$streams"
     step 'the next backup has the customer' eval 'back_up_now && copy_has rollcall ann@acme.example'
 }

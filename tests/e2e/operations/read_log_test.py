@@ -1,0 +1,68 @@
+#!/usr/bin/python3 -B
+# test: read_log/polls_stay_out_of_the_output_of_a_container nodes=0 needs=namespaces
+"""The container's logs with the setting of the recipe for one host, and without it."""
+import json
+import os
+from pathlib import Path
+
+from entry import LOG, PORT, make_root, refused, serving
+from harness import STACK
+from scim import wait_until
+from web import CLOSE, bearer, send
+
+TOKEN = "the-token-of-this-test"
+SETTINGS = {"ROLLCALL_ADMIN_TOKEN": TOKEN}
+RECIPE = Path(os.environ["ROOT"], "deploy/container/one-host/.env").read_text().splitlines()
+SHIPPED = dict(line.split("=") for line in RECIPE if line.startswith("ROLLCALL_READ_LOG="))
+READS = STACK / "data/node/log/reads.log"
+ACME = "/directories/acme"
+Requests = list[tuple[str, str, int]]
+
+POLLS = [
+    ("GET", ACME, 200),
+    ("GET", f"{ACME}/access-list?limit=1000", 200),
+    ("GET", f"{ACME}/events?type=user.deleted", 200),
+    ("GET", f"{ACME}/users?active=false", 200),
+    ("GET", f"{ACME}/access?id=0", 404),
+    ("HEAD", ACME, 200),
+]
+OTHERS = [
+    ("POST", f"{ACME}/users", 201),
+    ("PUT", f"{ACME}/users/1", 200),
+    ("GET", f"{ACME}/users/99", 404),
+    ("GET", f"{ACME}/access", 400),
+    ("GET", f"{ACME}/access/mistaken", 404),
+    ("GET", "/directories/missing/access?id=0", 404),
+]
+
+
+def ask(requests: Requests) -> None:
+    for method, path, status in requests:
+        body = {"name": "acme"} if method in ("POST", "PUT") else None
+        answer = send(PORT, method, path, body, bearer(TOKEN) | CLOSE)
+        assert answer.status == status, (path, answer)
+
+
+def require_lines(log: Path, requests: Requests) -> None:
+    lines = [json.loads(line) for line in log.read_text().splitlines() if '"/directories/' in line]
+    found = sorted((line["method"], line["status"]) for line in lines)
+    assert found == sorted((method, status) for method, _, status in requests), lines
+
+
+make_root()
+refused(SETTINGS | {"ROLLCALL_READ_LOG": "maybe"}, "ROLLCALL_READ_LOG")
+
+with serving(SETTINGS):
+    ask([("POST", "/directories", 201), *POLLS, *OTHERS])
+require_lines(LOG, POLLS + OTHERS)
+assert not READS.exists()
+
+with serving(SETTINGS | SHIPPED):
+    ask(POLLS + OTHERS)
+require_lines(LOG, OTHERS)
+require_lines(READS, POLLS)
+
+with serving(SETTINGS | SHIPPED | {"ROLLCALL_LOG_BYTES": "20000"}):
+    ask(POLLS * 10)
+    wait_until(lambda: READS.with_suffix(".log.1").exists() and READS.exists())
+print("passed")
