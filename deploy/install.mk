@@ -15,7 +15,7 @@ install_docs = find README.md CHANGELOG.md docs -type f | xargs -I {} install -D
 install: all ## into DESTDIR and PREFIX
 	install -D -m 755 -t $(DESTDIR)$(PREFIX)/bin $(PROGRAMS)
 	install -D -m 755 -t $(SHARE)/deploy deploy/local deploy/node deploy/edge deploy/pause deploy/rotate deploy/certbot-hook \
-	  deploy/packages deploy/backup
+	  deploy/packages deploy/site deploy/backup
 	install -D -m 644 -t $(SHARE)/deploy $(addprefix deploy/,parts.sh logrotate.conf redis.conf rollcall.conf)
 	install -D -m 644 -t $(SHARE)/deploy/backups $(wildcard deploy/backups/*.sh)
 	install -D -m 755 -t $(DESTDIR)$(PREFIX)/share/doc/rollcall/examples $(wildcard deploy/examples/*.py) deploy/examples/from-polis

@@ -286,6 +286,23 @@ write_edge() { # address:port, further sed script, another template than nginx.c
         mv -f -- "$new"/*.conf "$dir" && rmdir -- "$new" || { rm -rf -- "$new"; return 1; }
 }
 
+# Prints a sed script for write_edge, with which nginx asks the workers of several nodes, least busy first: those of a
+# node that hangs stay busy. A node that fails a try is passed over for a second; when all of them are, they are asked
+# all the same: that is what each one's second line is for. When one says nothing for longer than an election takes,
+# another is asked; only SCIM writes wait longer (retries.conf).
+# There is no upstream `limited`, because a node that hangs must be passed over by all requests alike.
+edits_for_several_nodes() { # the workers' sockets…
+    local socket servers='zone workers 64k;\n    least_conn;'
+    for socket; do
+        servers="$servers\n    server unix:$socket max_fails=1 fail_timeout=1s;"
+        servers="$servers\n    server unix:$socket max_fails=0 backup;"
+    done
+    printf %s "/^upstream limited /,/^}/d; s| limited;| workers;|
+        s|^ *server unix:.*|    $servers|
+        s|^fastcgi_read_timeout .*|fastcgi_read_timeout 1s;\nfastcgi_next_upstream_tries $#;|
+        s|^    1 1;|    0 1;|"
+}
+
 # Writes the tls.conf for ROLLCALL_HTTPS, or removes it. The key is in the file of the certificate, where
 # `rollcallctl setup` puts it.
 write_tls() { # address:port, or nothing

@@ -16,7 +16,7 @@ expect() { # "STATUS TEXT", command…
     exit 1
 }
 
-prints() { diff <(echo "$1") <("${@:2}"); } # the output, command…
+prints() { diff <(echo "$1") - <<<"$("${@:2}")"; } # the output, command…
 
 await() { # a line of the output, command…
     local said deadline=$((SECONDS + 240))
@@ -46,7 +46,7 @@ follow() { # page, [pattern of headings], [further edits for sed]
 
 # The reader types each command of the tour once, so its first output must be the promised one.
 follow_the_tour() {
-    follow README.md 'A tour' 's|; await |; prints |'
+    follow README.md 'Rollcall|A tour' '/^make /d; s|; await |; prints |'
     sed '/^kill /q' requests | grep -q '"allowed":false' || { echo 'the tour shows no leaver first' && exit 1; }
 }
 

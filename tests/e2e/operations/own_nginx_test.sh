@@ -1,0 +1,101 @@
+# shellcheck shell=bash disable=SC2154,SC2317 # The page's commands set variables and call these functions.
+# Types docs/start/users-api.md with its own paths and ports, against Debian's configuration of nginx and Redis.
+[ "$PPID" -eq 1 ] || { echo 'this script needs the namespaces of own_nginx_test.py' && exit 1; }
+# shellcheck source=tests/e2e/operations/readme_test.sh
+. "$ROOT/tests/e2e/operations/readme_test.sh"
+trap '[ $? -eq 0 ] || tail -n 5 /var/log/users/* /var/log/nginx/error.log' EXIT
+P=8080 PATH=/usr/local/bin:/usr/bin:/usr/sbin
+umask 022
+
+make_host() {
+    local folder
+    ip link set lo up
+    mkdir layers && mount -t tmpfs layers layers && mkdir layers/{etc,work}
+    mount -t overlay etc -o "lowerdir=/etc,upperdir=$D/layers/etc,workdir=$D/layers/work" /etc
+    for folder in /run /srv /usr/local /var/log /var/lib/{nginx,redis}; do
+        mount -t tmpfs -o mode=755 empty "$folder"
+    done
+    mkdir /var/log/{nginx,redis}
+    sed -i '/^rollcall:/d' /etc/{passwd,group}
+    MAKEFLAGS='' make -s -C "$ROOT" -o all install B="$ROLLCALL_BIN" >/dev/null
+    redis-server /etc/redis/redis.conf --daemonize yes
+    await OK redis-cli set shop:cart kept
+
+    # This site uses names that Rollcall's nginx.conf has too, and compresses JSON for all sites.
+    cat >/etc/nginx/sites-enabled/shop <<'END'
+map $host $cors { default shop; }
+upstream workers { server 127.0.0.1:81; }
+limit_req_zone $host zone=requests:1m rate=1r/s;
+log_format json $status;
+gzip_types application/json;
+server { listen 127.0.0.1:81; location / { return 200 $cors; } }
+END
+    command nginx
+}
+
+# A reader types more slowly than nginx reloads and spawn-fcgi opens a socket.
+nginx() {
+    local old pid
+    old=$(pgrep -P "$(cat /run/nginx.pid)")
+    prints '' eval 'command nginx -t -q 2>&1'
+    command nginx "$@"
+    for pid in $old; do tail --pid "$pid" -s 0.05 -f /dev/null; done
+    await 200 status localhost:8080/readyz
+}
+
+status() { curl -s -o /dev/null -w '%{http_code}\n' "$@"; }
+ask_shop() { printf '%0100000d' 0 | curl -sSi --data-binary @- 127.0.0.1:81 | grep -v ^Date; }
+type_once() { follow docs/start/users-api.md "$1" "s|$ROOT/deploy|deploy|; s|; await |; prints |; ${2-}"; }
+
+# Kills the leader and its workers while four clients write. Each write must succeed, and be stored once.
+kill_during_writes() {
+    local writer writers=()
+    for writer in 1 2 3 4; do
+        until [ -e enough ]; do create "{\"name\":\"writer $writer\"}"; done >"answers-$writer" &
+        writers+=($!)
+    done
+    await 200 status "$users/30"
+    leader=$(curl -sS localhost:8080/cluster | jq .leader)
+    # shellcheck disable=SC2046
+    kill -9 "${nodes[leader]}" "${workers[leader]}" $(pgrep -P "${workers[leader]}")
+    await 200 status "$users/$(($(curl -fsS "$users" | jq length) + 30))"
+    touch enough
+    wait "${writers[@]}"
+    diff <(jq -s 'sort_by(.id)' answers-*) <(curl -sS "$users" | jq '.[2:]')
+    start_node "$leader" --members "$members"
+    start_workers "$leader"
+}
+
+has_snapshot() { redis-cli --scan | grep -o ^rollcall:single; }
+await_nodes() {
+    local id
+    for id in 1 2 3; do
+        await yes eval "rollcallctl status --socket /srv/users/raft-$id.sock >/dev/null && echo yes"
+    done
+}
+
+make_host
+shop=$(ask_shop)
+[[ $shop == *'200 OK'*shop ]]
+type_once 'Start a node and its workers|Add a site to nginx|Create and list users'
+prints "$shop" ask_shop
+# The name of an upstream is also a key of the map that detects overload.
+prints '' grep -rwE 'workers|limited|feeds' /etc/nginx/rollcall
+prints 200 status localhost:8080/console/
+prints 413 status "$users" -H 'Content-Type: application/json' -d "$(printf '%0100000d' 0)"
+prints 421 status "$users" -H 'Host: users.example.org'
+expect '200 ETag: "' curl -si --compressed "$users/1" >/dev/null
+await 201 jq .status /var/log/nginx/users.log
+kill -USR1 "${nodes[1]}"
+await rollcall:single has_snapshot
+
+ROLLCALL_NAMES=users.example.org type_once 'Run three nodes'
+prints 200 status "$users" -H 'Host: users.example.org'
+await_nodes
+type_once 'Kill the leader'
+await_nodes
+kill_during_writes
+await_nodes
+type_once 'Require a token' 's|^for .*|&; await 200 status localhost:8080/readyz|'
+prints "$shop" ask_shop
+prints kept redis-cli get shop:cart
