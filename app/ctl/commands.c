@@ -295,6 +295,14 @@ const struct ctl_command ctl_commands[] = {
                 "committed or not.",
      .example = "last.backup --dir D/wal --redis D/redis.sock",
      .option_help = {{LOG, "the log's folder: rollcall-node's --dir, or D/wal of deploy/node"}}},
+    {.words = {"trim-redis"},
+     .arguments = "DIR",
+     .run = ctl_trim_redis,
+     .summary = "cut a torn end off the file of a stopped Redis",
+     .details = "It runs before each start of a host's own Redis, and keeps a copy in "
+                "DIR/torn.aof. If valid commands follow the damage, it cuts nothing, and the exit "
+                "code is 3.",
+     .example = "/var/lib/rollcall/redis"},
     {.words = {"wal", "verify"},
      .arguments = "DIR",
      .run = ctl_wal_verify,

@@ -93,6 +93,8 @@ NODISCARD enum ctl_exit ctl_restore(const struct ctl_arguments *arguments);
 NODISCARD enum ctl_exit ctl_dismiss_restored(const struct ctl_arguments *arguments);
 /* recover FILE: what the disk of a node that does not run holds, committed or not, into a file. */
 NODISCARD enum ctl_exit ctl_recover(const struct ctl_arguments *arguments);
+/* trim-redis DIR: cuts a torn end off the append-only file of a stopped Redis. */
+NODISCARD enum ctl_exit ctl_trim_redis(const struct ctl_arguments *arguments);
 /* wal verify DIR, wal dump DIR: read-only, of a node that runs or does not. */
 NODISCARD enum ctl_exit ctl_wal_verify(const struct ctl_arguments *arguments);
 NODISCARD enum ctl_exit ctl_wal_dump(const struct ctl_arguments *arguments);
