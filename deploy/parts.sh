@@ -169,6 +169,13 @@ become() {
     exec setsid "$@" 7>&- 9>&-
 }
 
+# Starts a part that writes no pid file, and sets `started`. The child writes that file while it still shares the lock,
+# and ends if it cannot. So `down` finds the part even if `up` is interrupted or the disk is full.
+launch() { # part, command…
+    { echo "$BASHPID" >"$dir/${PID_FILE[$1]}" && become "${@:2}"; } </dev/null >>"$dir/log/$1.log" 2>&1 &
+    started=$!
+}
+
 # As whoever this is: workers must reach the sockets of this folder.
 nginx_command() { # option…
     local as=
@@ -512,8 +519,19 @@ stop_started() { # part
     stop_part "$1"
 }
 
+# Whether a process is on its way through `become`, as a fork of `up`, setsid, or in the midst of an exec.
+is_launching() { # pid
+    local line name
+    [ -O "/proc/$1" ] && lives "$1" && { read -r name <"/proc/$1/comm"; } 2>/dev/null || return 1
+    [ "$name" != setsid ] || return 0
+    read_command_line "$1"
+    # The pid file may name a kernel thread by now, which has no command line either, and no program.
+    [[ -z $line && -e /proc/$1/exe || $line == */node\ up\ * || $line == setsid\ * ]]
+}
+
 stop_part() { # part
     local pid left line
+    ! read_pid "$1" || wait_for_end "is_launching $pid" "$DOWN_SECONDS"
     if runs "$1"; then
         kill -"${STOP_SIGNAL[$1]}" "$pid" 2>/dev/null
         # nginx would wait for those who wait for changes.
