@@ -24,7 +24,7 @@
 #include <unistd.h>
 
 #define MANIFEST "appendonlydir/appendonly.aof.manifest"
-/* Each copy replaces the one before it. */
+/* Each copy replaces the one before it. An erasure removes it (raft/node/boot/boot.c). */
 #define COPY "torn.aof"
 /* The Raft log needs the same disk. A file above this fraction of the free space is not copied
  * whole, but only from the cut on. */

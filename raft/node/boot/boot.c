@@ -8,8 +8,10 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 /* How long a start waits for a Redis before other nodes are asked instead. */
 #define REDIS_WAIT_MS 10000u
@@ -247,6 +249,17 @@ static const struct snapshots_hooks snapshots_hooks = {
     .lost = on_lost,
 };
 
+/* `rollcallctl trim-redis` leaves a copy in the folder of the host's own Redis, which is beside the
+ * log's. No rewrite reaches that copy, nor the temporary file of an interrupted run. */
+static void remove_torn_copy(const struct node *node, const char *name)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof(path), "%s/../redis/%s", node->config.dir, name);
+    if (access(path, F_OK) == 0 && unlink(path) != 0)
+        log_event("erasure_incomplete", "text=\"delete %s, which the node cannot remove: %s\"",
+                  path, strerror(errno));
+}
+
 static void renew_redis(struct node *node, uint64_t now_ms)
 {
     uint64_t index = replica_store_to_renew(node->replica);
@@ -259,6 +272,8 @@ static void renew_redis(struct node *node, uint64_t now_ms)
     if (result == 0) {
         if (text[0] != '\0')
             log_event("erasure_incomplete", "text=\"Redis may hold other copies: %s\"", text);
+        remove_torn_copy(node, "torn.aof");
+        remove_torn_copy(node, "torn.aof.tmp");
         replica_store_renewed(node->replica);
         node->rewrite_failed = false;
     } else if (result == -EIO) {

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# test: redis_torn/a_single_host_starts_and_serves_no_wrong_data
+# test: redis_torn/a_single_host_starts_and_serves_no_wrong_data ROLLCALL_ERASE_S=2
 """A power loss has torn the end of Redis' append-only file."""
 import random
 from pathlib import Path
@@ -52,7 +52,15 @@ def starts_after_a_tear(lost_bytes: int, filler: bytes) -> None:
     assert list(NODE.glob("redis/torn*")) == [COPY]
 
 
+def an_erasure_removes_the_copy() -> None:
+    shell('curl -sf -X DELETE "localhost:$P/users/1?erase=true"')
+    wait_until(lambda: "event=redis_renewed" in log("raft"))
+    assert not COPY.exists()
+
+
 def a_file_in_use_is_left_alone() -> None:
+    down()
+    up("ROLLCALL_ERASE_S=3600")  # No rewrite may replace the file meanwhile.
     with aof().open("ab") as file:
         file.write(ZEROS)
     assert "is stopped" in shell(TRIM, 1)
@@ -100,6 +108,7 @@ starts_after_a_tear(0, GARBAGE)
 starts_after_a_tear(4, ZEROS)
 starts_after_a_tear(100, GARBAGE)
 shell('"$ROLLCALL_BIN"/rollcallctl backup backup --socket $N/raft.sock')
+an_erasure_removes_the_copy()
 a_file_in_use_is_left_alone()
 each_tear_is_cut_before_its_transaction()
 damage_before_valid_commands_is_not_cut()
