@@ -378,9 +378,10 @@ Test(deploy, what_is_well_runs_when_a_part_or_a_node_does_not_start, .timeout = 
 
     operator_enrols(stack.port, 1, 3);
     stack_down(&stack);
-    /* One byte of one node's Redis file. */
+    /* One node's Redis file has a bad byte before a valid command, so it is not merely torn. */
     operator_does(&stack, 0, NULL,
-                  "printf X | dd of=$(ls $D/node-2/redis/appendonlydir/*.incr.aof) bs=1 seek=0 "
+                  "printf 'X*1\\r\\n$4\\r\\nPING\\r\\n' | "
+                  "dd of=$(ls $D/node-2/redis/appendonlydir/*.incr.aof) bs=1 seek=0 "
                   "conv=notrunc 2>/dev/null");
     operator_does(&stack, 3, "node 2: redis did not start", LOCAL "up --dir $D --port $P");
     operator_enrols(stack.port, 4, 5);
