@@ -58,8 +58,10 @@ def measure(stack: MembersStack, options: argparse.Namespace) -> None:
     stack.query("VACUUM ANALYZE")
 
     apps = {side: stack.add_application(side) for side in SIDES}
+    # In its first round, the timer compares each customer that an older release has connected.
     for app in apps.values():
-        app.ask("POST", "/catchUp", [None])
+        for _ in range(CALLS_MAX):
+            app.ask("POST", "/catchUp", [None])
     results: report.Results = {str(side): [] for side in SIDES}
     for _ in range(options.rounds):
         for side, app in apps.items():
