@@ -51,15 +51,19 @@ replace_first_host() {
         at 4 start_further_host 4 && at 2 docker compose exec rollcall rollcallctl member replace 1 4 10.0.0.4:7000
 }
 
-grow() {
-    local cluster number ann
-    ann=$(id_of acme acme5)
-    step 'two more machines are in a private network' eval 'make_private_network && add_machine 2 && add_machine 3'
+type_growth() {
     step 'certificates are created' eval 'growing cluster= && growing "tls init" && growing "tls issue"'
     step 'the folder is copied' share_settings
     step 'the first host restarts, and serves through Caddy' eval 'growing ADDRESS= && growing "up -d" && is_serving'
     step 'the others start' eval 'at 2 start_further_host 2 && at 3 start_further_host 3'
     step 'and are added' eval 'growing "member address" && growing "member add \$"'
+}
+
+grow() {
+    local cluster number ann
+    ann=$(id_of acme acme5)
+    step 'two more machines are in a private network' eval 'make_private_network && add_machine 2 && add_machine 3'
+    type_growth
     for number in 2 3; do
         step "host $number has the users, for the same token" within 60 through $number users_are_staff large
         step 'and copies backups' within 120 has_copies_of $number
@@ -68,6 +72,7 @@ grow() {
     step 'the certificates are renewed' renew_certificates
     step 'nothing was restored, so the status is still checked' has_clean_status large
     step 'Caddy is removed, and stays away' eval 'growing "rm -sf" && typed "compose up" && ! podman container exists grown-caddy-1'
+    restore_grown
     step 'the first host is lost right after a write' eval "through 1 ann_leaves && podman stop --time 0 $container && lose_host"
     step 'the others have it' within 60 through 3 ann_is_active false
     step "and take the provider's next" within 60 eval "token=$provider through 2 leaves acme $(id_of acme acme6)"

@@ -41,6 +41,21 @@ add_restore_settings() {
     section container Restore | grep '^    ROLLCALL_' | sed "s/AGE-SECRET-KEY-…/$(grep ^AGE "$work/KEY")/" >>.env
 }
 
+host_of_0_10_0() {
+    local released=$root/build/upgrade/0.10.0
+    [ -e "$released/commit" ] || { say "SKIP    release 0.10.0 is not in this clone's history"; return; }
+    step 'release 0.10.0 has an image' make_released_image
+    step 'a host runs it, with an empty bucket' eval 'set_up_released last && runs_release'
+    step 'and backs a leaver up' eval 'connect_customer && ann_joins && ann_leaves && joins dee && note_cluster'
+    step 'it is lost, and this release restores it with the same .env' \
+        eval 'lose_host && restore_unnamed && start_new_host && ! runs_release && is_up_to_date && joins late && note_cluster'
+    IMAGE=on-the-host step 'it is lost again, and 0.10.0 restores the backup of this release' \
+        eval 'lose_host && restore_unnamed && start_new_host && runs_release && is_known late'
+    step "the page's commands upgrade the host" upgrade
+    step 'verify works with its settings' with_key typed 'container verify'
+    step 'it has lost no write' eval 'is_up_to_date && is_known late && lose_host'
+}
+
 host_of_0_9_0() {
     local backup released=$root/build/upgrade/0.9.0
     [ -e "$released/commit" ] || { say "SKIP    release 0.9.0 is not in this clone's history"; return; }
