@@ -1,7 +1,7 @@
 # Refuses a restore whose result could not start with this container's settings. It runs before anything moves.
 #
-# The checks are those of `serve`, of the programs and of nginx. They write only to a scratch folder, and ask no other
-# machine: a restored node waits for its peers and for a Redis elsewhere.
+# The checks are those of `serve`, of the programs and of nginx. They write only to a scratch folder. Peers are not asked,
+# because they are stopped during a restore.
 # shellcheck shell=bash disable=SC2154,SC2034 # the entry's files share the variables
 
 # Root may restore, but the owner of `dir` serves. `setup --check` passes over a file that it may not read.
@@ -40,6 +40,23 @@ check_addresses() {
     fi
 }
 
+# A restored node serves only once Redis has its snapshot. The password is read as in raft/node/redis.c.
+check_other_redis() {
+    local at=${ROLLCALL_REDIS-} host options password='' said
+    [ -n "$at" ] || return 0
+    host=${at%:*} host=${host//[][]/}
+    if [[ $at == */* ]]; then options=(-s "$at"); else options=(-h "$host" -p "${at##*:}"); fi
+    [ -z "${ROLLCALL_REDIS_CA-}" ] || options+=(--tls --cacert "$ROLLCALL_REDIS_CA" --sni "$host")
+    if [ -n "${ROLLCALL_REDIS_PASSWORD_FILE-}" ]; then
+        IFS=$'\r' read -r password _ <"$ROLLCALL_REDIS_PASSWORD_FILE"
+        local -x REDISCLI_AUTH=${password#$'\xef\xbb\xbf'}
+        options+=(--user "${ROLLCALL_REDIS_USER:-default}")
+    fi
+    said=$(timeout 20 "$REDIS_CLI" "${options[@]}" ping 2>&1)
+    [[ $said == @(PONG|LOADING|NOPERM)* ]] ||
+        fail "ROLLCALL_REDIS: start that Redis, or check its address, user and password: ${said:-no answer within 20 s}"
+}
+
 # This changes variables and exits at a fault, so it needs a subshell.
 rehearse_start() { # scratch folder, the new cluster's name
     local token peer_key
@@ -60,6 +77,7 @@ rehearse_start() { # scratch folder, the new cluster's name
     "$here/rotate" "$dir" --once || exit 1
     check_founders
     check_addresses
+    check_other_redis
 }
 
 check_restored_start() { # the new cluster's name

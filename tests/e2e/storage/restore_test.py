@@ -9,7 +9,7 @@
 #   through_a_pipe released_scripts
 # test: restore/a_terminal_keeps_no_key nodes=0 needs=namespaces pasted_keys
 # test: restore/settings_that_could_not_start_move_nothing nodes=0 needs=namespaces
-#   unusable_settings grown
+#   unusable_settings other_redis grown
 """`restore --from-remote` and `verify` of the container. The arguments name the functions to run.
 
 Each begins with the stopped cluster `rollcall-2` and its two backups. Only the newer has Ann.
@@ -303,6 +303,27 @@ def unusable_settings() -> None:
         same(names(), ["Ann"])
 
 
+def other_redis() -> None:
+    shell(f"age -d -i key far/{newer} >backups/plain && install -m 644 /dev/null backups/password")
+    password = STACK / "backups/password"
+    password.write_text("wrong")
+    settings = HOST | {"ROLLCALL_REDIS": f"127.0.0.1:{PORT + 3}",
+                       "ROLLCALL_REDIS_PASSWORD_FILE": "/backups/password"}
+    declines_file("Connection refused", settings)
+    redis = subprocess.Popen(["redis-server", "--bind", "127.0.0.1", "--port", str(PORT + 3),
+                              "--requirepass", "two words", "--appendonly", "yes",
+                              "--appendfsync", "always"],
+                             cwd=STACK, stdout=subprocess.DEVNULL)
+    wait_until(lambda: "NOAUTH" in shell(f"redis-cli -p {PORT + 3} ping 2>&1 || true"))
+    declines_file("WRONGPASS", settings)
+    password.write_bytes("\ufefftwo words\r\n".encode())
+    restore(newer, variables=settings)
+    with serving(settings):
+        same(names(), ["Ann"])
+    redis.terminate()
+    redis.wait()
+
+
 def grown() -> None:
     """The volume's log names a second node, which is lost."""
     one_of_two = HOST | {"ROLLCALL_RAFT": f"127.0.0.1:{PORT + 1}",
@@ -320,6 +341,8 @@ def grown() -> None:
     execute(one_of_two, "recover", "/backups/plain", "--accept-loss")
     declines("Restore three hosts", newer, variables=one_of_two)
     declines_file("Restore three hosts", one_of_two)
+    assert "ROLLCALL_JOIN" in execute(one_of_two, "rollcallctl", "restore", "/backups/plain",
+                                      "--dir", "/data/node/wal", "--cluster", "new", code=1)
     assert "had other nodes" in restore(newer)
     with serving(HOST):
         same(names(), ["Ann"])
