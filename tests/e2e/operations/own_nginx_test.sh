@@ -89,7 +89,11 @@ await 201 jq .status /var/log/nginx/users.log
 kill -USR1 "${nodes[1]}"
 await rollcall:single has_snapshot
 
-ROLLCALL_NAMES=users.example.org type_once 'Run three nodes'
+long=users-1234567890.load-balancer.eu-central-1.example.org
+ROLLCALL_NAMES="users.example.org $long" ROLLCALL_ORIGINS=https://$long type_once 'Run three nodes'
+expect "200 Access-Control-Allow-Origin: https://$long" curl -si "$users" -H "Host: $long" -H "Origin: https://$long" >/dev/null
+prints 421 status "$users" -H "Host: ${long/./-}"
+prints 421 status "$users" -H "Host: $long.test"
 prints 200 status "$users" -H 'Host: users.example.org'
 await_nodes
 type_once 'Kill the leader'
