@@ -3,9 +3,11 @@
 
 SMALL_VOLUME_MIB=160
 
+# podman takes a volume's option `size` for a quota, so the test mounts the file system itself.
 start_small_host() {
     as_owner rclone delete vault:backups && rm -f "$work/seen" && go_to small && copy_folder "$root" &&
-        echo "volumes: {data: {driver_opts: {type: tmpfs, device: tmpfs, o: 'size=${SMALL_VOLUME_MIB}m'}}}" >>compose.override.yml &&
+        mkdir "$work/small" && mount -t tmpfs -o "size=${SMALL_VOLUME_MIB}m" small "$work/small" &&
+        echo "volumes: {data: {driver_opts: {type: none, device: '$work/small', o: bind}}}" >>compose.override.yml &&
         typed 'editor .env' && start_new_host &&
         (($(podman exec "$container" stat -fc '%b * %S' /data) == SMALL_VOLUME_MIB << 20))
 }
