@@ -17,8 +17,18 @@ grow_again() {
     step 'Caddy is removed again' growing 'rm -sf'
 }
 
+# `wrong_deletion` has left two leavers active in the directory.
+repeat_removals() {
+    local id
+    for id in $(active_users acme | grep -vxFf "$work/acme.staff" | cut -d' ' -f1); do
+        leaves acme "$id" || return 1
+    done
+    users_are_staff acme
+}
+
 restore_grown() {
     local good
+    step 'the removals that the load lost are repeated' through 1 repeat_removals
     step 'three hosts back a leaver up' eval "through 2 leaves acme $(id_of acme acme7) && at 2 back_up_now"
     good=$(has_copies_of 2 | tail -n 1)
     step 'their settings are refused for a trial' refuses 'Restore three hosts' with_key try --from-remote
