@@ -1,8 +1,6 @@
-"""Runs the cases of a test, and operates the cluster that python.c has prepared for it."""
+"""Operates the cluster that a fixture of tests/conftest.py has prepared."""
 import os
 import subprocess
-import sys
-import traceback
 from pathlib import Path
 
 from web import connections
@@ -10,40 +8,10 @@ from web import connections
 STACK = Path(os.environ.get("D", ""))
 
 
-def cases_of(module):
-    return [case for name, case in module.items()
-            if getattr(case, "__module__", None) == "__main__" and not name.startswith("_")]
-
-
-def passes(case, make_arguments):
-    try:
-        case(*make_arguments())
-        return True
-    except Exception as error:
-        frames = traceback.extract_tb(error.__traceback__)
-        lines = [frame.lineno for frame in frames if frame.filename == case.__code__.co_filename]
-        print(f"{case.__name__}, lines {lines}: {error!r}", flush=True)
-        vars(connections).clear()
-        return False
-
-
-def report(results):
-    """Ends the script if a case has failed or none has run."""
-    print(f"{sum(results)} passed, {results.count(False)} failed")
-    if not results or not all(results):
-        sys.exit(1)
-
-
 def shell(command, code=0):
     done = subprocess.run(["bash", "-c", command], cwd=STACK, capture_output=True, text=True)
     assert done.returncode == code, done
     return done.stdout
-
-
-def run_first(*scripts):
-    """Runs other scripts of the test's folder on the same cluster."""
-    for script in scripts:
-        assert "passed" in shell(f"'{Path(sys.argv[0]).with_name(script)}'"), script
 
 
 def up(settings="", folder="$D", port="$P"):

@@ -1,15 +1,14 @@
-"""A SCIM client for the tests that python.c starts. It never repeats a request.
+"""A SCIM client for the end-to-end tests. It never repeats a request.
 
-D, P and ROOT are those of the stack, as stack_shell sets them.
+D, P and ROOT are those of the stack, as tests/support/local_stack.py sets them.
 """
 import json
 import os
-import time
-from typing import Any, Callable
+from typing import Any
 from urllib.parse import quote, urlencode
 
-from harness import cases_of, passes, report
-from web import PATIENCE_S, Answer, send
+from waiting import wait_until
+from web import Answer, send
 
 FRONT = int(os.environ["P"])
 NODES = (1, 2, 3)
@@ -26,14 +25,6 @@ def same(actual: Any, expected: Any) -> None:
     """Compares JSON values. Unlike ==, it tells true from 1."""
     texts = [json.dumps(value, sort_keys=True) for value in (actual, expected)]
     assert texts[0] == texts[1], f"{texts[0][:600]} instead of {texts[1][:600]}"
-
-
-def wait_until(condition: Callable[[], Any]) -> Any:
-    deadline = time.monotonic() + PATIENCE_S
-    while not (result := condition()):
-        assert time.monotonic() < deadline, "the condition never held"
-        time.sleep(0.05)
-    return result
 
 
 def request(method: str, path: str, body: Any = None, headers: Object | None = None,
@@ -163,9 +154,3 @@ def await_ends_of_warnings() -> None:
         return "directory.warning" not in last.values()
 
     wait_until(have_ended)
-
-
-def run(module: Object) -> None:
-    """Runs each function of the module whose name has no leading _, in a directory of its own."""
-    report([passes(case, lambda: [Directory(case.__name__.replace("_", "-")[:63])])
-            for case in cases_of(module)])

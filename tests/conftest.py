@@ -1,0 +1,133 @@
+"""The fixtures and marks that all tests in Python share. README.md shows how to use them."""
+import json
+import os
+import re
+import subprocess
+import sys
+from contextlib import chdir
+from unittest.mock import patch
+
+import pytest
+
+import local_stack
+from needs import NEEDS, is_met
+
+pytest.register_assert_rewrite("harness", "scim")
+local_stack.reserve()  # Modules read the port and the folder when they are imported.
+
+
+def pytest_addoption(parser):
+    parser.addoption("--group", help="run only the tests of this group")
+    parser.addoption("--list-groups", metavar="FILE", help="write each group's files and needs")
+
+
+def pytest_unconfigure():
+    local_stack.release()
+
+
+def group_of(item):
+    mark = item.get_closest_marker("group")
+    if not mark:
+        return f"{item.path.stem.removesuffix('_test')}/all"
+    parameters = item.callspec.params if hasattr(item, "callspec") else {}
+    return mark.args[0].format(**parameters).replace(".", "_")
+
+
+def needs_of(item):
+    return [name for mark in item.iter_markers("needs") for name in mark.args]
+
+
+def pytest_collection_modifyitems(config, items):
+    if config.option.group:
+        items[:] = [item for item in items if group_of(item) == config.option.group]
+    if config.option.list_groups:
+        groups = {}
+        for item in items:
+            group = groups.setdefault(group_of(item), {"files": set(), "needs": set()})
+            group["files"].add(str(item.path))
+            group["needs"].update(needs_of(item))
+        with open(config.option.list_groups, "w") as file:
+            json.dump(groups, file, default=sorted)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item):
+    os.environ["ROLLCALL_TEST"] = group_of(item)  # tests/reap.c says who left something behind.
+    for name in needs_of(item):
+        if not local_stack.IS_INHERITED and not is_met(name):
+            pytest.skip(NEEDS[name].reason)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_pyfunc_call(pyfuncitem):
+    """Runs a test that needs namespaces in a second pytest, which inherits the cluster."""
+    launcher = [word for name in needs_of(pyfuncitem) for word in NEEDS[name].launcher.split()]
+    if not launcher or local_stack.IS_INHERITED:
+        return None
+    test = f"{pyfuncitem.config.rootpath}/{pyfuncitem.nodeid}"
+    done = subprocess.run([*launcher, sys.executable, "-B", "-m", "pytest", "-q", test],
+                          env=os.environ | {local_stack.INHERITED: "yes"}, text=True,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    if done.returncode != 0 or not re.search(r"^1 passed", done.stdout, re.M):
+        pytest.fail(done.stdout, pytrace=False)
+    return True
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport():
+    report = (yield).get_result()
+    if report.failed:
+        local_stack.drop_connections()
+        report.sections.append(("the ends of the cluster's logs", local_stack.ends_of_logs()))
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _surroundings():
+    """Each file begins at the top of the tree, and leaves no variable to the next."""
+    with patch.dict(os.environ), chdir(local_stack.ROOT):
+        yield
+
+
+def _run_cluster(request):
+    mark = request.node.get_closest_marker("cluster")
+    with local_stack.running(**(mark.kwargs if mark else {})) as folder:
+        yield folder
+
+
+@pytest.fixture(scope="module")
+def cluster(request):
+    """The folder of a cluster that the tests of a file share."""
+    yield from _run_cluster(request)
+
+
+@pytest.fixture(scope="class")
+def own_cluster(request):
+    """The folder of a cluster for one test, or for the tests of one class."""
+    yield from _run_cluster(request)
+
+
+@pytest.fixture
+def d(cluster, request):
+    """A new directory in the file's cluster, named after the test."""
+    from scim import Directory
+    return Directory(re.sub("[^a-z0-9]", "-", request.node.name.lower().removeprefix("test_"))[:63])
+
+
+@pytest.fixture
+def script():
+    """Runs a program that is one long story. It must print `passed`, and exit with 0."""
+    def run(path, *arguments):
+        done = subprocess.run([local_stack.ROOT / path, *map(str, arguments)], text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        if done.returncode != 0 or "passed" not in done.stdout:
+            pytest.fail(f"{path} ended with {done.returncode}:\n{done.stdout}", pytrace=False)
+        return done.stdout
+
+    return run
+
+
+def pytest_ignore_collect(collection_path):
+    """A script that has not been converted would run when it is imported."""
+    if collection_path.name.endswith("_test.py"):
+        text = collection_path.read_text()
+        return "# test:" in text or "def test_" not in text or None

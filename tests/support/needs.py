@@ -1,0 +1,65 @@
+"""What a test may need beyond the packages of `make test`, and how to get it."""
+import os
+import subprocess
+from functools import cache
+from pathlib import Path
+from typing import NamedTuple
+
+ROOT = Path(__file__).resolve().parents[2]
+RELEASES = [f"0.{minor}.0" for minor in range(2, 11)]
+NAMESPACES = "unshare --net --pid --fork --mount-proc --kill-child"
+
+
+class Need(NamedTuple):
+    check: str
+    #: Why a test is skipped if the check fails.
+    reason: str
+    #: The command that installs it. If that fails, the test is skipped.
+    install: str = ""
+    #: The command that builds the rest from the sources. If that fails, no test runs.
+    build: str = ""
+    #: The test runs under this command.
+    launcher: str = ""
+
+
+NEEDS = {
+    "node": Need("command -v node && command -v npm", "Node.js or npm is not installed"),
+    "npm": Need("tests/console/setup --check --no-browser",
+                "tests/console/setup has not installed the npm packages",
+                "tests/console/setup --no-browser", "make example"),
+    "browser": Need("tests/console/setup --check", "tests/console/setup found no browser",
+                    "tests/console/setup", "make example"),
+    "clients": Need(
+        "tests/console/setup --check --no-browser && deploy/packages --check clients django",
+        "`make test-long` has not installed PostgreSQL, Django and the npm packages",
+        "tests/console/setup --no-browser && deploy/packages clients django", "make clients"),
+    "mirror": Need("deploy/packages --check mirror",
+                   "`deploy/packages mirror` has not installed Go, Ruby, PHP and the databases",
+                   "deploy/packages mirror"),
+    "samba": Need("deploy/packages --check samba && command -v samba-tool",
+                  "`deploy/packages samba` has not installed Samba", "deploy/packages samba"),
+    "mounts": Need("unshare -rm true", "this machine permits no mounts", launcher="unshare -rm"),
+    "namespaces": Need(f"{NAMESPACES} true", "namespaces need root", launcher=NAMESPACES),
+} | {
+    release: Need(f"test -e build/upgrade/{release}/commit",
+                  f"tests/upgrade/build has not built release {release}")
+    for release in RELEASES
+}
+
+
+@cache
+def is_met(name: str) -> bool:
+    check = subprocess.run(["bash", "-c", NEEDS[name].check], cwd=ROOT, capture_output=True)
+    return check.returncode == 0
+
+
+def prepare(names: set[str]) -> None:
+    """Installs and builds what these needs name."""
+    if releases := names.intersection(RELEASES):
+        subprocess.run(["tests/upgrade/build"], cwd=ROOT, check=True,
+                       env=os.environ | {"UPGRADE_ONLY": " ".join(releases)})
+    for name in sorted(names):
+        need = NEEDS[name]
+        subprocess.run(["bash", "-c", need.install], cwd=ROOT)
+        if need.build and is_met(name):
+            subprocess.run(["bash", "-c", need.build], cwd=ROOT, check=True)
