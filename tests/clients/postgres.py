@@ -8,9 +8,12 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from unittest.mock import patch
 
-import psycopg2
+from waiting import wait_until
 
-from scim import wait_until
+
+def _connect():
+    import psycopg2  # pytest also imports this module on machines that lack the driver.
+    return psycopg2.connect("")
 
 
 class Server:
@@ -31,7 +34,7 @@ class Server:
         command = [self.programs / "postgres", *self.arguments]
         self.process = subprocess.Popen(command, **self.options)
         wait_until(lambda: subprocess.call([self.programs / "pg_isready", "-q"]) == 0)
-        self.monitor = psycopg2.connect("")
+        self.monitor = _connect()
         self.monitor.autocommit = True
 
     def poll(self, sql):
@@ -86,6 +89,6 @@ def pgbouncer():
 
 def query(sql, *values):
     """Returns the first column of each row."""
-    with closing(psycopg2.connect("")) as db, db, db.cursor() as cursor:
+    with closing(_connect()) as db, db, db.cursor() as cursor:
         cursor.execute(sql, values or None)
         return cursor.description and [row[0] for row in cursor]
