@@ -1,4 +1,10 @@
-// The steps that connect each provider, for the console and the set-up page. docs/reference/providers.md has their sources.
+// One record for each provider, with all that the console and the set-up page say about it.
+// docs/reference/providers.md has the sources of the steps.
+// The remedies were not tried with live accounts. They follow these pages:
+// https://support.okta.com/help/s/article/How-To-Use-The-Force-Sync-Option
+// https://help.okta.com/en-us/Content/Topics/users-groups-profiles/usgp-enable-group-push.htm
+// https://github.com/MicrosoftDocs/entra-docs/blob/0596ed57/docs/identity/app-provisioning/how-provisioning-works.md
+// https://github.com/goauthentik/authentik/blob/01eafcbc/website/docs/add-secure-apps/providers/scim/index.md
 
 import {copyable, make} from './page.js';
 
@@ -10,9 +16,18 @@ import {copyable, make} from './page.js';
  * @property {boolean} [isForSignIn] is true if only such an application needs the step.
  * @property {Record<string, Value>} [fields] has the value for each field of the provider's form.
  * @property {Step & {title: string}} [option] is folded under its title, because few customers need it.
- * @typedef {{id: string, name: string, guide?: string, connect?: Step[], provision?: Step[], isSource?: boolean}} Provider
- *   `id` names the tokens that are created for it. `guide` is the URL of the provider's own instructions.
- *   The steps of `connect` end no later than its first request, at which the set-up page goes on to those of `provision`.
+ * @typedef {'assign' | 'resend' | 'send_ids' | 'cut_off' | 'keys' | 'refused' | 'restored' | 'roles_lost' | 'quota' |
+ *   'no_claim' | 'other_issuer'} Task The first three serve several warnings. The others are kinds in warnings.js and reasons in reports.js.
+ * @typedef {object} Provider
+ * @property {string} id names the tokens that are created for it.
+ * @property {string} name
+ * @property {string[]} [aliases] are its names in the libraries, if they differ from the id.
+ * @property {string} [guide] is the URL of the provider's own instructions.
+ * @property {Step[]} [connect] ends no later than its first request, at which the set-up page goes on to `provision`.
+ * @property {Step[]} [provision]
+ * @property {Partial<Record<Task, string>>} [remedies] continue "In NAME,". For a missing one, the page shows that of `scim`.
+ * @property {{loses: boolean, risk: string}} [leavers] has the right `leavers_lose_groups`, and what goes wrong with the other value.
+ * @property {boolean} [isSource] is true if a connector reads it.
  */
 
 export const OKTA_ID = 'user.getInternalProperty("id")';
@@ -42,8 +57,23 @@ export const PROVIDERS = [
     {text: 'Assign people under *Assignments*. Then choose groups under *Push Groups*; use other groups than those that you assigned.'},
     {text: 'Suspending a person in Okta sends nothing, so their sessions here go on. ' +
       'To end somebody’s access, deactivate or unassign them.'},
-  ]},
-  {id: 'entra-id', name: 'Entra ID', guide: 'https://learn.microsoft.com/en-us/entra/identity/app-provisioning/use-scim-to-provision-users-and-groups', connect: [
+  ], remedies: {
+    assign: 'assign the people or their groups under *Assignments*. Then, under *Push Groups*, choose *Push now* for their groups.',
+    resend: 'create a new app integration, because the old one skips the people it has provisioned. Link the groups by hand.',
+    cut_off: 'enter the URL and a valid token under *Provisioning*, test the connection, and retry the failed tasks.',
+    keys: 'have the sign-in send the user id: the ID token’s *sub*, or the SAML attribute of the steps.',
+    refused: 'correct the cause, and retry the failed tasks. For a group, choose *Push now*.',
+    restored: 'under *Assignments*, remove and assign again the people who joined or changed since the backup, which interrupts their access. ' +
+      '*Force Sync* skips what is already provisioned. Then, under *Push Groups*, choose *Push now* for each group.',
+    roles_lost: 'check the groups’ members. Under *Push Groups*, add the groups that are missing, and choose *Push now* for the others.',
+    quota: 'under *Push Groups*, choose *Unlink pushed group* and *Delete the group in the target app* for groups that are not needed here.',
+    no_claim: `add a SAML attribute statement named *externalId* with the value *${OKTA_ID}*.`,
+    other_issuer: 'copy the app’s *Issuer*. It differs between SAML, OpenID Connect and custom domains.',
+  }, leavers: {
+    loses: true, risk: 'Okta does not remove leavers from their groups, so a person who returns would regain old roles.',
+  }},
+  {id: 'entra-id', name: 'Entra ID', aliases: ['entra'],
+    guide: 'https://learn.microsoft.com/en-us/entra/identity/app-provisioning/use-scim-to-provision-users-and-groups', connect: [
     {text: 'Under *Enterprise applications*, choose *New application*, and then *Create your own application*.'},
     {text: 'Under *Provisioning*, choose *New configuration*, and enter these:',
       fields: {'Tenant URL': 'entraUrl', 'Secret Token': 'secret'}, option: OAUTH},
@@ -63,7 +93,22 @@ export const PROVIDERS = [
     }},
     {text: 'Assign people under *Users and groups*, and choose *Start provisioning*. Changes then arrive about every 40 minutes. ' +
       '*Provision on-demand* takes one person at once.'},
-  ]},
+  ], remedies: {
+    assign: 'assign the people or their groups under *Users and groups*, and check the scoping filters. *Provision on-demand* adds one person at once.',
+    resend: 'under *Provisioning*, choose *Restart provisioning*, and wait for the cycle to finish.',
+    send_ids: 'under *Attribute mapping*, map *objectId* to *externalId* in place of *mailNickname*, ' +
+      'and make it the only matching attribute.',
+    cut_off: 'enter the URL and a valid token under *Provisioning*, choose *Test Connection*, and then *Restart provisioning*.',
+    refused: 'correct the cause, and use *Provision on-demand* for each person or group.',
+    roles_lost: 'check the groups’ members, and assign the groups again under *Users and groups*. Only direct members count.',
+    quota: 'under *Users and groups*, remove the groups that give neither access nor a role here.',
+    no_claim: 'no attribute is needed: SAML sends *objectidentifier*, and OpenID Connect sends *oid* ' +
+      'if the application asks for the scope *profile*.',
+    other_issuer: 'copy the issuer. It has *sts.windows.net* for SAML and version 1 tokens, and otherwise ' +
+      '*login.microsoftonline.com*.',
+  }, leavers: {
+    loses: false, risk: 'Entra ID does not send memberships again, so a person who returns would be in no group.',
+  }},
   {id: 'authentik', name: 'authentik', guide: 'https://docs.goauthentik.io/add-secure-apps/providers/scim/create-scim-provider/', connect: [
     {text: 'Under *Applications* > *Providers*, choose *New Provider* and the type *SCIM*.'},
     {text: 'Keep the authentication mode *Static token*, and enter these:', fields: {URL: 'url', Token: 'secret'}},
@@ -76,7 +121,16 @@ export const PROVIDERS = [
     {text: 'Choose the groups to provision under *Group filters*. Without a filter, it provisions all groups.'},
     {text: 'Bind the people or groups who should have access to your application. Without a binding, all users are provisioned.'},
     {text: 'Under *Applications* > *Applications*, edit your application, and add the provider to its *Backchannel providers*.'},
-  ]},
+  ], remedies: {
+    assign: 'bind the people or their groups to the application, and check that they are active.',
+    resend: 'delete the entries under the SCIM provider’s *Provisioned Users* and *Provisioned Groups*, ' +
+      'which are only its links, and run its sync. Otherwise it skips unchanged people.',
+    send_ids: 'keep the default user mapping.',
+    keys: 'keep the default user mapping, and base the sign-in’s *Subject mode* on the hashed id.',
+    roles_lost: 'check the groups’ members, and that the SCIM provider’s *Group filters* include the groups.',
+    quota: 'limit the SCIM provider’s *Group filters* to the groups that are needed here.',
+    no_claim: 'remove the SAML provider’s NameID mapping. The application must ask for a persistent NameID.',
+  }},
   {id: 'jumpcloud', name: 'JumpCloud', guide: 'https://jumpcloud.com/support/' +
     'provision-and-manage-users-and-groups-in-apps-using-custom-scim-identity-management-integration', connect: [
     {text: 'Under *SSO Applications*, open or add a custom application, and then its tab *Identity Management*.'},
@@ -106,7 +160,11 @@ export const PROVIDERS = [
     {text: 'Under *Access*, choose the roles whose people should have access.'},
     {text: 'Check the groups of anybody who returns. OneLogin does not report roles that an unassigned person lost. ' +
       'If you remove leavers from groups here, a mere suspension takes all groups instead.'},
-  ]},
+  ], remedies: {
+    send_ids: 'set *externalId* to *{$user.id}* in the *SCIM JSON Template*.',
+    refused: 'correct the cause, and choose *Retry* for each person under the application’s *Users*.',
+    no_claim: 'add a parameter named *externalId* with the *OneLogin ID*, and include it in the SAML assertion.',
+  }},
   {id: 'pingone', name: 'PingOne',
     guide: 'https://docs.pingidentity.com/r/en-us/pingone/p1_create_scim_connection', connect: [
     {text: 'Under *Integrations* > *Provisioning*, add a *New connection*: *Identity Store*, then *SCIM Outbound*.'},
@@ -118,7 +176,11 @@ export const PROVIDERS = [
     {isForSignIn: true, text: 'In the application’s *Attribute Mappings*, check that *sub* is the *User ID*. ' +
       'It is unconfirmed that this is the default. For SAML, map it to an attribute named *externalId*.'},
     {text: 'Enable the rule. Disable a test person, and see that the change arrives.'},
-  ]},
+  ], remedies: {
+    send_ids: 'map *User ID* to *externalId* in the rule.',
+    keys: 'map *User ID* to *externalId* in the rule, and to *sub* in the application.',
+    no_claim: 'map *User ID* to a SAML attribute named *externalId* in the application’s *Attribute Mappings*.',
+  }},
   {id: 'pocket-id', name: 'Pocket ID',
     guide: 'https://github.com/pocket-id/website/blob/f5b09c34/docs/configuration/scim.md', connect: [
     {text: 'Under *OIDC Clients*, open the client, and choose its allowed groups. Without any, everybody is provisioned.'},
@@ -130,8 +192,15 @@ export const PROVIDERS = [
     {isForSignIn: true, text: 'Pocket ID sends its user id as *externalId*. That should be the claim *sub*, which a sign-in confirms.'},
     {text: 'After a sync that ended with an error, edit the groups that you had changed once more, and sync again. ' +
       'Otherwise Pocket ID may skip them, and removed members keep their roles.'},
-  ]},
-  {id: 'scim', name: 'another provider', connect: [
+  ], remedies: {
+    resend: 'under *SCIM Provisioning*, choose *Sync*.',
+    keys: 'check that people sign in through the installation that provisions them.',
+    refused: 'correct the cause, edit each person or group once more, and choose *Sync*.',
+    no_claim: 'no setting is needed, because each sign-in has the claim *sub*.',
+  }, leavers: {
+    loses: false, risk: 'Pocket ID skips unchanged groups, so a person who returns would be in no group.',
+  }},
+  {id: 'scim', name: 'another provider', aliases: ['other'], connect: [
     {text: 'In your provider, add an application that is provisioned by *SCIM 2.0*. ' +
       'SURF’s SBS is not supported: it cannot change or deactivate anybody here.'},
     {text: 'Enter these:', fields: {'Base URL': 'url', 'Bearer token': 'secret'}, option: OAUTH},
@@ -144,20 +213,36 @@ export const PROVIDERS = [
     {text: 'Have people who leave deactivated or deleted. Otherwise they stay active. ' +
       'In Rauthy, that takes the setting *sync_delete_users*.'},
     {text: 'Assign people and groups, and start provisioning.'},
-  ]},
+  ], remedies: {
+    assign: 'assign the people or their groups to the application, and check its filters.',
+    resend: 'start a full sync of all users and groups. If that skips unchanged people, add the application anew.',
+    send_ids: 'map *externalId* to a permanent id.',
+    cut_off: 'enter the URL and a valid token, test the connection, and retry what has failed.',
+    keys: 'map *externalId* to a permanent id, and have the sign-in send the same id.',
+    refused: 'correct the cause, and send the change again.',
+    restored: 'start a full sync of all users and groups.',
+    roles_lost: 'check the groups’ members, and push the groups again.',
+    quota: 'provision only the groups and attributes that are needed here.',
+    no_claim: 'add a SAML attribute or claim named *externalId*, with the ID that provisioning sends as *externalId*.',
+    other_issuer: 'copy the issuer of the sign-in, which SAML also calls the entity ID.',
+  }},
 ];
 
 /** A connector reads these. Their steps are in connectors.js. @type {Provider[]} */
-export const SOURCES = [{id: 'google', name: 'Google Workspace', isSource: true}, {id: 'ldap', name: 'Active Directory or LDAP', isSource: true}];
+export const SOURCES = [
+  {id: 'google', name: 'Google Workspace', isSource: true},
+  {id: 'ldap', name: 'Active Directory or LDAP', aliases: ['active-directory', 'openldap'], isSource: true},
+];
+
+/** Returns each provider's remedy for a task, by the provider's id. @param {Task} task @returns {Record<string, string>} */
+export const remediesFor = task => Object.fromEntries(PROVIDERS.flatMap(({id, remedies}) => remedies?.[task] ? [[id, remedies[task]]] : []));
 
 /** Returns the source's provider, or that of the newest token that is named after one. @param {{name: string}[]} tokens @param {{type: string}} [source] */
 export const providerOf = (tokens, source) => SOURCES.find(({id}) => id === source?.type) ??
   tokens.flatMap(({name}) => [...PROVIDERS, ...SOURCES].filter(({id}) => id === name && id !== 'google')).at(-1);
 
-/** The libraries' names that differ from the ids here. */
-const ALIASES = new Map([['entra', 'entra-id'], ['active-directory', 'ldap'], ['openldap', 'ldap'], ['other', 'scim']]);
 /** @param {string} name is an id, or a directory's `provider`. */
-export const providerNamed = name => [...PROVIDERS, ...SOURCES].find(({id}) => id === (ALIASES.get(name) ?? name));
+export const providerNamed = name => [...PROVIDERS, ...SOURCES].find(({id, aliases}) => id === name || aliases?.includes(name));
 
 /** @param {string} label @param {HTMLElement} content @param {Value} [name] */
 export const labelledValue = (label, content, name) => make('div', {class: 'value', 'data-value': name}, make('span', null, label), content);
