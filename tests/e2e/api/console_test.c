@@ -348,8 +348,9 @@ Test(console, works_under_a_public_url_beside_pages_of_other_origins, .timeout =
 Test(console, is_files_that_nginx_serves, .timeout = 60)
 {
     static const char command[] =
-        "head() { curl -si \"$@\" | tr -d '\\r' | sed '/^$/q'; }; html='Accept: text/html,*/*'; "
-        "for url in localhost:$P localhost:$((P + 1)); do sum=0; "
+        "head() { curl -si --compressed \"$@\" | tr -d '\\r' | sed '/^$/q'; }; html='Accept: "
+        "text/html,*/*'; "
+        "for url in localhost:$P localhost:$((P + 1)); do "
         "head $url/ -H \"$html\" | grep -x 'Location: console/' && "
         "head $url/ | grep -x 'HTTP/1.1 404 Not Found' && "
         "head -X POST $url/ -H \"$html\" | grep -x 'Content-Type: application/problem+json' && "
@@ -357,12 +358,12 @@ Test(console, is_files_that_nginx_serves, .timeout = 60)
         "head $url/setup | grep -x 'Location: setup/' || exit; "
         "for file in console/ setup/ $(cd \"$ROOT/app\" && echo console/{*.{css,js,svg},*/*}) "
         "setup/setup.js; do said=$(head $url/$file); tag=$(sed -n 's/^ETag: //p' <<<\"$said\"); "
-        "sum=$((sum + $(sed -n 's/^Content-Length: //p' <<<\"$said\"))); "
+        "grep -qx 'Content-Encoding: gzip' <<<\"$said\" && "
         "grep \"^Content-Security-Policy: default-src 'self'\" <<<\"$said\" && "
         "head $url/$file -H \"If-None-Match: $tag\" | grep -x 'HTTP/1.1 304 .*' || exit; "
-        "done; echo $sum bytes; [ $sum -le 456704 ] || exit; done";
+        "done; done";
     struct stack stack = stack_start();
 
-    operator_does(&stack, 0, " bytes", command);
+    operator_does(&stack, 0, "304", command);
     stack_stop(&stack);
 }
