@@ -126,7 +126,7 @@ run: ## start a cluster behind nginx until Ctrl-C: NODES=, PORT=, DIR=
 	@ROLLCALL_ALLOW_ROOT=$${ROLLCALL_ALLOW_ROOT-yes} ROLLCALL_BIN="$(abspath $(B))" exec deploy/local run $(if $(NODES),--nodes $(NODES)) $(if $(PORT),--port $(PORT)) --dir $(DIR)
 
 EXAMPLE := deploy/examples/app
-EXAMPLE_SOURCE := $(wildcard $(addprefix $(EXAMPLE)/,package*.json tsconfig.json src/*.ts src/*/*.ts src/*/*/*.ts))
+EXAMPLE_SOURCE := $(wildcard $(addprefix $(EXAMPLE)/,package*.json tsconfig.json src/*.ts src/*/*.ts src/*/*/*.ts src/*/*/*/*.ts))
 
 .PHONY: demo example
 demo: ## an example application in which people and teams appear, and a leaver's session ends: PORT=

@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline';
 import { inspect } from 'node:util';
 
 const folder = process.argv[2];
-const { Api } = await import(`${folder}/api.js`);
+const { Api } = await import(`${folder}/http/api.js`);
 const { Rollcall } = await import(`${folder}/index.js`);
 
 const calls = {
@@ -11,7 +11,7 @@ const calls = {
     new Api({ url, token, timeoutMs: 1000 * timeout }).request(method, '/x?q=1', body ?? undefined),
 
   async verify(...webhook) {
-    const { verify } = await import(`${folder}/webhook.js`);
+    const { verify } = await import(`${folder}/http/webhook.js`);
     return verify(...webhook);
   },
 

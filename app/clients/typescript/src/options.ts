@@ -1,8 +1,8 @@
 // The settings and callbacks of the library.
-import type { ApiOptions } from './api.js';
-import type { List } from './members/rows.js';
+import type { ApiOptions } from './http/api.js';
 import type { Account, Profile, Resource } from './records.js';
 import type { Database } from './storage/database.js';
+import type { List } from './storage/rows.js';
 
 /** The application's id of an account. The library keeps it as text. */
 export type Id = string | number | bigint;

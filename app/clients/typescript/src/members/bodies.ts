@@ -1,5 +1,5 @@
 // Reads the body of a webhook, which anybody may have sent.
-import type { HeaderList } from '../webhook.js';
+import type { HeaderList } from '../http/webhook.js';
 
 /** Rollcall sends at most 1 MiB. */
 const BODY_BYTES_MAX = 4 << 20;

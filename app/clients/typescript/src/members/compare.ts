@@ -1,21 +1,21 @@
 // Finds the members that the application has added or removed by itself, and tells the rules.
 // The search takes no lock. Each difference is read again under the lock, in portions.
-import { isVacated } from '../creation.js';
-import type { Engine } from '../engine.js';
+import { usersOf } from '../customers/receiver.js';
+import { isVacated } from '../engine/creation.js';
+import type { Engine } from '../engine/engine.js';
+import { knownUsers } from '../engine/reconcile.js';
+import type { Writer } from '../engine/writer.js';
 import type { CopiedUser, Copy } from '../provisioning/copy.js';
-import { knownUsers } from '../provisioning/reconcile.js';
-import { usersOf } from '../receiver.js';
 import type { Customer, Message } from '../records.js';
 import { needsUser } from '../rules/events.js';
 import { fold } from '../rules/identity.js';
 import { secondLoginsOf } from '../rules/logins.js';
 import type { Listed } from '../rules/steps.js';
 import { Items } from '../storage/items.js';
+import { changeOf, isMember, readPairs, type Pair } from '../storage/rows.js';
 import { matchesOf } from '../storage/scope.js';
 import { chunks } from '../storage/sql.js';
 import type { Store } from '../storage/store.js';
-import type { Writer } from '../writer.js';
-import { changeOf, isMember, readPairs, type Pair } from './rows.js';
 
 const COMPARED_PER_TRANSACTION = 100;
 /** After one of these events, its user's former email may no longer find an invited member. */

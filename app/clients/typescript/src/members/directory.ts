@@ -1,8 +1,8 @@
 // Reads the directory as it is now, whatever webhooks have said.
-import { pathOf, type Api } from '../api.js';
-import type { Directory } from '../connect.js';
-import type { Engine } from '../engine.js';
+import type { Directory } from '../customers/connect.js';
+import type { Engine } from '../engine/engine.js';
 import { Unavailable } from '../errors.js';
+import { pathOf, type Api } from '../http/api.js';
 import { isCopyOf } from '../provisioning/copy.js';
 import type { Answer, Found } from '../rules/messages.js';
 

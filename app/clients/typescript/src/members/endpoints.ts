@@ -1,5 +1,5 @@
 // The webhook endpoints that serve a customer. The library cannot tell which of them is its own.
-import type { Api } from '../api.js';
+import type { Api } from '../http/api.js';
 
 export type Endpoint = {
   id: string;

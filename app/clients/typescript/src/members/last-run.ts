@@ -1,5 +1,5 @@
 // When `catchUp()` last ran for all customers. The time is stored, because another process may ask.
-import type { Engine } from '../engine.js';
+import type { Engine } from '../engine/engine.js';
 import { Items, NO_CUSTOMER } from '../storage/items.js';
 import { Store } from '../storage/store.js';
 

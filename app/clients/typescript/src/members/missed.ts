@@ -3,9 +3,9 @@
 // Rollcall repeats no webhook that was acknowledged. So if the application's database is restored,
 // or loses commits in a failover, those events leave a gap. The timer then closes the leavers itself,
 // because an endpoint may be down or have no `sync`. It requests a sync for all other changes.
-import { pathOf, type Api } from '../api.js';
-import { sequenceOf } from '../connect.js';
-import type { Engine } from '../engine.js';
+import { sequenceOf } from '../customers/connect.js';
+import type { Engine } from '../engine/engine.js';
+import { pathOf, type Api } from '../http/api.js';
 import type { Copy } from '../provisioning/copy.js';
 import type { Account } from '../records.js';
 import { fold } from '../rules/identity.js';

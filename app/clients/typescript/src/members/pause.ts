@@ -1,15 +1,15 @@
 // Finds the unlinked logins that may be leavers'. This runs while the customer is still
 // disconnected, because afterwards any webhook could give such a login to its email's new holder.
-import { pathOf, type Api } from '../api.js';
-import type { Engine } from '../engine.js';
+import type { Engine } from '../engine/engine.js';
+import type { Writer } from '../engine/writer.js';
+import { pathOf, type Api } from '../http/api.js';
 import type { Customer, Message } from '../records.js';
 import { fold } from '../rules/identity.js';
 import { isKnownOnlyByEmail } from '../rules/logins.js';
 import type { Found, UserEvent } from '../rules/messages.js';
 import { Items } from '../storage/items.js';
+import { isMember, readPairs, type Pair } from '../storage/rows.js';
 import { chunks } from '../storage/sql.js';
-import type { Writer } from '../writer.js';
-import { isMember, readPairs, type Pair } from './rows.js';
 
 const RESERVED_PER_TRANSACTION = 100;
 const NEWEST_CHANGES =

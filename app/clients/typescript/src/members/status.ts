@@ -1,7 +1,7 @@
 // What a customer's administrators should see.
 import { isDeepStrictEqual } from 'node:util';
-import { isVacated } from '../creation.js';
-import type { Engine } from '../engine.js';
+import { isVacated } from '../engine/creation.js';
+import type { Engine } from '../engine/engine.js';
 import type { Options } from '../options.js';
 import type { CopiedUser } from '../provisioning/copy.js';
 import type { Account, Customer, Provider } from '../records.js';
@@ -10,9 +10,9 @@ import { hasMoved, hashEmail, isOwner } from '../rules/logins.js';
 import type { Found, User } from '../rules/messages.js';
 import { waitingIds } from '../storage/backlog.js';
 import { Items } from '../storage/items.js';
+import { changeOf, isMember, readPairs, type Pair } from '../storage/rows.js';
 import type { Store } from '../storage/store.js';
 import type { DirectoryReader, Listing } from './directory.js';
-import { changeOf, isMember, readPairs, type Pair } from './rows.js';
 
 const NO_OWNER = 'The last owner is gone. Ask support to name another.';
 

@@ -2,14 +2,14 @@
 //
 // Of all that late webhooks will bring, it takes only the leavers. Binding or reopening an account
 // ahead of its events would make those look outdated.
-import { pathOf } from '../api.js';
-import { catchUp, finishRemovals } from '../catch-up.js';
-import { findDirectory, sequenceOf } from '../connect.js';
-import type { Engine } from '../engine.js';
-import { enrolNewMembers } from '../enrolment.js';
+import { findDirectory, sequenceOf } from '../customers/connect.js';
+import { enrolNewMembers } from '../customers/enrolment.js';
+import { catchUp, finishRemovals } from '../engine/catch-up.js';
+import type { Engine } from '../engine/engine.js';
+import { NEWEST_LEAVERS, closeLeavers, leaversAfter } from '../engine/leavers.js';
 import { ApiError } from '../errors.js';
+import { pathOf } from '../http/api.js';
 import { isCopyOf } from '../provisioning/copy.js';
-import { NEWEST_LEAVERS, closeLeavers, leaversAfter } from '../provisioning/leavers.js';
 import { keyOf } from '../rules/binding.js';
 import type { Found, UserEvent } from '../rules/messages.js';
 import { readGaps } from '../storage/gaps.js';

@@ -1,6 +1,6 @@
 // Each `catchUp` serves only some customers. The turn is stored, because each call may run in a
 // new process.
-import type { Engine } from '../engine.js';
+import type { Engine } from '../engine/engine.js';
 import { Items, NO_CUSTOMER } from '../storage/items.js';
 import { Store } from '../storage/store.js';
 

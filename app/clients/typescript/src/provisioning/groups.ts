@@ -5,7 +5,7 @@
 // directory. A new directory gives the same ids to other groups. Those former teams are therefore
 // kept apart, and close with their members in them when the customer connects.
 import { isDeepStrictEqual } from 'node:util';
-import type { Callbacks } from '../callbacks.js';
+import type { Callbacks } from '../engine/callbacks.js';
 import type { Group } from '../options.js';
 import type { GroupSummary } from '../rules/messages.js';
 import { Backlog } from '../storage/backlog.js';

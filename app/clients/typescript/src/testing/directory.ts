@@ -1,7 +1,7 @@
 // One directory of the fake: its state, and the events of each change.
 // A write ends with `updateRoles`, because the events of roles follow all its other events.
 import { randomUUID } from 'node:crypto';
-import type { Role } from '../roles.js';
+import type { Role } from '../customers/roles.js';
 import type { GroupSummary, Resource, User } from '../rules/messages.js';
 import { previousOf, resourceOf, summaryOf, type StoredUser } from './users.js';
 

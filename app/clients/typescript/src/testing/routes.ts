@@ -1,5 +1,5 @@
 // Answers the library's requests, with those members of Rollcall's responses that it reads.
-import type { Role } from '../roles.js';
+import type { Role } from '../customers/roles.js';
 import { Directory, type Lookup, type Settings } from './directory.js';
 import { summaryOf, type StoredUser } from './users.js';
 

@@ -1,7 +1,7 @@
 // The fake's two ends: the `fetch` that the library calls, and the sender of webhooks.
 import { createHmac } from 'node:crypto';
-import type { ApiOptions } from '../api.js';
-import type { SignIn } from '../connect.js';
+import type { SignIn } from '../customers/connect.js';
+import type { ApiOptions } from '../http/api.js';
 import type { Id } from '../options.js';
 import { FakeCustomer } from './customer.js';
 import type { Directory, Event } from './directory.js';

@@ -1,10 +1,10 @@
 // Finds or adds a user for each older account of a customer that is being connected.
-import { pathOf, type Api } from './api.js';
-import type { Engine } from './engine.js';
-import { ApiError } from './errors.js';
-import type { Account, Step } from './records.js';
-import { needsUser } from './rules/events.js';
-import type { Parameter } from './rules/steps.js';
+import type { Engine } from '../engine/engine.js';
+import { ApiError } from '../errors.js';
+import { pathOf, type Api } from '../http/api.js';
+import type { Account, Step } from '../records.js';
+import { needsUser } from '../rules/events.js';
+import type { Parameter } from '../rules/steps.js';
 
 /** The clients whose token may add no user to a directory that has been live. */
 const refused = new WeakSet<Api>();

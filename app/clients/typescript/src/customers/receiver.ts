@@ -1,21 +1,16 @@
 // Applies the messages of a verified webhook.
-import type { Engine } from './engine.js';
+import type { Engine } from '../engine/engine.js';
+import { closeLeavers, fetchLeavers, mayLeadQueue, putLeaversFirst } from '../engine/leavers.js';
+import { reconcile, refreshTeams, withoutAccount } from '../engine/reconcile.js';
+import type { Writer } from '../engine/writer.js';
+import type { Copy } from '../provisioning/copy.js';
+import type { Message } from '../records.js';
+import { isOutdated } from '../rules/events.js';
+import type { User } from '../rules/messages.js';
+import { noteGaps, type Gap } from '../storage/gaps.js';
+import { matchesOf } from '../storage/scope.js';
+import { customerNames } from '../storage/store.js';
 import { isUnknown } from './forget.js';
-import type { Copy } from './provisioning/copy.js';
-import {
-  closeLeavers,
-  fetchLeavers,
-  mayLeadQueue,
-  putLeaversFirst,
-} from './provisioning/leavers.js';
-import { reconcile, refreshTeams, withoutAccount } from './provisioning/reconcile.js';
-import type { Message } from './records.js';
-import { isOutdated } from './rules/events.js';
-import type { User } from './rules/messages.js';
-import { noteGaps, type Gap } from './storage/gaps.js';
-import { matchesOf } from './storage/scope.js';
-import { customerNames } from './storage/store.js';
-import type { Writer } from './writer.js';
 
 /** A `webhook.test` has no directory. */
 type Addressed = Message & { directory?: string };

@@ -1,5 +1,5 @@
 // The adapter for Drizzle.
-import { withBorrow, type Database, type Values } from './database.js';
+import { withBorrow, type Database, type Values } from '../database.js';
 import { guard, isPool } from './pools.js';
 import { Fence, inSnakeCase, readFromPool, type PostgresJs, type Scope } from './postgres-js.js';
 import { numberParameters, type Pool, type PostgresClient } from './postgres.js';

@@ -1,10 +1,10 @@
 // An act on a large group gives each member an event, and a later deactivation queues up behind all
 // of them. So a webhook that may be part of such a queue looks ahead for leavers.
-import { pathOf, type Api } from '../api.js';
+import { pathOf, type Api } from '../http/api.js';
 import type { Message } from '../records.js';
 import type { Found, UserEvent } from '../rules/messages.js';
 import { concernsEverybody } from '../storage/scope.js';
-import type { Writer } from '../writer.js';
+import type { Writer } from './writer.js';
 
 export const NEWEST_LEAVERS = 'events?type=user.deactivated,user.deleted&order=desc&limit=100';
 

@@ -1,8 +1,8 @@
 // Keeps one failing callback from holding up a customer's webhooks, and so its deactivations.
-import type { Group, Options } from './options.js';
-import type { Account } from './records.js';
-import type { Sql } from './storage/sql.js';
-import type { Store } from './storage/store.js';
+import type { Group, Options } from '../options.js';
+import type { Account } from '../records.js';
+import type { Sql } from '../storage/sql.js';
+import type { Store } from '../storage/store.js';
 
 /** What has caused a write. Only a `call` has a caller who can handle a callback's error. */
 export type Origin = 'call' | 'webhook' | 'catch_up';

@@ -1,7 +1,7 @@
 // A ticket ties a session to its account: `customer:id:secret`. The secret is random, because a
 // counter would repeat after a restore or a reused id, and revive another person's ticket.
 import { randomBytes, timingSafeEqual } from 'node:crypto';
-import type { Account } from './records.js';
+import type { Account } from '../records.js';
 
 const TICKET = /^([^:]+):([^:]+):[0-9a-f]{32}$/;
 

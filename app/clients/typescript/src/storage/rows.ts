@@ -3,7 +3,7 @@ import type { Id, Options } from '../options.js';
 import type { Account, Customer } from '../records.js';
 import { fold } from '../rules/identity.js';
 import { hasMoved, hashEmail } from '../rules/logins.js';
-import type { Store } from '../storage/store.js';
+import type { Store } from './store.js';
 
 /** A member, as the application's table has it. */
 export type Row = {

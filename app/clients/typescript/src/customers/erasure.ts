@@ -1,7 +1,7 @@
 // Erases an account's users in Rollcall.
-import { pathOf, unlessMissing } from './api.js';
-import type { Engine } from './engine.js';
-import type { Account } from './records.js';
+import type { Engine } from '../engine/engine.js';
+import { pathOf, unlessMissing } from '../http/api.js';
+import type { Account } from '../records.js';
 
 /** Returns the ids of the erased users. */
 export async function eraseUsers<C>(engine: Engine<C>, account: Account): Promise<string[]> {

@@ -1,6 +1,6 @@
 // Verifies the signature of a webhook, as Standard Webhooks specifies it.
 import { createHmac, timingSafeEqual } from 'node:crypto';
-import { BadSignature } from './errors.js';
+import { BadSignature } from '../errors.js';
 import { parseJson } from './parse.js';
 
 /** A signature expires after this time, so that a recorded request cannot be replayed later. */

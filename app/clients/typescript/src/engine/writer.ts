@@ -1,16 +1,16 @@
 // Carries out decisions for one locked customer: stores the records, and calls the application.
 import { isDeepStrictEqual } from 'node:util';
+import { keepsCopy, type Options } from '../options.js';
+import { Copy } from '../provisioning/copy.js';
+import type { Account, Customer, Outcome, Step } from '../records.js';
+import { decide } from '../rules/decide.js';
+import { newAccount } from '../rules/records.js';
+import { markUnfinished } from '../storage/backlog.js';
+import { isMember, readPairs, type Pair } from '../storage/rows.js';
+import { concernsEverybody, loadScope } from '../storage/scope.js';
+import type { Store } from '../storage/store.js';
 import { Callbacks, type Origin } from './callbacks.js';
 import { create, vacate } from './creation.js';
-import { isMember, readPairs, type Pair } from './members/rows.js';
-import { keepsCopy, type Options } from './options.js';
-import { Copy } from './provisioning/copy.js';
-import type { Account, Customer, Outcome, Step } from './records.js';
-import { decide } from './rules/decide.js';
-import { newAccount } from './rules/records.js';
-import { markUnfinished } from './storage/backlog.js';
-import { concernsEverybody, loadScope } from './storage/scope.js';
-import type { Store } from './storage/store.js';
 import { SurveyNotes, isFromOlderRelease } from './survey.js';
 import { newTicket } from './tickets.js';
 

@@ -1,5 +1,5 @@
 // The adapter for SQLite.
-import { atomically, inTurn, withBorrow, type Database, type Values } from './database.js';
+import { atomically, inTurn, withBorrow, type Database, type Values } from '../database.js';
 
 type Statement = { all(...values: Values): unknown[]; run(...values: Values): unknown };
 

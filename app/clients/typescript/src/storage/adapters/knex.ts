@@ -1,5 +1,5 @@
 // The adapter for Knex.
-import { withBorrow, type Database, type Values } from './database.js';
+import { withBorrow, type Database, type Values } from '../database.js';
 
 interface DriverConnection {
   query(sql: string): Promise<unknown>;

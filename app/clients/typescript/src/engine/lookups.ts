@@ -1,10 +1,10 @@
 // Fetches the answer to a question of the rules.
-import { pathOf, type Api } from './api.js';
-import { Unavailable } from './errors.js';
-import { isLeaving } from './provisioning/leavers.js';
-import type { Answer, Customer, Step } from './records.js';
-import { sameAddress } from './rules/identity.js';
-import type { User, UserEvent } from './rules/messages.js';
+import { Unavailable } from '../errors.js';
+import { pathOf, type Api } from '../http/api.js';
+import type { Answer, Customer, Step } from '../records.js';
+import { sameAddress } from '../rules/identity.js';
+import type { User, UserEvent } from '../rules/messages.js';
+import { isLeaving } from './leavers.js';
 
 const PAGES_MAX = 10;
 

@@ -1,18 +1,18 @@
 // Runs steps: opens transactions, and fetches the answers that the rules ask for.
 import { isDeepStrictEqual } from 'node:util';
-import { Api, DEFAULT_TIMEOUT_MS } from './api.js';
+import { Refused, Unavailable } from '../errors.js';
+import { Api, DEFAULT_TIMEOUT_MS } from '../http/api.js';
+import { keepsCopy, type Callback, type Options } from '../options.js';
+import type { Account, Customer, Outcome, Step } from '../records.js';
+import { decide } from '../rules/decide.js';
+import type { Answers } from '../rules/steps.js';
+import { Batch, batchOn, storeOf } from '../storage/batch.js';
+import { loadScope } from '../storage/scope.js';
+import { Sql } from '../storage/sql.js';
+import type { Store } from '../storage/store.js';
+import { Turns } from '../storage/turns.js';
 import { survivesFailures, type Origin } from './callbacks.js';
-import { Refused, Unavailable } from './errors.js';
 import { isLocal, lookUp } from './lookups.js';
-import { keepsCopy, type Callback, type Options } from './options.js';
-import type { Account, Customer, Outcome, Step } from './records.js';
-import { decide } from './rules/decide.js';
-import type { Answers } from './rules/steps.js';
-import { Batch, batchOn, storeOf } from './storage/batch.js';
-import { loadScope } from './storage/scope.js';
-import { Sql } from './storage/sql.js';
-import type { Store } from './storage/store.js';
-import { Turns } from './storage/turns.js';
 import { Writer } from './writer.js';
 
 const LOOKUPS_MAX = 10;

@@ -1,6 +1,6 @@
 // The custom roles of one customer.
-import { pathOf, unlessMissing, type Api } from './api.js';
-import { ApiError } from './errors.js';
+import { ApiError } from '../errors.js';
+import { pathOf, unlessMissing, type Api } from '../http/api.js';
 
 /** The name begins with `_`. An omitted member keeps its stored value. */
 export type Role = { name: string; display_name?: string | null; description?: string | null };

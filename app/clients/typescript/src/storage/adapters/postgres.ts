@@ -6,10 +6,10 @@ import {
   withBorrow,
   type Database,
   type Values,
-} from './database.js';
+} from '../database.js';
+import { hasSqlState } from '../sql.js';
+import { lookupBy } from '../store.js';
 import { guard, type ErrorSource } from './pools.js';
-import { hasSqlState } from './sql.js';
-import { lookupBy } from './store.js';
 
 export interface PostgresClient extends ErrorSource {
   query<Row = Record<string, string>>(

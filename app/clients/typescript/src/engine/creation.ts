@@ -1,9 +1,9 @@
 // Gives a new account its id, which a removed account may have had before.
 import { randomUUID } from 'node:crypto';
+import type { Account } from '../records.js';
+import { mayTakeLogin } from '../rules/roster.js';
+import type { Store } from '../storage/store.js';
 import type { Callbacks } from './callbacks.js';
-import type { Account } from './records.js';
-import { mayTakeLogin } from './rules/roster.js';
-import type { Store } from './storage/store.js';
 
 const VACATED = 'removed:';
 const IDS_PER_BLOCK = 32;

@@ -2,9 +2,9 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
-import { ApiError, Unavailable } from './errors.js';
+import { ApiError, Unavailable } from '../errors.js';
+import type { Answer } from '../records.js';
 import { parseJson } from './parse.js';
-import type { Answer } from './records.js';
 
 export const DEFAULT_TIMEOUT_MS = 10_000;
 /** The longest pause before each retry of a GET. A person is waiting, so they are few and short. */

@@ -1,16 +1,16 @@
 // Connects a customer: prepares its directory, and gives each open account a user.
-import { pathOf, unlessMissing, validateName, type Api } from './api.js';
-import { catchUp, finishPostponed } from './catch-up.js';
-import type { Engine } from './engine.js';
+import { catchUp, finishPostponed } from '../engine/catch-up.js';
+import type { Engine } from '../engine/engine.js';
+import type { Writer } from '../engine/writer.js';
+import { ApiError } from '../errors.js';
+import { pathOf, unlessMissing, validateName, type Api } from '../http/api.js';
+import { keepsCopy } from '../options.js';
+import type { Account, Connect, Customer, Provider, Status } from '../records.js';
+import { NOBODY } from '../rules/checks.js';
+import { newestSequence } from '../rules/draft.js';
+import { CLAIMS } from '../rules/identity.js';
+import { isSameTenant } from '../rules/issuers.js';
 import { Enrolment } from './enrolment.js';
-import { ApiError } from './errors.js';
-import { keepsCopy } from './options.js';
-import type { Account, Connect, Customer, Provider, Status } from './records.js';
-import { NOBODY } from './rules/checks.js';
-import { newestSequence } from './rules/draft.js';
-import { CLAIMS } from './rules/identity.js';
-import { isSameTenant } from './rules/issuers.js';
-import type { Writer } from './writer.js';
 
 /** How a customer's people sign in. */
 export type SignIn = {

@@ -1,6 +1,6 @@
 // The adapter for Kysely.
 import { randomUUID } from 'node:crypto';
-import { withBorrow, type Database, type Values } from './database.js';
+import { withBorrow, type Database, type Values } from '../database.js';
 import { findPools, guardAll } from './pools.js';
 import { numberParameters } from './postgres.js';
 

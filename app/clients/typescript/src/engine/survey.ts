@@ -1,7 +1,7 @@
 // Most work for `catchUp` is listed in backlogs. The rest arises rarely: a callback fails, a user loses
 // its account, or release 0.8.0 has applied a webhook. The customer's record then requests a survey,
 // in which `catchUp` reads all records once. Requests are numbered, because a survey holds no lock.
-import type { Account, Customer, Survey } from './rules/records.js';
+import type { Account, Customer, Survey } from '../rules/records.js';
 
 const KEYS = ['entered_key', 'user_key', 'subject'] as const;
 

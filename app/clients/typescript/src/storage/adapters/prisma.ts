@@ -1,5 +1,5 @@
 // The adapter for Prisma.
-import { DIALECT_PROBE, dialectOf, withBorrow, type Database, type Dialect } from './database.js';
+import { DIALECT_PROBE, dialectOf, withBorrow, type Database, type Dialect } from '../database.js';
 import { findPools, replaceLostConnections } from './pools.js';
 import { numberParameters } from './postgres.js';
 

@@ -1,11 +1,11 @@
 // Brings the application's accounts and teams in line with the copy, a limited amount at a time.
-import { changeOf, readRows } from '../members/rows.js';
+import type { CopiedUser, Copy, Obstacle } from '../provisioning/copy.js';
 import type { Account, Customer } from '../records.js';
 import { isDueAnAccount } from '../rules/provisioning.js';
 import { Backlog } from '../storage/backlog.js';
+import { changeOf, readRows } from '../storage/rows.js';
 import { matchesOf } from '../storage/scope.js';
-import type { Writer } from '../writer.js';
-import type { CopiedUser, Copy, Obstacle } from './copy.js';
+import type { Writer } from './writer.js';
 
 /** After this time, a transaction of `Members` commits, and leaves further joiners to the next. */
 const JOINING_MS = 3000;

@@ -1,6 +1,6 @@
 // What the adapter for Drizzle must do differently on postgres.js.
 import { setImmediate } from 'node:timers/promises';
-import { hasSqlState } from './sql.js';
+import { hasSqlState } from '../sql.js';
 
 type Work<T> = (scope: Scope) => Promise<T>;
 

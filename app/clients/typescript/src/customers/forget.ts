@@ -1,9 +1,9 @@
 // Deletes all that the library and Rollcall have of a customer.
 import { isDeepStrictEqual } from 'node:util';
-import { pathOf, unlessMissing } from './api.js';
-import type { Engine } from './engine.js';
-import { ApiError } from './errors.js';
-import { newCustomer, type Customer } from './rules/records.js';
+import type { Engine } from '../engine/engine.js';
+import { ApiError } from '../errors.js';
+import { pathOf, unlessMissing } from '../http/api.js';
+import { newCustomer, type Customer } from '../rules/records.js';
 
 /** Returns true if nothing was ever stored in the customer's record, or if it was forgotten. */
 export function isUnknown(customer: Customer): boolean {

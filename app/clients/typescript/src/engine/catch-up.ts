@@ -1,20 +1,20 @@
 // Does the work that webhooks have left, in short transactions.
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Engine } from './engine.js';
-import { keepsCopy, type Options } from './options.js';
-import { LISTED_PER_TRANSACTION, type CopiedUser, type Copy } from './provisioning/copy.js';
-import { isOwed, type CopiedGroup } from './provisioning/groups.js';
-import { reconcile, refreshByIds, withoutAccount } from './provisioning/reconcile.js';
+import { keepsCopy, type Options } from '../options.js';
+import { LISTED_PER_TRANSACTION, type CopiedUser, type Copy } from '../provisioning/copy.js';
+import { isOwed, type CopiedGroup } from '../provisioning/groups.js';
 import {
   pendingBacklogs,
   unfinishedCustomers,
   unmarkIfFinished,
   waitingIds,
   type BacklogKind,
-} from './storage/backlog.js';
-import { Items, NO_CUSTOMER } from './storage/items.js';
-import { chunks } from './storage/sql.js';
-import { customerNames, Store } from './storage/store.js';
+} from '../storage/backlog.js';
+import { Items, NO_CUSTOMER } from '../storage/items.js';
+import { chunks } from '../storage/sql.js';
+import { customerNames, Store } from '../storage/store.js';
+import type { Engine } from './engine.js';
+import { reconcile, refreshByIds, withoutAccount } from './reconcile.js';
 import { surveyOf } from './survey.js';
 import type { Writer } from './writer.js';
 
