@@ -9,7 +9,7 @@ import sys
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[2] / "app/clients/python"))
-from rollcall_client.api import Api  # noqa: E402
+from rollcall_client.http.api import Api  # noqa: E402
 
 api = Api(sys.argv[1], sys.argv[2], 60)
 

@@ -31,8 +31,8 @@ from scripted import Scripted, hang_up, reply, reply_and_time_out, trickle, tunn
 DEPLOY = Path(__file__).resolve().parents[2] / "deploy"
 sys.path.append(str(DEPLOY / "clients/python"))
 import rollcall_client as library  # noqa: E402
-from rollcall_client.api import Api  # noqa: E402
-from rollcall_client.webhook import verify  # noqa: E402
+from rollcall_client.http.api import Api  # noqa: E402
+from rollcall_client.http.webhook import verify  # noqa: E402
 
 IS_PYTHON = sys.argv[1] == "python"
 TOKEN = "rc-0123456789abcdef"

@@ -4,10 +4,10 @@ from .claims import from_broker, from_polis, from_saml
 from .client import Rollcall
 from .errors import ApiError, BadSignature, Refused, Unavailable
 from .members.members import Members
-from .members.rows import Row
 from .members.status import MembersStatus, Waiting
 from .options import Group
 from .rules import Account
+from .storage.rows import Row
 from .storage.schema import POSTGRES_SCHEMA, PROVISION_SCHEMA, SCHEMA
 from .transport import HttpTransport, Transport
 

@@ -6,8 +6,8 @@ from django.db import connection, connections, transaction
 from django.http import HttpResponse
 
 from ..errors import BadSignature
+from ..http.webhook import verify
 from ..members.members import Members, Subject
-from ..webhook import verify
 from .databases import choose_database
 
 

@@ -1,5 +1,5 @@
 """The webhook endpoints that serve a customer. The library cannot tell which of them is its own."""
-from ..engine import Engine
+from ..engine.engine import Engine
 from ..rules.messages import Json
 
 

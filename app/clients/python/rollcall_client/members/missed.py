@@ -9,16 +9,16 @@ from collections.abc import Iterator
 from dataclasses import replace
 from functools import partial
 
-from ..api import path_of
-from ..connect import sequence_of
-from ..engine import Engine
+from ..customers.connect import sequence_of
+from ..engine.engine import Engine
+from ..engine.writer import Writer
+from ..http.api import path_of
 from ..rules import Account
 from ..rules.identity import fold
 from ..rules.logins import is_known_only_by_email
 from ..rules.messages import Found, Json, User, parse_user
 from ..rules.steps import Leave, Provide
 from ..storage.gaps import Gap, note_mended, read_gaps
-from ..writer import Writer
 from .directory import find_person, has_left, list_people
 from .endpoints import endpoints_of, request_sync
 

@@ -5,16 +5,16 @@ login to its email's new holder.
 """
 from dataclasses import replace
 
-from ..api import Api, path_of
-from ..engine import Engine
+from ..engine.engine import Engine
+from ..engine.writer import Writer
+from ..http.api import Api, path_of
 from ..provisioning.copy import copied_users
 from ..rules import Customer, steps
 from ..rules.identity import fold
 from ..rules.logins import is_known_only_by_email
 from ..rules.messages import Found, Json, Message, User, UserErased, UserEvent
+from ..storage.rows import Pair, is_member, read_pairs
 from ..storage.sql import chunks
-from ..writer import Writer
-from .rows import Pair, is_member, read_pairs
 
 _RESERVED_PER_TRANSACTION = 100
 _NEWEST_CHANGES = "events?type=user.updated,user.deactivated,user.deleted&order=desc&limit=100"

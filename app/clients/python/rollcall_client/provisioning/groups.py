@@ -10,7 +10,7 @@ kept apart, and close with their members in them when the customer connects.
 from collections.abc import Callable
 from dataclasses import asdict, dataclass, replace
 
-from ..callbacks import Callbacks
+from ..engine.callbacks import Callbacks
 from ..options import Group
 from ..rules.messages import GroupSummary, Json
 from ..storage.backlog import Backlog

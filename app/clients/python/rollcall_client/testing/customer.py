@@ -3,7 +3,7 @@
 import uuid
 from dataclasses import replace
 
-from ..api import Json
+from ..http.api import Json
 from .directory import Directory
 from .users import StoredUser
 

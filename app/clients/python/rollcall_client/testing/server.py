@@ -10,7 +10,7 @@ from collections.abc import Awaitable, Callable, Iterator, Mapping
 from typing import TypedDict
 from urllib.parse import urlsplit
 
-from ..api import CustomerId, Json, name_of
+from ..http.api import CustomerId, Json, name_of
 from ..transport import Response, Transport
 from .customer import FakeCustomer
 from .directory import Directory

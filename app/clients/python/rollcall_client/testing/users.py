@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from ..api import Json
+from ..http.api import Json
 
 
 @dataclass(frozen=True)

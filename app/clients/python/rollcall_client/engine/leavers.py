@@ -4,7 +4,7 @@ So a webhook that may be part of such a queue looks ahead for leavers.
 """
 from dataclasses import replace
 
-from ..api import Api, path_of
+from ..http.api import Api, path_of
 from ..rules.messages import (
     Found,
     GroupDeleted,
@@ -18,7 +18,7 @@ from ..rules.messages import (
 )
 from ..rules.steps import Leave
 from ..storage.scope import concerns_everybody
-from ..writer import Writer
+from .writer import Writer
 
 NEWEST_LEAVERS = "events?type=user.deactivated,user.deleted&order=desc&limit=100"
 

@@ -6,7 +6,7 @@ Requests are numbered, because a survey holds no lock.
 """
 from operator import attrgetter
 
-from .rules.records import Account, Customer, Survey
+from ..rules.records import Account, Customer, Survey
 
 _keys = attrgetter("entered_key", "user_key", "subject")
 

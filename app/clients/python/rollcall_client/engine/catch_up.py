@@ -4,21 +4,21 @@ from collections.abc import Callable
 from functools import partial
 from typing import NamedTuple
 
-from .engine import Engine, Transaction
-from .options import Options
-from .provisioning.copy import LISTED_PER_TRANSACTION, Copy, copied_users
-from .provisioning.groups import copied_groups
-from .provisioning.reconcile import reconcile, refresh_by_ids, without_account
-from .storage.backlog import (
+from ..options import Options
+from ..provisioning.copy import LISTED_PER_TRANSACTION, Copy, copied_users
+from ..provisioning.groups import copied_groups
+from ..storage.backlog import (
     BacklogKind,
     pending_backlogs,
     unfinished_customers,
     unmark_if_finished,
     waiting_ids,
 )
-from .storage.locks import expect_writes
-from .storage.sql import chunks
-from .storage.store import Store
+from ..storage.locks import expect_writes
+from ..storage.sql import chunks
+from ..storage.store import Store
+from .engine import Engine, Transaction
+from .reconcile import reconcile, refresh_by_ids, without_account
 from .survey import survey_of
 from .writer import Writer
 

@@ -2,19 +2,19 @@
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from .api import path_of, validate_name
-from .catch_up import catch_up, finish_postponed
-from .engine import Engine, Transaction
+from ..engine.catch_up import catch_up, finish_postponed
+from ..engine.engine import Engine, Transaction
+from ..engine.writer import Writer
+from ..errors import ApiError
+from ..http.api import path_of, validate_name
+from ..rules import Account, Customer
+from ..rules.checks import NOBODY
+from ..rules.draft import newest_sequence
+from ..rules.identity import CLAIMS
+from ..rules.issuers import is_same_tenant
+from ..rules.messages import Json, parse_status
+from ..rules.steps import Connect, Settle
 from .enrolment import Enrolment
-from .errors import ApiError
-from .rules import Account, Customer
-from .rules.checks import NOBODY
-from .rules.draft import newest_sequence
-from .rules.identity import CLAIMS
-from .rules.issuers import is_same_tenant
-from .rules.messages import Json, parse_status
-from .rules.steps import Connect, Settle
-from .writer import Writer
 
 
 def validate_provider(provider: str) -> None:

@@ -1,14 +1,14 @@
 """Finds or adds a user for each older account of a customer that is being connected."""
 from weakref import WeakSet
 
-from .api import Api, path_of
-from .engine import Engine
-from .errors import ApiError
-from .rules import Account
-from .rules.events import needs_user
-from .rules.messages import parse_answer
-from .rules.steps import Offer, Parameter
-from .storage.locks import expect_writes
+from ..engine.engine import Engine
+from ..errors import ApiError
+from ..http.api import Api, path_of
+from ..rules import Account
+from ..rules.events import needs_user
+from ..rules.messages import parse_answer
+from ..rules.steps import Offer, Parameter
+from ..storage.locks import expect_writes
 
 #: The clients whose token may add no user to a directory that has been live.
 _refused: WeakSet[Api] = WeakSet()

@@ -7,7 +7,7 @@ import time
 from collections.abc import Mapping
 from typing import Any
 
-from .errors import BadSignature
+from ..errors import BadSignature
 from .parse import parse_json
 
 # A signature expires after this time, so that a recorded request cannot be replayed later.

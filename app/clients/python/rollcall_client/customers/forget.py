@@ -1,8 +1,8 @@
 """Deletes all that the library and Rollcall have of a customer."""
-from .api import path_of
-from .engine import Engine, Transaction
-from .errors import ApiError
-from .rules import Customer
+from ..engine.engine import Engine, Transaction
+from ..errors import ApiError
+from ..http.api import path_of
+from ..rules import Customer
 
 
 def is_unknown(customer: Customer) -> bool:

@@ -6,18 +6,18 @@ from dataclasses import replace
 from operator import attrgetter
 from typing import TypeVar
 
+from ..options import Options
+from ..provisioning.copy import Copy
+from ..rules import Account, Customer, decide, steps
+from ..rules.messages import SyncFinished, SyncPage
+from ..rules.steps import Accepted, Answers, Outcome, Question, Refusal, Step
+from ..storage.backlog import mark_unfinished
+from ..storage.batch import Batch
+from ..storage.rows import Pair, is_member, read_pairs
+from ..storage.scope import concerns_everybody, load_scope
+from ..storage.store import Store
 from .callbacks import Callbacks, Origin
 from .creation import create, vacate
-from .members.rows import Pair, is_member, read_pairs
-from .options import Options
-from .provisioning.copy import Copy
-from .rules import Account, Customer, decide, steps
-from .rules.messages import SyncFinished, SyncPage
-from .rules.steps import Accepted, Answers, Outcome, Question, Refusal, Step
-from .storage.backlog import mark_unfinished
-from .storage.batch import Batch
-from .storage.scope import concerns_everybody, load_scope
-from .storage.store import Store
 from .survey import SurveyNotes, is_from_older_release
 from .tickets import new_ticket
 

@@ -1,9 +1,9 @@
 """The custom roles of one customer."""
 from collections.abc import Iterable
 
-from .api import Api, path_of
-from .errors import ApiError
-from .rules.messages import Json
+from ..errors import ApiError
+from ..http.api import Api, path_of
+from ..rules.messages import Json
 
 
 def declare_roles(api: Api, customer: str, roles: Iterable[Json], remove: set[str]) -> list[str]:

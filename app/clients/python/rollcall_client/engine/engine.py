@@ -5,15 +5,15 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, TypeVar
 
-from .api import Api
-from .errors import Refused, Unavailable
+from ..errors import Refused, Unavailable
+from ..http.api import Api
+from ..options import Options
+from ..rules import Account, Customer, decide
+from ..rules.steps import Accepted, Answers, Outcome, Question, Refusal, Step
+from ..storage.locks import expect_writes
+from ..storage.scope import load_scope
+from ..storage.store import Store
 from .lookups import is_local, look_up
-from .options import Options
-from .rules import Account, Customer, decide
-from .rules.steps import Accepted, Answers, Outcome, Question, Refusal, Step
-from .storage.locks import expect_writes
-from .storage.scope import load_scope
-from .storage.store import Store
 from .writer import Writer, write_batch, writing
 
 _T = TypeVar("_T")

@@ -2,14 +2,14 @@
 import time
 from functools import partial
 
-from .api import Api
-from .forget import is_unknown
-from .options import Options
-from .provisioning.copy import Copy
-from .provisioning.leavers import close_leavers, fetch_leavers, may_lead_queue, put_leavers_first
-from .provisioning.reconcile import reconcile, refresh_teams, without_account
-from .rules.events import is_outdated
-from .rules.messages import (
+from ..engine.leavers import close_leavers, fetch_leavers, may_lead_queue, put_leavers_first
+from ..engine.reconcile import reconcile, refresh_teams, without_account
+from ..engine.writer import Writer, write_batch
+from ..http.api import Api
+from ..options import Options
+from ..provisioning.copy import Copy
+from ..rules.events import is_outdated
+from ..rules.messages import (
     EventsLost,
     Found,
     GroupDeleted,
@@ -21,13 +21,13 @@ from .rules.messages import (
     UserEvent,
     parse_message,
 )
-from .storage.batch import store_of
-from .storage.gaps import Gap, note_gaps
-from .storage.locks import expect_writes
-from .storage.scope import matches_of
-from .storage.sql import Sql
-from .storage.store import customer_names
-from .writer import Writer, write_batch
+from ..storage.batch import store_of
+from ..storage.gaps import Gap, note_gaps
+from ..storage.locks import expect_writes
+from ..storage.scope import matches_of
+from ..storage.sql import Sql
+from ..storage.store import customer_names
+from .forget import is_unknown
 
 
 def receive(app: Options, api: Api, sql: Sql, webhook: Json) -> None:

@@ -3,9 +3,9 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
 from typing import Any, Literal, TypeVar
 
-from .options import Group, Options
-from .rules import Account
-from .storage.store import Store
+from ..options import Group, Options
+from ..rules import Account
+from ..storage.store import Store
 
 #: What has caused a write. Only a "call" has a caller who can handle a callback's error.
 Origin = Literal["call", "webhook", "catch_up"]

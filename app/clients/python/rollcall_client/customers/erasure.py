@@ -1,7 +1,7 @@
 """Erases an account's users in Rollcall."""
-from .api import path_of
-from .engine import Engine
-from .rules import Account
+from ..engine.engine import Engine
+from ..http.api import path_of
+from ..rules import Account
 
 
 def erase_users(engine: Engine, account: Account) -> list[str]:

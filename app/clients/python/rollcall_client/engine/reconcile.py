@@ -2,14 +2,14 @@
 from collections.abc import Container
 from dataclasses import replace
 
-from ..members.rows import Pair, change_of, read_rows
+from ..provisioning.copy import CopiedUser, Copy, Obstacle
 from ..rules import Account, Customer
 from ..rules.provisioning import is_due_an_account
 from ..rules.steps import Decline, Provide, Refusal, Remove
 from ..storage.backlog import Backlog
+from ..storage.rows import Pair, change_of, read_rows
 from ..storage.scope import matches_of
-from ..writer import Writer
-from .copy import CopiedUser, Copy, Obstacle
+from .writer import Writer
 
 #: After this time, a transaction of `Members` commits, and leaves further joiners to the next.
 _JOINING_S = 3

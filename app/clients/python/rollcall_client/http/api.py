@@ -12,9 +12,9 @@ from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import quote, urlencode, urlsplit
 
-from .errors import ApiError, Unavailable
+from ..errors import ApiError, Unavailable
+from ..transport import HttpTransport, Transport
 from .parse import parse_json
-from .transport import HttpTransport, Transport
 
 Json = dict[str, Any]
 

@@ -1,10 +1,10 @@
 """Fetches the answer to a question of the rules."""
-from .api import Api, path_of
-from .errors import Unavailable
-from .rules import Customer
-from .rules.identity import same_address
-from .rules.messages import Answer, NotFound, User, parse_answer, parse_user
-from .rules.steps import Admit, Check, Question, Step
+from ..errors import Unavailable
+from ..http.api import Api, path_of
+from ..rules import Customer
+from ..rules.identity import same_address
+from ..rules.messages import Answer, NotFound, User, parse_answer, parse_user
+from ..rules.steps import Admit, Check, Question, Step
 
 PAGES_MAX = 10
 _LEAVING = ("user.deactivated", "user.deleted")

@@ -7,7 +7,7 @@ import re
 import secrets
 from urllib.parse import quote, unquote
 
-from .rules import Account
+from ..rules import Account
 
 _TICKET = re.compile("([^:]+):([^:]+):[0-9a-f]{32}")
 

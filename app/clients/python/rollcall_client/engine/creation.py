@@ -4,11 +4,11 @@ import uuid
 from copy import copy
 from typing import NamedTuple
 
+from ..options import Options
+from ..rules import Account
+from ..rules.roster import may_take_login
+from ..storage.store import Store
 from .callbacks import Callbacks
-from .options import Options
-from .rules import Account
-from .rules.roster import may_take_login
-from .storage.store import Store
 
 _VACATED = "removed:"
 _IDS_PER_BLOCK = 32

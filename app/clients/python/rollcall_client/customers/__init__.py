@@ -1,0 +1,1 @@
+"""What happens to one customer, from connecting it to forgetting it."""

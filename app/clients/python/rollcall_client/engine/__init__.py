@@ -1,0 +1,1 @@
+"""Fetches what the rules ask for, and carries out what they decide."""

@@ -1,0 +1,1 @@
+"""Requests to Rollcall, the parsing of JSON, and the signature of a webhook."""

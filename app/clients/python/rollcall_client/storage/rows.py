@@ -1,0 +1,98 @@
+"""The application's table of members, and how it can differ from the library's accounts."""
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from typing import Any, Literal, NamedTuple
+
+from ..options import Options
+from ..rules import Account, Customer
+from ..rules.identity import fold
+from ..rules.logins import has_moved, hash_email
+from .store import Store
+
+_MALFORMED = "`list` must return rows, each with an `id`, and with an `email` that is text or None."
+
+
+@dataclass(frozen=True)
+class Row:
+    """A member, as the application's table has it. A mapping with these keys serves too."""
+
+    #: The id of the login. It must never be reused.
+    id: object
+    #: A verified email, or None. Whoever the provider sends with it is taken for this member.
+    email: str | None
+    name: str | None = None
+    #: Going live does not remove this member. The provider takes over once it assigns the person.
+    keep: bool = False
+
+
+class Pair(NamedTuple):
+    """What each side has under one id."""
+
+    id: str
+    row: Row | None
+    account: Account | None
+
+
+def read_rows(app: Options, store: Store, ids: list[str] | None) -> dict[str, Row]:
+    """Calls `list`, and returns the rows by their ids."""
+    assert app.list_members
+    rows = app.list_members(store.sql.db, store.name, ids)
+    if not isinstance(rows, Iterable):
+        raise TypeError(_MALFORMED)
+    return {str(row.id): row for row in map(_parse_row, rows)}
+
+
+def read_pairs(app: Options, store: Store, ids: list[str] | None) -> list[Pair]:
+    if ids == []:
+        return []
+    rows = read_rows(app, store, ids)
+    found = store.accounts([("id", one) for one in ids]) if ids else store.all_accounts()
+    accounts = {account.id: account for account in found}
+    return [Pair(one, rows.get(one), accounts.get(one)) for one in ids or rows | accounts]
+
+
+def change_of(
+    customer: Customer, pair: Pair
+) -> Literal["added", "removed", "spared", "edited"] | None:
+    """Returns what the application has done to this member since the last comparison."""
+    _, row, account = pair
+    if account and account.owed:  # The table is merely behind the account.
+        return None
+    if not account or account.removed or not is_member(account):
+        return "added" if row else None
+    if not row:
+        return "removed"
+    if not customer.live and _gives_up_user(account, row):
+        return "spared"
+    if not account.user_id and fold(account.email) != fold(row.email):
+        return "added"
+    return None if _is_noted(account, row) else "edited"
+
+
+def _gives_up_user(account: Account, row: Row) -> bool:
+    if account.user_key:
+        return False
+    return has_moved(account, row.email) or bool(row.keep and account.user_id)
+
+
+def _is_noted(account: Account, row: Row) -> bool:
+    if row.keep != account.keep:
+        return False
+    return not row.email or account.login_hash == hash_email(account.customer, row.email)
+
+
+def is_member(account: Account) -> bool:
+    """With an issuer, going live refuses an unmanaged member's sign-in, but leaves its row."""
+    return account.open or account.unproven
+
+
+def _parse_row(given: object) -> Row:
+    """A malformed result would look as if the application had removed everybody."""
+
+    def field(name: str) -> Any:
+        return given.get(name) if isinstance(given, Mapping) else getattr(given, name, None)
+
+    row = Row(field("id"), field("email") or None, field("name"), bool(field("keep")))
+    if row.id in (None, "") or not isinstance(row.email, str | None):
+        raise TypeError(_MALFORMED)
+    return row
