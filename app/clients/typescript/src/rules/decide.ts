@@ -1,5 +1,6 @@
 // The rules of docs/reference/accounts.md, as one pure function. Nothing in this folder uses the
 // database, the network or a clock.
+import { add, bind, erase } from './account-edits.js';
 import { check } from './checks.js';
 import { reserve } from './claimants.js';
 import { connect, disconnect, settle } from './customers.js';
@@ -9,7 +10,6 @@ import { leave, offer, receive } from './events.js';
 import { endSettledWarnings } from './forgotten.js';
 import { exempt } from './guests.js';
 import { closeSecondLogins, isOwner, note } from './logins.js';
-import { add, bind, erase } from './members.js';
 import { provide } from './provisioning.js';
 import type { Account, Customer } from './records.js';
 import { remove } from './removal.js';

@@ -1,4 +1,5 @@
 // What the messages of a webhook do to a customer's accounts.
+import { erase } from './account-edits.js';
 import {
   attach,
   awaitsUser,
@@ -14,10 +15,9 @@ import { endDeclinedWarning } from './declined.js';
 import type { Draft } from './draft.js';
 import { suspendUnassigned } from './forgotten.js';
 import { rememberDeletedUser, watchGuests } from './guests.js';
+import { hasSubject } from './issuers.js';
 import { noteSecondLogins } from './logins.js';
 import { rebindLostUser } from './lost-users.js';
-import { erase } from './members.js';
-import { hasSubject } from './issuers.js';
 import type { Answer, Found, Message, User, UserEvent } from './messages.js';
 import type { Account, Customer } from './records.js';
 import { currentAccountOf, replaceRemoved, successorOf } from './removal.js';
