@@ -83,9 +83,11 @@ def pytest_runtest_makereport():
 
 @pytest.fixture(scope="module", autouse=True)
 def _surroundings():
-    """Each file begins at the top of the tree, and leaves no variable to the next."""
+    """Each file begins at the top of the tree, and leaves no variable or receiver to the next."""
+    from webhooks import close_receivers
     with patch.dict(os.environ), chdir(local_stack.ROOT):
         yield
+    close_receivers()
 
 
 def _run_cluster(request):

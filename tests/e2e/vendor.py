@@ -1,15 +1,20 @@
 """What a vendor does with a customer's directory. Answers are checked against /openapi.json."""
+from functools import cache
 from urllib.parse import urlencode
 
 from jsonschema import Draft202012Validator as Validator
 
 from scim import FRONT, events, request
 
-COMPONENTS = request("GET", "/openapi.json").json["components"]
+
+@cache
+def _components():
+    return request("GET", "/openapi.json").json["components"]
 
 
 def fitting(schema, value):
-    Validator({"components": COMPONENTS, "$ref": "#/components/schemas/" + schema}).validate(value)
+    reference = "#/components/schemas/" + schema
+    Validator({"components": _components(), "$ref": reference}).validate(value)
     return value
 
 
@@ -33,7 +38,9 @@ def bearer(d, role, **members):
     return {"Authorization": "Bearer " + ask(201, "POST", "/tokens", body)["token"]}
 
 
-VENDOR = bearer(None, "write")
+def as_vendor():
+    """Returns the header of a new token that writes to all directories."""
+    return bearer(None, "write")
 
 
 def account(d, email):
@@ -43,7 +50,7 @@ def account(d, email):
 
 def record(d, name, **attributes):
     """Does the same by SCIM."""
-    return d.send(201, "POST", "/Users", {"userName": name} | attributes, VENDOR).json["id"]
+    return d.send(201, "POST", "/Users", {"userName": name} | attributes, as_vendor()).json["id"]
 
 
 def map_group(d, group, role):

@@ -5,19 +5,19 @@ import socket
 import ssl
 import threading
 import time
-from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from email.message import Message
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any, Callable, Iterable, NamedTuple
 
 import scim
-from harness import cases_of, passes, report
-from scim import Directory, Object, same, wait_until, without_warnings
-from web import connections
+from scim import Directory, Object, same, without_warnings
+from waiting import wait_until
 
 STACK = Path(os.environ["D"])
 ROOT = os.environ["ROOT"]
+_receivers: list["Receiver"] = []
 
 
 def request(method: str, path: str, body: Any = None, status: int = 200) -> Any:
@@ -66,6 +66,7 @@ class Receiver(ThreadingHTTPServer):
             context.load_cert_chain(tls.with_suffix(".pem"), tls.with_suffix(".key"))
             self.socket = context.wrap_socket(self.socket, True, do_handshake_on_connect=False)
         threading.Thread(target=self.serve_forever, daemon=True).start()
+        _receivers.append(self)
 
     def handle_error(self, *_: Any) -> None:
         """The sender hangs up on bad receivers."""
@@ -77,6 +78,15 @@ class Receiver(ThreadingHTTPServer):
     def sequences(self, d: Directory) -> list[int]:
         found = without_warnings([post.json for post in self.posts[:]])
         return [event["sequence"] for event in found if event.get("directory") == name_of(d)]
+
+
+def close_receivers() -> None:
+    while _receivers:
+        receiver = _receivers.pop()
+        with suppress(OSError):  # The test may have closed it.
+            receiver.socket.shutdown(socket.SHUT_RDWR)  # This wakes its thread at once.
+        receiver.shutdown()
+        receiver.server_close()
 
 
 class _Handler(BaseHTTPRequestHandler):
@@ -127,16 +137,3 @@ class Endpoint:
     def drain(self) -> None:
         wait_until(lambda: self.get()["waiting"] == 0)
         same(self.get()["failing"], [])
-
-
-def run(module: Object) -> None:
-    """As scim.run, but side by side. Tests whose names begin with `alone` follow one by one."""
-    def attempt(test: Callable[[Directory], None]) -> bool:
-        vars(connections).clear()
-        return passes(test, lambda: [Directory(test.__name__.replace("_", "-")[:40].strip("-"))])
-
-    tests = cases_of(module)
-    alone = [test for test in tests if test.__name__.startswith("alone")]
-    with ThreadPoolExecutor(len(tests)) as pool:
-        results = list(pool.map(attempt, [test for test in tests if test not in alone]))
-    report(results + list(map(attempt, alone)))
