@@ -40,6 +40,8 @@ NEEDS = {
                   "`deploy/packages samba` has not installed Samba", "deploy/packages samba"),
     "mounts": Need("unshare -rm true", "this machine permits no mounts", launcher="unshare -rm"),
     "namespaces": Need(f"{NAMESPACES} true", "namespaces need root", launcher=NAMESPACES),
+    # This is for a test that makes its namespaces itself.
+    "unshare": Need(f"{NAMESPACES} true", "namespaces need root"),
 } | {
     release: Need(f"test -e build/upgrade/{release}/commit",
                   f"tests/upgrade/build has not built release {release}")
