@@ -11,7 +11,7 @@ RELEASED_PATHS := monitoring/alerts.yml monitoring/grafana.json $(patsubst %,ngi
 # Each package has the whole manual, because the pages link to one another.
 install_docs = find README.md CHANGELOG.md docs -type f | xargs -I {} install -D -m 644 {} $(DESTDIR)$(PREFIX)/share/doc/$(1)/{}
 
-.PHONY: install install-connector deb check-deb image
+.PHONY: install install-connector deb check-deb dist image
 install: all ## into DESTDIR and PREFIX
 	install -D -m 755 -t $(DESTDIR)$(PREFIX)/bin $(PROGRAMS)
 	install -D -m 755 -t $(SHARE)/deploy deploy/local deploy/node deploy/edge deploy/pause deploy/rotate deploy/certbot-hook \
@@ -70,6 +70,18 @@ check-deb: deb
 	@sha256sum build/deb/*.deb >build/deb.sums
 	@$(MAKE) deb >/dev/null && sha256sum --check --quiet build/deb.sums
 	@echo "  OK    lintian, hardening, the same bytes from a second build"
+
+# A chart's package is an archive of its folder under the chart's name, so this needs no Helm.
+dist: ## the files of a release in build/dist: Debian packages, chart, libraries and SHA256SUMS
+	@rm -rf build/dist
+	@$(MAKE) deb
+	@$(MAKE) clients
+	@mkdir build/dist
+	@cp build/deb/*.deb build/clients/*.tgz build/clients/*.whl build/dist
+	@tar -czf build/dist/rollcall-$(VERSION).tgz --sort=name --owner=0 --group=0 \
+	  --transform 's/^chart/rollcall/' -C deploy chart
+	@cd build/dist && sha256sum -- * >SHA256SUMS
+	@echo "  OK    build/dist:" $$(ls build/dist)
 
 # A client may be installed without an engine. podman keeps the health check only in Docker's format.
 ENGINE ?= $(shell for engine in docker podman; do $$engine info >/dev/null 2>&1 && echo $$engine && break; done)
