@@ -66,7 +66,7 @@ lint: ## clang-tidy, cppcheck, links of the manual, and the linters of new files
 	@$(MAKE) cppcheck
 	@echo "  OK    clang-tidy, cppcheck"
 
-.PHONY: linters cppcheck check-gates
+.PHONY: linters cppcheck check-gates check-workflows
 linters:
 	@tests/lint/run --quiet --warnings-as-errors='*' --checks='$(TIDY)' -- -std=c17 $(CPPFLAGS_OWN)
 
@@ -74,6 +74,9 @@ cppcheck:
 	@cppcheck -j$(shell nproc) --quiet --error-exitcode=1 --inline-suppr $(NOT_CPPCHECK:%=--suppress=%) \
 	  --enable=warning,performance,portability --std=c11 -I. -D_GNU_SOURCE --include=tests/lint/cppcheck.inc \
 	  --suppressions-list=tests/lint/cppcheck.txt $(OURS)
+
+check-workflows: ## actionlint on .github/workflows
+	@tests/lint/workflows
 
 check-gates: all ## each static check must reject a faulty input
 	@deploy/packages run check lint docs
