@@ -312,9 +312,9 @@ Test(front, and_a_node_tell_a_write_that_was_sent_from_a_read, .timeout = 120)
     stack_stop(&stack);
 }
 
-/* --- crowds: overload_test.py ----------------------------------------------------------------- */
+/* --- crowds: overload.py ---------------------------------------------------------------------- */
 
-#define OVERLOAD "\"$ROOT\"/tests/e2e/edge/overload_test.py "
+#define OVERLOAD "\"$ROOT\"/tests/e2e/edge/overload.py "
 
 /* Runs a test at a node and at both fronts, which limit 127.0.0.2 like another host. */
 static void run_everywhere(const char *test)
@@ -354,7 +354,7 @@ Test(front, and_a_node_wait_longer_than_what_they_ask, .timeout = 120)
     int ports[FRONTS];
     struct stack stack = start(ports);
 
-    operator_does(&stack, 0, NULL, "\"$ROOT\"/tests/e2e/edge/timeouts_test.py");
+    operator_does(&stack, 0, NULL, "\"$ROOT\"/tests/e2e/edge/timeouts.py");
     stop(&stack);
 }
 

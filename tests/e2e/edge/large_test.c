@@ -71,8 +71,7 @@ Test(large, bodies_of_one_basic_password_have_three_keys_whatever_the_user_name,
                   "echo \"server { listen 127.0.0.1:$((P + 50)); access_log off; "
                   "return 200 \\$sender; }\" >>$N/guard.conf");
     operator_reloads_nginx(&stack, "$N");
-    operator_does(&stack, 0, NULL,
-                  "\"$ROOT\"/tests/e2e/edge/overload_test.py basic_keys $((P + 50))");
+    operator_does(&stack, 0, NULL, "\"$ROOT\"/tests/e2e/edge/overload.py basic_keys $((P + 50))");
     stack_stop(&stack);
 }
 

@@ -18,7 +18,9 @@ from contextlib import ExitStack
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import costly
-from scim import FRONT, MESSAGES, PATIENCE_S, Directory, patch_body, request, same, wait_until
+from scim import FRONT, MESSAGES, Directory, patch_body, request, same
+from waiting import wait_until
+from web import PATIENCE_S
 
 STRANGER = "127.0.0.2"
 opened = ExitStack()
