@@ -2,13 +2,12 @@
 
 Which method and path an operation has, where an argument goes and of what type a body is, it reads
 in the document. python3-jsonschema judges what is sent, and what is answered. Each fault is a line
-on stdout, and finish() ends the program with 1 when there was one.
+on stdout, and finish() fails the test when there was one.
 """
 import http.client
 import json
 import re
 import socket
-import sys
 from urllib.parse import quote
 
 from jsonschema import Draft202012Validator as Validator
@@ -29,8 +28,9 @@ def expect(holds, *what):
 
 
 def finish():
-    print("failed" if faults else "passed")
-    sys.exit(faults > 0)
+    global faults
+    found, faults = faults, 0
+    assert not found, f"{found} faults are listed on stdout"
 
 
 class Answer:

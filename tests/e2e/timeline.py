@@ -1,20 +1,21 @@
 """Runs cases of warnings side by side, on one node with one worker.
 
-A case may yield a time, counted from the test's start. It goes on once the cluster has been
+A case may yield a time, counted from the file's start. It goes on once the cluster has been
 restarted with its clock that far ahead. Each distinct time costs one restart.
 """
 import os
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from datetime import timedelta
 from itertools import count
 from pathlib import Path
-from traceback import format_exc
 from typing import Any, Callable, Iterator
 
-from harness import STACK, cases_of, down, report, up
+from harness import STACK, down, up
 from shifted import shift_programs
-from scim import Directory, Object, events, same, wait_until
+from scim import Directory, Object, events, same
+from together import Case, Outcomes, joint_test
 from vendor import ask, fitting, shown
+from waiting import wait_until
 
 numbers = count()
 
@@ -49,32 +50,37 @@ def announced(d: Directory, event_type: str = "directory.warning") -> list[str]:
 
 
 class _Case:
-    def __init__(self, function: Callable[[Directory], Any]) -> None:
+    def __init__(self, function: Case) -> None:
         self.function = function
         self.steps = self.take_steps()
         self.due: timedelta | None = timedelta()
-        self.passed = False
+        self.outcome: Future[None] = Future()
 
     def take_steps(self) -> Iterator[timedelta]:
         yield from self.function(new_directory()) or ()
-        self.passed = True
+        self.outcome.set_result(None)
 
     def advance(self) -> None:
         try:
             self.due = next(self.steps, None)
             if self.due:
                 await_notes()  # A restart would lose them.
-        except Exception:
-            print(f"{self.function.__name__}: {format_exc()}", flush=True)
+        except BaseException as error:  # pytest.fail() raises no Exception.
+            self.outcome.set_exception(error)
             self.due = None
 
 
-def run(module: Object) -> None:
-    cases = [_Case(function) for function in cases_of(module)]
+def on_timeline(case: Case) -> Callable[..., None]:
+    """Decorates a case. It gets a new directory, and no other fixture."""
+    return joint_test(case, _run)
+
+
+def _run(functions: list[Case]) -> Outcomes:
+    cases = [_Case(function) for function in functions]
     while times := [case.due for case in cases if case.due is not None]:
         if now := min(times):
             down()
             up(f"ROLLCALL_BIN={shift_programs(Path(os.environ['ROLLCALL_BIN']), STACK, now)}")
         with ThreadPoolExecutor(len(cases)) as pool:
             pool.map(_Case.advance, [case for case in cases if case.due == now])
-    report([case.passed for case in cases])
+    return {case.function: case.outcome for case in cases}

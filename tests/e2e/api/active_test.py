@@ -1,9 +1,11 @@
-#!/usr/bin/python3 -B
-# test: users/are_deactivated_and_reactivated_in_one_write
 """`active` in the bodies of /users."""
 from typing import Any
 
-from scim import Answer, Directory, Object, events, request, run, same, without_warnings
+import pytest
+
+from scim import Answer, Directory, Object, events, request, same, without_warnings
+
+pytestmark = pytest.mark.group("users/are_deactivated_and_reactivated_in_one_write")
 
 ANN = {"name": "Ann", "email": "ann@example.org"}
 LEE = {"name": "Ann Lee", "email": "lee@example.org"}
@@ -31,7 +33,7 @@ def _types(d: Directory) -> list[str]:
     return [event["type"] for event in without_warnings(events(d.root)[0])]
 
 
-def patch_deactivates_and_reactivates(d: Directory) -> None:
+def test_patch_deactivates_and_reactivates(d: Directory) -> None:
     ann = _add(d, ANN)
     for body, shown in (OFF, ann | OFF), (ON, ann):
         first = _ask(d, "PATCH", body)
@@ -44,7 +46,7 @@ def patch_deactivates_and_reactivates(d: Directory) -> None:
     same(_types(d), ["user.created", "user.deactivated", "user.reactivated"])
 
 
-def put_deactivates_and_never_reactivates(d: Directory) -> None:
+def test_put_deactivates_and_never_reactivates(d: Directory) -> None:
     d.user(title="Cook")
     for body in LEE | OFF, LEE | ON, LEE, LEE | {"active": None}:
         same(_ask(d, "PUT", body).json, {"id": 1} | LEE | OFF)
@@ -52,12 +54,12 @@ def put_deactivates_and_never_reactivates(d: Directory) -> None:
     same(_types(d), ["user.created", "user.deactivated"])
 
 
-def post_ignores_the_member(d: Directory) -> None:
+def test_post_ignores_the_member(d: Directory) -> None:
     for value in False, "no":
         assert "active" not in _add(d, {"name": "Ann", "active": value})
 
 
-def a_refusal_changes_nothing(d: Directory) -> None:
+def test_a_refusal_changes_nothing(d: Directory) -> None:
     _add(d, ANN)
     _add(d, LEE)
     wrong: list[Any] = ["false", "true", 0, 1, [], {}]
@@ -70,7 +72,7 @@ def a_refusal_changes_nothing(d: Directory) -> None:
     same(_types(d), ["user.created"] * 2)
 
 
-def a_repeated_reactivation_lets_no_later_leaver_in(d: Directory) -> None:
+def test_a_repeated_reactivation_lets_no_later_leaver_in(d: Directory) -> None:
     d.user(active=False)
     first = _ask(d, "PATCH", ON, headers={"Idempotency-Key": "back"}).json
     _ask(d, "PATCH", OFF)
@@ -78,7 +80,7 @@ def a_repeated_reactivation_lets_no_later_leaver_in(d: Directory) -> None:
     assert not _is_allowed(d)
 
 
-def the_user_name_goes_on_following_the_email(d: Directory) -> None:
+def test_the_user_name_goes_on_following_the_email(d: Directory) -> None:
     _add(d, ANN)
     steps: list[tuple[Object, bool]] = [(LEE | OFF, False), (ANN, False), (LEE | ON, True)]
     for body, is_active in steps:
@@ -87,19 +89,16 @@ def the_user_name_goes_on_following_the_email(d: Directory) -> None:
         same(_is_allowed(d, f"userName={body['email']}"), is_active)
 
 
-def a_scim_write_without_active_keeps_the_leaver_out(d: Directory) -> None:
+def test_a_scim_write_without_active_keeps_the_leaver_out(d: Directory) -> None:
     _add(d, ANN)
     _ask(d, "PATCH", OFF)
     same(d.put("1", {"userName": "ann"})["active"], False)
 
 
-def a_leaver_loses_groups_if_the_directory_says_so(d: Directory) -> None:
+def test_a_leaver_loses_groups_if_the_directory_says_so(d: Directory) -> None:
     same(request("PATCH", d.root, {"leavers_lose_groups": True}).status, 200)
     _add(d, ANN)
     for number in range(60):
         d.group("1", name=f"team{number}")
     same(_ask(d, "PATCH", LEE | OFF).json, {"id": 1} | LEE | OFF)
     same(_types(d).count("group.member_removed"), 60)
-
-
-run(globals())

@@ -1,11 +1,15 @@
-#!/usr/bin/python3 -B
-# test: announcements/tell_the_application_what_needs_attention
 """The events of warnings, and the kinds whose causes are tokens and sources."""
 from datetime import datetime, timedelta, timezone
 
-from scim import events, same, wait_until
+import pytest
+
+from scim import events, same
+from together import side_by_side
 from vendor import ask, bearer, configure, fitting, shown
-from webhooks import Endpoint, Receiver, name_of, run
+from waiting import wait_until
+from webhooks import Endpoint, Receiver, name_of
+
+pytestmark = pytest.mark.group("announcements/tell_the_application_what_needs_attention")
 
 
 def _kinds(d):
@@ -26,7 +30,8 @@ def _report(d, **report):
     ask(204, "PUT", f"{d.root}/source/runs/{number}", report, d.bearer)
 
 
-def a_token_warns_until_its_successor_is_used(d):
+@side_by_side
+def test_a_token_warns_until_its_successor_is_used(d):
     end = datetime.now(timezone.utc) + timedelta(days=14, seconds=8)
     successor, d.bearer = d.bearer, bearer(d, "write", expires=end.isoformat())
     d.user()
@@ -43,7 +48,8 @@ def a_token_warns_until_its_successor_is_used(d):
          ["token", warning["since"], True])
 
 
-def a_sync_has_the_loss_of_a_small_customer(d):
+@side_by_side
+def test_a_sync_has_the_loss_of_a_small_customer(d):
     for user in d.users(3):
         same(_kinds(d), [])
         d.delete(user)
@@ -55,7 +61,8 @@ def a_sync_has_the_loss_of_a_small_customer(d):
     assert end["data"]["warnings"][0]["message"].startswith("At least 3 people lost access")
 
 
-def a_skipped_person_hides_no_outage(d):
+@side_by_side
+def test_a_skipped_person_hides_no_outage(d):
     configure(d, match="externalId")
     _report(d, error="Refused ann.", users=5, refused=1)
     source = ask(200, "GET", d.root + "/source")
@@ -65,6 +72,3 @@ def a_skipped_person_hides_no_outage(d):
     same([_told(d, 2)[1]["state"], _kinds(d)], ["failing", ["source", "skipped"]])
     _report(d, users=5)
     same(_kinds(d), [])
-
-
-run(globals())

@@ -1,10 +1,12 @@
-#!/usr/bin/python3 -B
-# test: connection/leaves_one_audit_record_for_each_change
 """The audit log: what each action records, and the pages."""
 import os
 import subprocess
 
-from scim import request, run, same
+import pytest
+
+from scim import request, same
+
+pytestmark = pytest.mark.group("connection/leaves_one_audit_record_for_each_change")
 
 
 def _ask(status, *what):
@@ -33,7 +35,7 @@ def _ctl(*words):
                     os.environ["D"] + "/node-1/raft.sock"], capture_output=True, check=True)
 
 
-def an_endpoint_leaves_its_url(d):
+def test_an_endpoint_leaves_its_url(d):
     admin = _ask(201, "POST", "/tokens", {"name": "ann", "role": "admin"})
     since, url = _now(), f"http://127.0.0.1:{os.environ['P']}/hook"
     body = {"url": url + "?hush", "headers": {"Key": "hush"}, "paused": True, "sync": True}
@@ -59,7 +61,7 @@ def an_endpoint_leaves_its_url(d):
     same([gone["token_id"], gone["before"], gone["after"]], [None, changed["after"], None])
 
 
-def customers_map_and_erase(d):
+def test_customers_map_and_erase(d):
     since, name = _now(), d.root.split("/")[-1]
     _ask(201, "POST", "/roles", {"name": "r"})
     for _ in range(2):
@@ -81,7 +83,7 @@ def customers_map_and_erase(d):
     same(_read(f"directory={name}", since), records[1:])
 
 
-def only_a_write_that_changes_a_setting_is_recorded(d):
+def test_only_a_write_that_changes_a_setting_is_recorded(d):
     url = f"http://127.0.0.1:{os.environ['P']}/"
     hook = _ask(201, "POST", "/webhooks", {"url": url, "headers": {"Key": "a"}, "paused": True})
     path = f"/webhooks/{hook['id']}"
@@ -95,7 +97,7 @@ def only_a_write_that_changes_a_setting_is_recorded(d):
             same(len(_read("order=asc", since)), 1)
 
 
-def groups_of_one_name_can_be_told_apart(d):
+def test_groups_of_one_name_can_be_told_apart(d):
     name, keys = 'A "\\\x01é', ["one", "é" * 200]
     _ask(201, "POST", "/roles", {"name": "apart"})
     since = _now()
@@ -108,7 +110,7 @@ def groups_of_one_name_can_be_told_apart(d):
              [(name, key[:128]) for key in keys])
 
 
-def records_outlive_their_directory(d):
+def test_records_outlive_their_directory(d):
     since, name, file = _now(), d.root.split("/")[-1], os.environ["D"] + "/one.backup"
     _ask(201, "POST", "/webhooks", {"url": f"http://127.0.0.1:{os.environ['P']}/",
                                     "directory": name, "paused": True})
@@ -124,7 +126,7 @@ def records_outlive_their_directory(d):
     same(_read(f"directory={name}", since), records)
 
 
-def pages_go_both_ways(d):
+def test_pages_go_both_ways(d):
     for number in range(100):
         _ask(200, "PATCH", d.root, {"display_name": f'{number:"<255}'})
     records = _read("limit=1000")
@@ -136,6 +138,3 @@ def pages_go_both_ways(d):
     for query in ("since=", "since=1", "since=audit-", f"since={_now()}0", "limit=0", "limit=1001",
                   "order=up", "directory=", "directory=A", "directory=a&directory=b"):
         assert query.split("=")[0] in _ask(400, "GET", f"/audit?{query}")["detail"], query
-
-
-run(globals())

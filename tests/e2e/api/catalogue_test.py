@@ -1,11 +1,14 @@
-#!/usr/bin/python3 -B
-# test: connection/keeps_roles_and_mappings_and_moves_them_with_a_directory
 """The catalogue of roles, mappings and the default role."""
 import os
 import re
 import subprocess
 
-from scim import Directory, request, run, same
+import pytest
+
+from scim import Directory, request, same
+
+pytestmark = pytest.mark.group(
+    "connection/keeps_roles_and_mappings_and_moves_them_with_a_directory")
 
 CTL = os.environ["ROLLCALL_BIN"] + "/rollcallctl"
 STACK = os.environ["D"]
@@ -45,7 +48,7 @@ def _save(name, file):
     return int(re.search(rb" rows=(\d+)", subprocess.check_output([CTL, "check", file]))[1])
 
 
-def the_largest_catalogue_and_mappings_are_listed(d):
+def test_the_largest_catalogue_and_mappings_are_listed(d):
     names = [f"{number:063}" for number in range(64)]
     _create(*reversed(names))
     _ask(409, "POST", "/roles", {"name": "more"})
@@ -64,7 +67,7 @@ def the_largest_catalogue_and_mappings_are_listed(d):
         _ask(204, "DELETE", "/roles/" + name)
 
 
-def bad_input_is_named(d):
+def test_bad_input_is_named(d):
     _create("org:a")
     group = d.group()
     for name in "", "A", "a b", "..", "a\0", "a" * 64, 7, None:
@@ -86,7 +89,7 @@ def bad_input_is_named(d):
         _ask(404, "DELETE", path)
 
 
-def a_link_maps_a_group_and_the_role_is_then_in_use(d):
+def test_a_link_maps_a_group_and_the_role_is_then_in_use(d):
     _create("used")
     name, group = d.root.split("/")[-1], d.group(*d.users(2), d.group(name="inner"))
     secret = _ctl(0, "directory", "link", name, "--may-map").stdout.split("#")[1].strip()
@@ -104,7 +107,7 @@ def a_link_maps_a_group_and_the_role_is_then_in_use(d):
     _ask(204, "DELETE", "/roles/used")
 
 
-def a_frozen_directory_keeps_its_roles(d):
+def test_a_frozen_directory_keeps_its_roles(d):
     _create("cold")
     group, key = d.group(), {"Idempotency-Key": "k"}
     _ask(200, "PATCH", d.root, {"frozen": True})
@@ -115,7 +118,7 @@ def a_frozen_directory_keeps_its_roles(d):
     _ask(200, "PATCH", d.root, {"default_role": "cold"}, key)
 
 
-def a_load_names_the_missing_roles_and_then_brings_the_mappings(d):
+def test_a_load_names_the_missing_roles_and_then_brings_the_mappings(d):
     _create("kept", "x", "y", "unused")
     name, file = d.root.split("/")[-1], STACK + "/one.backup"
     groups = [d.group(d.group(d.user(title), name=title * 2), name=title) for title in "ab"]
@@ -140,6 +143,3 @@ def a_load_names_the_missing_roles_and_then_brings_the_mappings(d):
     same(_ask(200, "GET", d.root + "/access?userName=a")["roles"], ["kept", "y"])
     for role in "xy":
         _ask(409, "DELETE", "/roles/" + role)
-
-
-run(globals())

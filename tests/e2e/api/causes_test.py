@@ -1,20 +1,29 @@
-#!/usr/bin/python3 -B
-# test: warnings/follow_the_clock_and_spare_correct_lives ROLLCALL_WORKERS=1
 """Warnings on roles, refusals, keys and delivery: each mistake, beside the routine that is none."""
 from datetime import timedelta
 
-from scim import Directory, patch_body, refs, same, wait_until
-from timeline import announced, await_notes, hire, new_directory, run, warns
+import pytest
+
+from scim import Directory, patch_body, refs, same
+from timeline import announced, await_notes, hire, new_directory, on_timeline, warns
 from vendor import access, ask, bearer, configure, map_group
+from waiting import wait_until
 from webhooks import Endpoint, Receiver, head
+
+pytestmark = [
+    pytest.mark.group("warnings/follow_the_clock_and_spare_correct_lives"),
+    pytest.mark.cluster(ROLLCALL_WORKERS=1),
+]
 
 SOON = timedelta(minutes=5)
 OVERDUE = timedelta(minutes=16)
 NEXT_WEEK = timedelta(days=8)
 DEACTIVATE = ("replace", "active", False)
 
-for _role in "admin", "viewer":
-    ask(201, "POST", "/roles", {"name": _role})
+
+@pytest.fixture(scope="module", autouse=True)
+def catalogue(cluster):
+    for role in "admin", "viewer":
+        ask(201, "POST", "/roles", {"name": role})
 
 
 def _staff(d: Directory, count: int) -> list[str]:
@@ -35,7 +44,8 @@ def _dismiss_by_link(d: Directory, kind: str) -> None:
 
 # --- roles_lost ---
 
-def a_roles_last_holder_may_leave_in_any_way(d):
+@on_timeline
+def test_a_roles_last_holder_may_leave_in_any_way(d):
     ann, bob, cy, di, _ = _staff(d, 5)
     group = map_group(d, d.group(ann), "admin")
     d.patch(ann, DEACTIVATE)
@@ -57,7 +67,8 @@ def a_roles_last_holder_may_leave_in_any_way(d):
     same(announced(d), [])
 
 
-def the_last_holder_may_leave_after_a_colleagues_demotion(d):
+@on_timeline
+def test_the_last_holder_may_leave_after_a_colleagues_demotion(d):
     ann, bob = _staff(d, 2)
     group = map_group(d, d.group(ann, bob), "admin")
     d.patch(group, ("remove", "members", refs(bob)))
@@ -65,13 +76,15 @@ def the_last_holder_may_leave_after_a_colleagues_demotion(d):
     warns(d)
 
 
-def the_only_trainee_may_become_a_nurse(d):
+@on_timeline
+def test_the_only_trainee_may_become_a_nurse(d):
     _set_rules(d, "title", Trainee="viewer", Nurse="admin")
     d.patch(hire(d, "ann", title="Trainee"), ("replace", "title", "Nurse"))
     warns(d)
 
 
-def the_only_holder_may_change_groups_in_either_order(d):
+@on_timeline
+def test_the_only_holder_may_change_groups_in_either_order(d):
     ann = hire(d, "ann")
     viewers = map_group(d, d.group(ann, name="Viewers"), "viewer")
     admins = map_group(d, d.group(name="Admins"), "admin")
@@ -83,7 +96,8 @@ def the_only_holder_may_change_groups_in_either_order(d):
     warns(d)
 
 
-def a_new_provider_may_claim_a_group_before_its_members(d):
+@on_timeline
+def test_a_new_provider_may_claim_a_group_before_its_members(d):
     group = map_group(d, d.group(hire(d, "ann"), externalId="old"), "admin")
     ask(200, "POST", d.root + "/release-keys")
     d.bearer = bearer(d, "write")
@@ -91,7 +105,8 @@ def a_new_provider_may_claim_a_group_before_its_members(d):
     warns(d)
 
 
-def a_second_provider_that_deletes_a_small_staff_warns(d):
+@on_timeline
+def test_a_second_provider_that_deletes_a_small_staff_warns(d):
     users = _staff(d, 3)
     d.bearer = bearer(d, "write")
     hire(d, "stranger")
@@ -100,7 +115,8 @@ def a_second_provider_that_deletes_a_small_staff_warns(d):
     warns(d, mass_removal={"users": 3})
 
 
-def a_project_ends_with_its_role(d):
+@on_timeline
+def test_a_project_ends_with_its_role(d):
     ask(201, "POST", d.root + "/roles", {"name": "_project"})
     d.delete(map_group(d, d.group(*_staff(d, 12)), "_project"))
     warns(d, roles_lost={"roles": ["_project"], "users": 12})
@@ -108,7 +124,8 @@ def a_project_ends_with_its_role(d):
     warns(d)
 
 
-def a_small_loss_expires(d):
+@on_timeline
+def test_a_small_loss_expires(d):
     d.delete(map_group(d, d.group(hire(d, "ann")), "admin"))
     yield OVERDUE
     warns(d, roles_lost={"roles": ["admin"], "users": 1})
@@ -117,7 +134,8 @@ def a_small_loss_expires(d):
     wait_until(lambda: announced(d, "directory.warning_ended") == ["roles_lost"])
 
 
-def a_loss_that_becomes_large_is_announced_again_and_stays(d):
+@on_timeline
+def test_a_loss_that_becomes_large_is_announced_again_and_stays(d):
     ann, *others = _staff(d, 20)
     viewers = map_group(d, d.group(*others, name="Viewers"), "viewer")
     d.delete(map_group(d, d.group(ann), "admin"))
@@ -145,7 +163,8 @@ def _demote_by_add(d: Directory, name: str) -> str:
     return user
 
 
-def a_kept_role_warns_until_each_users_roles_are_replaced(d):
+@on_timeline
+def test_a_kept_role_warns_until_each_users_roles_are_replaced(d):
     ann, bob, cy = (_demote_by_add(d, name) for name in ("ann", "bob", "cy"))
     warns(d)
     _set_rules(d, "roles.value", Admin="admin", Reader="viewer")
@@ -161,7 +180,8 @@ def a_kept_role_warns_until_each_users_roles_are_replaced(d):
     warns(d)
 
 
-def an_add_that_names_every_role_keeps_none(d):
+@on_timeline
+def test_an_add_that_names_every_role_keeps_none(d):
     _set_rules(d, "roles.value", Admin="admin")
     ann = hire(d, "ann")
     d.patch(ann, ("add", "roles", _entra_roles("Admin")))
@@ -169,7 +189,8 @@ def an_add_that_names_every_role_keeps_none(d):
     warns(d)
 
 
-def a_release_forgets_kept_roles(d):
+@on_timeline
+def test_a_release_forgets_kept_roles(d):
     _set_rules(d, "roles.value", Admin="admin")
     _demote_by_add(d, "ann")
     warns(d, roles_kept={})
@@ -183,7 +204,8 @@ def _refuse_patch(d: Directory, user: str, *operations: tuple) -> None:
     d.send(400, "PATCH", f"/Users/{user}", patch_body(*operations, ("shred", "title", "x")))
 
 
-def any_refused_value_of_active_but_true_is_a_deactivation(d):
+@on_timeline
+def test_any_refused_value_of_active_but_true_is_a_deactivation(d):
     values = 0, "0", {"active": False}, "disabled", True, "True"
     users = _staff(d, len(values))
     for user, value in zip(users, values):
@@ -194,7 +216,8 @@ def any_refused_value_of_active_but_true_is_a_deactivation(d):
     warns(d, refused={"users": 4})
 
 
-def only_a_write_of_active_settles_a_refused_deactivation(d):
+@on_timeline
+def test_only_a_write_of_active_settles_a_refused_deactivation(d):
     users = ann, bob, cy, di, ed = _staff(d, 5)
     _refuse_patch(d, ann, DEACTIVATE)
     _refuse_patch(d, bob, ("Replace", None, {"active": "False"}))
@@ -211,7 +234,8 @@ def only_a_write_of_active_settles_a_refused_deactivation(d):
     warns(d, refused={"users": 1})
 
 
-def a_write_that_overtakes_the_note_does_not_settle_it(d):
+@on_timeline
+def test_a_write_that_overtakes_the_note_does_not_settle_it(d):
     ann = hire(d, "ann")
     _refuse_patch(d, ann, DEACTIVATE)
     _refuse_patch(d, ann)
@@ -219,7 +243,8 @@ def a_write_that_overtakes_the_note_does_not_settle_it(d):
     warns(d, refused={"users": 1})
 
 
-def a_refused_group_counts_while_it_is_mapped(d):
+@on_timeline
+def test_a_refused_group_counts_while_it_is_mapped(d):
     group = map_group(d, d.group(), "admin")
     d.send(400, "PATCH", f"/Groups/{group}", patch_body(("shred", "members")))
     warns(d, refused={"groups": 1})
@@ -227,7 +252,8 @@ def a_refused_group_counts_while_it_is_mapped(d):
     warns(d)
 
 
-def people_may_be_unassigned_at_the_former_provider(d):
+@on_timeline
+def test_people_may_be_unassigned_at_the_former_provider(d):
     def unassign(user: str) -> None:
         d.send(401, "PATCH", f"/Users/{user}", patch_body(DEACTIVATE), former)
 
@@ -242,7 +268,8 @@ def people_may_be_unassigned_at_the_former_provider(d):
     warns(d)
 
 
-def a_warning_that_was_only_read_gets_its_end(d):
+@on_timeline
+def test_a_warning_that_was_only_read_gets_its_end(d):
     """Within the hour, its second beginning has no event."""
     ann = hire(d, "ann")
     for count in 1, 2:
@@ -256,7 +283,8 @@ def a_warning_that_was_only_read_gets_its_end(d):
 
 # --- keys ---
 
-def one_persons_miss_does_not_blame_a_proven_mapping(d):
+@on_timeline
+def test_one_persons_miss_does_not_blame_a_proven_mapping(d):
     for name in "ann", "bob":
         hire(d, name, emails=[{"value": f"{name}@x.example"}])
     access(d, externalId="key-ann")
@@ -277,7 +305,8 @@ def _refusing_endpoint(d: Directory, *answer: int | str) -> tuple[Endpoint, Rece
     return endpoint, receiver
 
 
-def a_short_deploy_shows_nowhere(d):
+@on_timeline
+def test_a_short_deploy_shows_nowhere(d):
     endpoint, receiver = _refusing_endpoint(d, 502)
     yield SOON
     warns(d)
@@ -290,7 +319,8 @@ def a_short_deploy_shows_nowhere(d):
     same(announced(d) + announced(d, "directory.warning_ended"), [])
 
 
-def a_lasting_refusal_warns_at_another_endpoint(d):
+@on_timeline
+def test_a_lasting_refusal_warns_at_another_endpoint(d):
     endpoint, receiver = _refusing_endpoint(d, 404)
     staff = Receiver()
     Endpoint(staff.url, d, types=["directory.warning", "directory.warning_ended"])
@@ -303,7 +333,8 @@ def a_lasting_refusal_warns_at_another_endpoint(d):
     warns(d)
 
 
-def a_paused_endpoint_does_not_warn(d):
+@on_timeline
+def test_a_paused_endpoint_does_not_warn(d):
     gone = new_directory()
     Endpoint(Receiver(lambda _: head(410)).url, gone, sync=True)
     endpoint, _ = _refusing_endpoint(d, 500)
@@ -314,7 +345,8 @@ def a_paused_endpoint_does_not_warn(d):
     warns(d)
 
 
-def a_deferred_batch_warns_until_its_endpoint_is_deleted(d):
+@on_timeline
+def test_a_deferred_batch_warns_until_its_endpoint_is_deleted(d):
     receiver = Receiver(lambda _: head(413, "Retry-After: 3600"))
     with Endpoint(receiver.url, d, batch=100, paused=True) as endpoint:
         _staff(d, 8)
@@ -327,7 +359,8 @@ def a_deferred_batch_warns_until_its_endpoint_is_deleted(d):
 
 # --- source ---
 
-def a_sync_has_an_overdue_source_and_no_expired_loss(d):
+@on_timeline
+def test_a_sync_has_an_overdue_source_and_no_expired_loss(d):
     d.delete(map_group(d, d.group(hire(d, "ann")), "admin"))
     runs = d.root + "/source/runs"
     number = ask(201, "POST", runs, {"type": "ldap", "every": 3600}, d.bearer)["run"]
@@ -340,6 +373,3 @@ def a_sync_has_an_overdue_source_and_no_expired_loss(d):
     ends = wait_until(lambda: [post.json["data"] for post in receiver.posts[:]
                                if post.json["type"] == "sync.finished"])
     same([warning["kind"] for warning in ends[0]["warnings"]], ["source"])
-
-
-run(globals())

@@ -1,6 +1,3 @@
-#!/usr/bin/python3 -B
-# test: connection/keeps_each_role_in_its_place_and_records_refusals nodes=3
-#   ROLLCALL_DOCTOR_INTERVAL_MS=3600000
 """A customer's connection: who may do what, set-up links, refusals, last use and OAuth."""
 import base64
 import itertools
@@ -13,9 +10,16 @@ from typing import Any
 from urllib.parse import quote, urlencode
 from urllib.request import urlopen
 
+import pytest
+
 from harness import down, shell
-from scim import (FRONT, NODES, Answer, Directory, Object, events, patch_body, request, run, same,
-                  wait_until)
+from scim import FRONT, NODES, Answer, Directory, Object, events, patch_body, request, same
+from waiting import wait_until
+
+pytestmark = [
+    pytest.mark.group("connection/keeps_each_role_in_its_place_and_records_refusals"),
+    pytest.mark.cluster(nodes=3, ROLLCALL_DOCTOR_INTERVAL_MS=3600000),
+]
 
 NODE = FRONT + 1
 WORKERS = 2  # of each node
@@ -26,6 +30,13 @@ METHODS = ("GET", "HEAD", "OPTIONS", "POST", "PUT", "PATCH", "DELETE")
 SCIM_PATHS = ("", "/.search", "/Users", "/Users/.search", "/Users/9", "/Groups", "/Groups/.search",
               "/Groups/g9", "/ServiceProviderConfig", "/ResourceTypes", "/ResourceTypes/User",
               "/Schemas", "/Schemas/x", "/Bulk")
+
+
+@pytest.fixture(scope="module", autouse=True)
+def no_file_has_a_secret_afterwards(cluster):
+    yield
+    down()
+    shell("grep -rlaE 'caraway|rcd_[0-9a-f]{64}' $D", code=1)
 
 
 def _name(d: Directory) -> str:
@@ -116,7 +127,7 @@ def _may(role: str, home: str | None, method: str, path: str, body: Any) -> bool
     return (reads or role == "write") and (home is None or path.startswith(home + "/"))
 
 
-def every_role_reaches_only_its_routes(d: Directory) -> None:
+def test_every_role_reaches_only_its_routes(d: Directory) -> None:
     """The routes are those of /openapi.json and of SCIM. Each gets a valid and an invalid body."""
     other = Directory("other")
     templates = [*request("GET", "/openapi.json").json["paths"], *(
@@ -150,7 +161,7 @@ def every_role_reaches_only_its_routes(d: Directory) -> None:
     assert len(paths) > 70 and not wrong, wrong
 
 
-def a_link_manages_only_the_write_tokens_of_its_directory(d: Directory) -> None:
+def test_a_link_manages_only_the_write_tokens_of_its_directory(d: Directory) -> None:
     rival = Directory("rival")
     link = _issue("setup", d)
     assert link["url"].endswith("/setup/#" + link["token"])
@@ -181,7 +192,7 @@ def a_link_manages_only_the_write_tokens_of_its_directory(d: Directory) -> None:
     d.send(401, "GET", "/Users", headers=_bearer(made["token"]))
 
 
-def tokens_are_selected_by_directory(d: Directory) -> None:
+def test_tokens_are_selected_by_directory(d: Directory) -> None:
     def names(directory: str, bearer: Object | None = None) -> list[str]:
         found, path = [], f"/tokens?directory={directory}&limit=1"
         total = request("GET", path + "&count=true", None, bearer).headers["Rollcall-Total"]
@@ -206,7 +217,7 @@ def tokens_are_selected_by_directory(d: Directory) -> None:
         assert answer.status == 400 and "`directory`" in answer.json["detail"], query
 
 
-def a_link_limits_the_lives_and_names_of_its_tokens(d: Directory) -> None:
+def test_a_link_limits_the_lives_and_names_of_its_tokens(d: Directory) -> None:
     link, body = _issue("setup", d, token_days=400), {"role": "write", "directory": _name(d)}
 
     def create(**members: Any) -> Answer:
@@ -225,7 +236,7 @@ def a_link_limits_the_lives_and_names_of_its_tokens(d: Directory) -> None:
         same(request("POST", "/tokens", wrong).status, 422)
 
 
-def a_customer_id_is_unique_and_comes_with_events(d: Directory) -> None:
+def test_a_customer_id_is_unique_and_comes_with_events(d: Directory) -> None:
     texts = {"display_name": "Bäckerei", "customer_id": "c 1"}
     same(request("PATCH", d.root, texts).status, 200)
     same(request("POST", "/directories", {"name": "second", "customer_id": "c 1"}).status, 409)
@@ -240,7 +251,7 @@ def a_customer_id_is_unique_and_comes_with_events(d: Directory) -> None:
 
 # --- refusals and last use ----------------------------------------------------------------------
 
-def refusals_are_counted_and_listed_at_every_node_newest_first(d: Directory) -> None:
+def test_refusals_are_counted_and_listed_at_every_node_newest_first(d: Directory) -> None:
     ann = d.user("ann")
     for node in NODES:
         d.send(409, "POST", "/Users", {"userName": "Ann"}, port=FRONT + node)
@@ -258,7 +269,7 @@ def refusals_are_counted_and_listed_at_every_node_newest_first(d: Directory) -> 
     same(request("GET", d.root).json["last_refusal"], skipped["time"])
 
 
-def the_last_200_are_kept(d: Directory) -> None:
+def test_the_last_200_are_kept(d: Directory) -> None:
     _refuse(d, "first")
     _refusals(d, "first")
     names = [f"n{number}" for number in range(200)]
@@ -267,7 +278,7 @@ def the_last_200_are_kept(d: Directory) -> None:
     wait_until(lambda: {one["subject"] for one in _refusals(d, "n0")} == set(names))
 
 
-def a_use_and_an_expiry_are_recorded(d: Directory) -> None:
+def test_a_use_and_an_expiry_are_recorded(d: Directory) -> None:
     def last_used(token: Object) -> str | None:
         return request("GET", f"/tokens/{token['id']}").json["last_used"]
 
@@ -290,7 +301,7 @@ def a_use_and_an_expiry_are_recorded(d: Directory) -> None:
     assert refusal["detail"].startswith("this token has expired")
 
 
-def misses_strangers_and_secrets_stay_out(d: Directory) -> None:
+def test_misses_strangers_and_secrets_stay_out(d: Directory) -> None:
     ann = d.user("ann")
     d.send(404, "GET", "/Users/99", port=NODE)
     d.send(401, "POST", "/Users", {"userName": "x"}, _bearer("rcd_" + "0" * 64), NODE)
@@ -313,7 +324,7 @@ def _metrics() -> str:
         return response.read().decode()
 
 
-def a_flood_takes_an_entry_a_second_and_lets_others_through(d: Directory) -> None:
+def test_a_flood_takes_an_entry_a_second_and_lets_others_through(d: Directory) -> None:
     def index() -> int:
         return int(request("GET", d.root).headers["Raft-Index"])
 
@@ -347,7 +358,7 @@ def _grant(token: Object, headers: Object | None = None, **form: Any) -> Answer:
     return request("POST", "/oauth/token", urlencode(fields).encode(), FORM | (headers or {}))
 
 
-def oauth_has_its_own_errors(d: Directory) -> None:
+def test_oauth_has_its_own_errors(d: Directory) -> None:
     token = _issue("write", d)
     basic = "Basic " + base64.b64encode(f"{token['id']}:{token['token']}".encode()).decode()
     for answer, status, error in (
@@ -363,7 +374,7 @@ def oauth_has_its_own_errors(d: Directory) -> None:
         same(answer.headers.get("WWW-Authenticate", "").startswith("Basic "), status == 401)
 
 
-def access_tokens_are_few_and_end_with_their_token(d: Directory) -> None:
+def test_access_tokens_are_few_and_end_with_their_token(d: Directory) -> None:
     def statuses() -> list[int]:
         return [request("GET", d.root + "/users", None, _bearer(one)).status for one in secrets]
 
@@ -380,7 +391,7 @@ def access_tokens_are_few_and_end_with_their_token(d: Directory) -> None:
     assert _grant(_issue("read", d, expires=_in(minutes=30))).json["expires_in"] <= 1800
 
 
-def oauth_follows_the_details_of_rfc_6749(d: Directory) -> None:
+def test_oauth_follows_the_details_of_rfc_6749(d: Directory) -> None:
     token = _issue("write", d)
     basic = "Basic " + base64.b64encode(f"{token['id']}:{token['token']}".encode()).decode()
     for path, scope, named in (("/oauth/token", "", None), ("/oauth/token/", "read", "write"),
@@ -397,7 +408,7 @@ def _reasons(d: Directory, count: int) -> list[list[Any]]:
                   for one in request("GET", d.root + "/refusals").json)
 
 
-def a_failed_exchange_is_a_refusal_and_no_use(d: Directory) -> None:
+def test_a_failed_exchange_is_a_refusal_and_no_use(d: Directory) -> None:
     forms = [*({"client_id": one} for one in (99999, "idp", "", 0)), {"grant_type": "password"}]
     tokens = [_issue("write", d, name=f"t{number}") for number in range(len(forms))]
     for token, form in zip(tokens, forms):
@@ -410,7 +421,7 @@ def a_failed_exchange_is_a_refusal_and_no_use(d: Directory) -> None:
     assert not any(request("GET", f"/tokens/{one['id']}").json["last_used"] for one in tokens)
 
 
-def a_revoked_token_is_reported_in_each_form(d: Directory) -> None:
+def test_a_revoked_token_is_reported_in_each_form(d: Directory) -> None:
     token, unbound = _issue("write", d), _issue("write", None)
     access = _grant(token).json["access_token"]
     for one in (token, unbound):
@@ -422,7 +433,7 @@ def a_revoked_token_is_reported_in_each_form(d: Directory) -> None:
     same(_reasons(d, 4), [["write", 401, "this token was revoked"]] * 4)
 
 
-def looking_is_no_request_of_the_provider(d: Directory) -> None:
+def test_looking_is_no_request_of_the_provider(d: Directory) -> None:
     for token in (_issue("write", None, name="console-session"), _issue("admin", None)):
         bearer = _bearer(token["token"])
         d.send(400, "GET", "/Users?filter=x", headers=bearer)
@@ -434,7 +445,7 @@ def looking_is_no_request_of_the_provider(d: Directory) -> None:
     wait_until(lambda: request("GET", d.root).json["last_request"])
 
 
-def a_refusal_tells_whether_its_subject_has_changed(d: Directory) -> None:
+def test_a_refusal_tells_whether_its_subject_has_changed(d: Directory) -> None:
     def changed() -> list[str]:
         return sorted(one["subject"] + one["method"] for one in _refusals(d, "bakers")
                       if one.get("changed_since"))
@@ -451,8 +462,3 @@ def a_refusal_tells_whether_its_subject_has_changed(d: Directory) -> None:
     d.send(204, "DELETE", f"/Users/{cy}")
     d.group(d.user("bob"))
     same(changed(), ["BobPOST", "annPATCH", "bakersPOST", "cyPATCH"])
-
-
-run(globals())
-down()
-shell("grep -rlaE 'caraway|rcd_[0-9a-f]{64}' $D", code=1)

@@ -1,12 +1,18 @@
-#!/usr/bin/python3 -B
-# test: warnings/tell_of_a_provider_that_is_cut_off ROLLCALL_WORKERS=1
 """The warning `cut_off`, and the states that only resemble its causes."""
 from datetime import datetime, timedelta, timezone
 
-from scim import Directory, patch_body, request, same, wait_until
-from timeline import announced, await_notes, hire, new_directory, run, warns
+import pytest
+
+from scim import Directory, patch_body, request, same
+from timeline import announced, await_notes, hire, new_directory, on_timeline, warns
 from vendor import account, ask, bearer, configure
+from waiting import wait_until
 from webhooks import name_of
+
+pytestmark = [
+    pytest.mark.group("warnings/tell_of_a_provider_that_is_cut_off"),
+    pytest.mark.cluster(ROLLCALL_WORKERS=1),
+]
 
 IDLE = timedelta(minutes=12)  # The provider's last success no longer excuses anything.
 LATE = timedelta(minutes=70)
@@ -29,7 +35,8 @@ def _run_source(d: Directory) -> None:
     ask(204, "PUT", f"{d.root}/source/runs/{number}", {"users": 1}, d.bearer)
 
 
-def a_revoked_token_warns_at_its_first_read(d):
+@on_timeline
+def test_a_revoked_token_warns_at_its_first_read(d):
     unused = bearer(d, "write")
     _cut_off(d)
     warns(d, cut_off={"cause": "revoked_token"})
@@ -42,7 +49,8 @@ def a_revoked_token_warns_at_its_first_read(d):
     wait_until(lambda: announced(d, "directory.warning_ended") == ["cut_off"])
 
 
-def a_wrong_url_warns_until_it_is_corrected(d):
+@on_timeline
+def test_a_wrong_url_warns_until_it_is_corrected(d):
     hire(d, "ann")
     d.send(404, "GET", "/scim/v2/Users")
     warns(d)
@@ -67,7 +75,8 @@ def a_wrong_url_warns_until_it_is_corrected(d):
     warns(d)
 
 
-def an_incompletely_pasted_token_warns_after_an_hour(d):
+@on_timeline
+def test_an_incompletely_pasted_token_warns_after_an_hour(d):
     hire(d, "ann")
     new = bearer(d, "write")
     _revoke(d)
@@ -82,7 +91,8 @@ def an_incompletely_pasted_token_warns_after_an_hour(d):
     warns(d)
 
 
-def released_keys_warn_if_no_provider_follows(d):
+@on_timeline
+def test_released_keys_warn_if_no_provider_follows(d):
     hire(d, "ann")
     ask(200, "POST", d.root + "/release-keys")
     warns(d)
@@ -90,7 +100,8 @@ def released_keys_warn_if_no_provider_follows(d):
     warns(d, cut_off={"cause": "no_token"})
 
 
-def a_disconnected_source_warns_after_an_hour(d):
+@on_timeline
+def test_a_disconnected_source_warns_after_an_hour(d):
     hire(d, "ann")
     _run_source(d)
     ask(204, "DELETE", d.root + "/source")
@@ -100,7 +111,8 @@ def a_disconnected_source_warns_after_an_hour(d):
     warns(d, cut_off={"cause": "no_source"})
 
 
-def a_dismissal_lasts_until_the_next_success(d):
+@on_timeline
+def test_a_dismissal_lasts_until_the_next_success(d):
     _cut_off(d)
     warns(d, cut_off={})
     path = d.root + "/warnings/cut_off"
@@ -116,7 +128,8 @@ def a_dismissal_lasts_until_the_next_success(d):
     warns(d, cut_off={"cause": "revoked_token"})
 
 
-def directories_that_never_had_a_provider_do_not_warn(d):
+@on_timeline
+def test_directories_that_never_had_a_provider_do_not_warn(d):
     plain = new_directory(match="userName")
     ask(201, "POST", plain.root + "/users", {"name": "Ann"}, plain.bearer)
     ask(201, "POST", "/users", {"name": "Ann"})
@@ -129,7 +142,8 @@ def directories_that_never_had_a_provider_do_not_warn(d):
     same(ask(200, "GET", "/directories/default")["warnings"], [])
 
 
-def a_provider_may_change_to_an_unbound_token(d):
+@on_timeline
+def test_a_provider_may_change_to_an_unbound_token(d):
     configure(d, match="userName")
     hire(d, "ann")
     _revoke(d)
@@ -139,14 +153,16 @@ def a_provider_may_change_to_an_unbound_token(d):
     warns(d)
 
 
-def the_vendors_own_write_hides_nothing(d):
+@on_timeline
+def test_the_vendors_own_write_hides_nothing(d):
     _cut_off(d)
     d.send(200, "PATCH", "/Users/1", patch_body(("replace", "title", "Baker")),
            bearer(None, "write", name="vendor"))
     warns(d, cut_off={"cause": "revoked_token"})
 
 
-def a_last_request_with_a_conflict_does_not_warn(d):
+@on_timeline
+def test_a_last_request_with_a_conflict_does_not_warn(d):
     hire(d, "ann")
     yield IDLE
     d.send(409, "POST", "/Users", {"userName": "ann@x.example", "externalId": "other"})
@@ -154,7 +170,8 @@ def a_last_request_with_a_conflict_does_not_warn(d):
     warns(d)
 
 
-def a_frozen_directory_warns_only_once_it_is_thawed(d):
+@on_timeline
+def test_a_frozen_directory_warns_only_once_it_is_thawed(d):
     _cut_off(d)
     configure(d, frozen=True)
     yield LATE
@@ -163,7 +180,8 @@ def a_frozen_directory_warns_only_once_it_is_thawed(d):
     warns(d, cut_off={})
 
 
-def a_first_rehearsal_and_a_directory_with_a_source_do_not_warn(d):
+@on_timeline
+def test_a_first_rehearsal_and_a_directory_with_a_source_do_not_warn(d):
     rehearsal = new_directory(live=False)
     _cut_off(rehearsal)
     _run_source(d)
@@ -173,7 +191,8 @@ def a_first_rehearsal_and_a_directory_with_a_source_do_not_warn(d):
     warns(d)
 
 
-def the_old_provider_may_ask_while_the_new_one_idles(d):
+@on_timeline
+def test_the_old_provider_may_ask_while_the_new_one_idles(d):
     ann = hire(d, "ann")
     _revoke(d)
     old, d.bearer = d.bearer, bearer(d, "write")
@@ -185,7 +204,8 @@ def the_old_provider_may_ask_while_the_new_one_idles(d):
     same(announced(d), [])
 
 
-def a_tested_token_that_was_not_saved_excuses_only_briefly(d):
+@on_timeline
+def test_a_tested_token_that_was_not_saved_excuses_only_briefly(d):
     hire(d, "ann")
     d.send(200, "GET", "/Users", None, bearer(d, "write"))
     _revoke(d)
@@ -196,12 +216,10 @@ def a_tested_token_that_was_not_saved_excuses_only_briefly(d):
     warns(d, cut_off={"cause": "revoked_token"})
 
 
-def an_expired_token_has_only_its_own_warning(d):
+@on_timeline
+def test_an_expired_token_has_only_its_own_warning(d):
     d.bearer = bearer(d, "write", expires=(datetime.now(timezone.utc) + IDLE).isoformat())
     hire(d, "ann")
     yield LATE
     d.send(401, "GET", "/Users")
     warns(d, token={})
-
-
-run(globals())

@@ -1,10 +1,24 @@
-#!/usr/bin/python3 -B
-# test: login/finds_people_and_groups_and_logs_no_query nodes=3
 """/access and /groups. Only queries have the word juniper, and no file may have it afterwards."""
 from urllib.parse import urlencode
 
+import pytest
+
 from harness import down, shell
-from scim import FRONT, NODES, events, refs, request, run, same
+from scim import FRONT, NODES, events, refs, request, same
+
+pytestmark = [
+    pytest.mark.group("login/finds_people_and_groups_and_logs_no_query"),
+    pytest.mark.cluster(nodes=3),
+]
+
+
+@pytest.fixture(scope="module", autouse=True)
+def no_file_has_a_query_afterwards(cluster):
+    yield
+    same(request("GET", "/directories/default/access?userName=juniper").status, 404)
+    down()
+    shell("""grep -rqa '"path":"/directories/[a-z-]*/access"' $D""")
+    shell("grep -rla juniper $D", code=1)
 
 
 def _access(d, status=200, port=FRONT, **query):
@@ -23,7 +37,7 @@ def _map(d, group, *roles):
     same(request("PUT", f"{d.root}/mappings/{group}", {"roles": roles}).status, 200)
 
 
-def roles_come_through_nested_groups_and_cycles(d):
+def test_roles_come_through_nested_groups_and_cycles(d):
     ann = d.user("ann@acme.example", externalId="x1")
     inner = d.group(ann, name='"inner"\n')
     outer = d.group(inner, name="outer")
@@ -46,7 +60,7 @@ def roles_come_through_nested_groups_and_cycles(d):
             same([found["allowed"], found["roles"]], [active, ["admin", "member"] * active])
 
 
-def names_are_compared_as_for_uniqueness(d):
+def test_names_are_compared_as_for_uniqueness(d):
     user, long = d.user("Jörg Straße+1", externalId="Ab"), d.user("é" * 2048)
     for name in "JO\u0308RG STRASSE+1", "\uff4aörg straße+1":
         d.refuses(409, "uniqueness", "POST", "/Users", {"userName": name})
@@ -59,7 +73,7 @@ def names_are_compared_as_for_uniqueness(d):
         _access(d, 404, **{key: value})
 
 
-def shared_values_are_a_conflict(d):
+def test_shared_values_are_a_conflict(d):
     ann = d.user("ann@idp.example", externalId="x", emails=refs("a+1@b.example", "all@b.example"))
     _finds(d, ann, email="ALL@b.example")
     same(request("GET", d.root + "/access?email=a+1@b.example").json["user"]["id"], ann)
@@ -70,7 +84,7 @@ def shared_values_are_a_conflict(d):
         same(_access(d, 409, **query)["type"], "/problems/conflict")
 
 
-def a_similar_email_is_another_person(d):
+def test_a_similar_email_is_another_person(d):
     ann = d.user("ann", emails=refs("kim@strasse.example"))
     d.user("ken@strasse.example")
     for name in "im", "en":
@@ -83,7 +97,7 @@ def a_similar_email_is_another_person(d):
     _access(d, 409, email="kim@strasse.example")
 
 
-def plain_users_are_found(d):
+def test_plain_users_are_found(d):
     for body in {"name": "Ann", "email": "Ann@b.example"}, {"name": "Bob"}:
         request("POST", d.root + "/users", body)
     request("POST", "/roles", {"name": "member"})
@@ -96,7 +110,7 @@ def plain_users_are_found(d):
     _access(d, 404, userName="user-1")
 
 
-def bad_queries_are_explained(d):
+def test_bad_queries_are_explained(d):
     for path, word in (
             ("access", "exactly one"), ("access?id=1&email=juniper", "exactly one"),
             ("access?id=1&id=1", "once"), ("access?email=", "1 to"), ("access?id=%ff", "UTF-8"),
@@ -107,7 +121,7 @@ def bad_queries_are_explained(d):
         assert answer.status == 400 and word in answer.json["detail"], (path, answer.json)
 
 
-def a_cut_list_leaves_the_roles_exact(d):
+def test_a_cut_list_leaves_the_roles_exact(d):
     chain = [d.user("\1" * 5000)]
     for number in range(36):
         chain.append(d.group(chain[-1], name=f"{number:30000}"))
@@ -118,7 +132,7 @@ def a_cut_list_leaves_the_roles_exact(d):
     same(request("HEAD", d.root + "/access?id=1").status, 200)
 
 
-def groups_are_searched_in_pages(d):
+def test_groups_are_searched_in_pages(d):
     first = d.group(*d.users(2), d.group(name="other"), name="R&D Straße")
     rest = [d.group(name=f"{number} r&d STRASSE " + "\1" * 5000) for number in range(4)]
     roles = [f"{number:063}" for number in range(40)]
@@ -139,7 +153,7 @@ def groups_are_searched_in_pages(d):
     same(request("GET", d.root + "/groups?search=juniper").json, [])
 
 
-def a_link_sees_people_only_if_it_may_map(d):
+def test_a_link_sees_people_only_if_it_may_map(d):
     d.user()
     for members, statuses in (({"role": "setup"}, [403, 403]), ({"role": "read"}, [200, 200]),
                               ({"role": "setup", "may_map": True}, [200, 200]),
@@ -151,14 +165,8 @@ def a_link_sees_people_only_if_it_may_map(d):
             same(request("GET", path, None, bearer).status, 403 if status == 403 else 404)
 
 
-def an_erased_user_is_nobody(d):
+def test_an_erased_user_is_nobody(d):
     user = d.user("ann")
     request("DELETE", f"{d.root}/users/{user}?erase=true")
     _access(d, 404, userName="ann")
     _access(d, 404, id=user)
-
-
-run(globals())
-down()
-shell("""grep -rqa '"path":"/directories/[a-z-]*/access"' $D""")
-shell("grep -rla juniper $D", code=1)

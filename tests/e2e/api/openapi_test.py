@@ -1,22 +1,17 @@
-#!/usr/bin/python3 -B
-# test: openapi/describes_what_is_answered_and_nothing_else nodes=0 clusters=2 contract outage
-#   ROLLCALL_DOCTOR_INTERVAL_MS=3600000
-# test: openapi/has_the_version_of_the_programs_and_a_page_for_each_problem pages
-# test: openapi/leads_a_client_through_the_life_of_a_user life
 """Is /openapi.json what the service does?
 
 Through the real nginx every status that it describes for an operation is provoked, but for those
 few that a healthy stack does not answer (UNPROVOKED), and judged by what is described: its header
-fields, its type, its body. So this is also the test of the table of statuses. The arguments name
-the functions to run.
+fields, its type, its body. So this is also the test of the table of statuses.
 """
 import json
 import os
 import re
 import subprocess
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
+
+import pytest
 
 from harness import draw_token, kill, up
 from openapi import METHODS, Answer, Document, Operation, expect, finish, send, send_bytes
@@ -589,6 +584,21 @@ def life():
     must(200, "getReadyz", {"verbose": "", "exclude": "disk"})
 
 
-for argument in sys.argv[1:]:
-    globals()[argument]()
-finish()
+@pytest.mark.group("openapi/describes_what_is_answered_and_nothing_else")
+@pytest.mark.cluster(nodes=0, second=True, ROLLCALL_DOCTOR_INTERVAL_MS=3600000)
+def test_contract_and_outage(own_cluster):
+    contract()
+    outage()
+    finish()
+
+
+@pytest.mark.group("openapi/has_the_version_of_the_programs_and_a_page_for_each_problem")
+def test_pages(own_cluster):
+    pages()
+    finish()
+
+
+@pytest.mark.group("openapi/leads_a_client_through_the_life_of_a_user")
+def test_life(own_cluster):
+    life()
+    finish()

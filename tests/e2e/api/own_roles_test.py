@@ -1,12 +1,15 @@
-#!/usr/bin/python3 -B
-# test: connection/keeps_the_own_roles_of_each_directory
 """A directory's own roles: rights, limits, deletion and moves."""
 import os
 import re
 import subprocess
 
-from scim import Directory, events, request, run, same, wait_until
+import pytest
+
+from scim import Directory, events, request, same
+from waiting import wait_until
 from webhooks import STACK, Endpoint, Receiver, name_of
+
+pytestmark = pytest.mark.group("connection/keeps_the_own_roles_of_each_directory")
 
 
 def _ask(status, *what):
@@ -47,7 +50,7 @@ def _move(d):
                         STACK / "node-1/raft.sock"], check=True)
 
 
-def no_token_sees_or_gives_the_role_of_another_customer(d):
+def test_no_token_sees_or_gives_the_role_of_another_customer(d):
     other, support = Directory("other"), _token(role="support")
     link, group = _token(role="setup", directory=name_of(d), may_map=True), d.group()
     _create(other.root, "_secret")
@@ -71,7 +74,7 @@ def no_token_sees_or_gives_the_role_of_another_customer(d):
     _ask(204, "DELETE", d.root + "/roles/_p%3Amine?unmap=true", None, support)
 
 
-def a_role_that_is_created_again_gives_nothing(d):
+def test_a_role_that_is_created_again_gives_nothing(d):
     _ask(200, "PATCH", d.root, {"match": "externalId"})
     _create(d.root, "_a", "_b")
     user, role = d.user(externalId="u"), d.root + "/roles/_a"
@@ -91,7 +94,7 @@ def a_role_that_is_created_again_gives_nothing(d):
     same(_held(d, user), ["_b"])
 
 
-def the_longest_list_passes_everywhere(d):
+def test_the_longest_list_passes_everywhere(d):
     common = [f"{'0z'[n % 2]}{n:062}" for n in range(64)]
     own = [f"_{n:031}" for n in range(256)]
     _create("", *common)
@@ -123,6 +126,3 @@ def the_longest_list_passes_everywhere(d):
     d.delete(inner)
     [lost] = [one for one in _ask(200, "GET", d.root)["warnings"] if one["kind"] == "roles_lost"]
     same(lost["roles"], sorted(common))
-
-
-run(globals())

@@ -1,12 +1,14 @@
-#!/usr/bin/python3 -B
-# test: people/are_matched_by_their_keys
 """Matching by the provider's key, and what a leaver loses. `d` sends as the provider."""
 from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import quote
 
-from scim import events, patch_body, refs, request, run, same
-from vendor import (VENDOR, access, account, ask, bearer, configure, entry, map_group, now, record,
-                    shown, told, unclaimed)
+import pytest
+
+from scim import events, patch_body, refs, request, same
+from vendor import (access, account, as_vendor, ask, bearer, configure, entry, map_group, now,
+                    record, shown, told, unclaimed)
+
+pytestmark = pytest.mark.group("people/are_matched_by_their_keys")
 
 ANN, BOB, CY = "ann@x.example", "bob@x.example", "cy@x.example"
 LEAVE, RETURN = ("replace", "active", False), ("replace", "active", True)
@@ -27,7 +29,7 @@ def _leaver(d, name, key, **attributes):
     return user
 
 
-def the_defaults_match_by_name(d):
+def test_the_defaults_match_by_name(d):
     same(shown(d, "match", "leavers_lose_groups", "live"), ["userName", False, True])
     ann, bob = account(d, ANN), _leaver(d, BOB, "b")
     for name, user in (ANN, ann), (BOB, bob):
@@ -40,7 +42,7 @@ def the_defaults_match_by_name(d):
     d.send(409, "POST", "/Groups", {"displayName": "staff", "externalId": "s"})
 
 
-def bad_settings_are_explained(d):
+def test_bad_settings_are_explained(d):
     for member, value in (("match", "email"), ("match", ""), ("match", 1), ("match", True),
                           ("match", None), ("live", None), ("live", "false"), ("live", 0),
                           ("leavers_lose_groups", "yes")):
@@ -55,7 +57,7 @@ def bad_settings_are_explained(d):
         assert "claimed" in ask(400, "GET", f"{d.root}/users?{query}")["detail"]
 
 
-def an_invalid_provider_is_ignored_as_in_0_7_0(d):
+def test_an_invalid_provider_is_ignored_as_in_0_7_0(d):
     configure(d, provider="okta")
     for number, value in enumerate(("", {"name": "okta"}, ["okta"], 7, True, "a\n", "x" * 64,
                                     "x" * 30000)):
@@ -66,7 +68,7 @@ def an_invalid_provider_is_ignored_as_in_0_7_0(d):
     assert "provider" not in configure(d, provider=None)
 
 
-def the_unclaimed_are_counted_and_listed_in_pages(d):
+def test_the_unclaimed_are_counted_and_listed_in_pages(d):
     _by_key(d)
     wanted = []
     for number in range(3):
@@ -88,12 +90,12 @@ def the_unclaimed_are_counted_and_listed_in_pages(d):
     same(unclaimed(d), wanted[4:])
 
 
-def a_provider_finds_only_active_claimed_users(d):
+def test_a_provider_finds_only_active_claimed_users(d):
     _by_key(d)
     users = {ANN: record(d, ANN, emails=_emails(ANN)),
              BOB: _leaver(d, BOB, "b", emails=_emails(BOB)),
              CY: d.user(CY, externalId="c", emails=_emails(CY))}
-    others = bearer(d, "read"), VENDOR
+    others = bearer(d, "read"), as_vendor()
     for form in ('userName eq "%s"', '(USERNAME Eq "%s")', 'emails.value eq "%s"', 'emails eq "%s"',
                  'emails[type eq "work"].value eq "%s"', 'emails[type eq "work" and value eq "%s"]',
                  'userName eq "%s" and userName pr', 'userName eq "%s" or userName eq "nobody"',
@@ -111,7 +113,7 @@ def a_provider_finds_only_active_claimed_users(d):
     d.shows(users[BOB], active=False)
 
 
-def a_provider_must_send_a_key(d):
+def test_a_provider_must_send_a_key(d):
     _by_key(d)
     ann = account(d, ANN)
     for name in ANN, BOB:
@@ -121,7 +123,7 @@ def a_provider_must_send_a_key(d):
     same(unclaimed(d), [ann])
 
 
-def a_leaver_returns_by_its_key(d):
+def test_a_leaver_returns_by_its_key(d):
     _by_key(d)
     ann = _leaver(d, ANN, "a", title="Baker")
     map_group(d, d.group(ann), "admin")
@@ -133,7 +135,7 @@ def a_leaver_returns_by_its_key(d):
     same(told(d, since), [("user.reactivated", ann), ("user.roles_changed", ann)])
 
 
-def a_post_claims_by_name_or_else_by_main_email(d):
+def test_a_post_claims_by_name_or_else_by_main_email(d):
     _by_key(d)
     ann, bob, cy = account(d, ANN), account(d, BOB), record(d, "cy", emails=_emails(CY))
     map_group(d, d.group(ann, cy), "admin")
@@ -151,7 +153,7 @@ def a_post_claims_by_name_or_else_by_main_email(d):
     access(d, 404, userName="cy")
 
 
-def a_doubtful_match_claims_nobody(d):
+def test_a_doubtful_match_claims_nobody(d):
     _by_key(d)
     old = [record(d, "one", emails=_emails(ANN)), record(d, "two", emails=_emails(ANN)),
            record(d, "three", emails=_emails(BOB, CY)), account(d, "kim@strasse.example")]
@@ -165,7 +167,7 @@ def a_doubtful_match_claims_nobody(d):
     same(unclaimed(d), old)
 
 
-def a_corrected_address_frees_the_old_one(d):
+def test_a_corrected_address_frees_the_old_one(d):
     _by_key(d)
     ann = record(d, ANN, emails=_emails(ANN))
     ask(200, "PATCH", f"{d.root}/users/{ann}", {"email": BOB})
@@ -173,7 +175,7 @@ def a_corrected_address_frees_the_old_one(d):
     same(d.user(BOB, externalId="a"), ann)
 
 
-def one_of_many_posts_claims_a_user(d):
+def test_one_of_many_posts_claims_a_user(d):
     _by_key(d)
     ann = account(d, ANN)
     with ThreadPoolExecutor(8) as pool:
@@ -181,7 +183,7 @@ def one_of_many_posts_claims_a_user(d):
     same([ids.count(ann), len(set(ids))], [1, 8])
 
 
-def a_post_claims_a_group_without_a_key(d):
+def test_a_post_claims_a_group_without_a_key(d):
     _by_key(d)
     ann, bob, cy = account(d, ANN), d.user(BOB, externalId="b"), d.user(CY, externalId="c")
     admins = map_group(d, d.group(ann, bob, name="Admins"), "admin")
@@ -198,11 +200,11 @@ def a_post_claims_a_group_without_a_key(d):
     same(d.put(staff, {"displayName": "Staff"})["externalId"], "s")
 
 
-def a_newcomer_gets_the_name_but_not_the_account_of_a_leaver(d):
+def test_a_newcomer_gets_the_name_but_not_the_account_of_a_leaver(d):
     _by_key(d)
     old = _leaver(d, ANN, "old", emails=_emails(ANN))
     map_group(d, d.group(old), "admin")
-    d.send(409, "POST", "/Users", {"userName": ANN}, VENDOR)
+    d.send(409, "POST", "/Users", {"userName": ANN}, as_vendor())
     since = now(d)
     new = d.user(ANN, externalId="new", emails=_emails(ANN))
     same(told(d, since),
@@ -214,7 +216,7 @@ def a_newcomer_gets_the_name_but_not_the_account_of_a_leaver(d):
     same(entry(d, externalId="old"), [old, False, []])
 
 
-def every_write_with_a_key_can_rename_a_leaver(d):
+def test_every_write_with_a_key_can_rename_a_leaver(d):
     _by_key(d)
     ann, bob, cy = d.user(ANN, externalId="a"), _leaver(d, BOB, "b"), account(d, CY)
     leavers = [_leaver(d, name, name) for name in ("patch", "put", "return", "claim")]
@@ -232,11 +234,11 @@ def every_write_with_a_key_can_rename_a_leaver(d):
         d.shows(leaver, userName="user-" + leaver, active=False)
 
 
-def a_key_is_unique_and_only_the_vendor_changes_it(d):
+def test_a_key_is_unique_and_only_the_vendor_changes_it(d):
     _by_key(d)
     ann, bob, cy = d.user(ANN, externalId="a"), _leaver(d, BOB, "b"), account(d, CY)
     since = now(d)
-    for token in d.bearer, VENDOR:
+    for token in d.bearer, as_vendor():
         d.send(409, "POST", "/Users", {"userName": CY, "externalId": "a"}, token)
         for key in "ab":
             d.send(409, "PATCH", f"/Users/{cy}", patch_body(("add", "externalId", key)), token)
@@ -250,12 +252,12 @@ def a_key_is_unique_and_only_the_vendor_changes_it(d):
     same(d.put(ann, {"userName": "ann.lee"})["externalId"], "a")
     ask(200, "PUT", f"{d.root}/users/{ann}", {"name": "Ann"}, d.bearer)
     d.shows(ann, externalId="a")
-    d.send(200, "PATCH", f"/Users/{ann}", patch_body(("replace", "externalId", "x")), VENDOR)
-    d.send(200, "PATCH", f"/Users/{ann}", patch_body(("remove", "externalId")), VENDOR)
+    d.send(200, "PATCH", f"/Users/{ann}", patch_body(("replace", "externalId", "x")), as_vendor())
+    d.send(200, "PATCH", f"/Users/{ann}", patch_body(("remove", "externalId")), as_vendor())
     same(unclaimed(d), [ann, cy])
 
 
-def no_rule_refuses_a_deactivation(d):
+def test_no_rule_refuses_a_deactivation(d):
     _by_key(d)
     ann, bob = d.user(ANN, externalId="a"), d.user(BOB, externalId="b")
     for change in ({"externalId": "b"}, {"externalId": "new"}, {"externalId": None},
@@ -273,7 +275,7 @@ def no_rule_refuses_a_deactivation(d):
     same(entry(d, externalId="b"), [bob, True, None])
 
 
-def keys_that_were_shared_before_admit_nobody(d):
+def test_keys_that_were_shared_before_admit_nobody(d):
     twins = [d.user(name, externalId="same") for name in (ANN, BOB)]
     _by_key(d)
     access(d, 409, externalId="same")
@@ -283,7 +285,7 @@ def keys_that_were_shared_before_admit_nobody(d):
     same(shown(d, "active_users"), [0])
 
 
-def a_shared_email_gives_only_its_active_claimed_owner(d):
+def test_a_shared_email_gives_only_its_active_claimed_owner(d):
     _by_key(d)
     for number in range(20):
         _leaver(d, f"old{number}", f"old{number}", emails=_emails(ANN, BOB, CY))
@@ -300,7 +302,7 @@ def a_shared_email_gives_only_its_active_claimed_owner(d):
     access(d, 409, email=ANN)
 
 
-def a_leaver_can_lose_its_groups(d):
+def test_a_leaver_can_lose_its_groups(d):
     ann, bob = d.user(ANN, externalId="a"), d.user(BOB, externalId="b")
     inner, viewers = d.group(ann, bob), map_group(d, d.group(name="viewers"), "viewer")
     admins = map_group(d, d.group(ann, inner, name="admins"), "admin")
@@ -321,7 +323,7 @@ def a_leaver_can_lose_its_groups(d):
     same(entry(d, id=ann), [ann, True, ["viewer"]])
 
 
-def a_late_answer_is_older_than_a_demotion(d):
+def test_a_late_answer_is_older_than_a_demotion(d):
     same(access(d, 404, id=1)["sequence"], 0)
     ann = d.user(ANN)
     admins = map_group(d, d.group(ann, d.user(BOB)), "admin")  # With Bob, no warning adds events.
@@ -337,7 +339,7 @@ def a_late_answer_is_older_than_a_demotion(d):
              ["no_user", demotion["sequence"], True])
 
 
-def a_bound_token_cannot_tell_which_directories_exist(d):
+def test_a_bound_token_cannot_tell_which_directories_exist(d):
     missing = ask(404, "GET", "/directories/none/access?id=1")
     same([missing["reason"], "sequence" in missing, "live" in missing],
          ["no_directory", False, False])
@@ -347,7 +349,7 @@ def a_bound_token_cannot_tell_which_directories_exist(d):
         same(answers, [missing] * 3)
 
 
-def a_newcomer_without_roles_is_announced(d):
+def test_a_newcomer_without_roles_is_announced(d):
     ann = d.user(ANN)
     same(told(d), [("user.created", ann)])
     map_group(d, d.group(ann), "admin")
@@ -359,7 +361,7 @@ def a_newcomer_without_roles_is_announced(d):
     same([event["data"]["roles"] for event in found], [[]] * 3)
 
 
-def a_misspelt_setting_is_refused(d):
+def test_a_misspelt_setting_is_refused(d):
     for wrong, right in (("mach", "match"), ("MATCH", "match"), ("mätch", "match"),
                          ("lvie", "live"), ("customerId", "customer_id")):
         for method, path in ("POST", "/directories"), ("PATCH", d.root):
@@ -371,7 +373,7 @@ def a_misspelt_setting_is_refused(d):
     ask(200, "PATCH", d.root, ask(200, "GET", d.root) | others)
 
 
-def a_field_that_only_resembles_a_setting_is_ignored(d):
+def test_a_field_that_only_resembles_a_setting_is_ignored(d):
     others = dict.fromkeys(("note", "notes", "date", "size", "link", "path"), "x")
     ask(201, "POST", "/directories", {"name": "resembles", "game": "x"} | others)
     mapping = f"{d.root}/mappings/{map_group(d, d.group(), 'resembles')}"
@@ -381,6 +383,3 @@ def a_field_that_only_resembles_a_setting_is_ignored(d):
     same(ask(200, "PATCH", d.root, {"batch": 7, "match": "externalId"})["match"], "externalId")
     for wrong in "batch", "displayName", "leaversLoseGroups", "leavers-lose-groups":
         assert ask(422, "PATCH", d.root, {wrong: True})["detail"].startswith(f"{wrong}: this field")
-
-
-run(globals())

@@ -1,12 +1,18 @@
-#!/usr/bin/python3 -B
-# test: people/get_their_roles_when_a_rehearsal_ends nodes=3
 """A rehearsal, going live, and what a set-up link may do about them. It needs three nodes."""
 from concurrent.futures import ThreadPoolExecutor
 
-from scim import FRONT, NODES, Directory, events, patch_body, request, run, same, wait_until
-from vendor import (VENDOR, access, account, ask, bearer, configure, entry, fitting, map_group, now,
-                    shown, told, unclaimed)
+import pytest
+
+from scim import FRONT, NODES, Directory, events, patch_body, request, same
+from vendor import (access, account, as_vendor, ask, bearer, configure, entry, fitting, map_group,
+                    now, shown, told, unclaimed)
+from waiting import wait_until
 from webhooks import Endpoint, Receiver, name_of
+
+pytestmark = [
+    pytest.mark.group("people/get_their_roles_when_a_rehearsal_ends"),
+    pytest.mark.cluster(nodes=3),
+]
 
 ANN, BOB = "ann@x.example", "bob@x.example"
 
@@ -18,7 +24,7 @@ def _rehearsal(d, match="externalId", **settings):
     return Directory(name_of(d), match=match, live=False, **settings)
 
 
-def roles_wait_until_the_directory_is_live(d):
+def test_roles_wait_until_the_directory_is_live(d):
     d = _rehearsal(d, default_role="member")
     ann, bob, cy = account(d, ANN), account(d, BOB), d.user("cy", externalId="c")
     map_group(d, d.group(d.user(ANN, externalId="a"), bob), "admin")
@@ -42,13 +48,13 @@ def roles_wait_until_the_directory_is_live(d):
              [[ann, True, ["admin"]], [bob, False, []], [cy, True, ["member"]]])
 
 
-def only_the_vendor_lets_a_forgotten_user_be_claimed(d):
+def test_only_the_vendor_lets_a_forgotten_user_be_claimed(d):
     d = _rehearsal(d)
     ann, bob = account(d, ANN), account(d, BOB)
     configure(d, live=True)
     assert d.user(ANN, externalId="newcomer") != ann
     d.send(409, "PUT", f"/Users/{bob}", {"userName": BOB, "externalId": "b", "active": True})
-    d.send(200, "PATCH", f"/Users/{bob}", patch_body(("replace", "active", True)), VENDOR)
+    d.send(200, "PATCH", f"/Users/{bob}", patch_body(("replace", "active", True)), as_vendor())
     since = now(d)
     configure(d, live=True)
     same([told(d, since), unclaimed(d)], [[], [bob]])
@@ -56,14 +62,14 @@ def only_the_vendor_lets_a_forgotten_user_be_claimed(d):
     same([entry(d, id=ann), entry(d, id=bob)], [[ann, False, None], [bob, True, None]])
 
 
-def matching_by_name_deactivates_nobody(d):
+def test_matching_by_name_deactivates_nobody(d):
     d = _rehearsal(d, "userName")
     ann = account(d, ANN)
     configure(d, live=True, default_role="member")
     same(entry(d, id=ann), [ann, True, ["member"]])
 
 
-def going_live_is_no_mass_removal(d):
+def test_going_live_is_no_mass_removal(d):
     d = _rehearsal(d, leavers_lose_groups=True)
     with ThreadPoolExecutor(8) as pool:
         users = list(pool.map(lambda number: account(d, f"{number}{ANN}"), range(600)))
@@ -77,7 +83,7 @@ def going_live_is_no_mass_removal(d):
     same(shown(d, "users", "active_users", "mass_removal"), [601, 0, None])
 
 
-def roles_go_on_in_a_later_rehearsal(d):
+def test_roles_go_on_in_a_later_rehearsal(d):
     ann = d.user(ANN, externalId="a")
     group = map_group(d, d.group(ann), "admin")
     since = now(d)
@@ -90,7 +96,7 @@ def roles_go_on_in_a_later_rehearsal(d):
          [("directory.live", False), ("user.roles_changed", ann), ("directory.live", True)])
 
 
-def a_frozen_directory_does_not_go_live(d):
+def test_a_frozen_directory_does_not_go_live(d):
     d = _rehearsal(d)
     ann = account(d, ANN)
     tokens = None, bearer(d, "setup", may_map=True)
@@ -100,7 +106,7 @@ def a_frozen_directory_does_not_go_live(d):
     same([shown(d, "live"), unclaimed(d)], [[False], [ann]])
 
 
-def a_link_changes_only_two_settings(d):
+def test_a_link_changes_only_two_settings(d):
     d = _rehearsal(d)
     link, mapper = bearer(d, "setup"), bearer(d, "setup", may_map=True)
     for token in link, mapper:
@@ -115,13 +121,13 @@ def a_link_changes_only_two_settings(d):
         there, missing = (request("PATCH", "/directories/" + name, {"leavers_lose_groups": True},
                                   token) for name in ("default", "none"))
         assert there.status in (403, 404) and there.json == missing.json
-    for token in link, d.bearer, VENDOR:
+    for token in link, d.bearer, as_vendor():
         ask(403, "PATCH", d.root, {"live": True}, token)
     same(ask(200, "PATCH", d.root, {"live": True}, mapper)["live"], True)
     ask(403, "PATCH", d.root, {"live": False}, mapper)
 
 
-def a_link_that_may_map_lists_only_the_unclaimed(d):
+def test_a_link_that_may_map_lists_only_the_unclaimed(d):
     ann = account(d, ANN)
     d.user(BOB, externalId="b")
     link, mapper = bearer(d, "setup"), bearer(d, "setup", may_map=True)
@@ -135,7 +141,7 @@ def a_link_that_may_map_lists_only_the_unclaimed(d):
         assert BOB not in str(request("GET", path + rest, None, mapper).json)
 
 
-def webhooks_tell_whether_the_directory_is_live(d):
+def test_webhooks_tell_whether_the_directory_is_live(d):
     def data(kind):
         return [fitting("WebhookBody", post.json)["data"] for post in synced.posts[:]
                 if post.json["type"] == kind]
@@ -151,6 +157,3 @@ def webhooks_tell_whether_the_directory_is_live(d):
         same(chosen.got(1)[0].json["data"], {"live": True})
     same([end["live"] for end in data("sync.finished")], [False, True])
     same([page["users"][0].get("roles") for page in data("sync.page")], [None, ["member"]])
-
-
-run(globals())

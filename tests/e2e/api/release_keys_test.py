@@ -1,13 +1,15 @@
-#!/usr/bin/python3 -B
-# test: people/start_again_with_released_keys
 """Providers' lists, POST …/release-keys, marked groups, second providers and waiting mappings."""
 import http.client
 
-from scim import FRONT, Directory, patch_body, refs, request, run, same
-from vendor import (VENDOR, account, ask, bearer, configure, entry, fitting, map_group, now, record,
-                    shown, told, unclaimed)
+import pytest
+
+from scim import FRONT, Directory, patch_body, refs, request, same
+from vendor import (account, as_vendor, ask, bearer, configure, entry, fitting, map_group, now,
+                    record, shown, told, unclaimed)
 from web import PATIENCE_S
 from webhooks import name_of
+
+pytestmark = pytest.mark.group("people/start_again_with_released_keys")
 
 ANN = "ann@x.example"
 CONNECTOR = {"User-Agent": "rollcall-connector/0.6.0"}
@@ -35,27 +37,27 @@ def _actions(d):
     return [one["action"] for one in ask(200, "GET", "/audit?directory=" + name_of(d))["records"]]
 
 
-def lists_have_only_users_with_keys(d):
+def test_lists_have_only_users_with_keys(d):
     ids = [account(d, ANN), d.user("b", externalId="2"), record(d, "c", active=False),
            d.user("d", externalId="4", active=False), record(d, "e")]
     same(_listed(d, "/Users"), [ids, 5])
     configure(d, match="externalId")
     for path in "/Users", "", "/Users?filter=userName+pr":
         same(_listed(d, path), [ids[1::2], 2])
-        same([_listed(d, path, headers) for headers in (VENDOR, CONNECTOR)], [[ids, 5]] * 2)
+        same([_listed(d, path, headers) for headers in (as_vendor(), CONNECTOR)], [[ids, 5]] * 2)
     same(d.send(200, "POST", "/Users/.search", {}).json["totalResults"], 2)
     for query in "startIndex=2", "cursor=" + d.read("/Users?count=1&cursor=")["nextCursor"]:
         same(_listed(d, "/Users?count=1&" + query), [[ids[3]], 2])
     d.shows(ids[0], userName=ANN)
 
 
-def a_customer_corrects_its_keys_until_it_was_live(other):
-    d = Directory("nicknames", match="externalId", live=False)
+def test_a_customer_corrects_its_keys_until_it_was_live(d):
+    other, d = d, Directory("nicknames", match="externalId", live=False)
     link, support = bearer(d, "setup", may_map=True), bearer(None, "support")
     ann = d.user(ANN, externalId="ann")
     change = patch_body(("replace", "externalId", "5f1c"))
     assert "release-keys" in d.send(409, "PATCH", "/Users/" + ann, change).json["detail"]
-    for headers in d.bearer, VENDOR, bearer(d, "setup"):
+    for headers in d.bearer, as_vendor(), bearer(d, "setup"):
         _release(d, 403, None, headers)
     _release(other, 404, None, link)
     for headers in link, support:
@@ -68,7 +70,7 @@ def a_customer_corrects_its_keys_until_it_was_live(other):
     same([shown(d, "was_live"), unclaimed(d)], [[True], []])
 
 
-def a_release_is_announced_and_ends_streams(d):
+def test_a_release_is_announced_and_ends_streams(d):
     configure(d, match="externalId")
     ann, reader = d.user(ANN, externalId="1"), bearer(d, "read")
     configure(d, frozen=True)
@@ -88,7 +90,7 @@ def a_release_is_announced_and_ends_streams(d):
     ask(200, "GET", d.root + "/access?externalId=2", None, reader)
 
 
-def a_source_needs_a_choice(d):
+def test_a_source_needs_a_choice(d):
     configure(d, match="externalId")
     begun = ask(201, "POST", d.root + "/source/runs", {"type": "ldap"}, d.bearer)
     for body in {"source": ""}, {"source": None}, {"sorce": "keep"}:
@@ -102,12 +104,12 @@ def a_source_needs_a_choice(d):
     _release(d)
 
 
-def a_group_is_marked_until_a_provider_writes_it(d):
+def test_a_group_is_marked_until_a_provider_writes_it(d):
     configure(d, match="externalId")
     groups = [d.group(name="a", externalId="1"), d.group(name="b"), d.group(name="c")]
     _release(d)
-    d.send(200, "PUT", "/Groups/g3", {"displayName": "c"}, VENDOR)
-    same([_listed(d, "/Groups", headers) for headers in (None, VENDOR, CONNECTOR)],
+    d.send(200, "PUT", "/Groups/g3", {"displayName": "c"}, as_vendor())
+    same([_listed(d, "/Groups", headers) for headers in (None, as_vendor(), CONNECTOR)],
          [[[], 0], [groups, 3], [groups, 3]])
     d.finds('displayName eq "a"', "g1", at="/Groups")
     d.put("g3", {"displayName": "c"})
@@ -117,7 +119,7 @@ def a_group_is_marked_until_a_provider_writes_it(d):
     d.refuses(409, "uniqueness", "POST", "/Groups", {"displayName": "a"})
 
 
-def a_second_provider_gets_no_mapped_group(d):
+def test_a_second_provider_gets_no_mapped_group(d):
     configure(d, match="externalId")
     ann = d.user(ANN, externalId="1")
     admins, staff = map_group(d, d.group(ann, name="Admins"), "admin"), d.group(name="Staff")
@@ -135,7 +137,7 @@ def a_second_provider_gets_no_mapped_group(d):
     d.send(409, "PUT", "/Groups/" + admins, body | {"externalId": "another"})
 
 
-def a_mapping_waits_for_its_key(d):
+def test_a_mapping_waits_for_its_key(d):
     configure(d, match="externalId")
     ann = d.user(ANN, externalId="1")
     for name, key, role in (("a", "1", "admin"), ("b", "2", "passing"), ("c", "3", "admin"),
@@ -156,6 +158,3 @@ def a_mapping_waits_for_its_key(d):
     assert "roles_lost" not in [one["kind"] for one in shown(d, "warnings")[0]]
     _release(d)
     same(_waiting(d), {})
-
-
-run(globals())

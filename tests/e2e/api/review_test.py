@@ -1,13 +1,15 @@
-#!/usr/bin/python3 -B
-# test: review/pages_have_all_active_users_and_their_values
 """/access-list and /attribute-values."""
 import json
 import os
 from collections import Counter
 from pathlib import Path
 
+import pytest
+
 from harness import shell
-from scim import request, run, same
+from scim import request, same
+
+pytestmark = pytest.mark.group("review/pages_have_all_active_users_and_their_values")
 
 
 def _pages(d, path, member="users"):
@@ -26,7 +28,7 @@ def _answers(d, users):
     return [request("GET", f"{d.root}/access?id={user}").json for user in users]
 
 
-def the_list_has_the_answers_of_access(d):
+def test_the_list_has_the_answers_of_access(d):
     same(request("GET", d.root + "/access-list").json, {"users": [], "next": "0", "more": False})
     ann, left, bob = d.user("ann", title="Nurse"), d.user("left", active=False), d.user("bob")
     plain = str(request("POST", d.root + "/users", {"name": "Cy", "email": "c@x.org"}).json["id"])
@@ -46,7 +48,7 @@ def the_list_has_the_answers_of_access(d):
         same([query, request("GET", f"{d.root}/access-list?{query}").status], [query, 400])
 
 
-def large_answers_shorten_a_page(d):
+def test_large_answers_shorten_a_page(d):
     users = d.users(5)
     for number in range(5):
         d.group(*users, name=str(number) * 20000)
@@ -55,7 +57,7 @@ def large_answers_shorten_a_page(d):
     same(sum(pages, []), _answers(d, users))
 
 
-def costly_users_shorten_a_page(d):
+def test_costly_users_shorten_a_page(d):
     Path(os.environ["D"], "many.ndjson").write_text("".join(
         json.dumps({"schemas": ["urn:ietf:params:scim:schemas:core:2.0:User"], "userName": f"u{n}",
                     "roles": [{"value": "r", "type": str(i)} for i in range(500)]}) + "\n"
@@ -67,7 +69,7 @@ def costly_users_shorten_a_page(d):
     same(sum(page[0]["users"] for page in pages), 200)
 
 
-def values_count_each_active_user_once(d):
+def test_values_count_each_active_user_once(d):
     d.user("ann", title="Nurse", roles=[{"value": "a"}, {"value": "A"}, {"value": 'b"'}])
     d.user("bob", title="NURSE")
     d.user("left", title="Cook", active=False)
@@ -81,13 +83,10 @@ def values_count_each_active_user_once(d):
         same(request("GET", f"{d.root}/attribute-values?{query}").status, 400)
 
 
-def many_values_take_several_pages(d):
+def test_many_values_take_several_pages(d):
     values = [f"{number:0200}" for number in range(1200)]
     for at in range(0, len(values), 100):
         d.user(f"u{at}", entitlements=[{"value": value} for value in values[at:at + 100]])
     pages = _pages(d, "attribute-values?attribute=entitlements.value", "values")
     same([len(page) for page in pages], [1000, 200])
     same({one["value"]: one["users"] for one in sum(pages, [])}, dict(Counter(values)))
-
-
-run(globals())

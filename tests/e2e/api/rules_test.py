@@ -1,16 +1,22 @@
-#!/usr/bin/python3 -B
-# test: connection/gives_roles_by_rules
 """Rules that give roles by an attribute."""
 import json
 import os
 import subprocess
 
-from scim import Directory, request, run, same
+import pytest
+
+from scim import Directory, request, same
 from vendor import access, ask, bearer, configure, fitting, now, record, shown, told
 
+pytestmark = pytest.mark.group("connection/gives_roles_by_rules")
+
 ENTERPRISE = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"
-for role in "editor", "viewer", "moved":
-    ask(201, "POST", "/roles", {"name": role})
+
+
+@pytest.fixture(scope="module", autouse=True)
+def catalogue(cluster):
+    for role in "editor", "viewer", "moved":
+        ask(201, "POST", "/roles", {"name": role})
 
 
 def _rule(value, attribute="title", roles=("editor",)):
@@ -32,7 +38,7 @@ def _ctl(*words):
                            os.environ["D"] + "/node-1/raft.sock"], capture_output=True, text=True)
 
 
-def a_rule_gives_roles_and_is_audited(d):
+def test_a_rule_gives_roles_and_is_audited(d):
     rules = [_rule("Ärztin"), _rule("IT", ENTERPRISE + ":department", ["viewer"])]
     ann = record(d, "ann", title="äRZTIN", **{ENTERPRISE: {"department": "it"}})
     bob = record(d, "bob", title="editor", userType="Ärztin")
@@ -52,7 +58,7 @@ def a_rule_gives_roles_and_is_audited(d):
           ("rule.deleted", rules[1], None)])
 
 
-def bad_input_is_named_and_changes_nothing(d):
+def test_bad_input_is_named_and_changes_nothing(d):
     _put(d, kept := [_rule("kept")])
     for words, rules in [
             ("array", None), ("array", {}), ("rules[1]", [_rule("a"), 7]), ("`attribute`", [{}]),
@@ -76,7 +82,7 @@ def bad_input_is_named_and_changes_nothing(d):
     same(ask(200, "GET", d.root + "/rules"), {"rules": kept})
 
 
-def the_largest_list_applies_and_moves_with_its_tag(d):
+def test_the_largest_list_applies_and_moves_with_its_tag(d):
     name, file = d.root.split("/")[-1], os.environ["D"] + "/rules.backup"
     rules = [_rule(f"{i:0100}", "roles.value", ["moved"]) for i in range(256)]
     user = record(d, "ann", roles=[{"value": rule["value"]} for rule in rules], title="t" * 3600)
@@ -97,7 +103,7 @@ def the_largest_list_applies_and_moves_with_its_tag(d):
     same(access(d, id=user)["roles"], [])
 
 
-def an_own_role_is_given_only_here_and_leaves_the_rules_with_unmap(d):
+def test_an_own_role_is_given_only_here_and_leaves_the_rules_with_unmap(d):
     ask(201, "POST", d.root + "/roles", {"name": "_own"})
     user = record(d, "ann", title="a")
     _put(d, rules := [_rule("a", roles=["_own", "editor"]), _rule("b", roles=["_own"])])
@@ -114,7 +120,8 @@ def an_own_role_is_given_only_here_and_leaves_the_rules_with_unmap(d):
     same(access(d, id=user)["roles"], ["editor"])
 
 
-def a_rehearsal_shows_rules_and_gives_no_roles(_):
+@pytest.mark.usefixtures("cluster")
+def test_a_rehearsal_shows_rules_and_gives_no_roles():
     d = Directory("rehearsal", match="externalId", live=False)
     user = record(d, "ann", title="Nurse", externalId="1")
     _put(d, rules := [_rule("Nurse")])
@@ -123,7 +130,7 @@ def a_rehearsal_shows_rules_and_gives_no_roles(_):
     same(access(d, id=user)["roles"], ["editor"])
 
 
-def entra_ids_add_warns_under_a_rule_on_roles(d):
+def test_entra_ids_add_warns_under_a_rule_on_roles(d):
     user, plain = record(d, "ann"), [{"value": "Admin"}, {"value": "Reader"}]
     text = [{"value": json.dumps({"id": "1", "value": "Admin", "displayName": "Admin"})}]
     _put(d, [_rule("Admin")])
@@ -137,6 +144,3 @@ def entra_ids_add_warns_under_a_rule_on_roles(d):
         same([one["kind"] for one in shown(d, "warnings")[0]], ["roles_kept"])
         end()
         same(shown(d, "warnings"), [[]])
-
-
-run(globals())

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -B
-# test: seats/are_counted_and_their_mass_removal_is_marked_for_a_week
 """Active users, mass removals, and the selection of events by actor and time."""
 import json
 import os
@@ -7,9 +5,14 @@ from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from urllib.request import Request, urlopen
 
+import pytest
+
 from harness import STACK, down, up
+from scim import FRONT, events, request, same
 from shifted import shift_programs
-from scim import FRONT, PATIENCE_S, events, request, run, same
+from web import PATIENCE_S
+
+pytestmark = pytest.mark.group("seats/are_counted_and_their_mass_removal_is_marked_for_a_week")
 
 
 def _open(path, accept):
@@ -33,7 +36,7 @@ def _deactivate(d, users):
         d.patch(user, ("replace", "active", False))
 
 
-def the_filter_combines_with_searches_pages_and_formats(d):
+def test_the_filter_combines_with_searches_pages_and_formats(d):
     same(request("GET", d.root).json["active_users"], 0)
     active = [1100, 1101, 1103]  # They follow more inactive users than one step examines.
     inactive = [n for n in range(1, 1105) if n not in active]
@@ -50,27 +53,7 @@ def the_filter_combines_with_searches_pages_and_formats(d):
         same(len(list(_open(path, "text/csv"))), len(ids) + 1)
 
 
-def a_mass_removal_is_marked_found_and_dismissed(d):
-    users = d.users(30)
-    _deactivate(d, users[:9])
-    same(request("GET", d.root).json["mass_removal"], None)
-    d.delete(users[9])
-    shown = request("GET", d.root).json
-    mark = shown["mass_removal"]
-    same([shown["users"], shown["active_users"], mark["users"]], [29, 20, 10])
-    found = events(d.root, type="user.deactivated,user.deleted", **{"from": mark["since"]})[0]
-    same([str(event["data"]["user"]["id"]) for event in found], users[:10])
-    for wrong in 1, True, False, "", {}, mark:
-        same(request("PATCH", d.root, {"mass_removal": wrong}).status, 422)
-    same(request("PATCH", d.root, {"mass_removal": None}, d.bearer).status, 403)
-    same(request("PATCH", d.root, shown).json["mass_removal"], mark)
-    same(request("PATCH", d.root, {"mass_removal": None}).json["mass_removal"], None)
-    record, = request("GET", "/audit?order=desc&limit=1").json["records"]
-    same([record[side]["mass_removal"] for side in ("before", "after")], [mark, None])
-    _deactivate(d, users[10:20])
-
-
-def events_are_selected_by_actor_and_time(d):
+def test_events_are_selected_by_actor_and_time(d):
     def chosen(query):
         return request("GET", f"{d.root}/events?{query}").json["events"]
 
@@ -94,7 +77,7 @@ def events_are_selected_by_actor_and_time(d):
     same(chosen("until=1970-01-01T00:00:00Z"), [])
 
 
-def bad_values_are_named_and_similar_names_stay_ignored(d):
+def test_bad_values_are_named_and_similar_names_stay_ignored(d):
     for path, name in ("users", "active"), *(("events", n) for n in ("actor", "from", "until")):
         for value in "", "a%00", "2040-02-30T00:00:00Z", "x" * 65, f"true&{name}=true":
             answer = request("GET", f"{d.root}/{path}?{name}={value}")
@@ -109,9 +92,28 @@ def _shows_marks(sizes):
     assert f"\nrollcall_mass_removals {len(sizes)}\n" in metrics
 
 
-run(globals())
-# The cases leave one mark. Then a week passes without a write.
-_shows_marks([10])
-down()
-up(f"ROLLCALL_BIN={shift_programs(Path(os.environ['ROLLCALL_BIN']), STACK, timedelta(days=7))}")
-_shows_marks([])
+def test_a_mass_removal_is_marked_found_and_dismissed(d):
+    users = d.users(30)
+    _deactivate(d, users[:9])
+    same(request("GET", d.root).json["mass_removal"], None)
+    d.delete(users[9])
+    shown = request("GET", d.root).json
+    mark = shown["mass_removal"]
+    same([shown["users"], shown["active_users"], mark["users"]], [29, 20, 10])
+    found = events(d.root, type="user.deactivated,user.deleted", **{"from": mark["since"]})[0]
+    same([str(event["data"]["user"]["id"]) for event in found], users[:10])
+    for wrong in 1, True, False, "", {}, mark:
+        same(request("PATCH", d.root, {"mass_removal": wrong}).status, 422)
+    same(request("PATCH", d.root, {"mass_removal": None}, d.bearer).status, 403)
+    same(request("PATCH", d.root, shown).json["mass_removal"], mark)
+    same(request("PATCH", d.root, {"mass_removal": None}).json["mass_removal"], None)
+    record, = request("GET", "/audit?order=desc&limit=1").json["records"]
+    same([record[side]["mass_removal"] for side in ("before", "after")], [mark, None])
+    _deactivate(d, users[10:20])
+    _shows_marks([10])
+
+    # A week passes without a write. The clock stays ahead, so this test is the file's last.
+    later = shift_programs(Path(os.environ["ROLLCALL_BIN"]), STACK, timedelta(days=7))
+    down()
+    up(f"ROLLCALL_BIN={later}")
+    _shows_marks([])

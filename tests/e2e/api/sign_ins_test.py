@@ -1,14 +1,24 @@
-#!/usr/bin/python3 -B
-# test: sign_ins/are_evidence_and_refused_writes_warn
 """What workers note about lookups and refused writes, and the warnings that follow."""
 import time
 from datetime import datetime, timedelta, timezone
 
+import pytest
+
 from harness import down, shell
-from scim import patch_body, request, run, same, wait_until
+from scim import patch_body, request, same
+from waiting import wait_until
+
+pytestmark = pytest.mark.group("sign_ins/are_evidence_and_refused_writes_warn")
 
 WORKERS = 2
 CTL = "$ROLLCALL_BIN/rollcallctl --socket $D/node-1/raft.sock"
+
+
+@pytest.fixture(scope="module", autouse=True)
+def no_file_has_a_strangers_hint_afterwards(cluster):
+    yield
+    down()
+    shell("grep -rla caraway $D", code=1)
 
 
 def _name(d):
@@ -55,7 +65,7 @@ def _await_refusals(d, count):
     wait_until(lambda: len(request("GET", d.root + "/refusals").json) == count)
 
 
-def misses_warn_until_one_is_found(d):
+def test_misses_warn_until_one_is_found(d):
     ann, bob = _people(d, "ann", "bob+1")
     same(request("GET", d.root).json["sign_ins"], {"last_found": None, "last_missed": None})
     for _, bearer in (_token("setup", d, may_map=True), _token("support"),
@@ -76,7 +86,7 @@ def misses_warn_until_one_is_found(d):
     same(_misses(d), [])
 
 
-def a_release_clears_them_with_those_under_way(d):
+def test_a_release_clears_them_with_those_under_way(d):
     _people(d, "ann")
     _ask(d, "externalId=guid&hint=ann@x.org")
     wait_until(lambda: _warning(d, "keys", "users"))
@@ -88,7 +98,7 @@ def a_release_clears_them_with_those_under_way(d):
     same(request("GET", d.root).json["sign_ins"]["last_found"], None)
 
 
-def no_hint_changes_the_answer(d):
+def test_no_hint_changes_the_answer(d):
     _people(d, "ann+1", "bob")
     for query in ("email=ann+1@x.org", "externalId=key-bob", "externalId=none", "id=1"):
         plain = _ask(d, query)
@@ -98,7 +108,7 @@ def no_hint_changes_the_answer(d):
                  [plain.status, plain.json | {"sequence": 0}])
 
 
-def a_flood_adds_few_entries(d):
+def test_a_flood_adds_few_entries(d):
     (ann,) = _people(d, "ann")
     began, first = time.monotonic(), _ask(d, "id=1")
     for number in range(300):
@@ -108,7 +118,7 @@ def a_flood_adds_few_entries(d):
     assert entries <= WORKERS * (time.monotonic() - began + 1) + 6, entries  # and announcements
 
 
-def reports_are_listed_in_a_rehearsal_and_warn_once_live(d):
+def test_reports_are_listed_in_a_rehearsal_and_warn_once_live(d):
     same(request("PATCH", d.root, {"match": "externalId", "live": False}).status, 200)
     for query in "missed=no_claim", "missed=no_claim&hint=caraway@x.org", "missed=other_issuer":
         same(_ask(d, query).status, 204)
@@ -127,7 +137,7 @@ def reports_are_listed_in_a_rehearsal_and_warn_once_live(d):
     wait_until(lambda: not _warning(d, "sign_ins", "users"))
 
 
-def a_report_has_a_reason_and_no_key(d):
+def test_a_report_has_a_reason_and_no_key(d):
     for query in ("missed=", "missed=luck", "missed=no_claim&missed=no_claim",
                   "missed=no_claim&externalId=a", "missed=no_claim&id=1"):
         answer = _ask(d, query)
@@ -135,7 +145,7 @@ def a_report_has_a_reason_and_no_key(d):
     same(request("GET", "/directories/none/access?missed=no_claim").status, 404)
 
 
-def a_mapping_link_dismisses_only_its_own_sign_ins(d):
+def test_a_mapping_link_dismisses_only_its_own_sign_ins(d):
     _people(d, "ann")
     _ask(d, "missed=other_issuer&hint=ann@x.org")
     wait_until(lambda: _warning(d, "sign_ins", "users"))
@@ -149,7 +159,7 @@ def a_mapping_link_dismisses_only_its_own_sign_ins(d):
     same(_warning(d, "sign_ins", "users"), [])
 
 
-def a_flood_of_reports_adds_few_entries_and_one_row(d):
+def test_a_flood_of_reports_adds_few_entries_and_one_row(d):
     _people(d)
     began, first = time.monotonic(), _ask(d, "id=1")
     for number in range(300):
@@ -159,7 +169,7 @@ def a_flood_of_reports_adds_few_entries_and_one_row(d):
     assert entries <= WORKERS * (time.monotonic() - began + 1) + 6, entries  # and announcements
 
 
-def reports_move_and_a_release_clears_them(d):
+def test_reports_move_and_a_release_clears_them(d):
     (ann,) = _people(d, "ann")
     reports = {("no_claim", ann): 1, ("other_issuer", ""): 1}
     _ask(d, "missed=no_claim&hint=ann@x.org")
@@ -173,7 +183,7 @@ def reports_move_and_a_release_clears_them(d):
     same([_reports(d), _warning(d, "sign_ins", "since")], [{}, []])
 
 
-def an_invalid_name_is_explained(d):
+def test_an_invalid_name_is_explained(d):
     _, reader = _token("read", name="misnamed")
     for path in "/directories/Ab_9", "/directories/Ab_9/access?id=1", "/directories/-a/users":
         for bearer in None, reader, d.bearer:
@@ -184,7 +194,7 @@ def an_invalid_name_is_explained(d):
     assert "role admin" in request("DELETE", d.root, headers=reader).json["detail"]
 
 
-def only_a_providers_refusals_warn(d):
+def test_only_a_providers_refusals_warn(d):
     ids = _people(d, *"abcdefg")
     soon = (datetime.now(timezone.utc) + timedelta(seconds=2)).isoformat()
     _, expired = _token("write", d, name="expired", expires=soon)
@@ -214,7 +224,7 @@ def only_a_providers_refusals_warn(d):
     same(_warning(d, "refused", "users"), [])
 
 
-def an_ignored_removal_of_a_key_is_listed(d):
+def test_an_ignored_removal_of_a_key_is_listed(d):
     ann, bob = _people(d, "ann", "bob")
     d.put(ann, {"userName": "ann"})
     same(d.put(bob, {"userName": "bob", "externalId": None})["externalId"], "key-bob")
@@ -222,7 +232,7 @@ def an_ignored_removal_of_a_key_is_listed(d):
     same([one["subject"], one["status"], one["detail"][:11]], ["bob", 200, "externalId:"])
 
 
-def evidence_moves_with_its_directory(d):
+def test_evidence_moves_with_its_directory(d):
     def shown():
         return [request("GET", d.root).json["sign_ins"], _misses(d), _warning(d, "keys", "since"),
                 _warning(d, "refused", "since")]
@@ -236,8 +246,3 @@ def evidence_moves_with_its_directory(d):
     same(shown(), before)
     d.delete(ann)
     same(shown()[2:], [[], []])
-
-
-run(globals())
-down()
-shell("grep -rla caraway $D", code=1)

@@ -1,22 +1,24 @@
-#!/usr/bin/python3 -B
-# test: review/its_file_misleads_no_auditor needs=npm
-"""The access review's file. With --calc, as in .ci/release, Chromium saves it and LibreOffice
-opens it:
+"""The access review's file. In .ci/release, Chromium saves it and LibreOffice opens it:
 
-    deploy/packages calc && tests/e2e/api/spreadsheet_test.py --calc
+    deploy/packages calc && SPREADSHEET_CALC=yes make test T='review/its_file_*'
 """
 import csv
 import os
 import subprocess
-import sys
-from collections.abc import Callable
 from pathlib import Path
 from xml.etree import ElementTree
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "sources"))
-from ldap_customer import ROOT, World, cluster  # noqa: E402
+import pytest
 
-Reader = Callable[[Path, str], list[list[str]]]
+from vendor import as_vendor, ask
+from webhooks import ROOT
+
+WITH_CALC = os.environ.get("SPREADSHEET_CALC") == "yes"
+pytestmark = [
+    pytest.mark.group("review/its_file_misleads_no_auditor"),
+    pytest.mark.needs("browser" if WITH_CALC else "npm"),
+]
+
 ACME = "/directories/acme"
 FILES = {"commas.csv": ",", "semicolons.csv": ";"}
 TABLE = "{urn:oasis:names:tc:opendocument:xmlns:table:1.0}"
@@ -32,18 +34,19 @@ SHOWN = {text: text for text in PLAIN} | {text: "'" + text for text in MARKED} |
 BROKEN_NAME = "x\n=1+1;y\r=2+2,z\t=3"
 
 
-def populate(world: World) -> None:
+def populate() -> None:
     def create(kind: str, **resource: object) -> str:
-        return world.api("POST", f"{ACME}/scim/v2/{kind}", resource)["id"]
+        return ask(201, "POST", f"{ACME}/scim/v2/{kind}", resource, writer)["id"]
 
-    world.api("POST", "/directories", {"name": "acme", "match": "externalId", "live": False})
+    writer = as_vendor()
+    ask(201, "POST", "/directories", {"name": "acme", "match": "externalId", "live": False})
     for role in "owner", "reader":
-        world.api("POST", "/roles", {"name": role})
-    world.api("PATCH", ACME, {"default_role": "reader"})
+        ask(201, "POST", "/roles", {"name": role})
+    ask(200, "PATCH", ACME, {"default_role": "reader"})
     member = create("Users", userName="ann", externalId="ann", displayName=BROKEN_NAME)
     for name in "Platform", "Backend", "Engineering":
         member = create("Groups", displayName=name, externalId=name, members=[{"value": member}])
-    world.api("PUT", f"{ACME}/mappings/{member}", {"roles": ["owner"]})
+    ask(200, "PUT", f"{ACME}/mappings/{member}", {"roles": ["owner"]})
     for text in SHOWN:
         create("Users", userName=text, externalId=text, displayName=text)
 
@@ -84,35 +87,26 @@ def check_rehearsal(rows: list[list[str]]) -> None:
     assert unclaimed[5:] == ["", "", "", "going live deactivates this account"], unclaimed
 
 
-def check(world: World, script: str, read: Reader) -> None:
-    folder = Path(world.folder)
+def save(script: str) -> None:
+    """Saves the files in the cluster's folder."""
+    subprocess.run(["node", Path(ROOT, "tests/console", script)], check=True)
 
-    def save(script: str) -> None:
-        subprocess.run(["node", ROOT / "tests/console" / script], check=True,
-                       env=os.environ | {"P": world.url.rsplit(":")[-1], "D": str(folder)})
 
-    populate(world)
-    world.api("POST", ACME + "/users", {"name": "Old", "email": "old@acme.example"})
+def test_the_file_misleads_no_auditor(cluster: Path) -> None:
+    script, read = ("review.js", read_in_calc) if WITH_CALC else ("spreadsheet.js", read_plainly)
+    populate()
+    ask(201, "POST", ACME + "/users", {"name": "Old", "email": "old@acme.example"})
     save(script)
     for name, separator in FILES.items():
         # A spreadsheet that expects the other separator must find no formula either.
-        sheets = {expected: read(folder / name, expected) for expected in FILES.values()}
+        sheets = {expected: read(cluster / name, expected) for expected in FILES.values()}
         check_rehearsal(sheets[separator])
 
-    world.api("PATCH", ACME, {"live": True})
-    world.api("POST", ACME + "/users", {"name": "Late", "email": "late@acme.example"})
+    ask(200, "PATCH", ACME, {"live": True})
+    ask(201, "POST", ACME + "/users", {"name": "Late", "email": "late@acme.example"})
     for live, caveat in (True, "the provider does not manage"), (False, "going live deactivates"):
-        world.api("PATCH", ACME, {"live": live})
+        ask(200, "PATCH", ACME, {"live": live})
         save("spreadsheet.js")
-        _, *claimed, late = read_plainly(folder / "commas.csv", ",")
+        _, *claimed, late = read_plainly(cluster / "commas.csv", ",")
         assert {row[8] for row in claimed} == {"yes"}, claimed
         assert late[5:] == ["reader", "", "default role", f"yes, but {caveat} this account"], late
-
-
-if __name__ == "__main__":
-    if "--calc" in sys.argv:
-        with cluster() as own:
-            check(own, "review.js", read_in_calc)
-    else:
-        check(World(os.environ["P"], os.environ["D"]), "spreadsheet.js", read_plainly)
-    print("1 passed, 0 failed")

@@ -1,21 +1,33 @@
-#!/usr/bin/python3 -B
-# test: connection/is_made_by_support_with_either_kind_of_token nodes=0
 """The role `support`, replicated and of the token file, and the members of set-up links."""
 import os
 import subprocess
-import threading
-from http.server import BaseHTTPRequestHandler, HTTPServer
+from unittest.mock import patch
+
+import pytest
 
 import scim
 from harness import draw_token, shell, up
-from scim import run, same, wait_until
+from scim import same
+from waiting import wait_until
+from web import send
+from webhooks import Receiver, head
 
-ADMIN, SUPPORT = draw_token("admin", "anna"), draw_token("support", "sue")
-_request = scim.request
+pytestmark = [
+    pytest.mark.group("connection/is_made_by_support_with_either_kind_of_token"),
+    pytest.mark.cluster(nodes=0),
+]
 
 
-def _as_admin(method, path, body=None, headers=None, port=scim.FRONT):
-    return _request(method, path, body, _bearer(ADMIN) | (headers or {}), port)
+@pytest.fixture(scope="module", autouse=True)
+def file_token(cluster):
+    """The token file's token for support. Requests without a token get that of its admin."""
+    def as_admin(method, path, body=None, headers=None, port=scim.FRONT):
+        return send(port, method, path, body, _bearer(admin) | (headers or {}))
+
+    admin, support = draw_token("admin", "anna"), draw_token("support", "sue")
+    up()
+    with patch.object(scim, "request", as_admin):
+        yield support
 
 
 def _bearer(secret):
@@ -23,18 +35,19 @@ def _bearer(secret):
 
 
 def _ask(status, *what):
-    answer = _as_admin(*what)
+    answer = scim.request(*what)
     assert answer.status == status, (what, answer.status, answer.json)
     return answer.json
 
 
-def _supporters():
+@pytest.fixture
+def supporters(file_token):
     made = _ask(201, "POST", "/tokens", {"name": "sue", "role": "support"})
-    return _bearer(made["token"]), _bearer(SUPPORT)
+    return _bearer(made["token"]), _bearer(file_token)
 
 
-def support_connects_customers_and_touches_only_links(d):
-    for name, sue in zip(("one", "two"), _supporters()):
+def test_support_connects_customers_and_touches_only_links(supporters):
+    for name, sue in zip(("one", "two"), supporters):
         same(_ask(200, "GET", "/whoami", None, sue)["role"], "support")
         _ask(201, "POST", "/directories", {"name": name}, sue)
         body = {"name": "it", "role": "setup", "directory": name}
@@ -54,8 +67,8 @@ def support_connects_customers_and_touches_only_links(d):
         _ask(422, "POST", "/tokens", body | {"role": "support"})
 
 
-def support_adds_users_until_the_directory_was_live(d):
-    for name, sue in zip(("three", "four"), _supporters()):
+def test_support_adds_users_until_the_directory_was_live(supporters):
+    for name, sue in zip(("three", "four"), supporters):
         path, ann = f"/directories/{name}", {"name": "Ann"}
         _ask(201, "POST", "/directories", {"name": name, "match": "externalId", "live": False}, sue)
         user = _ask(201, "POST", path + "/users", ann, sue)
@@ -69,8 +82,8 @@ def support_adds_users_until_the_directory_was_live(d):
         same(len(_ask(200, "GET", path + "/users")), 1)
 
 
-def support_sets_checks_sign_ins_and_a_link_only_reads_it(d):
-    for name, sue in zip(("five", "six"), _supporters()):
+def test_support_sets_checks_sign_ins_and_a_link_only_reads_it(supporters):
+    for name, sue in zip(("five", "six"), supporters):
         path, off = f"/directories/{name}", {"checks_sign_ins": False}
         same(_ask(201, "POST", "/directories", {"name": name}, sue)["checks_sign_ins"], True)
         body = {"name": "it", "role": "setup", "directory": name, "may_map": True}
@@ -89,27 +102,21 @@ def support_sets_checks_sign_ins_and_a_link_only_reads_it(d):
         same(made["checks_sign_ins"], False)
 
 
-def support_sees_no_secret_of_an_endpoint(d):
-    class Echo(BaseHTTPRequestHandler):
-        def do_POST(self):
-            self.rfile.read(int(self.headers["Content-Length"]))
-            self.wfile.write(b"HTTP/1.0 400 Bad\r\n\r\n" + self.headers["Key"].encode())
-
-    server = HTTPServer(("127.0.0.1", 0), Echo)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    url = f"http://127.0.0.1:{server.server_port}/hook"
+def test_support_sees_no_secret_of_an_endpoint(d, supporters):
+    echo = Receiver(lambda _: head(400, body=echo.posts[-1].headers["Key"].encode()))
+    url = echo.url
     body = {"url": url + "?hush", "headers": {"Key": "hush"}, "sync": True}
     path = f"/webhooks/{_ask(201, 'POST', '/webhooks', body)['id']}"
     wait_until(lambda: "hush" in str(_ask(200, "GET", path)["failing"]))
-    for sue in _supporters():
+    for sue in supporters:
         for shown in _ask(200, "GET", path, None, sue), *_ask(200, "GET", "/webhooks", None, sue):
             same([shown["url"], shown["failing"][0]["status"]], [url, 400])
             assert "hush" not in str(shown) and "secret" not in shown, shown
-    for sue in _supporters():
+    for sue in supporters:
         _ask(202, "POST", path + "/sync", None, sue)
 
 
-def a_link_knows_its_way_back_also_after_a_move(d):
+def test_a_link_knows_its_way_back_also_after_a_move():
     def ctl(*words):
         return subprocess.run([os.environ["ROLLCALL_BIN"] + "/rollcallctl", *words, "--socket",
                                os.environ["N"] + "/raft.sock"], capture_output=True, text=True)
@@ -136,10 +143,7 @@ def a_link_knows_its_way_back_also_after_a_move(d):
     assert "--return-url must" in ctl("directory", "link", name, "--return-url", "a").stderr
 
 
-scim.request = _as_admin
-up()
-run(globals())
-# The manual fetches the generator's input.
-shell('grep -m1 :8080/openapi.json "$ROOT"/docs/reference/api.md | '
-      f"sed s/localhost:8080/127.0.0.1:$P/ | ROLLCALL_TOKEN={SUPPORT} sh -e && "
-      "grep -q operationId openapi.json")
+def test_the_manual_fetches_the_generators_input(file_token):
+    shell('grep -m1 :8080/openapi.json "$ROOT"/docs/reference/api.md | '
+          f"sed s/localhost:8080/127.0.0.1:$P/ | ROLLCALL_TOKEN={file_token} sh -e && "
+          "grep -q operationId openapi.json")

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -B
-# test: warnings/begin_and_end_with_their_causes
 """The warnings of directories. tests/fleet checks those of a restored cluster."""
 import os
 import re
@@ -9,9 +7,20 @@ from collections import Counter
 from datetime import datetime
 from urllib.request import urlopen
 
-from scim import FRONT, events, patch_body, refs, request, run, same, wait_until
+import pytest
+
+from scim import FRONT, events, patch_body, refs, request, same
 from vendor import account, ask, bearer, configure, entry, fitting, map_group, shown
+from waiting import wait_until
 from webhooks import Endpoint, Receiver, name_of
+
+pytestmark = pytest.mark.group("warnings/begin_and_end_with_their_causes")
+
+
+@pytest.fixture(scope="module", autouse=True)
+def catalogue(cluster):
+    for role in "admin", "member":
+        ask(201, "POST", "/roles", {"name": role})
 
 
 def _warnings(d):
@@ -53,7 +62,7 @@ def _end_of_restored(d):
                  if one["data"]["warning"]["kind"] == "restored"), None)
 
 
-def a_second_load_keeps_the_time_of_a_gap_that_nobody_reviewed(d):
+def test_a_second_load_keeps_the_time_of_a_gap_that_nobody_reviewed(d):
     _reload(d)
     first = _warnings(d)["restored"]
     time.sleep(1)  # A backup's time may have whole seconds.
@@ -61,7 +70,7 @@ def a_second_load_keeps_the_time_of_a_gap_that_nobody_reviewed(d):
     same(_warnings(d)["restored"], first)
 
 
-def deleted_groups_warn_until_the_new_ones_are_mapped(d):
+def test_deleted_groups_warn_until_the_new_ones_are_mapped(d):
     users = d.users(60)
     for role, members in ("admin", users[:3]), ("member", users[:56]):
         d.delete(map_group(d, d.group(*members), role))
@@ -73,7 +82,7 @@ def deleted_groups_warn_until_the_new_ones_are_mapped(d):
     same(_warnings(d), {})
 
 
-def only_the_last_group_of_a_role_counts_also_if_nested(d):
+def test_only_the_last_group_of_a_role_counts_also_if_nested(d):
     ann, bob = d.users(2)
     inner = d.group(ann, name="inner")
     map_group(d, d.group(inner, name="outer"), "admin")
@@ -87,7 +96,7 @@ def only_the_last_group_of_a_role_counts_also_if_nested(d):
     same(_warnings(d), {})
 
 
-def many_losses_count_each_user_once_and_anew_after_a_dismissal(d):
+def test_many_losses_count_each_user_once_and_anew_after_a_dismissal(d):
     users = d.users(50)
     group = map_group(d, d.group(*users), "member")
     for members in users[10:], users, users[10:]:
@@ -106,7 +115,7 @@ def many_losses_count_each_user_once_and_anew_after_a_dismissal(d):
         same(_warnings(d), wanted)
 
 
-def choices_and_promotions_lose_no_roles(d):
+def test_choices_and_promotions_lose_no_roles(d):
     users, group = d.users(12), map_group(d, d.group(), "admin")
     configure(d, default_role="member")
     _members(d, group, users)
@@ -115,7 +124,7 @@ def choices_and_promotions_lose_no_roles(d):
     same(_warnings(d), {})
 
 
-def a_mass_removal_ends_when_the_people_are_back(d):
+def test_a_mass_removal_ends_when_the_people_are_back(d):
     users = d.users(12)
     map_group(d, d.group(*users), "member")
     mark = {"mass_removal": [12]}
@@ -125,7 +134,7 @@ def a_mass_removal_ends_when_the_people_are_back(d):
         same([_warnings(d), any(shown(d, "mass_removal"))], [wanted, bool(wanted)])
 
 
-def unclaimed_users_warn_while_they_can_be_claimed_live(d):
+def test_unclaimed_users_warn_while_they_can_be_claimed_live(d):
     account(d, "ann@x.example")
     same(_warnings(d), {})
     same(configure(d, match="externalId")["warnings"][0]["users"], 1)
@@ -136,7 +145,7 @@ def unclaimed_users_warn_while_they_can_be_claimed_live(d):
     same([configure(d, live=live)["warnings"] for live in (False, True)], [[], []])
 
 
-def a_full_quota_warns_and_has_a_reserve_for_removals(d):
+def test_a_full_quota_warns_and_has_a_reserve_for_removals(d):
     ann, *others = d.users(30)
     group = map_group(d, d.group(ann), "admin")
     used, = shown(d, "bytes")
@@ -148,7 +157,7 @@ def a_full_quota_warns_and_has_a_reserve_for_removals(d):
     same([entry(d, id=ann), _warnings(d)], [[ann, True, []], {"quota": [used + 64, used]}])
 
 
-def a_load_lists_the_users_to_review(d):
+def test_a_load_lists_the_users_to_review(d):
     ann, bob, plain, _ = *d.users(2), account(d, "cy@x.example"), d.user("off", active=False)
     began = time.time()
     same(_unconfirmed(d), [])
@@ -168,7 +177,7 @@ def a_load_lists_the_users_to_review(d):
     same([_warnings(d), _unconfirmed(d)], [{}, []])
 
 
-def lookups_and_pages_tell_who_was_written_since_a_load(d):
+def test_lookups_and_pages_tell_who_was_written_since_a_load(d):
     def confirmed():
         receiver = Receiver()
         with Endpoint(receiver.url, d, sync=True):
@@ -191,7 +200,7 @@ def lookups_and_pages_tell_who_was_written_since_a_load(d):
     same(confirmed(), [True, True])
 
 
-def a_dismissal_confirms_a_user_only_from_its_event_on(d):
+def test_a_dismissal_confirms_a_user_only_from_its_event_on(d):
     def look_up():
         answers.append(ask(200, "GET", f"{d.root}/access?id={user}"))
         return answers[-1]["confirmed"]
@@ -207,7 +216,7 @@ def a_dismissal_confirms_a_user_only_from_its_event_on(d):
     same([one["confirmed"] for one in answers], [one["sequence"] >= end for one in answers])
 
 
-def a_frozen_directory_moves_with_exactly_its_warnings(d):
+def test_a_frozen_directory_moves_with_exactly_its_warnings(d):
     def move():
         before = configure(d, frozen=True)["warnings"], _unconfirmed(d)
         _reload(d)
@@ -230,7 +239,7 @@ def a_frozen_directory_moves_with_exactly_its_warnings(d):
     same(list(_warnings(d)), ["restored"])
 
 
-def the_longest_list_of_roles_fits_everywhere(d):
+def test_the_longest_list_of_roles_fits_everywhere(d):
     roles, group = [f"{n:063}" for n in range(62)], d.group(d.user())
     for role in roles:
         ask(201, "POST", "/roles", {"name": role})
@@ -247,7 +256,7 @@ def the_longest_list_of_roles_fits_everywhere(d):
     same(record["before"]["warnings"][0]["roles"], roles)
 
 
-def wrong_requests_are_refused(d):
+def test_wrong_requests_are_refused(d):
     for status, kind in (409, "quota"), (409, "unclaimed"), (404, "weather"):
         fitting("Problem", ask(status, "DELETE", f"{d.root}/warnings/{kind}"))
     ask(404, "DELETE", "/directories/nobody/warnings/restored")
@@ -257,6 +266,3 @@ def wrong_requests_are_refused(d):
     for path in ("/directories?warnings=1", "/users?confirmed=no",
                  "/users?confirmed=false&active=false", "/users?confirmed=false&claimed=true"):
         ask(400, "GET", path)
-
-
-run(globals())

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -B
-# test: scim/shows_a_write_whole_or_visibly_cut nodes=3 ROLLCALL_ELECTION_MS=2000
 """The answer to a SCIM write is whole or visibly cut, and has the index of that write."""
 import contextlib
 import http.client
@@ -11,8 +9,16 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import pytest
+
 import costly
-from scim import FRONT, PATIENCE_S, Directory, patch_body, request, run, same
+from scim import FRONT, Directory, patch_body, request, same
+from web import PATIENCE_S
+
+pytestmark = [
+    pytest.mark.group("scim/shows_a_write_whole_or_visibly_cut"),
+    pytest.mark.cluster(nodes=3, ROLLCALL_ELECTION_MS=2000),
+]
 
 STACK = Path(os.environ["D"])
 SHARE_WAIT_S = 2
@@ -32,7 +38,7 @@ def _begin(d: Directory, method: str, path: str, body: bytes) -> http.client.HTT
     return connection
 
 
-def concurrent_creations_have_their_own_indexes(d: Directory) -> None:
+def test_concurrent_creations_have_their_own_indexes(d: Directory) -> None:
     def create(number: int) -> None:
         headers = d.send(201, "POST", "/Users", {"userName": str(number)}).headers
         same(headers["ETag"], f'W/"{headers["Raft-Index"]}"')
@@ -41,7 +47,8 @@ def concurrent_creations_have_their_own_indexes(d: Directory) -> None:
         list(pool.map(create, range(200)))
 
 
-def no_success_in_a_burst_lacks_its_attributes(_: Directory) -> None:
+@pytest.mark.usefixtures("cluster")
+def test_no_success_in_a_burst_lacks_its_attributes() -> None:
     body = json.dumps(patch_body(("replace", "active", False))).encode()
     directories = [Directory(f"burst-{number}") for number in range(16)]
     with ThreadPoolExecutor(len(directories)) as pool:
@@ -63,7 +70,7 @@ def no_success_in_a_burst_lacks_its_attributes(_: Directory) -> None:
         same(d.send(200, "PATCH", path, body, port=FRONT + 1).json.get("active"), False)
 
 
-def a_revocation_leaves_no_short_list_of_members(d: Directory) -> None:
+def test_a_revocation_leaves_no_short_list_of_members(d: Directory) -> None:
     """The answer has 4 MB, far more than the buffers hold, so the node waits amid the members."""
     count, file = 30_000, STACK / "users.ndjson"
     token = request("GET", "/tokens").json[-1]["id"]
@@ -82,6 +89,3 @@ def a_revocation_leaves_no_short_list_of_members(d: Directory) -> None:
     reader = request("POST", "/tokens", {"name": "app", "role": "read"}).json["token"]
     d.bearer = {"Authorization": "Bearer " + reader}
     same(len(d.send(200, "GET", "/Groups/g1", port=FRONT + 1).json["members"]), count)
-
-
-run(globals())

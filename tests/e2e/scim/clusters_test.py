@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -B
-# test: scim/is_spread_over_two_clusters_by_the_example_of_an_nginx_map nodes=3 clusters=2
 """deploy/examples/clusters.conf in a real nginx.
 
 The first cluster has three nodes. The same nginx has the example of docs/operate/proxies.md.
@@ -9,13 +7,29 @@ import re
 import signal
 from pathlib import Path
 
+import pytest
+
 from clusters import PROXY, proxy
-from scim import FRONT, patch_body, refs, request, same, wait_until
+from scim import FRONT, patch_body, refs, request, same
+from waiting import wait_until
+
+pytestmark = [
+    pytest.mark.group("scim/is_spread_over_two_clusters_by_the_example_of_an_nginx_map"),
+    pytest.mark.cluster(nodes=3, second=True),
+]
 
 PORTS = {"alder-mills": FRONT, "brightwater": int(os.environ["SECOND_PORT"])}
-manual = Path(os.environ["ROOT"], "docs/operate/proxies.md").read_text()
-sub_path = re.findall(r"location /directory/ {.*?}", manual, re.S)[0].replace("8080", str(FRONT))
-with proxy(PORTS["brightwater"], sub_path):
+
+
+@pytest.fixture
+def nginx(cluster):
+    manual = Path(os.environ["ROOT"], "docs/operate/proxies.md").read_text()
+    sub_path = re.findall(r"location /directory/ {.*?}", manual, re.S)[0]
+    with proxy(PORTS["brightwater"], sub_path.replace("8080", str(FRONT))):
+        yield
+
+
+def test_each_directory_reaches_its_cluster(nginx):
     bearers = {}
     for name, port in PORTS.items():
         same(request("POST", "/directories", {"name": name}, port=port).status, 201)
@@ -59,4 +73,3 @@ with proxy(PORTS["brightwater"], sub_path):
             same(request("PATCH", f"{scim}/Groups/g1", body, bearer, PROXY).status, 204)
     large = b'{"displayName":"large"}'.ljust(2000000)
     same(request("POST", f"{scim}/Groups", large, bearer, PROXY).status, 201)
-print("passed")

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -B
-# test: scim/tells_what_happened_as_events nodes=3
 """/events through nginx, workers and three nodes.
 
 tests/unit/raft/directory/history has the state's rules.
@@ -11,8 +9,16 @@ import subprocess
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
 
-from scim import (FRONT, NODES, PATIENCE_S, Directory, events, refs, request, run, same,
-                  wait_until)
+import pytest
+
+from scim import FRONT, NODES, Directory, events, refs, request, same
+from waiting import wait_until
+from web import PATIENCE_S
+
+pytestmark = [
+    pytest.mark.group("scim/tells_what_happened_as_events"),
+    pytest.mark.cluster(nodes=3),
+]
 
 ALL = "/directories/-"
 
@@ -30,7 +36,7 @@ def _stream(path):
     return (json.loads(line[6:]) for line in response if line.startswith(b"data: "))
 
 
-def bobs_story_is_told_as_of_each_event(d):
+def test_bobs_story_is_told_as_of_each_event(d):
     bob = d.user("bob@acme.example", externalId="00u1", title="Cook")
     sales = d.group(bob, name="Sales")
     d.patch(bob, ("replace", "active", False))
@@ -62,7 +68,7 @@ def bobs_story_is_told_as_of_each_event(d):
         same(request("GET", d.root + "/events", port=FRONT + node).json["events"], found)
 
 
-def events_continue_a_copy_without_a_gap(d):
+def test_events_continue_a_copy_without_a_gap(d):
     ann = d.user("ann")
     copied = d.changes()[1]
     all_copied = request("GET", ALL + "/changes?view=scim&since=now").json["next"]
@@ -73,7 +79,7 @@ def events_continue_a_copy_without_a_gap(d):
     same(request("GET", f"{d.root}/changes?view=scim&since={events(d.root)[1]}").status, 400)
 
 
-def waiting_and_streams_see_every_transition(d):
+def test_waiting_and_streams_see_every_transition(d):
     ann, now = d.user("ann"), events(d.root, "now")[1]
     stream = _stream(f"{d.root}/events?since=now")
     chosen = _stream(f"{ALL}/events?since=now&type=user.reactivated")
@@ -90,7 +96,7 @@ def waiting_and_streams_see_every_transition(d):
     same([next(stream)["data"]["roles"] for _ in range(2)], [["streamed"]] * 2)
 
 
-def the_largest_documents_pass_by_page_and_stream(d):
+def test_the_largest_documents_pass_by_page_and_stream(d):
     def document(letter):
         return {"userName": letter * 8000} | {f"{letter}{n}": 1 for n in range(2400)}
 
@@ -103,7 +109,7 @@ def the_largest_documents_pass_by_page_and_stream(d):
     same(events(d.root)[0][1], updated)
 
 
-def a_stream_keeps_up_with_a_large_change(d):
+def test_a_stream_keeps_up_with_a_large_change(d):
     groups = [d.group(name=f"n{number}") for number in range(60)]
     stream = _stream(f"{d.root}/events?since=now&type=group.member_added")
     for group in groups:
@@ -111,7 +117,7 @@ def a_stream_keeps_up_with_a_large_change(d):
     same([next(stream)["data"]["member"]["id"] for _ in range(3600)], groups * 60)
 
 
-def a_late_reader_is_told_what_it_lost_and_goes_on(d):
+def test_a_late_reader_is_told_what_it_lost_and_goes_on(d):
     other = Directory("lost-neighbour")
     same(request("PATCH", d.root, {"quota_bytes": 100_000}).status, 200)
     user, own, overall = d.user(), events(d.root, "now")[1], events(ALL, "now")[1]
@@ -128,7 +134,7 @@ def a_late_reader_is_told_what_it_lost_and_goes_on(d):
     same(len(found), 61 + len(kept))
 
 
-def a_deleted_directory_leaves_one_event_and_its_successor_counts_on(d):
+def test_a_deleted_directory_leaves_one_event_and_its_successor_counts_on(d):
     name, overall = d.root.split("/")[-1], events(ALL, "now")[1]
     d.user()
     same(request("DELETE", f"{d.root}?confirm={name}").status, 204)
@@ -137,7 +143,7 @@ def a_deleted_directory_leaves_one_event_and_its_successor_counts_on(d):
          [("directory.deleted", 2), ("user.created", 3)])
 
 
-def an_erased_user_keeps_only_its_id(d):
+def test_an_erased_user_keeps_only_its_id(d):
     ann, bob = d.user("ann"), d.user("bob")
     d.group(ann, bob)
     d.delete(bob)
@@ -151,7 +157,7 @@ def an_erased_user_keeps_only_its_id(d):
         same([event["data"]["user"] for event in found], [{"id": user}] * count)
 
 
-def an_import_names_rollcallctl_and_a_request_without_a_token_nobody(d):
+def test_an_import_names_rollcallctl_and_a_request_without_a_token_nobody(d):
     with tempfile.TemporaryDirectory() as folder:
         with open(folder + "/people.csv", "w") as file:
             file.write("name,email\nAnn,ann@acme.example\n")
@@ -163,7 +169,7 @@ def an_import_names_rollcallctl_and_a_request_without_a_token_nobody(d):
     same([event["actor"] for event in wait_until(lambda: events(d.root)[0])], ["rollcallctl", None])
 
 
-def bad_parameters_are_named(d):
+def test_bad_parameters_are_named(d):
     for query in ("type=", "type=user.created,", "user=g1", "group=1", "order=new",
                   "order=desc&wait=1", "since=7"):
         answer = request("GET", f"{d.root}/events?{query}")
@@ -175,6 +181,3 @@ def bad_parameters_are_named(d):
         same(request("PATCH", d.root, {"history_days": days}).status, status)
     same(request("PATCH", d.root, {"quota_bytes": None}).json["history_days"], 400)
     same(request("POST", "/directories", {"name": "w", "history_days": 7}).json["history_days"], 7)
-
-
-run(globals())

@@ -1,6 +1,3 @@
-#!/usr/bin/python3 -B
-# test: fairness/holds_back_only_the_directory_that_delays_others
-#   ROLLCALL_WORKERS=1 ROLLCALL_WEBHOOK_NETWORKS=127.0.0.1
 """Who waits for whom, seen through the front of one node with one worker.
 
 The tests compare what two clients get done in the same time, so a busy machine slows both.
@@ -16,12 +13,20 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 from threading import Event, Thread
 
+import pytest
+
 import costly
-from scim import Directory, path_of, request, run, same, wait_until
+from scim import Directory, path_of, request, same
+from vendor import as_vendor
+from waiting import wait_until
+
+pytestmark = [
+    pytest.mark.group("fairness/holds_back_only_the_directory_that_delays_others"),
+    pytest.mark.cluster(ROLLCALL_WORKERS=1, ROLLCALL_WEBHOOK_NETWORKS="127.0.0.1"),
+]
 
 STACK = Path(os.environ["D"])
 CLIENTS = 32
-DEFAULT = request("POST", "/tokens", {"name": "idp", "role": "write"}).json["token"]
 
 
 def _packed(body):
@@ -30,7 +35,7 @@ def _packed(body):
 
 def _sender(d, method, path, body=None):
     """Without `d`, it sends to `default`."""
-    root, bearer = (d.root, d.bearer) if d else ("", {"Authorization": "Bearer " + DEFAULT})
+    root, bearer = (d.root, d.bearer) if d else ("", as_vendor())
     packed = body and _packed(body)
     return lambda: request(method, f"{root}/scim/v2{path}", packed, bearer)
 
@@ -85,26 +90,28 @@ def _costly_search(d):
     return _sender(d, "POST", "/Users/.search", {"filter": " or ".join(["x eq 2"] * 120)})
 
 
-def similar_names_share_no_account(_):
+@pytest.mark.usefixtures("cluster")
+def test_similar_names_share_no_account():
     bad, good = Directory("customer-2"), Directory("customer-20")
     with _flood(_sender(bad, "PATCH", "/Users/1", costly.invalid_patch()), 400) as seen:
         _overtakes(seen, _long_request(good))
 
 
-def forms_without_credentials_do_not_count_for_default(_):
+@pytest.mark.usefixtures("cluster")
+def test_forms_without_credentials_do_not_count_for_default():
     form = b"grant_type=client_credentials" + b"&a" * 32000
     content = {"Content-Type": "application/x-www-form-urlencoded"}
     with _flood(lambda: request("POST", "/oauth/token", form, content), 401) as seen:
         _overtakes(seen, _long_request(None))
 
 
-def administration_does_not_wait_for_default(d):
+def test_administration_does_not_wait_for_default(d):
     with _flood(_costly_search(None), 200, 400) as seen:
         for path, bearer in ("/directories", {}), ("/tokens", {}), ("/whoami", d.bearer):
             _overtakes(seen, lambda _: same(request("GET", path, None, bearer).status, 200))
 
 
-def webhooks_do_not_wait_for_a_flood(d):
+def test_webhooks_do_not_wait_for_a_flood(d):
     arrived = Event()
 
     class Receiver(BaseHTTPRequestHandler):
@@ -131,7 +138,7 @@ def webhooks_do_not_wait_for_a_flood(d):
         server.shutdown()
 
 
-def large_bodies_wait_for_each_other(d):
+def test_large_bodies_wait_for_each_other(d):
     _import(d, 5000)
     members = [one | {"display": "Ann Example"} for one in costly.members(5000)]
     groups = [d.group(name=str(number)) for number in range(4)]
@@ -156,7 +163,7 @@ def _worker_seconds():
     return time.clock_gettime(clock.value)
 
 
-def a_light_neighbour_hardly_slows_large_pages(d):
+def test_a_light_neighbour_hardly_slows_large_pages(d):
     _import(d, 1000)
     light = Directory("light")
     read = _sender(light, "GET", path_of(light.user()))
@@ -171,7 +178,7 @@ def a_light_neighbour_hardly_slows_large_pages(d):
     assert any(slowdown() < 1.5 for _ in range(8))
 
 
-def a_busy_neighbour_holds_back_parsing_and_rendering(d):
+def test_a_busy_neighbour_holds_back_parsing_and_rendering(d):
     busy = Directory("busy")
     read = _sender(busy, "GET", path_of(busy.user()))
     same(_sender(d, "POST", "/Users", {"userName": "deep"} | costly.nested())().status, 201)
@@ -190,7 +197,7 @@ def a_busy_neighbour_holds_back_parsing_and_rendering(d):
     assert not unheld, unheld
 
 
-def a_costly_large_body_holds_back_the_next(d):
+def test_a_costly_large_body_holds_back_the_next(d):
     busy = Directory("reader")
     read = _sender(busy, "GET", path_of(busy.user()))
     first = _sender(d, "PATCH", "/Groups/g1", costly.many_names())
@@ -203,7 +210,7 @@ def a_costly_large_body_holds_back_the_next(d):
         assert _seconds(cheap, 1) > hold / 4, hold
 
 
-def some_of_too_many_slow_pages_finish(d):
+def test_some_of_too_many_slow_pages_finish(d):
     for number in range(100):
         user = {"userName": f"u{number}"} | costly.nested()
         wait_until(lambda: _sender(d, "POST", "/Users?attributes=id", user)().status == 201)
@@ -212,6 +219,3 @@ def some_of_too_many_slow_pages_finish(d):
     with _flood(lambda: time.sleep(0.1) or read(), 200, clients=1), ThreadPoolExecutor(60) as pool:
         statuses = list(pool.map(lambda _: send().status, range(60)))
     assert 200 in statuses and set(statuses) <= {200, 429}, statuses
-
-
-run(globals())

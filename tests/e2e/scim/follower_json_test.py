@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -B
-# test: scim/is_copied_by_the_example_follower_whatever_json_is_stored nodes=0
 """The example follower at a mock of the feed, which serves what any release may have stored."""
 import json
 import os
@@ -9,7 +7,14 @@ import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
+import pytest
+
 from scim import same
+
+pytestmark = [
+    pytest.mark.group("scim/is_copied_by_the_example_follower_whatever_json_is_stored"),
+    pytest.mark.cluster(nodes=0),
+]
 
 DATABASE = Path(os.environ["D"], "copy.db")
 FOLLOWER = [Path(os.environ["ROOT"], "deploy/examples/follower.py"), DATABASE]
@@ -39,15 +44,20 @@ def active(name):
     return json.loads(subprocess.check_output([*FOLLOWER, "ask", "a", name]))["active"]
 
 
-server = HTTPServer(("127.0.0.1", 0), Feed)
-threading.Thread(target=server.serve_forever, daemon=True).start()
-said = subprocess.run([*FOLLOWER, "follow", f"http://127.0.0.1:{server.server_port}"],
-                      capture_output=True, text=True).stderr
-assert "401" in said, said
-for asked in [f"v{n}" for n in range(len(VALUES))] + list(filter(None, NAMES.values())):
-    assert active(asked), asked
-same([active("x2"), active("a"), active("7")], [False] * 3)
-with sqlite3.connect(DATABASE) as db:
-    same(db.execute("SELECT sum(json_valid(resource)) FROM items").fetchone(),
-         [len(VALUES) + len(NAMES)])
-print("passed")
+@pytest.fixture
+def feed_url():
+    with HTTPServer(("127.0.0.1", 0), Feed) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield f"http://127.0.0.1:{server.server_port}"
+        server.shutdown()
+
+
+def test_any_stored_json_is_copied(cluster, feed_url):
+    said = subprocess.run([*FOLLOWER, "follow", feed_url], capture_output=True, text=True).stderr
+    assert "401" in said, said
+    for asked in [f"v{n}" for n in range(len(VALUES))] + list(filter(None, NAMES.values())):
+        assert active(asked), asked
+    same([active("x2"), active("a"), active("7")], [False] * 3)
+    with sqlite3.connect(DATABASE) as db:
+        same(db.execute("SELECT sum(json_valid(resource)) FROM items").fetchone(),
+             [len(VALUES) + len(NAMES)])

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -B
-# test: scim/is_copied_by_the_example_follower_while_it_and_the_leader_are_killed nodes=3
 """The examples of deploy/examples, beside a provider's sync, killed leaders and their own kills."""
 import json
 import os
@@ -9,7 +7,15 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from scim import FRONT, Directory, refs, request, run, same, wait_until
+import pytest
+
+from scim import FRONT, Directory, refs, request, same
+from waiting import wait_until
+
+pytestmark = [
+    pytest.mark.group("scim/is_copied_by_the_example_follower_while_it_and_the_leader_are_killed"),
+    pytest.mark.cluster(nodes=3),
+]
 
 EXAMPLES = Path(os.environ["ROOT"], "deploy/examples")
 DATABASE = Path(os.environ["D"], "copy.db")
@@ -76,7 +82,7 @@ def _kill_leader():
     os.kill(int(Path(os.environ["D"], f"node-{leader}/raft.pid").read_text()), signal.SIGKILL)
 
 
-def acme(d):
+def test_acme(d):
     _shebang, _usage, code = (EXAMPLES / "follower.py").read_text().split('"""', 2)
     assert len(code.splitlines()) <= 100
     assert "not complete" in _ask("acme", "anybody")
@@ -116,6 +122,3 @@ def acme(d):
     finally:
         followers[-1].kill()
         followers[-1].wait()
-
-
-run(globals())

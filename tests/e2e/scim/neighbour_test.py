@@ -1,6 +1,3 @@
-#!/usr/bin/python3 -B
-# test: scim/lets_no_directory_hurt_the_cluster_or_its_neighbour nodes=3 ROLLCALL_ELECTION_MS=2000
-# No busy machine is silent for two seconds, but these requests would stall a node for longer.
 """One directory does its worst on three nodes, and neither the cluster nor a neighbour suffers.
 
 No test sets an upper bound on wall-clock time. They look at terms, statuses, the order of the log,
@@ -19,10 +16,18 @@ from pathlib import Path
 from threading import Barrier, Event, Thread
 from typing import Any, Iterator
 
+import pytest
+
 import costly
-from scim import (FRONT, NODES, PATIENCE_S, Answer, Directory, Object, patch_body, path_of, request,
-                  run, same, wait_until)
-from web import connections
+from scim import FRONT, NODES, Answer, Directory, Object, patch_body, path_of, request, same
+from waiting import wait_until
+from web import PATIENCE_S, connections
+
+pytestmark = [
+    pytest.mark.group("scim/lets_no_directory_hurt_the_cluster_or_its_neighbour"),
+    # No busy machine is silent for two seconds, but these requests would stall a node for longer.
+    pytest.mark.cluster(nodes=3, ROLLCALL_ELECTION_MS=2000),
+]
 
 STACK = Path(os.environ["D"])
 Request = tuple[str, str, Object]  # method, path below /scim/v2, body
@@ -155,7 +160,7 @@ class _Watchdog(Thread):
         assert longest < total / 3, f"one turn took {longest} of {total} ticks"
 
 
-def a_start_on_costly_entries_feeds_the_watchdog(d: Directory) -> None:
+def test_a_start_on_costly_entries_feeds_the_watchdog(d: Directory) -> None:
     for one in (d, Directory("second"), Directory("third")):
         user, = _users(one, 1, costly.many_roles())
         for _ in range(20):
@@ -163,7 +168,7 @@ def a_start_on_costly_entries_feeds_the_watchdog(d: Directory) -> None:
     _Watchdog().saw_short_turns()
 
 
-def users_with_many_emails_are_swept_in_short_turns(d: Directory) -> None:
+def test_users_with_many_emails_are_swept_in_short_turns(d: Directory) -> None:
     def is_swept(node: int) -> bool:
         url = f"http://127.0.0.1:{FRONT + node}/metrics"
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
@@ -181,14 +186,14 @@ def users_with_many_emails_are_swept_in_short_turns(d: Directory) -> None:
     same(_terms(), terms)
 
 
-def costly_patches_cause_no_election(d: Directory) -> None:
+def test_costly_patches_cause_no_election(d: Directory) -> None:
     users = _users(d, 180, costly.roles(300))
     with _beside_a_neighbour(d):
         _at_once(d, [("PATCH", user + "?attributes=id", costly.valid_patch("x")) for user in users],
                  200)
 
 
-def costly_searches_cause_no_election(d: Directory) -> None:
+def test_costly_searches_cause_no_election(d: Directory) -> None:
     _users(d, 8, costly.nested())
     token = {"name": "reader", "role": "read", "directory": d.root.split("/")[-1]}
     writer, reader = d.bearer, request("POST", "/tokens", token).json["token"]
@@ -202,7 +207,7 @@ def costly_searches_cause_no_election(d: Directory) -> None:
     d.finds('userName eq "nobody"')
 
 
-def slow_pages_come_whole_or_get_429(d: Directory) -> None:
+def test_slow_pages_come_whole_or_get_429(d: Directory) -> None:
     _users(d, 100, costly.nested())
     slow = ("POST", "/Users/.search", costly.projection())
     short = ("POST", "/Users/.search", costly.projection() | {"count": 1})
@@ -213,7 +218,7 @@ def slow_pages_come_whole_or_get_429(d: Directory) -> None:
         same(len(_insist(d, 200, *slow)["Resources"]), 100)
 
 
-def huge_bodies_wait_before_they_are_read(d: Directory) -> None:
+def test_huge_bodies_wait_before_they_are_read(d: Directory) -> None:
     body, began = b" " * 1_100_000 + json.dumps(costly.remove_members()).encode(), time.monotonic()
     group = d.group()
     for _ in range(3):
@@ -221,7 +226,7 @@ def huge_bodies_wait_before_they_are_read(d: Directory) -> None:
     assert time.monotonic() - began >= 1.9
 
 
-def deleted_users_do_not_fill_the_memory(d: Directory) -> None:
+def test_deleted_users_do_not_fill_the_memory(d: Directory) -> None:
     def backup_bytes(name: str) -> int:
         _ctl("backup", STACK / name)
         return (STACK / name).stat().st_size
@@ -235,7 +240,7 @@ def deleted_users_do_not_fill_the_memory(d: Directory) -> None:
     assert grown < 4 << 20, f"the backup grew by {grown} bytes"
 
 
-def large_changes_take_turns_with_other_writes(d: Directory) -> None:
+def test_large_changes_take_turns_with_other_writes(d: Directory) -> None:
     count, file = 20_000, STACK / "users.ndjson"
     file.write_text('{"name":"Ann"}\n' * count)
     _ctl("import", file, "--directory", d.root.split("/")[-1])
@@ -250,7 +255,7 @@ def large_changes_take_turns_with_other_writes(d: Directory) -> None:
     assert max(map(places.count, places)) <= 4, f"the changes came after {sorted(places)} writes"
 
 
-def a_leaver_is_disabled_at_the_quota(d: Directory) -> None:
+def test_a_leaver_is_disabled_at_the_quota(d: Directory) -> None:
     user = d.user("ann@mill.example")
     quota = request("GET", d.root).json["bytes"] + 20
     same(request("PATCH", d.root, {"quota_bytes": quota}).status, 200)
@@ -258,6 +263,3 @@ def a_leaver_is_disabled_at_the_quota(d: Directory) -> None:
     d.send(507, "PATCH", path_of(user), patch_body(renamed))
     d.patch(user, renamed, ("replace", "active", False))
     d.shows(user, userName=renamed[2], active=False)
-
-
-run(globals())

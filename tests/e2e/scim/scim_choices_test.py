@@ -1,6 +1,3 @@
-#!/usr/bin/python3 -B
-# test: scim/answers_what_providers_send_and_stores_no_password
-#   nodes=3 ROLLCALL_SNAPSHOT_ENTRIES=100
 """What Rollcall does where the RFCs leave a choice, and bugs that other SCIM servers had.
 
 Bugs that a numbered case of scim_cases_test.py or scim_provider_test.py catches are not repeated.
@@ -12,12 +9,26 @@ import subprocess
 from pathlib import Path
 from urllib.parse import quote
 
-from harness import down, run_first, shell
-from scim import (ENTERPRISE, USER, Directory, patch_body, path_of, refs, request, run, same,
-                  wait_until)
+import pytest
+
+from harness import down, shell
+from scim import ENTERPRISE, USER, Directory, patch_body, path_of, refs, request, same
+from waiting import wait_until
+
+pytestmark = [
+    pytest.mark.group("scim/answers_what_providers_send_and_stores_no_password"),
+    pytest.mark.cluster(nodes=3, ROLLCALL_SNAPSHOT_ENTRIES=100),
+]
 
 PASSWORD = "caraway-and-fennel"
 STACK = Path(os.environ["D"])
+
+
+@pytest.fixture(scope="module", autouse=True)
+def no_file_has_the_password_afterwards(cluster):
+    yield
+    down()
+    shell(f"grep -rl {PASSWORD} $D", code=1)
 
 
 def _files(pattern: str) -> bytes:
@@ -29,7 +40,7 @@ def _redis(*arguments: str | bytes) -> bytes:
     return subprocess.run(command, stdout=subprocess.PIPE, check=True).stdout
 
 
-def replace_creates_an_element_by_type_or_primary(d: Directory) -> None:
+def test_replace_creates_an_element_by_type_or_primary(d: Directory) -> None:
     user = d.user()
     d.patch(user, ("replace", 'emails[type eq "work"].value', "n@mill.example"),
             ("replace", 'phoneNumbers[type eq "fax"].value', "203"),
@@ -41,7 +52,7 @@ def replace_creates_an_element_by_type_or_primary(d: Directory) -> None:
               patch_body(("replace", 'emails[display eq "boat"].value', "n@boat.example")))
 
 
-def unknown_member_is_skipped_and_logged(d: Directory) -> None:
+def test_unknown_member_is_skipped_and_logged(d: Directory) -> None:
     a, b = d.users(2)
     group = d.group(a, "4711")
     d.patch(group, ("add", "members", refs("no-such-id", b)), ("remove", "members", refs("4712")))
@@ -50,7 +61,7 @@ def unknown_member_is_skipped_and_logged(d: Directory) -> None:
     wait_until(lambda: _files("node-*/log/app.log").count(line) >= 2)
 
 
-def manager_is_not_checked_and_empty_text_clears_it(d: Directory) -> None:
+def test_manager_is_not_checked_and_empty_text_clears_it(d: Directory) -> None:
     user = d.user()
     d.patch(user, ("add", ENTERPRISE + ":manager", "not-synced-yet"))
     d.shows(user, **{ENTERPRISE: {"manager": {"value": "not-synced-yet"}}})
@@ -58,13 +69,13 @@ def manager_is_not_checked_and_empty_text_clears_it(d: Directory) -> None:
     d.shows(user, **{ENTERPRISE: None})
 
 
-def unknown_attributes_are_kept(d: Directory) -> None:
+def test_unknown_attributes_are_kept(d: Directory) -> None:
     user = d.user(apron={"size": 42, "clean": True})
     d.patch(user, ("add", "ovens", ["left", "right"]))
     d.shows(user, apron={"size": 42, "clean": True}, ovens=["left", "right"])
 
 
-def types_and_sizes_are_checked_but_not_formats(d: Directory) -> None:
+def test_types_and_sizes_are_checked_but_not_formats(d: Directory) -> None:
     odd = {"locale": "QX7", "profileUrl": "no url", "addresses": [{"country": "Sint Maarten"}]}
     user = d.user(emails=[{"value": "no address", "primary": "True"}], **odd)
     d.shows(user, emails=[{"value": "no address", "primary": True}], **odd)
@@ -72,7 +83,7 @@ def types_and_sizes_are_checked_but_not_formats(d: Directory) -> None:
     d.send(413, "POST", "/Users", {"userName": "nora", "title": "x" * 33000})
 
 
-def put_keeps_active_but_clears_members(d: Directory) -> None:
+def test_put_keeps_active_but_clears_members(d: Directory) -> None:
     group = d.group(user := d.user(active=False))
     d.put(user, {"userName": "noor"})
     d.shows(user, active=False)
@@ -80,7 +91,7 @@ def put_keeps_active_but_clears_members(d: Directory) -> None:
     d.holds(group)
 
 
-def deleting_ends_memberships_and_disabling_does_not(d: Directory) -> None:
+def test_deleting_ends_memberships_and_disabling_does_not(d: Directory) -> None:
     disabled, deleted = d.user(), d.user("nora", externalId="hr-6")
     group = d.group(disabled, deleted)
     d.patch(disabled, ("replace", "active", False))
@@ -92,39 +103,39 @@ def deleting_ends_memberships_and_disabling_does_not(d: Directory) -> None:
     same([gone["User"]["externalId"], gone["User"]["id"]], ["hr-6", deleted])
 
 
-def group_as_a_member_is_not_expanded(d: Directory) -> None:
+def test_group_as_a_member_is_not_expanded(d: Directory) -> None:
     inner = d.group(d.user())
     outer = d.group(inner, name="staff")
     d.shows(outer, members=[
         {"value": inner, "type": "Group", "$ref": d.get(inner)["meta"]["location"]}])
 
 
-def old_schema_and_a_single_email_are_accepted(d: Directory) -> None:
+def test_old_schema_and_a_single_email_are_accepted(d: Directory) -> None:
     user = d.user(schemas=["urn:scim:schemas:core:2.0"], emails={"value": "n@mill.example"})
     d.shows(user, schemas=[USER], emails=refs("n@mill.example"))
 
 
-def both_media_types_work(d: Directory) -> None:
+def test_both_media_types_work(d: Directory) -> None:
     for media in "application/scim+json", "application/json":
         headers = {"Content-Type": media + "; charset=UTF-8", "Accept": media}
         answer = d.send(201, "POST", "/Users", {"userName": media}, headers)
         same(answer.headers.get_content_type(), media)
 
 
-def patch_answers_with_a_user_but_not_with_a_group(d: Directory) -> None:
+def test_patch_answers_with_a_user_but_not_with_a_group(d: Directory) -> None:
     group = d.group(user := d.user())
     same(d.patch(user, ("add", "title", "Miller")), d.get(user))
     same(d.patch(group, ("add", "externalId", "hr-7")), None)
 
 
-def every_attribute_has_a_description(d: Directory) -> None:
+def test_every_attribute_has_a_description(d: Directory) -> None:
     """SCIM-SDK refuses a schema otherwise."""
     attributes = [one for schema in d.read("/Schemas")["Resources"] for one in schema["attributes"]]
     attributes += [sub for one in attributes for sub in one.get("subAttributes", [])]
     same([one["name"] for one in attributes if not one.get("description")], [])
 
 
-def empty_group_has_members_wherever_they_are_asked_for(d: Directory) -> None:
+def test_empty_group_has_members_wherever_they_are_asked_for(d: Directory) -> None:
     created = d.send(201, "POST", "/Groups", {"displayName": "late"}).json
     empty, full = created["id"], d.group(user := d.user())
     clear = patch_body(("remove", "members"))
@@ -139,7 +150,7 @@ def empty_group_has_members_wherever_they_are_asked_for(d: Directory) -> None:
         assert "members" not in other, other
 
 
-def token_may_be_bare_doubled_or_a_password(d: Directory) -> None:
+def test_token_may_be_bare_doubled_or_a_password(d: Directory) -> None:
     def forms(token: str) -> dict[str, str]:
         basic = base64.b64encode(f"okta:{token}".encode()).decode()
         return {"bare": token, "doubled": f"bearer  BEARER {token}", "Basic": f"basic {basic}"}
@@ -154,7 +165,7 @@ def token_may_be_bare_doubled_or_a_password(d: Directory) -> None:
         assert name in detail and token[4:12] not in detail, detail
 
 
-def names_of_endpoints_ignore_case(d: Directory) -> None:
+def test_names_of_endpoints_ignore_case(d: Directory) -> None:
     user = d.send(201, "POST", "/users", {"userName": "noor"}).json
     assert user["meta"]["location"].endswith("/Users/1")
     same(d.read("/USERS/1"), user)
@@ -166,7 +177,7 @@ def names_of_endpoints_ignore_case(d: Directory) -> None:
     same(d.send(405, "TRACE", "/users/1").headers["Allow"], "GET,HEAD,PUT,PATCH,DELETE")
 
 
-def wrong_url_names_the_right_one(d: Directory) -> None:
+def test_wrong_url_names_the_right_one(d: Directory) -> None:
     ends = ("/Users", "/groups", "/Users/1", "/ServiceProviderConfig", "/scim", "/scim/users",
             "/v2/Schemas", "/scim/v1/Users", "/SCIM/V2/Users", "//scim/v2/Users", "/scim/v2%20",
             "/scim/v2%20/Users", "/scim/v2/%20/Users", "%20/scim/v2/Users", "/scim/v2/Users/Users",
@@ -182,18 +193,18 @@ def wrong_url_names_the_right_one(d: Directory) -> None:
         same(request("GET", d.root + path, None, d.bearer).json["type"], "/problems/not-found")
 
 
-def trailing_slash_needs_no_user_agent(d: Directory) -> None:
+def test_trailing_slash_needs_no_user_agent(d: Directory) -> None:
     """http.client sends no User-Agent."""
     d.finds('userName eq "person1"', d.users(2)[1], at="/Users/")
     same(d.read("/Users/?filter=")["totalResults"], 2)
 
 
-def eq_does_not_match_similar_group_names(d: Directory) -> None:
+def test_eq_does_not_match_similar_group_names(d: Directory) -> None:
     groups = [d.group(name=name) for name in ("rye-2", "rye", "dark rye", "ry")]
     d.finds('displayName eq "rye"', groups[1], at="/Groups")
 
 
-def escapes_mean_the_same_as_their_characters(d: Directory) -> None:
+def test_escapes_mean_the_same_as_their_characters(d: Directory) -> None:
     name = "j\u00f6rg/\U0001f35e\U0002000b\U0010fffd"
     escaped = r"j\u00f6rg\/\ud83c\udf5e\uD840\uDC0B\udbff\udffd"
     body = f'{{"user\\u004eame":"{escaped}","{escaped}":"{escaped}"}}'.encode()
@@ -209,7 +220,7 @@ def escapes_mean_the_same_as_their_characters(d: Directory) -> None:
     same(request("GET", f"{d.root}/users/{user}").json["name"], name)
 
 
-def password_is_stored_nowhere(d: Directory) -> None:
+def test_password_is_stored_nowhere(d: Directory) -> None:
     """The title shows that each place is readable. The logs are searched after the stop."""
     password, title = PASSWORD, "Keeper of the yeast"
     user = d.user(password=password, title=title)
@@ -236,13 +247,7 @@ def password_is_stored_nowhere(d: Directory) -> None:
         assert title.encode() in content and password.encode() not in content, place
 
 
-def a_search_that_takes_too_much_work_for_one_user(d):
+def test_a_search_that_takes_too_much_work_for_one_user(d):
     user = d.user(x=[1] * 16000)
     d.refuses(400, "tooMany", "POST", "/Users/.search", {"filter": " or ".join(["x eq 2"] * 370)})
     d.finds("x eq 2 or x eq 1", user)
-
-
-run_first("scim_cases_test.py", "scim_reports_test.py", "scim_values_test.py")
-run(globals())
-down()
-shell(f"grep -rl {PASSWORD} $D", code=1)

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -B
-# test: scim/fills_large_groups_and_takes_back_large_users
 """Clients with large groups, and with users in many groups."""
 import json
 import os
@@ -7,8 +5,12 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from scim import (FRONT, USER, Directory, Object, patch_body, path_of, refs, request, run, same,
-                  wait_until)
+import pytest
+
+from scim import FRONT, USER, Directory, Object, patch_body, path_of, refs, request, same
+from waiting import wait_until
+
+pytestmark = pytest.mark.group("scim/fills_large_groups_and_takes_back_large_users")
 
 STACK = Path(os.environ["D"])
 
@@ -38,7 +40,7 @@ def _sync_as_authentik(d: Directory, group: str, wanted: list[str]) -> int:
     return len(starts)
 
 
-def authentik_pushes_a_group_of_10001(d: Directory) -> None:
+def test_authentik_pushes_a_group_of_10001(d: Directory) -> None:
     users = [str(number) for number in range(1, 10002)]
     _import(d, [{"schemas": [USER], "userName": "person" + user} for user in users])
     group = d.group(first := d.user())
@@ -51,13 +53,13 @@ def authentik_pushes_a_group_of_10001(d: Directory) -> None:
     d.send(413, "PATCH", path_of(group), patch_body(*[("add", "members", refs("1"))] * 10001))
 
 
-def authentik_fills_a_group_that_it_pushed_empty(d: Directory) -> None:
+def test_authentik_fills_a_group_that_it_pushed_empty(d: Directory) -> None:
     group = d.send(201, "POST", "/Groups", {"displayName": "late"}).json["id"]
     same(_sync_as_authentik(d, group, [user := d.user()]), 1)
     d.holds(group, user)
 
 
-def user_in_5000_groups_is_written_back(d: Directory) -> None:
+def test_user_in_5000_groups_is_written_back(d: Directory) -> None:
     with ThreadPoolExecutor(16) as pool:
         user = d.user()
         list(pool.map(lambda number: d.group(user, name=f"the group number {number}"), range(5000)))
@@ -77,7 +79,7 @@ def user_in_5000_groups_is_written_back(d: Directory) -> None:
     d.send(413, "PUT", path_of(user), read | {"title": "x" * 70000})
 
 
-def large_users_are_disabled_at_once(d: Directory) -> None:
+def test_large_users_are_disabled_at_once(d: Directory) -> None:
     """Eight bodies of up to 1 MiB wait. Longer ones may get 429, and are then not executed."""
     def disable(user: str, groups: int) -> int:
         body = {"userName": f"leaver{user}", "active": False,
@@ -96,6 +98,3 @@ def large_users_are_disabled_at_once(d: Directory) -> None:
     with ThreadPoolExecutor(8) as pool:
         same(list(pool.map(lambda user: disable(user, 5000), users[:8])), [200] * 8)
         list(pool.map(lambda user: wait_until(lambda: repeat(user)), users[8:]))
-
-
-run(globals())

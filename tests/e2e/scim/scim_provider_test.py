@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -B
-# test: scim/loses_no_request_or_member_of_a_provider_when_leaders_die nodes=3
 """A provider works in parallel on three nodes while leaders are killed. No request may fail."""
 import os
 import signal
@@ -10,8 +8,16 @@ from pathlib import Path
 from threading import Barrier
 from typing import Any, Callable, Iterable
 
-from scim import (FRONT, NODES, PATIENCE_S, Directory, Object, path_of, refs, request, run, same,
-                  wait_until)
+import pytest
+
+from scim import FRONT, NODES, Directory, Object, path_of, refs, request, same
+from waiting import wait_until
+from web import PATIENCE_S
+
+pytestmark = [
+    pytest.mark.group("scim/loses_no_request_or_member_of_a_provider_when_leaders_die"),
+    pytest.mark.cluster(nodes=3),
+]
 
 USERS, GROUPS = 1000, 50
 
@@ -72,7 +78,7 @@ class _Copy:
                               if other != key and other[0] != change["id"]}
 
 
-def parallel_adds_leave_every_member(d: Directory) -> None:
+def test_parallel_adds_leave_every_member(d: Directory) -> None:
     users, group, start = d.users(100), d.group(), Barrier(100, timeout=PATIENCE_S)
 
     def add(number: int) -> None:
@@ -88,7 +94,7 @@ def parallel_adds_leave_every_member(d: Directory) -> None:
     d.holds(group, *users)
 
 
-def life_cycle_loses_nothing(d: Directory) -> None:
+def test_life_cycle_loses_nothing(d: Directory) -> None:
     # The provider connects.
     same(d.read("/ServiceProviderConfig")["patch"]["supported"], True)
     d.finds('userName eq "connection-test"')
@@ -175,6 +181,3 @@ def life_cycle_loses_nothing(d: Directory) -> None:
     same(sorted(copy.items.keys() ^ {*pairs, *(("", one) for one in people | members)}), [])
     for user, person in people.items():
         same({name: copy.items["", user][name] for name in person}, person)
-
-
-run(globals())

@@ -1,4 +1,3 @@
-#!/usr/bin/python3 -B
 """Requests from public reports about other SCIM servers, and from the RFCs.
 
 Each test begins with the request as it was reported, and goes on with other spellings of its kind.
@@ -6,7 +5,14 @@ Each test begins with the request as it was reported, and goes on with other spe
 import json
 from urllib.parse import quote
 
-from scim import ENTERPRISE, USER, Directory, patch_body, path_of, refs, run, same
+import pytest
+
+from scim import ENTERPRISE, USER, Directory, patch_body, path_of, refs, same
+
+pytestmark = [
+    pytest.mark.group("scim/answers_what_providers_send_and_stores_no_password"),
+    pytest.mark.cluster(nodes=3, ROLLCALL_SNAPSHOT_ENTRIES=100),
+]
 
 ACME = "urn:ietf:params:scim:schemas:extension:acme:2.0:User"
 WORK = {"type": "work", "value": "ines@example.org"}
@@ -19,7 +25,7 @@ def _as_text(name: str) -> dict[str, str]:
     return {"value": json.dumps({"id": "r-1", "value": name, "displayName": name + "s"})}
 
 
-def role_in_json_text_is_that_role(d: Directory) -> None:
+def test_role_in_json_text_is_that_role(d: Directory) -> None:
     user, pilot = d.user(), {"value": "Pilot", "display": "Pilots"}
     d.patch(user, ("Add", "roles", [_as_text("Pilot")]))
     d.finds('roles.value eq "Pilot"', user)
@@ -31,7 +37,7 @@ def role_in_json_text_is_that_role(d: Directory) -> None:
     d.shows(d.user("nora", roles=refs("{pilot}")), roles=refs("{pilot}"))
 
 
-def strings_stand_for_elements(d: Directory) -> None:
+def test_strings_stand_for_elements(d: Directory) -> None:
     user = d.user(roles=["ADMIN", "USER"])
     d.shows(user, roles=refs("ADMIN", "USER"))
     for name in "roles", "entitlements", "emails", "phoneNumbers", "ims":
@@ -41,7 +47,7 @@ def strings_stand_for_elements(d: Directory) -> None:
         d.shows(user, active=False, **{name: refs("b", "d")})
 
 
-def groups_of_one_name_differ_by_external_id(d: Directory) -> None:
+def test_groups_of_one_name_differ_by_external_id(d: Directory) -> None:
     a, b = d.users(2)
     first, second = d.group(a, name="crew", externalId="a"), d.group(b, name="crew", externalId="b")
     d.finds('externalId eq "b"', second, at="/Groups")
@@ -57,7 +63,7 @@ def groups_of_one_name_differ_by_external_id(d: Directory) -> None:
     d.refuses(409, "uniqueness", "PATCH", path_of(second), patch_body(("remove", "externalId")))
 
 
-def former_primary_role_is_added_again(d: Directory) -> None:
+def test_former_primary_role_is_added_again(d: Directory) -> None:
     admin, reader = ({"type": "WindowsAzureActiveDirectoryRole", "value": name}
                      for name in ("Admin", "Reader"))
     user = d.user(roles=[admin | PRIMARY])
@@ -70,7 +76,7 @@ def former_primary_role_is_added_again(d: Directory) -> None:
     d.shows(user, roles=[admin | {"primary": False, "display": "Boss"}, reader | PRIMARY])
 
 
-def replace_by_any_type_creates_the_element(d: Directory) -> None:
+def test_replace_by_any_type_creates_the_element(d: Directory) -> None:
     user = d.user()
     d.patch(user, ("Replace", 'roles[type eq "app"].value', "Reader"),
             ("Replace", "active", "False"))
@@ -83,7 +89,7 @@ def replace_by_any_type_creates_the_element(d: Directory) -> None:
             **{ACME: {"badges": [{"type": "door", "value": "7"}]}})
 
 
-def integer_stands_for_its_digits(d: Directory) -> None:
+def test_integer_stands_for_its_digits(d: Directory) -> None:
     (a, b), group = d.users(2), d.group()
     d.put(group, {"displayName": "bakers", "members": [{"value": int(a)}]})
     d.holds(group, a)
@@ -95,7 +101,7 @@ def integer_stands_for_its_digits(d: Directory) -> None:
             **{ENTERPRISE: {"employeeNumber": "4711", "manager": {"value": "1"}}})
 
 
-def members_come_in_the_same_forms_for_each_operation(d: Directory) -> None:
+def test_members_come_in_the_same_forms_for_each_operation(d: Directory) -> None:
     a, b = d.users(2)
     group = d.group(a, b)
     for form in {"members": refs(a)}, {"Members": [a]}, a, [a], int(a), {"value": a}:
@@ -107,7 +113,7 @@ def members_come_in_the_same_forms_for_each_operation(d: Directory) -> None:
         d.holds(group, a, b)
 
 
-def name_of_the_manager_is_kept(d: Directory) -> None:
+def test_name_of_the_manager_is_kept(d: Directory) -> None:
     manager = {"value": "boss@example.org", "displayName": "Ida Berg"}
     user = d.user(**{ENTERPRISE: {"manager": manager}})
     d.shows(user, **{ENTERPRISE: {"manager": manager}})
@@ -128,22 +134,22 @@ def _stores_one_extension(d: Directory, op: str, urn: str) -> None:
     d.finds(urn + ':badge eq "7"', *users)
 
 
-def path_is_the_urn_of_a_new_extension(d: Directory) -> None:
+def test_path_is_the_urn_of_a_new_extension(d: Directory) -> None:
     _stores_one_extension(d, "replace", "urn:ietf:params:scim:schemas:custom:Space")
 
 
-def urn_of_an_extension_ends_in_lower_case(d: Directory) -> None:
+def test_urn_of_an_extension_ends_in_lower_case(d: Directory) -> None:
     _stores_one_extension(d, "add", "urn:example:scim:acme:1.0:user:custom")
 
 
-def endpoint_in_lower_case(d: Directory) -> None:
+def test_endpoint_in_lower_case(d: Directory) -> None:
     user = d.user("ines@example.org")
     for endpoint in "/users", "/USERS/", "//users":
         d.finds('userName eq "ines@example.org"', user, at=endpoint)
     d.finds(f'members eq "{user}"', d.group(user), at="/groups")
 
 
-def listed_role_is_removed_however_it_is_spelt(d: Directory) -> None:
+def test_listed_role_is_removed_however_it_is_spelt(d: Directory) -> None:
     for number, listed in enumerate(({"value": "admin"}, {"value": "Admin", "primary": False},
                                      {"VALUE": "ADMIN", "display": "Boss"})):
         user = d.user(f"person{number}", roles=refs("Admin", "Reader"))
@@ -154,7 +160,7 @@ def listed_role_is_removed_however_it_is_spelt(d: Directory) -> None:
     d.shows(user, emails=[WORK])
 
 
-def missing_primary_is_false(d: Directory) -> None:
+def test_missing_primary_is_false(d: Directory) -> None:
     user, _ = d.user(emails=[WORK | PRIMARY, HOME]), d.user("nora", emails=[WORK | PRIMARY])
     d.finds(f'id eq "{user}" and emails[type eq "home" and primary eq false]', user)
     for text in "emails[primary eq false]", "emails.primary eq false", "emails[primary ne true]":
@@ -165,7 +171,7 @@ def missing_primary_is_false(d: Directory) -> None:
     d.shows(user, emails=[WORK | PRIMARY])
 
 
-def attribute_of_an_extension_is_named_like_a_type(d: Directory) -> None:
+def test_attribute_of_an_extension_is_named_like_a_type(d: Directory) -> None:
     for name in "Group", "User":
         user = d.user(name, **{ACME: {name: "ops", "floor": "2"}})
         d.patch(user, ("Replace", f"{ACME}:{name}", "dev"), ("Replace", "active", "False"))
@@ -176,7 +182,7 @@ def attribute_of_an_extension_is_named_like_a_type(d: Directory) -> None:
         d.shows(user, **{ACME: {"floor": "2"}})
 
 
-def present_email_is_not_added_again(d: Directory) -> None:
+def test_present_email_is_not_added_again(d: Directory) -> None:
     user = d.user(emails=[WORK | PRIMARY])
     for email in WORK, {"type": "WORK", "value": "INES@example.org"}, {"value": WORK["value"]}:
         d.patch(user, ("add", "emails", [email]))
@@ -185,7 +191,7 @@ def present_email_is_not_added_again(d: Directory) -> None:
     d.shows(user, emails=[WORK | PRIMARY, WORK | {"type": "home"}])
 
 
-def null_active_enables_nobody(d: Directory) -> None:
+def test_null_active_enables_nobody(d: Directory) -> None:
     user = d.user(active=False)
     for operation in (("replace", None, {"title": "Pilot", "active": None}), ("remove", "active"),
                       ("replace", USER + ":ACTIVE", None), ("add", "active", None)):
@@ -194,7 +200,7 @@ def null_active_enables_nobody(d: Directory) -> None:
     d.finds("active eq false", user)
 
 
-def new_manager_drops_the_old_ref(d: Directory) -> None:
+def test_new_manager_drops_the_old_ref(d: Directory) -> None:
     old, new = d.users(2)
     path, manager = ENTERPRISE + ":manager", {"value": old, "$ref": "../Users/" + old}
     for number, operation in enumerate((
@@ -206,20 +212,20 @@ def new_manager_drops_the_old_ref(d: Directory) -> None:
     d.finds(f'{path}.$ref eq "../Users/{old}"')
 
 
-def bulk_announces_the_operations_of_a_patch(d: Directory) -> None:
+def test_bulk_announces_the_operations_of_a_patch(d: Directory) -> None:
     for path in "/ServiceProviderConfig", "/serviceProviderConfig/":
         bulk = d.read(path)["bulk"]
         same([bulk["supported"], bulk["maxOperations"]], [False, 1000])
 
 
-def empty_group_has_members(d: Directory) -> None:
+def test_empty_group_has_members(d: Directory) -> None:
     d.shows(d.send(201, "POST", "/Groups", {"displayName": "Late"}).json["id"], members=[])
     group = d.group(user := d.user())
     d.delete(user)
     d.shows(group, members=[])
 
 
-def equal_elements_are_stored_once(d: Directory) -> None:
+def test_equal_elements_are_stored_once(d: Directory) -> None:
     user = d.send(201, "POST", "/Users", {"userName": "noor", "emails": [WORK, WORK]}).json
     same(user["emails"], [WORK])
     twice = [WORK, HOME, WORK | {"value": "INES@example.org"}]
@@ -228,7 +234,7 @@ def equal_elements_are_stored_once(d: Directory) -> None:
     d.shows(user["id"], emails=[WORK, HOME], roles=refs("Admin"))
 
 
-def urn_with_a_final_colon_is_the_whole_schema(d: Directory) -> None:
+def test_urn_with_a_final_colon_is_the_whole_schema(d: Directory) -> None:
     for urn in ENTERPRISE, ACME, "urn:acme:hr", "urn:acme:1.0", "urn:acme:1.0:user:custom":
         user = d.user(urn, **{urn: {"division": "East"}})
         d.patch(user, ("remove", urn + ":"), ("replace", None, {"active": False}))
@@ -241,7 +247,7 @@ def urn_with_a_final_colon_is_the_whole_schema(d: Directory) -> None:
     d.refuses(400, "invalidPath", "PATCH", path_of(user), patch_body(("remove", "title:")))
 
 
-def patch_without_operations_changes_nothing(d: Directory) -> None:
+def test_patch_without_operations_changes_nothing(d: Directory) -> None:
     user = d.user()
     for resource in user, d.group(user):
         before = d.get(resource)
@@ -257,7 +263,7 @@ def _tag(d: Directory, user: str, status: int = 200, known: str = '"0"') -> str:
     return d.send(status, "GET", path_of(user), None, {"If-None-Match": known}).headers["ETag"]
 
 
-def user_is_modified_whenever_its_groups_are(d: Directory) -> None:
+def test_user_is_modified_whenever_its_groups_are(d: Directory) -> None:
     user, other = d.users(2)
     group, version, untouched = d.group(), d.get(user)["meta"]["version"], _tag(d, other)
     tag = _tag(d, user, 304, version)
@@ -278,7 +284,7 @@ def user_is_modified_whenever_its_groups_are(d: Directory) -> None:
         d.send(status, "PATCH", path_of(user), patch_body(("add", "title", "x")), {"If-Match": tag})
 
 
-def long_lists_hide_no_lost_group(d: Directory) -> None:
+def test_long_lists_hide_no_lost_group(d: Directory) -> None:
     user, other = d.users(2)
     groups = [d.group(user, name=f"{number:0250}") for number in range(100)]
     tag, version = _tag(d, user), _tag(d, other)
@@ -287,6 +293,3 @@ def long_lists_hide_no_lost_group(d: Directory) -> None:
     for group in *groups[:70], d.group(other):
         d.patch(group, ("remove", "members"))
     _tag(d, other, 200, version)
-
-
-run(globals())

@@ -1,11 +1,17 @@
-#!/usr/bin/python3 -B
 """No SCIM write loses a value in silence."""
 import copy
 import json
 import random
 
-from scim import (ENTERPRISE, Directory, events, patch_body, path_of, refs, request, run, same,
-                  wait_until)
+import pytest
+
+from scim import ENTERPRISE, Directory, events, patch_body, path_of, refs, request, same
+from waiting import wait_until
+
+pytestmark = [
+    pytest.mark.group("scim/answers_what_providers_send_and_stores_no_password"),
+    pytest.mark.cluster(nodes=3, ROLLCALL_SNAPSHOT_ENTRIES=100),
+]
 
 HR = "urn:acme:hr"
 URNS = [HR, "urn:scim:schemas:extension:acme:1.0", "urn:x:2.0:user", "urn:y:2.0:User", "corp:it",
@@ -54,7 +60,7 @@ def _step(rng, model, fresh):
     return verb, *rng.choice(forms)
 
 
-def an_add_removes_nothing_and_nothing_changes_outside_a_path(d: Directory):
+def test_an_add_removes_nothing_and_nothing_changes_outside_a_path(d: Directory):
     extension = {"badges": refs("gate"), "Keys": [EAST], "tags": ["a"], "level": 3,
                  "home": {"city": "A", "zip": "1"}, "Desk": {"value": "7"}}
     for seed in range(12):
@@ -68,7 +74,7 @@ def an_add_removes_nothing_and_nothing_changes_outside_a_path(d: Directory):
         same(_attributes(d.get(user)), model)
 
 
-def an_object_for_a_whole_extension_sets_each_attribute(d: Directory):
+def test_an_object_for_a_whole_extension_sets_each_attribute(d: Directory):
     _becomes(d, {}, ("add", HR, {"a": 1}), {HR: {"a": 1}})
     _becomes(d, {HR: {"a": 1, "b": 2}}, ("replace", HR, {"a": None}), {HR: {"b": 2}})
     nested = {HR: {"a": 1}, f"{HR}:pay": {"b": 2}}
@@ -80,7 +86,7 @@ def an_object_for_a_whole_extension_sets_each_attribute(d: Directory):
              {HR: {"keys": [old | {"primary": False}, new]}})
 
 
-def what_0_4_0_misplaced_is_found_and_removed(d: Directory):
+def test_what_0_4_0_misplaced_is_found_and_removed(d: Directory):
     badges, home = f"{HR}:badges", f"{HR}:home"
     stored = {HR: {"badges": refs("gate")}, badges: {"value": "lab"}}
     d.finds(f'{badges}.value eq "lab" and {badges}.value eq "gate"', d.user("ann", **stored))
@@ -101,13 +107,13 @@ def what_0_4_0_misplaced_is_found_and_removed(d: Directory):
              {HR: {"home": {"zip": "2"}}, home: {"city": "C"}})
 
 
-def a_list_that_0_3_0_misplaced_keeps_its_elements(d: Directory):
+def test_a_list_that_0_3_0_misplaced_keeps_its_elements(d: Directory):
     for path, value in [(f"{HR}:tags", "b"), (f"{HR}:tags", ["b"]), (HR, {"tags": "b"})]:
         _becomes(d, {"urn:acme": {"hr": {"tags": ["a"]}}}, ("add", path, value),
                  {"urn:acme": {"hr": {"tags": ["a", "b"]}}})
 
 
-def a_vendors_sub_attribute_keeps_elements_apart(d: Directory):
+def test_a_vendors_sub_attribute_keeps_elements_apart(d: Directory):
     plain = {"value": "editor"}
     for name in ("roles", "entitlements", "ims"):
         stored = {name: [plain, EAST, WEST]}
@@ -121,7 +127,7 @@ def a_vendors_sub_attribute_keeps_elements_apart(d: Directory):
         _becomes(d, {name: [EAST, WEST | {"level": 1}]}, ("remove", name, [WEST]), {name: [EAST]})
 
 
-def a_role_in_json_text_keeps_its_other_members(d: Directory):
+def test_a_role_in_json_text_keeps_its_other_members(d: Directory):
     for key, values in [("site", "ew"), ("level", (1, 2)), ("all", (True, False)), ("type", "ab")]:
         one, other = ({"value": "editor", key: value} for value in values)
         texts = [json.dumps(role | {"id": "r", "password": "p"}) for role in (one, other)]
@@ -136,21 +142,21 @@ def a_role_in_json_text_keeps_its_other_members(d: Directory):
     d.shows(d.user(roles=nested), roles=refs(*nested))
 
 
-def an_attribute_may_be_given_in_two_forms(d: Directory):
+def test_an_attribute_may_be_given_in_two_forms(d: Directory):
     same(_attributes(d.get(d.user(**{f"{HR}:a": 1, HR: {"a": 1}}))), {HR: {"a": 1}})
     for body in ({f"{HR}:a": 1, HR: {"a": 2}}, {HR: {"a": ["x"]}, f"{HR}:A": ["y"]}):
         same(_attributes(d.put("1", body | {"userName": "u"})), body)
     d.holds(d.group("1", **body), "1")
 
 
-def a_managers_name_that_is_no_text_is_ignored(d: Directory):
+def test_a_managers_name_that_is_no_text_is_ignored(d: Directory):
     for name in ({"en": "Oda"}, ["Oda"], True):
         for body in ({ENTERPRISE: {"manager": {"value": "7", "displayName": name}}},
                      {"manager.value": "7", "manager.displayName": name}):
             _becomes(d, body, ("replace", None, body), {ENTERPRISE: {"manager": {"value": "7"}}})
 
 
-def the_email_is_the_work_address_and_no_guests_name(d: Directory):
+def test_the_email_is_the_work_address_and_no_guests_name(d: Directory):
     home, work = {"type": "home", "value": "h@x.org"}, {"type": "Work", "value": "w@x.org"}
     for number, (emails, shown) in enumerate([
             ([home, work], "w@x.org"), ([work, home | {"primary": True}], "h@x.org"),
@@ -163,7 +169,7 @@ def the_email_is_the_work_address_and_no_guests_name(d: Directory):
     d.shows("1", emails=[home, work | {"value": "new@x.org"}])
 
 
-def ignored_groups_are_among_the_refusals(d: Directory):
+def test_ignored_groups_are_among_the_refusals(d: Directory):
     user = d.user()
     first, other, last = d.group(user, name="a"), d.group(name="b"), d.group(user, name="c")
     for query in ("", "?attributes=userName"):
@@ -184,7 +190,7 @@ def ignored_groups_are_among_the_refusals(d: Directory):
     d.holds(other)
 
 
-def adoption_stays_within_the_quota(d: Directory):
+def test_adoption_stays_within_the_quota(d: Directory):
     request("POST", f"{d.root}/users", {"name": "Ann", "email": "ann@x.org"})
     used = request("GET", d.root).json["bytes"]
     same(request("PATCH", d.root, {"quota_bytes": used + 10}).status, 200)
@@ -195,7 +201,7 @@ def adoption_stays_within_the_quota(d: Directory):
     d.patch("1", ("replace", "active", False))
 
 
-def a_customer_changes_provider(d: Directory):
+def test_a_customer_changes_provider(d: Directory):
     ann, left = d.user("ann", externalId="old-1"), d.user("bo", externalId="old-2")
     group = d.group(ann, left, externalId="old-g")
     name = d.root.split("/")[-1]
@@ -215,7 +221,7 @@ def a_customer_changes_provider(d: Directory):
     d.finds(f'groups eq "{group}" and active eq true', ann)
 
 
-def a_leavers_name_goes_to_somebody_else(d: Directory):
+def test_a_leavers_name_goes_to_somebody_else(d: Directory):
     names = ("deleted", "renamed", "late")
     leavers = [d.user(name, externalId="old", active=False, emails="a@x.org") for name in names]
     group = d.group(*leavers)
@@ -228,6 +234,3 @@ def a_leavers_name_goes_to_somebody_else(d: Directory):
     for name in names:
         assert d.user(name, externalId="new") not in leavers
     d.holds(group, leavers[1])
-
-
-run(globals())

@@ -1,11 +1,16 @@
-#!/usr/bin/python3 -B
 """The metrics behind the alerts on lost events and failing syncs."""
 import re
 import time
 import urllib.request
 
-from scim import FRONT, same, wait_until
-from webhooks import Endpoint, Receiver, head, request, run
+import pytest
+
+from scim import FRONT, same
+from together import side_by_side
+from waiting import wait_until
+from webhooks import Endpoint, Receiver, head, request
+
+pytestmark = pytest.mark.group("webhooks/are_delivered_as_asked_and_to_the_example")
 
 
 def _metric(name):
@@ -13,7 +18,8 @@ def _metric(name):
         return int(re.search(rf"^rollcall_webhook_{name} (\d+)", page.read().decode(), re.M)[1])
 
 
-def a_loss_shows_while_its_endpoint_is_paused(d):
+@side_by_side
+def test_a_loss_shows_while_its_endpoint_is_paused(d):
     request("PATCH", d.root, {"quota_bytes": 1 << 20})
     with Endpoint(Receiver().url, d, paused=True):
         ann = d.user()
@@ -24,7 +30,8 @@ def a_loss_shows_while_its_endpoint_is_paused(d):
         assert abs(wait_until(lambda: _metric("last_loss_timestamp_seconds")) - time.time()) < 600
 
 
-def a_refused_page_shows_until_it_is_taken(d):
+@side_by_side
+def test_a_refused_page_shows_until_it_is_taken(d):
     d.user()
     receiver = Receiver(lambda _: head(500))
     with Endpoint(receiver.url, d, sync=True) as endpoint:
@@ -32,6 +39,3 @@ def a_refused_page_shows_until_it_is_taken(d):
         receiver.answer = lambda _: head(200)
         endpoint.patch()
         wait_until(lambda: _metric("failing_syncs") == 0)
-
-
-run(globals())

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -B
-# test: post/copes_with_dead_connections_redirects_proxies_and_authorities
 """The sender's connections, what it reads in an answer's head, and whom it trusts."""
 import base64
 import itertools
@@ -13,12 +11,26 @@ from contextlib import contextmanager
 from datetime import datetime
 from email.utils import formatdate
 
+import pytest
+
 from harness import issue, kill
-from scim import Directory, await_ends_of_warnings, same, wait_until
-from webhooks import STACK, Endpoint, Receiver, head, run
+from needs import NEEDS, is_met
+from scim import Directory, await_ends_of_warnings, same
+from waiting import wait_until
+from webhooks import STACK, Endpoint, Receiver, head
+
+pytestmark = pytest.mark.group("post/copes_with_dead_connections_redirects_proxies_and_authorities")
 
 SENDER = [os.environ["ROLLCALL_BIN"] + "/rollcall-sender",
           "--node", STACK / "node-1/raft.sock", "--networks", "127.0.0.1"]
+
+
+@pytest.fixture(scope="module", autouse=True)
+def certificates_and_no_sender(cluster):
+    for name in "abcd":
+        issue(f"{name}-ca")
+        issue(name, "IP:127.0.0.1", f"{name}-ca")
+    kill("sender")  # The cases start their own senders.
 
 
 @contextmanager
@@ -42,7 +54,7 @@ def _is_trusted(d, name):
     return result.get("status") == 200
 
 
-def alone_dead_connections_cost_one_timeout(d):
+def test_alone_dead_connections_cost_one_timeout(d):
     def answer(_):
         if not dead:
             together.wait()
@@ -64,7 +76,7 @@ def alone_dead_connections_cost_one_timeout(d):
         assert any(a.port == b.port for a, b in itertools.pairwise(receiver.posts[5:]))
 
 
-def alone_a_redirect_shows_its_location(d):
+def test_alone_a_redirect_shows_its_location(d):
     cases = ((301, "location:\t/hook/ ", "Location: /hook/\nmoved"),
              (308, "Location: /" + "a" * 999, "Location: /" + "a" * 245),
              (302, "Content-Location: /a", "moved"), (201, "Location: /a", "moved"))
@@ -77,7 +89,7 @@ def alone_a_redirect_shows_its_location(d):
             same(endpoint.failure()["answer"], "Location: /b\n")
 
 
-def alone_retry_after_holds_up_to_a_day(d):
+def test_alone_retry_after_holds_up_to_a_day(d):
     cases = {"72000": 20, formatdate(time.time() + 36000, usegmt=True): 10, "9" * 30: 24,
              "20200101": 24, "3600.5": 1, "-3600": 0, "soon": 0, formatdate(1, usegmt=True): 0}
     endpoints = [Endpoint(Receiver(lambda _, v=value: head(429, "retry-after: " + v)).url, d)
@@ -90,9 +102,9 @@ def alone_retry_after_holds_up_to_a_day(d):
     same([round((at.timestamp() - time.time()) / 3600) for at in tries], list(cases.values()))
 
 
-def alone_a_bundle_counts_beside_links_and_the_setting(d):
-    if subprocess.run(["unshare", "-rm", "true"]).returncode != 0:
-        return print("skipped: there are no mount namespaces")
+def test_alone_a_bundle_counts_beside_links_and_the_setting(d):
+    if not is_met("mounts"):  # The mark would put more than the sender into a namespace.
+        pytest.skip(NEEDS["mounts"].reason)
     folder, own = STACK / "certs", STACK / "own.pem"
     folder.mkdir()
     shutil.copy(STACK / "a-ca.pem", folder)
@@ -108,7 +120,7 @@ def alone_a_bundle_counts_beside_links_and_the_setting(d):
         same([_is_trusted(d, name) for name in "abcd"], [False, True, False, True])
 
 
-def alone_a_proxy_with_tls_is_trusted_by_the_setting(d):
+def test_alone_a_proxy_with_tls_is_trusted_by_the_setting(d):
     proxy, target = Receiver(tls=STACK / "a"), Receiver()
     url = f"https://relay:walnut%2342@127.0.0.1:{proxy.server_port}"
     with _sender("--proxy", url):
@@ -119,7 +131,7 @@ def alone_a_proxy_with_tls_is_trusted_by_the_setting(d):
     assert not target.posts
 
 
-def alone_a_tunnel_that_fails_counts_against_no_event(d):
+def test_alone_a_tunnel_that_fails_counts_against_no_event(d):
     def connect(handler):
         handler.wfile.write(answers.pop() if answers else b"")
         handler.close_connection = True
@@ -133,7 +145,7 @@ def alone_a_tunnel_that_fails_counts_against_no_event(d):
             same(endpoint.failure().get("through"), 8)  # The batch was not halved.
 
 
-def alone_stalled_pages_take_half_of_the_requests(_):
+def test_alone_stalled_pages_take_half_of_the_requests():
     released, many = threading.Event(), [Directory(f"syncing-{n}") for n in range(4)]
     receiver = Receiver(lambda body: ("id" in body or released.wait()) and head(200))
     await_ends_of_warnings()
@@ -145,7 +157,7 @@ def alone_stalled_pages_take_half_of_the_requests(_):
         wait_until(lambda: endpoint.get()["syncing"] == 0)
 
 
-def alone_the_password_of_a_proxy_is_never_shown(d):
+def test_alone_the_password_of_a_proxy_is_never_shown(d):
     receiver = Receiver()
     host = f"127.0.0.1:{receiver.server_port}"
     for rest in (f"relay:walnut#42@{host}", f"relay:{'walnut' * 200}@{host}", f"{host}#walnut@a",
@@ -159,7 +171,7 @@ def alone_the_password_of_a_proxy_is_never_shown(d):
     assert b"PROXY" in ended.stderr and b"walnut" not in ended.stderr
 
 
-def alone_the_check_of_the_settings_warns_of_all_but_pem(_):
+def test_alone_the_check_of_the_settings_warns_of_all_but_pem():
     pem = (STACK / "a-ca.pem").read_text()
     for text, is_good in ((f"# ours\n{pem}{pem}".encode(), True), (b"", False),
                           (ssl.PEM_cert_to_DER_cert(pem), False), (pem[:200].encode(), False),
@@ -169,10 +181,3 @@ def alone_the_check_of_the_settings_warns_of_all_but_pem(_):
         ended = subprocess.run([os.path.dirname(SENDER[0]) + "/rollcallctl", "setup", "--check",
                                 "--config", STACK / "conf"], capture_output=True)
         same([ended.returncode, b"in PEM" not in ended.stderr], [0, is_good])
-
-
-for name in "abcd":
-    issue(f"{name}-ca")
-    issue(name, "IP:127.0.0.1", f"{name}-ca")
-kill("sender")  # The cases start their own senders.
-run(globals())

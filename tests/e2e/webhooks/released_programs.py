@@ -1,5 +1,4 @@
 #!/usr/bin/python3 -B
-# test: example/that_of_0_6_0_and_its_connector_work_among_warnings needs=npm needs=0.6.0
 """0.6.0's example application and LDAP connector work with today's server.
 
 The story and its oracle are those of 0.6.0 too, so they expect only what that release promised.

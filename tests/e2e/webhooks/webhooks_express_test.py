@@ -1,15 +1,20 @@
-#!/usr/bin/python3 -B
-# test: webhooks/in_batches_of_1000_reach_express_at_its_default_limit needs=npm
 """Express, which takes bodies of 100 KB, as the receiver of large batches."""
 import json
 import subprocess
 from http.client import HTTPConnection
 
+import pytest
+
 from scim import same
-from webhooks import ROOT, Endpoint, run
+from webhooks import ROOT, Endpoint
+
+pytestmark = [
+    pytest.mark.group("webhooks/in_batches_of_1000_reach_express_at_its_default_limit"),
+    pytest.mark.needs("npm"),
+]
 
 
-def a_first_sync_arrives_whole(d):
+def test_a_first_sync_arrives_whole(d):
     command = ["node", ROOT + "/tests/console/express.js"]
     with subprocess.Popen(command, stdout=subprocess.PIPE) as express:
         try:
@@ -27,6 +32,3 @@ def a_first_sync_arrives_whole(d):
             express.kill()
     same(sum(got["batches"], []), list(range(1, 600 + 5 * 601 + 1)))
     assert 0 < got["statuses"].count(413) < 10 and len(got["batches"]) < 60, got["statuses"]
-
-
-run(globals())

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -B
-# test: webhooks/arrive_in_order_while_leader_sender_and_receiver_are_killed nodes=3 needs=npm
 """A provider's life cycle in four directories, while leader, sender and receiver are killed."""
 import json
 import os
@@ -8,9 +6,18 @@ import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
+
 import scim
-from scim import FRONT, NODES, Directory, await_ends_of_warnings, events, refs, same, wait_until
-from webhooks import ROOT, STACK, Endpoint, name_of, request, reserve_port, run
+from scim import FRONT, NODES, Directory, await_ends_of_warnings, events, refs, same
+from waiting import wait_until
+from webhooks import ROOT, STACK, Endpoint, name_of, request, reserve_port
+
+pytestmark = [
+    pytest.mark.group("webhooks/arrive_in_order_while_leader_sender_and_receiver_are_killed"),
+    pytest.mark.needs("npm"),
+    pytest.mark.cluster(nodes=3),
+]
 
 
 def _live(d, stop):
@@ -54,7 +61,7 @@ def _kill(part):
     _delivery_goes_on()
 
 
-def the_receiver_gets_exactly_the_events(d):
+def test_the_receiver_gets_exactly_the_events(d):
     def start():
         return subprocess.Popen(["node", ROOT + "/tests/console/receiver.js", port, STACK])
 
@@ -102,6 +109,3 @@ def the_receiver_gets_exactly_the_events(d):
     same(len(first_seen), sum(map(len, told.values())))
     for name, expected in told.items():
         assert [event for event in first_seen.values() if event["directory"] == name] == expected
-
-
-run(globals())

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -B
-# test: webhooks/of_bad_receivers_harm_nobody_else
 """Receivers that misbehave, all at the same time. TLS, and limits."""
 import os
 import re
@@ -12,12 +10,30 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from pathlib import Path
 
+import pytest
+
 import scim
 from harness import issue, kill, up
-from scim import Directory, await_ends_of_warnings, events, same, wait_until, without_warnings
-from webhooks import ROOT, STACK, Endpoint, Receiver, head, name_of, request, reserve_port, run
+from scim import Directory, await_ends_of_warnings, events, same, without_warnings
+from together import side_by_side
+from waiting import wait_until
+from webhooks import ROOT, STACK, Endpoint, Receiver, head, name_of, request, reserve_port
+
+pytestmark = pytest.mark.group("webhooks/of_bad_receivers_harm_nobody_else")
 
 CHUNKED = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
+
+
+@pytest.fixture(scope="module", autouse=True)
+def sender_with_an_authority(cluster):
+    issue("ca")
+    issue("good", "IP:127.0.0.1", "ca")
+    issue("other", "DNS:a.example", "ca")
+    issue("unknown", "IP:127.0.0.1")
+    (STACK / "ca.pem").chmod(0o644)
+    # The sender starts again with proxy variables. They name the front, which is no proxy.
+    kill("sender")
+    up("env {http,https,all}_proxy=http://127.0.0.1:$P ROLLCALL_WEBHOOK_CA=$D/ca.pem")
 
 
 def _fails(d, url):
@@ -57,21 +73,25 @@ def _replace_sender():
                    stdout=subprocess.DEVNULL)
 
 
-def https_with_a_trusted_authority(d):
+@side_by_side
+def test_https_with_a_trusted_authority(d):
     _arrives(d, Receiver(tls=STACK / "good"))
 
 
-def https_with_an_unknown_authority(d):
+@side_by_side
+def test_https_with_an_unknown_authority(d):
     receiver = Receiver(tls=STACK / "unknown")
     assert "certificate" in _fails(d, receiver.url)["error"] and not receiver.posts
 
 
-def https_with_the_certificate_of_another_host(d):
+@side_by_side
+def test_https_with_the_certificate_of_another_host(d):
     receiver = Receiver(tls=STACK / "other")
     assert "subject name" in _fails(d, receiver.url)["error"] and not receiver.posts
 
 
-def an_address_that_is_not_listed(d):
+@side_by_side
+def test_an_address_that_is_not_listed(d):
     receiver = Receiver(host="127.0.0.2")
     for host in ("127.0.0.2", "[::ffff:127.0.0.2]", "2130706434"):
         with Endpoint(receiver.url.replace("127.0.0.2", host), d) as endpoint:
@@ -79,18 +99,21 @@ def an_address_that_is_not_listed(d):
     assert not receiver.posts
 
 
-def a_closed_port(d):
+@side_by_side
+def test_a_closed_port(d):
     with reserve_port() as reserved:
         assert "onnect" in _fails(d, f"http://127.0.0.1:{reserved.getsockname()[1]}")["error"]
 
 
-def a_redirect_is_not_followed(d):
+@side_by_side
+def test_a_redirect_is_not_followed(d):
     target = Receiver()
     receiver = Receiver(lambda _: head(307, "Location: " + target.url))
     same([_fails(d, receiver.url)["status"], target.posts], [307, []])
 
 
-def a_head_that_never_ends_holds_up_no_other_endpoint(d):
+@side_by_side
+def test_a_head_that_never_ends_holds_up_no_other_endpoint(d):
     receiver = Receiver(lambda _: _drip(b"HTTP/1.1 200 OK\r\n", b"a: b\r\n", 0.5))
     good = Receiver()
     with Endpoint(receiver.url, d) as endpoint, Endpoint(good.url, d):
@@ -100,30 +123,36 @@ def a_head_that_never_ends_holds_up_no_other_endpoint(d):
         assert "timed out" in endpoint.failure()["error"]
 
 
-def a_flood_of_headers(d):
+@side_by_side
+def test_a_flood_of_headers(d):
     receiver = Receiver(lambda _: _drip(b"HTTP/1.1 200 OK\r\n", b"a: b\r\n" * 999, 0))
     assert "64 KiB" in _fails(d, receiver.url)["error"]
 
 
-def a_flood_after_200_counts(d):
+@side_by_side
+def test_a_flood_after_200_counts(d):
     _arrives(d, Receiver(lambda _: _drip(CHUNKED, b"1000\r\n" + b"a" * 4096 + b"\r\n", 0)))
 
 
-def trailers_and_early_hints_are_good(d):
+@side_by_side
+def test_trailers_and_early_hints_are_good(d):
     _arrives(d, Receiver(lambda _: [b"HTTP/1.1 103 Early Hints\r\n\r\n",
                                     CHUNKED + b"1\r\na\r\n0\r\nServer-Timing: a\r\n\r\n"]))
 
 
-def of_an_answer_256_bytes_are_kept(d):
+@side_by_side
+def test_of_an_answer_256_bytes_are_kept(d):
     receiver = Receiver(lambda _: head(500, body=b'\xff\0"' + "é".encode() * 5000))
     same(_fails(d, receiver.url)["answer"], '?\0"' + "é" * 126 + "?")
 
 
-def a_slow_receiver_gets_each_event_once(d):
+@side_by_side
+def test_a_slow_receiver_gets_each_event_once(d):
     _arrives(d, Receiver(lambda _: time.sleep(3) or head(200)))
 
 
-def retry_after_is_honoured_until_a_patch(d):
+@side_by_side
+def test_retry_after_is_honoured_until_a_patch(d):
     answers = iter((head(429, "Retry-After: 4"), head(503, "Retry-After: 3600")))
     receiver = Receiver(lambda _: next(answers))
     with Endpoint(receiver.url, d) as endpoint:
@@ -138,7 +167,8 @@ def retry_after_is_honoured_until_a_patch(d):
         endpoint.drain()
 
 
-def a_patch_during_an_attempt_is_not_lost(d):
+@side_by_side
+def test_a_patch_during_an_attempt_is_not_lost(d):
     patched, good = threading.Event(), Receiver()
     receiver = Receiver(lambda _: patched.wait() and head(503, "Retry-After: 3600"))
     with Endpoint(receiver.url, d) as endpoint:
@@ -150,7 +180,8 @@ def a_patch_during_an_attempt_is_not_lost(d):
         endpoint.drain()
 
 
-def a_refused_event_holds_up_only_its_directory(d):
+@side_by_side
+def test_a_refused_event_holds_up_only_its_directory(d):
     other, refused = Directory("beside-the-refused"), (name_of(d), 2)
     receiver = Receiver(lambda e: head(422 if (e["directory"], e["sequence"]) == refused else 200))
     with Endpoint(receiver.url, None, paused=True) as endpoint:
@@ -164,7 +195,8 @@ def a_refused_event_holds_up_only_its_directory(d):
         wait_until(lambda: 3 in receiver.sequences(d))
 
 
-def a_batch_is_narrowed_to_the_refused_event(d):
+@side_by_side
+def test_a_batch_is_narrowed_to_the_refused_event(d):
     def answer(batch):
         sequences = [event["sequence"] for event in without_warnings(batch["data"])]
         if 7 in sequences:
@@ -185,7 +217,8 @@ def a_batch_is_narrowed_to_the_refused_event(d):
     same(taken, [1, 2, 3, 4, 5, 6, 8])
 
 
-def a_gateway_gets_the_headers(d):
+@side_by_side
+def test_a_gateway_gets_the_headers(d):
     receiver, headers = Receiver(), {f"X-Key-{n}": f"a: {n:502}" for n in range(8)}
     with Endpoint(receiver.url, d, headers=headers) as endpoint:
         d.user()
@@ -195,7 +228,8 @@ def a_gateway_gets_the_headers(d):
         assert "X-Key-0" not in receiver.got(2)[1].headers
 
 
-def a_dead_endpoint_is_probed_by_one_request_at_a_time(d):
+@side_by_side
+def test_a_dead_endpoint_is_probed_by_one_request_at_a_time(d):
     def repeats():
         """First attempts have no rate, and the other tests' directories cause them at any time."""
         first = {}
@@ -217,7 +251,7 @@ def a_dead_endpoint_is_probed_by_one_request_at_a_time(d):
         endpoint.drain()
 
 
-def alone_refused_and_stalled_directories_hold_up_no_other(d):
+def test_alone_refused_and_stalled_directories_hold_up_no_other(d):
     def answer(event):
         if event["directory"].startswith("stalled"):
             released.wait()
@@ -240,7 +274,7 @@ def alone_refused_and_stalled_directories_hold_up_no_other(d):
         same([receiver.sequences(one) for one in lapsed], [[1]] * 40)
 
 
-def alone_a_large_backlog_goes_in_batches_and_takes_no_memory(d):
+def test_alone_a_large_backlog_goes_in_batches_and_takes_no_memory(d):
     def peak_kib():
         return int(re.search(r"VmHWM:\s*(\d+)", (sender / "status").read_text())[1])
 
@@ -265,7 +299,7 @@ def alone_a_large_backlog_goes_in_batches_and_takes_no_memory(d):
     assert keeps_freed_memory or peak_kib() - before_kib < 16 << 10
 
 
-def alone_a_hundred_endpoints_get_their_events_and_then_write_nothing(d):
+def test_alone_a_hundred_endpoints_get_their_events_and_then_write_nothing(d):
     def write_without_event(number):
         answer = scim.request("PATCH", "/directories/" + name_of(d), {"customer_id": str(number)})
         return int(answer.headers["Raft-Index"])
@@ -281,14 +315,3 @@ def alone_a_hundred_endpoints_get_their_events_and_then_write_nothing(d):
         before = write_without_event(1)
         time.sleep(2.5)  # Positions are saved once a second.
         same([len(receiver.posts), write_without_event(2)], [200, before + 1])
-
-
-issue("ca")
-issue("good", "IP:127.0.0.1", "ca")
-issue("other", "DNS:a.example", "ca")
-issue("unknown", "IP:127.0.0.1")
-(STACK / "ca.pem").chmod(0o644)
-# The sender starts again with proxy variables. They name the front, which is no proxy.
-kill("sender")
-up("env {http,https,all}_proxy=http://127.0.0.1:$P ROLLCALL_WEBHOOK_CA=$D/ca.pem")
-run(globals())

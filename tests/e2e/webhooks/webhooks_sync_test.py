@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -B
-# test: webhooks/with_sync_make_the_example_equal_to_the_server
 """Sync over HTTP, and the example receivers of this release and of 0.4.0."""
 import base64
 import hmac
@@ -10,13 +8,24 @@ import sqlite3
 import subprocess
 import time
 from contextlib import contextmanager
+from functools import cache
+
+import pytest
 
 import openapi
-from scim import FRONT, events, same, wait_until, without_warnings
-from webhooks import ROOT, STACK, Endpoint, Receiver, head, name_of, request, reserve_port, run
+from scim import FRONT, events, same, without_warnings
+from together import side_by_side
+from waiting import wait_until
+from webhooks import ROOT, STACK, Endpoint, Receiver, head, name_of, request, reserve_port
+
+pytestmark = pytest.mark.group("webhooks/with_sync_make_the_example_equal_to_the_server")
 
 NEW, OLD = "deploy/examples", "tests/formats/bf994858"
-DOCUMENT = openapi.Document(FRONT)
+
+
+@cache
+def _document():
+    return openapi.Document(FRONT)
 
 
 def _settle(endpoint):
@@ -25,7 +34,7 @@ def _settle(endpoint):
 
 
 def _check_schema(body):
-    DOCUMENT.expect_fit({"$ref": "#/components/schemas/WebhookBody"}, body)
+    _document().expect_fit({"$ref": "#/components/schemas/WebhookBody"}, body)
     same(openapi.faults, 0)
 
 
@@ -66,7 +75,8 @@ def _ends_equal(d, endpoint):
     same(_rows(d, "* FROM gaps"), [])
 
 
-def what_cannot_work_is_refused(d):
+@side_by_side
+def test_what_cannot_work_is_refused(d):
     url, types = Receiver().url, {"types": ["user.deleted"]}
     for body in ({"sync": 1}, {"sync": True} | types):
         assert "sync" in request("POST", "/webhooks", {"url": url} | body, 422)["detail"]
@@ -86,7 +96,8 @@ def what_cannot_work_is_refused(d):
     request("POST", sync, status=404)
 
 
-def pages_are_bounded_and_as_described(d):
+@side_by_side
+def test_pages_are_bounded_and_as_described(d):
     receiver, other = Receiver(), Receiver()
     users = [d.user(f"u{number}", title="x" * 9000) for number in range(20)]
     group = d.group(*users[:2])
@@ -107,7 +118,8 @@ def pages_are_bounded_and_as_described(d):
             _check_schema(post.json)
 
 
-def roles_come_in_events_and_pages(d):
+@side_by_side
+def test_roles_come_in_events_and_pages(d):
     receiver, synced, kind = Receiver(), Receiver(), "user.roles_changed"
     for name in ("staff", "boss"):
         request("POST", "/roles", {"name": name}, 201)
@@ -136,7 +148,8 @@ def roles_come_in_events_and_pages(d):
         _check_schema(post.json)
 
 
-def a_refused_page_shrinks_and_events_pass(d):
+@side_by_side
+def test_a_refused_page_shrinks_and_events_pass(d):
     def ids(body):
         return [item["user"]["id"] for item in body["data"].get("users", [])]
 
@@ -156,7 +169,8 @@ def a_refused_page_shrinks_and_events_pass(d):
         same([end["type"], end["data"]["from"], end["data"]["live"]], ["sync.finished", 8, True])
 
 
-def the_example_ends_equal(d):
+@side_by_side
+def test_the_example_ends_equal(d):
     ann, bob, cy = d.users(3)
     inner = d.group(ann, bob)
     with _example(d, NEW, batch=10) as endpoint:
@@ -188,7 +202,8 @@ def the_example_ends_equal(d):
         _ends_equal(d, endpoint)
 
 
-def the_database_of_0_4_0_serves_both(d):
+@side_by_side
+def test_the_database_of_0_4_0_serves_both(d):
     d.user("early")
     with _example(d, OLD, batch=10) as endpoint:
         ann, bob, cy = d.users(3)
@@ -205,7 +220,8 @@ def the_database_of_0_4_0_serves_both(d):
         _ends_equal(d, endpoint)
 
 
-def the_example_drops_only_what_is_gone(d):
+@side_by_side
+def test_the_example_drops_only_what_is_gone(d):
     def post(endpoint, kind, data, **more):
         message, now = {"type": kind, "data": data} | more, str(int(time.time()))
         _check_schema(message)
@@ -230,6 +246,3 @@ def the_example_drops_only_what_is_gone(d):
                  {"names": ["kept"], "after": after, "through": through, "from": 100})
             page(one, "gone", 5)  # This is a late repeat.
             same([name for (name,) in _rows(d, "directory FROM members")], left.split())
-
-
-run(globals())

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -B
-# test: webhooks/are_delivered_as_asked_and_to_the_example
 """/webhooks with receivers that behave, and deploy/examples/receiver.py."""
 import base64
 import http.client
@@ -7,12 +5,18 @@ import os
 import sqlite3
 import subprocess
 
-from harness import run_first
-from scim import events, same, wait_until
-from webhooks import (ROOT, STACK, Endpoint, Receiver, head, name_of, request, reserve_port, run)
+import pytest
+
+from scim import events, same
+from together import side_by_side
+from waiting import wait_until
+from webhooks import ROOT, STACK, Endpoint, Receiver, head, name_of, request, reserve_port
+
+pytestmark = pytest.mark.group("webhooks/are_delivered_as_asked_and_to_the_example")
 
 
-def events_arrive_as_at_events_over_one_connection(d):
+@side_by_side
+def test_events_arrive_as_at_events_over_one_connection(d):
     receiver = Receiver()
     d.user("before")
     with Endpoint(receiver.url, d) as endpoint:
@@ -24,7 +28,8 @@ def events_arrive_as_at_events_over_one_connection(d):
         assert endpoint.secret.startswith("whsec_") and "secret" not in endpoint.get()
 
 
-def since_takes_every_cursor_also_inside_a_write(d):
+@side_by_side
+def test_since_takes_every_cursor_also_inside_a_write(d):
     d.group(*d.users(2))
     cursors = [request("GET", f"{d.root}/events?limit={n}")["next"] for n in range(1, 6)]
     copied = d.changes()[1]
@@ -38,7 +43,8 @@ def since_takes_every_cursor_also_inside_a_write(d):
             same(receiver.sequences(d), list(range(first, 7)))
 
 
-def types_choose_and_seek_replays(d):
+@side_by_side
+def test_types_choose_and_seek_replays(d):
     receiver = Receiver()
     with Endpoint(receiver.url, d, types=["user.deleted"]) as endpoint:
         for user in d.users(2):
@@ -50,7 +56,8 @@ def types_choose_and_seek_replays(d):
         same(posts[2].headers["webhook-id"], posts[0].headers["webhook-id"])
 
 
-def a_pause_and_a_rotation_hold_for_the_very_next_event(d):
+@side_by_side
+def test_a_pause_and_a_rotation_hold_for_the_very_next_event(d):
     receiver = Receiver()
     with Endpoint(receiver.url, d) as endpoint:
         d.user("first")
@@ -67,7 +74,8 @@ def a_pause_and_a_rotation_hold_for_the_very_next_event(d):
              [1, 1, 1, 2])
 
 
-def a_name_passes_only_to_the_same_customer(d):
+@side_by_side
+def test_a_name_passes_only_to_the_same_customer(d):
     receiver, name = Receiver(), request("PATCH", d.root, {"customer_id": "first"})["name"]
     with Endpoint(receiver.url, d) as endpoint:
         for customer, cause, posts in (("first", None, 2), ("second", "name_reused", 3)):
@@ -84,7 +92,8 @@ def a_name_passes_only_to_the_same_customer(d):
         same(receiver.sequences(d), [1, 2, 3, 4])
 
 
-def a_410_pauses_until_a_patch(d):
+@side_by_side
+def test_a_410_pauses_until_a_patch(d):
     receiver = Receiver(lambda _: head(410))
     with Endpoint(receiver.url, d, paused=True) as endpoint:
         d.users(2)
@@ -99,7 +108,8 @@ def a_410_pauses_until_a_patch(d):
         same(receiver.sequences(d), [1, 1, 2])
 
 
-def headers_pass_a_gateway_and_are_never_shown(d):
+@side_by_side
+def test_headers_pass_a_gateway_and_are_never_shown(d):
     receiver, reserved, folder = Receiver(), reserve_port(), STACK / "gateway"
     port = reserved.getsockname()[1]
     folder.mkdir()
@@ -136,7 +146,8 @@ def headers_pass_a_gateway_and_are_never_shown(d):
         gateway.wait()
 
 
-def what_cannot_work_is_refused_with_the_reason(d):
+@side_by_side
+def test_what_cannot_work_is_refused_with_the_reason(d):
     url = Receiver().url
     for member, value in (("url", "ftp://127.0.0.1/"), ("url", None), ("types", []),
                           ("types", ["user.born"]), ("batch", 0), ("batch", 1001), ("since", "x"),
@@ -147,7 +158,8 @@ def what_cannot_work_is_refused_with_the_reason(d):
     request("POST", "/webhooks", {"url": url, "directroy": name_of(d)}, 422)
 
 
-def the_example_acts_once_and_notices_gaps(d):
+@side_by_side
+def test_the_example_acts_once_and_notices_gaps(d):
     def rows(table):
         return sqlite3.connect(STACK / "example.db").execute(f"SELECT * FROM {table}").fetchall()
 
@@ -207,7 +219,3 @@ def the_example_acts_once_and_notices_gaps(d):
     finally:
         example.kill()
         example.wait()
-
-
-run_first("alerts_test.py")
-run(globals())
