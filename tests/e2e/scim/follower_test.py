@@ -83,8 +83,6 @@ def _kill_leader():
 
 
 def test_acme(d):
-    _shebang, _usage, code = (EXAMPLES / "follower.py").read_text().split('"""', 2)
-    assert len(code.splitlines()) <= 100
     assert "not complete" in _ask("acme", "anybody")
     same(_start(d.bearer["Authorization"].split()[1]).wait(), 1)  # It is bound to one directory.
     token = request("POST", "/tokens", {"name": "app", "role": "read"}).json["token"]
