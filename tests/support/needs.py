@@ -38,6 +38,8 @@ NEEDS = {
                    "deploy/packages mirror"),
     "samba": Need("deploy/packages --check samba && command -v samba-tool",
                   "`deploy/packages samba` has not installed Samba", "deploy/packages samba"),
+    "dirsrv": Need("deploy/packages --check dirsrv",
+                   "`deploy/packages dirsrv` has not installed 389 Directory Server"),
     "mounts": Need("unshare -rm true", "this machine permits no mounts", launcher="unshare -rm"),
     "namespaces": Need(f"{NAMESPACES} true", "namespaces need root", launcher=NAMESPACES),
     # This is for a test that makes its namespaces itself.
