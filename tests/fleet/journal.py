@@ -7,6 +7,8 @@ from collections import deque
 from contextlib import contextmanager
 from typing import Any, Callable, Iterator
 
+import waiting
+
 PATIENCE_S = 240
 MARK = re.compile(r"firm-\d+x")  # A directory's name, which is a part of each of its texts.
 
@@ -38,13 +40,12 @@ def reporting() -> Iterator[None]:
 
 def wait_until(condition: Callable[[], Any], what: str | Callable[[], str]) -> Any:
     """Returns the condition's first true result. It gives up when any thread has failed."""
-    deadline, pause_s = time.monotonic() + PATIENCE_S, 0.02
-    while not (result := condition()):
-        assert not failures and time.monotonic() < deadline, \
-            f"waited {PATIENCE_S} s for {what() if callable(what) else what}"
-        time.sleep(pause_s)
-        pause_s = min(pause_s * 1.5, 0.3)
-    return result
+    def attempt() -> Any:
+        result = condition()
+        assert result or not failures, "another thread has failed"
+        return result
+
+    return waiting.wait_until(attempt, what, seconds=PATIENCE_S, pause_s=0.3)
 
 
 def check_marks(text: str, owner: str, where: str) -> None:

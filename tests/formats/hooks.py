@@ -17,14 +17,20 @@ import re
 import subprocess
 import sys
 import threading
-import time
 import urllib.error
 import urllib.request
+from functools import partial
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any, Callable
 
 import wrong_position
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "e2e"))
+import waiting  # noqa: E402
+
+# A wait must fail before Criterion ends the test, or its message is lost.
+wait_until = partial(waiting.wait_until, seconds=40, pause_s=0.1)
 
 Object = dict[str, Any]
 URL, STORE = f"http://127.0.0.1:{sys.argv[1]}", Path(sys.argv[2])
@@ -51,13 +57,6 @@ def ask(method: str, path: str, body: Any = None, token: str = ADMIN, error: int
         text = refusal.read()
         assert refusal.code == error, (method, path, text)
     return json.loads(text) if text else None
-
-
-def wait_until(condition: Callable[[], Any], what: Any) -> None:
-    deadline = time.monotonic() + 40
-    while not condition():
-        assert time.monotonic() < deadline, what
-        time.sleep(0.1)
 
 
 def without_warnings(events: list[Object]) -> list[Object]:
