@@ -18,6 +18,7 @@ sys.path.append(str(ROOT / "deploy/examples"))
 from provider import Entra, Okta  # noqa: E402
 
 PROVIDERS = {"entra": Entra, "okta": Okta}
+EACH_LANGUAGE = [("go", "postgresql"), ("ruby", "postgresql"), ("php", "mariadb")]
 numbers = itertools.count(1)
 
 

@@ -5,7 +5,7 @@ from scim import same
 from server import api
 
 
-def going_live_removes_only_those_whom_the_rehearsal_lists(c):
+def test_going_live_removes_only_those_whom_the_rehearsal_lists(c):
     for name, role in {"owner": "owner", "ann": "member", "bob": "admin", "cem": "member"}.items():
         c.invite(name, role)
     c.invite("unverified", verified=False)
@@ -31,7 +31,7 @@ def going_live_removes_only_those_whom_the_rehearsal_lists(c):
     c.reports(unmanaged=["fay", "gil", "owner", "unverified"])
 
 
-def a_login_follows_its_person(c):
+def test_a_login_follows_its_person(c):
     login = c.begin("ann")["ann"].login
     for groups, role in (["Admins"], "admin"), ([], "member"):
         c.idp.set_groups(c.people["ann"], groups)
@@ -53,7 +53,7 @@ def a_login_follows_its_person(c):
     c.reports()
 
 
-def a_new_person_with_a_former_members_email_waits(c):
+def test_a_new_person_with_a_former_members_email_waits(c):
     login = c.begin("ann")["ann"].login
     guest = c.invite("gil", "guest")
     c.run()
@@ -67,7 +67,7 @@ def a_new_person_with_a_former_members_email_waits(c):
     assert c.ends_with("owner", "ann")["ann"].login != login
 
 
-def a_returning_leaver_gets_no_newcomers_login(c):
+def test_a_returning_leaver_gets_no_newcomers_login(c):
     before = c.begin("ann", "bob")
     c.leave("ann", "bob")
     c.run()
@@ -81,7 +81,7 @@ def a_returning_leaver_gets_no_newcomers_login(c):
     same([after["ann2"], after["bob2"]], [before["ann"], before["bob"]])
 
 
-def a_returning_leaver_gets_no_login_of_a_leaver_with_the_same_email(c):
+def test_a_returning_leaver_gets_no_login_of_a_leaver_with_the_same_email(c):
     c.begin()
     c.invite("ann")
     c.join("ann")
@@ -101,7 +101,7 @@ def a_returning_leaver_gets_no_login_of_a_leaver_with_the_same_email(c):
     c.reports()
 
 
-def a_similar_address_takes_no_login(c):
+def test_a_similar_address_takes_no_login(c):
     c.begin()
     c.invite("outsider")
     c.invite("sam")
@@ -113,7 +113,7 @@ def a_similar_address_takes_no_login(c):
     same(c.status["unmanaged"], [c.login("outsider")])
 
 
-def keys_that_differ_only_in_case_are_two_people(c):
+def test_keys_that_differ_only_in_case_are_two_people(c):
     c.begin()
     c.join("ann", key="00uAb")
     login = c.run()["ann"].login
@@ -124,7 +124,7 @@ def keys_that_differ_only_in_case_are_two_people(c):
     same(c.ends_with("owner", "ann", "bob")["ann"].login, login)
 
 
-def the_callbacks_take_over_no_foreign_login(c):
+def test_the_callbacks_take_over_no_foreign_login(c):
     shared = c.begin("ann", "bob")["ann"].login
     c.shop.add_customer("neighbour", "neighbour.example")
     c.shop.invite("neighbour", shared, "member")
@@ -141,7 +141,7 @@ def the_callbacks_take_over_no_foreign_login(c):
     same(len(c.shop.members("neighbour")), 1)
 
 
-def invited_people_stay_until_the_provider_removes_them(c):
+def test_invited_people_stay_until_the_provider_removes_them(c):
     c.begin()
     for name in "outsider", "ann", "åsa":
         c.invite(name)
@@ -154,7 +154,7 @@ def invited_people_stay_until_the_provider_removes_them(c):
     c.ends_with("owner")
 
 
-def an_invited_leaver_stays_only_without_the_key(c):
+def test_an_invited_leaver_stays_only_without_the_key(c):
     c.begin("ann")
     c.leave("ann")
     for _ in range(2):
@@ -166,7 +166,7 @@ def an_invited_leaver_stays_only_without_the_key(c):
     c.reports(unmanaged=["ann"])
 
 
-def a_second_login_leaves_or_is_named(c):
+def test_a_second_login_leaves_or_is_named(c):
     c.begin("ann", "bob", "cem")
     for name in "ann", "bob", "cem":
         c.rename(name, f"out-{name}")
@@ -179,7 +179,7 @@ def a_second_login_leaves_or_is_named(c):
     c.reports(unmanaged=["out-cem"])
 
 
-def changes_by_hand_last(c):
+def test_changes_by_hand_last(c):
     c.shop.expel(c.org, c.begin("ann", "bob")["ann"].login)
     c.invite("bob", "admin")
     c.idp.set_groups(c.people["ann"], ["Admins"])
@@ -190,7 +190,7 @@ def changes_by_hand_last(c):
     same(c.run()["ann"].role, "admin")
 
 
-def emails_may_change_in_the_rehearsal(c):
+def test_emails_may_change_in_the_rehearsal(c):
     liz, pat, tess, mia = (c.invite(name) for name in ("liz", "info", "tq1", "Mia"))
     c.connect()
     c.run()
@@ -206,7 +206,7 @@ def emails_may_change_in_the_rehearsal(c):
     same(logins, {"beth": liz, "pat": pat, "tq1": tess, "mia": mia, "info": c.login("info")})
 
 
-def a_rename_to_a_taken_email_is_named(c):
+def test_a_rename_to_a_taken_email_is_named(c):
     before = c.begin("ann")
     c.shop.sign_up(c.email("taken"))
     c.rename("ann", "taken")
@@ -214,7 +214,7 @@ def a_rename_to_a_taken_email_is_named(c):
     same([c.run(), c.status["differing"]], [before, {before["ann"].login: c.email("taken")}])
 
 
-def people_return_after_their_logins_were_deleted(c):
+def test_people_return_after_their_logins_were_deleted(c):
     before = c.begin("ann", "bob")
     c.leave("owner", "ann", "bob")
     c.ends_with()
@@ -231,7 +231,7 @@ def people_return_after_their_logins_were_deleted(c):
     c.ends_with("owner", "bob")
 
 
-def another_link_and_a_second_rehearsal_change_nobody(c):
+def test_another_link_and_a_second_rehearsal_change_nobody(c):
     c.begin("ann", "bob")
     c.invite("gil")
     before = c.members()
@@ -244,7 +244,7 @@ def another_link_and_a_second_rehearsal_change_nobody(c):
     c.ends_with("owner", "bob", "gil")
 
 
-def a_new_provider_takes_over_the_logins(c):
+def test_a_new_provider_takes_over_the_logins(c):
     leaver = c.begin("ann", "bob", "cem", "liz")["cem"].login
     c.delete("cem")
     c.invite("ann", "admin")
@@ -264,7 +264,7 @@ def a_new_provider_takes_over_the_logins(c):
     assert after["tia"].login != leaver
 
 
-def a_customer_gives_up_and_begins_again(c):
+def test_a_customer_gives_up_and_begins_again(c):
     before = c.begin("ann", "bob")
     c.jobs[0].call("disconnect", c.org)
     c.leave("owner", "ann", "bob")

@@ -16,7 +16,7 @@ def _order(verdict, **when):
     return lambda **call: verdict if when.items() <= call.items() else None
 
 
-def a_leaver_who_stays_is_failing_and_holds_up_nobody(c):
+def test_a_leaver_who_stays_is_failing_and_holds_up_nobody(c):
     login = c.begin("ann", "bob")["ann"].login
     c.leave("ann", "bob")
     for verdict in "fail", "fail", "skip", "skip":
@@ -26,7 +26,7 @@ def a_leaver_who_stays_is_failing_and_holds_up_nobody(c):
     c.reports()
 
 
-def a_leaver_who_stays_hands_the_login_to_nobody(c):
+def test_a_leaver_who_stays_hands_the_login_to_nobody(c):
     login = c.begin("ann")["ann"].login
     c.leave("ann")
     c.ends_with("owner", "ann", watch=_order("skip", login=login))
@@ -35,7 +35,7 @@ def a_leaver_who_stays_hands_the_login_to_nobody(c):
     c.reports(waiting=["ann"])
 
 
-def a_failed_joiner_leaves_no_login(c):
+def test_a_failed_joiner_leaves_no_login(c):
     c.begin()
     c.join("ann", "bob")
     for callback in "create", "changed":
@@ -46,7 +46,7 @@ def a_failed_joiner_leaves_no_login(c):
     c.ends_with("owner", "ann", "bob")
 
 
-def a_faulty_list_of_members_removes_only_leavers(c):
+def test_a_faulty_list_of_members_removes_only_leavers(c):
     before = c.begin("ann", "bob")
     c.leave("ann")
     with raises(Refused, "the test makes"):
@@ -58,7 +58,7 @@ def a_faulty_list_of_members_removes_only_leavers(c):
     c.reports()
 
 
-def only_removals_go_on_when_the_time_is_up(c):
+def test_only_removals_go_on_when_the_time_is_up(c):
     c.begin("ann", "bob")
     c.leave("ann", "bob")
     c.join("cem")
@@ -67,7 +67,7 @@ def only_removals_go_on_when_the_time_is_up(c):
     c.ends_with("owner", "cem")
 
 
-def a_crash_keeps_whole_steps(c):
+def test_a_crash_keeps_whole_steps(c):
     def kill_before_create(callback, **_):
         if callback == "create":
             raise Crashed("killed")
@@ -83,7 +83,7 @@ def a_crash_keeps_whole_steps(c):
     same(c.ends_with("owner", "bob")["bob"].role, "admin")
 
 
-def three_jobs_at_once_do_each_step_once(c):
+def test_three_jobs_at_once_do_each_step_once(c):
     c.begin("ann", "bob")
     c.leave("ann", "bob")
     joiners = [f"joiner{number}" for number in range(8)]
@@ -110,7 +110,7 @@ def three_jobs_at_once_do_each_step_once(c):
     c.ends_with("owner")
 
 
-def a_slow_job_does_not_undo_a_later_one(c):
+def test_a_slow_job_does_not_undo_a_later_one(c):
     def overtake(number, page):
         if number == 1:
             c.leave("ann")
@@ -122,7 +122,7 @@ def a_slow_job_does_not_undo_a_later_one(c):
         c.ends_with("owner", url=url)
 
 
-def every_page_of_users_and_deletions_is_read(c):
+def test_every_page_of_users_and_deletions_is_read(c):
     before = c.begin("ann", "bob", "cem", "dan")
     for number in range(5):
         c.join(f"out{number}")
@@ -132,7 +132,7 @@ def every_page_of_users_and_deletions_is_read(c):
         same(c.run(url=url), before)
 
 
-def people_who_are_created_again_between_pages_keep_their_logins(c):
+def test_people_who_are_created_again_between_pages_keep_their_logins(c):
     def create_again(number, page):
         if number == 1:
             c.delete("ann", "dan")
@@ -146,7 +146,7 @@ def people_who_are_created_again_between_pages_keep_their_logins(c):
     same(c.run(), before)
 
 
-def a_list_that_is_empty_or_cut_short_removes_nobody(c):
+def test_a_list_that_is_empty_or_cut_short_removes_nobody(c):
     before = c.begin("ann", "bob", "cem", "dan")
     c.delete("dan")
     c.come_back("dan")  # The link now has a deleted user's id, and an active user's key.
@@ -170,14 +170,14 @@ def a_list_that_is_empty_or_cut_short_removes_nobody(c):
     same(c.run(), before)
 
 
-def a_request_has_a_time_limit(c):
+def test_a_request_has_a_time_limit(c):
     before = c.begin("ann")
     with socket.create_server(("127.0.0.1", 0)) as silent, raises(Refused, ""):
         c.run(url=server.url_of(silent.getsockname()[1]), timeout=0.1)
     same(c.members(), before)
 
 
-def another_cluster_changes_nobody(c):
+def test_another_cluster_changes_nobody(c):
     before = c.begin("ann", "bob")
     port = int(os.environ["SECOND_PORT"])
     other = {"url": server.url_of(port), "token": server.new_token("support", port)}
@@ -194,7 +194,7 @@ def another_cluster_changes_nobody(c):
     same([c.members(), c.run()], [before, before])
 
 
-def a_directory_that_is_created_again_changes_nobody(c):
+def test_a_directory_that_is_created_again_changes_nobody(c):
     before = c.begin("ann", "bob")
     for live in False, True:
         server.delete(c.org)

@@ -6,7 +6,8 @@ from contextlib import contextmanager, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from harness import shell, up
-from scim import FRONT, request, wait_until
+from scim import FRONT, request
+from waiting import wait_until
 from web import CLOSE, connections
 
 CTL = '"$ROLLCALL_BIN"/rollcallctl'

@@ -8,10 +8,8 @@ from contextlib import contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-import pymysql
-
 from job import ROOT, guide_block
-from scim import wait_until
+from waiting import wait_until
 
 sys.path.append(str(ROOT / "tests/clients"))
 from postgres import postgres  # noqa: E402
@@ -92,6 +90,7 @@ def on_postgresql():
 @contextmanager
 def on_mariadb():
     """The server has Debian's default collation, which ignores case."""
+    import pymysql  # pytest also imports this module on machines that lack the driver.
     with TemporaryDirectory(prefix="rollcall-mariadb-", dir="/tmp") as folder:
         socket = os.environ["MARIADB_SOCKET"] = f"{folder}/socket"
         log = Path(folder, "error.log")

@@ -1,34 +1,37 @@
-#!/usr/bin/python3 -B
-# test: google_daemon/starts_only_with_a_valid_key nodes=0 keys
-# test: google_daemon/limits_its_children_and_reports_their_death nodes=0 children
-# test: google_daemon/begins_due_runs_and_keeps_room_for_requested_ones nodes=0 schedule
-# test: google_daemon/begins_again_after_the_death_of_daemon_or_leader nodes=0 failover
-# test: google_daemon/followers_begin_late_runs_and_leave_live_ones_alone nodes=0 late
-# test: google_daemon/of_0_6_0_works_with_this_server nodes=0 needs=0.6.0 mixed connector
-# test: google_daemon/works_with_the_server_of_0_6_0 nodes=0 needs=0.6.0 mixed server
-"""`rollcall-connector google` under deploy/local. The argument names the function to run."""
+"""`rollcall-connector google` under deploy/local."""
 import json
 import os
 import re
 import shutil
 import signal
 import subprocess
-import sys
 import threading
 from pathlib import Path
+from unittest.mock import patch
 
-from deployed import PATIENCE_S, Customer, wait_until
+import pytest
+
+from deployed import Customer
 from google_mock import Answer, Google, decode
+from waiting import PATIENCE_S, wait_until
+
+pytestmark = pytest.mark.cluster(nodes=0)
 
 FOLDER, PORT = Path(os.environ["D"]), int(os.environ["P"])
 NODE = FOLDER / "node-1"
-GOOGLE = Google(FOLDER)
+
+
+@pytest.fixture
+def google(own_cluster):
+    with Google(FOLDER) as mock, patch.dict(os.environ, mock.environment):
+        yield mock
+        deploy("down")
 
 
 def deploy(*words, code=0, **settings):
     done = subprocess.run(
         [Path(os.environ["ROOT"], "deploy/local"), *words, "--dir", FOLDER, "--port", str(PORT)],
-        env=os.environ | GOOGLE.environment | settings, capture_output=True, text=True)
+        env=os.environ | settings, capture_output=True, text=True)
     assert done.returncode == code, done
     return done.stdout + done.stderr
 
@@ -49,7 +52,7 @@ def lives(pid):
 
 
 def ends(pid):
-    wait_until(lambda: not lives(pid), lambda: f"process {pid} still runs")
+    wait_until(lambda: not lives(pid), f"the end of process {pid}")
 
 
 def restart(**settings):
@@ -59,9 +62,9 @@ def restart(**settings):
 
 
 class Company(Customer):
-    def __init__(self, name):
+    def __init__(self, google, name):
         super().__init__(name, PORT)
-        self.workspace = GOOGLE.workspace(f"{name}.example")
+        self.workspace = google.workspace(f"{name}.example")
         self.connect(self.workspace)
 
     def children(self):
@@ -83,7 +86,8 @@ class Company(Customer):
         self.workspace.heal()
 
 
-def keys():
+@pytest.mark.group("google_daemon/starts_only_with_a_valid_key")
+def test_keys(google):
     deploy("up", "--nodes", "1", code=3, ROLLCALL_GOOGLE_KEY_FILE=f"{FOLDER}/missing")
     assert Customer("early", PORT).source()["google"] is False
     (FOLDER / "bad").write_text('{"private_key": "a secret"')
@@ -95,9 +99,9 @@ def keys():
     assert "connector" not in deploy("status")
 
     deploy("up")
-    acme, daemon = Company("acme"), pid_of(NODE)
+    acme, daemon = Company(google, "acme"), pid_of(NODE)
     # A run reads the key again. If the file is invalid, it uses the key of the start.
-    GOOGLE.key_file.write_text("")
+    google.key_file.write_text("")
     acme.request_run()
     acme.settles()
     assert "event=key_refused" in log(NODE)
@@ -108,9 +112,10 @@ def keys():
     assert not lives(daemon)
 
 
-def children():
+@pytest.mark.group("google_daemon/limits_its_children_and_reports_their_death")
+def test_children(google):
     deploy("up", "--nodes", "1")
-    slow, other = Company("slow"), Company("other")
+    slow, other = Company(google, "slow"), Company(google, "other")
     _, child = slow.hang()
     other.workspace.user("ann")
     other.request_run()
@@ -142,13 +147,14 @@ def children():
     assert 240 < (int(limit) >> 20) - (int(mapped) >> 10) < 272, (limit, mapped)
 
 
-def schedule():
+@pytest.mark.group("google_daemon/begins_due_runs_and_keeps_room_for_requested_ones")
+def test_schedule(google):
     """Only the daemon's clock is moved. Of two slots, scheduled runs may take one."""
     deploy("up", "--nodes", "1")
-    first, second, asking = map(Company, ("first", "second", "asking"))
+    first, second, asking = (Company(google, name) for name in ("first", "second", "asking"))
     for company in first, second:
         company.workspace.fail(lambda body: threading.Event().wait())
-    GOOGLE.claims = lambda form: json.loads(decode(form["assertion"].split(".")[1]))
+    google.claims = lambda form: json.loads(decode(form["assertion"].split(".")[1]))
     clock = {"LD_PRELOAD": str(next(Path("/usr/lib").glob("*/faketime/libfaketime.so.1"))),
              "FAKETIME_DONT_FAKE_MONOTONIC": "1", "ASAN_OPTIONS": "verify_asan_link_order=0"}
     before = len(first.children() + second.children())
@@ -159,9 +165,10 @@ def schedule():
         assert len(first.children() + second.children()) == before + runs, log(NODE)
 
 
-def failover():
+@pytest.mark.group("google_daemon/begins_again_after_the_death_of_daemon_or_leader")
+def test_failover(google):
     deploy("up", "--nodes", "3")
-    acme = Company("acme")
+    acme = Company(google, "acme")
     for part in "connector", "raft":
         node, child = acme.hang()
         os.kill(child, signal.SIGSTOP)  # So it cannot finish when the Workspace answers again.
@@ -175,10 +182,11 @@ def failover():
         assert acme.has(part)
 
 
-def late():
+@pytest.mark.group("google_daemon/followers_begin_late_runs_and_leave_live_ones_alone")
+def test_late(google):
     """Two slow runs fill the leader's slots. tests/fleet stops the leader's daemon instead."""
     deploy("up", "--nodes", "3", ROLLCALL_GOOGLE_RUNS="2")
-    first, *_ = companies = list(map(Company, ("first", "second", "last")))
+    first, *_ = companies = [Company(google, name) for name in ("first", "second", "last")]
 
     def terms():
         return sum(log(node).count("event=reading") for node in FOLDER.glob("node-*"))
@@ -208,24 +216,22 @@ def late():
         before = terms()
 
 
-def mixed():
-    """The second argument names the side that is 0.6.0's."""
+@pytest.mark.needs("0.6.0")
+@pytest.mark.parametrize("old_side", [
+    pytest.param("connector",
+                 marks=pytest.mark.group("google_daemon/of_0_6_0_works_with_this_server")),
+    pytest.param("server", marks=pytest.mark.group("google_daemon/works_with_the_server_of_0_6_0")),
+])
+def test_mixed(google, old_side):
     old, folder = Path(os.environ["ROOT"], "build/upgrade/0.6.0/build/debug"), FOLDER / "bin"
     folder.mkdir()
     for program in old.glob("rollcall*"):
-        is_old = (program.name == "rollcall-connector") == (sys.argv[2] == "connector")
+        is_old = (program.name == "rollcall-connector") == (old_side == "connector")
         shutil.copy(program if is_old else Path(os.environ["ROLLCALL_BIN"], program.name), folder)
     os.environ["ROLLCALL_BIN"] = str(folder)
     deploy("up", "--nodes", "1")
-    acme = Company("acme")
+    acme = Company(google, "acme")
     acme.workspace.user("ann")
     acme.request_run()
     acme.settles()
-    assert acme.has("ann") and ("memo" in acme.source()) == (sys.argv[2] == "connector")
-
-
-try:
-    globals()[sys.argv[1]]()
-finally:
-    deploy("down")
-print("passed")
+    assert acme.has("ann") and ("memo" in acme.source()) == (old_side == "connector")

@@ -10,7 +10,6 @@ import os
 import shutil
 import subprocess
 import sys
-import time
 from contextlib import suppress
 from pathlib import Path
 
@@ -18,18 +17,10 @@ from google_mock import Google
 from ldap_servers import Slapd
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "e2e"))
+from waiting import wait_until  # noqa: E402
 from web import CLOSE, bearer, send  # noqa: E402
 
 GOOGLE_PORT = 9100
-PATIENCE_S = 60 * int(os.environ.get("PATIENCE", 1))
-
-
-def wait_until(condition, describe):
-    end = time.monotonic() + PATIENCE_S
-    while not (result := condition()):
-        assert time.monotonic() < end, describe()
-        time.sleep(0.1)
-    return result
 
 
 class Customer:
@@ -47,9 +38,9 @@ class Customer:
 
         def attempt():
             with suppress(ConnectionError):
-                answer = send(self.port, method, path, body, headers, PATIENCE_S)
+                answer = send(self.port, method, path, body, headers)
                 return answer.status < 502 and answer
-        status, _, value, text = wait_until(attempt, lambda: f"no answer to {method} {path}")
+        status, _, value, text = wait_until(attempt, f"an answer to {method} {path}")
         assert status < 300 or (may_lack and status == 404), f"{method} {path}: {status} {text}"
         return value
 
@@ -57,7 +48,7 @@ class Customer:
         return self.ask("GET", self.path + "/source", may_lack=True)
 
     def reaches(self, **wanted):
-        wait_until(lambda: wanted.items() <= self.source().items(), lambda: (wanted, self.source()))
+        wait_until(lambda: wanted.items() <= self.source().items(), wanted, pause_s=0.1)
 
     def request_run(self):
         self.ask("POST", self.path + "/source/run")
@@ -101,7 +92,7 @@ def ldap(customer, folder, command):
         with (folder / "ldap.conf").open("a") as file:
             file.writelines(f"{name}='{value}'\n" for name, value in settings.items())
         subprocess.run(command, check=True, env=os.environ | settings)
-        wait_until(lambda: customer.source().get("last_success"), customer.source)
+        wait_until(lambda: customer.source().get("last_success"), "a successful run")
 
 
 if __name__ == "__main__":

@@ -1,37 +1,63 @@
-#!/usr/bin/python3 -B
-# test: google/a_proved_workspace_is_copied_over_tls nodes=0 --tls a_workspace_is_copied
-# test: google/faults_omissions_and_other_workspaces_harm_nobody nodes=0
 """Google Workspace as a source, from the mock through the daemon into a real node.
 
-    google_test.py [--tls] [BEGINNING OF A TEST'S NAME]…
-
-Each test has its own Workspace and directory. The tests mostly wait, so they run side by side.
+Each test has its own Workspace and directory.
 """
 import itertools
 import json
 import os
 import subprocess
-import sys
 import time
-from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from pathlib import Path
+from unittest.mock import patch
+
+import pytest
 
 from google_mock import CLIENT_ID, EVERYBODY, Answer, Google, error, oauth_error, openssl
-from harness import passes, report
-from scim import ENTERPRISE, FRONT, Directory, request, same, wait_until
+from harness import up
+from scim import ENTERPRISE, Directory, request, same
+from waiting import wait_until
+
+pytestmark = [pytest.mark.group("google/faults_omissions_and_other_workspaces_harm_nobody"),
+              pytest.mark.cluster(nodes=0)]
 
 FOLDER = Path(os.environ["D"])
-GOOGLE = Google(FOLDER, tls="--tls" in sys.argv)
 NUMBERS = itertools.count()
-TESTS = []
-test = TESTS.append
+
+
+@contextmanager
+def connected_mock(tls):
+    """Starts the cluster. Afterwards its connector must have logged no secret and no email."""
+    with Google(FOLDER, tls=tls) as mock:
+        with patch.dict(os.environ, mock.environment):
+            up()
+        yield mock
+    log = (FOLDER / "node-1/log/connector.log").read_text()
+    assert not any(secret in log for secret in ("ya29.", "eyJ", "PRIVATE", "rcd_", "@c")), log
+
+
+@pytest.fixture(scope="module")
+def google(cluster):
+    with connected_mock(tls=False) as mock:
+        yield mock
+
+
+@pytest.fixture
+def c(google):
+    return Customer(google)
+
+
+@pytest.fixture
+def w(c):
+    return c.workspace
 
 
 class Customer(Directory):
-    def __init__(self):
+    def __init__(self, google):
         name = f"c{next(NUMBERS)}"
         super().__init__(name, match="externalId")
-        self.workspace = GOOGLE.workspace(name + ".example")
+        self.google = google
+        self.workspace = google.workspace(name + ".example")
         for user in ("ada", "ben", "cy"):
             self.workspace.user(user)
 
@@ -42,10 +68,9 @@ class Customer(Directory):
 
     def settled(self, state, text=""):
         def ended():
-            time.sleep(0.15)
             source = self.ask("GET", "/source")
             return not source["running"] and not source["requested"] and source
-        source = wait_until(ended)
+        source = wait_until(ended, "the end of the run", pause_s=0.15)
         assert source["state"] == state and text in (source["error"] or ""), source
         return source
 
@@ -55,7 +80,7 @@ class Customer(Directory):
             {"groups": list(map(address, groups))} if groups else {}))
 
     def connect(self, *groups):
-        with GOOGLE.lock:  # The first run waits for the alias.
+        with self.google.lock:  # The first run waits for the alias.
             self.workspace.prove(self.configure(*groups)["proof"])
         return self.settled("ok")
 
@@ -93,8 +118,7 @@ def adding(**members):
     return lambda body: Answer(200, body | members)
 
 
-@test
-def a_workspace_is_copied_after_its_proof(c, w):
+def test_a_workspace_is_copied_after_its_proof(c, w):
     w.update("ada", recoveryEmail="private@home.example", organizations=[
         {"title": "Pupil"}, {"title": "Bäckerin", "department": 'R"D', "primary": True}, {}])
     w.user("dee@second-domain.example")
@@ -116,17 +140,16 @@ def a_workspace_is_copied_after_its_proof(c, w):
     same([c.count("/token"), c.count(f"customer={w.id}"), len(w.requests)], [1, 7, 12])
 
 
-@test
-def all_failures_before_the_proof_look_alike(c, w):
+def test_all_failures_before_the_proof_look_alike(c, w):
     code = c.configure()["proof"]
     message = c.settled("unproven")["error"]
     w.update("it", emails=[{"address": w.address(code)}],
              aliases=[w.address(code + "x"), w.address("x" + code), w.address(code[:-1])])
     same(c.run("unproven")["error"], message)
     same(c.count("customer="), 0)
-    undelegated = Customer().workspace
+    undelegated = Customer(c.google).workspace
     undelegated.scopes = []
-    for admin in ("nobody", "ada", undelegated.admin, Customer().workspace.admin):
+    for admin in ("nobody", "ada", undelegated.admin, Customer(c.google).workspace.admin):
         began = time.monotonic()
         c.configure(admin=admin)
         same(c.settled("unproven")["error"], message)
@@ -134,8 +157,7 @@ def all_failures_before_the_proof_look_alike(c, w):
     c.has("")
 
 
-@test
-def frequent_requests_let_a_slow_run_finish(c, w):
+def test_frequent_requests_let_a_slow_run_finish(c, w):
     before = c.connect()["last_success"]
     w.fail(lambda body: time.sleep(6) or Answer(200, body), "/users$")
 
@@ -146,8 +168,7 @@ def frequent_requests_let_a_slow_run_finish(c, w):
     wait_until(succeeded)
 
 
-@test
-def ordinary_tokens_do_not_see_the_code(c, w):
+def test_ordinary_tokens_do_not_see_the_code(c, w):
     assert c.configure()["proof"]
     for role in ("read", "write", "support"):
         bound = {} if role == "support" else {"directory": c.root.split("/")[-1]}
@@ -156,17 +177,15 @@ def ordinary_tokens_do_not_see_the_code(c, w):
         same(source.json["proof"], None)
 
 
-@test
-def somebody_who_cannot_list_users_proves_nothing(c, w):
+def test_somebody_who_cannot_list_users_proves_nothing(c, w):
     w.fail("forbidden", "/users$")
     w.prove(c.configure()["proof"])
     c.run("unproven")
 
 
-@test
-def a_workspace_serves_one_directory(c, w):
+def test_a_workspace_serves_one_directory(c, w):
     c.connect()
-    second = Customer()
+    second = Customer(c.google)
     w.prove(second.configure(admin=w.admin)["proof"])
     second.run("unproven")
     second.has("")
@@ -175,10 +194,9 @@ def a_workspace_serves_one_directory(c, w):
     second.run()
 
 
-@test
-def a_changed_administrator_must_belong_to_the_workspace(c, w):
+def test_a_changed_administrator_must_belong_to_the_workspace(c, w):
     c.connect()
-    other = Customer().workspace
+    other = Customer(c.google).workspace
     other.user("stranger")
     messages = set()
     for admin in (other.admin, other.address("nobody"), other.address("ada")):
@@ -194,8 +212,7 @@ def a_changed_administrator_must_belong_to_the_workspace(c, w):
     c.stays("failing", CLIENT_ID)
 
 
-@test
-def suspended_archived_and_deleted_users_are_deactivated(c, w):
+def test_suspended_archived_and_deleted_users_are_deactivated(c, w):
     w.user("dee")
     c.connect()
     before = c.people()["ada"]["id"]
@@ -212,8 +229,7 @@ def suspended_archived_and_deleted_users_are_deactivated(c, w):
     c.shows(before, active=True, userName=w.address("adele"))
 
 
-@test
-def omitted_lists_and_rows_remove_nobody(c, w):
+def test_omitted_lists_and_rows_remove_nobody(c, w):
     w.group("inner", "ada")
     w.group("staff", "ben", "inner")
     w.group("all", EVERYBODY)
@@ -234,8 +250,7 @@ def omitted_lists_and_rows_remove_nobody(c, w):
     c.has("it ada ben cy dee", staff="", all="ada ben cy dee it")
 
 
-@test
-def omitted_fields_change_nobody(c, w):
+def test_omitted_fields_change_nobody(c, w):
     w.update("ada", suspended=True)
     w.update("ben", suspended=None, archived=None, name=None, organizations="none")
     w.group("nameless", name=None)
@@ -247,9 +262,8 @@ def omitted_fields_change_nobody(c, w):
         c.stays("ok", "without an id" if name == "id" else "")
 
 
-@test
-def only_the_customers_own_people_are_members(c, w):
-    other = Customer().workspace
+def test_only_the_customers_own_people_are_members(c, w):
+    other = Customer(c.google).workspace
     stranger = other.user("stranger")
     foreign = other.group("foreign", "stranger")
     w.group("all", EVERYBODY, "ada")
@@ -265,8 +279,7 @@ def only_the_customers_own_people_are_members(c, w):
     c.has("ada", mixed="ada")
 
 
-@test
-def groups_may_share_a_name(c, w):
+def test_groups_may_share_a_name(c, w):
     w.group("one", "ada", name="Sales")
     w.group("two", "ben", name="Sales")
     c.connect()
@@ -274,8 +287,7 @@ def groups_may_share_a_name(c, w):
     c.stays()
 
 
-@test
-def selected_groups_bring_what_they_contain(c, w):
+def test_selected_groups_bring_what_they_contain(c, w):
     w.group("inner", "ada")
     w.group("staff", "inner")
     w.join("inner", "staff", "inner")
@@ -289,12 +301,11 @@ def selected_groups_bring_what_they_contain(c, w):
     c.has("ben", staff="", sales="ben")
     w.delete("staff")
     c.stays("held", "has no group " + w.address("staff"))
-    c.configure("sales", Customer().workspace.group("foreign")["email"])
+    c.configure("sales", Customer(c.google).workspace.group("foreign")["email"])
     c.run("ok", "has no group foreign@", approve=c.settled("held")["held"]["id"])
 
 
-@test
-def a_deleted_user_is_gone_and_frees_the_address(c, w):
+def test_a_deleted_user_is_gone_and_frees_the_address(c, w):
     w.group("admins", "ada", "ben")
     c.connect()
     leaver = c.people()["ada"]["id"]
@@ -306,8 +317,7 @@ def a_deleted_user_is_gone_and_frees_the_address(c, w):
     c.has("it ada ben", admins=f"user-{leaver}")
 
 
-@test
-def a_failed_confirmation_keeps_only_its_own_user(c, w):
+def test_a_failed_confirmation_keeps_only_its_own_user(c, w):
     c.connect()
     w.fail(lambda _: error(412, "other"), "/users/" + w.row("ben")["id"])
     w.delete("ada", "ben", "cy")
@@ -315,8 +325,7 @@ def a_failed_confirmation_keeps_only_its_own_user(c, w):
     c.has("it ben")
 
 
-@test
-def a_failing_group_keeps_only_those_who_may_be_its_members(c, w):
+def test_a_failing_group_keeps_only_those_who_may_be_its_members(c, w):
     for name in ("dee", "eve", "fay"):
         w.user(name)
     w.group("inner", "dee")
@@ -337,8 +346,7 @@ def a_failing_group_keeps_only_those_who_may_be_its_members(c, w):
     c.has("it ben cy dee fay", broken="ada ben cy inner", inner="dee", staff="eve fay it")
 
 
-@test
-def a_failing_list_closes_the_older_account_of_a_suspended_person(c, w):
+def test_a_failing_list_closes_the_older_account_of_a_suspended_person(c, w):
     w.group("staff", "it")
     c.connect("staff")
     account = c.ask("POST", "/users", {"name": "Ada", "email": w.address("ada")})
@@ -348,8 +356,7 @@ def a_failing_list_closes_the_older_account_of_a_suspended_person(c, w):
     same(c.read(f"/Users/{account['id']}")["active"], False)
 
 
-@test
-def many_failing_groups_do_not_delay_a_suspension(c, w):
+def test_many_failing_groups_do_not_delay_a_suspension(c, w):
     groups = {w.group(f"team{number}")["name"]: "" for number in range(20)}
     c.connect()
     w.update("ada", suspended=True)
@@ -363,8 +370,7 @@ def many_failing_groups_do_not_delay_a_suspension(c, w):
     same(c.count("/members"), 1)
 
 
-@test
-def a_deleted_selected_group_is_a_held_removal(c, w):
+def test_a_deleted_selected_group_is_a_held_removal(c, w):
     w.group("staff", "ada", "ben")
     w.group("sales", "it", "cy")
     c.connect("staff", "sales")
@@ -380,8 +386,7 @@ def a_deleted_selected_group_is_a_held_removal(c, w):
     c.has("")
 
 
-@test
-def another_selection_only_deactivates_until_it_is_approved(c, w):
+def test_another_selection_only_deactivates_until_it_is_approved(c, w):
     w.group("staff", "it", "ada")
     w.group("sales", "ben")
     w.group("others", "cy")
@@ -395,8 +400,7 @@ def another_selection_only_deactivates_until_it_is_approved(c, w):
     c.has("it ada cy", staff="ada it", sales="ben", others="cy")
 
 
-@test
-def a_partial_read_only_deactivates_disabled_people(c, w):
+def test_a_partial_read_only_deactivates_disabled_people(c, w):
     w.group("staff", "it", "ada", "ben", "cy")
     c.connect("staff")
     w.page_size = 2
@@ -412,8 +416,7 @@ def a_partial_read_only_deactivates_disabled_people(c, w):
     c.has("it cy", staff="ada ben cy it")
 
 
-@test
-def an_unreadable_user_stops_nobody_else(c, w):
+def test_an_unreadable_user_stops_nobody_else(c, w):
     c.connect()
     w.update("ada", suspended=True)
     c.run()
@@ -426,8 +429,7 @@ def an_unreadable_user_stops_nobody_else(c, w):
     c.has("it dee")
 
 
-@test
-def omitted_rows_take_nobody_out_of_the_selection(c, w):
+def test_omitted_rows_take_nobody_out_of_the_selection(c, w):
     w.group("core", "ada")
     w.group("inner", "core")
     w.group("staff", "inner", "ben")
@@ -451,8 +453,7 @@ def omitted_rows_take_nobody_out_of_the_selection(c, w):
     c.stays()
 
 
-@test
-def many_leavers_of_many_groups_cost_bounded_requests(c, w):
+def test_many_leavers_of_many_groups_cost_bounded_requests(c, w):
     leavers = [w.user(f"leaver{number}")["id"] for number in range(60)]
     w.group("staff", "ada", *leavers, *(w.group(f"team{number}")["id"] for number in range(50)))
     c.connect("staff")
@@ -465,8 +466,7 @@ def many_leavers_of_many_groups_cost_bounded_requests(c, w):
     same([name for name, user in c.people().items() if user["active"]], ["ada", "ben"])
 
 
-@test
-def only_googles_own_404_confirms_an_absence(c, w):
+def test_only_googles_own_404_confirms_an_absence(c, w):
     c.connect()
     w.omit("ada")
     path = "/users/" + w.row("ada")["id"]
@@ -478,8 +478,7 @@ def only_googles_own_404_confirms_an_absence(c, w):
     c.has("it ben cy")
 
 
-@test
-def a_member_whose_id_is_rejected_is_asked_for_by_address(c, w):
+def test_a_member_whose_id_is_rejected_is_asked_for_by_address(c, w):
     w.group("staff", "ada", "ben")
     c.connect()
     w.omit("ada", path="/members$")
@@ -492,8 +491,7 @@ def a_member_whose_id_is_rejected_is_asked_for_by_address(c, w):
     c.has("it ada ben cy", staff="ada")
 
 
-@test
-def a_group_may_be_deleted_during_a_run(c, w):
+def test_a_group_may_be_deleted_during_a_run(c, w):
     w.group("staff", "ada")
     c.connect()
     w.fail(lambda _: error(404, "notFound"), "/members")
@@ -505,8 +503,7 @@ def a_group_may_be_deleted_during_a_run(c, w):
     c.has("it ada ben cy")
 
 
-@test
-def passing_faults_are_retried(c, w):
+def test_passing_faults_are_retried(c, w):
     faults = ("rate", "quota", "429", "500", "close", "html", "cut", "401")
     for fault in faults:
         w.fail(fault, w.group("g" + fault, "ada")["id"], 1)
@@ -516,8 +513,7 @@ def passing_faults_are_retried(c, w):
     same(c.count("/token"), 3)
 
 
-@test
-def retry_after_is_obeyed_within_a_limit(c, w):
+def test_retry_after_is_obeyed_within_a_limit(c, w):
     times = []
     w.fail(lambda _: times.append(time.monotonic()) or error(429, "x", retry_after=2), "/groups", 2)
     c.connect()
@@ -526,8 +522,7 @@ def retry_after_is_obeyed_within_a_limit(c, w):
     c.stays("failing", "limiting the rate")
 
 
-@test
-def lasting_faults_fail_the_run_and_remove_nobody(c, w):
+def test_lasting_faults_fail_the_run_and_remove_nobody(c, w):
     w.group("staff", "ada")
     c.connect()
     w.delete("ben")
@@ -543,8 +538,7 @@ def lasting_faults_fail_the_run_and_remove_nobody(c, w):
         w.heal()
 
 
-@test
-def pages_and_answers_are_bounded(c, w):
+def test_pages_and_answers_are_bounded(c, w):
     w.group("staff", "ada")
     w.fail(lambda body: Answer(200, {"users": body["users"] * 2}), "/users$")
     c.connect()
@@ -563,16 +557,14 @@ def pages_and_answers_are_bounded(c, w):
         same(c.count("/members"), pages)
 
 
-@test
-def the_token_is_renewed_before_it_expires(c, w):
+def test_the_token_is_renewed_before_it_expires(c, w):
     w.fail(adding(expires_in=1), "/token", 1)
     w.fail(lambda body: time.sleep(1) or Answer(200, body), "/users$", 1)
     c.connect()
     same(c.count("/token"), 2)
 
 
-@test
-def a_refused_question_about_a_nested_group_removes_nobody(c, w):
+def test_a_refused_question_about_a_nested_group_removes_nobody(c, w):
     inner = w.group("inner", "ben")["id"]
     w.group("staff", "ada", "inner")
     c.connect("staff")
@@ -585,9 +577,8 @@ def a_refused_question_about_a_nested_group_removes_nobody(c, w):
     c.stays()
 
 
-@test
-def a_bad_key_is_explained_and_never_shown(c, w):
-    key, path = json.loads(GOOGLE.key_file.read_text()), FOLDER / "other-key.json"
+def test_a_bad_key_is_explained_and_never_shown(google):
+    key, path = json.loads(google.key_file.read_text()), FOLDER / "other-key.json"
     pem = key["private_key"]
 
     def first_line(content):
@@ -596,7 +587,7 @@ def a_bad_key_is_explained_and_never_shown(c, w):
         with subprocess.Popen(
                 [os.environ["ROLLCALL_BIN"] + "/rollcall-connector", "google",
                  "--node", FOLDER / "none.sock", "--edge", FOLDER / "none.sock"],
-                env=GOOGLE.environment | {"ROLLCALL_GOOGLE_KEY_FILE": str(path)},
+                env=google.environment | {"ROLLCALL_GOOGLE_KEY_FILE": str(path)},
                 stderr=subprocess.PIPE, text=True) as daemon:
             line = daemon.stderr.readline()
             daemon.kill()
@@ -613,17 +604,3 @@ def a_bad_key_is_explained_and_never_shown(c, w):
             ("private_key", openssl("pkey", "-aes128", "-passout", "pass:secret", text=pem)),
             ("private_key", openssl("genpkey", "-algorithm", "ed25519"))):
         assert name in first_line(json.dumps(key | {name: value}).encode()), name
-
-
-def attempt(one):
-    return passes(one, lambda: (customer := Customer(), customer.workspace))
-
-
-subprocess.run([os.environ["ROOT"] + "/deploy/local", "up", "--nodes", "1", "--port", str(FRONT),
-                "--dir", FOLDER], env=os.environ | GOOGLE.environment, check=True)
-names = tuple(word for word in sys.argv[1:] if word != "--tls") or ""
-with ThreadPoolExecutor(len(TESTS)) as pool:
-    results = list(pool.map(attempt, [one for one in TESTS if one.__name__.startswith(names)]))
-log = (FOLDER / "node-1/log/connector.log").read_text()
-assert not any(secret in log for secret in ("ya29.", "eyJ", "PRIVATE", "rcd_", "@c")), log
-report(results)

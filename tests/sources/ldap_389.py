@@ -1,15 +1,27 @@
-#!/usr/bin/python3 -B
-"""The LDAP source against 389 Directory Server. .ci/release runs it as root:
+"""The LDAP source against 389 Directory Server. ldap_isolated_test.py runs this file, as root:
 
-    deploy/packages dirsrv && tests/upgrade/build
-    unshare --net --pid --fork --mount-proc --kill-child tests/sources/ldap_389.py
+    deploy/packages dirsrv && make test T='ldap_389/*'
 """
-import os
 import uuid
 from functools import cache
 
-from ldap_customer import FAILED, HELD, REFUSED, RELEASE, Customer, cluster, run_cases
+import pytest
+
+from ldap_customer import FAILED, HELD, REFUSED, RELEASE, Customer
 from ldap_servers import SUFFIX, Dirsrv, call
+
+pytestmark = pytest.mark.group("ldap_389/follows_389_ds")
+
+
+@pytest.fixture(scope="module")
+def server():
+    with Dirsrv() as dirsrv:
+        yield dirsrv
+
+
+@pytest.fixture
+def c(server, world):
+    return Customer(world, server, server.people)
 
 
 def test_the_default_installation_connects(c, s):
@@ -126,12 +138,3 @@ def test_the_advice_on_limits_works(c, s):
     s.change(s.reader, nsLookThroughLimit=-1, nsSizeLimit=-1)
     c.run()
     assert len(c.active()) == 6
-
-
-if __name__ == "__main__":
-    assert os.getpid() == 1, __doc__
-    call("ip", "link", "set", "lo", "up")
-    call("mount", "-t", "tmpfs", "tmpfs", "/dev/shm")  # The server leaves a semaphore there.
-    with Dirsrv() as server, cluster() as world:
-        count = run_cases(globals(), lambda: Customer(world, server, server.people))
-    print(f"{count} passed, 0 failed")

@@ -3,13 +3,12 @@ import os
 import subprocess
 import sys
 import tempfile
-import time
 from contextlib import contextmanager
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "stories"))
 from ldap_servers import PASSWORD, SUFFIX  # noqa: E402
-from world import CTL, ROOT, World, reserve_ports, running, wait_until  # noqa: E402, F401
+from world import CTL, ROOT, World, reserve_ports  # noqa: E402
 
 CONNECTOR = Path(CTL).with_name("rollcall-connector")
 RELEASE = ROOT / "build/upgrade/0.6.0"
@@ -96,16 +95,3 @@ class Customer:
         names = {r["id"]: r.get("userName", r.get("displayName")).split("@")[0]
                  for r in self.resources("Users") + self.resources("Groups")}
         return {names[m["value"]] for m in self.resource("Groups", group).get("members", [])}
-
-
-def run_cases(cases, customer):
-    """Runs the functions test_*, fault_* and slow_*. Arguments choose by parts of the names."""
-    count = 0
-    for name, case in cases.items():
-        is_chosen = any(word in name for word in sys.argv[1:] or [""])
-        if is_chosen and name.startswith(("test_", "fault_", "slow_")):
-            began, c = time.monotonic(), customer()
-            case(c, c.server)
-            print(f"passed: {name} ({time.monotonic() - began:.1f} s)", flush=True)
-            count += 1
-    return count

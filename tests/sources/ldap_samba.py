@@ -1,18 +1,38 @@
-#!/usr/bin/python3 -B
-# test: ldap/follows_a_domain_controller nodes=0 needs=namespaces needs=samba needs=npm
-"""The LDAP source against a domain controller, with the example application. Run it as root:
+"""The LDAP source against a domain controller, with the example application.
 
-    unshare --net --pid --fork --mount-proc --kill-child tests/sources/ldap_samba.py
+ldap_isolated_test.py runs this file in namespaces.
 """
-import ldap_faults
-from ldap_customer import FAILED, HELD, REFUSED, Customer, run_cases, running, wait_until
-from ldap_servers import SUFFIX, Samba, call
+import pytest
+
+from ldap_customer import FAILED, HELD, REFUSED, Customer
+from ldap_servers import SUFFIX, Samba
+from waiting import wait_until
+from world import running
 
 
 class AppCustomer(Customer):
     def create(self):
         self.world.app("customer", self.name, 0)
         self.world.app("connect", self.name, "oid")
+
+
+@pytest.fixture(scope="module")
+def server():
+    with Samba() as samba:
+        yield samba
+
+
+@pytest.fixture(scope="module")
+def world():
+    with running() as shared:
+        yield shared
+
+
+@pytest.fixture
+def c(server, world, request):
+    """The imported tests do not use the application."""
+    kind = AppCustomer if request.function.__module__ == __name__ else Customer
+    return kind(world, server)
 
 
 def test_the_whole_domain_gives_people_and_primary_groups(c, s):
@@ -50,7 +70,7 @@ def test_disabling_an_account_ends_its_session(c, s):
     assert all(app("profiles", sessions))
     s.disable(ann)
     c.run()
-    wait_until("her session ends", lambda: not app("profiles", sessions)[0])
+    wait_until(lambda: not app("profiles", sessions)[0], "the end of her session")
     assert not app("signIn", c.name, claims[0])
     with s.denying(s.base):
         c.changes_nothing(HELD)
@@ -122,8 +142,7 @@ def test_pages_and_ranges_are_finished(c, s):
     assert [len(c.members(group)) for group in groups.values()] == list(groups)
 
 
-if __name__ == "__main__":
-    call("ip", "link", "set", "lo", "up")
-    with Samba() as samba, running() as world:
-        run_cases(globals(), lambda: AppCustomer(world, samba))
-        run_cases(vars(ldap_faults), lambda: Customer(world, samba))
+# These come last, because the first test reads the whole domain.
+from ldap_faults_test import *  # noqa: E402, F401, F403
+
+pytestmark = pytest.mark.group("ldap/follows_a_domain_controller")

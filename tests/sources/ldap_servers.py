@@ -21,11 +21,16 @@ from pathlib import Path
 
 SUFFIX = "dc=corp,dc=test"
 PASSWORD = "Gr\u00fcn und 7 blau"
-os.environ["PATH"] += ":/usr/sbin:/sbin"
 
 
-def call(*command, **options):
-    done = subprocess.run(command, capture_output=True, encoding="utf-8", timeout=600, **options)
+def with_sbin(environment):
+    """Debian keeps the servers in folders that only root has in its PATH."""
+    return environment | {"PATH": environment["PATH"] + ":/usr/sbin:/sbin"}
+
+
+def call(*command, env=os.environ, **options):
+    done = subprocess.run(command, capture_output=True, encoding="utf-8", timeout=600,
+                          env=with_sbin(env), **options)
     assert done.returncode == 0, f"{command}: {done.stdout}{done.stderr}"
     return done.stdout
 
@@ -77,7 +82,7 @@ class Server:
         log, deadline = self.folder / "output", time.monotonic() + 120
         with open(log, "w") as output:
             self.process = subprocess.Popen(self.command, stdin=subprocess.DEVNULL,
-                                            stdout=output, stderr=output)
+                                            stdout=output, stderr=output, env=with_sbin(os.environ))
         while True:
             with socket.socket() as probe:
                 if probe.connect_ex(("127.0.0.1", self.port)) == 0:

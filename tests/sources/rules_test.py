@@ -1,12 +1,9 @@
-#!/usr/bin/python3 -B
-# test: source_rules/hold_against_a_real_server
 """The rules of docs/guides/sources.md, with a real OpenLDAP and a real cluster."""
-import os
+import pytest
 
-from ldap_customer import FAILED, HELD, Customer, World, run_cases
-from ldap_servers import Slapd
+from ldap_customer import FAILED, HELD, REFUSED
 
-REFUSED = 3
+pytestmark = pytest.mark.group("source_rules/hold_against_a_real_server")
 
 
 def staff(s, count):
@@ -153,9 +150,3 @@ def test_another_scope_only_deactivates_disabled_people_until_it_is_approved(c, 
     s.delete(people[2])
     c.run(user_filter="(!(uid=p0))")
     assert c.active() == {"new", "p3"}
-
-
-if __name__ == "__main__":
-    world = World(os.environ["P"], os.environ["D"])
-    with Slapd() as slapd:
-        run_cases(globals(), lambda: Customer(world, slapd))

@@ -1,18 +1,27 @@
-#!/usr/bin/python3 -B
-# test: source/numbers_and_fences_runs_and_holds_removals
 """The routes of a source, as a connector uses them. The other tests run the real connector."""
 import os
 import subprocess
 import time
-from pathlib import Path
+from unittest.mock import patch
+
+import pytest
 
 from google_mock import Google
-from scim import FRONT, refs, request, run, same
+from harness import up
+from scim import FRONT, refs, request, same
 from vendor import ask, bearer, configure, fitting, shown
 from webhooks import name_of
 
+pytestmark = pytest.mark.group("source/numbers_and_fences_runs_and_holds_removals")
+
 GOOGLE = {"type": "google", "admin": "it@acme.example"}
 LDAP = {"type": "ldap", "every": 600}
+
+
+@pytest.fixture
+def google(cluster):
+    with Google(cluster) as mock, patch.dict(os.environ, mock.environment):
+        yield mock
 
 
 def _begin(d):
@@ -39,7 +48,7 @@ def _warned(d):
     return states
 
 
-def only_the_current_run_writes(d):
+def test_only_the_current_run_writes(d):
     def write(status, number, members=0):
         body = {"displayName": str(time.time_ns()), "members": refs(*map(str, range(1, members)))}
         d.send(status, "POST", "/Groups", body, {"Rollcall-Run": str(number)})
@@ -57,7 +66,7 @@ def only_the_current_run_writes(d):
     same([d.read("/Groups")["totalResults"], _source(d, "counts")[0]["written"]], [2, 2])
 
 
-def a_hold_is_shown_and_approved_once(d):
+def test_a_hold_is_shown_and_approved_once(d):
     ann = d.user("ann", externalId="a", displayName='"' * 500)
     group, link = d.group(ann, name="é" * 200), bearer(d, "setup")
     held = {"id": "a" * 32, "users": 1, "groups": 1, "memberships": 5000}
@@ -84,7 +93,7 @@ def a_hold_is_shown_and_approved_once(d):
     same(records[1]["after"]["held"], held)
 
 
-def a_memo_is_opaque_and_ends_with_its_source(d):
+def test_a_memo_is_opaque_and_ends_with_its_source(d):
     memo = "\1" * 1020 + 'é"\n'
     for report, stored in (({}, None), ({"memo": memo}, memo), ({"error": "It is down."}, memo),
                            ({"memo": None}, None), ({"memo": "a"}, "a")):
@@ -94,7 +103,7 @@ def a_memo_is_opaque_and_ends_with_its_source(d):
     same(fitting("NoSource", ask(404, "GET", d.root + "/source"))["memo"], None)
 
 
-def each_role_gets_its_part(d):
+def test_each_role_gets_its_part(d):
     path = f"/source/runs/{_begin(d)}"
     requests = [("GET", "/source", None), ("GET", "/source/held", None), ("PUT", "/source", GOOGLE),
                 ("POST", "/source/run", None), ("POST", "/source/runs", LDAP), ("PUT", path, {}),
@@ -110,14 +119,14 @@ def each_role_gets_its_part(d):
              statuses)
 
 
-def too_many_runs_are_refused(d):
+def test_too_many_runs_are_refused(d):
     _begin(d)
     answers = [request("POST", d.root + "/source/run") for _ in range(60)]
     same([one.status for one in answers[:19]], [202] * 19)
     assert any(one.status == 429 and one.headers["Retry-After"] for one in answers)
 
 
-def an_erasure_reaches_the_error(d):
+def test_an_erasure_reaches_the_error(d):
     ann = d.user("ann", externalId="a")
     _report(d, error="ann was refused", refused=1, held={"id": "a", "items": [ann]})
     ask(204, "DELETE", f"{d.root}/users/{ann}?erase=true")
@@ -132,7 +141,7 @@ def _load_again(d):
     subprocess.run(ctl + ["directory", "load", name, file], check=True, capture_output=True)
 
 
-def a_moved_source_goes_on_and_a_restored_one_waits(d):
+def test_a_moved_source_goes_on_and_a_restored_one_waits(d):
     _report(d, error='"' * 1000, memo="m" * 1024,
             held={"id": "a", "items": [f"g{2**52}:g{2**52}"] * 1000})
     for frozen in True, False:
@@ -157,7 +166,7 @@ def a_moved_source_goes_on_and_a_restored_one_waits(d):
     same(_source(d, "paused", "running"), [False, True])
 
 
-def wrong_requests_name_their_fault(d):
+def test_wrong_requests_name_their_fault(d):
     missing = fitting("NoSource", ask(404, "GET", d.root + "/source"))
     same([missing["google"], missing["match"]], [False, "userName"])
     assert "externalId" in ask(409, "POST", d.root + "/source/runs", LDAP)["detail"]
@@ -180,12 +189,9 @@ def wrong_requests_name_their_fault(d):
             assert member in problem["detail"], problem
 
 
-def only_administrators_and_links_see_the_proof(d):
+def test_only_administrators_and_links_see_the_proof(d, google):
     """This test comes last, because it switches Google on."""
-    folder = Path(os.environ["D"])
-    subprocess.run([os.environ["ROOT"] + "/deploy/local", "up", "--nodes", "1", "--port",
-                    str(FRONT), "--dir", folder], env=os.environ | Google(folder).environment,
-                   check=True, capture_output=True)
+    up()
     assert "externalId" in ask(409, "PUT", d.root + "/source", GOOGLE)["detail"]
     configure(d, match="externalId")
     retried = bearer(d, "setup") | {"Rollcall-Request-Id": "7" * 32}
@@ -198,6 +204,3 @@ def only_administrators_and_links_see_the_proof(d):
     ask(204, "DELETE", d.root + "/source")
     assert ask(200, "PUT", d.root + "/source", GOOGLE)["proof"] != proof
     ask(204, "DELETE", d.root + "/source")
-
-
-run(globals())

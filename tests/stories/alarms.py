@@ -48,7 +48,8 @@ class Alarms:
         self.may_be_announced.update(kinds)
         yield
         self.may_stand = before
-        wait_until(f"the warnings {kinds} end", lambda: not self.page.warnings(kinds), 0.5)
+        wait_until(lambda: not self.page.warnings(kinds),
+                   f"the end of the warnings {kinds}", pause_s=1)
 
     def dismiss(self, *kinds: str) -> None:
         """The loss was intended, which no server can tell from a mistake."""
@@ -59,8 +60,8 @@ class Alarms:
     def show_in_application(self, kind: str) -> None:
         """A sync brings a standing warning to the application, usually before its event."""
         self.world.sync(self.page.directory)
-        wait_until(f"the application shows {kind}", lambda: kind in self.app.warnings(), 0.1)
+        wait_until(lambda: kind in self.app.warnings(), f"{kind} in the application", pause_s=1)
 
     def await_quiet_application(self) -> None:
-        wait_until(f"the application's warnings {self.app.warnings()} end",
-                   lambda: not self.app.warnings(), 0.5)
+        wait_until(lambda: not self.app.warnings(),
+                   "the end of the application's warnings", pause_s=1)

@@ -1,6 +1,4 @@
 #!/usr/bin/python3 -B
-# test: clients/typescript_keeps_accounts_through_incidents nodes=0 needs=npm --seed ${SEED:-1}
-# test: clients/python_keeps_accounts_through_incidents nodes=0 --seed ${SEED:-1} --library python
 """Stories of careless customers, late webhooks, and a restore of the whole cluster.
 
 Addresses pass on at once, and people sign in rarely. So an account may have nothing that tells its
@@ -332,7 +330,8 @@ class Story:
         elif self.kind == "cancel":
             self.world.delete(self.name)
             sessions = [session for person in self.people for session in person.sessions]
-            wait_until("all sessions end", lambda: not any(self.world.app("profiles", sessions)))
+            wait_until(lambda: not any(self.world.app("profiles", sessions)),
+                       "the end of all sessions")
             self.rehearse()
 
     def run_ahead(self):
@@ -345,7 +344,8 @@ class Story:
 
     def sync(self):
         self.world.api("POST", "/webhooks/1/sync", {"directory": self.name})
-        wait_until("the sync ends", lambda: not self.world.api("GET", "/webhooks/1")["syncing"])
+        wait_until(lambda: not self.world.api("GET", "/webhooks/1")["syncing"],
+                   "the end of the sync")
 
     def recover(self):
         """Follows docs/operate/restore.md#after-a-restore."""
@@ -368,9 +368,10 @@ class Story:
         self.world.api("DELETE", f"{self.path}/warnings/restored")
         # Until the end is announced, a person who returns is unconfirmed, and needs the webhook.
         ends = f"{self.path}/events?type=directory.warning_ended"
-        wait_until("the dismissal is announced", lambda: any(
+        wait_until(lambda: any(
             event["data"]["warning"]["kind"] == "restored"
-            for event in self.world.api("GET", ends)["events"] if "warning" in event["data"]))
+            for event in self.world.api("GET", ends)["events"] if "warning" in event["data"]),
+            "the event of the dismissal", pause_s=1)
         self.live = True
 
     def tell(self):

@@ -1,12 +1,4 @@
 #!/usr/bin/python3 -B
-# test: example/admits_the_right_people_in_life_stories
-#   nodes=0 needs=npm --seed ${SEED:-1} --runs 2 --provider okta entra authentik pocket-id
-# test: example/admits_the_right_people_from_google_and_ldap
-#   nodes=0 needs=npm --seed ${SEED:-1} --runs 2 --provider google ldap --direct
-# test: example/the_stories_find_the_takeover_with_the_recipe_of_0_5_0
-#   nodes=0 needs=npm --unsafe --runs 10
-# test: clients/python_admits_the_right_people_in_life_stories
-#   nodes=0 --library python --seed ${SEED:-1} --runs 1 --provider entra pocket-id --next okta
 """Tells life stories to the example application, in one directory for each seed and provider.
 
 A story without mistakes raises no warning, and the application's warnings end when the server's

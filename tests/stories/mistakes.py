@@ -75,8 +75,8 @@ class Mistakes:
         """If access differs, one of these warnings must stand, and `follow` must end both."""
         if not (differences := self.story.differences(what, sessions_may_end)):
             return
-        wait_until(f"a warning of {kinds} tells that {differences}",
-                   lambda: self.page.warnings(kinds), 0.5)
+        wait_until(lambda: self.page.warnings(kinds),
+                   f"a warning of {kinds}, because {differences}", pause_s=1)
         self.story.log += [f"the page says: {one['message']}" for one in self.page.warnings(kinds)]
         if self.rng.random() < 0.5:
             self.alarms.show_in_application(self.page.warnings(kinds)[0]["kind"])
@@ -106,7 +106,7 @@ class Mistakes:
             status = self.page("GET", f"{self.path}/source")
             assert status["error"] or status["held"], f"the page tells nothing: {status}"
             story.log.append(f"the source is {status['state']}: {status['error']}")
-            wait_until(f"the warning {warning} stands", lambda: self.page.warnings([warning]), 0.5)
+            wait_until(lambda: self.page.warnings([warning]), f"the warning {warning}", pause_s=1)
 
         yield run_with, stayer
         source.is_mistaken, source.wrong_settings, source.is_changed = False, {}, True
@@ -154,9 +154,10 @@ class Mistakes:
             story.end_rehearsal()
 
         def start_again():
-            wait_until("the page lists the missed sign-in", lambda: any(
+            wait_until(lambda: any(
                 (miss["key"], miss["user"]) == (newcomer.at_provider.key, newcomer.at_provider.id)
-                for miss in self.page("GET", f"{self.path}/sign-ins")), 0.5)
+                for miss in self.page("GET", f"{self.path}/sign-ins")),
+                "the missed sign-in on the page", pause_s=1)
             assert not self.page("GET", self.path)["sign_ins"]["last_found"]
             self.page("POST", f"{self.path}/release-keys", {}, 403 if is_live else 200)
             if is_live:
@@ -195,7 +196,8 @@ class Mistakes:
             provider.token = self.page.new_token(expires=expires.isoformat(timespec="milliseconds"))
             if not is_refused(401, story.send, leaver):
                 break
-        wait_until("the token expires", lambda: is_refused(401, provider.test_connection), 1)
+        wait_until(lambda: is_refused(401, provider.test_connection),
+                   "the token's expiry", pause_s=1)
         self.miss_leaver("the token expires", leaver, "token")
 
     def revoked_token(self, story, provider):

@@ -43,4 +43,4 @@ class Page:
                     for one in refusals if one["status"] == status), default=0)
 
     def await_refusal(self, status: int, after: float) -> None:
-        wait_until("the page lists the refusal", lambda: self.last_refusal(status) > after, 0.5)
+        wait_until(lambda: self.last_refusal(status) > after, "the refusal on the page", pause_s=1)

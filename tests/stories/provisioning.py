@@ -1,6 +1,4 @@
 #!/usr/bin/python3 -B
-# test: clients/typescript_survives_a_careless_application nodes=0 needs=npm --seed ${SEED:-1}
-# test: clients/python_survives_a_careless_application nodes=0 --seed ${SEED:-1} --library python
 """Stories of an application that invites, removes, reuses ids, fails and is restored.
 
 After each round of steps, accounts, teams and profiles must equal what Rollcall has, and no leaver

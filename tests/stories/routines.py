@@ -56,7 +56,7 @@ class Routines:
         story.send(human)
         story.flush()
         story.world.sync(story.name)
-        wait_until("a webhook is refused", is_refused, 0.3)
+        wait_until(is_refused, "a refused webhook", pause_s=1)
         story.alarms.check()
         story.app.refuse_webhooks(False)
         story.check(f"the deploy has ended, and {human.name} is sent, in {human.groups}")

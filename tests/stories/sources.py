@@ -93,8 +93,8 @@ class GoogleSource(Source):
                 self.origin.workspace.prove(source["proof"])
             self.saved_settings = settings
         self.world.api("POST", f"{self.path}/source/run", request)
-        wait_until("the run has ended",
-                   lambda: not any(map(self.status().get, ("requested", "running"))), 0.05)
+        wait_until(lambda: not any(map(self.status().get, ("requested", "running"))),
+                   "the end of the run", pause_s=1)
 
 
 class LdapSource(Source):

@@ -91,8 +91,8 @@ class Story:
     def await_proven_key(self):
         """Each worker sends its own notes, so a later miss could overtake the found sign-in."""
         if not self.is_key_proven:
-            wait_until("the page shows a sign-in that was found",
-                       lambda: self.page("GET", self.path)["sign_ins"]["last_found"], 0.3)
+            wait_until(lambda: self.page("GET", self.path)["sign_ins"]["last_found"],
+                       "a found sign-in on the page", pause_s=1)
         self.is_key_proven = True
 
     def flush(self):

@@ -20,19 +20,12 @@ from shifted import shift_programs  # noqa: E402
 from origins import Google, GoogleOrigin, LdapOrigin, Slapd  # noqa: E402, F401
 from provider import PROVIDERS, ProviderError  # noqa: E402, F401
 from stack import CTL, reserve_ports  # noqa: E402
+from waiting import wait_until  # noqa: E402
 from web import CLOSE, bearer, send  # noqa: E402
 
 ROLES = {"Admins": "admin", "Finance": "billing", "Choir": None}  # of each group
 LIBRARIES = ("typescript", "python")
-PATIENCE_S = 90  # A warning may take a minute.
-
-
-def wait_until(what, condition, pause=0.002):
-    deadline = time.monotonic() + PATIENCE_S
-    while not condition():
-        assert time.monotonic() < deadline, f"waited in vain until {what}"
-        time.sleep(pause)
-        pause = min(pause * 1.5, 1)
+PATIENCE_S = 90
 
 
 class Host:
@@ -96,8 +89,8 @@ class World:
                        check=True, capture_output=True)
         self.deploy("up", "--nodes", "1", "--port", str(urlsplit(self.url).port))
         self.api("PATCH", "/webhooks/1", {"paused": False})
-        wait_until("the sync has ended",
-                   lambda: not any(map(self.api("GET", "/webhooks/1").get, ("syncing", "waiting"))))
+        wait_until(lambda: not any(map(self.api("GET", "/webhooks/1").get, ("syncing", "waiting"))),
+                   "the end of the sync")
 
     def restart_later(self, ahead):
         """The application would refuse the signatures of a later time, so webhooks stop."""

@@ -36,10 +36,10 @@ def recording_syncs(world: World, org: str) -> Iterator[list[dict]]:
             return not any(map(world.api("GET", path).get, ("syncing", "waiting")))
 
         try:
-            wait_until("the endpoint's first sync has ended", is_idle)
+            wait_until(is_idle, "the end of the endpoint's first sync")
             server.messages.clear()
             yield server.messages
-            wait_until("the requested sync has ended", is_idle)
+            wait_until(is_idle, "the end of the requested sync")
         finally:
             world.api("DELETE", path)
             server.shutdown()

@@ -1,15 +1,26 @@
-#!/usr/bin/python3 -B
-# test: example/withstands_late_and_lost_messages_and_wrong_settings nodes=0 needs=npm
 """What the stories do not draw: late, repeated and lost messages, and wrong settings."""
 import html
 import json
 import os
 import subprocess
+from collections.abc import Iterator
 from contextlib import closing
 from http.client import HTTPConnection
 from urllib.parse import urlsplit
 
-from world import ROOT, running, wait_until
+import pytest
+
+from waiting import wait_until
+from world import ROOT, World, running
+
+pytestmark = [pytest.mark.group("example/withstands_late_and_lost_messages_and_wrong_settings"),
+              pytest.mark.needs("npm")]
+
+
+@pytest.fixture(scope="module")
+def world() -> Iterator[World]:
+    with running() as shared:
+        yield shared
 
 
 class Customer:
@@ -40,9 +51,9 @@ class Customer:
         self.app("holdWebhooks")
         step()
         last = f'"sequence":{self.world.sequence(self.name)},'
-        wait_until("the webhooks are sent", lambda: any(
+        wait_until(lambda: any(
             last in body and f'"directory":"{self.name}"' in body
-            for body, _ in self.app("heldWebhooks")))
+            for body, _ in self.app("heldWebhooks")), "the webhooks")
         held = self.app("heldWebhooks")
         self.app("stopHolding")
         return held
@@ -51,7 +62,7 @@ class Customer:
         self.world.api("POST", "/webhooks/1/sync", {"directory": self.name})
 
 
-def a_late_answer_undoes_no_demotion_or_dismissal(world):
+def test_a_late_answer_undoes_no_demotion_or_dismissal(world):
     c = Customer(world, "late-answer")
     bob = c.entra.person("Bob", "bob@acme.example")  # He has no account that an event could stamp.
     c.entra.join(bob)
@@ -63,7 +74,7 @@ def a_late_answer_undoes_no_demotion_or_dismissal(world):
         assert c.roles(c.app("finishSignIn")) == roles
 
 
-def a_late_dismissal_ends_sessions_and_closes_no_account(world):
+def test_a_late_dismissal_ends_sessions_and_closes_no_account(world):
     c = Customer(world, "late-event")
     older = c.sign_in()
     c.app("delay", c.name)  # After a later event, such as a warning, the dismissal is a repeat.
@@ -76,7 +87,7 @@ def a_late_dismissal_ends_sessions_and_closes_no_account(world):
         {"active": 1, "roles": '["billing"]'}]
 
 
-def a_rehearsal_waits_for_no_webhook_and_ignores_a_repeated_one(world):
+def test_a_rehearsal_waits_for_no_webhook_and_ignores_a_repeated_one(world):
     c = Customer(world, "repeat", ["nickname-key"], live=False)
     dismissal = c.withhold(lambda: c.entra.leave(c.ann))
     assert not c.sign_in()
@@ -87,13 +98,13 @@ def a_rehearsal_waits_for_no_webhook_and_ignores_a_repeated_one(world):
     assert c.roles(session) == ["owner"]
 
 
-def an_address_that_was_given_up_opens_no_account(world):
+def test_an_address_that_was_given_up_opens_no_account(world):
     c = Customer(world, "given-up", live=False)
     c.withhold(lambda: c.entra.rename(c.ann, "lee@acme.example"))
     assert not c.sign_in(sub="heir", oid="heir")
 
 
-def a_wrong_key_works_only_in_the_rehearsal(world):
+def test_a_wrong_key_works_only_in_the_rehearsal(world):
     c = Customer(world, "wrong-key", ["nickname-key"], live=False)
     assert not c.sign_in(email_verified=False)
     session = c.sign_in()
@@ -103,7 +114,7 @@ def a_wrong_key_works_only_in_the_rehearsal(world):
     assert c.roles(session) is None and not c.sign_in()
 
 
-def a_wrong_claim_works_only_in_the_rehearsal(world):
+def test_a_wrong_claim_works_only_in_the_rehearsal(world):
     c = Customer(world, "wrong-claim", live=False)
     c.app("connect", c.name, "absent")
     session = c.sign_in()
@@ -111,10 +122,10 @@ def a_wrong_claim_works_only_in_the_rehearsal(world):
     c.withhold(lambda: world.api("PATCH", c.path, {"live": True}))
     assert not c.sign_in()
     c.sync()
-    wait_until("the session ends", lambda: c.roles(session) is None)
+    wait_until(lambda: c.roles(session) is None, "the end of the session")
 
 
-def an_account_that_cannot_come_along_is_named(world):
+def test_an_account_that_cannot_come_along_is_named(world):
     c = Customer(world, "left-out", live=False)
     for name in ("ann", "bob"):
         c.app("account", c.name, f"{name}@acme.example", name)
@@ -126,7 +137,7 @@ def an_account_that_cannot_come_along_is_named(world):
     assert world.api("GET", c.path)["unclaimed_users"] == 0
 
 
-def a_sync_repairs_lost_events(world):
+def test_a_sync_repairs_lost_events(world):
     c = Customer(world, "lost")
     bob = c.entra.person("Bob", "bob@acme.example")
     c.entra.join(bob)
@@ -134,11 +145,11 @@ def a_sync_repairs_lost_events(world):
     c.withhold(lambda: (c.entra.set_groups(c.ann, []), c.entra.delete(bob)))
     assert c.roles(his) == ["member"]
     c.sync()
-    wait_until("his session ends", lambda: c.roles(his) is None)
+    wait_until(lambda: c.roles(his) is None, "the end of his session")
     assert c.roles(hers) == ["member"]
 
 
-def an_erasure_reaches_the_account(world):
+def test_an_erasure_reaches_the_account(world):
     c = Customer(world, "erased")
     session = c.sign_in()
     world.api("DELETE", f"{c.path}/users/{c.ann.id}?erase=true")
@@ -148,7 +159,7 @@ def an_erasure_reaches_the_account(world):
         {"name": None, "email": None}]
 
 
-def a_listing_sender_keeps_its_state_between_commands(world):
+def test_a_listing_sender_keeps_its_state_between_commands(world):
     for kind in ("authentik", "pocket-id"):
         path = f"/directories/{kind}/scim/v2"
         world.api("POST", "/directories", {"name": kind, "match": "externalId"})
@@ -169,7 +180,7 @@ def a_listing_sender_keeps_its_state_between_commands(world):
         world.api("GET", f"{path}/Users/1", expected=404)
 
 
-def only_a_signed_deletion_ends_a_customer(world):
+def test_only_a_signed_deletion_ends_a_customer(world):
     c = Customer(world, "deleted", live=False)
     session = c.sign_in()
     forged = {"type": "directory.deleted", "directory": c.name, "sequence": 999}
@@ -178,11 +189,11 @@ def only_a_signed_deletion_ends_a_customer(world):
     assert not c.app("deliver", json.dumps(forged), headers)
     assert c.roles(session) == ["owner"]
     world.delete(c.name)
-    wait_until("the session ends", lambda: c.roles(session) is None)
+    wait_until(lambda: c.roles(session) is None, "the end of the session")
     assert not c.sign_in()
 
 
-def a_restore_unbinds_the_customers_that_it_lost(world):
+def test_a_restore_unbinds_the_customers_that_it_lost(world):
     customers = [Customer(world, f"x{number}") for number in range(4)]
     sessions = [c.sign_in() for c in customers]
     names = {"names": ["x1"], "after": "x0", "through": "x2", "from": 1 << 40}
@@ -192,7 +203,7 @@ def a_restore_unbinds_the_customers_that_it_lost(world):
         {"customer": "x2"}]
 
 
-def an_administrator_sees_a_warning_and_gets_a_new_link(world):
+def test_an_administrator_sees_a_warning_and_gets_a_new_link(world):
     c = Customer(world, "warned")
     bob = c.entra.person("Bob", "bob@acme.example")
     c.entra.join(bob)
@@ -206,26 +217,18 @@ def an_administrator_sees_a_warning_and_gets_a_new_link(world):
 
     unclaimed = world.api("POST", f"{c.path}/users", {"name": "Cy"})
     message = world.api("GET", c.path)["warnings"][0]["message"]
-    wait_until("she sees the warning", lambda: message in visit(hers))
+    wait_until(lambda: message in visit(hers), "the warning on her page", pause_s=1)
     assert message not in visit(his) and visit(his, "POST", "/setup") == "/"
     link = world.api("GET", "/whoami", token=urlsplit(visit(hers, "POST", "/setup")).fragment)
     assert (link["role"], link["directory"]) == ("setup", c.name)
     world.api("DELETE", f"{c.path}/users/{unclaimed['id']}")
-    wait_until("the warning ends", lambda: message not in visit(hers))
+    wait_until(lambda: message not in visit(hers), "the end of the warning", pause_s=1)
 
 
-def a_late_deletion_spares_the_directory_that_followed(world):
+def test_a_late_deletion_spares_the_directory_that_followed(world):
     c = Customer(world, "returned")
     session = c.sign_in()
     c.app("delay", c.name)
     world.delete(c.name)
     assert c.app("connect", c.name, "oid") == []
     assert c.app("revisit", c.name, [session])[0]["user_id"]
-
-
-if __name__ == "__main__":
-    with running() as shared:
-        for name, case in list(globals().items()):
-            if name.startswith(("a_", "an_", "only_")):
-                case(shared)
-                print("passed:", name)

@@ -1,9 +1,4 @@
-#!/usr/bin/python3 -B
-# test: ldap/copies_openldap_and_distrusts_it test_
-# test: ldap/survives_mistakes_with_openldap fault_
-# test: ldap/waits_for_openldap_only_so_long slow_
-"""The LDAP source against slapd. P and D are the port and the folder of a new cluster."""
-import os
+"""The LDAP source against slapd."""
 import socket
 import ssl
 import subprocess
@@ -13,9 +8,13 @@ from glob import glob
 from itertools import count
 from select import select
 
-import ldap_faults
-from ldap_customer import FAILED, HELD, REFUSED, USAGE, Customer, World, run_cases, wait_until
-from ldap_servers import PASSWORD, SUFFIX, Slapd, call, certify
+import pytest
+
+from ldap_customer import FAILED, HELD, REFUSED, USAGE
+from ldap_servers import PASSWORD, SUFFIX, call, certify
+from waiting import wait_until
+
+pytestmark = pytest.mark.group("ldap/copies_openldap_and_distrusts_it")
 
 
 def test_people_keep_their_ids_through_changes(c, s):
@@ -433,7 +432,8 @@ def test_a_failed_search_for_an_excluded_group_is_reported(c, s):
     c.changes_nothing(REFUSED, "size limit", **scope)
 
 
-def slow_a_silent_server_is_given_up(c, s):
+@pytest.mark.group("ldap/waits_for_openldap_only_so_long")
+def test_a_silent_server_is_given_up(c, s):
     half, bound = b"\x30\x20\x02", bytes.fromhex("300c02010161070a010004000400")
     stages = [("ldap", half, False), ("ldaps", b"", False), ("ldaps", half, True),
               ("ldaps", bound + half, True)]
@@ -442,22 +442,17 @@ def slow_a_silent_server_is_given_up(c, s):
             c.changes_nothing(FAILED, "within 1 s", url=f"{scheme}://{address}", timeout=1)
 
 
-def slow_a_service_outlives_a_failure_and_reads_on_request(c, s):
+@pytest.mark.group("ldap/waits_for_openldap_only_so_long")
+def test_a_service_outlives_a_failure_and_reads_on_request(c, s):
     s.user("ann")
     c.run()
     s.stop()
     with subprocess.Popen(c.command(every=3600)) as service:
         try:
-            wait_until("it has failed", lambda: c.get("/source")["state"] == "failing")
+            wait_until(lambda: c.get("/source")["state"] == "failing", "the failure")
             s.start()
             s.user("bob")
             c.world.api("POST", c.path + "/source/run", {})
-            wait_until("Bob arrives", lambda: "bob" in c.active())
+            wait_until(lambda: "bob" in c.active(), "Bob")
         finally:
             service.terminate()
-
-
-if __name__ == "__main__":
-    world = World(os.environ["P"], os.environ["D"])
-    with Slapd() as slapd:
-        run_cases(globals() | vars(ldap_faults), lambda: slapd.restart() or Customer(world, slapd))

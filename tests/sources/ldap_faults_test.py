@@ -1,9 +1,13 @@
 """Mistakes and layouts that are tried on both slapd and Samba. Their names differ between the
 cases, because a domain takes each account name only once."""
+import pytest
+
 from ldap_customer import FAILED, HELD, REFUSED
 
+pytestmark = pytest.mark.group("ldap/survives_mistakes_with_openldap")
 
-def fault_disabled_people_leave_also_outside_the_scope(c, s):
+
+def test_disabled_people_leave_also_outside_the_scope(c, s):
     away, s.base = s.unit("Disabled"), s.unit("Staff")
     people = s.users(f"a{i}" for i in range(15))
     c.run()
@@ -20,7 +24,7 @@ def fault_disabled_people_leave_also_outside_the_scope(c, s):
         assert c.active() == {f"a{j}" for j in range(i + 1, 15)}
 
 
-def fault_an_unreadable_entry_keeps_no_other_leaver_in(c, s):
+def test_an_unreadable_entry_keeps_no_other_leaver_in(c, s):
     hidden, leaver, deleted, stays = s.users(["b0", "b1", "b2", "b3"])
     closed, admins = s.group("closed", [stays]), s.group("admins", [stays, hidden])
     c.run()
@@ -36,7 +40,7 @@ def fault_an_unreadable_entry_keeps_no_other_leaver_in(c, s):
     assert c.active() == c.members(closed) == {"b3"} and "b3" not in c.members(admins)
 
 
-def fault_a_shared_address_takes_no_account(c, s):
+def test_a_shared_address_takes_no_account(c, s):
     older = c.world.api("POST", c.path + "/users", {"name": "C", "email": "c@mail.example"})
     second = s.user("adm-c", mail="c@mail.example")
     owner = s.user("c", mail="c@mail.example")
@@ -47,7 +51,7 @@ def fault_a_shared_address_takes_no_account(c, s):
     assert c.resource("Users", owner)["id"] == str(older["id"])
 
 
-def fault_a_mistyped_filter_or_second_connector_destroys_nothing(c, s):
+def test_a_mistyped_filter_or_second_connector_destroys_nothing(c, s):
     other, s.base = s.unit("Other"), s.unit("Staff")
     group = s.group("app-d", s.users(["d0", "d1"]))
     s.user("d2", other)
@@ -60,7 +64,7 @@ def fault_a_mistyped_filter_or_second_connector_destroys_nothing(c, s):
     assert c.get("/mappings") == mappings
 
 
-def fault_a_partial_repair_releases_nobody(c, s):
+def test_a_partial_repair_releases_nobody(c, s):
     away, s.base = s.unit("Away"), s.unit("Staff")
     people = s.users(f"e{i}" for i in range(12))
     c.run()
@@ -70,7 +74,7 @@ def fault_a_partial_repair_releases_nobody(c, s):
     c.changes_nothing(HELD)
 
 
-def fault_a_rebuilt_server_keeps_ids_and_roles(c, s):
+def test_a_rebuilt_server_keeps_ids_and_roles(c, s):
     people = s.users(["f0", "f1"])
     group = s.group("rebuilt", people)
     c.run()
@@ -86,7 +90,7 @@ def fault_a_rebuilt_server_keeps_ids_and_roles(c, s):
     assert [m["group"] for m in c.get("/mappings")] == [m["group"] for m in before[0]]
 
 
-def fault_a_deleted_leaver_is_not_copied_again(c, s):
+def test_a_deleted_leaver_is_not_copied_again(c, s):
     leaver, _ = s.users(["h0", "h1"])
     c.run()
     s.disable(leaver)
@@ -94,7 +98,7 @@ def fault_a_deleted_leaver_is_not_copied_again(c, s):
     c.changes_nothing()
 
 
-def fault_several_bases_are_one_scope_in_any_order(c, s):
+def test_several_bases_are_one_scope_in_any_order(c, s):
     east, west, groups = map(s.unit, ["East", "West", "Groups"])
     people = [s.user("i0", east), s.user("i1", west), s.user("i2", west), s.user("i3", groups)]
     both = s.group("both", people, groups)
@@ -109,7 +113,7 @@ def fault_several_bases_are_one_scope_in_any_order(c, s):
     c.changes_nothing(HELD, "another scope", base=east, group_base=groups)
 
 
-def fault_other_attributes_give_name_and_address(c, s):
+def test_other_attributes_give_name_and_address(c, s):
     dn = s.user("j0", description="j@other.example", title="Jay")
     c.run(name_attribute="description", mail_attribute="Description", display_attribute="title")
     user = c.resource("Users", dn)
@@ -119,7 +123,7 @@ def fault_other_attributes_give_name_and_address(c, s):
     c.changes_nothing(FAILED, "--key-attribute", key_attribute="cn")
 
 
-def fault_a_dry_run_counts_members_that_are_cut_off(c, s):
+def test_a_dry_run_counts_members_that_are_cut_off(c, s):
     direct, guest, *nested = s.users(["k0", "k1", "k2", "k3"])
     s.group("app-k", [direct, guest, s.group("crew", [direct, *nested])])
     c.run("--dry-run", group_filter="(cn=app-*)", user_filter="(!(sn=k1))",
@@ -127,7 +131,7 @@ def fault_a_dry_run_counts_members_that_are_cut_off(c, s):
     assert "cut off" not in c.run("--dry-run")
 
 
-def fault_a_disabled_login_closes_no_account_whose_address_is_shared(c, s):
+def test_a_disabled_login_closes_no_account_whose_address_is_shared(c, s):
     email, names = "l@mail.example", dict(name_attribute="description")
     older = c.world.api("POST", c.path + "/users", {"name": "L", "email": email})
     former, owner = s.user("l0", description=email), s.user("l1", description="l1", mail=email)
@@ -141,7 +145,7 @@ def fault_a_disabled_login_closes_no_account_whose_address_is_shared(c, s):
     assert c.resource("Users", owner)["id"] == str(older["id"])
 
 
-def fault_a_leaver_is_closed_whose_mailbox_went_to_another_account(c, s):
+def test_a_leaver_is_closed_whose_mailbox_went_to_another_account(c, s):
     for name in "m0", "m1":
         c.world.api("POST", c.path + "/users", {"name": name, "email": f"{name}@mail.example"})
     s.disable(s.user("m0", description="m0@mail.example", mail="m0@mail.example"))
@@ -150,7 +154,7 @@ def fault_a_leaver_is_closed_whose_mailbox_went_to_another_account(c, s):
     assert c.active() == {"m1"}
 
 
-def fault_a_moved_group_of_the_filter_holds_only_its_members(c, s):
+def test_a_moved_group_of_the_filter_holds_only_its_members(c, s):
     s.maintain_member_of()
     stays, leaves, member, disabled = s.users(["n0", "n1", "n2", "n3"])
     east, west = s.group("n-east", [stays, leaves]), s.group("n-west (Ü)", [member, disabled])
@@ -170,7 +174,7 @@ def fault_a_moved_group_of_the_filter_holds_only_its_members(c, s):
     c.changes_nothing(**scope(moved))
 
 
-def fault_a_renamed_group_that_is_not_copied_is_approved_once(c, s):
+def test_a_renamed_group_that_is_not_copied_is_approved_once(c, s):
     s.maintain_member_of()
     groups, s.base = s.unit("Groups"), s.unit("Staff")
     people = s.users(["o0", "o1", "o2", "o3"])
@@ -189,7 +193,7 @@ def fault_a_renamed_group_that_is_not_copied_is_approved_once(c, s):
     assert c.active() == {"o0"}
 
 
-def fault_a_moved_group_that_the_filter_excludes_admits_nobody(c, s):
+def test_a_moved_group_that_the_filter_excludes_admits_nobody(c, s):
     s.maintain_member_of()
     _, never, leaver = s.users(["p0", "p1", "p2"])
     barred = s.group("p-barred", [never])
@@ -202,7 +206,7 @@ def fault_a_moved_group_that_the_filter_excludes_admits_nobody(c, s):
     assert c.active() == {"p0"}
 
 
-def fault_a_renamed_group_that_the_filter_excludes_holds_newcomers_but_no_leaver(c, s):
+def test_a_renamed_group_that_the_filter_excludes_holds_newcomers_but_no_leaver(c, s):
     s.maintain_member_of()
     groups, s.base = s.unit("Groups"), s.unit("Staff")
     stays, disabled, deleted, never, former, older = s.users(f"q{i}" for i in range(6))
@@ -230,7 +234,7 @@ def fault_a_renamed_group_that_the_filter_excludes_holds_newcomers_but_no_leaver
     assert admitted() == {"q0", "q6"}
 
 
-def fault_a_person_who_joins_a_renamed_group_that_the_filter_excludes_leaves(c, s):
+def test_a_person_who_joins_a_renamed_group_that_the_filter_excludes_leaves(c, s):
     s.maintain_member_of()
     groups, archive, s.base = s.unit("Groups"), s.unit("Archive"), s.unit("Staff")
     _, never, first, second, third = s.users(f"v{i}" for i in range(5))
@@ -249,7 +253,7 @@ def fault_a_person_who_joins_a_renamed_group_that_the_filter_excludes_leaves(c, 
     assert c.active() == {"v0"}
 
 
-def fault_a_new_group_with_the_excluded_name_replaces_the_old_one(c, s):
+def test_a_new_group_with_the_excluded_name_replaces_the_old_one(c, s):
     s.maintain_member_of()
     never, stays, leaves = s.users(["w0", "w1", "w2"])
     barred = s.group("w-barred", [never])
@@ -263,7 +267,7 @@ def fault_a_new_group_with_the_excluded_name_replaces_the_old_one(c, s):
     assert c.active() == {"w1"}
 
 
-def fault_a_deleted_group_that_the_filter_excludes_admits_nobody(c, s):
+def test_a_deleted_group_that_the_filter_excludes_admits_nobody(c, s):
     s.maintain_member_of()
     groups, s.base = s.unit("Groups"), s.unit("Staff")
     _, never = s.users(["x0", "x1"])
@@ -275,7 +279,7 @@ def fault_a_deleted_group_that_the_filter_excludes_admits_nobody(c, s):
     assert c.active() == {"x0"}
 
 
-def fault_a_filter_that_excludes_all_members_names_no_group(c, s):
+def test_a_filter_that_excludes_all_members_names_no_group(c, s):
     s.maintain_member_of()
     s.user("r0")
     c.run(user_filter="(!(memberOf=*))")

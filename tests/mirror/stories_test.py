@@ -1,7 +1,3 @@
-#!/usr/bin/python3 -B
-# test: mirror/stories_in_go needs=mirror go postgresql
-# test: mirror/stories_in_ruby needs=mirror ruby postgresql
-# test: mirror/stories_in_php needs=mirror php mariadb
 """Random stories of the mirror: MIRROR_STORIES of them, from SEED on.
 
 Up to five things happen between two runs, and in some runs callbacks fail or the time is up. The
@@ -16,14 +12,15 @@ model never reads the links. It learns whose a login is from invitations and fro
 import itertools
 import os
 import random
-import sys
 from collections import Counter
 
-from customer import application
-from harness import report
+import pytest
+
+from customer import EACH_LANGUAGE
 
 RUNS = 10
-seen = Counter()
+FIRST_SEED = int(os.environ.get("SEED") or 1)
+SEEDS = range(FIRST_SEED, FIRST_SEED + int(os.environ.get("MIRROR_STORIES", 10)))
 
 
 class Story:
@@ -36,6 +33,7 @@ class Story:
         self.invited = set()  # logins for which `changed` has not run since their invitation
         self.linked = set()
         self.log = []
+        self.seen = Counter()
 
     def new_email(self):
         return self.c.email(self.random.choice(["p", "p", "p", "out"]) + str(next(self.numbers)))
@@ -105,12 +103,12 @@ class Story:
         owner = self.owners.get(login, person)
         if not person:
             assert not owner.active or login in self.invited, f"rule 3: {login}"
-            seen["removals"] += 1
+            self.seen["removals"] += 1
         elif person is not owner:
             is_invited = login in self.invited and email == person.email
             is_unknown = login not in self.linked and login == self.c.shop.login(person.email)
             assert is_invited or is_unknown, f"rule 2: {login}"
-            seen["logins handed over within the limits"] += 1
+            self.seen["logins handed over within the limits"] += 1
         self.linked.add(login)
         self.owners[login] = person or owner
         self.invited.discard(login)
@@ -121,7 +119,7 @@ class Story:
             if not self.owners[login].active:
                 is_unmanaged = login in status["unmanaged"] and login in self.invited
                 assert is_unmanaged or login in status["failing"], f"rule 1: {login}"
-                seen["named leavers"] += 1
+                self.seen["named leavers"] += 1
         if not fault:
             assert not status["failing"] and not status["pending"], f"rule 1: {status}"
             known = {self.owners[login].key for login in members}
@@ -141,19 +139,13 @@ class Story:
         self.run()
 
 
-def holds(customer, seed):
-    story = Story(customer, seed)
+@pytest.mark.group("mirror/stories_in_{language}")
+@pytest.mark.needs("mirror")
+@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("language, database", EACH_LANGUAGE, scope="module")
+def test_a_story_keeps_the_rules(c, seed):
+    story = Story(c, seed)
     try:
         story.tell()
-        return True
-    except AssertionError as error:
-        print(f"SEED={seed}: {error}, after", "; ".join(story.log), flush=True)
-        return False
-
-
-first = int(os.environ.get("SEED", 1))
-seeds = range(first, first + int(os.environ.get("MIRROR_STORIES", 10)))
-with application(*sys.argv[1:]) as new_customer:
-    results = [holds(new_customer(), seed) for seed in seeds]
-print(dict(seen))
-report(results)
+    finally:
+        print(f"SEED={seed}:", "; ".join(story.log), dict(story.seen))

@@ -1,21 +1,28 @@
-#!/usr/bin/python3 -B
-# test: mirror/go_shares_its_links_with_0_10_0 needs=mirror
-#   needs=0.10.0 RELEASE=0.10.0 go postgresql
-# test: mirror/ruby_shares_its_links_with_0_10_0 needs=mirror
-#   needs=0.10.0 RELEASE=0.10.0 ruby postgresql
-# test: mirror/php_shares_its_links_with_0_10_0 needs=mirror
-#   needs=0.10.0 RELEASE=0.10.0 php mariadb
 """Replaces the mirror's file in a released application, and goes back. The server is today's."""
-import sys
+from collections.abc import Callable, Iterator
 from contextlib import closing
 
-from customer import Customer, application
-from harness import STACK, cases_of, passes, report
+import pytest
+
+from customer import EACH_LANGUAGE, Customer
+from harness import STACK
 from job import ROOT, Job, build
 from scim import FRONT, same
 from server import new_token, url_of
 
-LANGUAGE, DATABASE = sys.argv[1:]
+pytestmark = [
+    pytest.mark.group("mirror/{language}_shares_its_links_with_0_10_0"),
+    pytest.mark.needs("mirror", "0.10.0"),
+    pytest.mark.cluster(RELEASE="0.10.0"),
+    pytest.mark.parametrize("language, database", EACH_LANGUAGE, scope="module"),
+]
+
+
+@pytest.fixture(scope="module")
+def new_job(new_customer: Callable[[], Customer], language: str) -> Iterator[Job]:
+    command = build(language, STACK / "new", mirror_tree=ROOT)
+    with closing(Job(command, STACK / "job.log", url_of(FRONT), new_token("support"))) as job:
+        yield job
 
 
 def _hand_over(c: Customer, first: Job, second: Job) -> None:
@@ -45,15 +52,9 @@ def _hand_over(c: Customer, first: Job, second: Job) -> None:
     c.reports(unmanaged=["gil"], waiting=["cem"])
 
 
-def the_new_mirror_continues_on_the_released_links(c: Customer) -> None:
+def test_the_new_mirror_continues_on_the_released_links(c: Customer, new_job: Job) -> None:
     _hand_over(c, c.jobs[0], new_job)
 
 
-def the_released_mirror_continues_on_the_new_links(c: Customer) -> None:
+def test_the_released_mirror_continues_on_the_new_links(c: Customer, new_job: Job) -> None:
     _hand_over(c, new_job, c.jobs[0])
-
-
-command = build(LANGUAGE, STACK / "new", mirror_tree=ROOT)
-new_job = Job(command, STACK / "job.log", url_of(FRONT), new_token("support"))
-with application(LANGUAGE, DATABASE) as new_customer, closing(new_job):
-    report([passes(case, lambda: [new_customer()]) for case in cases_of(globals())])

@@ -1,10 +1,12 @@
-#!/usr/bin/python3 -B
-# test: mirror/can_rely_on_the_server
 """Guarantee 19 of docs/reference/guarantees.md. Each case has a directory with two users."""
+import pytest
+
 import server
-from harness import cases_of, passes, report
 from scim import Directory, same
 from server import api
+
+pytestmark = [pytest.mark.group("mirror/can_rely_on_the_server"),
+              pytest.mark.usefixtures("cluster")]
 
 
 def _directory(name):
@@ -26,7 +28,8 @@ def _load(d):
     server.load(d.name)
 
 
-def ids_are_never_reused(d, ann, bob):
+def test_ids_are_never_reused():
+    d, ann, bob = _directory("ids")
     d.delete(bob)
     server.back_up()
     ids = [ann, bob, _assign(d, "bob")]
@@ -39,7 +42,8 @@ def ids_are_never_reused(d, ann, bob):
     assert len(set(ids)) == 9, ids
 
 
-def created_identifies_a_directory(d, ann, bob):
+def test_created_identifies_a_directory():
+    d, _, _ = _directory("created")
     created = api("GET", d.root)["created"]
     server.back_up()
     server.restore()
@@ -50,7 +54,9 @@ def created_identifies_a_directory(d, ann, bob):
     same(api("GET", d.root)["created"], created)
 
 
-def a_restored_user_is_not_confirmed_until_it_is_written(d, ann, bob):
+def test_a_restored_user_is_not_confirmed_until_it_is_written():
+    d, ann, bob = _directory("restored")
+
     def confirmed():
         return {user: one["confirmed"] for user, one in _listed(d).items()}
 
@@ -63,7 +69,9 @@ def a_restored_user_is_not_confirmed_until_it_is_written(d, ann, bob):
         same(confirmed(), {ann: True, bob: False})
 
 
-def releasing_the_keys_keeps_the_ids(d, ann, bob):
+def test_releasing_the_keys_keeps_the_ids():
+    d, ann, bob = _directory("released")
+
     def keys():
         return {user: one["user"].get("externalId") for user, one in _listed(d).items()}
 
@@ -72,7 +80,3 @@ def releasing_the_keys_keeps_the_ids(d, ann, bob):
     d.bearer = {"Authorization": "Bearer " + server.new_token("write", directory=d.name)}
     same(d.user("ann", externalId="new"), ann)
     same(keys(), {ann: "new", bob: None})
-
-
-report([passes(case, lambda: _directory(f"customer{number}"))
-        for number, case in enumerate(cases_of(globals()))])

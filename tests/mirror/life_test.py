@@ -1,14 +1,33 @@
-"""The application's database, a directory or the whole cluster goes back to a backup."""
+"""The scripted life of the mirror. Each test gets a new customer.
+
+The tests of everyday.py and faults.py are imported, so that all share one application. In the last
+tests, the application's database, a directory or the whole cluster goes back to a backup.
+"""
 import os
+from itertools import product
+
+import pytest
 
 import server
 from customer import Customer
+from everyday import *  # noqa: F401, F403
+from faults import *  # noqa: F401, F403
 from job import Refused, raises
-from scim import same, wait_until
+from scim import same
 from server import api
+from shop import DATABASES
+from waiting import wait_until
+
+pytestmark = [
+    pytest.mark.group("mirror/life_in_{language}_on_{database}"),
+    pytest.mark.needs("mirror"),
+    pytest.mark.cluster(second=True),
+    pytest.mark.parametrize("language, database", list(product(["go", "ruby", "php"], DATABASES)),
+                            scope="module"),
+]
 
 
-def a_restored_database_catches_up(c):
+def test_a_restored_database_catches_up(c):
     c.begin("ann")
     with c.shop.set_back():
         c.leave("ann")
@@ -19,7 +38,7 @@ def a_restored_database_catches_up(c):
     c.ends_with("owner", "bob")
 
 
-def a_trial_restore_and_a_load_undo_no_joining_and_no_demotion(c):
+def test_a_trial_restore_and_a_load_undo_no_joining_and_no_demotion(c):
     c.begin("ann")
     c.idp.set_groups(c.people["ann"], ["Admins"])
     server.back_up()
@@ -36,7 +55,7 @@ def a_trial_restore_and_a_load_undo_no_joining_and_no_demotion(c):
     c.ends_with("owner", "bob")
 
 
-def a_restored_cluster_keeps_joiners_in_and_leavers_out(c):
+def test_a_restored_cluster_keeps_joiners_in_and_leavers_out(c):
     """Of two further customers, one goes live after the backup, and one is not in it."""
     early, lost = Customer(c.shop, c.jobs), Customer(c.shop, c.jobs)
     c.begin("ann", "bob", "cem")

@@ -1,0 +1,24 @@
+"""A file of tests sets the parameters `language` and `database`, with the scope of its module."""
+from collections.abc import Callable, Iterator
+
+import pytest
+
+import local_stack
+from customer import Customer, application
+
+pytest.register_assert_rewrite("everyday", "faults")
+
+
+@pytest.fixture(scope="module")
+def new_customer(request: pytest.FixtureRequest, language: str,
+                 database: str) -> Iterator[Callable[[], Customer]]:
+    """Tests restore the cluster, so each application has its own, as the mark `cluster` sets it."""
+    mark = request.node.get_closest_marker("cluster")
+    with local_stack.running(**(mark.kwargs if mark else {})):
+        with application(language, database) as create:
+            yield create
+
+
+@pytest.fixture
+def c(new_customer: Callable[[], Customer]) -> Customer:
+    return new_customer()

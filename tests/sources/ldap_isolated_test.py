@@ -1,0 +1,34 @@
+"""Samba and 389 Directory Server have fixed ports, so they run in namespaces.
+
+Their installation is slow. So one pytest inside the namespaces runs all tests of a server.
+"""
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from ldap_servers import call
+
+pytestmark = pytest.mark.needs("namespaces")
+
+
+def run_isolated(name: str) -> None:
+    assert os.getpid() == 1, "the test is not in namespaces of its own"
+    call("ip", "link", "set", "lo", "up")
+    call("mount", "-t", "tmpfs", "tmpfs", "/dev/shm")  # 389 Directory Server leaves a semaphore.
+    subprocess.run([sys.executable, "-B", "-m", "pytest", "-q", Path(__file__).with_name(name)],
+                   check=True)
+
+
+@pytest.mark.group("ldap/follows_a_domain_controller")
+@pytest.mark.needs("samba", "npm")
+def test_follows_a_domain_controller() -> None:
+    run_isolated("ldap_samba.py")
+
+
+@pytest.mark.group("ldap_389/follows_389_ds")
+@pytest.mark.needs("dirsrv", "0.6.0")
+def test_follows_389_ds() -> None:
+    run_isolated("ldap_389.py")

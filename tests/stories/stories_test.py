@@ -1,0 +1,68 @@
+"""Tells a few stories of each program in this folder. `make stories` tells more."""
+import os
+from collections.abc import Callable
+
+import pytest
+
+Script = Callable[..., str]
+SEED = os.environ.get("SEED") or "1"
+
+
+@pytest.mark.group("example/admits_the_right_people_in_life_stories")
+@pytest.mark.needs("npm")
+def test_admits_the_right_people_in_life_stories(script: Script) -> None:
+    script("tests/stories/main.py", "--seed", SEED, "--runs", "2",
+           "--provider", "okta", "entra", "authentik", "pocket-id")
+
+
+@pytest.mark.group("example/admits_the_right_people_from_google_and_ldap")
+@pytest.mark.needs("npm")
+def test_admits_the_right_people_from_google_and_ldap(script: Script) -> None:
+    script("tests/stories/main.py", "--seed", SEED, "--runs", "2",
+           "--provider", "google", "ldap", "--direct")
+
+
+@pytest.mark.group("example/the_stories_find_the_takeover_with_the_recipe_of_0_5_0")
+@pytest.mark.needs("npm")
+def test_the_stories_find_the_takeover_with_the_recipe_of_0_5_0(script: Script) -> None:
+    script("tests/stories/main.py", "--unsafe", "--runs", "10")
+
+
+@pytest.mark.group("clients/python_admits_the_right_people_in_life_stories")
+def test_python_admits_the_right_people_in_life_stories(script: Script) -> None:
+    script("tests/stories/main.py", "--seed", SEED, "--library", "python", "--runs", "1",
+           "--provider", "entra", "pocket-id", "--next", "okta")
+
+
+@pytest.mark.group("clients/typescript_keeps_accounts_through_incidents")
+@pytest.mark.needs("npm")
+def test_typescript_keeps_accounts_through_incidents(script: Script) -> None:
+    script("tests/stories/incidents.py", "--seed", SEED)
+
+
+@pytest.mark.group("clients/python_keeps_accounts_through_incidents")
+def test_python_keeps_accounts_through_incidents(script: Script) -> None:
+    script("tests/stories/incidents.py", "--seed", SEED, "--library", "python")
+
+
+@pytest.mark.group("clients/typescript_survives_a_careless_application")
+@pytest.mark.needs("npm")
+def test_typescript_survives_a_careless_application(script: Script) -> None:
+    script("tests/stories/provisioning.py", "--seed", SEED)
+
+
+@pytest.mark.group("clients/python_survives_a_careless_application")
+def test_python_survives_a_careless_application(script: Script) -> None:
+    script("tests/stories/provisioning.py", "--seed", SEED, "--library", "python")
+
+
+@pytest.mark.group("clients/the_express_guide_keeps_the_right_members")
+@pytest.mark.needs("clients")
+def test_the_express_guide_keeps_the_right_members(script: Script) -> None:
+    script("tests/stories/memberships.py", "--seed", SEED)
+
+
+@pytest.mark.group("clients/the_django_guide_keeps_the_right_members")
+@pytest.mark.needs("clients")
+def test_the_django_guide_keeps_the_right_members(script: Script) -> None:
+    script("tests/stories/memberships.py", "--seed", SEED, "--library", "python")
