@@ -1,6 +1,23 @@
+import { readFileSync } from 'node:fs';
 import js from '@eslint/js';
 import globals from 'globals';
 import typescript from 'typescript-eslint';
+
+const LAYERS = readFileSync(new URL('layers', import.meta.url), 'utf8').trim().split('\n');
+
+/** Keeps a folder of the TypeScript library from importing a later one, or an entry point. */
+function layerRule(layer, index) {
+    const banned = [...LAYERS.slice(index + 1), 'index', 'testing'];
+    if (layer !== 'members') banned.push('client'); // Members is built on the class Rollcall.
+    const pattern = {
+        regex: `^(\\.\\./)+(${banned.join('|')})[./]`,
+        message: `${layer} may import only the layers before it in tests/lint/layers.`,
+    };
+    return {
+        files: [`app/clients/typescript/src/${layer}/**/*.ts`],
+        rules: { 'no-restricted-imports': ['error', { patterns: [pattern] }] },
+    };
+}
 
 export default [
     js.configs.recommended,
@@ -8,4 +25,5 @@ export default [
     // Tests run in Node.js, and pass functions to the browser.
     { files: ['tests/**', 'deploy/**', 'app/clients/**'], languageOptions: { globals: globals.node } },
     ...typescript.configs.recommended.map(config => ({ ...config, files: ['**/*.{ts,tsx}'] })),
+    ...LAYERS.map(layerRule),
 ];

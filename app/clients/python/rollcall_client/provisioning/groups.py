@@ -10,7 +10,8 @@ kept apart, and close with their members in them when the customer connects.
 from collections.abc import Callable
 from dataclasses import asdict, dataclass, replace
 
-from ..engine.callbacks import Callbacks
+# The engine passes this object in, so only its type is needed.
+from ..engine.callbacks import Callbacks  # pylint: disable=deprecated-module
 from ..options import Group
 from ..rules.messages import GroupSummary, Json
 from ..storage.backlog import Backlog

@@ -1,5 +1,6 @@
 // The library's copy of a customer's directory, from which accounts get their groups and profiles.
 // Each item has the sequence number of its last message, and a sync deletes what it has not named.
+// eslint-disable-next-line no-restricted-imports -- The engine passes this object in.
 import type { Callbacks } from '../engine/callbacks.js';
 import type { Account, Message, Profile } from '../records.js';
 import { RESTORE_GAP } from '../rules/binding.js';

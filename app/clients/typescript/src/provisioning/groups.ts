@@ -5,6 +5,7 @@
 // directory. A new directory gives the same ids to other groups. Those former teams are therefore
 // kept apart, and close with their members in them when the customer connects.
 import { isDeepStrictEqual } from 'node:util';
+// eslint-disable-next-line no-restricted-imports -- The engine passes this object in.
 import type { Callbacks } from '../engine/callbacks.js';
 import type { Group } from '../options.js';
 import type { GroupSummary } from '../rules/messages.js';
