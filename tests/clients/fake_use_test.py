@@ -1,43 +1,54 @@
-#!/usr/bin/python3 -B
-# test: clients/python_tests_an_application_with_the_fake nodes=0 needs=clients python
-# test: clients/typescript_tests_an_application_with_the_fake nodes=0 needs=clients typescript
 """Uses a package of `make clients` outside the checkout, by `import` and by `require`."""
 import os
 import re
+import shutil
 import subprocess
-import sys
+from collections.abc import Callable, Iterator
+from contextlib import chdir
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
-from harness import STACK, cases_of, passes, report
+import pytest
+
 from packages import install
 
 ROOT = Path(__file__).resolve().parents[2]
-IS_PYTHON = sys.argv[1] == "python"
+Run = Callable[..., object]
+
+pytestmark = [
+    pytest.mark.group("clients/{language}_tests_an_application_with_the_fake"),
+    pytest.mark.needs("clients"),
+    pytest.mark.parametrize("language", ["python", "typescript"], scope="module"),
+]
 
 
-def _run(name: str, source: str) -> None:
-    Path("new", name).write_text(source)
-    subprocess.run([interpreter, name], cwd="new", check=True)
+@pytest.fixture(scope="module")
+def run(language: str) -> Iterator[Run]:
+    """Enters a folder in which pip or npm has installed the package, and runs programs there."""
+    with TemporaryDirectory() as folder, chdir(folder):
+        command = [install(language, "installed")]
+        os.chdir("installed")
+        if language == "typescript":
+            driver = "node_modules/node-sqlite3-wasm"
+            Path(driver).symlink_to(ROOT / "deploy/examples/app" / driver)
+            # A recent Node.js can also require an ES module, which would hide a missing build.
+            if b"-require-module" in subprocess.check_output(["node", "--help"]):
+                command.append("--no-experimental-require-module")
+        yield lambda *arguments: subprocess.run([*command, *arguments], check=True)
 
 
-def the_manuals_example_runs() -> None:
-    language, name = ("python", "example.py") if IS_PYTHON else ("js", "example.mjs")
+def test_the_manuals_example_runs(language: str, run: Run) -> None:
+    fence, name = ("python", "example.py") if language == "python" else ("js", "example.mjs")
     page = (ROOT / "docs/guides/example.md").read_text()
-    [example] = re.findall(f"```{language}\n(.*?)```", page, re.DOTALL)
-    _run(name, example)
+    [example] = re.findall(f"```{fence}\n(.*?)```", page, re.DOTALL)
+    Path(name).write_text(example)
+    run(name)
 
 
-def an_applications_tests_pass() -> None:
-    name = "application.py" if IS_PYTHON else "application.cjs"
-    _run(name, (ROOT / "tests/clients/fake" / name).read_text())
-
-
-os.chdir(STACK)
-interpreter = install(sys.argv[1], "new")
-if not IS_PYTHON:
-    driver = "node_modules/node-sqlite3-wasm"
-    Path("new", driver).symlink_to(ROOT / "deploy/examples/app" / driver)
-    # Recent versions of Node.js can also require an ES module, which would hide a missing build.
-    if b"-require-module" in subprocess.check_output(["node", "--help"]):
-        os.environ["NODE_OPTIONS"] = "--no-experimental-require-module"
-report([passes(case, list) for case in cases_of(globals())])
+def test_an_applications_tests_pass(language: str, run: Run) -> None:
+    tests = ROOT / "app/clients" / language / "tests"
+    if language == "python":
+        copies = [shutil.copy(tests / name, ".") for name in ("test_fake.py", "test_exports.py")]
+        run("-m", "pytest", "-q", *copies)
+    else:
+        run(shutil.copy(tests / "fake.test.cjs", "."))

@@ -8,6 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { compileFunction } from 'node:vm';
 import { declareClassPlugin, PluginKind } from '@stryker-mutator/api/plugin';
 import { DryRunStatus, MutantRunStatus, TestStatus } from '@stryker-mutator/api/test-runner';
+import { runCase } from './run-case.js'; // The script `run` copies it from the library's tests.
 
 const require = createRequire(import.meta.url);
 const stryker = (globalThis.__stryker__ ??= {});
@@ -39,26 +40,9 @@ function loadRules() {
     return load(resolve('src/rules/decide.ts'));
 }
 
-/** Freezes a value in depth, so that a mutant that changes its arguments fails and cannot affect the next one. */
-function freeze(value) {
-    if (!Object.isFrozen(value)) Object.values(Object.freeze(value)).forEach(freeze);
-    return value;
-}
-
 /** Compares like `deepStrictEqual`, but spends no time on describing the difference. */
 function quietEqual(actual, expected) {
     if (!isDeepStrictEqual(actual, expected)) throw new Error('The outcome differs.');
-}
-
-function expectedKind(expect) {
-    if ('account' in expect) return 'accepted';
-    if ('refusal' in expect) return 'refused';
-    return 'ask' in expect ? 'question' : 'done';
-}
-
-/** Returns those members of a record that `expected` names. A member that is not stored counts as null. */
-function membersOf(record, expected = {}) {
-    return Object.fromEntries(Object.keys(expected).map(name => [name, record[name] ?? null]));
 }
 
 class CaseRunner {
@@ -75,7 +59,7 @@ class CaseRunner {
             const test = { id: String(index), name: testCase.name, timeSpentMs: 0 };
             stryker.currentTestId = test.id;
             try {
-                this.runCase(rules, testCase, deepStrictEqual);
+                runCase(rules.decide, this.file, testCase, deepStrictEqual);
                 return { ...test, status: TestStatus.Success };
             } catch (error) {
                 return { ...test, status: TestStatus.Failed, failureMessage: String(error) };
@@ -92,30 +76,11 @@ class CaseRunner {
             const rules = loadRules();
             for (const id of testFilter) {
                 nrOfTests++;
-                this.runCase(rules, this.file.cases[id], quietEqual);
+                runCase(rules.decide, this.file, this.file.cases[id], quietEqual);
             }
             return { status: MutantRunStatus.Survived, nrOfTests };
         } catch (error) {
             return { status: MutantRunStatus.Killed, nrOfTests, killedBy: [], failureMessage: String(error) };
-        }
-    }
-
-    runCase({ decide }, testCase, equal) {
-        let customer = { ...this.file.customer, ...testCase.customer };
-        let accounts = testCase.accounts.map(account => ({ ...this.file.account, ...account }));
-        for (const { expect, ...step } of testCase.steps) {
-            const outcome = decide(freeze(customer), freeze(accounts), freeze(step));
-            equal(
-                [outcome.kind, outcome.account?.id, outcome.refusal, outcome.detail, outcome.ask, outcome.ended],
-                [expectedKind(expect), expect.account, expect.refusal, expect.detail, expect.ask, expect.ended ?? []],
-            );
-            equal(outcome.report, expect.report);
-            ({ customer, accounts } = outcome);
-            equal(membersOf(customer, expect.customer), expect.customer ?? {});
-            for (const [id, members] of Object.entries(expect.accounts ?? {})) {
-                const found = accounts.filter(account => account.id === id);
-                equal(found.map(account => membersOf(account, members ?? {})), members ? [members] : []);
-            }
         }
     }
 }

@@ -27,7 +27,7 @@ run('npm', 'install', '--offline', '--ignore-scripts', '--no-audit', '--cache', 
 symlinkSync(`${TOOLS}/node-sqlite3-wasm`, 'node_modules/node-sqlite3-wasm');
 
 test('Jest needs no configuration', () => {
-    copyFileSync(`${ROOT}/tests/clients/fake/application.cjs`, 'application.test.js');
+    copyFileSync(`${ROOT}/app/clients/typescript/tests/fake.test.cjs`, 'application.test.js');
     const output = run(`${HERE}/node_modules/.bin/jest`, '--json', '--cacheDirectory', 'cache', '--testTimeout', '60000');
     assert.ok(JSON.parse(output).numPassedTests > 0);
 });

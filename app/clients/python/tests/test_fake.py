@@ -1,4 +1,4 @@
-"""Python's twin of application.cjs."""
+"""An application's unit tests with the fake. TypeScript has the same in fake.test.cjs."""
 import itertools
 import sqlite3
 import unittest
@@ -14,8 +14,13 @@ class Application(unittest.TestCase):
         self.db = sqlite3.connect(":memory:")
         ids = itertools.count(1)
         self.rollcall = Rollcall(
-            **self.fake.options, tickets=True, provision=True, create=lambda *_: next(ids),
-            group=lambda *_: None, failed=lambda error, _: self.fail(error))
+            **self.fake.options,
+            tickets=True,
+            provision=True,
+            create=lambda *_: next(ids),
+            group=lambda *_: None,
+            failed=lambda error, _: self.fail(error),
+        )
         self.rollcall.migrate(self.db)
         self.rollcall.add(self.db, "acme", "older", email="ann@acme.example")
         self.rollcall.connect(self.db, "acme", **self.fake.sign_in)
@@ -35,8 +40,9 @@ class Application(unittest.TestCase):
         team.set_roles(["_lead"])
         self.deliver()
         account = self.rollcall.get(self.db, "acme", 1)
-        self.assertEqual([*account.roles, *account.groups, account.profile["title"]],
-                         ["_lead", team.id, "Nurse"])
+        self.assertEqual(
+            [*account.roles, *account.groups, account.profile["title"]], ["_lead", team.id, "Nurse"]
+        )
         self.rollcall.erase(self.db, "acme", 1)
         self.assertRaises(Refused, self.admit, bob.claims)
 
@@ -65,9 +71,11 @@ class Application(unittest.TestCase):
         db = sqlite3.connect(":memory:", isolation_level=None)
         emails = {"forgotten@acme.example"}
         members = Members(
-            **fake.options, list=lambda *_: [Row(email, email) for email in emails],
+            **fake.options,
+            list=lambda *_: [Row(email, email) for email in emails],
             create=lambda db, account: account.email,
-            changed=lambda db, one: emails.add(one.id) if one.open else emails.discard(one.id))
+            changed=lambda db, one: emails.add(one.id) if one.open else emails.discard(one.id),
+        )
         members.migrate(db)
         members.connect(db, "acme", provider="okta")
         ann = fake.customer("acme").join(email="ann@acme.example")
@@ -111,6 +119,3 @@ class Application(unittest.TestCase):
         self.assertRaisesRegex(ValueError, "`connect` first", self.fake.customer, "other")
         with self.assertRaisesRegex(ApiError, "does not support POST .*release-keys"):
             self.rollcall.connect(self.db, "acme", **self.fake.sign_in, release=True)
-
-
-unittest.main()

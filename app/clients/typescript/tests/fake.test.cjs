@@ -1,0 +1,132 @@
+// An application's unit tests in CommonJS. Both Jest and Node.js run them.
+const assert = require('node:assert/strict');
+const { Database } = require('node-sqlite3-wasm');
+const { Members, Refused, Rollcall, Unavailable, sqlite } = require('rollcall-client');
+const { FakeServer } = require('rollcall-client/testing');
+
+const test = globalThis.test ?? require('node:test').test;
+
+async function start() {
+  const fake = new FakeServer();
+  let lastId = 0;
+  const rollcall = new Rollcall({
+    ...fake.options,
+    database: sqlite(new Database()),
+    tickets: true,
+    provision: true,
+    create: () => ++lastId,
+    group: () => {},
+    failed: assert.ifError,
+  });
+  await rollcall.migrate();
+  await rollcall.add('acme', 'older', { email: 'ann@acme.example' });
+  await rollcall.connect('acme', fake.signIn);
+  const acme = fake.customer('acme');
+  const ann = acme.join({ email: 'ann@acme.example' });
+  acme.goLive();
+  const deliver = () => fake.deliver((body, headers) => rollcall.receive(body, headers));
+  return { fake, rollcall, acme, ann, deliver };
+}
+
+test('a colleague is provisioned and erased', async () => {
+  const { rollcall, acme, deliver } = await start();
+  await rollcall.declareRoles('acme', [{ name: '_lead' }]);
+  const bob = acme.join({ email: 'bob@acme.example', attributes: { title: 'Nurse' } });
+  const team = acme.addGroup('Ward');
+  team.add(bob);
+  team.setRoles(['_lead']);
+  await deliver();
+  const { roles, groups, profile } = await rollcall.get('acme', 1);
+  assert.deepEqual([...roles, ...groups, profile.title], ['_lead', team.id, 'Nurse']);
+  await rollcall.erase('acme', 1);
+  await assert.rejects(rollcall.admit('acme', bob.claims), Refused);
+});
+
+test('a webhook outlasts an outage and a failure', async () => {
+  const { fake, rollcall, ann, deliver } = await start();
+  await deliver();
+  const { ticket } = await rollcall.admit('acme', ann.claims);
+  ann.leave();
+  fake.down = true;
+  await assert.rejects(rollcall.admit('acme', ann.claims), Unavailable);
+  await deliver();
+  fake.down = false;
+  await assert.rejects(
+    fake.deliver(() => assert.fail('broken')),
+    /broken/,
+  );
+  assert.ok(await rollcall.valid(ticket));
+  await deliver();
+  assert.equal(await rollcall.valid(ticket), null);
+  ann.rejoin();
+  assert.equal((await rollcall.admit('acme', ann.claims)).id, 'older');
+});
+
+test('a password finds its user before the webhook', async () => {
+  const { rollcall, acme } = await start();
+  await rollcall.add('acme', 'invited', { email: 'bob@acme.example' });
+  const bob = acme.join({ email: 'bob@acme.example' });
+  assert.equal((await rollcall.check('acme', 'invited')).user_id, bob.id);
+});
+
+async function startMembers() {
+  const fake = new FakeServer();
+  const emails = new Set(['forgotten@acme.example']);
+  const members = new Members({
+    ...fake.options,
+    database: sqlite(new Database()),
+    list: () => [...emails].map((email) => ({ id: email, email })),
+    create: (db, { email }) => email,
+    changed: (db, { id, open }) => (open ? emails.add(id) : emails.delete(id)),
+  });
+  await members.migrate();
+  await members.connect('acme', { provider: 'okta' });
+  const ann = fake.customer('acme').join({ email: 'ann@acme.example' });
+  fake.customer('acme').goLive();
+  await fake.deliver(members.receive);
+  return { fake, members, emails, ann };
+}
+
+test('members come and go', async () => {
+  const { fake, members, emails, ann } = await startMembers();
+  assert.deepEqual([...emails], ['ann@acme.example']);
+  ann.leave();
+  await fake.deliver(members.receive);
+  assert.equal(emails.size, 0);
+  assert.ok(await members.forget('acme'));
+});
+
+test('status and the timer need no webhook', async () => {
+  const { fake, members, emails, ann } = await startMembers();
+  ann.change({ email: 'anna@acme.example' });
+  fake.customer('acme').join({ email: 'bob@acme.example' });
+  const { checked, failing, differing, pending } = await members.status('acme');
+  assert.deepEqual([checked, ...failing], [true]);
+  assert.deepEqual({ ...differing }, { 'ann@acme.example': 'anna@acme.example' });
+  assert.deepEqual(
+    [...pending].map((one) => one.email),
+    ['bob@acme.example'],
+  );
+  ann.leave();
+  assert.deepEqual([...(await members.status('acme')).failing], ['ann@acme.example']);
+  await members.catchUp();
+  assert.equal(emails.size, 0);
+  fake.down = true;
+  assert.equal((await members.status('acme')).checked, false);
+});
+
+test('connecting again empties no customer', async () => {
+  const { members, emails, ann } = await startMembers();
+  await members.disconnect('acme');
+  ann.leave();
+  await assert.rejects(members.connect('acme', { provider: 'okta' }), /directory remove acme/);
+  assert.deepEqual([...emails], ['ann@acme.example']);
+});
+
+test('the fake explains what it cannot do', async () => {
+  const { fake, rollcall } = await start();
+  assert.match(await rollcall.link('acme'), /^https:\/\/rollcall.invalid\//);
+  assert.throws(() => fake.customer('other'), /`connect` first/);
+  const release = rollcall.connect('acme', { ...fake.signIn, release: true });
+  await assert.rejects(release, /does not support POST .*release-keys/);
+});
